@@ -1,6 +1,6 @@
 // A disk in memory whose machine can lose power: the simulated driver of the port `Files`. What was
 // not synced may be lost, in part or in whole; a last write may be torn; names may go back to what
-// they were. It can be full, and slow.
+// they were. It can be full and slow, and `faults` makes parts of it fail, hang or fill up.
 
 import {
   type Clock,
@@ -14,11 +14,9 @@ import {
   type Random,
   sleep,
 } from "@odradek/base";
-import { checkRoom, type FileNode, type Mounted, SimulatedFile, write } from "./simulated_file.ts";
+import { type Access, SimulatedFaults } from "./simulated_faults.ts";
+import { type FileNode, type Mounted, SimulatedFile, write } from "./simulated_file.ts";
 import { SimulatedTree } from "./simulated_tree.ts";
-
-/** Size of the volume: more than a test can fill. */
-const VOLUME_BYTES = 2 ** 40;
 
 export interface SimulatedDiskOptions {
   readonly clock: Clock;
@@ -29,6 +27,7 @@ export class SimulatedDisk {
   readonly #clock: Clock;
   readonly #random: Random;
   readonly tree: SimulatedTree;
+  readonly faults: SimulatedFaults;
   readonly #locks = new Map<string, MountedFiles>();
   #mounted: MountedFiles | undefined;
   #powerLosses = 0;
@@ -41,6 +40,7 @@ export class SimulatedDisk {
     this.#clock = clock;
     this.#random = random;
     this.tree = new SimulatedTree(() => clock.now(), random);
+    this.faults = new SimulatedFaults(this.tree);
   }
 
   /** Returns the disk as a process sees it. It ends the mount before: that process is dead. */
@@ -84,11 +84,29 @@ export class SimulatedDisk {
 
   // The mounted files use what follows.
 
-  async delay(mounted: Mounted): Promise<void> {
+  /** Takes the time of an operation. With an access, the operation may also hang or fail. */
+  async delay(mounted: Mounted, access?: Access, path = "/"): Promise<void> {
     const micros = this.#random.below(Math.max(1, Math.floor(this.latencyMsMax * 1000)));
     await sleep(this.#clock, micros / 1000);
+    if (access !== undefined) {
+      let hang = this.faults.hanging(access, path);
+      for (; hang !== undefined; hang = this.faults.hanging(access, path)) await hang;
+    }
     // A process that has ended gets no answers.
     if (mounted !== this.#mounted) await new Promise<never>(() => undefined);
+    if (access !== undefined) this.faults.check(access, path);
+  }
+
+  space(path: string): DiskSpace {
+    const space = this.faults.space(path);
+    return this.isFull ? { ...space, usableBytes: 0 } : space;
+  }
+
+  /** Throws Fault "disk full" unless the file's volume has space for `growthBytes`. */
+  checkSpace(path: string, growthBytes: number): void {
+    if (growthBytes <= 0 || growthBytes <= this.space(path).usableBytes) return;
+    this.faults.counts.full++;
+    throw new Fault("disk full", `Cannot write "${path}": no space left`);
   }
 
   assertMounted(mounted: Mounted): void {
@@ -120,7 +138,7 @@ class MountedFiles implements Files {
   }
 
   async open(path: string, { create = false } = {}): Promise<DataFile> {
-    await this.disk.delay(this);
+    await this.disk.delay(this, create ? "write" : "read", path);
     const known = this.disk.tree.find(path);
     if (known?.kind === "file") return new SimulatedFile(path, known, this);
     if (known !== undefined || !create) {
@@ -136,7 +154,7 @@ class MountedFiles implements Files {
   }
 
   async readWhole(path: string): Promise<Uint8Array | undefined> {
-    await this.disk.delay(this);
+    await this.disk.delay(this, "read", path);
     const node = this.disk.tree.find(path);
     return node?.kind === "file" ? node.content.slice(0, node.size) : undefined;
   }
@@ -146,33 +164,33 @@ class MountedFiles implements Files {
     content: Uint8Array,
     { isSynced = true }: { readonly isSynced?: boolean } = {},
   ): Promise<void> {
-    await this.disk.delay(this);
+    await this.disk.delay(this, "write", path);
     const file = this.#create(path);
-    checkRoom(this.disk, path, content.length);
+    this.disk.checkSpace(path, content.length);
     write(file, 0, content);
     file.modifiedMs = this.disk.now();
     if (!isSynced) return;
-    await this.disk.delay(this);
+    await this.disk.delay(this, "sync", path);
     file.unsynced = [];
   }
 
-  async space(): Promise<DiskSpace> {
-    await this.disk.delay(this);
-    return { totalBytes: VOLUME_BYTES, usableBytes: this.disk.isFull ? 0 : VOLUME_BYTES };
+  async space(path: string): Promise<DiskSpace> {
+    await this.disk.delay(this, "read", path);
+    return this.disk.space(path);
   }
 
   async list(path: string): Promise<DirectoryEntry[] | undefined> {
-    await this.disk.delay(this);
+    await this.disk.delay(this, "read", path);
     return this.disk.tree.list(path);
   }
 
   async makeDirectory(path: string): Promise<void> {
-    await this.disk.delay(this);
+    await this.disk.delay(this, "write", path);
     this.disk.tree.makeDirectory(path);
   }
 
   async rename(from: string, to: string): Promise<void> {
-    await this.disk.delay(this);
+    await this.disk.delay(this, "write", from);
     this.disk.tree.rename(from, to);
   }
 
@@ -181,12 +199,12 @@ class MountedFiles implements Files {
   }
 
   async setModified(path: string, modifiedMs: number): Promise<void> {
-    await this.disk.delay(this);
+    await this.disk.delay(this, "write", path);
     this.disk.tree.file(path, "date").modifiedMs = modifiedMs;
   }
 
   async remove(path: string): Promise<void> {
-    await this.disk.delay(this);
+    await this.disk.delay(this, "write", path);
     this.disk.tree.remove(path);
   }
 
@@ -198,7 +216,7 @@ class MountedFiles implements Files {
     // Not the names that are made meanwhile; and a later sync may end sooner.
     const order = ++node.syncsBegun;
     const entries = new Map(node.entries);
-    await this.disk.delay(this);
+    await this.disk.delay(this, "sync", path);
     if (order < node.syncsEnded) return;
     node.syncsEnded = order;
     node.synced = entries;
@@ -215,7 +233,7 @@ class MountedFiles implements Files {
   }
 
   async lock(path: string): Promise<FileLock> {
-    await this.disk.delay(this);
+    await this.disk.delay(this, "write", path);
     if (this.disk.locks.has(path)) {
       throw new Fault("in use", `Cannot lock "${path}"`);
     }

@@ -3,6 +3,7 @@
 
 import { type DataFile, Fault, type Files, type Lease } from "@odradek/base";
 import { type MemoryContent, put } from "../memory/file_tree.ts";
+import type { Access, SimulatedFaults } from "./simulated_faults.ts";
 
 /** What a write or a truncation replaced: enough to undo it. */
 export interface Undo {
@@ -21,8 +22,9 @@ export interface FileNode extends MemoryContent {
 /** The files of one process, as an open file uses them. */
 export interface Mounted extends Pick<Files, "rename"> {
   readonly disk: {
-    readonly isFull: boolean;
-    delay(mounted: Mounted): Promise<void>;
+    readonly faults: SimulatedFaults;
+    delay(mounted: Mounted, access?: Access, path?: string): Promise<void>;
+    checkSpace(path: string, growthBytes: number): void;
     assertMounted(mounted: Mounted): void;
     now(): number;
   };
@@ -48,7 +50,8 @@ export class SimulatedFile implements DataFile {
     const { disk } = this.#files;
     disk.assertMounted(this.#files);
     const length = pieces.reduce((sum, piece) => sum + piece.length, 0);
-    checkRoom(disk, this.path, position + length - this.#node.size);
+    disk.faults.check("write", this.path);
+    disk.checkSpace(this.path, position + length - this.#node.size);
     const bytes = new Uint8Array(length);
     let at = 0;
     for (const piece of pieces) {
@@ -76,11 +79,11 @@ export class SimulatedFile implements DataFile {
   }
 
   async warm(): Promise<void> {
-    await this.#files.disk.delay(this.#files);
+    await this.#files.disk.delay(this.#files, "read", this.path);
   }
 
   async read(position: number, length: number): Promise<Uint8Array> {
-    await this.#files.disk.delay(this.#files);
+    await this.#files.disk.delay(this.#files, "read", this.path);
     return this.#node.content.slice(
       position,
       Math.min(this.#node.size, position + length),
@@ -91,12 +94,12 @@ export class SimulatedFile implements DataFile {
     // What is written meanwhile, or covered by another sync that ends sooner, is not for this one.
     const { unsynced } = this.#node;
     const newest = unsynced.at(-1);
-    await this.#files.disk.delay(this.#files);
+    await this.#files.disk.delay(this.#files, "sync", this.path);
     if (newest !== undefined) unsynced.splice(0, unsynced.indexOf(newest) + 1);
   }
 
   async truncate(size: number): Promise<void> {
-    await this.#files.disk.delay(this.#files);
+    await this.#files.disk.delay(this.#files, "write", this.path);
     const node = this.#node;
     const old = node.content.slice(size, node.size);
     const undo: Undo = {
@@ -117,13 +120,6 @@ export class SimulatedFile implements DataFile {
 
   async close(): Promise<void> {
     await this.#files.disk.delay(this.#files);
-  }
-}
-
-/** Fault "disk full" if the file would grow. */
-export function checkRoom(disk: { readonly isFull: boolean }, path: string, growth: number): void {
-  if (disk.isFull && growth > 0) {
-    throw new Fault("disk full", `Cannot write "${path}": no space left`);
   }
 }
 
