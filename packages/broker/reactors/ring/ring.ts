@@ -1,8 +1,9 @@
 // A ring in shared memory: frames from one thread to another, in order, written and read in place.
 //
-// Positions count bytes from the start of the ring's life and wrap at 2^32; the low bits say where
-// in memory one lies. A frame lies in one piece behind a head of two words, its room and its
-// length. What is left at the end of memory is a frame without content, a gap.
+// Positions are byte counts in signed 32 bits, which wrap; the low bits are the address in the
+// buffer. Two positions can only be ordered if both lie between FREED and WRITTEN. A frame lies in
+// one piece behind a head of two words, its room and its length. What is left at the end of memory
+// is a frame without content, a gap.
 //
 //   word     set by   means
 //   WRITTEN  writer   frames below it are whole, and the writer touches them no more
@@ -28,6 +29,8 @@ const WRITTEN = 0;
 const FREED = 32;
 const ASLEEP = 64;
 const STUCK = 96;
+/** The first position. It never changes, so either side may be constructed at any time. */
+const START = 127;
 /** Before the first frame. */
 export const RING_HEAD_BYTES = 512;
 const FRAME_HEAD_BYTES = 8;
@@ -41,11 +44,18 @@ const BESIDE = -2;
  */
 const USED_BYTES = 128 << 10;
 
-/** A ring without frames: `bytes` is a power of two, from 1 KB to 1 GB. */
-export function ringBuffer(bytes: number): SharedArrayBuffer {
+/**
+ * An empty ring: `bytes` is a power of two, from 1 KB to 1 GB. `start` is the first position, a
+ * multiple of `bytes`. By default it is one lap below the wrap, so that every run crosses it.
+ */
+export function ringBuffer(bytes: number, start = 2 ** 31 - bytes): SharedArrayBuffer {
   const isPower = Number.isInteger(Math.log2(bytes));
   assert(isPower && bytes >= 1 << 10 && bytes <= 1 << 30, "A ring is a power of two", { bytes });
-  return new SharedArrayBuffer(RING_HEAD_BYTES + bytes);
+  assert(start % bytes === 0, "A ring starts at the beginning of a lap", { bytes, start });
+  const buffer = new SharedArrayBuffer(RING_HEAD_BYTES + bytes);
+  const words = new Int32Array(buffer);
+  words[WRITTEN] = words[FREED] = words[START] = start;
+  return buffer;
 }
 
 /** The longest frame that surely finds room in a ring of which nothing is held. */
@@ -67,6 +77,7 @@ export class RingWriter {
   constructor(words: SharedWords, buffer: SharedArrayBuffer) {
     this.#words = words;
     this.#size = buffer.byteLength - RING_HEAD_BYTES;
+    this.#end = this.#freed = startOf(buffer);
   }
 
   /** Where in the buffer a frame of at most `length` bytes may be filled; -1: no room now. */
@@ -106,16 +117,25 @@ export class RingWriter {
     return this.#end;
   }
 
-  /** Whether the reader has given back everything before an end. */
+  /**
+   * Whether the reader has released everything before `end`, an earlier value of `this.end` of any
+   * age. A position that is a multiple of 2^32 old can look like one of a frame in flight, but only
+   * until the reader releases that frame, so a caller that waits for it is always woken.
+   */
   isFreed(end: number): boolean {
-    if (((this.#freed - end) | 0) >= 0) return true;
+    if (!this.#isInFlight(end)) return true;
     this.#freed = this.#words.load(FREED);
-    return ((this.#freed - end) | 0) >= 0;
+    return !this.#isInFlight(end);
   }
 
   /** From now on the reader sends a message once it has given something back. Look again then. */
   waitForRoom(): void {
     this.#words.store(STUCK, 1);
+  }
+
+  #isInFlight(end: number): boolean {
+    const behind = (this.#end - end) | 0;
+    return behind >= 0 && behind < ((this.#end - this.#freed) | 0);
   }
 
   #hasRoom(bytes: number): boolean {
@@ -159,6 +179,7 @@ export class RingReader {
   constructor(words: SharedWords, buffer: SharedArrayBuffer) {
     this.#words = words;
     this.#size = buffer.byteLength - RING_HEAD_BYTES;
+    this.#next = this.#written = this.#freed = startOf(buffer);
   }
 
   /** Whether `take` will find something. */
@@ -222,6 +243,10 @@ export class RingReader {
   #wordOf(position: number): number {
     return (RING_HEAD_BYTES + (position & (this.#size - 1))) >> 2;
   }
+}
+
+function startOf(buffer: SharedArrayBuffer): number {
+  return new Int32Array(buffer)[START] as number;
 }
 
 function roomOf(length: number): number {
