@@ -3,13 +3,18 @@
 import { unreachable } from "@odradek/base";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { Change, ChangeContext } from "./change.ts";
-import type { TransactionCommand, TransactionQuery, TransactionReply } from "./commands.ts";
+import type {
+  ProducerAndEpoch,
+  TransactionCommand,
+  TransactionQuery,
+  TransactionReply,
+} from "./commands.ts";
 import { decideAddPartitions, verifyPartitions } from "./decide/add_partitions.ts";
 import { decideExpire, decideMarkersWritten, decideTimeOut } from "./decide/chores.ts";
 import { describeTransaction, listTransactions } from "./decide/describe_transactions.ts";
 import { decideEndTransaction } from "./decide/end_transaction.ts";
 import { decideInitProducerId } from "./decide/init_producer_id.ts";
-import type { Transaction, TransactionsState } from "./state.ts";
+import { isEnding, type Transaction, type TransactionsState } from "./state.ts";
 import type { TransactionSettings } from "./types.ts";
 
 /** Throws Refusal for the caller. */
@@ -18,6 +23,8 @@ export function decideTransaction(
   command: TransactionCommand,
   context: ChangeContext & { readonly settings: TransactionSettings },
 ): Change {
+  const producer = command.type === "initProducerId" ? command.expected : command;
+  if (producer !== undefined && "producerId" in producer) rejectPendingProducerId(known, producer);
   switch (command.type) {
     case "initProducerId":
       return decideInitProducerId(known, command, context);
@@ -44,8 +51,11 @@ export function answerTransactions(
   query: TransactionQuery,
 ): TransactionReply {
   switch (query.type) {
-    case "verifyPartitions":
-      return verifyPartitions(transactions.get(query.transactionalId), query);
+    case "verifyPartitions": {
+      const known = transactions.get(query.transactionalId);
+      rejectPendingProducerId(known, query);
+      return verifyPartitions(known, query);
+    }
     case "describeTransaction": {
       const transaction = transactions.get(query.transactionalId);
       if (transaction === undefined) throw new Refusal("TRANSACTIONAL_ID_NOT_FOUND");
@@ -56,4 +66,17 @@ export function answerTransactions(
     default:
       return unreachable(query);
   }
+}
+
+/**
+ * When a producer exhausts its epochs, EndTxn returns the next producer id at once, but the state
+ * keeps the old id until all markers are written. A request with the new id must get a retriable
+ * error meanwhile: the errors for an unknown id are fatal to the producer.
+ */
+function rejectPendingProducerId(
+  known: Transaction | undefined,
+  { producerId }: ProducerAndEpoch,
+): void {
+  if (known === undefined || known.nextProducerId < 0 || !isEnding(known)) return;
+  if (producerId === known.nextProducerId) throw new Refusal("CONCURRENT_TRANSACTIONS");
 }
