@@ -153,6 +153,11 @@ export interface Files {
   bootId(): Promise<string | undefined>;
   /** The mount that a path lies on; undefined: the system does not provide it. */
   mountOf(path: string): Promise<Mount | undefined>;
+  /**
+   * Identifies a file by its inode number and, where available, its birth time. Writes, renames and
+   * reboots preserve it; a copy has another one. Contains no whitespace.
+   */
+  fileId(path: string): Promise<string>;
   /** Creates and locks a file. Throws Fault "in use" if another process has locked it. */
   lock(path: string): Promise<FileLock>;
 }

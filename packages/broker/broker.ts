@@ -28,6 +28,7 @@ import type { Logger } from "@odradek/network";
 import { Attention } from "./attention.ts";
 import { type CheckpointEntry, CheckpointFiles } from "./checkpoint_files.ts";
 import { FailedDirectories } from "./failed_directories.ts";
+import { renewCopyMarks } from "./identity/copy_marks.ts";
 import { IncarnationMarks } from "./incarnation_marks.ts";
 import { Lifecycle, type LifecycleOptions } from "./lifecycle.ts";
 import { MetadataFeed } from "./metadata_feed.ts";
@@ -98,6 +99,8 @@ export class Broker {
   #unreadBytes = 0;
   #quorumEpoch = -1;
   #isServing = false;
+  /** Checkpoints were written since the copy marks were renewed. */
+  #hasChangedFiles = false;
 
   constructor(options: BrokerOptions) {
     this.#options = options;
@@ -105,7 +108,10 @@ export class Broker {
     this.#checkpoints = new CheckpointFiles({
       directories,
       files,
-      gather: () => Promise.all(reactors.map((reactor) => reactor.checkpoints())),
+      gather: () => {
+        this.#hasChangedFiles = true;
+        return Promise.all(reactors.map((reactor) => reactor.checkpoints()));
+      },
       marks: () => Promise.all(reactors.map((reactor) => reactor.checkpointMark())),
     });
     this.#marks = new IncarnationMarks(options);
@@ -191,6 +197,11 @@ export class Broker {
     if (!checksAccess) warnOfIdleAcls(this.image, logger);
     for (const directory of directories) await this.#moveStrays(directory);
     const usable = directories.filter((directory) => !isOffline(directory));
+    for (const { path, copy } of usable) {
+      if (copy?.brokerEpoch !== -1) continue;
+      logger.warn(`Log directory "${path}" is a copy of a node that had not shut down cleanly`);
+    }
+    await this.#renewCopyMarks();
     const leftovers = await leftoversIn(files, usable);
     await Promise.all(reactors.map((reactor) => reactor.listen(places)));
     this.#isServing = true;
@@ -216,6 +227,7 @@ export class Broker {
     const { brokerEpoch } = this;
     for (const [i, directory] of directories.entries()) {
       if (!isInOrder(directory)) continue;
+      await renewCopyMarks([directory], { files, logger, stoppedEpoch: brokerEpoch });
       await writeCleanShutdown(files, directory.path, { brokerEpoch });
       const lines = closed.map((one) => one[i]).join("");
       await writeClosedLogs(files, directory.path, { brokerEpoch, lines });
@@ -251,6 +263,13 @@ export class Broker {
     }
   }
 
+  #renewCopyMarks(): Promise<void> {
+    const { directories, files, logger } = this.#options;
+    this.#hasChangedFiles = false;
+    const usable = directories.filter((directory) => !isOffline(directory));
+    return renewCopyMarks(usable, { files, logger });
+  }
+
   #removeLeftovers(paths: readonly string[]): Promise<void> {
     const { files, clock, deleteDelayMs: delayMs, logger } = this.#options;
     const { signal } = this.#stopping;
@@ -265,6 +284,7 @@ export class Broker {
       try {
         await sleep(clock, checkpointMs, signal);
         await this.#checkpoints.writeChanges();
+        if (this.#hasChangedFiles) await this.#renewCopyMarks();
       } catch (error) {
         if (signal.aborted) return;
         logger.error({ err: error }, `Cannot write checkpoints: ${reason(error)}`);

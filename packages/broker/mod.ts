@@ -12,6 +12,7 @@ export {
   type ToldReactor,
 } from "./figures/reactor_figures.ts";
 export { TRAFFIC, type TrafficName } from "./figures/traffic.ts";
+export { renewCopyMarks } from "./identity/copy_marks.ts";
 export * from "./lifecycle.ts";
 export {
   allOffline,

@@ -3,7 +3,7 @@
 // run on threads of their own or all on one (`one_thread.ts`).
 
 import type { Found } from "@odradek/base/texts/references.mjs";
-import { type Broker, forgetAllFound } from "@odradek/broker";
+import { type Broker, forgetAllFound, renewCopyMarks } from "@odradek/broker";
 import { writeCleanShutdown } from "@odradek/log/directories/mod";
 import type { LookUp } from "@odradek/metadata/configs/mod";
 import { RareLines } from "@odradek/network";
@@ -31,7 +31,13 @@ export function composeNode<Threads extends NodeThreads>(
     node,
     prepared: { opened },
     ports: { files },
+    logger,
   } = options;
+  const { directory } = opened.metadata;
+  // The broker renews the marks of its log directories.
+  const isShared = node.roles.broker && opened.logs.some(({ path }) => path === directory.path);
+  const renewMark = (): Promise<void> =>
+    renewCopyMarks(isShared ? [] : [directory], { files, logger });
   let broker: Broker | undefined;
   const threads = options.begin({
     // `broker` is set by then: partitions are opened after it has registered.
@@ -49,14 +55,16 @@ export function composeNode<Threads extends NodeThreads>(
     start: async () => {
       await threads.quorum.start();
       await broker?.start();
+      await renewMark();
       opened.logs.forEach(forgetAllFound);
     },
     stop: async () => {
       await broker?.stop();
       await threads.quorum.stop();
+      await renewMark();
       // A broker reports that itself.
       if (broker !== undefined) return;
-      await writeCleanShutdown(files, opened.metadata.directory.path, { brokerEpoch: -1 });
+      await writeCleanShutdown(files, directory.path, { brokerEpoch: -1 });
     },
   };
 }

@@ -5,12 +5,14 @@ import { Fault, type FileLock, type Files, METADATA_TOPIC } from "@odradek/base"
 import { type LogDirectory, online } from "@odradek/broker";
 import {
   type CleanShutdown,
+  type LastIncarnation,
   lockDirectory,
   markedIncarnation,
   markIncarnation,
   parsePartitionDirectory,
   readCheckpoints,
   readClosedLogs,
+  readCopyMark,
   readIdentity,
   takeCleanShutdown,
 } from "@odradek/log/directories/mod";
@@ -19,7 +21,12 @@ import type { FormattedDirectory } from "./formatting/format.ts";
 export interface OpenedDirectories {
   readonly logs: readonly LogDirectory[];
   /** The directory of the metadata log. */
-  readonly metadata: { readonly directory: FormattedDirectory; readonly wasClean: boolean };
+  readonly metadata: {
+    readonly directory: FormattedDirectory;
+    readonly wasClean: boolean;
+    /** It was copied or restored, so it may lack votes and records of a later run. */
+    readonly isCopy: boolean;
+  };
   /** Broker epoch of the last registration, if all later writes are preserved; otherwise -1. */
   readonly previousBrokerEpoch: number;
 }
@@ -114,21 +121,39 @@ export async function openDirectories(
   const epochs = new Set<number>();
   for (const directory of formatted) {
     const { path, directoryId: id } = directory;
-    const clean = await takeCleanShutdown(files, path);
-    const wasClean = clean !== undefined;
-    if (path === metadataLogDir) metadata = { directory, wasClean };
+    const { brokerEpoch, wasClean, isCopy } = await takeLastRun(files, path);
+    if (path === metadataLogDir) metadata = { directory, wasClean, isCopy };
     if (!logDirs.includes(path)) continue;
-    const brokerEpoch = await lastIncarnation(files, path, clean);
     epochs.add(brokerEpoch);
     const checkpoints = await readCheckpoints(files, path);
     const closedLogs = await readClosedLogs(files, path, { brokerEpoch, wasClean });
     const replicas = await replicasIn(files, path);
-    logs.push({ path, id, wasClean, checkpoints, closedLogs, offline: online(), replicas });
+    const copy = isCopy ? { brokerEpoch } : undefined;
+    logs.push({ path, id, wasClean, copy, checkpoints, closedLogs, offline: online(), replicas });
   }
   if (metadata === undefined) throw new Fault("configuration", "There is no metadata.log.dir");
   // A new or replaced directory lacks records.
   const [previousBrokerEpoch = -1, ...others] = epochs;
   return { logs, metadata, previousBrokerEpoch: others.length > 0 ? -1 : previousBrokerEpoch };
+}
+
+interface LastRun extends LastIncarnation {
+  readonly isCopy: boolean;
+}
+
+/**
+ * A copy is trusted only if it was taken after a clean shutdown. A live copy that was written over
+ * a stopped node's files has that node's clean shutdown file, but its own copy mark.
+ */
+async function takeLastRun(files: Files, path: string): Promise<LastRun> {
+  const copy = await readCopyMark(files, path);
+  const clean = await takeCleanShutdown(files, path);
+  const brokerEpoch = await lastIncarnation(files, path, clean);
+  const isCopy = copy !== undefined;
+  if (isCopy && copy.stoppedEpoch !== brokerEpoch) {
+    return { brokerEpoch: -1, wasClean: false, isCopy };
+  }
+  return { brokerEpoch, wasClean: clean !== undefined, isCopy };
 }
 
 /** Broker epoch of the last incarnation whose writes are all in the directory; -1: none. */

@@ -1,7 +1,7 @@
 // What log directories say at a start of the incarnation before: the controller believes it.
 
 import type { Uuid } from "@odradek/base";
-import { markIncarnation, writeCleanShutdown } from "@odradek/log";
+import { markIncarnation, renewCopyMark, writeCleanShutdown } from "@odradek/log";
 import { SimulatedLog } from "@odradek/log/testing/simulated_log";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
@@ -21,9 +21,11 @@ interface Before {
   /** Of a stop in order. */
   readonly clean?: Epochs;
   readonly losesPower?: boolean;
+  /** The directories are copies, whose marks have these epochs of a clean shutdown. */
+  readonly copied?: Epochs;
 }
 
-async function machine({ marked = {}, clean = {}, losesPower = false }: Before) {
+async function machine({ marked = {}, clean = {}, copied = {}, losesPower = false }: Before) {
   const log = new SimulatedLog();
   const { settle } = log;
   const settled = settle.bind(log);
@@ -34,6 +36,13 @@ async function machine({ marked = {}, clean = {}, losesPower = false }: Before) 
   }
   for (const [path, brokerEpoch] of Object.entries(clean)) {
     await settled(writeCleanShutdown(log.files, path, { brokerEpoch }));
+  }
+  for (const [path, stoppedEpoch] of Object.entries(copied)) {
+    await settled(renewCopyMark(log.files, path, stoppedEpoch));
+    const mark = `${path}/.odradek_copy_mark`;
+    const content = await settled(log.files.readWhole(mark));
+    await settled(log.files.remove(mark));
+    await settled(log.files.writeWhole(mark, content ?? new Uint8Array()));
   }
   log.crash({ losesPower });
   return log;
@@ -59,6 +68,10 @@ const TABLE: readonly (readonly [what: string, before: Before, epoch: number])[]
   ["a stop in order, where a directory is new", { clean: { "/b": 7 } }, -1],
   ["a kill, where a directory was away", { marked: { "/a": 9, "/b": 7 } }, -1],
   ["a stop in order of a node that told no epoch", { clean: both(-1) }, -1],
+  ["a restore of a live copy", { marked: both(7), copied: both(-1) }, -1],
+  ["a live copy over a stopped node", { marked: both(7), clean: both(7), copied: both(-1) }, -1],
+  ["a move of a stopped node", { marked: both(7), clean: both(7), copied: both(7) }, 7],
+  ["a move of a stopped node, and a killed start", { marked: both(7), copied: both(7) }, 7],
 ];
 
 for (const [what, before, epoch] of TABLE) {

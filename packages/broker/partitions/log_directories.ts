@@ -16,6 +16,11 @@ export interface LogDirectory {
   readonly id: Uuid;
   /** Whether the last stop closed all logs in it. */
   readonly wasClean: boolean;
+  /**
+   * Present if the directory is a copy. It is complete up to the clean shutdown of `brokerEpoch`,
+   * or, with -1, it was copied at some other time.
+   */
+  readonly copy?: { readonly brokerEpoch: number } | undefined;
   /** The checkpoints of replicas that are not open yet. */
   readonly checkpoints: Checkpoints;
   /** What the last stop has noted of the logs that are not open yet. */

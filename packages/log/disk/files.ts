@@ -14,7 +14,7 @@ import {
 import { atMost } from "../native/at_most.ts";
 import { type Kernel, kernel } from "../native/kernel.ts";
 import { tryLock } from "../native/lock.ts";
-import { mountOf } from "../native/mount.ts";
+import { birthTimeOf, mountOf } from "../native/mount.ts";
 import { syncWhole } from "../native/sync.ts";
 import { type DiskContext, DiskFile } from "./data_file.ts";
 import { DescriptorPool } from "./descriptors.ts";
@@ -96,6 +96,7 @@ export function diskFiles(options: DiskOptions): Files {
       return text?.trim() || undefined;
     },
     mountOf: async (path) => mountOf(path),
+    fileId: (path) => onDiskAsync("find", path, () => fileId(path)),
     lock: async (path) => lockFile(path),
   };
 }
@@ -111,6 +112,12 @@ export function diskContext(options: DiskOptions): DiskContext {
     kernel: options.kernel ?? kernel,
     mayWait: false,
   };
+}
+
+async function fileId(path: string): Promise<string> {
+  const { ino, birthtimeNs } = await stat(path, { bigint: true });
+  // On Linux without statx, Node reports the change time as the birth time.
+  return `${ino}:${process.platform === "linux" ? birthTimeOf(path) : birthtimeNs}`;
 }
 
 async function space(path: string): Promise<DiskSpace> {

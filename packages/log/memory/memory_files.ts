@@ -54,6 +54,8 @@ export function memoryFiles(clock: Pick<Clock, "now">): Files {
     // What is written stays until the process ends.
     bootId: async () => "memory",
     mountOf: async () => MOUNT,
+    // Nothing can copy these files.
+    fileId: async () => "memory",
     lock: async (path): Promise<FileLock> => {
       if (locks.has(path)) throw new Fault("in use", `Cannot lock "${path}"`);
       locks.add(path);

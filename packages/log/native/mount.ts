@@ -1,5 +1,5 @@
-// The mount under which a path lies. Node tells its device, which a volume that was taken away and
-// came back may have again; Linux tells more by statx.
+// What statx reports and Node does not: the unique id of a mount, since a volume that was detached
+// may come back with the same device number, and whether a file has a real birth time.
 
 import { readlinkSync } from "node:fs";
 import koffi from "koffi";
@@ -7,9 +7,11 @@ import type { Mount } from "@odradek/base";
 
 /** Ids that are never given twice, since Linux 6.8. */
 const STATX_MNT_ID_UNIQUE = 0x4000;
+const STATX_BTIME = 0x800;
 const STATX_BYTES = 256;
 /** Within `struct statx`. */
 const [MASK_AT, DEVICE_MAJOR_AT, DEVICE_MINOR_AT, MOUNT_ID_AT] = [0, 0x88, 0x8c, 0x90];
+const [BIRTH_SECONDS_AT, BIRTH_NANOS_AT] = [0x50, 0x58];
 const AT_FDCWD = -100;
 
 const statx = process.platform === "linux" ? find() : undefined;
@@ -26,6 +28,16 @@ export function mountOf(path: string): Mount | undefined {
     namespace: readlinkSync("/proc/self/ns/mnt"),
     id: hasId ? String(found.getBigUint64(MOUNT_ID_AT, true)) : "",
   };
+}
+
+/** Birth time in ns since 1970; 0 if the kernel or the file system does not provide it. */
+export function birthTimeOf(path: string): bigint {
+  const bytes = new Uint8Array(STATX_BYTES);
+  if (statx?.(AT_FDCWD, path, 0, STATX_BTIME, bytes) !== 0) return 0n;
+  const found = new DataView(bytes.buffer);
+  if ((found.getUint32(MASK_AT, true) & STATX_BTIME) === 0) return 0n;
+  const nanos = BigInt(found.getUint32(BIRTH_NANOS_AT, true));
+  return found.getBigInt64(BIRTH_SECONDS_AT, true) * 1_000_000_000n + nanos;
 }
 
 function find(): ((...args: unknown[]) => number) | undefined {

@@ -31,6 +31,8 @@ export class SimulatedDisk {
   readonly #locks = new Map<string, MountedFiles>();
   #mounted: MountedFiles | undefined;
   #powerLosses = 0;
+  readonly #fileIds = new WeakMap<FileNode, string>();
+  #fileIdCount = 0;
   /** Makes writes fail by which a file would grow. */
   isFull = false;
   /** Ms that every operation may take, but write and view. */
@@ -113,6 +115,13 @@ export class SimulatedDisk {
     if (mounted !== this.#mounted) {
       throw new Fault("disk", "Cannot use the files of a dead process");
     }
+  }
+
+  /** A file keeps its id for as long as it is the same object, so a copy has another one. */
+  idOf(file: FileNode): string {
+    const id = this.#fileIds.get(file) ?? `${++this.#fileIdCount}:${this.now()}`;
+    this.#fileIds.set(file, id);
+    return id;
   }
 
   now(): number {
@@ -230,6 +239,11 @@ class MountedFiles implements Files {
   async mountOf(): Promise<Mount> {
     await this.disk.delay(this);
     return this.disk.mountedBy;
+  }
+
+  async fileId(path: string): Promise<string> {
+    await this.disk.delay(this);
+    return this.disk.idOf(this.disk.tree.file(path, "find"));
   }
 
   async lock(path: string): Promise<FileLock> {

@@ -31,6 +31,7 @@ export function watchedFiles(files: Files, watch: Watcher): Files {
     syncDirectory: (path) => watched("syncDirectory", path, () => files.syncDirectory(path)),
     bootId: () => files.bootId(),
     mountOf: (path) => files.mountOf(path),
+    fileId: (path) => files.fileId(path),
     lock: (path) => watched("lock", path, () => files.lock(path)),
   };
 }
