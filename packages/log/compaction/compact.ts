@@ -44,7 +44,10 @@ export async function compact(
   range: CompactionRange,
   { jobs, signal, share }: CompactContext,
 ): Promise<boolean> {
-  const sources = core.segments.filter(({ baseOffset }) => baseOffset < range.upTo);
+  // Recovery does not check segments below the log start offset, so they may be torn.
+  const sources = core.segments
+    .slice(core.list.indexOf(core.startOffset))
+    .filter(({ baseOffset }) => baseOffset < range.upTo);
   const sizes = sources.map(({ sizeBytes }) => sizeBytes);
   const isStale = (): boolean =>
     sources.some((segment, i) => segment.isGone || segment.sizeBytes !== sizes[i]);
