@@ -5,7 +5,8 @@
 // 2. At the start the new topic's replica is found, and beside it the old one's log start.
 // 3. The new log ends below that start: all of its records would go.
 //
-// So a replica that is made waits until the files do not speak of its name.
+// So a replica that is made waits until the files do not speak of its name. Likewise, a log that
+// has become shorter accepts no append until the files have no offset above its new end.
 
 import { Fault, type Files, type Uuid } from "@odradek/base";
 import { type CheckpointLines, linesOf, writeCheckpoints } from "@odradek/log/directories/mod";
@@ -16,6 +17,8 @@ import { isOffline, type LogDirectory, takeOffline } from "./partitions/log_dire
 export interface CheckpointEntry {
   readonly directory: Uuid;
   readonly key: string;
+  /** For `forget`: lower the replica's offsets to this one instead of removing them. */
+  readonly above?: number;
 }
 
 export interface CheckpointFilesOptions {
@@ -25,6 +28,12 @@ export interface CheckpointFilesOptions {
   readonly gather: () => Promise<readonly (readonly CheckpointLines[])[]>;
   /** Of each reactor: a number that is another one when it would say something else. */
   readonly marks: () => Promise<readonly number[]>;
+}
+
+interface Lowering {
+  /** The new end offsets, by `CheckpointEntry.key`. */
+  readonly limits: Map<string, number>;
+  readonly done: Promise<void>;
 }
 
 /** They are written together: as often as the shortest interval says. One of 0 says nothing. */
@@ -47,6 +56,8 @@ export class CheckpointFiles {
   #gathering: Promise<unknown> = Promise.resolve();
   /** The last round that was asked for. */
   #round: Promise<void> = Promise.resolve();
+  /** By directory: the round that will lower offsets and has not started yet. */
+  readonly #lowerings = new Map<Uuid, Lowering>();
 
   constructor(options: CheckpointFilesOptions) {
     this.#options = options;
@@ -72,10 +83,41 @@ export class CheckpointFiles {
     });
   }
 
-  /** Resolves when the files do not speak of a replica: at once, if they never did. */
+  /**
+   * Resolves when the files have no offset of a replica, or none above `entry.above`. Writes
+   * nothing if that is so already. Rejects as `write`.
+   */
   async forget(entry: CheckpointEntry): Promise<void> {
     await this.#gathering;
-    if (this.#speaksOf(entry)) await this.#next(() => this.#writeUnlessForgotten(entry));
+    if (!this.#speaksOf(entry)) return;
+    if (entry.above === undefined) await this.#next(() => this.#writeUnlessForgotten(entry));
+    else await this.#lower(entry, entry.above);
+  }
+
+  /** A leader change truncates many logs at once, so they share a round. */
+  #lower({ directory, key }: CheckpointEntry, endOffset: number): Promise<void> {
+    let lowering = this.#lowerings.get(directory);
+    if (lowering === undefined) {
+      const limits = new Map<string, number>();
+      lowering = { limits, done: this.#next(() => this.#writeLowered(directory, limits)) };
+      this.#lowerings.set(directory, lowering);
+    }
+    lowering.limits.set(key, Math.min(endOffset, lowering.limits.get(key) ?? endOffset));
+    return lowering.done;
+  }
+
+  /** Edits the last lines, because newly gathered ones would omit logs that are not open. */
+  async #writeLowered(id: Uuid, limits: ReadonlyMap<string, number>): Promise<void> {
+    this.#lowerings.delete(id);
+    const directory = this.#options.directories.find((one) => one.id === id) as LogDirectory;
+    if (isOffline(directory)) {
+      throw new Fault("disk", `Cannot write checkpoints: "${directory.path}" is offline`);
+    }
+    const written = this.#written.get(id) ?? [];
+    const checkpoints = lowered(written[0] as CheckpointLines, limits);
+    this.#marks = undefined;
+    this.#written.set(id, [checkpoints, ...written]);
+    await this.#writeDirectory(directory, checkpoints);
   }
 
   #next(round: () => Promise<void>): Promise<void> {
@@ -91,23 +133,26 @@ export class CheckpointFiles {
     await this.#writeAll(entry);
   }
 
-  #speaksOf({ directory, key }: CheckpointEntry): boolean {
-    return this.#written.get(directory)?.some((lines) => hasLineOf(lines, key)) === true;
+  #speaksOf({ directory, key, above = Number.NEGATIVE_INFINITY }: CheckpointEntry): boolean {
+    return this.#written.get(directory)?.some((lines) => highestOf(lines, key) > above) === true;
   }
 
   async #writeAll(without: CheckpointEntry | undefined): Promise<void> {
-    const { files } = this.#options;
     const gathered = this.#gather(without);
     this.#gathering = gathered.then(() => undefined, () => undefined);
     for (const { directory, checkpoints } of await gathered) {
-      try {
-        await writeCheckpoints(files, directory.path, checkpoints);
-      } catch (error) {
-        if (error instanceof Fault && error.kind === "disk") takeOffline(directory);
-        throw error;
-      }
-      this.#written.set(directory.id, [checkpoints]);
+      await this.#writeDirectory(directory, checkpoints);
     }
+  }
+
+  async #writeDirectory(directory: LogDirectory, checkpoints: CheckpointLines): Promise<void> {
+    try {
+      await writeCheckpoints(this.#options.files, directory.path, checkpoints);
+    } catch (error) {
+      if (error instanceof Fault && error.kind === "disk") takeOffline(directory);
+      throw error;
+    }
+    this.#written.set(directory.id, [checkpoints]);
   }
 
   /** What is to be written now. From here on the files may speak of it. */
@@ -127,11 +172,30 @@ export class CheckpointFiles {
 
 const NAMES = ["recoveryPoints", "logStarts", "highWatermarks", "compactedTo"] as const;
 
-function hasLineOf(lines: CheckpointLines, key: string): boolean {
-  return NAMES.some((name) => {
-    const text = lines[name];
-    return text.startsWith(`${key} `) || text.includes(`\n${key} `);
-  });
+/** The highest offset that any file has for a replica; -Infinity if none has a line for it. */
+function highestOf(lines: CheckpointLines, key: string): number {
+  return Math.max(...NAMES.map((name) => offsetIn(lines[name], key)));
+}
+
+function offsetIn(text: string, key: string): number {
+  const isFirst = text.startsWith(`${key} `);
+  const start = isFirst ? 0 : text.indexOf(`\n${key} `) + 1;
+  if (!isFirst && start === 0) return Number.NEGATIVE_INFINITY;
+  return Number(text.slice(start + key.length + 1, text.indexOf("\n", start)));
+}
+
+function lowered(lines: CheckpointLines, limits: ReadonlyMap<string, number>): CheckpointLines {
+  const lower = (text: string): string =>
+    text.replace(/^(.+) (\d+)$/gm, (line, key: string, offset: string) => {
+      const limit = limits.get(key);
+      return limit !== undefined && Number(offset) > limit ? `${key} ${limit}` : line;
+    });
+  return {
+    recoveryPoints: lower(lines.recoveryPoints),
+    logStarts: lower(lines.logStarts),
+    highWatermarks: lower(lines.highWatermarks),
+    compactedTo: lower(lines.compactedTo),
+  };
 }
 
 function merged(parts: readonly CheckpointLines[], without: string | undefined): CheckpointLines {

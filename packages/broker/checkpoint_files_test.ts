@@ -118,6 +118,25 @@ test("CheckpointFiles.forget waits for what reactors are telling", async () => {
   assert.not((await read()).logStarts.has(KEY));
 });
 
+test("CheckpointFiles.forget lowers offsets, and keeps those of unopened logs", async () => {
+  const { told, settle, written, entry, read } = await bench({
+    checkpoints: checkpoints({ "a 0": 900, [KEY]: 700, "b 0": 800, "c 0": 5 }),
+  });
+  const keys = [KEY, "b 0", "c 0"];
+  await settle(Promise.all(keys.map((key) => written.forget({ ...entry, key, above: 20 }))));
+  assert.equal(await read(), checkpoints({ "a 0": 900, [KEY]: 20, "b 0": 20, "c 0": 5 }));
+  assert.is(told.rounds, 0);
+});
+
+test("CheckpointFiles.forget lowers what a round in progress has gathered", async () => {
+  const { told, settle, written, entry, read } = await bench();
+  told.parts = [lines({ [KEY]: 700 })];
+  const writing = written.write();
+  while (told.rounds === 0) await Promise.resolve();
+  await settle(Promise.all([writing, written.forget({ ...entry, above: 20 })]));
+  assert.equal(await read(), checkpoints({ [KEY]: 20 }));
+});
+
 test("checkpointIntervalMs is the shortest of the three intervals that are set", () => {
   const of = (keys: Readonly<Record<string, string>>) => checkpointIntervalMs(configOf(keys));
   const flush = "log.flush.offset.checkpoint.interval.ms";

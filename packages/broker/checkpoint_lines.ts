@@ -5,9 +5,11 @@ import { type CheckpointLines, offsetLine } from "@odradek/log";
 import type { Partition } from "./partitions/partition.ts";
 import { Slices } from "./slices.ts";
 
+type Checkpointed = Pick<Partition, "topic" | "partition" | "log" | "highWatermark">;
+
 /** `partitions`: those in one log directory. Thousands are read a few at a time. */
 export async function checkpointLines(
-  partitions: Iterable<Partition>,
+  partitions: Iterable<Checkpointed>,
   clock: Clock,
 ): Promise<CheckpointLines> {
   const slices = new Slices(clock, new AbortController().signal);
@@ -15,7 +17,8 @@ export async function checkpointLines(
   for (const { topic, partition, log, highWatermark } of partitions) {
     const line = (offset: number): string => offsetLine(topic, partition, offset);
     recoveryPoints += line(log.recoveryPoint);
-    highWatermarks += line(highWatermark);
+    // During a truncation the high watermark can be above the new end offset.
+    highWatermarks += line(Math.min(highWatermark, log.endOffset));
     if (log.compactedTo !== undefined) compactedTo += line(log.compactedTo);
     if (log.startOffset > (log.segments[0]?.baseOffset ?? 0)) logStarts += line(log.startOffset);
     if (slices.isOverAfterStep) await slices.pause();

@@ -32,6 +32,13 @@ export interface LogConfig extends RollConfig {
   readonly deleteDelayMs: number;
 }
 
+/**
+ * Resolves when no checkpoint on disk has an offset above `endOffset` for the log. Otherwise, after
+ * a crash, the old recovery point would exempt new records at the same offsets from recovery, and
+ * the old high watermark, log start offset and cleaner offset would apply to them.
+ */
+export type LowerCheckpoints = (endOffset: number) => Promise<void>;
+
 /** The state from which a log is constructed. `openLog` reads it from disk. */
 export interface LogState {
   readonly directory: string;
@@ -50,6 +57,8 @@ export interface LogState {
   readonly compactedTo: number | undefined;
   /** Whether the log was closed cleanly and is unchanged since. */
   readonly isAsClosed: boolean;
+  /** Undefined: the log has no checkpoints. */
+  readonly lowerCheckpoints: LowerCheckpoints | undefined;
 }
 
 export class LogCore {
@@ -59,6 +68,7 @@ export class LogCore {
   readonly list: SegmentList;
   readonly epochs: LeaderEpochs;
   readonly durability: Durability;
+  readonly lowerCheckpoints: LowerCheckpoints | undefined;
   #producers: ProducerStates | undefined;
   config: LogConfig;
   /** The offset at which the last round of compaction ended; undefined: there was none. */
@@ -84,6 +94,7 @@ export class LogCore {
     this.#endOffset = state.endOffset;
     this.compactedTo = state.compactedTo;
     this.isAsClosed = state.isAsClosed;
+    this.lowerCheckpoints = state.lowerCheckpoints;
     this.files = files;
     this.clock = clock;
     this.durability = new Durability(this, state.recoveryPoint);

@@ -6,6 +6,7 @@
 // 3. Whole segments go, and the one that holds the new end is cut at a batch: the file waits for
 //    its readers, at most a second, and destroys the connections of those that are left.
 // 4. Indexes, leader epochs, producers and the recovery point follow.
+// 5. The checkpoint files are lowered to the new end. If that fails, the log has failed.
 
 import type { LogCore } from "./core.ts";
 import { loadProducers } from "./producers/load.ts";
@@ -39,6 +40,7 @@ export async function truncateTo(core: LogCore, offset: number): Promise<void> {
       logStartOffset: core.startOffset,
       offset: endOffset,
     });
+    await core.lowerCheckpoints?.(endOffset);
   });
 }
 
@@ -55,6 +57,7 @@ export async function truncateFully(core: LogCore, offset: number): Promise<void
     durability.cutTo(offset);
     await forget(core, Number.NEGATIVE_INFINITY);
     core.producers = new ProducerStates();
+    await core.lowerCheckpoints?.(offset);
   });
 }
 

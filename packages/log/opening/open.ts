@@ -2,6 +2,7 @@
 // directory has found.
 
 import type { Clock, Files, Jobs, Uuid } from "@odradek/base";
+import type { LowerCheckpoints } from "../core.ts";
 import { LeaderEpochs } from "../epochs.ts";
 import { type LogConfig, PartitionLog } from "../log.ts";
 import { emptySegment, makeDirectory } from "./making.ts";
@@ -24,6 +25,9 @@ export interface OpenRequest {
   readonly recoveryPoint: number;
   readonly logStartOffset: number;
   readonly compactedTo?: number | undefined;
+  readonly highWatermark?: number | undefined;
+  /** Called before the next append whenever the log has become shorter. */
+  readonly lowerCheckpoints?: LowerCheckpoints;
   /** If the directory is another topic's, a survey says no more than that. */
   readonly topicId?: Uuid;
   /** Whoever gives a survey has it from `closedLog`. */
@@ -112,6 +116,11 @@ export async function openLog(
     segments.push(await openSegment(files, directory, { baseOffset: logStartOffset, createdMs }));
   }
   const endOffset = found?.endOffset ?? logStartOffset;
+  const { recoveryPoint, highWatermark = 0, lowerCheckpoints } = request;
+  // Recovery has cut the log, or the process died between a truncation and its checkpoint.
+  if (Math.max(recoveryPoint, highWatermark, compactedTo ?? 0) > endOffset) {
+    await lowerCheckpoints?.(endOffset);
+  }
   const known = found?.producers ?? [];
   const producers = known.length === 0 ? undefined : new ProducerStates(known);
   producers?.expire(clock.now(), config.producerIdleMsMax);
@@ -127,9 +136,10 @@ export async function openLog(
       endOffset,
       recoveryPoint: request.wasClean || isAsClosed
         ? endOffset
-        : Math.min(request.recoveryPoint, endOffset),
-      compactedTo,
+        : Math.min(recoveryPoint, endOffset),
+      compactedTo: compactedTo && Math.min(compactedTo, endOffset),
       isAsClosed,
+      lowerCheckpoints,
     },
     files,
     clock,

@@ -33,7 +33,7 @@ export interface PlacedReplica {
 export interface ReplicaDisk {
   readonly context: OpenContext;
   readonly random: Random;
-  /** Removes a name from all checkpoint files: see `CheckpointFiles`. */
+  /** As `CheckpointFiles.forget`. */
   readonly forget: (entry: CheckpointEntry) => Promise<void>;
   /** Resolves when all reactors have dropped their deleted replicas: see `Drops`. */
   readonly untilDropped: () => Promise<void>;
@@ -50,12 +50,14 @@ export async function openReplicaLog(
   const name = partitionDirectoryName({ topic: topic.name, partition });
   const directory = `${path}/${name}`;
   const key = offsetsKey(topic.name, partition);
-  const request = { directory, config, wasClean, topicId: topic.id, isOneOfMany };
+  const lowerCheckpoints = checkpointLowering(forget, place.id, key);
+  const request = { directory, config, wasClean, topicId: topic.id, isOneOfMany, lowerCheckpoints };
   const kept = {
     ...request,
     recoveryPoint: checkpoints.recoveryPoints.get(key) ?? 0,
     logStartOffset: checkpoints.logStarts.get(key) ?? 0,
     compactedTo: checkpoints.compactedTo.get(key),
+    highWatermark: checkpoints.highWatermarks.get(key),
   };
   const isOwn = (one: Survey): boolean => (one.topicId ?? topic.id) === topic.id;
   const closed = replicas.has(name) ? closedLog(context.files, directory, closedLogs) : undefined;
@@ -77,6 +79,15 @@ export async function openReplicaLog(
   const log = await openLog({ ...kept, isAsClosed }, context, survey);
   if (survey?.topicId === undefined) await writeTopicId(context.files, directory, topic.id);
   return log;
+}
+
+/** A separate function, so that the closure that each log keeps retains only these three values. */
+function checkpointLowering(
+  forget: ReplicaDisk["forget"],
+  directory: Uuid,
+  key: string,
+): (endOffset: number) => Promise<void> {
+  return (above) => forget({ directory, key, above });
 }
 
 /** Renames the directory of a replica, so that its name says why. Returns the new path. */
