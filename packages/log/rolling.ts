@@ -2,6 +2,7 @@
 // of the appends that follow.
 
 import type { LogCore } from "./core.ts";
+import { removeRollMarks, type RollMark, writeRollMark } from "./opening/roll_marks.ts";
 import { writeSnapshot } from "./producers/snapshot_files.ts";
 import type { Segment } from "./segments/segment.ts";
 import { openSegment, removeSegmentFiles } from "./segments/segment_files.ts";
@@ -15,7 +16,9 @@ export async function roll(core: LogCore, baseOffset: number): Promise<void> {
   // What ends at the recovery point is not looked at again by a start: its indexes must be there.
   if (durability.recoveryPoint >= core.endOffset) await old.syncIndexes();
   await durability.firstNames();
-  list.push(await makeSegment(core, baseOffset));
+  const isUnsynced = old.sizeBytes > 0 && durability.recoveryPoint < core.endOffset;
+  const marks = isUnsynced ? [{ baseOffset: old.baseOffset, sizeBytes: old.sizeBytes }] : [];
+  list.push(await makeSuccessor(core, baseOffset, marks));
   durability.hasNewNames();
   const producers = core.producers.all();
   durability.later(async () => {
@@ -23,7 +26,29 @@ export async function roll(core: LogCore, baseOffset: number): Promise<void> {
     const isThere = baseOffset >= list.startOffset;
     if (isThere) await writeSnapshot(files, directory, { offset: baseOffset, producers });
     await durability.flushTo(Math.min(baseOffset, core.endOffset));
+    await removeRollMarks(files, directory, marks);
   });
+}
+
+/** Writes the roll marks, then creates the next segment. Leaves neither behind if it fails. */
+async function makeSuccessor(
+  core: LogCore,
+  baseOffset: number,
+  marks: readonly RollMark[],
+): Promise<Segment> {
+  const { directory, durability, files } = core;
+  try {
+    for (const mark of marks) await writeRollMark(files, directory, mark);
+    // Other logs do not wait for the disk: recovery also detects their lost writes by the gap.
+    const mayHaveGaps = core.config.compaction !== undefined || core.compactedTo !== undefined;
+    if (mayHaveGaps && marks.length > 0) await files.syncDirectory(directory);
+    return await makeSegment(core, baseOffset);
+  } catch (error) {
+    await removeRollMarks(files, directory, marks).catch((left: unknown) => {
+      throw durability.fail(left);
+    });
+    throw error;
+  }
 }
 
 /** Nothing is left of one that could not be made: the next may begin at another offset. */

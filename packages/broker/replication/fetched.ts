@@ -77,13 +77,16 @@ async function startWithin(log: PartitionLog, [first]: readonly Batch[]): Promis
 }
 
 /** Appends batches that need a new segment or another log start first. */
-async function appendAll(
+export async function appendAll(
   log: PartitionLog,
   batches: readonly Batch[],
   mayGoOn: () => boolean,
 ): Promise<void> {
   await startWithin(log, batches);
   for (const batch of batches) {
+    // A gap in the leader's log goes inside the new segment if it fits. Between segments, recovery
+    // would take it for a lost write if the topic is no longer compacted.
+    if (log.mustRoll([batch])) await log.roll();
     if (log.mustRoll([batch])) await log.roll(batch.baseOffset);
     // This broker may have become the leader meanwhile.
     if (!mayGoOn()) return;

@@ -11,6 +11,7 @@ import { loadEpochs } from "../epoch_file.ts";
 import { loadProducers } from "../producers/load.ts";
 import type { ProducerState } from "../producers/producer_state.ts";
 import { ProducerStates, replay } from "../producers/producers.ts";
+import { rollMarksAmong } from "./roll_marks.ts";
 import { scan } from "../segments/scan.ts";
 import { segmentFileName, type SegmentSuffix } from "../segments/parts.ts";
 import { removeSegmentFiles, segmentOffsetsAmong } from "../segments/segment_files.ts";
@@ -24,7 +25,7 @@ export interface RecoveryRequest {
   readonly recoveryPoint: number;
   readonly logStartOffset: number;
   readonly indexIntervalBytes: number;
-  /** Compaction may have left gaps between segments; else one is a write that was lost. */
+  /** Whether compaction may have left gaps between segments. If so, see `roll_marks.ts`. */
   readonly mayHaveGaps: boolean;
   /** What lies in the directory. */
   readonly entries: readonly DirectoryEntry[];
@@ -56,12 +57,16 @@ class Recovery {
   /** Between segments: what compaction leaves, and not a write that was lost. */
   #mayHaveGaps: boolean;
   #bytesTruncated = 0;
+  /** By base offset: the sizes of the segments that had rolled and were not synced yet. */
+  readonly #marks: ReadonlyMap<number, number>;
 
   constructor(request: RecoveryRequest, files: Files) {
     this.#request = request;
     this.#files = files;
     this.#endOffset = request.logStartOffset;
     this.#mayHaveGaps = request.mayHaveGaps;
+    const marks = rollMarksAmong(request.entries);
+    this.#marks = new Map(marks.map(({ baseOffset, sizeBytes }) => [baseOffset, sizeBytes]));
   }
 
   async run(): Promise<Recovered> {
@@ -128,7 +133,13 @@ class Recovery {
         validBytes = position + batch.bytes.length;
       }
       await this.#writeIndexes(baseOffset, index);
-      if (validBytes === file.size) return true;
+      const mark = this.#marks.get(baseOffset);
+      if (validBytes === file.size) {
+        if (mark === undefined) return true;
+        // The mark is removed after recovery, and a kill leaves the segment unsynced.
+        await file.sync();
+        return validBytes >= mark;
+      }
       this.#bytesTruncated += file.size - validBytes;
       await file.truncate(validBytes);
       await file.sync();
