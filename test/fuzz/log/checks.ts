@@ -65,6 +65,12 @@ function checkProducers(log: PartitionLog, model: LogModel): void {
     const last = batches.at(-1);
     if (last === undefined || last.firstOffset < model.startOffset) continue;
     const own = log.producers.get(producerId)?.batches.at(-1);
+    // A snapshot rightly remembers a later batch that compaction has removed.
+    const isRemembered = model.history.some((batch) =>
+      batch.producerId === producerId && batch.lastOffset > last.lastOffset &&
+      batch.lastOffset === own?.lastOffset && batch.lastSequence === own.lastSequence
+    );
+    if (isRemembered) continue;
     equal(`the last sequence of ${producerId}`, own?.lastSequence, last.lastSequence);
   }
   // Compaction takes the data first, the marker later: the log may tell of more.
@@ -99,27 +105,17 @@ export async function checkCompacted(world: SimulatedLog, model: LogModel): Prom
   model.batches = after;
 }
 
-/**
- * Where offsets have gaps, nobody can tell one that compaction left from one that a loss of power
- * left in what was not synced: everything below `syncedTo` is there, and nothing else than before.
- */
-export async function checkHoles(
-  world: SimulatedLog,
-  model: LogModel,
-  syncedTo: number,
-): Promise<void> {
-  const after = await stored(world);
-  const was = new Map(model.batches.map((batch) => [batch.baseOffset, batch.bytes]));
-  for (const { baseOffset, bytes } of after) {
-    const same = was.get(baseOffset);
-    if (same === undefined || !Buffer.from(same).equals(bytes)) throw new Error(`At ${baseOffset}`);
+/** After a crash, the files hold exactly the model's batches from the start to the end offset. */
+export async function checkHoles(world: SimulatedLog, model: LogModel): Promise<void> {
+  const after = (await stored(world)).filter(({ lastOffset }) => lastOffset >= model.startOffset);
+  const expected = model.from(model.startOffset);
+  for (const [i, { baseOffset, bytes }] of expected.entries()) {
+    const found = after[i]?.bytes;
+    if (found === undefined || !Buffer.from(found).equals(bytes)) {
+      throw new Error(`The batch at ${baseOffset} is missing or has changed`);
+    }
   }
-  const found = new Set(after.map(({ baseOffset }) => baseOffset));
-  const lost = model.batches.find(({ baseOffset, lastOffset }) =>
-    !found.has(baseOffset) && lastOffset < syncedTo && baseOffset >= model.startOffset
-  );
-  if (lost !== undefined) throw new Error(`The batch at ${lost.baseOffset} was synced`);
-  model.batches = after;
+  equal("the number of batches", after.length, expected.length);
 }
 
 /** From the files: a crash may bring back what lies below the start in the first segment. */

@@ -1,13 +1,16 @@
 // Operations on a log in any order, and crashes between them, against the model: whatever happened,
 // reads, lookups and what is known of producers are what they must be. Repeats exactly for a seed.
+// It takes only steps that a broker takes, and writes checkpoint files with the broker's code.
 
 import { type Lease, type Random, seededRandom } from "@odradek/base";
+import { appendAll } from "@odradek/broker/replication/fetched";
 import type { LogConfig, PartitionLog } from "@odradek/log";
 import { inlineJobs } from "@odradek/base/inline_jobs";
 import { markerBatch } from "@odradek/log/testing/batches";
 import { SimulatedLog, SMALL_COMPACTION, SMALL_LOG } from "@odradek/log/testing/simulated_log";
 import { Batch } from "@odradek/protocol/records/batch";
 import { buildBatch } from "@odradek/protocol/records/builder";
+import { FuzzedCheckpoints } from "./checkpoints.ts";
 import { checkCompacted, checkHoles, checkLog } from "./checks.ts";
 import { LogModel } from "./model.ts";
 
@@ -23,12 +26,6 @@ export async function fuzzLog(options: FuzzOptions): Promise<void> {
   const run = new Run(options);
   await run.open();
   for (let step = 0; step < options.steps; step++) await run.step(step);
-}
-
-interface Checkpoint {
-  readonly recoveryPoint: number;
-  readonly logStartOffset: number;
-  readonly compactedTo: number | undefined;
 }
 
 /** A lease that is held over operations, and what it showed. */
@@ -48,8 +45,7 @@ class Run {
   readonly #model = new LogModel();
   #log!: PartitionLog;
   #held: Held[] = [];
-  /** As the log directory's checkpoint files say. */
-  #checkpoint: Checkpoint = { recoveryPoint: 0, logStartOffset: 0, compactedTo: undefined };
+  #checkpoints!: FuzzedCheckpoints;
   #epoch = 0;
   readonly #sequences = new Map<number, number>();
 
@@ -63,7 +59,7 @@ class Run {
 
   async open(): Promise<void> {
     await this.#world.format();
-    this.#log = await this.#world.open({ config: this.#config() });
+    await this.#start(false);
   }
 
   async step(step: number): Promise<void> {
@@ -95,12 +91,10 @@ class Run {
       [4, "close and open", () => this.#reopen()],
       [4, "kill", () => this.#crash(false)],
       [4, "lose power", () => this.#crash(true)],
-      ...(this.#isCompacted
-        ? [[8, "compact", () => this.#compact()] as const]
-        : [
-          [3, "truncate", () => this.#truncate()] as const,
-          [1, "truncate fully", () => this.#truncateFully()] as const,
-        ]),
+      [3, "truncate", () => this.#truncate()],
+      [1, "truncate fully", () => this.#truncateFully()],
+      [this.#isCompacted ? 8 : 0, "compact", () => this.#compact()],
+      [this.#isCompacted ? 4 : 0, "copy from a compacted leader", () => this.#copyWithGap()],
     ];
     let at = this.#random.below(choices.reduce((sum, [weight]) => sum + weight, 0));
     for (const [weight, name, operate] of choices) {
@@ -151,6 +145,14 @@ class Run {
     }
   }
 
+  async #copyWithGap(): Promise<void> {
+    // Gaps that do not fit into a segment's index lie between segments.
+    const gap = this.#random.below(8) === 0 ? 2 ** 31 : 1 + this.#random.below(20);
+    const batch = this.#nextBatch(this.#log.endOffset + gap);
+    await this.#world.settle(appendAll(this.#log, [batch], () => true));
+    this.#model.append([batch]);
+  }
+
   /** Refused, or taken whole where a new file has room; nothing in between. */
   async #appendToFullDisk(): Promise<void> {
     const { disk } = this.#world;
@@ -173,8 +175,6 @@ class Run {
     const offset = startOffset + this.#random.below(endOffset - startOffset + 2);
     await this.#world.settle(this.#log.truncateTo(offset));
     this.#model.truncateTo(offset);
-    // Whoever truncates says so at once: an old recovery point would vouch for what comes next.
-    await this.#writeCheckpoint();
   }
 
   async #truncateFully(): Promise<void> {
@@ -182,7 +182,6 @@ class Run {
     const offset = this.#log.endOffset + this.#random.below(50);
     await this.#world.settle(this.#log.truncateFully(offset));
     this.#model.truncateFully(offset);
-    await this.#writeCheckpoint();
   }
 
   #deleteRecords(): Promise<void> {
@@ -235,9 +234,7 @@ class Run {
   }
 
   #writeCheckpoint(): Promise<void> {
-    const { recoveryPoint, startOffset: logStartOffset, compactedTo } = this.#log;
-    this.#checkpoint = { recoveryPoint, logStartOffset, compactedTo };
-    return Promise.resolve();
+    return this.#checkpoints.write(this.#log);
   }
 
   async #reopen(): Promise<void> {
@@ -245,36 +242,40 @@ class Run {
     await this.#world.settle(this.#log.close());
     await this.#writeCheckpoint();
     this.#world.crash();
-    await this.#openAgain(true);
+    await this.#start(true);
+    // The files do not record an end offset that a truncation has left in a gap.
+    const { endOffset } = this.#log;
+    if (this.#isCompacted && endOffset >= this.#model.endBelow(this.#model.endOffset)) {
+      this.#model.truncateTo(endOffset);
+    }
   }
 
   async #crash(losesPower: boolean): Promise<void> {
     this.#held = [];
     const { recoveryPoint } = this.#log;
     this.#world.crash({ losesPower });
-    await this.#openAgain(false);
+    await this.#start(false);
     const { startOffset, endOffset } = this.#log;
-    const least = losesPower ? recoveryPoint : this.#model.endOffset;
+    const least = this.#model.endBelow(losesPower ? recoveryPoint : this.#model.endOffset);
     if (endOffset < least) throw new Error(`It ends at ${endOffset}, ${least} was on disk`);
     // What is left may lie below the start: then nothing is.
     if (startOffset === endOffset) this.#model.truncateFully(endOffset);
     else this.#model.truncateTo(endOffset);
     // Records that were deleted may be back; a first segment may be lost as a whole.
     const { startOffset: before } = this.#model;
-    const isBack = startOffset <= before && startOffset >= this.#checkpoint.logStartOffset;
+    const isBack = startOffset <= before && startOffset >= this.#checkpoints.atStart.logStartOffset;
     const isLost = losesPower && recoveryPoint <= before;
     if (!isBack && !isLost && startOffset !== endOffset) {
       throw new Error(`It starts at ${startOffset}`);
     }
     this.#model.startOffset = startOffset;
-    if (losesPower && this.#isCompacted) {
-      await checkHoles(this.#world, this.#model, recoveryPoint);
-    }
+    await checkHoles(this.#world, this.#model);
   }
 
-  async #openAgain(wasClean: boolean): Promise<void> {
+  async #start(wasClean: boolean): Promise<void> {
     const config = this.#config();
-    this.#log = await this.#world.open({ wasClean, config, ...this.#checkpoint });
+    this.#checkpoints = await FuzzedCheckpoints.read(this.#world);
+    this.#log = await this.#world.open({ wasClean, config, ...this.#checkpoints.atStart });
     for (const [producerId] of this.#sequences) {
       const last = this.#log.producers.get(producerId)?.batches.at(-1)?.lastSequence ?? -1;
       this.#sequences.set(producerId, last + 1);
