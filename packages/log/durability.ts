@@ -19,6 +19,15 @@ export interface DurableLog {
 /** What is shared by all logs that have nothing to sync. */
 const NONE: readonly string[] = [];
 
+/**
+ * After a failed sync the page cache may hold records that the disk does not, so the log cannot be
+ * reopened safely. That makes a sync without free space a failure of the disk.
+ */
+function throwLostWrite(error: unknown): never {
+  const isFull = error instanceof Fault && error.kind === "disk full";
+  throw isFull ? new Fault("disk", error.message, { cause: error }) : error;
+}
+
 export class Durability {
   readonly #log: DurableLog;
   #recoveryPoint: number;
@@ -193,10 +202,10 @@ export class Durability {
     for (const segment of unsynced) {
       if (!segment.isGone && await segment.writeTransactions()) this.hasNewNames();
     }
-    await this.syncNames();
+    await this.syncNames().catch(throwLostWrite);
     // What was removed meanwhile needs no sync any more.
     for (const segment of unsynced) {
-      if (!segment.isGone) await segment.sync();
+      if (!segment.isGone) await segment.sync().catch(throwLostWrite);
       if (!segment.isGone) await segment.syncIndexes();
     }
     this.#recoveryPoint = Math.max(this.#recoveryPoint, offset);

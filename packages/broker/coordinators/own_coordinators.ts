@@ -1,7 +1,7 @@
 // The coordinators of this reactor: one for each partition of an internal topic that it leads. They
 // come and go with the leadership.
 
-import { assert, type Clock, idKeyOf, type PartitionRef } from "@odradek/base";
+import { assert, type Clock, type Fault, idKeyOf, type PartitionRef } from "@odradek/base";
 import type { ClusterImage } from "@odradek/metadata";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
 import { Refusal } from "@odradek/protocol/refusal";
@@ -30,6 +30,8 @@ export interface OwnCoordinatorsOptions {
   /** Counts the transactions that coordinators here end. */
   readonly counts?: TransactionCounts;
   readonly warn: (message: string, error: unknown) => void;
+  /** Reports a fault of a coordinator's log. */
+  readonly logFailed?: (partition: Partition, fault: Fault) => void;
 }
 
 export class OwnCoordinators implements CoordinatorService {
@@ -129,7 +131,7 @@ export class OwnCoordinators implements CoordinatorService {
   }
 
   #open({ fold, topic }: CoordinatorKind, partition: Partition): Shard<FoldTypes> {
-    const { clock, warn } = this.#options;
+    const { clock, warn, logFailed } = this.#options;
     const settings = this.#settings.get(topic.name);
     const driver = this.#drivers.get(topic.name);
     const isWhole = settings !== undefined && driver !== undefined;
@@ -142,6 +144,7 @@ export class OwnCoordinators implements CoordinatorService {
       metadata: this.#metadata,
       clock,
       warn,
+      logFailed,
     });
   }
 

@@ -31,6 +31,8 @@ export interface PartitionTotals {
   readonly inSyncExpands: number;
   readonly failedInSyncChanges: number;
   readonly leadershipsBegun: number;
+  readonly offlineReplicas: number;
+  readonly replicaWithdrawals: number;
   readonly waitingFetches: number;
   readonly waitingProduces: number;
   readonly waitingDeletes: number;

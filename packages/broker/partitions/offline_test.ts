@@ -184,7 +184,7 @@ test("a log that ended for another reason than its disk leaves the others alone"
   owned.partitions.checkDirectories();
   assert.equal(owned.directories.map(isOffline), [false, false]);
   assert.is(owned.warnings.length, 1);
-  assert.match(owned.warnings[0] ?? "", /^Partition bad-0 takes no records until the next start: /);
+  assert.match(owned.warnings[0] ?? "", /^Replica bad-0 rejects writes until its log has been /);
   assert.is(refusal(await append(owned, BAD)), "KAFKA_STORAGE_ERROR");
   assert.equal(owned.directories.map(isInOrder), [true, true]);
   await owned.world.settle(owned.partitions.close());
@@ -219,11 +219,10 @@ test("a log that has ended goes to those who are in sync with it, if there are a
     owned.disk.isFailing = false;
     assert.is(refusal(await append(owned, BAD)), "KAFKA_STORAGE_ERROR", "clients look again");
     assert.is(owned.placed.get("bad-0") === LOST_DIRECTORY, isGiven, `${level} ${isr}`);
-    assert.is(owned.find(BAD).isGone, isGiven);
     assert.equal(owned.directories.map(isOffline), [false, false]);
-    assert.is(owned.warnings.length, 1);
-    const [warning = ""] = owned.warnings;
-    assert.is(warning.startsWith("Replica bad-0 is offline until the next start: "), isGiven);
+    assert.is(owned.warnings.length, isGiven ? 2 : 1);
+    const warning = owned.warnings.at(-1) ?? "";
+    assert.is(warning.startsWith("Replica bad-0 is offline and leaves the ISR"), isGiven);
   }
 });
 

@@ -186,6 +186,11 @@ export class Partition {
     this.#core.leave();
   }
 
+  /** Resolves when the writes that have begun have succeeded or failed. */
+  async writesSettled(): Promise<void> {
+    await this.#core.activity.writes.take(() => Promise.resolve());
+  }
+
   /**
    * Refuses an older epoch than the leader's with FENCED_LEADER_EPOCH and a newer one with
    * UNKNOWN_LEADER_EPOCH. Accepts -1, which means that the client does not know the epoch. Refuses

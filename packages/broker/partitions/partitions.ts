@@ -7,11 +7,12 @@ import type { BrokerImage, ClusterImage } from "@odradek/metadata";
 import type { Traffic } from "../figures/traffic.ts";
 import { CheckpointMark } from "./checkpoint_mark.ts";
 import { LogShutdown } from "./closing/log_shutdown.ts";
+import type { OfflineReplicas } from "./offline/offline_replicas.ts";
 import type { Partition } from "./partition.ts";
 import { PartitionTable } from "./partition_table.ts";
 import type { PartitionsOptions } from "./partitions_options.ts";
 import { Reconciler } from "./reconciler.ts";
-import { Failures } from "./upkeep/failures.ts";
+import { type FailedWork, Failures } from "./upkeep/failures.ts";
 
 export class Partitions {
   readonly #table = new PartitionTable();
@@ -20,7 +21,7 @@ export class Partitions {
   readonly #shutdown: LogShutdown;
 
   constructor(options: PartitionsOptions, image: ClusterImage) {
-    const { context, warn, placed, follower } = options;
+    const { context, warn, follower } = options;
     const leave = (partition: Partition): void => {
       partition.leave();
       follower?.follow(partition);
@@ -32,9 +33,13 @@ export class Partitions {
       warn,
       partitionsIn: ({ id }) => this.inDirectory(id),
       leave,
-      image: () => this.#reconciler.image,
-      placed,
+      offline: this.offline,
     });
+  }
+
+  /** Takes single replicas out of service, and reopens them. */
+  get offline(): OfflineReplicas {
+    return this.#reconciler.offline;
   }
 
   get(topicId: Uuid, partition: number): Partition | undefined {
@@ -46,11 +51,11 @@ export class Partitions {
     return this.#table.usable(topicId, partition);
   }
 
-  /** Reports a fault that a request has met. If the disk failed, its log directory goes offline. */
-  failed(partition: Partition, fault: Fault): void {
+  /** Reports a fault. It may take the replica or its whole log directory offline. */
+  failed(partition: Partition, fault: Fault, work: FailedWork = "request"): void {
     const owned = this.get(partition.topicId, partition.partition);
     // A dropped partition has lost its files, which is no fault of the disk.
-    if (owned === partition) this.#failures.met(owned, fault);
+    if (owned === partition) this.#failures.met(owned, fault, work);
   }
 
   /** Stops using the partitions in log directories that went offline, also on another thread. */
@@ -116,7 +121,7 @@ export class Partitions {
 
   /** Closes all logs, so that the next start need not recover them. */
   async close(): Promise<void> {
-    await this.#shutdown.close(this.#table.all());
+    await this.#shutdown.close(await this.offline.close());
   }
 
   /** Returns a line for each log that `close` has closed in a directory, for `writeClosedLogs`. */

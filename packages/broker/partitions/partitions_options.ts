@@ -1,6 +1,6 @@
 // What `Partitions` and the files behind it need from the reactor.
 
-import type { NodeId, Random, Uuid } from "@odradek/base";
+import type { NodeId, PartitionRef, Random, Uuid } from "@odradek/base";
 import type { OpenContext } from "@odradek/log";
 import type { FsyncPolicy, ResolvedConfig } from "@odradek/metadata/configs/mod";
 import type { CheckpointEntry } from "../checkpoint_files.ts";
@@ -29,8 +29,8 @@ export interface PartitionsOptions {
   /** Knows other reactors that have replicas in the same directories. Absent: there are none. */
   readonly drops?: Drops | undefined;
   readonly follower?: PartitionFollower;
-  /** Called when a replica is in another log directory than the metadata says. */
-  readonly placed?: (partition: Partition, directoryId: Uuid) => void;
+  /** Reports the log directory of a replica to the controller. */
+  readonly placed?: (replica: PartitionRef & { readonly topic: string }, directoryId: Uuid) => void;
   /** Answers what leaders and followers ask of the other brokers. Absent: there are none. */
   readonly cluster?: ReplicaCluster;
 }

@@ -2,6 +2,7 @@
 // leads, configures them, and drops those that were deleted or moved away. `Partitions` passes each
 // new image to `apply`, one at a time. Several replicas are opened at once.
 
+import type { PartitionRef } from "@odradek/base";
 import {
   type ClusterImage,
   CONFIG_RESOURCE,
@@ -14,6 +15,8 @@ import {
   type TopicImage,
 } from "@odradek/metadata";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
+import { OfflineReplicas } from "./offline/offline_replicas.ts";
+import type { ReplicaLocation } from "./offline/outage.ts";
 import { atMost, MAKING_MAX, OPENING_MAX } from "./opening/at_most.ts";
 import { Bustle } from "./opening/bustle.ts";
 import { PartitionOpener } from "./opening/partition_opener.ts";
@@ -22,7 +25,7 @@ import type { ReplicaDisk } from "./opening/replica_log.ts";
 import type { Partition } from "./partition.ts";
 import type { PartitionTable } from "./partition_table.ts";
 import type { PartitionsOptions } from "./partitions_options.ts";
-import { deleteReplica } from "./closing/replica_deletion.ts";
+import { deleteReplica, deleteUnopened } from "./closing/replica_deletion.ts";
 import { TopicConfigs } from "./topic_configs.ts";
 
 export interface ReconcilerParts {
@@ -37,6 +40,7 @@ export interface ReconcilerParts {
 type ReplicaTask = (isOneOfMany: boolean) => Promise<void>;
 
 export class Reconciler {
+  readonly offline: OfflineReplicas;
   readonly #options: PartitionsOptions;
   readonly #table: PartitionTable;
   readonly #leave: (partition: Partition) => void;
@@ -67,8 +71,13 @@ export class Reconciler {
       forget,
       untilDropped: async () => await drops?.untilDropped(this.#image.endOffset),
     };
+    const newest = (): ClusterImage => this.#image;
+    const open = (replica: ReplicaLocation): Promise<void> => this.#reopen(replica);
+    this.offline = new OfflineReplicas(options, { table, image: newest, leave, open });
     this.#opener = new PartitionOpener(options, {
       table,
+      image: newest,
+      offline: this.offline,
       configs: this.#configs,
       disk: this.#disk,
     });
@@ -120,12 +129,18 @@ export class Reconciler {
       if (!owns(after.id, image.partition)) return [];
       const known = this.#table.get(after.id, image.partition);
       const isReplica = image.replicas.includes(nodeId);
-      if (known === undefined) return isReplica ? [this.#opening(after, image)] : [];
-      if (!isReplica) return [() => this.#drop(known)];
+      const ref = { topicId: after.id, partition: image.partition };
+      if (known === undefined && !this.offline.has(ref)) {
+        return isReplica ? [this.#opening(after, image)] : [];
+      }
+      if (!isReplica) return [() => this.#drop(ref)];
+      // `OfflineReplicas` retries a replica that could not be opened.
+      if (known === undefined) return [];
       const { leaderEpoch } = known;
       known.follow(image);
       if (known.isLeader && image.leaderEpoch !== leaderEpoch) this.leadershipsBegun++;
       this.#options.follower?.follow(known);
+      this.offline.follow(known, image);
       return [];
     });
   }
@@ -136,16 +151,28 @@ export class Reconciler {
     return (isOneOfMany) => this.#opener.open({ cluster, topic, image, isFromBefore, isOneOfMany });
   }
 
-  async #dropTopic({ id: topicId, partitions }: TopicImage): Promise<void> {
-    for (const { partition } of partitions) {
-      const owned = this.#table.get(topicId, partition);
-      this.#table.forgetUnusable({ topicId, partition });
-      if (owned !== undefined) await this.#drop(owned);
-    }
+  async #reopen({ topicId, partition, directory }: ReplicaLocation): Promise<void> {
+    const cluster = this.#image;
+    const topic = cluster.topics.get(topicId);
+    const image = topic?.partitions[partition];
+    if (topic === undefined || image === undefined) return;
+    const options = { isFromBefore: true, isOneOfMany: true, directory };
+    await this.#opener.open({ cluster, topic, image, ...options });
   }
 
-  /** Nobody finds the replica any more from here on. Its files are removed later. */
-  async #drop(partition: Partition): Promise<void> {
+  async #dropTopic({ id: topicId, partitions }: TopicImage): Promise<void> {
+    for (const { partition } of partitions) await this.#drop({ topicId, partition });
+  }
+
+  /** Removes a replica from the table, and renames its directory for a later deletion. */
+  async #drop(replica: PartitionRef): Promise<void> {
+    const location = this.offline.has(replica) ? await this.offline.forget(replica) : undefined;
+    this.#table.forgetUnusable(replica);
+    const partition = this.#table.get(replica.topicId, replica.partition);
+    if (partition === undefined) {
+      if (location !== undefined) await deleteUnopened(location, this.#disk, this.#options);
+      return;
+    }
     this.#table.remove(partition);
     this.#leave(partition);
     await deleteReplica(partition, this.#disk, this.#options);

@@ -146,6 +146,8 @@ export class DataPlane {
       inSyncExpands: expands,
       failedInSyncChanges: failures,
       leadershipsBegun: this.partitions.leadershipsBegun,
+      offlineReplicas: this.partitions.offline.count,
+      replicaWithdrawals: this.partitions.offline.withdrawals,
       waitingFetches: fetches,
       waitingProduces: produces,
       waitingDeletes: deletes,
@@ -154,6 +156,7 @@ export class DataPlane {
 
   /** Closes the logs in order. */
   async stop(): Promise<void> {
+    this.partitions.offline.stop();
     await this.#upkeep.stop();
     this.#assignments.stop();
     await this.#replication.stop();

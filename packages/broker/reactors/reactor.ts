@@ -74,7 +74,15 @@ export class Reactor {
       isEnabled: () => config().value("transaction.partition.verification.enable"),
     };
     const confirming = { links, transactions, counts };
-    this.#coordinators = new OwnCoordinators({ kinds, config, clock, ...confirming, warn });
+    this.#coordinators = new OwnCoordinators({
+      kinds,
+      config,
+      clock,
+      ...confirming,
+      warn,
+      logFailed: (partition, fault) =>
+        this.#data.partitions.failed(partition, fault, "coordinator"),
+    });
     const coordinators = this.#coordinators;
     const controller = this.#linkController();
     this.#controller = controller;

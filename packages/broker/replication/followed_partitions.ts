@@ -127,7 +127,8 @@ export class FollowedPartitions {
 
   #mayFetch(followed: Followed, nowMs: number): boolean {
     if (followed.dueMs <= nowMs) {
-      if (!this.#isHeldBack(followed)) return true;
+      // A fetch from the end of a failed log would confirm records that may not be on its disk.
+      if (followed.partition.log.failure === undefined && !this.#isHeldBack(followed)) return true;
       followed.dueMs = nowMs + HELD_BACK_MS;
     }
     this.postpone(followed);

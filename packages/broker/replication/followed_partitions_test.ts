@@ -21,7 +21,7 @@ function bench() {
   const throttle = { holdsBack: ({ partition }) => throttled.has(partition) } as Throttle;
   const followed = new FollowedPartitions({ clock, session, throttle });
   const partitions = [0, 1, 2].map(
-    (partition) => ({ topicId: testUuid(1), partition, leaderEpoch: 1 }) as Partition,
+    (partition) => ({ topicId: testUuid(1), partition, leaderEpoch: 1, log: {} }) as Partition,
   );
   for (const one of partitions) followed.add(one);
   /** Names what is due, as a request that is answered does. */
@@ -75,6 +75,12 @@ test("FollowedPartitions leaves out what has failed or is throttled until it is 
   assert.is(followed.nextDueInMs, 400);
   await clock.runUntil(clock.monotonic() + 400);
   assert.equal(named(), [1]);
+});
+
+test("FollowedPartitions leaves out a partition whose log has failed", () => {
+  const { partitions, named } = bench();
+  Object.assign(partitions[1]?.log ?? {}, { failure: new Error("The sync has failed") });
+  assert.equal(named(), [0, 2]);
 });
 
 test.run();

@@ -1,5 +1,6 @@
 // A coordinator's shard over a simulated clock and disk, with the smallest of all folds.
 
+import type { Fault } from "@odradek/base";
 import type { Refusal } from "@odradek/protocol/refusal";
 import type { CoordinatorTerm } from "../coordinators/driver.ts";
 import { Metadata } from "../coordinators/runtime/metadata.ts";
@@ -34,6 +35,8 @@ export interface ShardBench {
   readonly partition: Partition;
   readonly shard: Shard<TallyTypes>;
   readonly warnings: string[];
+  /** The faults of the log that the shard has reported. */
+  readonly faults: Fault[];
   /** Lists the effects that were begun. */
   readonly announced: Announcement[];
   /** Resolves with the sum, or the name of the error. */
@@ -55,6 +58,7 @@ export async function shardBench(
 /** Opens the shard of a partition that has records already, as after a restart. */
 export async function shardBenchOf(world: World, partition: Partition): Promise<ShardBench> {
   const warnings: string[] = [];
+  const faults: Fault[] = [];
   const announced: Announcement[] = [];
   const metadata = new Metadata();
   let settings = TALLY_SETTINGS;
@@ -76,6 +80,7 @@ export async function shardBenchOf(world: World, partition: Partition): Promise<
     metadata,
     clock: world.clock,
     warn: (message) => void warnings.push(message),
+    logFailed: (_, fault) => void faults.push(fault),
   });
   await world.clock.runUntil(world.clock.monotonic() + 10);
   return {
@@ -89,6 +94,7 @@ export async function shardBenchOf(world: World, partition: Partition): Promise<
     partition,
     shard,
     warnings,
+    faults,
     announced,
     ask: (command) => told(shard.ask(command)),
     see(name) {

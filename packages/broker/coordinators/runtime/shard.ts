@@ -5,13 +5,14 @@
 // |---------|-------------------------------|------------------------------------------------|
 // | loading | COORDINATOR_LOAD_IN_PROGRESS  | serving; failed if the log cannot be read      |
 // | serving | what the fold decides         | loading if an append has failed                |
-// | failed  | NOT_COORDINATOR               |                                                |
+// | failed  | NOT_COORDINATOR               | serving, when a retry has loaded the log       |
 // | closed  | NOT_COORDINATOR               |                                                |
 //
 // A decision is refused, without any change, if the log is known not to take its records. If an
-// append fails later, the state may differ from the log: it is dropped and loaded again.
+// append fails later, the state may differ from the log: it is dropped and loaded again. Faults
+// are reported to the partitions, which hand over the leadership if they persist.
 
-import { type Clock, reason } from "@odradek/base";
+import { type Clock, Fault, reason } from "@odradek/base";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { Partition } from "../../partitions/partition.ts";
 import { Chores } from "./chores.ts";
@@ -32,14 +33,17 @@ export interface ShardOptions<T extends FoldTypes> {
   readonly metadata: Metadata;
   readonly clock: Clock;
   readonly warn: (message: string, error: unknown) => void;
+  /** Reports a fault of the partition's log. */
+  readonly logFailed?: ((partition: Partition, fault: Fault) => void) | undefined;
 }
 
 type Phase<T extends FoldTypes> =
   | { readonly name: "loading" | "failed" | "closed" }
   | { readonly name: "serving"; readonly live: LiveState<T>; readonly chores: Chores<T> };
 
-/** Pause before the log is loaded again after a failed append. */
+/** The backoff before the log is loaded again. It doubles with each failed load. */
 const RELOAD_MS = 1000;
+const RELOAD_MS_MAX = 30_000;
 
 export class Shard<T extends FoldTypes> {
   readonly partition: Partition;
@@ -49,6 +53,8 @@ export class Shard<T extends FoldTypes> {
   /** Aborts when the current state is dropped. */
   #life = new AbortController();
   #leaderEpoch: number;
+  /** The number of consecutive failed loads. */
+  #failedLoads = 0;
   /** The metadata whose changes are handled for good; it is kept when a state is dropped. */
   readonly #position: MetadataPosition;
 
@@ -123,11 +129,13 @@ export class Shard<T extends FoldTypes> {
     const { signal } = this.#life;
     try {
       await this.#load(signal);
+      this.#failedLoads = 0;
     } catch (error) {
       if (signal.aborted) return;
       const { partition: { topic, partition }, warn } = this.#options;
       this.#drop("failed", new Refusal("NOT_COORDINATOR"));
       warn(`Cannot load ${topic}-${partition}: ${reason(error)}`, error);
+      this.#retry(error, Math.min(RELOAD_MS_MAX, RELOAD_MS * 2 ** this.#failedLoads++));
     }
   }
 
@@ -160,12 +168,20 @@ export class Shard<T extends FoldTypes> {
 
   /** Loads the state again after a failed append. */
   #fail(error: unknown): void {
-    const { partition: { topic, partition }, clock, warn } = this.#options;
+    const { partition: { topic, partition }, warn } = this.#options;
     warn(`Cannot write to ${topic}-${partition}: ${reason(error)}`, error);
     this.#drop("loading", appendRefusal(error));
-    clock.schedule(RELOAD_MS, () => {
-      if (this.#phase.name === "loading") void this.#start();
+    this.#retry(error, RELOAD_MS);
+  }
+
+  /** Reports the failure, and loads the state after a backoff unless the shard has closed. */
+  #retry(error: unknown, backoffMs: number): void {
+    const { partition, clock, logFailed } = this.#options;
+    const { signal } = this.#life;
+    clock.schedule(backoffMs, () => {
+      if (!signal.aborted) void this.#start();
     });
+    if (error instanceof Fault) logFailed?.(partition, error);
   }
 
   #drop(next: "loading" | "failed" | "closed", refusal: Refusal): void {

@@ -1,5 +1,6 @@
 // What a coordinator reads of its partition when it begins, and from when on it tells what.
 
+import { Fault } from "@odradek/base";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { add, now, shardBench, shardBenchOf } from "../../testing/shard_bench.ts";
@@ -65,6 +66,33 @@ test("Shard does not serve what it cannot read", async () => {
   const { ask, see, warnings } = await shardBenchOf(world, partition);
   assert.equal([await ask(add("a")), see("a")], ["NOT_COORDINATOR", "NOT_COORDINATOR"]);
   assert.match(warnings[0] ?? "", /^Cannot load t-0: The amount of a is none/);
+});
+
+test("Shard reports a failed load, and retries until the log can be read", async () => {
+  const world = simulatedWorld();
+  const partition = await openPartition(world);
+  partition.appendOwn(batchOf([{ key: text("a"), value: text("3") }]), 0);
+  const { log } = partition;
+  const { read } = log;
+  log.read = () => {
+    throw new Fault("process", "Cannot map the segment: no memory left");
+  };
+  const { see, pass, faults } = await shardBenchOf(world, partition);
+  await pass(3500);
+  assert.equal([see("a"), faults.length], ["NOT_COORDINATOR", 3]);
+  log.read = read;
+  await pass(4000);
+  assert.is(see("a"), 3);
+});
+
+test("Shard reports a failed append", async () => {
+  const { world, ask, faults } = await shardBench();
+  world.disk.isFull = true;
+  await world.settle(ask(add("a")));
+  assert.equal(
+    faults.map(({ kind }) => kind),
+    ["disk full"],
+  );
 });
 
 test.run();

@@ -2,30 +2,59 @@
 // and removes it later. Until then somebody who deleted a topic by mistake can save the files.
 
 import { reason } from "@odradek/base";
-import { partitionDirectoryName } from "@odradek/log";
+import { partitionDirectoryName, readTopicId } from "@odradek/log";
 import { isOffline } from "../log_directories.ts";
+import type { ReplicaLocation } from "../offline/outage.ts";
 import { moveAway, type ReplicaDisk } from "../opening/replica_log.ts";
 import type { Partition } from "../partition.ts";
 import type { PartitionsOptions } from "../partitions_options.ts";
+
+type DeletionOptions = Pick<PartitionsOptions, "config" | "warn">;
 
 /** Resolves when the name is free. Never rejects, but logs a warning if something fails. */
 export async function deleteReplica(
   partition: Partition,
   disk: ReplicaDisk,
-  { config, warn }: Pick<PartitionsOptions, "config" | "warn">,
+  options: DeletionOptions,
 ): Promise<void> {
-  const { directory, log } = partition;
-  const { files, clock } = disk.context;
-  const name = partitionDirectoryName(partition);
   try {
-    await log.abandon();
-    if (isOffline(directory)) return;
-    const doomed = await moveAway(`${directory.path}/${name}`, "delete", disk);
-    // The delay is the node's, since the topic's own configuration is deleted already.
-    clock.schedule(config().value("log.segment.delete.delay.ms"), () => {
-      files.remove(doomed).catch((error: unknown) => warn(`Cannot remove "${doomed}"`, error));
-    });
+    await partition.log.abandon();
+    if (!isOffline(partition.directory)) await deleteLater(partition, disk, options);
   } catch (error) {
-    warn(`Cannot delete partition ${name}: ${reason(error)}`, error);
+    const name = partitionDirectoryName(partition);
+    options.warn(`Cannot delete partition ${name}: ${reason(error)}`, error);
   }
+}
+
+/**
+ * As `deleteReplica`, for a replica that could not be opened. Leaves a directory alone unless it
+ * names the replica's topic.
+ */
+export async function deleteUnopened(
+  replica: ReplicaLocation,
+  disk: ReplicaDisk,
+  options: DeletionOptions,
+): Promise<void> {
+  const name = partitionDirectoryName(replica);
+  try {
+    if (isOffline(replica.directory)) return;
+    const topicId = await readTopicId(disk.context.files, `${replica.directory.path}/${name}`);
+    if (topicId === replica.topicId) await deleteLater(replica, disk, options);
+  } catch (error) {
+    options.warn(`Cannot delete partition ${name}: ${reason(error)}`, error);
+  }
+}
+
+async function deleteLater(
+  replica: ReplicaLocation,
+  disk: ReplicaDisk,
+  { config, warn }: DeletionOptions,
+): Promise<void> {
+  const { files, clock } = disk.context;
+  const path = `${replica.directory.path}/${partitionDirectoryName(replica)}`;
+  const doomed = await moveAway(path, "delete", disk);
+  // The delay is the node's, since the topic's own configuration is deleted already.
+  clock.schedule(config().value("log.segment.delete.delay.ms"), () => {
+    files.remove(doomed).catch((error: unknown) => warn(`Cannot remove "${doomed}"`, error));
+  });
 }

@@ -1,7 +1,7 @@
 // Opens a replica that the metadata assigns to this broker: chooses its log directory, opens or
 // creates the log there, and adds the partition to the table. Called by `reconciler.ts`.
 
-import { Bug, reason } from "@odradek/base";
+import { Bug, Fault, reason } from "@odradek/base";
 import { offsetsKey, partitionDirectoryName, type PartitionLog } from "@odradek/log";
 import {
   type ClusterImage,
@@ -10,18 +10,24 @@ import {
   type TopicImage,
 } from "@odradek/metadata";
 import type { TopicConfig } from "@odradek/metadata/configs/mod";
-import { forgetFound, isOffline, type LogDirectory } from "../log_directories.ts";
+import { forgetFound, isOffline, type LogDirectory, takeOffline } from "../log_directories.ts";
+import type { OfflineReplicas } from "../offline/offline_replicas.ts";
+import { isElectable } from "../offline/outage.ts";
 import { Partition, type PartitionSurroundings } from "../partition.ts";
 import type { PartitionTable } from "../partition_table.ts";
 import type { PartitionsOptions } from "../partitions_options.ts";
 import type { TopicConfigs } from "../topic_configs.ts";
 import { isAskedFor } from "../writing/flush_policy.ts";
+import { closeForReopening, hasLostRecords } from "./reopening.ts";
 import { openReplicaLog, type ReplicaDisk } from "./replica_log.ts";
 
 export interface OpenerParts {
   readonly table: PartitionTable;
   readonly configs: TopicConfigs;
   readonly disk: ReplicaDisk;
+  readonly offline: OfflineReplicas;
+  /** Returns the newest metadata, which may change while a replica is being opened. */
+  readonly image: () => ClusterImage;
 }
 
 export interface AssignedReplica {
@@ -32,6 +38,8 @@ export interface AssignedReplica {
   readonly isFromBefore: boolean;
   /** Many replicas are opened now, so other threads help. */
   readonly isOneOfMany: boolean;
+  /** The log directory of an earlier attempt, which may have left files there. */
+  readonly directory?: LogDirectory | undefined;
 }
 
 export class PartitionOpener {
@@ -46,7 +54,10 @@ export class PartitionOpener {
     this.#surroundings = { nodeId, fsync, clock: context.clock, cluster };
   }
 
-  /** Logs a warning if a replica cannot be opened. Requests for it are then refused. */
+  /**
+   * Opens a replica, or reopens one that is no longer used. If that fails, requests for the replica
+   * are rejected, and `OfflineReplicas` withdraws it and retries.
+   */
   async open(replica: AssignedReplica): Promise<void> {
     const {
       topic,
@@ -55,23 +66,59 @@ export class PartitionOpener {
       isFromBefore,
     } = replica;
     const { directories, warn } = this.#options;
-    const { table, configs } = this.#parts;
+    const { table, configs, offline } = this.#parts;
     const ref = { topicId: topic.id, partition };
     const name = partitionDirectoryName({ topic: topic.name, partition });
     const isNew = !isFromBefore && !table.isUnusable(ref);
     table.markUnusable(ref);
     // The replica may be in a directory that is offline. A new, empty log would hide its records.
-    if (!isNew && directories.mayHide(name)) return;
-    const directory = this.#placeOf(replica, name);
+    if (!isNew && replica.directory === undefined && directories.mayHide(name)) return;
+    const directory = replica.directory ?? this.#placeOf(replica, name);
     const config = configs.of(cluster, topic.name);
     if (isOffline(directory)) return;
     try {
-      const log = await this.#openLog(replica, directory, config);
-      this.#enter(replica, { directory, config, log });
+      const previous = table.get(topic.id, partition);
+      const log = await (previous === undefined
+        ? this.#openLog(replica, directory, config)
+        : this.#reopenLog(replica, previous, config));
+      const newest = this.#newest(replica);
+      const current = configs.of(newest.cluster, topic.name);
+      if (current !== config) log.config = configs.logOf(current);
+      this.#enter(newest, { directory, config: current, log });
     } catch (error) {
       if (error instanceof Bug) throw error;
+      if (!offline.openFailed({ ...ref, topic: topic.name, directory }, reason(error))) return;
       warn(`Cannot open partition ${name} in "${directory.path}": ${reason(error)}`, error);
     }
+  }
+
+  /** Returns the replica with the newest metadata, unless that has removed it. */
+  #newest(replica: AssignedReplica): AssignedReplica {
+    const cluster = this.#parts.image();
+    const topic = cluster.topics.get(replica.topic.id);
+    const image = topic?.partitions[replica.image.partition];
+    if (topic === undefined || image?.replicas.includes(this.#options.nodeId) !== true) {
+      return replica;
+    }
+    return { ...replica, cluster, topic, image };
+  }
+
+  async #reopenLog(
+    replica: AssignedReplica,
+    previous: Partition,
+    config: TopicConfig,
+  ): Promise<PartitionLog> {
+    const { nodeId, context } = this.#options;
+    const found = await closeForReopening(previous, context.files);
+    const log = await this.#openLog(replica, found, config);
+    const { image } = this.#newest(replica);
+    if (isElectable(image, nodeId) && hasLostRecords(previous, log, image.leader === nodeId)) {
+      await log.abandon();
+      takeOffline(previous.directory);
+      const loss = `recovery kept only the records below offset ${log.endOffset}`;
+      throw new Fault("disk", `${loss}, so the log directory is offline until the next start`);
+    }
+    return log;
   }
 
   #placeOf({ cluster, image }: AssignedReplica, name: string): LogDirectory {
@@ -111,7 +158,7 @@ export class PartitionOpener {
     opened: Pick<Partition, "directory" | "config" | "log">,
   ): void {
     const { follower, placed } = this.#options;
-    const { table } = this.#parts;
+    const { table, offline } = this.#parts;
     const { directory } = opened;
     const { partition } = image;
     const key = offsetsKey(topic.name, partition);
@@ -121,7 +168,10 @@ export class PartitionOpener {
       topic: topic.name,
       topicId: topic.id,
       partition,
-      highWatermark: directory.checkpoints.highWatermarks.get(key) ?? 0,
+      highWatermark:
+        table.get(topic.id, partition)?.highWatermark ??
+        directory.checkpoints.highWatermarks.get(key) ??
+        0,
       traffic: owned.traffic,
       surroundings: this.#surroundings,
     });
@@ -129,6 +179,8 @@ export class PartitionOpener {
     forgetFound(directory, added);
     table.add(added, owned);
     follower?.follow(added);
+    offline.opened(added);
+    offline.follow(added, image);
     if (hasDirectories(cluster) && this.#assignedTo(image) !== directory.id) {
       placed?.(added, directory.id);
     }

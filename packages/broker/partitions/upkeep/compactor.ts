@@ -19,6 +19,8 @@ export interface CompactorOptions {
   readonly warn: (message: string, error: unknown) => void;
   /** Called when a disk has failed. */
   readonly failed: (partition: Partition, fault: Fault) => void;
+  /** As `OfflineReplicas.using`. */
+  readonly using?: <T>(partition: Partition, work: Promise<T>) => Promise<T>;
 }
 
 const LOOK_MS_MIN = 1000;
@@ -111,8 +113,10 @@ export class Compactor {
 
   /** Returns undefined if the work has failed. */
   async #attempt<T>(partition: Partition, work: () => Promise<T>): Promise<T | undefined> {
+    if (partition.isGone) return undefined;
     try {
-      return await work();
+      const working = work();
+      return await (this.#options.using?.(partition, working) ?? working);
     } catch (error) {
       if (!(error instanceof Fault)) throw error;
       this.#failed(partition, error);

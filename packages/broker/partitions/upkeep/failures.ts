@@ -1,12 +1,10 @@
 // Decides what a fault means for the partitions of a reactor. A failed disk takes its log directory
-// offline, with all replicas in it. Any other fault concerns one log or this process.
-//
-// If a log takes no more records, another in-sync replica takes over. If there is none, this one
-// still serves reads.
+// offline, with all replicas in it. Any other fault concerns one replica, which
+// `offline/offline_replicas.ts` takes out of the ISR and retries.
 
-import { type Clock, Fault, type Uuid } from "@odradek/base";
-import { type ClusterImage, hasDirectories, LOST_DIRECTORY } from "@odradek/metadata";
+import { type Clock, Fault } from "@odradek/base";
 import { isOffline, type LogDirectory, takeOffline } from "../log_directories.ts";
+import type { OfflineReplicas } from "../offline/offline_replicas.ts";
 import type { Partition } from "../partition.ts";
 
 export interface FailuresOptions {
@@ -16,10 +14,14 @@ export interface FailuresOptions {
   readonly partitionsIn: (directory: LogDirectory) => Iterable<Partition>;
   /** Ends the use of a partition. */
   readonly leave: (partition: Partition) => void;
-  readonly image: () => ClusterImage;
-  /** Tells the controller where a replica is. Undefined in tests. */
-  readonly placed: ((partition: Partition, directoryId: Uuid) => void) | undefined;
+  readonly offline: OfflineReplicas;
 }
+
+/**
+ * The work that has failed. A compaction that fails leaves the replica usable. A coordinator cannot
+ * serve from a log that it cannot load, whatever the fault.
+ */
+export type FailedWork = "request" | "maintenance" | "coordinator";
 
 /** Faults that may pass are logged at most this often, for each directory. */
 const QUIET_MS = 60_000;
@@ -27,63 +29,41 @@ const QUIET_MS = 60_000;
 export class Failures {
   readonly #options: FailuresOptions;
   /** When a kind of fault was last logged for a directory, in monotonic ms. */
-  readonly #toldMs = new Map<string, number>();
-  /** Partitions whose logs take no more records, after the warning that says so. */
-  readonly #ended = new WeakSet<Partition>();
+  readonly #loggedMs = new Map<string, number>();
 
   constructor(options: FailuresOptions) {
     this.#options = options;
   }
 
-  /** Called when a request has met a fault. */
-  met(partition: Partition, fault: Fault): void {
+  /** Handles a fault of work on a partition. */
+  met(partition: Partition, fault: Fault, work: FailedWork): void {
     const { directory, log } = partition;
+    const { offline } = this.#options;
     if (fault.kind === "disk") this.#takeOffline(directory, fault);
     else if (log.failure !== undefined) this.check(partition);
-    else if (fault.kind === "disk full" || fault.kind === "process") this.#tell(directory, fault);
-  }
-
-  /** Stops using a partition if its log directory went offline, also on another thread. */
-  check(partition: Partition): void {
-    const { directory, log: { failure } } = partition;
-    if (failure instanceof Fault) this.#check(partition, failure);
-    if (isOffline(directory) && !partition.isGone) this.#options.leave(partition);
-  }
-
-  /** Handles a log that takes no more records, because a write to it ended halfway. */
-  #check(partition: Partition, failure: Fault): void {
-    const { directory, topic, partition: number } = partition;
-    // A full disk counts too: only the next start can find out what the log contains.
-    if (failure.kind === "disk" || failure.kind === "disk full") {
-      return this.#takeOffline(directory, failure);
+    else if (work === "coordinator") offline.writeFailed(partition, fault.message);
+    else if (fault.kind === "disk full" || fault.kind === "process") {
+      this.#log(directory, fault);
+      if (work === "request") offline.writeFailed(partition, fault.message);
     }
-    if (this.#ended.has(partition)) return;
-    this.#ended.add(partition);
-    const message = this.#isGivenUp(partition)
-      ? `Replica ${topic}-${number} is offline until the next start`
-      : `Partition ${topic}-${number} takes no records until the next start`;
-    this.#options.warn(`${message}: ${failure.message}`, failure);
   }
 
-  /**
-   * Gives a replica up, so that another one leads. Returns false if no other one is in sync, or if
-   * the cluster's metadata version has no log directories, by which the controller learns of it.
-   */
-  #isGivenUp(partition: Partition): boolean {
-    const { image, placed, leave } = this.#options;
-    const canTell = placed !== undefined && hasDirectories(image());
-    if (!canTell || !partition.isInSyncElsewhere) return false;
-    placed(partition, LOST_DIRECTORY);
-    leave(partition);
-    return true;
+  /** Handles a log that has failed in the background, and a directory that another thread lost. */
+  check(partition: Partition): void {
+    const { directory } = partition;
+    const { failure } = partition.log;
+    if (failure instanceof Fault && failure.kind === "disk") this.#takeOffline(directory, failure);
+    if (isOffline(directory)) {
+      if (!partition.isGone) this.#options.leave(partition);
+    } else if (failure !== undefined) this.#options.offline.logFailed(partition, failure);
   }
 
-  #tell({ id }: LogDirectory, fault: Fault): void {
+  #log({ id }: LogDirectory, fault: Fault): void {
     const { clock, warn } = this.#options;
     const kind = `${id} ${fault.kind}`;
-    const toldMs = this.#toldMs.get(kind) ?? Number.NEGATIVE_INFINITY;
-    if (clock.monotonic() - toldMs < QUIET_MS) return;
-    this.#toldMs.set(kind, clock.monotonic());
+    const loggedMs = this.#loggedMs.get(kind) ?? Number.NEGATIVE_INFINITY;
+    if (clock.monotonic() - loggedMs < QUIET_MS) return;
+    this.#loggedMs.set(kind, clock.monotonic());
     warn(fault.message, fault);
   }
 

@@ -48,7 +48,8 @@ export class Upkeep {
     const compactor = new Compactor({
       ...options,
       share: options.compactionShare ?? new CompactionShare(),
-      failed: (partition, fault) => partitions.failed(partition, fault),
+      failed: (partition, fault) => partitions.failed(partition, fault, "maintenance"),
+      using: (partition, work) => partitions.offline.using(partition, work),
     });
     this.#compactor = compactor;
     this.#loops = [
@@ -105,7 +106,11 @@ export class Upkeep {
 
   #attempt(partition: Partition, work: Work): Promise<void> | undefined {
     try {
-      return work(partition)?.catch((error: unknown) => this.#failed(partition, error));
+      const working = work(partition);
+      if (working === undefined) return undefined;
+      return this.#options.partitions.offline
+        .using(partition, working)
+        .catch((error: unknown) => this.#failed(partition, error));
     } catch (error) {
       this.#failed(partition, error);
       return undefined;

@@ -83,6 +83,16 @@ function changeFamilies(figures: Figures): Family[] {
       "How often this broker became leader of a partition that it had.",
       figures.total("leadershipsBegun"),
     ),
+    gauge(
+      "odradek_unusable_replicas",
+      "Replicas in online log directories that cannot be opened or written, or are being repaired.",
+      figures.total("offlineReplicas"),
+    ),
+    counter(
+      "odradek_replica_withdrawals_total",
+      "How often a replica left the ISR because it was unusable.",
+      figures.total("replicaWithdrawals"),
+    ),
   ];
 }
 

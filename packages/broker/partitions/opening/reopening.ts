@@ -1,0 +1,46 @@
+// Closes the log of a replica that has failed or was repaired, so that it can be opened again while
+// the broker runs. The log is recovered as after a crash of the process.
+
+import { Fault, type Files } from "@odradek/base";
+import { offsetsKey, partitionDirectoryName, type PartitionLog } from "@odradek/log";
+import type { LogDirectory } from "../log_directories.ts";
+import type { Partition } from "../partition.ts";
+
+/**
+ * Closes the log of a partition that is no longer used. Returns its log directory as a start after
+ * a crash would find it. Fault "disk" if the files are missing: an empty log would hide the loss.
+ */
+export async function closeForReopening(previous: Partition, files: Files): Promise<LogDirectory> {
+  const { log, directory, topic, partition } = previous;
+  await previous.writesSettled();
+  await log.abandon();
+  if ((await files.list(log.directory)) === undefined) {
+    throw new Fault("disk", `Cannot reopen "${log.directory}": no such directory`);
+  }
+  const entry = (offset: number | undefined): Map<string, number> =>
+    new Map(offset === undefined ? [] : [[offsetsKey(topic, partition), offset]]);
+  return {
+    ...directory,
+    wasClean: false,
+    checkpoints: {
+      recoveryPoints: entry(log.recoveryPoint),
+      logStarts: entry(log.startOffset),
+      highWatermarks: entry(previous.highWatermark),
+      compactedTo: entry(log.compactedTo),
+    },
+    closedLogs: new Map(),
+    replicas: new Set([partitionDirectoryName(previous)]),
+  };
+}
+
+/**
+ * Whether recovery has dropped records that the replica is trusted to have. A leader must also keep
+ * its uncommitted records, because followers may have them in the same leader epoch.
+ */
+export function hasLostRecords(
+  previous: Partition,
+  { endOffset }: PartitionLog,
+  isLeader: boolean,
+): boolean {
+  return endOffset < (isLeader ? previous.log.endOffset : previous.highWatermark);
+}
