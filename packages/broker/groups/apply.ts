@@ -20,6 +20,7 @@ import {
   withoutOffset,
   withPending,
 } from "./offsets.ts";
+import { applyReservedRecord, withOverwritten } from "./reserved/reserved_group.ts";
 import {
   type GroupsState,
   offsetsOf,
@@ -38,14 +39,13 @@ export function applyGroupRecord(
 ): GroupsState {
   switch (record.type) {
     case "GroupMetadata":
-      return applyClassicGroup(state, record);
+      return applyClassicGroup(withOverwritten(state, record.key.group), record);
     case "OffsetCommit":
       return applyOffset(state, record, place);
     case "LegacyOffsetCommit":
       return applyOffset(state, asOffsetCommit(record), place);
     default:
-      // Groups of the newer protocols.
-      return state;
+      return applyReservedRecord(state, record);
   }
 }
 

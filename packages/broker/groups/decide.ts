@@ -20,6 +20,7 @@ import {
   decideSessionDue,
   decideSyncDue,
 } from "./decide/timers.ts";
+import { guardReservedGroup } from "./reserved/guard.ts";
 import type { GroupsState } from "./state.ts";
 import { type GroupSettings, type GroupReply, DecisionDraft } from "./decision_draft.ts";
 
@@ -30,7 +31,7 @@ export function decideGroups(
   given: DecisionContext<GroupSettings>,
 ): DecisionDraft {
   const draft = new DecisionDraft(state, given);
-  carryOut(draft, command);
+  if (!guardReservedGroup(draft, command)) carryOut(draft, command);
   return draft;
 }
 

@@ -11,6 +11,8 @@ import type {
 } from "../coordinators/fold.ts";
 import { applyGroupRecord } from "./apply.ts";
 import type { GroupCommand, GroupReplies } from "./commands.ts";
+import { groupTombstone } from "./records.ts";
+import { reservedTombstones } from "./reserved/reserved_group.ts";
 import { type Group, type GroupsState, withGroup } from "./state.ts";
 
 /** The settings that decisions follow. */
@@ -58,8 +60,24 @@ export class DecisionDraft {
     return this.#state.groups.get(id);
   }
 
-  /** Into the log, and applied as whoever reads it will. */
+  /** Adds a record to the decision, and applies it as a replay of the log will. */
   write(record: GroupRecord): void {
+    if (record.type === "GroupMetadata") this.#releaseId(record.key.group);
+    this.#append(record);
+  }
+
+  /** Deletes the records that another protocol has left under an id, before the id changes type. */
+  #releaseId(groupId: string): void {
+    const reserved = this.#state.reserved.get(groupId);
+    if (reserved === undefined) return;
+    const classic = this.group(groupId);
+    // Kafka cannot replay these tombstones while it knows the id as a classic group.
+    if (reserved.isOverwritten) this.#append(groupTombstone(groupId));
+    for (const tombstone of reservedTombstones(groupId, reserved)) this.#append(tombstone);
+    if (classic !== undefined) this.put(classic);
+  }
+
+  #append(record: GroupRecord): void {
     const { producerId = -1 } = this.transaction ?? {};
     const place = { offset: this.#nextOffset + this.records.length, producerId };
     this.#state = applyGroupRecord(this.#state, record, place);

@@ -4,6 +4,7 @@
 import { type Edit, PersistentMap } from "@odradek/metadata";
 import type { ClassicGroup } from "./classic/group.ts";
 import { type GroupOffsets, NO_OFFSETS } from "./offsets.ts";
+import type { ReservedGroup } from "./reserved/reserved_group.ts";
 
 /** Of every protocol, by `type`. */
 export type Group = ClassicGroup;
@@ -11,6 +12,8 @@ export type Group = ClassicGroup;
 export interface GroupsState {
   /** By group id. */
   readonly groups: PersistentMap<Group>;
+  /** Groups of the protocols that are not served, by group id. */
+  readonly reserved: PersistentMap<ReservedGroup>;
   /** By group id; groups without offsets are absent. */
   readonly offsets: PersistentMap<GroupOffsets>;
   /** Groups in which a transaction has offsets that are not decided, by its producer id. */
@@ -19,6 +22,7 @@ export interface GroupsState {
 
 export const NO_GROUPS: GroupsState = {
   groups: PersistentMap.empty(),
+  reserved: PersistentMap.empty(),
   offsets: PersistentMap.empty(),
   transactions: new Map(),
 };

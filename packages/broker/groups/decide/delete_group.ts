@@ -11,8 +11,9 @@ import type { DecisionDraft } from "../decision_draft.ts";
 /** Refuses with GROUP_ID_NOT_FOUND or NON_EMPTY_GROUP. */
 export function decideDeleteGroup(draft: DecisionDraft, { groupId }: DeleteGroupCommand): void {
   const group = draft.group(groupId);
-  if (group === undefined) throw new Refusal("GROUP_ID_NOT_FOUND");
-  if (group.state !== "Empty") throw new Refusal("NON_EMPTY_GROUP");
+  const exists = group !== undefined || draft.state.reserved.has(groupId);
+  if (!exists) throw new Refusal("GROUP_ID_NOT_FOUND");
+  if (group !== undefined && group.state !== "Empty") throw new Refusal("NON_EMPTY_GROUP");
   for (const one of allOffsets(offsetsOf(draft.state, groupId))) {
     draft.write(offsetTombstone(groupId, one));
   }

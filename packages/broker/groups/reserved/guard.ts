@@ -1,0 +1,43 @@
+// Keeps classic clients and offset expiration away from groups of protocols that are not served.
+
+import { Refusal } from "@odradek/protocol/refusal";
+import { joinRefused } from "../classic/answers.ts";
+import type { GroupCommand } from "../commands.ts";
+import type { DecisionDraft } from "../decision_draft.ts";
+import { hasRecordsOf, type ReservedGroup } from "./reserved_group.ts";
+
+/** Returns true if the command needs no further decision. Throws Refusal to reject it. */
+export function guardReservedGroup(draft: DecisionDraft, command: GroupCommand): boolean {
+  if (draft.state.reserved.size === 0) return false;
+  const groupId = "request" in command ? command.request.groupId : command.groupId;
+  const group = draft.state.reserved.get(groupId);
+  if (group === undefined || group.isOverwritten) return false;
+  if (command.type === "expire") return true;
+  const kind = protectedKindOf(group);
+  if (kind === undefined) return false;
+  const detail = `Group ${groupId} is a ${kind}, which this broker cannot serve`;
+  switch (command.type) {
+    case "joinGroup":
+      draft.reply(draft.call, joinRefused("INCONSISTENT_GROUP_PROTOCOL", ""));
+      return true;
+    case "commitOffsets":
+      throw new Refusal(kind === ACTIVE ? "UNKNOWN_MEMBER_ID" : "GROUP_ID_NOT_FOUND", detail);
+    case "deleteOffsets":
+      throw new Refusal("NON_EMPTY_GROUP", detail);
+    case "deleteGroup":
+      // A share group also has state in `__share_group_state`, which would be left behind.
+      if (kind === "share group") throw new Refusal("NON_EMPTY_GROUP", detail);
+      return false;
+    default:
+      return false;
+  }
+}
+
+const ACTIVE = "consumer group with members";
+
+/** Undefined for an empty consumer group, whose id classic clients may take over, as in Kafka. */
+function protectedKindOf(group: ReservedGroup) {
+  if (hasRecordsOf(group, "ShareGroup")) return "share group";
+  if (hasRecordsOf(group, "StreamsGroup")) return "streams group";
+  return hasRecordsOf(group, "ConsumerGroupMemberMetadata") ? ACTIVE : undefined;
+}

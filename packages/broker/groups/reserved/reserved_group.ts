@@ -1,0 +1,76 @@
+// A group of the consumer, share or streams protocol that a Kafka coordinator wrote. These
+// protocols are not served, so only the keys of the group's records are kept: they reserve its id.
+
+import type { PersistentMap } from "@odradek/metadata";
+import type { GroupRecord } from "@odradek/protocol/schemas/group/mod";
+
+type ClassicType = "GroupMetadata" | "OffsetCommit" | "LegacyOffsetCommit";
+type ReservedRecord = Exclude<GroupRecord, { readonly type: ClassicType }>;
+
+export interface ReservedGroup {
+  /** A tombstone for each key that has a value in the log, by record type and key. */
+  readonly keys: ReadonlyMap<string, ReservedRecord>;
+  /** An older release wrote a classic record after these, so they are only leftovers. */
+  readonly isOverwritten: boolean;
+}
+
+/** The part of the coordinator's state that this file changes. */
+interface State {
+  readonly reserved: PersistentMap<ReservedGroup>;
+}
+
+export function applyReservedRecord<S extends State>(state: S, record: ReservedRecord): S {
+  const { groupId } = record.key;
+  const known = state.reserved.get(groupId);
+  const name = `${record.type} ${JSON.stringify(record.key)}`;
+  const isLive = record.value !== null;
+  const isOverwritten = !isLive && known?.isOverwritten === true;
+  const isSame = isLive === (known?.keys.has(name) ?? false);
+  if (isSame && isOverwritten === (known?.isOverwritten ?? false)) return state;
+  const keys = new Map(known?.keys);
+  if (isLive) keys.set(name, { ...record, value: null, version: -1 });
+  else keys.delete(name);
+  const reserved =
+    keys.size === 0
+      ? state.reserved.without(groupId)
+      : state.reserved.with(groupId, { keys, isOverwritten });
+  return { ...state, reserved };
+}
+
+/** The state after a classic group's record or tombstone, as far as reserved ids are concerned. */
+export function withOverwritten<S extends State>(state: S, groupId: string): S {
+  const known = state.reserved.get(groupId);
+  if (known === undefined) return state;
+  return { ...state, reserved: state.reserved.with(groupId, { ...known, isOverwritten: true }) };
+}
+
+export function hasRecordsOf({ keys }: ReservedGroup, typePrefix: string): boolean {
+  return [...keys.values()].some(({ type }) => type.startsWith(typePrefix));
+}
+
+/**
+ * The tombstones that delete the group. Kafka fails to load the partition if they are in another
+ * order, or if one is missing because compaction has removed the value that it deletes.
+ */
+export function reservedTombstones(groupId: string, group: ReservedGroup): GroupRecord[] {
+  return ["ConsumerGroup", "ShareGroup", "StreamsGroup"].flatMap((prefix) => {
+    const live = [...group.keys.values()].filter(({ type }) => type.startsWith(prefix));
+    if (live.length === 0) return [];
+    const members = new Set(live.flatMap(({ key }) => ("memberId" in key ? [key.memberId] : [])));
+    const tombstone = (suffix: string, key: object = { groupId }): GroupRecord =>
+      ({ type: prefix + suffix, key, value: null, version: -1 }) as GroupRecord;
+    const ofMembers = (suffix: string): GroupRecord[] =>
+      [...members].map((memberId) => tombstone(suffix, { groupId, memberId }));
+    const ifLive = (suffix: string): GroupRecord[] =>
+      live.filter(({ type }) => type === prefix + suffix);
+    return [
+      ...ofMembers("CurrentMemberAssignment"),
+      ...ofMembers("TargetAssignmentMember"),
+      tombstone("TargetAssignmentMetadata"),
+      ...ofMembers("MemberMetadata"),
+      ...["RegularExpression", "PartitionMetadata", "StatePartitionMetadata"].flatMap(ifLive),
+      tombstone("Metadata"),
+      ...ifLive("Topology"),
+    ];
+  });
+}
