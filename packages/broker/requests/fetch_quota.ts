@@ -18,7 +18,12 @@ export function withheld(
 ): FetchResponse | undefined {
   // Followers have no quota: see `replication/throttle.ts`.
   if (quotas?.isOn !== true || replicaOf(request, context) >= 0) return undefined;
-  const throttleTimeMs = quotas.fetched(context, bytesOf(parts));
+  // A read stops at this limit, except for its first batch.
+  const bytesMax = quotas.fetchBytesMax(context);
+  const isOversized = parts.some(
+    ({ outcome }) => !isRefused(outcome) && outcome.sizeBytes > bytesMax,
+  );
+  const throttleTimeMs = quotas.fetched(context, bytesOf(parts), isOversized);
   if (throttleTimeMs === 0) return undefined;
   for (const { outcome } of parts) if (!isRefused(outcome)) outcome.lease?.release();
   return { throttleTimeMs, errorCode: errors.NONE.code, sessionId, responses: [] };

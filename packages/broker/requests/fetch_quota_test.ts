@@ -28,7 +28,7 @@ interface Asked {
 }
 
 /** A quota of 10,000 bytes a second, and a partition with a record of 40,000 at each offset. */
-function bench() {
+function bench(batchBytes?: number) {
   const clock = new SimulatedClock();
   const quotas = new ClientQuotas(UsageTable.of(), clock);
   quotas.follow((kind, { clientId }) =>
@@ -38,7 +38,7 @@ function bench() {
   const partitions = fakePartitions({
     fetch: (_, { bytesMax }) => {
       leases.taken++;
-      const bytes = new Uint8Array(Math.min(RECORD_BYTES, bytesMax));
+      const bytes = new Uint8Array(batchBytes ?? Math.min(RECORD_BYTES, bytesMax));
       const lease: Lease = { bytes, release: () => void leases.released++ };
       const offsets = { highWatermark: 9, lastStableOffset: 9, logStartOffset: 0 };
       return {
@@ -107,6 +107,22 @@ test("a fetch over the quota begins no session", async () => {
   const { sessionId, throttleMs } = await fetch({ sessionEpoch: 0, fetchOffset: 0n });
   assert.is(sessionId, 0);
   assert.ok(throttleMs > 0);
+});
+
+test("batches larger than the quota window arrive, at the rate of the quota", async () => {
+  for (const batchBytes of [100_001, 150_000, 1_000_000]) {
+    const { clock, fetch } = bench(batchBytes);
+    let received = 0;
+    // This client ignores its throttle time.
+    for (let second = 1; second <= 1000; second++) {
+      await clock.runUntil(second * S);
+      const { bytes, throttleMs } = await fetch({ fetchOffset: 0n });
+      assert.is(bytes > 0, throttleMs === 0);
+      assert.ok(throttleMs <= 11 * S);
+      received += bytes;
+    }
+    assert.ok(received > 8_000_000 && received <= 10_000_000 + batchBytes, `${received} bytes`);
+  }
 });
 
 test("followers have no quota", async () => {

@@ -82,11 +82,34 @@ export class ClientQuotas {
   }
 
   /**
-   * Counts the answer of a fetch. Returns 0, or for how long the client has to wait, in ms: then
-   * the answer must not be sent, and is not counted.
+   * Counts a Fetch response. Returns 0, or the throttle time in ms: then the response must not be
+   * sent, and is not counted.
+   *
+   * `isOversized` marks a single batch above `fetchBytesMax`, which no window could ever admit. It
+   * is sent when the client is within its quota, and later fetches wait until it is paid off.
    */
-  fetched(context: QuotaContext, bytes: number): number {
-    return this.#countUnlessOver("Fetch", context, bytes);
+  fetched(context: QuotaContext, bytes: number, isOversized = false): number {
+    const allowance = this.#allowance("Fetch", context);
+    if (allowance === undefined) return 0;
+    const { limit, account } = allowance;
+    const { samples, windowMs } = this.#table.memory.terms.clients;
+    const nowMs = this.#clock.now();
+    return account.use(nowMs, (usage) => {
+      const { bucket, rate } = usage;
+      bucket.follow({ perSecond: limit, burstSeconds: 0 });
+      // A client that is not read for longer than its request timeout would reconnect.
+      const debtMs = Math.min(bucket.debtMs(nowMs), samples * windowMs);
+      if (debtMs > 0) {
+        usage.throttled(debtMs, nowMs);
+        return debtMs;
+      }
+      if (!isOversized) return addUnlessOver(usage, { amount: bytes, limit, nowMs });
+      const ms = addTo(usage, { amount: 0, limit, nowMs });
+      if (ms > 0) return ms;
+      rate.add(bytes, nowMs);
+      bucket.take(bytes, nowMs);
+      return 0;
+    });
   }
 
   /** Counts the time that a thread has worked for a request. Returns as `produced`. */
@@ -153,11 +176,7 @@ export class ClientQuotas {
     if (allowance === undefined) return 0;
     const { limit, account } = allowance;
     const nowMs = this.#clock.now();
-    return account.use(nowMs, (usage) => {
-      const ms = addTo(usage, { amount, limit, nowMs });
-      if (ms > 0) usage.rate.add(-amount, nowMs);
-      return ms;
-    });
+    return account.use(nowMs, (usage) => addUnlessOver(usage, { amount, limit, nowMs }));
   }
 
   #onChanges(
@@ -207,19 +226,21 @@ export class ClientQuotas {
   }
 }
 
+interface QuotaUse {
+  readonly amount: number;
+  readonly limit: number;
+  readonly nowMs: number;
+}
+
+/** Like `addTo`, but takes the amount back if the client has to wait. */
+function addUnlessOver(usage: Usage, use: QuotaUse): number {
+  const ms = addTo(usage, use);
+  if (ms > 0) usage.rate.add(-use.amount, use.nowMs);
+  return ms;
+}
+
 /** Adds what a client has used. Returns for how long it has to wait, in ms. */
-function addTo(
-  usage: Usage,
-  {
-    amount,
-    limit,
-    nowMs,
-  }: {
-    readonly amount: number;
-    readonly limit: number;
-    readonly nowMs: number;
-  },
-): number {
+function addTo(usage: Usage, { amount, limit, nowMs }: QuotaUse): number {
   usage.rate.add(amount, nowMs);
   const ms = usage.rate.excessMs(limit, nowMs);
   if (ms > 0) usage.throttled(ms, nowMs);
