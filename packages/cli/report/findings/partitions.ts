@@ -42,7 +42,6 @@ export const underMinIsr: Rule = (facts) => {
   const short = facts.partitions.filter((one) => isShort(one, facts));
   return [...Map.groupBy(short, ({ topic }) => topic)].map(([topic, some]): ReportFinding => {
     const least = minIsr(topic, facts);
-    const most = Math.max(...some.map(({ replicas }) => replicas.length));
     const missing = new Set(some.flatMap(missingOf));
     return {
       severity: "error",
@@ -51,11 +50,7 @@ export const underMinIsr: Rule = (facts) => {
         `writes with acks=all are refused in ${counted("partition", some.map(placeName))}: ` +
         `fewer than min.insync.replicas (${least}) are in sync`,
       sinceMs: firstOf(some.map(changedPlace), facts.changes.inSync),
-      remedy:
-        most < least
-          ? `it has ${most} replicas: add some by odradek reassign-partitions, or lower ` +
-            "min.insync.replicas"
-          : `see why ${nodeNames([...missing].sort((a, b) => a - b))} cannot follow`,
+      remedy: `see why ${nodeNames([...missing].sort((a, b) => a - b))} cannot follow`,
       files: [...FILES, "config/topics.jsonl"],
     };
   });
@@ -86,8 +81,10 @@ export const underReplicated: Rule = (facts) => {
   ];
 };
 
+/** Brokers cap `min.insync.replicas` at the replication factor. */
 function isShort(one: ToldPartition, facts: ReportFacts): boolean {
-  return one.leader !== undefined && one.inSyncReplicas.length < minIsr(one.topic, facts);
+  const required = Math.min(minIsr(one.topic, facts), one.replicas.length);
+  return one.leader !== undefined && one.inSyncReplicas.length < required;
 }
 
 function minIsr(topic: string, { topicSettings }: ReportFacts): number {
