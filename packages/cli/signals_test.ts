@@ -50,6 +50,25 @@ test("toldToStop takes a signal that is heard twice for one, a later one for has
   assert.is(program.output, "here\nSIGHUP\nat once\n");
 });
 
+test("a process stops when its launcher is killed", async () => {
+  const child = `
+    const { toldToStop } = await import("${new URL("signals.ts", import.meta.url)}");
+    const alive = setTimeout(() => console.log("SIGALRM"), ${MS_MAX});
+    const stopped = toldToStop();
+    console.log("here");
+    console.log(await stopped);
+    clearTimeout(alive);`;
+  const launcher = `
+    const { become } = await import("${new URL("launcher/runtime.mjs", import.meta.url)}");
+    process.execve = undefined;
+    become(process.execPath, ["--input-type=module", "--eval", ${JSON.stringify(child)}], {});`;
+  const program = new Program({}, launcher);
+  await program.says("here");
+  program.child.kill("SIGKILL");
+  await program.says("SIG");
+  assert.is(program.output, "here\nSIGTERM\n");
+});
+
 const WAYS: readonly (readonly [string, () => SpawnOptions])[] = [
   ["the launcher has seen it", () => ({ env: { ...process.env, ODRADEK_NOHUP: "1" } })],
   // As nohup leaves it where a terminal was.

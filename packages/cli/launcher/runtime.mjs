@@ -75,7 +75,9 @@ export function become(node, args, environment) {
       /** @type {Record<string, string>} */ (env),
     );
   }
-  const child = spawn(node, args, { stdio: "inherit", env });
+  // SIGKILL cannot be forwarded, so the child watches for the end of this process.
+  const launcher = { ODRADEK_LAUNCHER_PID: String(process.pid) };
+  const child = spawn(node, args, { stdio: "inherit", env: { ...env, ...launcher } });
   for (
     const signal of /** @type {NodeJS.Signals[]} */ ([
       "SIGINT",
