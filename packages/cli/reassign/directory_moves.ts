@@ -62,25 +62,31 @@ const TIMEOUT_MS = 10_000;
 const AGAIN_MS = 100;
 
 /**
- * Begins them. A replica that only comes to its broker is waited for, until time is up. `coming`:
- * those of the moves whose replicas do; they are where they were wanted also if the broker keeps
- * them in another directory.
+ * Starts the moves, and waits up to the timeout for replicas that their broker does not have yet.
+ * `before` is the previous assignment. A replica that is new to its broker may end up
+ * in another directory, which causes only a warning. Only real moves are reported as started.
  */
 export async function moveDirectories(
   { admin, flags, terminal }: ReassignContext,
   moves: readonly ReplicaMove[],
-  coming: ReadonlySet<ReplicaMove> = new Set(),
+  before?: readonly Placement[],
 ): Promise<void> {
+  const previous = new Map(before?.flatMap((one) =>
+    one.replicas.map((node, i) => [`${nameOf(one)} ${node}`, one.logDirs[i] ?? ANY] as const)
+  ));
   const deadlineMs = systemClock.monotonic() + (flags.timeout ?? TIMEOUT_MS);
   let left = moves;
   while (left.length > 0) {
     const outcomes = await admin.alterReplicaLogDirs(left);
     for (const [move, outcome] of outcomes) {
       const { path, node } = move;
+      const previousPath = previous.get(`${nameOf(move)} ${node}`);
+      const isNew = before !== undefined && previousPath === undefined;
       if (outcome === true) {
+        if (isNew || previousPath === path) continue;
         const what = `Successfully started moving log directory to ${path} for replica`;
         if (flags.json !== true) terminal.print(`${what} ${nameOf(move)} with broker ${node}`);
-      } else if (!outcome.isRetriable && coming.has(move)) {
+      } else if (!outcome.isRetriable && isNew) {
         const what = `Broker ${node} has chosen another log directory than ${path}`;
         terminal.remark(`${what} for ${nameOf(move)}`, "warning");
       } else if (!outcome.isRetriable) {

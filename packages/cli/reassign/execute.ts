@@ -38,10 +38,7 @@ export async function execute(context: ReassignContext): Promise<void> {
     const what = `partition reassignment${names.length === 1 ? "" : "s"}`;
     terminal.print(`Successfully started ${what} for ${names.join(",")}`);
   }
-  const moves = directoryMoves(placements);
-  const had = new Set(before.flatMap((one) => one.replicas.map((id) => `${nameOf(one)} ${id}`)));
-  const coming = moves.filter((move) => !had.has(`${nameOf(move)} ${move.node}`));
-  await moveDirectories(context, moves, new Set(coming));
+  await moveDirectories(context, directoryMoves(placements), before);
   const started = placements.map(({ topic, partition, replicas }) => ({
     topic,
     partition,

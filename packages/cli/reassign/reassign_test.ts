@@ -99,6 +99,20 @@ test("directoryText tells of each replica that is to lie in a certain directory"
   }
 });
 
+test("moveDirectories reports only replicas that change their directory", async () => {
+  const alterReplicaLogDirs = (moves: readonly ReplicaMove[]) =>
+    Promise.resolve(new Map(moves.map((move) => [move, true])));
+  const terminal = new MemoryTerminal();
+  const context = { admin: { alterReplicaLogDirs } as unknown as Admin, flags: {}, terminal };
+  const before = { topic: "t", partition: 0, replicas: [1, 2], logDirs: ["/a", "/b"] };
+  const wanted = { ...before, replicas: [1, 2, 3], logDirs: ["/a", "/a", "/a"] };
+  await moveDirectories(context, directoryMoves([wanted]), [before]);
+  assert.is(
+    terminal.output,
+    "Successfully started moving log directory to /a for replica t-0 with broker 2\n",
+  );
+});
+
 test("moveDirectories takes a replica that comes as it lies, and no other", async () => {
   const refusal = new BrokerRefused("INVALID_REQUEST", "it stays");
   const alterReplicaLogDirs = (moves: readonly ReplicaMove[]) =>
@@ -106,7 +120,7 @@ test("moveDirectories takes a replica that comes as it lies, and no other", asyn
   const terminal = new MemoryTerminal();
   const context = { admin: { alterReplicaLogDirs } as unknown as Admin, flags: {}, terminal };
   const move = { topic: "t", partition: 0, node: 1, path: "/b" };
-  await moveDirectories(context, [move], new Set([move]));
+  await moveDirectories(context, [move], []);
   assert.equal(terminal.remarks, ["Broker 1 has chosen another log directory than /b for t-0"]);
   const thrown = await moveDirectories(context, [move]).catch((error: Error) => error.message);
   assert.is(thrown, "Error: Failed to alter dir for t-0-1: it stays");

@@ -6,9 +6,17 @@ import { parseAssignment } from "./assignment.ts";
 import type { TopicsContext } from "./flags.ts";
 import { selectTopics } from "./select.ts";
 
+const FACTOR_UNCHANGED =
+  "--alter cannot change the replication factor: list the new replicas of each partition in a " +
+  "file, and run odradek reassign-partitions --execute --reassignment-json-file FILE";
+
 export async function alterTopics(context: TopicsContext): Promise<void> {
   const { admin, flags, terminal } = context;
   const { partitions, replicaAssignment } = flags;
+  if (flags.replicationFactor !== undefined) {
+    if (partitions === undefined) throw new Failure(FACTOR_UNCHANGED);
+    terminal.remark(FACTOR_UNCHANGED, "warning");
+  }
   if (partitions === undefined) throw new Failure('Missing required argument "[partitions]"');
   const selected = await selectTopics(context);
   const assignment = replicaAssignment === undefined

@@ -148,6 +148,12 @@ test("alterTopics says in one line that brokers cannot add partitions", async ()
   assert.match(message, /do not offer CreatePartitions/);
 });
 
+test("alterTopics says how to change the replication factor", async () => {
+  const flags = { topic: "t", replicationFactor: 3 };
+  const message = await failure(new FakeCluster(), alterTopics, flags);
+  assert.match(message, /cannot change the replication factor: .* odradek reassign-partitions/);
+});
+
 test("parseAssignment reads nodes by partition, and refuses what is none", () => {
   assert.equal(parseAssignment("0:1,1:2"), [[0, 1], [1, 2]]);
   assert.throws(() => parseAssignment("0:0"), /duplicate entries: 0/);
