@@ -11,7 +11,7 @@ import { Activity } from "./activity.ts";
 import type { Moment } from "./replica/in_sync.ts";
 import { Leadership } from "./replica/leadership.ts";
 import type { ReplicaCluster } from "./replica/replica_cluster.ts";
-import { FlushPolicy, isAskedFor } from "./writing/flush_policy.ts";
+import { FlushPolicy, isAskedFor, isSyncAwaited } from "./writing/flush_policy.ts";
 
 /** What all partitions of a reactor share. One object for all saves memory. */
 export interface PartitionSurroundings {
@@ -216,9 +216,13 @@ export class PartitionCore {
     if (log.endOffset === this.#highWatermark) return;
     // Too few replicas could lose what they have committed (KIP-966).
     if (leadership.image.isr.length < this.inSyncMin) return;
-    const end = leadership.hasFollowers
+    let end = leadership.hasFollowers
       ? leadership.commonEnd(this.moment(leadership))
       : log.endOffset;
+    if (isSyncAwaited(log, this.#surroundings.fsync)) {
+      end = Math.min(end, log.recoveryPoint);
+      this.flushPolicy.ensureSync();
+    }
     if (end <= this.#highWatermark) return;
     this.#highWatermark = end;
     log.committed(end);
@@ -294,12 +298,15 @@ export class PartitionCore {
    * does not have to wait for that.
    */
   flushed(endOffset: number): Promise<void> | undefined {
-    const made = this.#activity?.flush;
-    if (made !== undefined) return made.after(endOffset);
+    if (!isAskedFor(this.log.config, this.#surroundings.fsync)) return undefined;
+    return this.flushPolicy.after(endOffset);
+  }
+
+  private get flushPolicy(): FlushPolicy {
     const { fsync, clock } = this.#surroundings;
-    if (!isAskedFor(this.log.config, fsync)) return undefined;
-    this.activity.flush = new FlushPolicy(this.log, fsync, clock);
-    return this.activity.flush.after(endOffset);
+    const { activity, log } = this;
+    activity.flush ??= new FlushPolicy(log, { fsync, clock, synced: () => this.advance() });
+    return activity.flush;
   }
 
   /** Wakes the requests that wait until more is committed. */

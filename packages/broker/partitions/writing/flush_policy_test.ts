@@ -27,7 +27,7 @@ async function bench(fsync: FsyncPolicy, settings: TopicSettings = {}): Promise<
   const world = simulatedWorld();
   const log = await openTestLog(world, { settings });
   await world.settle(log.flush());
-  const policy = new FlushPolicy(log, fsync, world.clock);
+  const policy = new FlushPolicy(log, { fsync, clock: world.clock, synced: () => undefined });
   const append = (records = 1): Promise<void> | undefined => {
     const batch = batchOf(Array.from({ length: records }, () => "value"));
     batch.setBaseOffset(log.endOffset);
