@@ -1,5 +1,5 @@
-// Runs the checks and all suites, more at a time than there are processors: many wait for nodes.
-// `npm test -- PATTERN …` runs only the suites whose path contains a pattern.
+// Runs the checks and the suites that `selection.ts` selects. More run at a time than there are
+// cores, since many wait for nodes.
 
 import { spawn } from "node:child_process";
 import { availableParallelism } from "node:os";
@@ -8,6 +8,7 @@ import { V8_FLAGS } from "../../packages/cli/launcher/runtime.mjs";
 import { root, sources } from "../checks/sources.ts";
 import { bundleNodes } from "./bundled_nodes.ts";
 import { count, type Outcome, SUITE_MS_MAX } from "./outcome.ts";
+import { parseSelection, type Selection, selectSuites } from "./selection.ts";
 import { SharedProcess } from "./shared_process.ts";
 
 const CHECKS = ["types", "layers", "style", "lint", "configs"]
@@ -22,16 +23,14 @@ const SHORT = [
 ];
 /** They measure their own process. */
 const ALONE = /^packages\/(client\/groups\/cost|log\/disk\/descriptors)_test/;
+const SLOWEST_SHOWN = 10;
 
-async function main(patterns: readonly string[]): Promise<void> {
-  const suites = (await Promise.all(
-    ["packages", "scripts", "test"].map((f) => sources(f, ["_test.ts"])),
-  ))
-    .flat().map(({ path }) => path)
-    .filter((path) =>
-      patterns.length === 0 ||
-      patterns.some((pattern) => path.includes(pattern))
-    );
+async function main(selection: Selection): Promise<void> {
+  const { patterns, isSlow } = selection;
+  const found = await Promise.all(
+    ["packages", "scripts", "test"].map((folder) => sources(folder, ["_test.ts"])),
+  );
+  const suites = selectSuites(found.flat().map(({ path }) => path), selection);
   if (suites.length === 0) {
     const wanted = patterns.join(" or ");
     console.error(`No suite has ${wanted} in its path, as test/packaging/pack_test.ts has "pack"`);
@@ -42,7 +41,7 @@ async function main(patterns: readonly string[]): Promise<void> {
   suites.sort((a, b) => rank(a) - rank(b) || a.localeCompare(b));
   const mayStartNodes = (path: string): boolean => path.startsWith("test/") && !isShared(path);
   const removeBundle = suites.some(mayStartNodes) ? await bundleNodes() : undefined;
-  const queue = [...(patterns.length === 0 ? CHECKS : []), ...suites];
+  const queue = [...(patterns.length === 0 && !isSlow ? CHECKS : []), ...suites];
   const outcomes: Outcome[] = [];
   const take = (outcome: Outcome | undefined): void => {
     if (outcome === undefined) return;
@@ -67,6 +66,18 @@ async function main(patterns: readonly string[]): Promise<void> {
   };
   await Promise.all(Array.from({ length: availableParallelism() + BESIDE }, worker));
   await removeBundle?.();
+  if (outcomes.length > SLOWEST_SHOWN) showSlowest(outcomes);
+  summarize(outcomes);
+}
+
+function showSlowest(outcomes: readonly Outcome[]): void {
+  console.log(`\nThe slowest suites, of ${Math.round(performance.now() / 1000)} s in all:`);
+  for (const { path, ms } of outcomes.toSorted((a, b) => b.ms - a.ms).slice(0, SLOWEST_SHOWN)) {
+    console.log(`${(ms / 1000).toFixed(1).padStart(7)} s  ${path}`);
+  }
+}
+
+function summarize(outcomes: readonly Outcome[]): never {
   const sum = (what: "passed" | "failed" | "skipped"): number =>
     outcomes.reduce((all, outcome) => all + outcome[what], 0);
   const [passed, failed, skipped] = [sum("passed"), sum("failed"), sum("skipped")];
@@ -118,4 +129,4 @@ function show({ path, passed, failed, output, ms }: Outcome): void {
   if (failed > 0) console.log(output.trimEnd().replaceAll(/^/gm, "     "));
 }
 
-await main(process.argv.slice(2));
+await main(parseSelection(process.argv.slice(2)));

@@ -1,0 +1,28 @@
+// Divides the suites between `npm test`, which must stay below five minutes on two cores, and
+// `npm run test:full`, which runs the slow ones.
+
+/** Suites that build packages, install other programs, or restart real clusters repeatedly. */
+export const SLOW_SUITES: readonly RegExp[] = [
+  /^test\/packaging\//,
+  /^test\/clients\/(clients|transactions)_test/,
+  /^test\/integration\/(start|readme)_test/,
+];
+
+export interface Selection {
+  /** Selects the slow suites instead of the others. */
+  readonly isSlow: boolean;
+  /** If there are any, they select the suites whose path contains one of them, slow or not. */
+  readonly patterns: readonly string[];
+}
+
+export function parseSelection(args: readonly string[]): Selection {
+  return { isSlow: args.includes("--slow"), patterns: args.filter((arg) => arg !== "--slow") };
+}
+
+export function selectSuites(paths: readonly string[], { isSlow, patterns }: Selection): string[] {
+  return paths.filter((path) =>
+    patterns.length > 0
+      ? patterns.some((pattern) => path.includes(pattern))
+      : SLOW_SUITES.some((slow) => slow.test(path)) === isSlow,
+  );
+}
