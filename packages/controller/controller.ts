@@ -1,7 +1,7 @@
 // The active controller: decides on `next`, appends, and answers when what it decided is committed.
 // Standbys and the time after a restart are the same fold, fed by what the quorum has committed.
 
-import { assert, type Clock, type Epoch, type NodeId, type Random } from "@odradek/base";
+import { assert, type Clock, type Epoch, type NodeId, type Random, sleep } from "@odradek/base";
 import {
   applyBatch,
   applyInTransaction,
@@ -72,6 +72,7 @@ interface Proposal {
 }
 
 const RECOVERING = 1;
+const CLAIM_BACKOFF_MS = 20;
 
 /** What an active controller that ended in the middle of a transaction has left (KIP-868). */
 const decideAbort = (): MetadataDecision<undefined> => ({
@@ -222,17 +223,32 @@ export class Controller implements Committed {
 
   /** A new active controller first writes what must be there, then serves. */
   async #claim(epoch: Epoch): Promise<void> {
-    const abort = this.#next.unfinished === undefined ? [] : [decideAbort];
     try {
-      for (const claim of [...abort, ...this.#options.claims]) await this.#decideInTurn(claim);
+      while (this.#epoch === epoch && !(await this.#attemptClaims())) {
+        if (this.#epoch === epoch) await sleep(this.#options.clock, CLAIM_BACKOFF_MS);
+      }
     } catch (error) {
-      if (!(error instanceof Refusal)) this.#options.fatal(error);
-      return;
+      return this.#options.fatal(error);
     }
     if (this.#epoch !== epoch) return;
     this.#isActive = true;
     this.#options.activity(true);
     this.#active.resolve();
+  }
+
+  /**
+   * False if the quorum rejects a claim. That also happens to a leader that keeps its epoch, while
+   * no majority has confirmed it yet. Claims are idempotent, so all of them can be retried.
+   */
+  async #attemptClaims(): Promise<boolean> {
+    const abort = this.#next.unfinished === undefined ? [] : [decideAbort];
+    try {
+      for (const claim of [...abort, ...this.#options.claims]) await this.#decideInTurn(claim);
+      return true;
+    } catch (error) {
+      if (error instanceof Refusal && error.error === "NOT_CONTROLLER") return false;
+      throw error;
+    }
   }
 }
 
