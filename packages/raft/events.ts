@@ -85,6 +85,12 @@ export interface ResignEvent {
   readonly type: "resign";
 }
 
+/** A disk operation is overdue by a fetch timeout, or the last such operation has completed. */
+export interface DiskStallEvent {
+  readonly type: "diskStall";
+  readonly isStalled: boolean;
+}
+
 export type Event =
   | ElapsedEvent
   | ProposedEvent
@@ -95,4 +101,5 @@ export type Event =
   | SnapshotInstalledEvent
   | SnapshotTakenEvent
   | VoterChangeEvent
+  | DiskStallEvent
   | ResignEvent;

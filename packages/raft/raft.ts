@@ -9,6 +9,7 @@ import type { Event } from "./events.ts";
 import { checkInvariants } from "./invariants.ts";
 import type { LogPrefix, LogView } from "./log_view.ts";
 import { mustPersist, type ElectionState } from "./quorum_state.ts";
+import { resignIfStalled } from "./roles/disk_stall.ts";
 import { releaseWaiting } from "./roles/fetches.ts";
 import { initialState, type State } from "./state.ts";
 import { enter } from "./steps/enter.ts";
@@ -65,6 +66,7 @@ export class Raft {
   step(event: Event, now: number): RaftEffects {
     const turn = new Turn(this.#surroundings, this.#state, now);
     enter(turn, handle(turn, event));
+    enter(turn, resignIfStalled(turn));
     const { role } = turn.state;
     if (role.name === "leader") releaseWaiting(turn, role);
     const effects = this.#close(turn);

@@ -25,6 +25,8 @@ export interface State extends ElectionState {
   readonly sent: number;
   /** Elections lost since this node last had a leader. */
   readonly lostElections: number;
+  /** As the last `diskStall` event reported. */
+  readonly isDiskStalled: boolean;
 }
 
 export interface Beginning {
@@ -54,6 +56,7 @@ export function initialState({ self, voters, snapshot, persisted, log }: Beginni
     snapshot,
     sent: 0,
     lostElections: 0,
+    isDiskStalled: false,
   };
 }
 

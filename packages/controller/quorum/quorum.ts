@@ -42,6 +42,7 @@ import { MajorityContact } from "./majority_contact.ts";
 import { CommitFeed } from "./log/commit_feed.ts";
 import { viewOf } from "./log/log_view.ts";
 import { LogWriter } from "./log/log_writer.ts";
+import { StallWatch } from "./log/stall_watch.ts";
 import { Outsider } from "./outsider.ts";
 import { writeQuorumState } from "./quorum_state_file.ts";
 import type { ReplicaLinks } from "./replicas.ts";
@@ -76,6 +77,7 @@ export class Quorum {
   readonly #writer: LogWriter;
   readonly #feed: CommitFeed;
   readonly #alarm: Alarm;
+  readonly disk: StallWatch;
   /** Tells whether a majority still follows this node as its leader. */
   readonly contact: MajorityContact;
   /** Ends when the effects of all steps are carried out, one step after the other. */
@@ -96,8 +98,16 @@ export class Quorum {
       ...options,
       ledEpoch: (highWatermark) => this.#ledEpoch(highWatermark),
     });
+    this.disk = new StallWatch({
+      directory: log.directory,
+      timeoutMs: timing.fetchTimeoutMs,
+      clock,
+      logger,
+      changed: (isStalled) => this.#step({ type: "diskStall", isStalled }),
+    });
     this.#writer = new LogWriter({
       log,
+      disk: this.disk,
       isLeading: () => this.#feed.isLeading,
       synced: (endOffset) => this.#stepWritten(endOffset),
       failed: (error) => this.#fail(error),
@@ -247,12 +257,14 @@ export class Quorum {
   async #carryOutOne(effect: Effect, payload: AnswerPayload | undefined): Promise<void> {
     const { files, nodeId } = this.#options;
     switch (effect.type) {
-      case "persist":
-        return await writeQuorumState(files, this.#log.directory, { ...effect, nodeId });
+      case "persist": {
+        const writing = writeQuorumState(files, this.#log.directory, { ...effect, nodeId });
+        return await this.disk.watch("quorum-state update", writing);
+      }
       case "append":
         return await this.#carryOutAppend(effect, payload);
       case "truncateTo":
-        return await this.#log.truncateTo(effect.endOffset);
+        return await this.disk.watch("truncation", this.#log.truncateTo(effect.endOffset));
       case "storeSlice":
         assert(payload?.slice !== undefined, "A slice came along");
         return this.#download.store(payload.slice, effect.position);

@@ -19,12 +19,13 @@ export function brokerHeartbeatEndpoint(
       if (!hooks.authorize(context, "ClusterAction", CLUSTER)) {
         throw new Refusal("CLUSTER_AUTHORIZATION_FAILED");
       }
+      const key = { id: request.brokerId as NodeId, epoch: safeInteger(request.brokerEpoch) };
+      const readEndOffset = safeInteger(request.currentMetadataOffset) + 1;
+      const responded = sessions.arrived(key, context, readEndOffset);
       const reply = await controller.decide((next, given) =>
         decideBrokerHeartbeat(next, request, { ...given, sessions })
-      );
-      const key = { id: request.brokerId as NodeId, epoch: safeInteger(request.brokerEpoch) };
+      ).finally(responded);
       if (reply.shouldShutDown) sessions.left(key);
-      else sessions.heard(key, context, safeInteger(request.currentMetadataOffset) + 1);
       if (request.wantShutDown) sessions.leaves(key);
       return { errorCode: errors.NONE.code, ...reply };
     },

@@ -6,6 +6,9 @@
 // that a controller that is cut off itself does not fence a healthy cluster: a broker is fenced
 // early once per session timeout, and nobody is while more than half of the brokers that it hears
 // broke within a second, or are silent since they broke.
+//
+// Only silence that is the broker's own counts: a session does not expire while the controller owes
+// the response to a heartbeat, and time in which the controller did not run is added to it.
 
 import type { NodeId } from "@odradek/base";
 
@@ -31,6 +34,8 @@ interface Session {
   /** When it is looked whether anybody is there, monotonic ms. */
   probeAtMs: number | undefined;
   isProbed: boolean;
+  /** The last heartbeat has no response yet, so the broker cannot send the next one. */
+  isWaiting: boolean;
 }
 
 export interface RegisteredBroker {
@@ -50,6 +55,8 @@ export interface Heard {
   readonly connection: number;
   readonly nowMs: number;
   readonly readEndOffset?: number;
+  /** The response is outstanding until `responded` is called. */
+  readonly isWaiting?: boolean;
 }
 
 /** How long a new controller waits for the first heartbeat before it looks for a broker, ms. */
@@ -85,11 +92,13 @@ export class BrokerSessions {
         brokeMs: undefined,
         probeAtMs: this.#limits.isEarly ? nowMs + FIRST_HEARTBEAT_MS : undefined,
         isProbed: false,
+        isWaiting: false,
       });
     }
   }
 
-  heard({ id, epoch }: SessionKey, { connection, nowMs, readEndOffset = 0 }: Heard): void {
+  heard({ id, epoch }: SessionKey, heard: Heard): void {
+    const { connection, nowMs, readEndOffset = 0, isWaiting = false } = heard;
     const before = this.#sessions.get(id);
     this.#sessions.set(id, {
       epoch,
@@ -100,7 +109,21 @@ export class BrokerSessions {
       brokeMs: undefined,
       probeAtMs: undefined,
       isProbed: false,
+      isWaiting,
     });
+  }
+
+  /** The heartbeat that arrived on this connection has its response: the timeout starts now. */
+  responded({ id, epoch }: SessionKey, { connection, nowMs }: Heard): void {
+    const session = this.#sessions.get(id);
+    if (session?.epoch === epoch && session.connection === connection) stopWaiting(session, nowMs);
+  }
+
+  /** The controller did not run for `ms` before `nowMs`, and could not read heartbeats. */
+  wasPaused(ms: number, nowMs: number): void {
+    for (const session of this.#sessions.values()) {
+      session.heardMs = Math.min(session.heardMs + ms, nowMs);
+    }
   }
 
   /** It wants to stop, and what it led has gone to others below an offset of the metadata. */
@@ -123,6 +146,7 @@ export class BrokerSessions {
     for (const [id, session] of this.#sessions) {
       if (session.connection !== connection || session.brokeMs !== undefined) continue;
       session.brokeMs = nowMs;
+      stopWaiting(session, nowMs);
       this.#breaks = this.#breaks.filter(({ atMs }) => nowMs - atMs < TOGETHER_MS);
       this.#breaks.push({ id, atMs: nowMs });
       if (this.#limits.isEarly) session.probeAtMs = nowMs;
@@ -211,7 +235,12 @@ export class BrokerSessions {
   }
 
   /** One sum for all: rounded otherwise, what is due would not be over yet, again and again. */
-  #endMs({ heardMs }: Session): number {
-    return heardMs + this.#limits.sessionMs;
+  #endMs({ heardMs, isWaiting }: Session): number {
+    return isWaiting ? Infinity : heardMs + this.#limits.sessionMs;
   }
+}
+
+function stopWaiting(session: Session, nowMs: number): void {
+  if (session.isWaiting) session.heardMs = nowMs;
+  session.isWaiting = false;
 }

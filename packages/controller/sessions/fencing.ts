@@ -16,7 +16,12 @@ import { connectWithin, type Logger, type RequestContext } from "@odradek/networ
 import type { Controller } from "../controller.ts";
 import { decideFenceBroker } from "../decide/fence_broker.ts";
 import type { BrokerPlaces, BrokerPlace } from "./broker_places.ts";
-import { BrokerSessions, type SessionKey, type SessionLimits } from "./broker_sessions.ts";
+import {
+  BrokerSessions,
+  type Heard,
+  type SessionKey,
+  type SessionLimits,
+} from "./broker_sessions.ts";
 
 export interface FencingOptions {
   readonly limits: SessionLimits;
@@ -30,6 +35,10 @@ export interface FencingOptions {
 /** How often and at which intervals somebody is looked for. */
 const PROBES = 3;
 const PROBE_MS = 100;
+/** The timer fires at least this often per session timeout, so that a late one reveals a pause. */
+const TICKS_PER_SESSION = 8;
+/** A timer that is later than this indicates a pause, not scheduling jitter. */
+const PAUSE_MS_MIN = 100;
 
 export class Fencing {
   readonly #options: FencingOptions;
@@ -40,6 +49,8 @@ export class Fencing {
   #connections = 0;
   #lastFailoverMs = 0;
   #timer: Timer | undefined;
+  /** When the timer should fire, monotonic ms. */
+  #dueMs = Infinity;
   #isActive = false;
 
   constructor(options: FencingOptions) {
@@ -61,19 +72,63 @@ export class Fencing {
   activity(isActive: boolean): void {
     this.#isActive = isActive;
     this.#timer?.cancel();
+    this.#dueMs = Infinity;
     if (!isActive) return;
     const { controller: { image }, clock } = this.#options;
     this.#sessions.activate(image.brokers.values(), clock.monotonic());
     this.#schedule();
   }
 
-  /** A heartbeat, or a registration, has been accepted. */
-  heard(key: SessionKey, { signal }: Pick<RequestContext, "signal">, readEndOffset = 0): void {
-    if (!this.#isActive) return;
-    const connection = this.#connectionOf(signal);
-    const nowMs = this.#options.clock.monotonic();
-    this.#sessions.heard(key, { connection, nowMs, readEndOffset });
+  /** A registration has been accepted. */
+  heard(key: SessionKey, { signal }: Pick<RequestContext, "signal">): void {
+    if (this.#isActive) this.#renew(key, signal, {});
+  }
+
+  /**
+   * A heartbeat has arrived. It counts at once, however long its decision takes to commit. Returns
+   * the function to call when the response is ready.
+   */
+  arrived(
+    key: SessionKey,
+    { signal }: Pick<RequestContext, "signal">,
+    readEndOffset: number,
+  ): () => void {
+    const isRegistered = this.#options.controller.image.brokers.get(key.id)?.epoch === key.epoch;
+    if (!this.#isActive || !isRegistered) return () => undefined;
+    const connection = this.#renew(key, signal, { readEndOffset, isWaiting: true });
+    return () => {
+      this.#sessions.responded(key, { connection, nowMs: this.#now() });
+      this.#schedule();
+    };
+  }
+
+  /** Returns the number of the connection. */
+  #renew(key: SessionKey, signal: AbortSignal, heard: Partial<Heard>): number {
+    const nowMs = this.#now();
+    const connection = signal.aborted ? ++this.#connections : this.#connectionOf(signal);
+    this.#sessions.heard(key, { ...heard, connection, nowMs });
+    if (signal.aborted) this.#sessions.broke(connection, nowMs);
     this.#schedule();
+    return connection;
+  }
+
+  /** Monotonic ms. If the timer is overdue, first extends all sessions by the delay. */
+  #now(): number {
+    const { clock, logger } = this.#options;
+    const nowMs = clock.monotonic();
+    const lateMs = nowMs - this.#dueMs;
+    if (lateMs < PAUSE_MS_MIN) return nowMs;
+    this.#dueMs = nowMs;
+    this.#sessions.wasPaused(lateMs, nowMs);
+    if (lateMs > this.#tickMs) {
+      const pause = `The controller did not run for ${Math.round(lateMs)} ms`;
+      logger.warn(`${pause}; broker sessions are extended by that time`);
+    }
+    return nowMs;
+  }
+
+  get #tickMs(): number {
+    return this.#options.limits.sessionMs / TICKS_PER_SESSION;
   }
 
   /** It wants to stop: what it led has gone to others by now. */
@@ -91,16 +146,17 @@ export class Fencing {
   }
 
   isAlive(key: SessionKey): boolean {
-    return this.#sessions.isAlive(key, this.#options.clock.monotonic());
+    return this.#sessions.isAlive(key, this.#now());
   }
 
   isOver(key: SessionKey): boolean {
-    return this.#sessions.isOver(key, this.#options.clock.monotonic());
+    return this.#sessions.isOver(key, this.#now());
   }
 
   stop(): void {
     this.#isActive = false;
     this.#timer?.cancel();
+    this.#dueMs = Infinity;
     this.#stopping.abort();
     this.#options.places.stop();
   }
@@ -112,7 +168,7 @@ export class Fencing {
     this.#watched.set(signal, connection);
     signal.addEventListener("abort", () => {
       this.#watched.delete(signal);
-      this.#sessions.broke(connection, this.#options.clock.monotonic());
+      this.#sessions.broke(connection, this.#now());
       this.#schedule();
     }, { once: true });
     return connection;
@@ -122,14 +178,17 @@ export class Fencing {
     if (!this.#isActive) return;
     const { clock } = this.#options;
     this.#timer?.cancel();
+    const nowMs = this.#now();
     const { nextMs } = this.#sessions;
+    this.#dueMs = Infinity;
     if (nextMs === Infinity) return;
-    const inMs = Math.max(Math.ceil(nextMs - clock.monotonic()), 0);
+    const inMs = Math.max(Math.ceil(Math.min(nextMs - nowMs, this.#tickMs)), 0);
+    this.#dueMs = nowMs + inMs;
     this.#timer = clock.schedule(inMs, () => this.#carryOut());
   }
 
   #carryOut(): void {
-    const nowMs = this.#options.clock.monotonic();
+    const nowMs = this.#now();
     for (const key of this.#sessions.toProbe(nowMs)) void this.#probe(key);
     for (const key of this.#sessions.expired(nowMs)) {
       void this.#fence(key, `it has not been heard for ${this.#options.limits.sessionMs} ms`);

@@ -14,6 +14,7 @@
 // |             | committed                 |                                            |
 // | elapsed     | a voter has not fetched   | tells it again that it leads               |
 // |             | a majority has not        | → resigned (check-quorum)                  |
+// | diskStall   | the others are a majority | → resigned (disk_stall.ts)                 |
 // | resign      |                           | → resigned                                 |
 //
 // Records of earlier epochs are committed only together with one of its own: a majority having

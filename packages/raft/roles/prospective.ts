@@ -4,19 +4,26 @@
 // | event      | when                     | what                                         |
 // |------------|--------------------------|----------------------------------------------|
 // | enter      |                          | grants itself its pre-vote, asks the others  |
+// |            | its disk is stalled      | sends nothing, waits for the timeout         |
 // | vote       | a majority has granted   | → candidate                                  |
 // |            | a majority never will    | → follower of its leader, else → unattached  |
 // | unanswered |                          | asks again                                   |
 // | elapsed    | election timeout         | → follower of its leader, else → unattached  |
 
-import { NO_NODE } from "@odradek/base";
+import { NO_NODE, type NodeId } from "@odradek/base";
+import { NO_ASKS } from "../asks.ts";
 import type { AnsweredEvent, UnansweredEvent } from "../events.ts";
 import { isElected, isLost } from "../quorum.ts";
 import type { Turn } from "../turn.ts";
 import { beginCampaign, campaignedAgain, counted, notCounted } from "./campaign.ts";
+import { mustYield } from "./disk_stall.ts";
 import type { Campaign, Prospective, Transition } from "./role.ts";
 
 export function enterProspective(turn: Turn): Transition | undefined {
+  if (mustYield(turn)) {
+    const idle = { granted: new Set<NodeId>(), rejected: new Set<NodeId>(), asks: NO_ASKS };
+    return void turn.become({ name: "prospective", ...idle, electionAtMs: turn.electionAtMs() });
+  }
   const campaign = beginCampaign(turn, true);
   turn.become({ name: "prospective", ...campaign });
   return decided(turn, campaign);

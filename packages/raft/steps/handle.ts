@@ -65,6 +65,8 @@ export function handle(turn: Turn, event: Event): Transition | undefined {
     }
     case "voterChange":
       return voterChanged(turn, event);
+    case "diskStall":
+      return void turn.change({ isDiskStalled: event.isStalled });
     case "resign":
       return resign(turn);
   }

@@ -55,6 +55,8 @@ export class TranscriptSession {
         return this.#print(() => this.node.takeSnapshot(this.now));
       case "snapshot-installed":
         return this.#print(() => this.#installed(word === "damaged"));
+      case "disk-stall":
+        return this.#print(() => this.step({ type: "diskStall", isStalled: word === "begins" }));
       case "voter-change":
         return this.#print(() => this.#voterChange(command));
       default:

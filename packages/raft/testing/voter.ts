@@ -19,7 +19,13 @@ export function among(
   voters: VoterSet,
 ): Pick<
   State,
-  "voters" | "voterHistory" | "truncatedFrom" | "snapshot" | "sent" | "lostElections"
+  | "voters"
+  | "voterHistory"
+  | "truncatedFrom"
+  | "snapshot"
+  | "sent"
+  | "lostElections"
+  | "isDiskStalled"
 > {
   return {
     voters,
@@ -28,5 +34,6 @@ export function among(
     snapshot: undefined,
     sent: 0,
     lostElections: 0,
+    isDiskStalled: false,
   };
 }

@@ -74,6 +74,7 @@ export const COVERED = [
   "two leaders",
   "blackouts",
   "slow elections",
+  "hung syncs",
   "quorum leaders",
   "follows",
   "restores",

@@ -1,14 +1,15 @@
 // What goes wrong for the quorum above all: its leader is alone, and does not know it yet, while
-// operators reach it; power goes for several controllers at once, while their disks are slow.
+// operators reach it; power goes for several controllers at once, while their disks are slow;
+// a sync hangs for longer than all timeouts.
 
 import type { Random } from "@odradek/base";
 import { type ClusterFaults, type Fault, isOf } from "../cluster/faults.ts";
 import type { SimulatedNode } from "../node/composition.ts";
 import { between, oneOf } from "../workload/chances.ts";
-import type { Machine } from "../world/machine.ts";
+import type { Machine, MachineWatcher } from "../world/machine.ts";
 import type { World } from "../world/world.ts";
 import type { Coverage } from "./coverage.ts";
-import { FETCH_TIMEOUT_MS, idOf, isController } from "./properties.ts";
+import { FETCH_TIMEOUT_MS, idOf, isController, SESSION_MS } from "./properties.ts";
 
 type Node = Machine<SimulatedNode>;
 
@@ -16,6 +17,8 @@ type Node = Machine<SimulatedNode>;
 const DISTURBED_MS = 10_000;
 /** How soon it is seen that something was committed. */
 const LOOK_MS = 5;
+/** The margin for a resignation to take effect on a slow disk. */
+const RESIGN_MS = 1000;
 
 export interface QuorumFaultsOptions {
   readonly world: World;
@@ -29,6 +32,8 @@ export class QuorumFaults {
   readonly #random: Random;
   readonly #controllers: readonly Node[];
   #disturbedMs = -DISTURBED_MS;
+  /** The syncs of a controller hang, so commits may be late. */
+  isHanging = false;
 
   /** `faults`: who cuts ways, crashes, and counts. */
   constructor(options: QuorumFaultsOptions, faults: ClusterFaults) {
@@ -40,7 +45,42 @@ export class QuorumFaults {
 
   /** And how often, beside others. */
   get ofNetwork(): readonly (readonly [number, Fault])[] {
-    return [[3, () => this.#leaveAlone()], [3, () => this.#blackOut()], [3, () => this.#contend()]];
+    return [
+      [3, () => this.#leaveAlone()],
+      [3, () => this.#blackOut()],
+      [3, () => this.#contend()],
+      [3, () => this.#hangSync()],
+    ];
+  }
+
+  /** Mostly hits the leader, which must resign a fetch timeout after its first sync has hung. */
+  async #hangSync(): Promise<void> {
+    const { world, coverage } = this.#options;
+    const leader = this.#random.below(4) > 0 ? this.#leader : undefined;
+    const machine = leader ?? oneOf(this.#random, this.#controllers);
+    const ms = SESSION_MS + between(this.#random, 1000, 10_000);
+    coverage.count("hung syncs");
+    this.#faults.noted(machine.name, `syncs hang for ${ms} ms`);
+    let hungAtMs = Infinity;
+    const watcher: MachineWatcher = {
+      operation: (operation, path) => {
+        if (operation !== "sync" || !path.endsWith(".log")) return;
+        hungAtMs = Math.min(hungAtMs, world.clock.monotonic());
+      },
+      ended: () => void (hungAtMs = Infinity),
+    };
+    machine.watchers.push(watcher);
+    const release = machine.disk.faults.hang("/", ["sync"]);
+    this.isHanging = true;
+    await this.#faults.rest(ms);
+    const { program } = machine;
+    const hungMs = world.clock.monotonic() - hungAtMs;
+    const isReplaceable = program?.controller.isActive === true && program.voters().size >= 3;
+    world.expect(!isReplaceable || hungMs <= FETCH_TIMEOUT_MS + RESIGN_MS, "liveness", () =>
+      `${machine.name} is still the active controller, though its sync has hung for ${hungMs} ms`);
+    this.isHanging = false;
+    release();
+    machine.watchers.splice(machine.watchers.indexOf(watcher), 1);
   }
 
   /** It goes on answering until it misses its followers: what it says must not be old. */

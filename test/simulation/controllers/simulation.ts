@@ -228,6 +228,8 @@ class ControllersSimulation {
       if (!this.#faults.isWhole || this.#machines.some(({ disk }) => disk.latencyMsMax > 1)) {
         this.#watch.troubled();
       }
+      // A hang may delay the fencing of a dead broker, but is no excuse for fencing a live one.
+      if (this.#quorumFaults?.isHanging) this.#watch.broken();
       this.#watch.look();
     }
   }

@@ -5,11 +5,11 @@ import type { PlantedBug } from "./planted_bug.ts";
 export const committedBeforeSync: PlantedBug = {
   name: "committed_before_sync",
   file: "packages/controller/quorum/log/log_writer.ts",
-  text: `        await log.flush();
+  text: `        await disk.watch("sync", log.flush());
         synced(log.recoveryPoint);
 `,
   instead: `        synced(log.endOffset);
-        await log.flush();
+        await disk.watch("sync", log.flush());
 `,
   caughtBy: ["metadata_image"],
 };

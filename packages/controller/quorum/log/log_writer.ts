@@ -3,9 +3,11 @@
 
 import type { PartitionLog } from "@odradek/log";
 import { readBatches } from "@odradek/protocol/records/batch";
+import type { StallWatch } from "./stall_watch.ts";
 
 export interface LogWriterOptions {
   readonly log: PartitionLog;
+  readonly disk: StallWatch;
   /** Whether this node leads. A leader begins segments; followers do so before they append. */
   readonly isLeading: () => boolean;
   /** Called when everything below an offset is on disk. */
@@ -43,7 +45,8 @@ export class LogWriter {
 
   /** Begins a segment. */
   async roll(): Promise<void> {
-    this.#rolling = this.#options.log.roll();
+    const { log, disk } = this.#options;
+    this.#rolling = disk.watch("segment roll", log.roll());
     await this.#rolling;
     this.#rolling = undefined;
   }
@@ -56,10 +59,10 @@ export class LogWriter {
   async #sync(): Promise<void> {
     if (this.#isSyncing) return;
     this.#isSyncing = true;
-    const { log, isLeading, synced, failed } = this.#options;
+    const { log, disk, isLeading, synced, failed } = this.#options;
     try {
       while (log.recoveryPoint < log.endOffset && !this.#isStopped) {
-        await log.flush();
+        await disk.watch("sync", log.flush());
         synced(log.recoveryPoint);
         if (isLeading() && log.mustRoll([])) await this.roll();
       }
