@@ -1,5 +1,5 @@
 // Replicas on other brokers, or in another order: the first of them is the preferred leader. New
-// replicas are added first; those that go leave when all that stay are in sync (KIP-455).
+// replicas are added first; the old ones are removed when `partition_change.ts` completes it.
 
 import type { NodeId } from "@odradek/base";
 import {
@@ -91,7 +91,8 @@ function reassigned(
   const removing = replicas.filter((id) => !target.includes(id));
   return {
     replicas: [...target, ...removing],
-    adding: target.filter((id) => !replicas.includes(id)),
+    // A replica that the replaced reassignment was adding may not have caught up yet.
+    adding: target.filter((id) => !replicas.includes(id) || adding.includes(id)),
     removing,
   };
 }

@@ -1,11 +1,14 @@
 // Replicas in another order.
 
+import { nodeId } from "@odradek/base";
 import { brokerRecord, imageOf, topicRecords, uuidOf } from "@odradek/metadata/testing/image_of";
 import { errorName } from "@odradek/protocol/errors";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { circumstances } from "../testing/circumstances.ts";
 import { decideAlterPartitionReassignments } from "./alter_partition_reassignments.ts";
+import { electionRules } from "./election_rules.ts";
+import { partitionChange } from "./partition_change.ts";
 
 const test = suite("decideAlterPartitionReassignments");
 
@@ -50,8 +53,37 @@ test("decideAlterPartitionReassignments adds what comes before it removes what g
   assert.equal([partition?.leader, partition?.leaderEpoch], [1, 0]);
   // Another target takes the place of the first.
   const other = decided([1, 3], { given: next }).partition;
-  assert.equal([other?.replicas, other?.adding, other?.removing], [[1, 3, 2], [], [2]]);
+  assert.equal([other?.replicas, other?.adding, other?.removing], [[1, 3, 2], [3], [2]]);
+  // Replica 3 is still being added, so a cancellation drops it.
+  const cancelled = decided(null, { given: decided([1, 3], { given: next }).next }).partition;
+  assert.equal(cancelled?.replicas, [1, 2]);
 });
+
+for (const [replicas, target, isr, expected] of [
+  [[1, 3], [1, 3, 2], [1, 2], [1, 3, 2]],
+  [[1, 2, 3], [2, 3, 4], [1, 2, 4], [2, 3, 4]],
+  // An added replica is not in sync.
+  [[1, 2, 3], [2, 3, 4], [1, 2, 3], [2, 3, 4, 1]],
+  // Fewer replicas: completing with replica 3 down would shrink the ISR.
+  [[1, 2, 3], [3, 4], [1, 2, 4], [3, 4, 1, 2]],
+  [[1, 2, 3], [2, 3], [1, 2], [2, 3, 1]],
+] as const) {
+  test(`a reassignment of ${replicas} to ${target} with ISR ${isr} leaves ${expected}`, () => {
+    const change = { type: "PartitionChangeRecord", partitionId: 0, topicId: uuidOf(1) } as const;
+    const before = imageOf([
+      ...[1, 2, 3, 4].map((id) => brokerRecord({ id })),
+      ...topicRecords("t", 1, [{ replicas: [...replicas] }]),
+      { ...change, isr: [1] },
+    ]);
+    const { next, partition } = decided([...target], { given: before });
+    const topic = next.topics.get(uuidOf(1));
+    if (topic === undefined || partition === undefined) throw new Error("The topic is missing");
+    const rules = electionRules({ image: next, ...circumstances() }, topic, partition);
+    const caughtUp = { target: { isr: isr.map(nodeId) }, rules };
+    const record = partitionChange(topic.id, partition, caughtUp);
+    assert.equal(record?.replicas ?? partition.replicas, expected);
+  });
+}
 
 test("decideAlterPartitionReassignments ends at once where nothing has to come", () => {
   const { partition } = decided([2]);

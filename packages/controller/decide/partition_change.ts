@@ -89,12 +89,15 @@ export function partitionChange(
   return { type: "PartitionChangeRecord", partitionId: before.partition, topicId, ...fields };
 }
 
-/** A reassignment is complete when all that stay are in sync: then the others go (KIP-455). */
+/**
+ * A reassignment completes when the added replicas are in sync (KIP-455): the ISR is then no
+ * smaller than before. One that lowers the replication factor waits for all target replicas.
+ */
 function wantedOf(before: PartitionImage, target: PartitionTarget, rules: ElectionRules): Wanted {
   const { isr, replicas, adding, removing } = { ...before, ...target };
   const staying = replicas.filter((id) => !removing.includes(id));
-  const isComplete = adding.length + removing.length > 0 && staying.length > 0 &&
-    staying.every((id) => isr.includes(id));
+  const awaited = adding.length < removing.length ? staying : adding;
+  const isComplete = awaited.length > 0 && awaited.every((id) => isr.includes(id));
   const stayingIsr = isr.filter((id) => staying.includes(id));
   const settled = isComplete
     ? { isr: stayingIsr, replicas: staying, adding: [], removing: [] }
