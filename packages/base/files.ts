@@ -1,5 +1,5 @@
 // The port of the file system. Its real driver is in the log package: it writes with pwrite and
-// reads through mapped memory. The simulated one, in the testing folder there, has torn tails, lost
+// sends from mapped memory. The simulated one, in the testing folder there, has torn tails, lost
 // writes and full disks.
 
 /**
@@ -7,6 +7,7 @@
  * until a socket has sent the bytes.
  */
 export interface Lease {
+  /** If they come from `DataFile.view`, they must not be touched: see `mapped_memory.ts`. */
   readonly bytes: Uint8Array;
   /** The address of the bytes, for other threads of this process; absent if they were copied. */
   readonly place?: MappedPlace;
@@ -40,19 +41,18 @@ export interface DataFile {
    */
   write(parts: readonly Uint8Array[], position: number): void;
   /**
-   * Bytes that have been written, without a copy where that is possible. Reading bytes that are not
-   * in memory blocks this thread: `warm` them first.
+   * Written bytes for a socket, mapped where that is possible. Only the kernel and `copyBytes` may
+   * read them. Sending bytes that are not in memory blocks this thread: `warm` them first.
    */
   view(position: number, length: number): Lease;
   /**
-   * Throws Fault "disk" if another process has truncated the file. Call it before this thread reads
-   * a view: reading mapped memory beyond the end of a file kills the process. A view that is only
-   * sent needs no check, since the system then returns EFAULT.
+   * Fills `target` with written bytes. Blocks this thread if they are not in memory. Throws Fault
+   * "disk" if the disk fails or another process has truncated the file.
    */
-  verify(): void;
+  readSync(target: Uint8Array, position: number): void;
   /**
-   * Whether written bytes are in memory, so that they need no `warm`. False if the system cannot
-   * tell.
+   * Whether written bytes were in memory at most a second ago, so that they need no `warm`. False
+   * if the kernel cannot tell, unless they were just warmed.
    */
   isInMemory(position: number, length: number): boolean;
   /** Reads the bytes into memory without blocking this thread. */
@@ -68,7 +68,10 @@ export interface DataFile {
   truncate(size: number): Promise<void>;
   /** Renames the file, also while it is in use, and replaces a file of that name. */
   rename(path: string): Promise<void>;
-  /** Closes the file when all leases have ended. */
+  /**
+   * Waits for operations in progress, and closes the file permanently: later ones throw Fault
+   * "process". Leases stay valid until they are released.
+   */
   close(): Promise<void>;
 }
 

@@ -2,7 +2,7 @@
 // appending, rolling and reading. A log belongs to one thread. Leadership and the high watermark
 // are kept by the partition that owns the log.
 
-import { assert, type Clock, type Files } from "@odradek/base";
+import { assert, type Clock, type DataFile, type Files } from "@odradek/base";
 import type { Batch } from "@odradek/protocol/records/batch";
 import { Refusal } from "@odradek/protocol/refusal";
 import { compact, type CompactContext, findRange } from "./compaction/compact.ts";
@@ -11,7 +11,9 @@ import { type LogConfig, LogCore, type LogState } from "./core.ts";
 import type { EpochEnd, LeaderEpochs } from "./epochs.ts";
 import { type ProducerStates, replay } from "./producers/producers.ts";
 import { writeSnapshot } from "./producers/snapshot_files.ts";
-import { type LogSlice, type ReadRequest, readSegment } from "./reads.ts";
+import { ColdBytes, warmFor, withoutBlocking } from "./reading/cold.ts";
+import { abortedBetween, bytesBetween, readSlice } from "./reading/lookups.ts";
+import type { LogSlice, ReadRequest } from "./reads.ts";
 import { expired, removeFirst } from "./removal.ts";
 import { roll } from "./rolling.ts";
 import { type Ahead, isOverdue, mustRoll } from "./segments/roll.ts";
@@ -164,29 +166,29 @@ export class PartitionLog {
    * be loaded from disk; it rejects with OFFSET_OUT_OF_RANGE if the offset has left the log.
    */
   read(request: ReadRequest): LogSlice | Promise<LogSlice> {
-    const index = this.#core.list.indexOf(request.offset);
-    const segment = this.segments[index];
-    assert(segment !== undefined, "A read lies within the log", {
-      offset: request.offset,
-    });
-    // During a truncation, the last segment contains more than the log.
-    const lastEnd = this.#core.isBeingCut ? Number.POSITIVE_INFINITY : this.endOffset;
-    const end = this.segments[index + 1]?.baseOffset ?? lastEnd;
-    const slice = readSegment(segment, end, request);
-    if (slice === "next segment") return this.read({ ...request, offset: end });
-    if (!("coldFrom" in slice)) return slice;
-    const { coldFrom, coldTo } = slice;
-    return segment.warm(coldFrom, coldTo - coldFrom).then(() => {
+    const slice = withoutBlocking(() => readSlice(this.#core, request));
+    if (!(slice instanceof ColdBytes)) return slice;
+    return warmFor(this, slice).then(() => {
       const { offset } = request;
       if (offset >= this.startOffset && offset <= this.endOffset) return this.read(request);
       throw new Refusal("OFFSET_OUT_OF_RANGE");
     });
   }
 
-  /** The whole batches from the one on that contains an offset. See `stretchOf`. */
+  /** Whether a file belongs to one of the log's current segments. */
+  uses(file: DataFile): boolean {
+    return this.segments.some((segment) => segment.uses(file));
+  }
+
+  /** The whole batches from the one that contains an offset; undefined if they are cold. */
   stretch(request: StretchRequest): Stretch | undefined {
     const segment = this.segmentOf(request.offset);
-    return segment && stretchOf(segment, request);
+    return segment?.isGone === false ? unlessCold(() => stretchOf(segment, request)) : undefined;
+  }
+
+  /** The bytes between two offsets of the same segment; undefined if they are cold. */
+  bytesBetween(offset: number, upTo: number): number | undefined {
+    return unlessCold(() => bytesBetween(this.#core, offset, upTo));
   }
 
   /** The segment that contains an offset, or would contain it. */
@@ -199,33 +201,21 @@ export class PartitionLog {
     return this.#core.endOf(segment);
   }
 
-  /** The aborted transactions that overlap the result of a read, sorted by first offset. */
+  /**
+   * The aborted transactions that overlap the result of a read, sorted by first offset. It may
+   * block on the disk, so a reactor sets `ReadRequest.listsAborted` instead.
+   */
   abortedIn(read: ReadRequest, sizeBytes: number): AbortedTransaction[] {
     if (sizeBytes === 0) return [];
-    let to: number | undefined;
-    const aborted: AbortedTransaction[] = [];
-    for (let i = this.#core.list.indexOf(read.offset); i < this.segments.length; i++) {
-      const segment = this.segments[i] as Segment;
-      if (segment.aborted.length === 0) continue;
-      to ??= this.upperOffset(read, sizeBytes);
-      const { found, isDone } = segment.transactions.overlapping(read.offset, to);
-      for (const one of found) aborted.push(one);
-      if (isDone) break;
-    }
-    return aborted.sort((a, b) => a.firstOffset - b.firstOffset);
+    const request = { ...read, bytesMax: sizeBytes, isOnlySent: true, listsAborted: true };
+    const { lease, aborted = [] } = readSlice(this.#core, request);
+    lease?.release();
+    return [...aborted];
   }
 
-  /** An offset above all records of a read, as close as the index allows. */
-  private upperOffset(read: ReadRequest, sizeBytes: number): number {
-    const { offset, upTo } = read;
-    const segment = this.segmentOf(offset) as Segment;
-    const end = this.endOf(segment);
-    const place = segment.locate(offset);
-    // Compaction has left a gap at the offset, so that the next segment was read.
-    if (place === undefined) {
-      return end >= upTo ? upTo : this.upperOffset({ ...read, offset: end }, sizeBytes);
-    }
-    return Math.min(upTo, segment.offsetIndex.offsetFrom(place.position + sizeBytes) ?? end);
+  /** The aborted transactions that overlap [from, to); undefined if their index is cold. */
+  abortedBetween(from: number, to: number): AbortedTransaction[] | undefined {
+    return unlessCold(() => abortedBetween(this.#core, from, () => to));
   }
 
   /** The end offset of an epoch, as `LeaderEpochs.endOffsetFor`. */
@@ -325,4 +315,9 @@ export class PartitionLog {
     await this.#core.durability.settled();
     for (const segment of this.segments) await segment.close();
   }
+}
+
+function unlessCold<T>(lookup: () => T): T | undefined {
+  const result = withoutBlocking(lookup);
+  return result instanceof ColdBytes ? undefined : result;
 }

@@ -63,8 +63,9 @@ async function readCommitted(
   const offsets: number[] = [];
   for (let offset = from; offset < to; ) {
     const read = { offset, upTo: to, bytesMax, minOneBatch: true };
-    const bytes = await world.read(log, offset, read);
-    const aborted = log.abortedIn(read, bytes.length);
+    const slice = await world.settle(Promise.resolve(log.read({ ...read, listsAborted: true })));
+    const bytes = slice.lease?.bytes ?? new Uint8Array(0);
+    const aborted = [...(slice.aborted ?? [])];
     const leftOut = new Set<number>();
     for (const batch of readBatches(bytes)) {
       while ((aborted[0]?.firstOffset ?? to) <= batch.lastOffset) {

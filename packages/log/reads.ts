@@ -1,10 +1,10 @@
-// Reading from one segment: from an offset to a position, and how far. Bytes leave as a lease of
-// the mapped file; a batch is never copied.
+// Reads from one segment: finds the bytes that a request gets, and returns them as a copy or, if
+// they are only sent, as a view of the mapped file. All of it is a lookup (`reading/cold.ts`).
 
 import type { Lease } from "@odradek/base";
-import { BATCH_HEADER_BYTES } from "@odradek/protocol/records/batch";
 import type { BatchPlace } from "./segments/places.ts";
 import type { Segment } from "./segments/segment.ts";
+import type { AbortedTransaction } from "./segments/transaction_index.ts";
 
 export interface ReadRequest {
   readonly offset: number;
@@ -13,61 +13,82 @@ export interface ReadRequest {
   readonly bytesMax: number;
   /** The first batch is given whole even if it is larger than `bytesMax`. */
   readonly minOneBatch: boolean;
+  /** The caller only passes the bytes to a socket, so they may be mapped. Default: a copy. */
+  readonly isOnlySent?: boolean;
+  /** Whether the result lists the aborted transactions that overlap it. */
+  readonly listsAborted?: boolean;
 }
 
 export interface LogSlice {
   /** Whole batches but for the last one, which may be cut; undefined if there is nothing. */
   readonly lease: Lease | undefined;
   readonly sizeBytes: number;
+  /** Sorted by first offset. Only present if there are bytes and `listsAborted` was set. */
+  readonly aborted?: readonly AbortedTransaction[] | undefined;
 }
 
-/** Bytes that must be in memory before a read goes on. Warmed whole, it gets further. */
-export interface ColdBytes {
-  readonly coldFrom: number;
-  readonly coldTo: number;
+/** Bytes of a segment. */
+export interface ByteRange {
+  readonly position: number;
+  readonly length: number;
 }
 
-const NOTHING: LogSlice = { lease: undefined, sizeBytes: 0 };
-/** Between an index entry and the batch that is looked for. */
-const WALK_BYTES = 64 * 1024;
+/** Up to this size a copy is cheaper than a lease and a separate part of the socket's write. */
+const COPIED_BYTES_MAX = 1024;
+const POOL_BYTES = 64 * 1024;
 
 /**
- * `endOffset` is the segment's. "next segment": the offset lies behind this segment's last record,
- * in a gap that compaction left.
+ * The bytes that a request gets; undefined: none. `endOffset` is the segment's. "next segment": the
+ * offset lies after this segment's last record, in a gap that compaction left.
  */
-export function readSegment(
+export function findRange(
   segment: Segment,
   endOffset: number,
   request: ReadRequest,
-): LogSlice | ColdBytes | "next segment" {
+): ByteRange | "next segment" | undefined {
   const { offset, upTo, bytesMax, minOneBatch } = request;
-  if (offset >= upTo) return NOTHING;
-  const from = segment.positionBefore(offset);
-  if (!segment.isWarm(from, BATCH_HEADER_BYTES)) {
-    return { coldFrom: from, coldTo: Math.min(segment.sizeBytes, from + WALK_BYTES + bytesMax) };
-  }
-  const first = segment.locateFrom(from, offset);
-  if (first === undefined) return endOffset >= upTo ? NOTHING : "next segment";
+  const first = segment.locate(offset);
+  if (first === undefined) return endOffset >= upTo ? undefined : "next segment";
+  const { position, sizeBytes } = first;
   const limit = upTo >= endOffset ? segment.sizeBytes : limitBefore(segment, first, request);
-  if (first.position >= limit) return NOTHING;
-  let length = Math.min(bytesMax, limit - first.position);
-  if (length < first.sizeBytes) {
-    if (!minOneBatch) return NOTHING;
-    length = first.sizeBytes;
-  }
-  if (!segment.isWarm(first.position, length)) {
-    return { coldFrom: from, coldTo: first.position + length };
-  }
-  return { lease: segment.view(first.position, length), sizeBytes: length };
+  if (position >= limit) return undefined;
+  const length = Math.min(bytesMax, limit - position);
+  if (length >= sizeBytes) return { position, length };
+  return minOneBatch ? { position, length: sizeBytes } : undefined;
 }
 
 /** A position that `upTo` allows: exact, unless the read ends before it anyway. */
-function limitBefore(
-  segment: Segment,
-  first: BatchPlace,
-  { upTo, bytesMax }: ReadRequest,
-): number {
+function limitBefore(segment: Segment, first: BatchPlace, { upTo, bytesMax }: ReadRequest): number {
   const near = Math.max(first.position, segment.positionBefore(upTo));
   if (near - first.position >= Math.max(bytesMax, first.sizeBytes)) return near;
-  return segment.locateFrom(near, upTo)?.position ?? segment.sizeBytes;
+  return segment.locateNext(near, upTo)?.position ?? segment.sizeBytes;
+}
+
+/** The bytes of a range that `findRange` has returned in the same lookup. */
+export function leaseOf(
+  segment: Segment,
+  { position, length }: ByteRange,
+  { isOnlySent = false }: ReadRequest,
+): Lease {
+  if (isOnlySent && length > COPIED_BYTES_MAX) return segment.view(position, length);
+  const bytes = isOnlySent ? allocate(length) : new Uint8Array(length);
+  segment.copyLocated(bytes, position);
+  return { bytes, release };
+}
+
+function release(): void {
+  // A copy is garbage-collected.
+}
+
+let pool = new Uint8Array(0);
+let poolUsed = 0;
+
+/** A separate allocation outside the heap would cost more than the read. */
+function allocate(length: number): Uint8Array {
+  if (poolUsed + length > pool.length) {
+    pool = new Uint8Array(POOL_BYTES);
+    poolUsed = 0;
+  }
+  poolUsed += length;
+  return pool.subarray(poolUsed - length, poolUsed);
 }

@@ -1,13 +1,15 @@
 // Reads of a log: which batches they give, where they stop, and that they wait for cold bytes only
 // where there are any.
 
-import type { DataFile, Files, Lease } from "@odradek/base";
+import type { DataFile, Fault, Files } from "@odradek/base";
 import { type Batch, readBatches } from "@odradek/protocol/records/batch";
+import type { Refusal } from "@odradek/protocol/refusal";
 import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import type { PartitionLog } from "./log.ts";
-import { type ColdBytes, type LogSlice, type ReadRequest, readSegment } from "./reads.ts";
+import { ColdBytes, withoutBlocking } from "./reading/cold.ts";
+import { findRange, leaseOf, type LogSlice, type ReadRequest } from "./reads.ts";
 import { openSegment } from "./segments/segment_files.ts";
 import { batchOfBytes, textBatch } from "./testing/batches.ts";
 import { SimulatedLog, SMALL_COMPACTION, SMALL_LOG } from "./testing/simulated_log.ts";
@@ -118,9 +120,9 @@ class Watched {
     const file = this.#files.known(path, size);
     if (!path.endsWith(".log")) return file;
     const watched: Partial<DataFile> = {
-      view: (position: number, length: number): Lease => {
+      readSync: (target: Uint8Array, position: number) => {
         this.viewed.push(position);
-        return file.view(position, length);
+        file.readSync(target, position);
       },
       warm: (position: number, length: number) => {
         this.warmed.push([position, length]);
@@ -158,12 +160,15 @@ async function readWarming(
   asked: ReadRequest,
   endOffset = asked.upTo,
 ): Promise<{ slice: LogSlice; waits: number }> {
-  for (let waits = 0; waits < 10; waits++) {
-    const slice: LogSlice | ColdBytes | "next segment" = readSegment(segment, endOffset, asked);
-    assert.is.not(slice, "next segment");
-    if (typeof slice === "string") break;
-    if (!("coldFrom" in slice)) return { slice, waits };
-    await world.settle(segment.warm(slice.coldFrom, slice.coldTo - slice.coldFrom));
+  for (let attempt = 0, waits = 0; attempt < 10; attempt++) {
+    const slice = withoutBlocking((): LogSlice => {
+      const range = findRange(segment, endOffset, asked);
+      if (typeof range !== "object") throw new Error(`The read finds ${range}`);
+      return { lease: leaseOf(segment, range, asked), sizeBytes: range.length };
+    });
+    if (!(slice instanceof ColdBytes)) return { slice, waits };
+    if (slice.file.path.endsWith(".log")) waits++;
+    await world.settle(slice.warm());
   }
   throw new Error("The read never gets all of its bytes into memory");
 }
@@ -176,7 +181,7 @@ const LARGE: [what: string, sizes: number[], offset: number, bytesMax: number][]
 ];
 
 for (const [what, sizes, offset, bytesMax] of LARGE) {
-  test(`readSegment warms ${what}, in two steps at most`, async () => {
+  test(`A read warms ${what}, in two steps at most`, async () => {
     const cold = await coldSegment(sizes);
     const asked = { offset, upTo: sizes.length, bytesMax, minOneBatch: true };
     const { slice, waits } = await readWarming(cold, asked);
@@ -188,7 +193,7 @@ for (const [what, sizes, offset, bytesMax] of LARGE) {
   });
 }
 
-test("readSegment waits for nothing that this process has written", async () => {
+test("A read waits for nothing that this process has written", async () => {
   const world = new SimulatedLog();
   const log = await world.open();
   log.append([batchOfBytes(MIB, { baseOffset: 0 })]);
@@ -196,7 +201,7 @@ test("readSegment waits for nothing that this process has written", async () => 
   assert.not(log.read(asked) instanceof Promise);
 });
 
-test("readSegment goes on from warmed bytes into those that were written since", async () => {
+test("A read goes on from warmed bytes into those that were written since", async () => {
   const cold = await coldSegment([1000, 1000]);
   cold.segment.append([batchOfBytes(1000, { baseOffset: 2 })], 4096);
   const asked = { offset: 0, upTo: 3, bytesMax: MIB, minOneBatch: true };
@@ -206,16 +211,16 @@ test("readSegment goes on from warmed bytes into those that were written since",
   assert.equal([slice.sizeBytes, waits], [4000, 0]);
 });
 
-test("readSegment finds where it must stop by the index, not batch by batch", async () => {
+test("A read finds where it must stop by the index, not batch by batch", async () => {
   const cold = await coldSegment(Array.from({ length: 4000 }, () => 100), 1000);
-  const { segment, watched } = cold;
-  await cold.world.settle(segment.warm(0, segment.sizeBytes));
+  const { watched } = cold;
+  await readWarming(cold, { offset: 0, upTo: 4000, bytesMax: MIB, minOneBatch: true });
   for (const bytesMax of [500, 10 * MIB]) {
     watched.viewed.length = 0;
     const asked = { offset: 0, upTo: 3990, bytesMax, minOneBatch: true };
     const { slice } = await readWarming(cold, asked, 4000);
     assert.is(slice.sizeBytes, Math.min(bytesMax, 399_000));
-    assert.ok(watched.viewed.length <= 5, `${watched.viewed.length} views`);
+    assert.ok(watched.viewed.length <= 5, `${watched.viewed.length} reads`);
   }
 });
 
@@ -232,6 +237,47 @@ test("PartitionLog.read steps over the gap that compaction left at a segment's e
     assert.is((await world.read(log, offset)).toHex(), last.bytes.toHex(), `${offset}`);
   }
   assert.is((await world.read(log, 5, { upTo: 15 })).length, 0);
+});
+
+const ALL = { offset: 0, bytesMax: MIB, minOneBatch: true };
+
+for (const suffix of ["index", "log"]) {
+  test(`PartitionLog.read waits for a cold .${suffix} file, and reports its error`, async () => {
+    const made = await written(Array.from({ length: 60 }, () => 3));
+    const { world } = made;
+    const log = await coldly(made);
+    world.disk.faults.fail(`${world.directory}/${"0".repeat(20)}.${suffix}`, ["read"]);
+    const read = log.read({ ...ALL, upTo: log.endOffset });
+    assert.instance(read, Promise);
+    const error = await world.settle(Promise.resolve(read)).catch((thrown: unknown) => thrown);
+    assert.is((error as Fault).kind, "disk");
+  });
+}
+
+test("PartitionLog.read does not blame the disk for a fault of a removed segment", async () => {
+  const made = await written(Array.from({ length: 60 }, () => 3));
+  const { world } = made;
+  const log = await coldly(made);
+  const path = `${world.directory}/${"0".repeat(20)}.index`;
+  const resume = world.disk.faults.hang(path, ["read"]);
+  const read = Promise.resolve(log.read({ ...ALL, upTo: log.endOffset }));
+  log.removeFirst(log.segments.slice(0, 1));
+  world.disk.faults.fail(path, ["read"]);
+  resume();
+  const error = await world.settle(read).catch((thrown: unknown) => thrown);
+  assert.is((error as Refusal).error, "OFFSET_OUT_OF_RANGE");
+});
+
+test("PartitionLog.read does not use a log that was closed while it waited", async () => {
+  const made = await written([3, 3]);
+  const { world } = made;
+  const log = await coldly(made);
+  const resume = world.disk.faults.hang(world.directory, ["read"]);
+  const read = Promise.resolve(log.read({ ...ALL, upTo: log.endOffset }));
+  await world.settle(log.abandon());
+  resume();
+  const error = await world.settle(read).catch((thrown: unknown) => thrown);
+  assert.is((error as Refusal).error, "NOT_LEADER_OR_FOLLOWER");
 });
 
 test.run();

@@ -23,14 +23,10 @@ export interface Stretch {
   readonly batches: Int32Array;
 }
 
-/**
- * Returns undefined if there is no such batch, or if its bytes would have to be loaded from disk.
- */
+/** Returns undefined if there is no such batch. This is a lookup (`reading/cold.ts`). */
 export function stretchOf(segment: Segment, request: StretchRequest): Stretch | undefined {
   const { offset, upTo, bytesMax, batchesMax } = request;
-  const from = segment.positionBefore(offset);
-  if (!segment.isWarm(from, Math.min(bytesMax, segment.sizeBytes - from))) return undefined;
-  const first = segment.locateFrom(from, offset);
+  const first = segment.locate(offset);
   if (first === undefined) return undefined;
   const batches: number[] = [];
   for (const { position, lastOffset, sizeBytes } of segment.places(first.position)) {
@@ -39,6 +35,6 @@ export function stretchOf(segment: Segment, request: StretchRequest): Stretch | 
     batches.push(lastOffset - offset, end);
   }
   const length = batches.at(-1);
-  if (length === undefined || !segment.isWarm(first.position, length)) return undefined;
+  if (length === undefined) return undefined;
   return { lease: segment.view(first.position, length), batches: Int32Array.from(batches) };
 }

@@ -10,6 +10,7 @@ import {
 } from "@odradek/protocol/records/large_batch";
 import { smallRecordBytes } from "@odradek/protocol/records/record";
 import type { PartitionLog } from "./log.ts";
+import { whenWarm } from "./reading/cold.ts";
 import type { BatchPlace } from "./segments/places.ts";
 import type { Segment } from "./segments/segment.ts";
 
@@ -30,11 +31,12 @@ export async function findByTimestamp(
   for (const segment of log.segments) {
     if (segment.isGone || segment.largestTimestamp.timestamp < timestamp) continue;
     if (log.endOf(segment) <= log.startOffset) continue;
-    const from = segment.timeIndex.entryBefore(timestamp)?.offset ??
-      segment.baseOffset;
-    const start = segment.offsetIndex.positionBefore(
-      Math.max(from, log.startOffset),
-    );
+    const start = await whenWarm(segment, () => {
+      if (segment.isGone) return undefined;
+      const from = segment.timeIndex.entryBefore(timestamp)?.offset ?? segment.baseOffset;
+      return segment.positionBefore(Math.max(from, log.startOffset));
+    });
+    if (start === undefined) continue;
     const { recordBytesMax } = log.config;
     const found = await findRecord({
       segment,
@@ -67,7 +69,8 @@ export async function findLargestTimestamp(
   }
   if (segment === undefined) return undefined;
   const { timestamp, offset } = segment.largestTimestamp;
-  const start = segment.offsetIndex.positionBefore(offset);
+  const holder = segment;
+  const start = await whenWarm(holder, () => (holder.isGone ? 0 : holder.positionBefore(offset)));
   return await findRecord({
     segment,
     start,
@@ -87,20 +90,32 @@ interface Search {
 }
 
 async function findRecord(search: Search): Promise<TimestampedOffset | undefined> {
-  const { segment, start, isBatch } = search;
-  for (let position = start; position < segment.sizeBytes;) {
-    await segment.warm(
-      position,
-      Math.min(STEP_BYTES, segment.sizeBytes - position),
-    );
-    if (segment.isGone || position >= segment.sizeBytes) return undefined;
-    const stop = position + STEP_BYTES;
-    for (const place of segment.places(position)) {
-      position = place.position + place.sizeBytes;
-      const found = isBatch(place) ? await recordIn(place, search) : undefined;
-      if (found !== undefined || segment.isGone) return found;
-      if (position >= stop) break;
-    }
+  const { segment, start } = search;
+  for (let position = start; !segment.isGone && position < segment.sizeBytes; ) {
+    const step = await whenWarm(segment, () => searchStep(search, position));
+    if (step === undefined) return undefined;
+    const found = step.batch && (await recordIn(step.batch, search));
+    if (found !== undefined) return found;
+    position = step.end;
+  }
+  return undefined;
+}
+
+interface SearchStep {
+  /** A copy of the first batch that matches; undefined: this step has found none. */
+  readonly batch: Batch | undefined;
+  /** The position at which the search continues. */
+  readonly end: number;
+}
+
+/** Returns undefined at the end of the segment, or if it was removed. */
+function searchStep({ segment, isBatch }: Search, start: number): SearchStep | undefined {
+  if (segment.isGone) return undefined;
+  for (const place of segment.places(start)) {
+    const { position, sizeBytes } = place;
+    const end = position + sizeBytes;
+    if (isBatch(place)) return { batch: batchOf(segment.copy(position, sizeBytes)), end };
+    if (end >= start + STEP_BYTES) return { batch: undefined, end };
   }
   return undefined;
 }
@@ -108,31 +123,16 @@ async function findRecord(search: Search): Promise<TimestampedOffset | undefined
 /** Looked through before the thread's other work gets its turn. */
 const STEP_BYTES = 1024 * 1024;
 
-async function recordIn(
-  { position, sizeBytes }: BatchPlace,
-  search: Search,
-): Promise<TimestampedOffset | undefined> {
-  const { segment, recordBytesMax } = search;
-  await segment.warm(position, sizeBytes);
-  // Removed or truncated meanwhile.
-  if (segment.isGone || position + sizeBytes > segment.sizeBytes) return undefined;
-  const lease = segment.viewToRead(position, sizeBytes);
-  let large: Batch;
-  try {
-    const batch = batchOf(lease.bytes);
-    if (batch.timestampType === "NoTimestampType") return undefined;
-    const records = smallRecordBytes(batch);
-    if (records !== undefined) {
-      if (batch.codec > 0) checkRecordSizes(records, recordBytesMax);
-      return recordAmong(headsOf(records), batch, search);
-    }
-    // The file may be cut while it is unpacked.
-    large = batchOf(batch.bytes.slice());
-  } finally {
-    lease.release();
+async function recordIn(batch: Batch, search: Search): Promise<TimestampedOffset | undefined> {
+  const { recordBytesMax } = search;
+  if (batch.timestampType === "NoTimestampType") return undefined;
+  const records = smallRecordBytes(batch);
+  if (records !== undefined) {
+    if (batch.codec > 0) checkRecordSizes(records, recordBytesMax);
+    return recordAmong(headsOf(records), batch, search);
   }
-  for await (const some of readLargeBatch(large, recordBytesMax)) {
-    const found = recordAmong(headsOf(some), large, search);
+  for await (const some of readLargeBatch(batch, recordBytesMax)) {
+    const found = recordAmong(headsOf(some), batch, search);
     if (found !== undefined) return found;
   }
   return undefined;

@@ -170,6 +170,9 @@ for (let seed = 1; seed <= 20; seed++) {
 
 // Under leases, on a real disk.
 
+/** Long enough that a read maps it instead of copying it. */
+const mappedText = (offset: number): string => `record ${offset}`.padEnd(2000);
+
 async function onDisk(use: (log: PartitionLog, files: Files) => Promise<void>): Promise<void> {
   await inTemporaryDirectory(async (root) => {
     const files = diskFiles({ clock: systemClock });
@@ -179,7 +182,7 @@ async function onDisk(use: (log: PartitionLog, files: Files) => Promise<void>): 
     const context = { files, clock: systemClock, jobs: inlineJobs(files) };
     const log = await openLog({ directory: `${root}/t-0`, ...request }, context);
     for (let i = 0; i < 20; i++) {
-      log.append([textBatch([`record ${i}`], { baseOffset: log.endOffset })]);
+      log.append([textBatch([mappedText(i)], { baseOffset: log.endOffset })]);
     }
     await use(log, files);
     await log.abandon();
@@ -187,7 +190,8 @@ async function onDisk(use: (log: PartitionLog, files: Files) => Promise<void>): 
 }
 
 function lease(log: PartitionLog, offset: number, bytesMax: number): Lease {
-  const slice = log.read({ offset, upTo: log.endOffset, bytesMax, minOneBatch: true });
+  const request = { offset, upTo: log.endOffset, bytesMax, minOneBatch: true, isOnlySent: true };
+  const slice = log.read(request);
   if (slice instanceof Promise || slice.lease === undefined) throw new Error("cold");
   return slice.lease;
 }
@@ -202,7 +206,7 @@ test("truncateTo waits for those who read what goes, and for no others", () =>
     above.release();
     await truncated;
     assert.is(log.endOffset, 10);
-    assert.equal(textsIn(below.bytes), [[0, "record 0"]]);
+    assert.equal(textsIn(below.bytes), [[0, mappedText(0)]]);
     below.release();
   }));
 

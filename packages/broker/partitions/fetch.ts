@@ -90,9 +90,11 @@ export function fetchFrom(
     upTo: boundOf(partition, terms),
     bytesMax,
     minOneBatch: terms.minOneBatch,
+    isOnlySent: true,
+    listsAborted: terms.isReadCommitted,
   };
   const { isReadCommitted, replicaId, throttle } = terms;
-  const answer = ({ lease, sizeBytes }: LogSlice): Fetched => {
+  const answer = ({ lease, sizeBytes, aborted }: LogSlice): Fetched => {
     if (replicaId >= 0) throttle?.moved(partition, sizeBytes);
     return {
       highWatermark: state.highWatermark,
@@ -100,7 +102,7 @@ export function fetchFrom(
       logStartOffset: state.logStartOffset,
       lease,
       sizeBytes,
-      aborted: isReadCommitted ? log.abortedIn(read, sizeBytes) : undefined,
+      aborted: isReadCommitted ? (aborted ?? []) : undefined,
       diverging,
     };
   };
@@ -177,9 +179,8 @@ export function bytesFor(partition: Partition, wish: FetchWish, terms: FetchTerm
   if (wish.fetchOffset >= bound || isHeldBack(partition, terms)) return 0;
   const segment = log.segmentOf(wish.fetchOffset);
   if (segment === undefined || segment !== log.segments.at(-1)) return Number.POSITIVE_INFINITY;
-  const start = segment.locate(wish.fetchOffset)?.position ?? segment.sizeBytes;
-  const end = bound >= log.endOffset
-    ? segment.sizeBytes
-    : segment.locateFrom(start, bound)?.position ?? segment.sizeBytes;
-  return Math.min(end - start, Math.max(0, wish.bytesMax));
+  const bytes = log.bytesBetween(wish.fetchOffset, bound);
+  // The fetch itself loads bytes that are not in memory.
+  if (bytes === undefined) return Number.POSITIVE_INFINITY;
+  return Math.min(bytes, Math.max(0, wish.bytesMax));
 }

@@ -1,5 +1,5 @@
-// A file on disk: written with pwrite, read through mapped windows. What pwrite stored, the mapping
-// shows at once: both are the page cache.
+// A file on disk: written with pwrite, inspected with pread, and sent from mapped windows. All
+// three use the page cache, so each sees at once what was written.
 
 import { close, closeSync, ftruncateSync, openSync, read, readSync } from "node:fs";
 import { rename } from "node:fs/promises";
@@ -10,6 +10,7 @@ import { currentSize } from "../native/size.ts";
 import { syncContent, syncContentNow } from "../native/sync.ts";
 import type { DescriptorPool, Reopenable } from "./descriptors.ts";
 import { diskFault, isShortage, onDisk, onDiskAsync } from "./errors.ts";
+import { type Residency, wholeBlocks } from "./residency.ts";
 import {
   type BeforeUnmap,
   Window,
@@ -30,6 +31,7 @@ const LEASES_CHECK_MS = 5;
 export interface DiskContext {
   readonly windows: WindowPool;
   readonly descriptors: DescriptorPool;
+  readonly residency: Residency;
   readonly beforeUnmap: BeforeUnmap;
   readonly clock: Clock;
   /** Runs fsync and the like, so that they never fill the process's thread pool. */
@@ -54,8 +56,12 @@ export class DiskFile implements DataFile, Reopenable {
   #fd: number | undefined;
   #windows: readonly Window[] = NONE;
   wasUsed = false;
-  /** What waits for the disk with its descriptor. */
+  /** Asynchronous operations that use the descriptor. */
   #waiting = 0;
+  /** Set by `close`. The path may name another file by then, so it is never opened again. */
+  #closed: Promise<void> | undefined;
+  /** Resumes `close` after the last of those operations. */
+  #resumeClose: (() => void) | undefined;
   #isUnsynced = false;
 
   constructor(path: string, size: number, context: DiskContext) {
@@ -82,7 +88,7 @@ export class DiskFile implements DataFile, Reopenable {
 
   write(parts: readonly Uint8Array[], position: number): void {
     // Else what was cut off would be zeros, and never be missed.
-    this.verify();
+    this.#checkSize();
     const fd = this.#descriptor();
     this.#markUnsynced(true);
     try {
@@ -97,22 +103,29 @@ export class DiskFile implements DataFile, Reopenable {
   }
 
   view(position: number, length: number): Lease {
-    assert(
-      position >= 0 && position + length <= this.#size,
-      "A view lies within the file",
-      {
-        path: this.path,
-        position,
-        length,
-        size: this.#size,
-      },
-    );
+    const { path, size } = this;
+    const isWithin = position >= 0 && position + length <= size;
+    assert(isWithin, "A view lies within the file", { path, position, length, size });
     const window = this.#window(position, length);
     if (window === undefined) return this.#copied(position, length);
     return window.lease(position, length);
   }
 
-  verify(): void {
+  readSync(target: Uint8Array, position: number): void {
+    const fd = this.#descriptor();
+    try {
+      for (let at = 0; at < target.length; ) {
+        const count = readSync(fd, target, at, target.length - at, position + at);
+        if (count === 0) throw new Fault("disk", `Cannot read "${this.path}": it was cut`);
+        at += count;
+      }
+    } catch (error) {
+      throw diskFault("read", this.path, error);
+    }
+  }
+
+  /** Throws Fault "disk" if another process has truncated the file. */
+  #checkSize(): void {
     const size = currentSize(this.#descriptor());
     if (size >= this.#size) return;
     throw new Fault(
@@ -122,16 +135,36 @@ export class DiskFile implements DataFile, Reopenable {
   }
 
   isInMemory(position: number, length: number): boolean {
+    const { residency } = this.#context;
+    if (residency.has(this, position, position + length)) return true;
+    const { start, end } = wholeBlocks(position, length, this.#size);
+    if (!this.#isCached(start, end - start)) return false;
+    residency.add(this, start, end);
+    return true;
+  }
+
+  /**
+   * Uses mincore for mapped bytes. cachestat also counts a page whose read has failed, so a client
+   * would get EFAULT again and again, and no read would ever report the error.
+   */
+  #isCached(position: number, length: number): boolean {
     const { isFileInMemory, isMappingInMemory } = this.#context.kernel;
-    if (isFileInMemory !== undefined) return isFileInMemory(this.#descriptor(), position, length);
-    const window = isMappingInMemory && this.#window(position, length);
-    if (window === undefined) return false;
-    return isMappingInMemory?.(window.address + position - window.base, length) ?? false;
+    const usesMapping = isFileInMemory === undefined || this.#windows.length > 0;
+    const window = usesMapping && isMappingInMemory ? this.#window(position, length) : undefined;
+    if (window !== undefined && isMappingInMemory !== undefined) {
+      return isMappingInMemory(window.address + position - window.base, length);
+    }
+    return isFileInMemory?.(this.#descriptor(), position, length) ?? false;
   }
 
   async warm(position: number, length: number): Promise<void> {
     if (length === 0) return;
-    if (!await this.#populate(position, length)) await this.#readOver(position, length);
+    const fd = this.#descriptor();
+    const { start, end } = wholeBlocks(position, length, this.#size);
+    await this.#waitFor(async () => {
+      if (!(await this.#populate(start, end - start))) await this.#readOver(fd, start, end);
+    });
+    this.#context.residency.add(this, start, end);
   }
 
   /** False: it is not mapped, or cannot be read that way. */
@@ -147,12 +180,14 @@ export class DiskFile implements DataFile, Reopenable {
     }
   }
 
-  /** Reads what nobody looks at: it is in memory then, or the system says why not. */
-  async #readOver(position: number, length: number): Promise<void> {
-    const end = position + length;
-    for (let at = position; at < end;) {
-      const count = await this.#readInto(UNSEEN, { at, length: end - at });
-      if (count === 0) throw new Fault("disk", `Cannot read "${this.path}": it was cut`);
+  /** Loads the bytes by reading them, which also reports why that is impossible. */
+  async #readOver(fd: number, position: number, end: number): Promise<void> {
+    // The owner may truncate the file meanwhile.
+    for (let at = position; at < Math.min(end, this.#size); ) {
+      const count = await this.#readInto(fd, UNSEEN.subarray(0, end - at), at);
+      if (count === 0 && at < this.#size) {
+        throw new Fault("disk", `Cannot read "${this.path}": it was cut`);
+      }
       at += count;
     }
   }
@@ -161,30 +196,27 @@ export class DiskFile implements DataFile, Reopenable {
     const bytes = new Uint8Array(
       Math.max(0, Math.min(length, this.#size - position)),
     );
-    let done = 0;
-    while (done < bytes.length) {
-      const rest = bytes.subarray(done);
-      const count = await this.#readInto(rest, { at: position + done, length: rest.length });
-      if (count === 0) break;
-      done += count;
-    }
-    return bytes.subarray(0, done);
+    if (bytes.length === 0) return bytes;
+    const fd = this.#descriptor();
+    return await this.#waitFor(async () => {
+      let done = 0;
+      while (done < bytes.length) {
+        const count = await this.#readInto(fd, bytes.subarray(done), position + done);
+        if (count === 0) break;
+        done += count;
+      }
+      return bytes.subarray(0, done);
+    });
   }
 
-  /** As many bytes as the system gives at once; 0 at the end. */
-  async #readInto(
-    bytes: Uint8Array,
-    { at, length }: { readonly at: number; readonly length: number },
-  ): Promise<number> {
-    const fd = this.#descriptor();
-    const count = Math.min(bytes.length, length);
+  /** Returns the number of bytes that one read delivers; 0 at the end of the file. */
+  async #readInto(fd: number, bytes: Uint8Array, at: number): Promise<number> {
+    const { path } = this;
+    const { length } = bytes;
     if (this.#context.mayWait) {
-      return onDisk("read", this.path, () => readSync(fd, bytes, 0, count, at));
+      return onDisk("read", path, () => readSync(fd, bytes, 0, length, at));
     }
-    const { bytesRead } = await this.#waitFor(() =>
-      onDiskAsync("read", this.path, () => readAsync(fd, bytes, 0, count, at))
-    );
-    return bytesRead;
+    return (await onDiskAsync("read", path, () => readAsync(fd, bytes, 0, length, at))).bytesRead;
   }
 
   async sync(): Promise<void> {
@@ -224,7 +256,13 @@ export class DiskFile implements DataFile, Reopenable {
     this.#path = path;
   }
 
-  async close(): Promise<void> {
+  close(): Promise<void> {
+    return (this.#closed ??= this.#closeWhenIdle());
+  }
+
+  async #closeWhenIdle(): Promise<void> {
+    // Otherwise an operation in progress could use the descriptor's number for another file.
+    if (this.#waiting > 0) await new Promise<void>((resolve) => (this.#resumeClose = resolve));
     for (const window of this.#windows) this.#context.windows.drop(window);
     this.#windows = NONE;
     const fd = this.#fd;
@@ -254,12 +292,13 @@ export class DiskFile implements DataFile, Reopenable {
     try {
       return await work();
     } finally {
-      this.#waiting--;
+      if (--this.#waiting === 0) this.#resumeClose?.();
       this.#context.descriptors.trim();
     }
   }
 
   #descriptor(): number {
+    if (this.#closed) throw new Fault("process", `Cannot use "${this.path}": it is closed`);
     this.wasUsed = true;
     return this.#fd ?? this.#openNow();
   }
@@ -302,19 +341,7 @@ export class DiskFile implements DataFile, Reopenable {
   /** For bytes that no window holds. */
   #copied(position: number, length: number): Lease {
     const bytes = new Uint8Array(length);
-    const fd = this.#descriptor();
-    let at = 0;
-    while (at < length) {
-      const n = onDisk(
-        "read",
-        this.path,
-        () => readSync(fd, bytes, at, length - at, position + at),
-      );
-      if (n === 0) {
-        throw new Fault("disk", `Cannot read "${this.path}": it was cut`);
-      }
-      at += n;
-    }
+    this.readSync(bytes, position);
     return { bytes, release: () => undefined };
   }
 

@@ -5,11 +5,12 @@ import { closeSync, openSync, rmSync, truncateSync, writeSync } from "node:fs";
 import { readFile, rm, stat } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type DataFile, Fault, type Files } from "@odradek/base";
+import { type DataFile, Fault, type Files, sleep } from "@odradek/base";
 import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
 import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { kernel } from "../native/kernel.ts";
 import { inTemporaryDirectory, until } from "../testing/temporary.ts";
 import { diskFiles } from "./files.ts";
 
@@ -253,7 +254,6 @@ test("DiskFile.sync and DiskFile.close can be called again", () =>
     await file.sync();
     await file.close();
     await file.close();
-    assert.equal(shown(file, 0, 10), filled(10, 1), "it opens again where it is used again");
   }));
 
 /** Where the file system writes 10 of 100 bytes and refuses the rest; undefined: it has no end. */
@@ -285,17 +285,56 @@ endTest("DiskFile.write that the disk takes in part leaves the file as it was", 
     }
   }));
 
-test("DiskFile.verify and DiskFile.write are a Fault once somebody else has cut the file", () =>
+test("DiskFile.readSync and write throw Fault after another process truncates the file", () =>
   withFile(async ({ file, path }) => {
     file.write([filled(100, 1)], 0);
-    file.verify();
     truncateSync(path, 40);
-    for (const action of [() => file.verify(), () => file.write([filled(5, 2)], 100)]) {
-      const { kind, message } = await fault(action);
-      assert.is(kind, "disk");
-      assert.is(message, `Cannot use "${path}": it has 40 bytes, 100 were written; it was cut`);
-    }
+    const read = await fault(() => file.readSync(new Uint8Array(50), 0));
+    assert.equal([read.kind, read.message], ["disk", `Cannot read "${path}": it was cut`]);
+    const { kind, message } = await fault(() => file.write([filled(5, 2)], 100));
+    assert.is(kind, "disk");
+    assert.is(message, `Cannot use "${path}": it has 40 bytes, 100 were written; it was cut`);
     assert.is((await stat(path)).size, 40, "nothing was written behind the cut");
+  }));
+
+test("DiskFile stays closed, even if another file has taken its name", () =>
+  withFile(async ({ file, files, path }) => {
+    file.write([filled(100, 1)], 0);
+    await file.close();
+    await rm(path);
+    await files.writeWhole(path, filled(100, 2));
+    const actions = [
+      () => file.read(0, 10),
+      () => file.readSync(new Uint8Array(10), 0),
+      () => file.view(0, 10),
+      () => file.warm(0, 10),
+      () => file.write([filled(1, 3)], 100),
+      () => file.sync(),
+    ];
+    for (const action of actions) assert.is((await fault(action)).kind, "process");
+  }));
+
+test("DiskFile.close waits for a read that takes several system calls", () =>
+  inTemporaryDirectory(async (directory) => {
+    const clock = new SimulatedClock();
+    const files = diskFiles({ clock, kernel: { ...kernel, populate: undefined } });
+    const file = await files.open(join(directory, "file"), { create: true });
+    file.write([filled(4 * MIB, 1)], 0);
+    const order: string[] = [];
+    const warmed = file.warm(0, 4 * MIB).then(() => order.push("warmed"));
+    rmSync(file.path);
+    await Promise.all([warmed, file.close().then(() => order.push("closed"))]);
+    assert.equal(order, ["warmed", "closed"]);
+  }));
+
+test("DiskFile.isInMemory trusts the kernel's result for one second", () =>
+  withFile(async ({ clock, file, path }) => {
+    file.write([filled(100 * KIB, 1)], 0);
+    assert.ok(file.isInMemory(0, file.size));
+    truncateSync(path, 0);
+    assert.ok(file.isInMemory(0, file.size));
+    await clock.runFor(sleep(clock, 1000));
+    assert.not(file.isInMemory(0, file.size));
   }));
 
 test.run();

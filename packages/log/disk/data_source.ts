@@ -49,10 +49,6 @@ export class DataSource implements DataFile, AsyncDisposable {
     return this.close();
   }
 
-  verify(): void {
-    // It is not mapped.
-  }
-
   isInMemory(): boolean {
     return false;
   }
@@ -61,6 +57,9 @@ export class DataSource implements DataFile, AsyncDisposable {
     // Reading waits anyway.
   }
 
+  readSync(): never {
+    throw new Bug("A read-only source has no blocking reads");
+  }
   view(): never {
     throw new Bug("A file that is only looked at is not mapped");
   }

@@ -115,7 +115,9 @@ linuxTest("a file keeps its descriptor from a write until it is synced", async (
       disk.open(join(folder, name), { create: true })
     )) as [DataFile, ...DataFile[]];
     const useOthers = (): void => {
-      for (let round = 0; round < 3; round++) for (const file of others) file.verify();
+      for (let round = 0; round < 3; round++) {
+        for (const file of others) file.readSync(new Uint8Array(0), 0);
+      }
     };
     written.write([Uint8Array.of(1)], 0);
     useOthers();

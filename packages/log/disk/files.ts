@@ -19,6 +19,7 @@ import { syncWhole } from "../native/sync.ts";
 import { type DiskContext, DiskFile } from "./data_file.ts";
 import { DescriptorPool } from "./descriptors.ts";
 import { diskFault, errorCode, onDisk, onDiskAsync } from "./errors.ts";
+import { Residency } from "./residency.ts";
 import { checkSize } from "./size_limit.ts";
 import { type BeforeUnmap, WindowPool, WINDOWS_MAX } from "./windows.ts";
 
@@ -105,6 +106,7 @@ export function diskContext(options: DiskOptions): DiskContext {
   return {
     windows: new WindowPool(options.windowsMax ?? WINDOWS_MAX),
     descriptors: new DescriptorPool(options.descriptorsMax ?? DESCRIPTORS_MAX),
+    residency: new Residency(options.clock),
     beforeUnmap: options.beforeUnmap ?? (() => Promise.resolve()),
     clock: options.clock,
     bulk: atMost(options.bulkMax ?? BULK_MAX),

@@ -3,7 +3,8 @@
 import { spawnSync } from "node:child_process";
 import { truncateSync } from "node:fs";
 import { join } from "node:path";
-import { type DataFile, Fault, systemClock } from "@odradek/base";
+import { type DataFile, Fault, sleep } from "@odradek/base";
+import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { type Kernel, kernel } from "../native/kernel.ts";
@@ -12,6 +13,8 @@ import { inTemporaryDirectory } from "../testing/temporary.ts";
 import { diskFiles } from "./files.ts";
 
 const test = suite("DiskFile.warm");
+
+const clock = new SimulatedClock();
 
 const KERNELS: Readonly<Record<string, Kernel>> = {
   "this kernel": kernel,
@@ -30,7 +33,7 @@ async function withPages(
   use: (file: DataFile) => Promise<void>,
 ): Promise<void> {
   await inTemporaryDirectory(async (directory) => {
-    const files = diskFiles({ clock: systemClock, kernel: known });
+    const files = diskFiles({ clock, kernel: known });
     const file = await files.open(join(directory, "file"), { create: true });
     file.write([new Uint8Array(count * PAGE_BYTES).fill(1)], 0);
     await use(file);
@@ -53,6 +56,7 @@ for (const [name, known] of Object.entries(KERNELS)) {
       assert.is(file.isInMemory(0, file.size), tells);
       assert.is(file.isInMemory(PAGE_BYTES - 6, 10), tells);
       truncateSync(file.path, PAGE_BYTES);
+      await clock.runFor(sleep(clock, 1000));
       assert.is(file.isInMemory(0, 3 * PAGE_BYTES), false);
     }));
 
@@ -60,6 +64,8 @@ for (const [name, known] of Object.entries(KERNELS)) {
     withPages({ known, count: 5000 }, async (file) => {
       if (tells && !await makeCold(file)) return;
       await file.warm(PAGE_BYTES + 10, file.size - PAGE_BYTES - 10);
+      assert.ok(file.isInMemory(PAGE_BYTES, file.size - PAGE_BYTES));
+      await clock.runFor(sleep(clock, 1000));
       assert.is(file.isInMemory(PAGE_BYTES, file.size - PAGE_BYTES), tells);
     }));
 
@@ -70,10 +76,10 @@ for (const [name, known] of Object.entries(KERNELS)) {
     }));
 
   test(`DiskFile.warm finds that a file was cut: a Fault, not the end: ${name}`, () =>
-    withPages({ known, count: 3 }, async (file) => {
-      await file.warm(0, 3 * PAGE_BYTES);
-      truncateSync(file.path, PAGE_BYTES);
-      const error = await file.warm(PAGE_BYTES, 100).catch((thrown: unknown) => thrown);
+    withPages({ known, count: 100 }, async (file) => {
+      await file.warm(0, file.size);
+      truncateSync(file.path, 64 * PAGE_BYTES);
+      const error = await file.warm(64 * PAGE_BYTES, 100).catch((thrown: unknown) => thrown);
       assert.instance(error, Fault);
       const { kind, message } = error as Fault;
       assert.equal([kind, message], ["disk", `Cannot read "${file.path}": it was cut`]);

@@ -42,8 +42,8 @@ export class MemoryFile implements DataFile {
     return { bytes, release: () => undefined };
   }
 
-  verify(): void {
-    // Nobody else has hands on it.
+  readSync(target: Uint8Array, position: number): void {
+    target.set(this.view(position, target.length).bytes);
   }
 
   isInMemory(): boolean {

@@ -1,8 +1,8 @@
 // Memory mappings of files, read-only. The only place, with lock.ts beside it, where a pointer is
 // handled: everything above sees buffers.
 //
-// 1. A mapping may reach past the end of its file. Touching a byte there is SIGBUS, the death of
-//    the process: only bytes below a published end are ever read.
+// 1. Touching a mapped byte that the disk cannot deliver, or one past the end of the file, is
+//    SIGBUS. So only the kernel reads them: each buffer is registered in `mapped_memory.ts`.
 // 2. Bytes of a mapping that is gone are a segmentation fault. So the memory itself stays for as
 //    long as a view of it: it is the engine's, and files are mapped over it and taken off again. A
 //    view that somebody forgot shows zeros then.
@@ -10,8 +10,10 @@
 //    all its garbage for every 64 MB of them. It does not count those that are shared; and only
 //    those that may grow lie in whole pages.
 
+import { registerMapped } from "@odradek/base/mapped_memory";
 import koffi from "koffi";
 import { callAside } from "./calls.ts";
+import { copyMapped } from "./copy.ts";
 import { system } from "./systems.ts";
 
 const libc = koffi.load(null);
@@ -57,7 +59,7 @@ export function map(fd: number, offset: number, length: number): Mapping | undef
  * there: where a system maps nothing twice, this is the same memory.
  */
 export function mapAgain(address: number, length: number): Mapping | undefined {
-  if (mremap === undefined) return { address, buffer: koffi.view(BigInt(address), length) };
+  if (mremap === undefined) return registered(address, koffi.view(BigInt(address), length));
   // Of length 0 the old one stays as it is.
   return mapOver(length, (again) =>
     mremap(address, 0, length, MREMAP_MAYMOVE | MREMAP_FIXED, again));
@@ -95,6 +97,11 @@ export async function populate(address: number, length: number): Promise<boolean
 
 const ending = new Set<Mapping>();
 
+function registered(address: number, buffer: ArrayBufferLike): Mapping {
+  registerMapped(buffer, copyMapped);
+  return { address, buffer };
+}
+
 function mapOver(length: number, place: (address: number) => number): Mapping | undefined {
   let buffer: SharedArrayBuffer;
   try {
@@ -104,7 +111,7 @@ function mapOver(length: number, place: (address: number) => number): Mapping | 
     return undefined;
   }
   const address = Number(koffi.address(buffer));
-  if (place(address) === address) return { address, buffer };
+  if (place(address) === address) return registered(address, buffer);
   // The system may have taken away what was there: it would be another's when the engine frees it.
   mmap(address, length, PROT_READ, NOTHING_OVER, -1, 0);
   return undefined;

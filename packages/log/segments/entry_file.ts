@@ -1,7 +1,8 @@
-// Entries of one size in ascending order, as both indexes are. New ones gather in memory and are
-// written at roll, checkpoint and close; after a crash they are rebuilt from the log.
+// A file of fixed-size entries in ascending order, as all indexes are. New entries accumulate in
+// memory until the owner writes them; written ones are read in blocks, through a shared cache.
 
 import type { DataFile } from "@odradek/base";
+import { IndexBlocks } from "../reading/index_blocks.ts";
 
 export interface EntryFormat<T> {
   readonly sizeBytes: number;
@@ -9,7 +10,7 @@ export interface EntryFormat<T> {
   readonly read: (view: DataView, at: number) => T;
 }
 
-const NONE: Uint8Array = new Uint8Array(0);
+const NONE: DataView = new DataView(new ArrayBuffer(0));
 
 export class EntryFile<T> {
   readonly file: DataFile;
@@ -19,6 +20,9 @@ export class EntryFile<T> {
   #pendingCount = 0;
   /** Of the file, as far as it is known without looking. */
   #last: T | undefined;
+  #blocks: IndexBlocks | undefined;
+  /** The block in which the last search ended. Most readers continue there. */
+  #recentBlock = 0;
 
   constructor(file: DataFile, format: EntryFormat<T>, last?: T) {
     this.file = file;
@@ -37,7 +41,7 @@ export class EntryFile<T> {
 
   append(write: (view: DataView) => void): void {
     const at = this.#pendingCount * this.#entryBytes;
-    if (at + this.#entryBytes > this.#pending.length) this.#grow();
+    if (at + this.#entryBytes > this.#pending.byteLength) this.#grow();
     write(new DataView(this.#pending.buffer, at, this.#entryBytes));
     this.#pendingCount++;
   }
@@ -49,27 +53,51 @@ export class EntryFile<T> {
 
   at(index: number): T {
     const { read } = this.#format;
-    return index < this.#written
-      ? this.#onDisk((view) => read(view, index * this.#entryBytes))
-      : read(this.#pendingView(), (index - this.#written) * this.#entryBytes);
-  }
-
-  /** The last entry of which `isWithin` holds; it holds for a prefix of all entries. */
-  lastWithin(isWithin: (entry: T) => boolean): T | undefined {
-    const pending = this.#search(this.#pendingView(), this.#pendingCount, isWithin);
-    if (pending !== undefined || this.#written === 0) return pending;
-    return this.#onDisk((view) => this.#search(view, this.#written, isWithin));
-  }
-
-  /** Of how many entries `isWithin` holds; it holds for a prefix of all entries. */
-  countWithin(isWithin: (entry: T) => boolean): number {
-    let [low, high] = [0, this.count];
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (isWithin(this.at(middle))) low = middle + 1;
-      else high = middle;
+    if (index >= this.#written) {
+      return read(this.#pending, (index - this.#written) * this.#entryBytes);
     }
-    return low;
+    const blocks = this.#writtenBlocks();
+    const view = blocks.get(Math.floor(index / blocks.entriesPerBlock), this.#written);
+    return read(view, (index % blocks.entriesPerBlock) * this.#entryBytes);
+  }
+
+  /** The last entry for which `isWithin` holds; it must hold for a prefix of all entries. */
+  lastWithin(isWithin: (entry: T) => boolean): T | undefined {
+    const count = this.countWithin(isWithin);
+    if (count === 0) return undefined;
+    return count === this.count ? this.last : this.at(count - 1);
+  }
+
+  /** The number of entries for which `isWithin` holds; it must hold for a prefix of all entries. */
+  countWithin(isWithin: (entry: T) => boolean): number {
+    const written = this.#written;
+    const pending = this.#search(this.#pending, this.#pendingCount, isWithin);
+    if (pending > 0 || written === 0) return written + pending;
+    if (this.#last !== undefined && isWithin(this.#last)) return written;
+    return this.#countWritten(isWithin);
+  }
+
+  /** A binary search over blocks, which tries the most recent one first. */
+  #countWritten(isWithin: (entry: T) => boolean): number {
+    const blocks = this.#writtenBlocks();
+    let count = 0;
+    let low = 0;
+    let high = Math.ceil(this.#written / blocks.entriesPerBlock);
+    const first = Math.min(this.#recentBlock, high - 1);
+    for (let block = first; low < high; block = (low + high) >>> 1) {
+      const view = blocks.get(block, this.#written);
+      const size = view.byteLength / this.#entryBytes;
+      const within = this.#search(view, size, isWithin);
+      if (within === 0) {
+        high = block;
+        continue;
+      }
+      count = block * blocks.entriesPerBlock + within;
+      this.#recentBlock = block;
+      if (within < size) break;
+      low = block + 1;
+    }
+    return count;
   }
 
   /** Keeps the first `count` entries. */
@@ -84,6 +112,7 @@ export class EntryFile<T> {
     ) return;
     this.#written = Math.min(this.#written, count);
     this.#last = undefined;
+    this.#blocks?.clear();
     await this.file.truncate(this.#written * this.#entryBytes);
   }
 
@@ -91,10 +120,7 @@ export class EntryFile<T> {
   write(): void {
     if (this.#pendingCount === 0) return;
     const { last } = this;
-    const bytes = this.#pending.subarray(
-      0,
-      this.#pendingCount * this.#entryBytes,
-    );
+    const bytes = new Uint8Array(this.#pending.buffer, 0, this.#pendingCount * this.#entryBytes);
     this.file.write([bytes], this.#written * this.#entryBytes);
     this.#written += this.#pendingCount;
     this.#last = last;
@@ -102,39 +128,27 @@ export class EntryFile<T> {
     this.#pending = NONE;
   }
 
-  #search(view: DataView, count: number, isWithin: (entry: T) => boolean): T | undefined {
+  #search(view: DataView, count: number, isWithin: (entry: T) => boolean): number {
     const { read } = this.#format;
-    let [low, high] = [0, count];
+    let low = 0;
+    let high = count;
     while (low < high) {
       const middle = (low + high) >>> 1;
       if (isWithin(read(view, middle * this.#entryBytes))) low = middle + 1;
       else high = middle;
     }
-    return low === 0 ? undefined : read(view, (low - 1) * this.#entryBytes);
+    return low;
   }
 
-  #onDisk<R>(use: (view: DataView) => R): R {
-    this.file.verify();
-    const lease = this.file.view(0, this.#written * this.#entryBytes);
-    try {
-      const { bytes } = lease;
-      return use(
-        new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength),
-      );
-    } finally {
-      lease.release();
-    }
-  }
-
-  #pendingView(): DataView {
-    return new DataView(this.#pending.buffer);
+  #writtenBlocks(): IndexBlocks {
+    return (this.#blocks ??= new IndexBlocks(this.file, this.#entryBytes));
   }
 
   #grow(): void {
     const grown = new Uint8Array(
-      Math.max(this.#entryBytes * 8, this.#pending.length * 2),
+      Math.max(this.#entryBytes * 8, this.#pending.byteLength * 2),
     );
-    grown.set(this.#pending);
-    this.#pending = grown;
+    grown.set(new Uint8Array(this.#pending.buffer));
+    this.#pending = new DataView(grown.buffer);
   }
 }

@@ -54,11 +54,18 @@ export class OffsetIndex {
     return this.#baseOffset + this.#entries.at(count).offset;
   }
 
+  /** The number of entries below an offset. */
+  countBelow(offset: number): number {
+    const relative = offset - this.#baseOffset;
+    return this.#entries.countWithin((entry) => entry.offset < relative);
+  }
+
   async truncate(endOffset: number): Promise<void> {
-    const relative = endOffset - this.#baseOffset;
-    let count = this.#entries.count;
-    while (count > 0 && this.#entries.at(count - 1).offset >= relative) count--;
-    await this.#entries.truncate(count);
+    await this.#entries.truncate(this.countBelow(endOffset));
+  }
+
+  get file(): DataFile {
+    return this.#entries.file;
   }
 
   write(): void {

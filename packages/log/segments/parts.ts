@@ -1,7 +1,7 @@
 // The files of a segment. Each is opened at its first use: of an idle partition a node knows how
 // large they are, and no more.
 
-import type { DataFile, Files } from "@odradek/base";
+import { type DataFile, Fault, type Files } from "@odradek/base";
 import { OFFSET_ENTRY_BYTES, type OffsetEntry, OffsetIndex } from "./offset_index.ts";
 import { TIME_ENTRY_BYTES, type TimeEntry, TimeIndex } from "./time_index.ts";
 import { type AbortedTransaction, TransactionIndex } from "./transaction_index.ts";
@@ -86,6 +86,7 @@ export class SegmentParts {
   #offsetIndex: OffsetIndex | undefined;
   #timeIndex: TimeIndex | undefined;
   #transactions: TransactionIndex | undefined;
+  #isClosed = false;
 
   constructor({ files, directory, baseOffset, ending = "" }: SegmentPlace, parts: FoundParts) {
     this.baseOffset = baseOffset;
@@ -196,7 +197,12 @@ export class SegmentParts {
     await this.file.rename(pathOf("log"));
   }
 
+  protected hasFile(file: DataFile): boolean {
+    return file === this.#log || file === this.#offsetIndex?.file || file === this.#timeIndex?.file;
+  }
+
   async close(): Promise<void> {
+    this.#isClosed = true;
     await this.#log?.close();
     await this.#offsetIndex?.close();
     await this.#timeIndex?.close();
@@ -204,7 +210,9 @@ export class SegmentParts {
   }
 
   private open(suffix: "log" | "index" | "timeindex"): DataFile {
-    return this.#files.known(this.path(suffix), this.#found[suffix]);
+    const path = this.path(suffix);
+    if (this.#isClosed) throw new Fault("process", `Cannot use "${path}": it is closed`);
+    return this.#files.known(path, this.#found[suffix]);
   }
 
   private path(suffix: SegmentSuffix): string {

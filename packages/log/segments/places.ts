@@ -1,6 +1,6 @@
-// Where the batches of a segment lie: a walk over their headers, without reading what is between.
+// Finds the batches of a segment by their headers, which it reads in small chunks.
 
-import { type DataFile, Fault, type Lease } from "@odradek/base";
+import { type DataFile, Fault } from "@odradek/base";
 import {
   type Batch,
   BATCH_HEADER_BYTES,
@@ -8,6 +8,7 @@ import {
   batchOf,
   HEAD_BYTES,
 } from "@odradek/protocol/records/batch";
+import { CHUNK_BYTES_MAX, readChunk, restOfChunk } from "../reading/chunk.ts";
 
 export interface BatchPlace {
   readonly position: number;
@@ -16,8 +17,8 @@ export interface BatchPlace {
   readonly maxTimestamp: number;
 }
 
-/** Leased at a time: several small batches are then walked through one view. */
-const LEASE_BYTES = 16 * 1024;
+/** With the default index interval of 4 KiB, one read reaches the batch and a small fetch. */
+const FIND_BYTES = 5 * 1024 + 512;
 
 /**
  * All batches from `start`, where one begins; the file may be cut while somebody walks. Fault
@@ -28,48 +29,63 @@ export function* walk(file: DataFile, start: number): Generator<BatchPlace> {
   if (start < 0) throw noBatch(file, start);
   let position = start;
   while (position < file.size) {
-    const lease = lookAt(file, position);
-    try {
-      const headers = new BatchHeaders(lease.bytes);
-      let at = 0;
-      while (hasHeader(headers, at, Math.min(lease.bytes.length, file.size - position))) {
-        const sizeBytes = sizeAt(file, { headers, at, position });
-        yield headers.isMessage(at)
-          ? placeOfMessage(batchOf(lease.bytes.subarray(at, at + HEAD_BYTES)), position + at)
-          : placeAt(headers, at, position);
-        at += sizeBytes;
-      }
-      if (at === 0 && position < file.size) throw noBatch(file, position);
-      position += at;
-    } finally {
-      lease.release();
+    for (const place of placesInChunk(file, position)) {
+      position = place.position + place.sizeBytes;
+      if (position > file.size) return;
+      yield place;
     }
   }
 }
 
+/** At least one batch. They are collected first, since the caller may read other chunks. */
+function placesInChunk(file: DataFile, position: number): BatchPlace[] {
+  const bytes = readChunk(file, position, CHUNK_BYTES_MAX);
+  const headers = new BatchHeaders(bytes);
+  const places: BatchPlace[] = [];
+  let at = 0;
+  while (hasHeader(headers, at, bytes.length) && isWhole(file, { headers, at, position })) {
+    places.push(
+      headers.isMessage(at)
+        ? placeOfMessage(batchOf(bytes.subarray(at, at + HEAD_BYTES)), position + at)
+        : placeAt(headers, at, position),
+    );
+    at += headers.sizeBytes(at);
+  }
+  if (at === 0) throw noBatch(file, position);
+  return places;
+}
+
 /**
  * The first batch from `start` on whose last offset is `offset` or more; undefined if there is
- * none. Every fetch looks for one: it does without a generator and a place for each batch before.
+ * none. Every fetch calls this, so it uses no generator and creates no object for other batches.
  */
 export function findBatch(file: DataFile, start: number, offset: number): BatchPlace | undefined {
   if (start < 0) throw noBatch(file, start);
+  if (start >= file.size) return undefined;
+  readChunk(file, start, FIND_BYTES);
+  return findNextBatch(file, start, offset);
+}
+
+/** As `findBatch`, but reuses the chunk that an earlier search of the same lookup has read. */
+export function findNextBatch(
+  file: DataFile,
+  start: number,
+  offset: number,
+): BatchPlace | undefined {
   let position = start;
   while (position < file.size) {
-    const lease = lookAt(file, position);
-    try {
-      const headers = new BatchHeaders(lease.bytes);
-      let at = 0;
-      while (at + BATCH_HEADER_BYTES <= lease.bytes.length && !headers.isMessage(at)) {
-        const sizeBytes = sizeAt(file, { headers, at, position });
-        if (headers.lastOffset(at) >= offset) return placeAt(headers, at, position);
-        at += sizeBytes;
-      }
-      // A message, or less than the header of a batch, or damage.
-      if (at === 0) return findAmongAll(file, position, offset);
-      position += at;
-    } finally {
-      lease.release();
+    const bytes =
+      restOfChunk(file, position, BATCH_HEADER_BYTES) ?? readChunk(file, position, FIND_BYTES);
+    const headers = new BatchHeaders(bytes);
+    let at = 0;
+    while (at + BATCH_HEADER_BYTES <= bytes.length && !headers.isMessage(at)) {
+      if (!isWhole(file, { headers, at, position })) throw noBatch(file, position + at);
+      if (headers.lastOffset(at) >= offset) return placeAt(headers, at, position);
+      at += headers.sizeBytes(at);
     }
+    // A message, or less than the header of a batch, or damage.
+    if (at === 0) return findAmongAll(file, position, offset);
+    position += at;
   }
   return undefined;
 }
@@ -78,11 +94,6 @@ export function findBatch(file: DataFile, start: number, offset: number): BatchP
 function findAmongAll(file: DataFile, start: number, offset: number): BatchPlace | undefined {
   for (const place of walk(file, start)) if (place.lastOffset >= offset) return place;
   return undefined;
-}
-
-function lookAt(file: DataFile, position: number): Lease {
-  file.verify();
-  return file.view(position, Math.min(LEASE_BYTES, file.size - position));
 }
 
 /** Of whatever stands there, before `end`. */
@@ -97,13 +108,11 @@ interface Looked {
   readonly position: number;
 }
 
-/** Of the batch there. Fault "corrupt" if it is not whole. */
-function sizeAt(file: DataFile, { headers, at, position }: Looked): number {
+/** Whether the batch has a possible size, and ends within the file. */
+function isWhole(file: DataFile, { headers, at, position }: Looked): boolean {
   const sizeBytes = headers.sizeBytes(at);
-  const isWhole = position + at + sizeBytes <= file.size &&
+  return position + at + sizeBytes <= file.size &&
     (sizeBytes >= BATCH_HEADER_BYTES || (sizeBytes >= HEAD_BYTES && headers.isMessage(at)));
-  if (!isWhole) throw noBatch(file, position + at);
-  return sizeBytes;
 }
 
 function placeAt(headers: BatchHeaders, at: number, start: number): BatchPlace {

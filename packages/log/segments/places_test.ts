@@ -49,25 +49,16 @@ test("walk gives every batch from where it starts, whatever their sizes", async 
   });
 });
 
-test("walk releases what it looks at, also when its reader stops early", async () => {
-  const file = await fileOf([100, 20_000, 100]);
-  let held = 0;
-  const counted = {
-    path: file.path,
-    size: file.size,
-    verify: () => undefined,
-    view: (position: number, length: number) => {
-      held++;
-      return { ...file.view(position, length), release: () => void held-- };
-    },
-  };
-  for (const { position } of walk(counted as never, 0)) {
-    assert.is(held, 1);
-    if (position > 0) break;
+test("walk maps nothing, and its reader may search the file between two batches", async () => {
+  const file = await fileOf([100, 100, 40_000, 100]);
+  const { path, size } = file;
+  const unmapped = { path, size, readSync: file.readSync.bind(file) } as never;
+  const positions: number[] = [];
+  for (const { position } of walk(unmapped, 0)) {
+    positions.push(position);
+    assert.is(findBatch(unmapped, 40_200, 0)?.position, 40_200);
   }
-  assert.is(held, 0);
-  assert.is(findBatch(counted as never, 0, 10)?.position, 100);
-  assert.is(held, 0);
+  assert.equal(positions, [0, 100, 200, 40_200]);
 });
 
 test("walk says where a file is corrupt, after the batches before", async () => {

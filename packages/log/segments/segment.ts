@@ -1,18 +1,19 @@
 // One segment: a `.log` of batches back to back, with its indexes. The active one is written to,
 // all are read. Which offsets may be read is for the log to say.
 
-import { Fault, type Lease } from "@odradek/base";
+import type { DataFile, Lease } from "@odradek/base";
 import {
   type Batch,
   BATCH_HEADER_BYTES,
   batchOf,
   HEAD_BYTES,
-  LOG_OVERHEAD_BYTES,
   MAGIC,
   NO_TIMESTAMP,
 } from "@odradek/protocol/records/batch";
+import { restOfChunk } from "../reading/chunk.ts";
+import { readNow, requireWarm, whenWarm } from "../reading/cold.ts";
 import { type FoundParts, SegmentParts, type SegmentPlace } from "./parts.ts";
-import { type BatchPlace, findBatch, walk } from "./places.ts";
+import { type BatchPlace, findBatch, findNextBatch, walk } from "./places.ts";
 import { scan } from "./scan.ts";
 import type { TimeEntry } from "./time_index.ts";
 
@@ -26,10 +27,6 @@ export interface SegmentState extends Required<FoundParts> {
 }
 
 const NONE: TimeEntry = { timestamp: NO_TIMESTAMP, offset: 0 };
-/** Bytes that were written this recently are in memory. */
-const RECENT_BYTES = 32 * 1024 * 1024;
-/** Read ahead at a time when older ones are wanted. */
-const WARM_BYTES = 4 * 1024 * 1024;
 
 export class Segment extends SegmentParts {
   /** Wall clock ms when it was made, or found at start. */
@@ -45,11 +42,7 @@ export class Segment extends SegmentParts {
   #largestOffset = 0;
   /** Of the first batch; what rolling by time counts from. */
   #firstTimestamp: number | undefined;
-  /** What lies above was written by this process. */
-  #writtenFrom: number;
   #isGone = false;
-  #warmFrom = 0;
-  #warmTo = 0;
 
   /** `known`: what is not in it was not looked for. */
   constructor(
@@ -59,7 +52,6 @@ export class Segment extends SegmentParts {
   ) {
     super(place, known);
     this.createdMs = createdMs;
-    this.#writtenFrom = known.sizes.log;
     const { largest: { timestamp, offset } = NONE, lastTimeEntry: last } = known;
     const isInIndex = timestamp === last?.timestamp && offset === last.offset;
     if (timestamp !== NO_TIMESTAMP && !isInIndex) this.noteLargest(timestamp, offset);
@@ -160,21 +152,23 @@ export class Segment extends SegmentParts {
 
   /** Cuts off the batches from an offset on, as `DataFile.truncate` does. */
   async truncate(offset: number): Promise<void> {
-    await this.warmPlace(offset);
-    const position = this.locate(offset)?.position;
+    const position = await whenWarm(this, () => {
+      // Loads the index blocks that the truncations below search.
+      this.offsetIndex.countBelow(offset);
+      this.timeIndex.countBelow(offset);
+      return this.locate(offset)?.position;
+    });
     await this.transactions.truncate(offset);
     if (position === undefined) return;
     await this.file.truncate(position);
     await this.offsetIndex.truncate(offset);
     await this.timeIndex.truncate(offset);
-    this.#writtenFrom = Math.min(this.#writtenFrom, position);
-    this.#warmTo = Math.min(this.#warmTo, position);
     this.#firstTimestamp = undefined;
     this.#largestMs = undefined;
     await this.resume();
   }
 
-  /** The first batch whose last offset is `offset` or more. Its bytes must be warm. */
+  /** The first batch whose last offset is `offset` or more. */
   locate(offset: number): BatchPlace | undefined {
     return this.locateFrom(this.positionBefore(offset), offset);
   }
@@ -183,79 +177,49 @@ export class Segment extends SegmentParts {
     return findBatch(this.file, position, offset);
   }
 
+  /** As `locateFrom`, directly after a successful `locate`, whose read it reuses. */
+  locateNext(position: number, offset: number): BatchPlace | undefined {
+    return findNextBatch(this.file, position, offset);
+  }
+
   /** The batches from a position on, where one begins. */
   places(position: number): Generator<BatchPlace> {
     return walk(this.file, position);
   }
 
-  /** To be sent; who reads it himself takes `viewToRead`. */
+  /** Bytes for a socket. They may be mapped, so the caller must not touch them. */
   view(position: number, length: number): Lease {
+    requireWarm(this.file, position, length);
     return this.file.view(position, length);
   }
 
-  /** Fault "disk" if somebody else has cut the file. */
-  viewToRead(position: number, length: number): Lease {
-    this.file.verify();
-    return this.file.view(position, length);
+  /** Bytes that the caller may inspect. */
+  copy(position: number, length: number): Uint8Array {
+    requireWarm(this.file, position, length);
+    const bytes = new Uint8Array(length);
+    this.file.readSync(bytes, position);
+    return bytes;
   }
 
-  /** Whether reading the bytes will not stop this thread. */
-  isWarm(position: number, length: number): boolean {
-    const recentFrom = Math.max(this.#writtenFrom, this.sizeBytes - RECENT_BYTES);
-    if (position >= recentFrom) return true;
-    const isWarmed = position >= this.#warmFrom &&
-      Math.min(position + length, recentFrom) <= this.#warmTo;
-    return isWarmed || this.findWarm(position, length);
+  /** Fills `target` directly after a successful `locate`, whose read it reuses. */
+  copyLocated(target: Uint8Array, position: number): void {
+    const rest = restOfChunk(this.file, position, target.length);
+    if (rest === undefined) readNow(this.file, target, position);
+    else target.set(rest.subarray(0, target.length));
   }
 
-  /** What the system has kept needs no other thread: looked for as far ahead as `warm` reads. */
-  private findWarm(position: number, length: number): boolean {
-    if (position < 0) return false;
-    const to = this.warmEnd(position, length);
-    if (!this.file.isInMemory(position, to - position)) return false;
-    this.#warmFrom = position;
-    this.#warmTo = to;
-    return true;
+  /** Whether the file is one of this segment's, and the segment is still part of its log. */
+  uses(file: DataFile): boolean {
+    return !this.#isGone && this.hasFile(file);
   }
 
-  private warmEnd(position: number, length: number): number {
-    return Math.min(this.sizeBytes, position + Math.max(length, WARM_BYTES));
-  }
-
-  /**
-   * Brings the bytes, and some more that will be read next, into memory. Fault "corrupt" for a
-   * place that no file has: it is a damaged index that tells of it.
-   */
-  async warm(position: number, length: number): Promise<void> {
-    if (this.isWarm(position, length)) return;
-    if (position < 0) {
-      throw new Fault("corrupt", `Cannot read "${this.file.path}" at byte ${position}`);
-    }
-    const to = this.warmEnd(position, length);
-    await this.file.warm(position, to - position);
-    this.#warmFrom = position;
-    this.#warmTo = to;
-  }
-
-  /** Warms what `locate(offset)` will read. */
-  async warmPlace(offset: number): Promise<void> {
-    await this.warm(this.positionBefore(offset), LOG_OVERHEAD_BYTES);
-  }
-
-  /** Where the batch begins that holds an offset, else the next one; undefined: there is none. */
-  async startOf(offset: number): Promise<number | undefined> {
-    await this.warmPlace(offset);
-    const place = this.locate(offset);
-    if (place === undefined) return undefined;
-    const { position, sizeBytes } = place;
-    // What wraps messages does not tell in its header.
-    await this.warm(position, sizeBytes);
-    const lease = this.viewToRead(position, sizeBytes);
-    try {
-      return batchOf(lease.bytes).baseOffset;
-    } finally {
-      lease.release();
-    }
+  /** The base offset of the batch that holds an offset, or of the next one; undefined: none. */
+  startOf(offset: number): Promise<number | undefined> {
+    return whenWarm(this, () => {
+      const place = this.#isGone ? undefined : this.locate(offset);
+      // A wrapper of old messages does not have its base offset in its header.
+      return place && batchOf(this.copy(place.position, place.sizeBytes)).baseOffset;
+    });
   }
 
   /** The last entries of the indexes, and all of them in their files: for roll and close. */
@@ -283,10 +247,20 @@ export class Segment extends SegmentParts {
   /** The timestamp of the first batch; -1 if there is none. */
   async readFirstTimestamp(): Promise<number> {
     if (this.#firstTimestamp === undefined && this.sizeBytes >= HEAD_BYTES) {
-      const header = await this.file.read(0, BATCH_HEADER_BYTES);
+      const header = await this.readUnlessGone(BATCH_HEADER_BYTES);
       if (header.length >= HEAD_BYTES) this.#firstTimestamp = batchOf(header).maxTimestamp;
     }
     return this.#firstTimestamp ?? NO_TIMESTAMP;
+  }
+
+  /** The first bytes; none if the segment is removed, since its files are then renamed. */
+  private async readUnlessGone(length: number): Promise<Uint8Array> {
+    try {
+      if (!this.#isGone) return await this.file.read(0, length);
+    } catch (error) {
+      if (!this.#isGone) throw error;
+    }
+    return new Uint8Array(0);
   }
 
   /** It belongs to the log no more. Its files are closed later. */

@@ -1,10 +1,11 @@
 // One segment over the simulated disk: what is appended is found again, in the log and its indexes.
 
 import * as fc from "fast-check";
-import { type DataFile, Fault, type Files } from "@odradek/base";
+import type { Files } from "@odradek/base";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { type Batch, readBatches } from "@odradek/protocol/records/batch";
+import { ColdBytes, withoutBlocking } from "../reading/cold.ts";
 import { batchOfBytes, textBatch } from "../testing/batches.ts";
 import { SimulatedLog } from "../testing/simulated_log.ts";
 import { IndexBuilder } from "./index_builder.ts";
@@ -168,46 +169,16 @@ test("Segment.view gives the bytes as they were appended", () =>
     assert.equal(read, batches.map(({ bytes }) => bytes.toHex()));
   }));
 
-test("Segment.isWarm of what the system has in memory, asked once for all that is near", () =>
+test("Segment.locate needs no other thread for what this process has written", () =>
   withSegment(async (segment, log) => {
     segment.append(batchesOf([{ records: 5, timestamp: 1 }]), INTERVAL_BYTES);
-    const asked: [position: number, length: number][] = [];
-    const watched = (file: DataFile): DataFile => {
-      file.isInMemory = (position, length) => asked.push([position, length]) > 1;
-      return file;
-    };
-    const known: Files["known"] = (path, size) => watched(log.files.known(path, size));
-    const files = new Proxy(log.files, {
-      get: (target, name) => {
-        const own = name === "known" ? known : Reflect.get(target, name, target);
-        return typeof own === "function" ? own.bind(target) : own;
-      },
-    });
-    const again = await reopened(log, files);
-    const { sizeBytes } = again;
-    assert.not(again.isWarm(10, 20));
-    assert.ok(again.isWarm(10, 20));
-    assert.ok(again.isWarm(15, sizeBytes - 15));
-    assert.equal(asked, [[10, sizeBytes - 10], [10, sizeBytes - 10]]);
-    assert.ok(again.isWarm(5, 1));
-    assert.equal(asked.at(-1), [5, sizeBytes - 5]);
-  }));
-
-test("Segment.isWarm of what this process wrote, and of what was warmed", () =>
-  withSegment(async (segment, log) => {
-    segment.append(batchesOf([{ records: 5, timestamp: 1 }]), INTERVAL_BYTES);
-    assert.ok(segment.isWarm(0, segment.sizeBytes));
+    const locate = (one: Segment) => withoutBlocking(() => one.locate(one.baseOffset));
+    assert.not.instance(locate(segment), ColdBytes);
     const again = await reopened(log);
-    const old = again.sizeBytes;
-    assert.not(again.isWarm(0, 10));
-    again.append(batchesOf([{ records: 5, timestamp: 1 }]), INTERVAL_BYTES);
-    assert.ok(again.isWarm(old, 10));
-    assert.not(again.isWarm(old - 1, 10));
-    await log.settle(again.warm(20, 30));
-    assert.ok(again.isWarm(20, again.sizeBytes - 20));
-    assert.not(again.isWarm(19, 1));
-    const refused = await log.settle(again.warm(-5, 10)).catch((thrown: unknown) => thrown);
-    assert.ok(refused instanceof Fault && refused.kind === "corrupt");
+    const cold = locate(again);
+    assert.instance(cold, ColdBytes);
+    await log.settle((cold as ColdBytes).warm());
+    assert.equal(locate(again), locate(segment));
   }));
 
 test.run();

@@ -30,11 +30,15 @@ export interface Mounted extends Pick<Files, "rename"> {
   };
 }
 
-/** An open file of a process. */
+const PAGE_BYTES = 4096;
+
+/** An open file of a process. Only what it has written or warmed counts as in memory. */
 export class SimulatedFile implements DataFile {
   path: string;
   readonly #node: FileNode;
   readonly #files: Mounted;
+  #writtenFrom = Number.POSITIVE_INFINITY;
+  readonly #warmPages = new Set<number>();
 
   constructor(path: string, node: FileNode, files: Mounted) {
     this.path = path;
@@ -59,6 +63,7 @@ export class SimulatedFile implements DataFile {
       at += piece.length;
     }
     write(this.#node, position, bytes);
+    this.#writtenFrom = Math.min(this.#writtenFrom, position);
     this.#node.modifiedMs = disk.now();
   }
 
@@ -70,16 +75,20 @@ export class SimulatedFile implements DataFile {
     return { bytes, release: () => undefined };
   }
 
-  verify(): void {
-    // Nobody else has hands on this disk.
+  /** A failing disk fails this too, as if the pages had been evicted since they were checked. */
+  readSync(target: Uint8Array, position: number): void {
+    this.#files.disk.faults.check("read", this.path);
+    target.set(this.view(position, target.length).bytes);
   }
 
-  isInMemory(): boolean {
-    return false;
+  isInMemory(position: number, length: number): boolean {
+    const end = Math.min(position + length, this.#writtenFrom);
+    return pagesOf(position, end).every((page) => this.#warmPages.has(page));
   }
 
-  async warm(): Promise<void> {
+  async warm(position: number, length: number): Promise<void> {
     await this.#files.disk.delay(this.#files, "read", this.path);
+    for (const page of pagesOf(position, position + length)) this.#warmPages.add(page);
   }
 
   async read(position: number, length: number): Promise<Uint8Array> {
@@ -121,6 +130,12 @@ export class SimulatedFile implements DataFile {
   async close(): Promise<void> {
     await this.#files.disk.delay(this.#files);
   }
+}
+
+function pagesOf(start: number, end: number): number[] {
+  if (start >= end) return [];
+  const first = Math.floor(start / PAGE_BYTES);
+  return Array.from({ length: Math.ceil(end / PAGE_BYTES) - first }, (_, i) => first + i);
 }
 
 export function write(file: FileNode, position: number, bytes: Uint8Array): void {

@@ -2,6 +2,7 @@
 // for which `message_ports.ts` carries the bytes.
 
 import type { Address, Lease, Receiver, Socket } from "@odradek/base";
+import { copyBytes } from "@odradek/base/mapped_memory";
 
 /** The other side, as connections name it. */
 export const LOCAL: Address = { host: "local", port: 0 };
@@ -54,9 +55,13 @@ export class LocalSocket implements Socket {
     const length = parts.reduce((sum, part) => sum + part.length, 0);
     const bytes = new Uint8Array(length);
     let at = 0;
-    for (const part of parts) {
-      bytes.set(part, at);
-      at += part.length;
+    try {
+      for (const part of parts) {
+        copyBytes(part, bytes, at);
+        at += part.length;
+      }
+    } catch (error) {
+      this.destroy(error as Error);
     }
     for (const lease of leases) lease.release();
     if (!this.#isEnding) this.#way.send(bytes);

@@ -2,6 +2,7 @@
 // of copied, so a finished message is a list of parts.
 
 import { type Uuid, writeUuid } from "@odradek/base";
+import { copyBytes, isMapped } from "@odradek/base/mapped_memory";
 
 const utf8 = new TextEncoder();
 
@@ -138,11 +139,16 @@ export class Writer {
   }
 
   /**
-   * Takes the bytes as a part of their own, if there are many. They must not change until the
+   * Takes the bytes as a separate part if they are large or mapped. They must not change until the
    * message is sent.
    */
   refer(bytes: Uint8Array): void {
-    if (bytes.length <= COPIED_BYTES_MAX || this.#sized > 0) return this.copy(bytes);
+    if (bytes.length === 0) return;
+    if (this.#sized > 0) {
+      const at = this.#room(bytes.length);
+      return copyBytes(bytes, this.#bytes, at);
+    }
+    if (bytes.length <= COPIED_BYTES_MAX && !isMapped(bytes)) return this.copy(bytes);
     this.#endPart();
     this.#parts.push(bytes);
     this.#partsLength += bytes.length;
@@ -193,7 +199,7 @@ export class Writer {
     const whole = new Uint8Array(this.#partsLength);
     let at = 0;
     for (const part of parts) {
-      whole.set(part, at);
+      copyBytes(part, whole, at);
       at += part.length;
     }
     return whole;

@@ -63,8 +63,8 @@ class WatchedFile implements DataFile {
     return this.#file.view(position, length);
   }
 
-  verify(): void {
-    this.#file.verify();
+  readSync(target: Uint8Array, position: number): void {
+    this.#file.readSync(target, position);
   }
 
   isInMemory(position: number, length: number): boolean {

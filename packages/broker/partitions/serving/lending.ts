@@ -80,9 +80,13 @@ function stretchFor(
     return undefined;
   }
   const upTo = offset + (batches.at(-2) as number) + 1;
-  const read = { offset, upTo, bytesMax: length, minOneBatch: true };
-  const isCommitted = lastStableOffset >= upTo && log.abortedIn(read, length).length === 0;
-  return { lease, batches, isCommitted };
+  try {
+    const isCommitted = lastStableOffset >= upTo && log.abortedBetween(offset, upTo)?.length === 0;
+    return { lease, batches, isCommitted };
+  } catch (error) {
+    lease.release();
+    throw error;
+  }
 }
 
 /** Keeps the row of a partition up to date until the partition is gone. */

@@ -2,7 +2,7 @@
 // `PartitionService`, also from other reactors. Appends, fetches, waits and deletions have files of
 // their own beside this one.
 
-import type { Clock, PartitionRef } from "@odradek/base";
+import { type Clock, Fault, type PartitionRef } from "@odradek/base";
 import type { EpochEnd } from "@odradek/log";
 import type { Throttle } from "../../replication/throttle.ts";
 import type { FetchTerms } from "../fetch.ts";
@@ -111,7 +111,15 @@ export class OwnPartitions implements PartitionService {
   lend(call: FetchCall, terms: FetchTerms, answer: FetchAnswer): LentPartition | undefined {
     if (this.#lending === undefined) return undefined;
     const partition = this.#partitions.get(call.topicId, call.partition);
-    return partition && this.#lending.lend(partition, { call, terms, answer });
+    if (partition === undefined) return undefined;
+    try {
+      return this.#lending.lend(partition, { call, terms, answer });
+    } catch (error) {
+      // A stretch reads beyond the response, which is still valid.
+      if (!(error instanceof Fault)) throw error;
+      this.#partitions.failed(partition, error);
+      return undefined;
+    }
   }
 
   count({ topicId, partition, requests, bytes }: ReadElsewhere): void {

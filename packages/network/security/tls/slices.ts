@@ -2,6 +2,8 @@
 // size, and keeps all of it encrypted until it is sent: for an answer of 1 MB that is a fifth of
 // what it costs. So only its beginning is joined, and the rest goes in slices.
 
+import { copyBytes, isMapped } from "@odradek/base/mapped_memory";
+
 /** What one record of TLS holds. */
 const RECORD_BYTES = 16 * 1024;
 /** Node passes on as much of what is encrypted in one turn. */
@@ -31,4 +33,22 @@ export function slicesOf(buffers: readonly Uint8Array[]): Uint8Array[][] {
   }
   end();
   return groups;
+}
+
+/** One per thread is enough: before a write returns, Node has encrypted or copied its bytes. */
+let plaintext: Uint8Array | undefined;
+
+/**
+ * A group of `slicesOf` that OpenSSL may read: mapped bytes are copied first. The result is valid
+ * until the next call. Throws Fault if the disk cannot deliver them.
+ */
+export function readableSlice(slice: readonly Uint8Array[]): readonly Uint8Array[] {
+  if (!slice.some(isMapped)) return slice;
+  plaintext ??= new Uint8Array(SLICE_BYTES);
+  let length = 0;
+  for (const part of slice) {
+    copyBytes(part, plaintext, length);
+    length += part.length;
+  }
+  return [plaintext.subarray(0, length)];
 }

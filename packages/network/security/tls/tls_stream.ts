@@ -5,7 +5,7 @@
 import net from "node:net";
 import { type SecureContext, TLSSocket, type TLSSocketOptions } from "node:tls";
 import { alertRecord, serverSecret } from "./alert.ts";
-import { slicesOf } from "./slices.ts";
+import { readableSlice, slicesOf } from "./slices.ts";
 
 export interface TlsStreamOptions {
   readonly isServer: boolean;
@@ -129,9 +129,14 @@ export class TlsStream extends TLSSocket {
     let next = 0;
     for (const slice of slices) this.#waitingBytes += lengthOf(slice);
     const writeNext = (error?: Error | null): void => {
-      const slice = slices[next++];
+      let slice: readonly Uint8Array[] | undefined = slices[next++];
       if (error || slice === undefined) return done(error);
       this.#waitingBytes -= lengthOf(slice);
+      try {
+        slice = readableSlice(slice);
+      } catch (fault) {
+        return done(fault as Error);
+      }
       const [first] = slice;
       if (slice.length === 1 && first !== undefined) return super._write(first, BUFFER, writeNext);
       const chunks = slice.map((chunk) => ({ chunk, encoding: BUFFER }));

@@ -1,0 +1,81 @@
+// Keeps reads of bytes that are not in the page cache from blocking a reactor. A lookup is plain
+// synchronous code that reads with `readNow`. Under `withoutBlocking` it is abandoned at the first
+// cold byte, and the caller repeats it from the start once those bytes are loaded. So a lookup
+// always sees one state of the log, and must have no side effect before its last read.
+
+import type { DataFile } from "@odradek/base";
+
+/** Bytes that are loaded at a time, since readers go on sequentially. */
+const READ_AHEAD_BYTES = 4 * 1024 * 1024;
+
+/** The bytes that a lookup needs. It is thrown, but is no Error: a stack trace is expensive. */
+export class ColdBytes {
+  readonly file: DataFile;
+  readonly position: number;
+  readonly length: number;
+
+  constructor(file: DataFile, position: number, length: number) {
+    this.file = file;
+    this.position = position;
+    this.length = length;
+  }
+
+  /** Loads the bytes on another thread. Rejects with Fault if the disk fails. */
+  warm(): Promise<void> {
+    const { file, position } = this;
+    const length = Math.min(file.size - position, Math.max(this.length, READ_AHEAD_BYTES));
+    return file.warm(position, length);
+  }
+}
+
+let mayBlock = true;
+
+/** Returns the result of `lookup`, or the bytes that must be loaded before it can succeed. */
+export function withoutBlocking<T>(lookup: () => T): T | ColdBytes {
+  const before = mayBlock;
+  mayBlock = false;
+  try {
+    return lookup();
+  } catch (thrown) {
+    if (thrown instanceof ColdBytes) return thrown;
+    throw thrown;
+  } finally {
+    mayBlock = before;
+  }
+}
+
+/** Abandons the current non-blocking lookup if the bytes are not in memory. */
+export function requireWarm(file: DataFile, position: number, length: number): void {
+  if (mayBlock || file.isInMemory(position, length)) return;
+  throw new ColdBytes(file, position, length);
+}
+
+/** Fills `target` from the file. Throws Fault if the disk fails. */
+export function readNow(file: DataFile, target: Uint8Array, position: number): void {
+  requireWarm(file, position, target.length);
+  file.readSync(target, position);
+}
+
+/** The segment or log that a lookup reads. */
+export interface FileOwner {
+  /** False once the file's segment is removed or closed. */
+  uses(file: DataFile): boolean;
+}
+
+/** Loads the bytes. A fault of a file that was removed meanwhile says nothing about the disk. */
+export async function warmFor(owner: FileOwner, cold: ColdBytes): Promise<void> {
+  try {
+    await cold.warm();
+  } catch (error) {
+    if (owner.uses(cold.file)) throw error;
+  }
+}
+
+/** Repeats `lookup` until all that it reads is in memory. */
+export async function whenWarm<T>(owner: FileOwner, lookup: () => T): Promise<T> {
+  for (;;) {
+    const result = withoutBlocking(lookup);
+    if (!(result instanceof ColdBytes)) return result;
+    await warmFor(owner, result);
+  }
+}

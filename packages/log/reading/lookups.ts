@@ -1,0 +1,73 @@
+// The lookups that span the segments of a log. Each is synchronous and may be abandoned at a cold
+// byte (`cold.ts`); `log.ts` repeats it.
+
+import { assert } from "@odradek/base";
+import { Refusal } from "@odradek/protocol/refusal";
+import type { LogCore } from "../core.ts";
+import { type ByteRange, findRange, leaseOf, type LogSlice, type ReadRequest } from "../reads.ts";
+import type { Segment } from "../segments/segment.ts";
+import type { AbortedTransaction } from "../segments/transaction_index.ts";
+
+const NOTHING: LogSlice = { lease: undefined, sizeBytes: 0 };
+
+/**
+ * Finds the bytes and their aborted transactions in one step. Otherwise compaction could remove the
+ * index entry of an aborted transaction whose records were already leased.
+ */
+export function readSlice(core: LogCore, request: ReadRequest): LogSlice {
+  const { offset, upTo } = request;
+  const index = core.list.indexOf(offset);
+  const segment = core.segments[index];
+  assert(segment !== undefined, "A read lies within the log", { offset });
+  if (offset >= upTo) return NOTHING;
+  // The log was closed, or is being emptied, while this read waited for the disk.
+  if (segment.isGone) throw new Refusal("NOT_LEADER_OR_FOLLOWER");
+  // During a truncation, the last segment contains more than the log.
+  const lastEnd = core.isBeingCut ? Number.POSITIVE_INFINITY : core.endOffset;
+  const end = core.segments[index + 1]?.baseOffset ?? lastEnd;
+  const range = findRange(segment, end, request);
+  if (range === undefined) return NOTHING;
+  if (range === "next segment") return readSlice(core, { ...request, offset: end });
+  const aborted = request.listsAborted
+    ? abortedBetween(core, offset, () => Math.min(upTo, offsetAfter(segment, range) ?? end))
+    : undefined;
+  return { lease: leaseOf(segment, range, request), sizeBytes: range.length, aborted };
+}
+
+/** An offset above all records of a range, as close as the index allows. */
+function offsetAfter(segment: Segment, { position, length }: ByteRange): number | undefined {
+  return segment.offsetIndex.offsetFrom(position + length);
+}
+
+/**
+ * The aborted transactions that overlap the offsets from `from` to below `findEnd()`, sorted by
+ * first offset. Most logs have none, and never call `findEnd`.
+ */
+export function abortedBetween(
+  core: LogCore,
+  from: number,
+  findEnd: () => number,
+): AbortedTransaction[] {
+  const { segments } = core;
+  const aborted: AbortedTransaction[] = [];
+  let to: number | undefined;
+  for (let i = Math.max(0, core.list.indexOf(from)); i < segments.length; i++) {
+    const segment = segments[i] as Segment;
+    if (segment.isGone || segment.aborted.length === 0) continue;
+    to ??= findEnd();
+    const { found, isDone } = segment.transactions.overlapping(from, to);
+    for (const one of found) aborted.push(one);
+    if (isDone) break;
+  }
+  return aborted.sort((a, b) => a.firstOffset - b.firstOffset);
+}
+
+/** The bytes from the batch that holds `offset` to the one that holds `upTo`, in one segment. */
+export function bytesBetween(core: LogCore, offset: number, upTo: number): number {
+  const segment = core.segments[core.list.indexOf(offset)];
+  const first = segment?.isGone === false ? segment.locate(offset) : undefined;
+  if (segment === undefined || first === undefined) return 0;
+  if (upTo >= core.endOffset) return segment.sizeBytes - first.position;
+  const near = Math.max(first.position, segment.positionBefore(upTo));
+  return (segment.locateNext(near, upTo)?.position ?? segment.sizeBytes) - first.position;
+}

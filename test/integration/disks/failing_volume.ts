@@ -1,0 +1,64 @@
+// An ext4 file system on a loop device that a test can make fail with EIO. It needs root.
+
+import { execFileSync, spawnSync } from "node:child_process";
+import { mkdirSync, truncateSync, writeFileSync } from "node:fs";
+
+const IMAGE_BYTES = 256 << 20;
+
+function run(command: string, ...args: string[]): string {
+  return execFileSync(command, args, { encoding: "utf8" }).trim();
+}
+
+export const canCreateVolumes: boolean =
+  process.getuid?.() === 0 &&
+  spawnSync("losetup", ["--find"]).status === 0 &&
+  spawnSync("mkfs.ext4", ["-V"]).status === 0;
+
+export class FailingVolume implements Disposable {
+  readonly path: string;
+  readonly #image: string;
+  readonly #device: string;
+
+  /** Creates the directory `path`, and mounts a new file system on it. */
+  constructor(path: string) {
+    this.path = path;
+    this.#image = `${path}.img`;
+    mkdirSync(path);
+    writeFileSync(this.#image, "");
+    truncateSync(this.#image, IMAGE_BYTES);
+    // Without a journal, no background commit finds the failure before the test's read does.
+    run("mkfs.ext4", "-q", "-O", "^has_journal", this.#image);
+    this.#device = run("losetup", "--find", "--show", this.#image);
+    process.once("exit", this.#remove);
+    run("mount", "-o", "noatime", this.#device, path);
+  }
+
+  /** Writes a file to the device, and drops its pages from the cache from a position on. */
+  evict(file: string, position = 0): void {
+    run("sync", file);
+    run(
+      "dd",
+      `if=${file}`,
+      "iflag=nocache,skip_bytes",
+      `skip=${position}`,
+      "count=0",
+      "status=none",
+    );
+  }
+
+  /** Shrinks the device to nothing, so that each access that reaches it fails. */
+  fail(): void {
+    truncateSync(this.#image, 0);
+    run("losetup", "--set-capacity", this.#device);
+  }
+
+  [Symbol.dispose](): void {
+    process.off("exit", this.#remove);
+    this.#remove();
+  }
+
+  readonly #remove = (): void => {
+    spawnSync("umount", ["--lazy", this.path]);
+    spawnSync("losetup", ["--detach", this.#device]);
+  };
+}

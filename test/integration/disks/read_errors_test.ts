@@ -1,0 +1,100 @@
+// A real read error on one of two log directories takes that directory offline, and no other.
+
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
+import { sleep, systemClock } from "@odradek/base";
+import { Admin, type Cluster, connect, Consumer, Producer, unwrap } from "@odradek/client";
+import { suite } from "uvu";
+import * as assert from "uvu/assert";
+import { freePort, removeFolder, startProcess, temporaryFolder } from "../processes.ts";
+import { canCreateVolumes, FailingVolume } from "./failing_volume.ts";
+
+const test = suite("read errors");
+const rootTest = canCreateVolumes ? test : test.skip;
+
+const PARTITIONS = 2;
+const RECORDS = 12;
+const OFFLINE = /is offline until the next start: Cannot read .*EIO/;
+const WAIT_MS_MAX = 60_000;
+
+interface Case {
+  /** The file whose pages are evicted, and the position from which they are. */
+  readonly suffix: string;
+  readonly position: number;
+  readonly restarts: boolean;
+}
+
+const CASES: Readonly<Record<string, Case>> = {
+  "recent records": { suffix: "log", position: 0, restarts: false },
+  "records after a readable header": { suffix: "log", position: 256 << 10, restarts: false },
+  "an index after a restart": { suffix: "index", position: 0, restarts: true },
+};
+
+for (const [name, { suffix, position, restarts }] of Object.entries(CASES)) {
+  rootTest(`a node survives a read error in ${name}`, async () => {
+    await using cleanup = new AsyncDisposableStack();
+    const root = cleanup.adopt(await temporaryFolder("read-error"), removeFolder);
+    const volume = cleanup.use(new FailingVolume(join(root, "volume")));
+    const failing = join(volume.path, "logs");
+    const overrides = [
+      `log.dirs=${failing},${join(root, "healthy")}`,
+      `metadata.log.dir=${join(root, "metadata")}`,
+      // A checkpoint would find the failure before the read does.
+      "replica.high.watermark.checkpoint.interval.ms=3600000",
+    ];
+    const options = { port: await freePort(), dataDir: root, overrides };
+    let node = await startProcess(options);
+    cleanup.defer(() => node.kill());
+    await produce(node.address);
+    if (restarts) {
+      await node.stop();
+      node = await startProcess(options);
+    }
+    const victim = readdirSync(failing).includes("t-0") ? 0 : 1;
+    volume.evict(join(failing, `t-${victim}`, `${"0".repeat(20)}.${suffix}`), position);
+    volume.fail();
+
+    const cluster = cleanup.adopt(connect(node.address), (one) => one.close());
+    const stop = new AbortController();
+    cleanup.defer(() => stop.abort());
+    const died = node.ended().then(() => assert.unreachable(`The node died:\n${node.output()}`));
+    void consume(cluster, victim, stop.signal).catch(() => undefined);
+    await Promise.race([until(() => OFFLINE.test(node.output()), stop.signal), died]);
+    assert.match(node.output(), OFFLINE);
+    const deadline = AbortSignal.timeout(WAIT_MS_MAX);
+    assert.is(await Promise.race([consume(cluster, 1 - victim, deadline), died]), RECORDS);
+  });
+}
+
+async function produce(address: string): Promise<void> {
+  await using cluster = connect(address);
+  const topic = { name: "t", partitions: PARTITIONS };
+  unwrap((await new Admin(cluster).createTopics([topic])).get(topic));
+  await using producer = new Producer(cluster);
+  for (let i = 0; i < PARTITIONS * RECORDS; i++) {
+    await producer.send({ topic: "t", partition: i % PARTITIONS, value: "x".repeat(50_000) });
+  }
+}
+
+/** Returns the number of records that were read. */
+async function consume(cluster: Cluster, partition: number, signal: AbortSignal): Promise<number> {
+  let count = 0;
+  for await (const _ of new Consumer(cluster).consume({
+    topic: "t",
+    partition,
+    offset: 0,
+    signal,
+  })) {
+    if (++count === RECORDS) break;
+  }
+  return count;
+}
+
+async function until(condition: () => boolean, signal: AbortSignal): Promise<void> {
+  const deadlineMs = systemClock.monotonic() + WAIT_MS_MAX;
+  while (!condition() && !signal.aborted && systemClock.monotonic() < deadlineMs) {
+    await sleep(systemClock, 20);
+  }
+}
+
+test.run();
