@@ -16,16 +16,21 @@ export interface PairOptions {
   readonly deliver?: Deliver | readonly [fromFirst: Deliver, fromSecond: Deliver];
   /** Where a write of so many bytes is cut into two that arrive one by one; nowhere if absent. */
   readonly cutAt?: (length: number) => number;
+  /**
+   * Present: like a real socket, a paused one reports the other side's end without waiting for
+   * `resume`, unless that is a regular close behind unread bytes. Called each time it does.
+   */
+  readonly endedEarly?: () => void;
 }
 
 export function socketPair(
   options: PairOptions = {},
 ): [MemorySocket, MemorySocket] {
   const [first, second] = options.addresses ?? [HERE, HERE];
-  const { deliver = queueMicrotask, cutAt = (length) => length } = options;
+  const { deliver = queueMicrotask, cutAt = (length) => length, endedEarly } = options;
   const [fromFirst, fromSecond] = typeof deliver === "function" ? [deliver, deliver] : deliver;
-  const a = new MemorySocket([first, second], fromFirst, cutAt);
-  const b = new MemorySocket([second, first], fromSecond, cutAt);
+  const a = new MemorySocket([first, second], { deliver: fromFirst, cutAt, endedEarly });
+  const b = new MemorySocket([second, first], { deliver: fromSecond, cutAt, endedEarly });
   a.other = b;
   b.other = a;
   return [a, b];
@@ -43,12 +48,31 @@ export function takeOverMemorySocket(handle: number): MemorySocket {
   return socket;
 }
 
+interface SocketOptions {
+  readonly deliver: Deliver;
+  readonly cutAt: (length: number) => number;
+  readonly endedEarly: (() => void) | undefined;
+}
+
+/** A write that waits for a slow reader. Its parts are read only when they are sent. */
+interface PendingWrite {
+  readonly parts: readonly Uint8Array[];
+  readonly leases: readonly Lease[];
+}
+
+/** With more pending bytes `write` returns false. Small, so that simulated load reaches it. */
+const BACKLOG_BYTES = 256;
+
 export class MemorySocket implements Socket {
   readonly local: Address;
   readonly remote: Address;
-  readonly pendingBytes = 0;
+  pendingBytes = 0;
   readonly #deliver: (arrive: () => void) => void;
   readonly #cutAt: (length: number) => number;
+  readonly #endedEarly: (() => void) | undefined;
+  /** Undefined unless the other side has stopped reading. */
+  #pending: PendingWrite[] | undefined;
+  #isClosing = false;
   other: MemorySocket | undefined;
   #receiver: Receiver | undefined;
   isPaused = false;
@@ -58,9 +82,9 @@ export class MemorySocket implements Socket {
 
   constructor(
     [local, remote]: readonly [Address, Address],
-    deliver: (arrive: () => void) => void,
-    cutAt: (length: number) => number,
+    { deliver, cutAt, endedEarly }: SocketOptions,
   ) {
+    this.#endedEarly = endedEarly;
     this.local = local;
     this.remote = remote;
     this.#deliver = deliver;
@@ -78,16 +102,47 @@ export class MemorySocket implements Socket {
   }
 
   write(parts: readonly Uint8Array[], leases: readonly Lease[] = []): boolean {
+    if (this.#pending === undefined || this.#isEnded) {
+      this.#send({ parts, leases });
+      return true;
+    }
+    for (const lease of leases) lease.holder = this;
+    this.#pending.push({ parts: [...parts], leases: [...leases] });
+    this.pendingBytes += parts.reduce((sum, part) => sum + part.length, 0);
+    return this.pendingBytes <= BACKLOG_BYTES;
+  }
+
+  /** Writes and their leases wait until `unblock`, as if the other side's buffers were full. */
+  block(): void {
+    this.#pending ??= [];
+  }
+
+  /** Sends the pending writes, and returns their number. */
+  unblock(): number {
+    const pending = this.#takePending();
+    for (const write of pending) this.#send(write);
+    if (this.#isClosing) this.#end(undefined, { isReset: false });
+    else if (pending.length > 0) this.#receiver?.drained();
+    return pending.length;
+  }
+
+  #takePending(): readonly PendingWrite[] {
+    const pending = this.#pending ?? [];
+    this.#pending = undefined;
+    this.pendingBytes = 0;
+    return pending;
+  }
+
+  #send({ parts, leases }: PendingWrite): void {
     const bytes = joined(parts);
     for (const lease of leases) lease.release();
-    if (this.#isEnded) return true;
+    if (this.#isEnded) return;
     const cut = this.#cutAt(bytes.length);
     this.#deliver(() => {
       for (const piece of [bytes.subarray(0, cut), bytes.subarray(cut)]) {
         if (piece.length > 0) this.other?.arrive((to) => hand(piece, to));
       }
     });
-    return true;
   }
 
   pause(): void {
@@ -100,11 +155,13 @@ export class MemorySocket implements Socket {
   }
 
   close(): void {
-    this.#end(undefined);
+    if (this.pendingBytes > 0) this.#isClosing = true;
+    else this.#end(undefined, { isReset: false });
   }
 
   destroy(cause?: Error): void {
-    this.#end(cause);
+    this.#dropPending();
+    this.#end(cause, { isReset: true });
   }
 
   handOver(): number | undefined {
@@ -135,13 +192,18 @@ export class MemorySocket implements Socket {
   }
 
   /** Both sides learn of it: this one in a turn of its own, the other after what was sent. */
-  #end(cause: Error | undefined): void {
+  #end(cause: Error | undefined, { isReset }: { readonly isReset: boolean }): void {
     if (this.#isEnded) return;
-    this.#deliver(() => this.other?.endFromAfar());
+    this.#deliver(() => this.other?.endFromAfar(isReset));
     queueMicrotask(() => this.#endHere(cause));
   }
 
-  endFromAfar(): void {
+  endFromAfar(isReset: boolean): void {
+    const isWaiting = this.isPaused && this.#receiver !== undefined && !this.#isEnded;
+    if (this.#endedEarly !== undefined && isWaiting && (isReset || this.#arrived.length === 0)) {
+      this.#endedEarly();
+      return this.#endHere(undefined);
+    }
     this.#arrived.push(() => this.#endHere(undefined));
     this.#hand();
   }
@@ -149,7 +211,12 @@ export class MemorySocket implements Socket {
   #endHere(cause: Error | undefined): void {
     if (this.#isEnded) return;
     this.#isEnded = true;
+    this.#dropPending();
     this.#receiver?.ended(cause);
+  }
+
+  #dropPending(): void {
+    for (const { leases } of this.#takePending()) for (const lease of leases) lease.release();
   }
 }
 

@@ -1,6 +1,6 @@
 // A network in memory: the simulated driver of the port `Transport`. Bytes take time, arrive in
 // pieces and in order; connections can be cut, and whole ways can be severed: then nothing breaks,
-// and nothing arrives until they are mended.
+// and nothing arrives until they are mended. Clients can stop reading their responses.
 
 import {
   type Address,
@@ -60,6 +60,8 @@ export class SimulatedNetwork {
   #nextPort = 40_000;
   /** Sockets that another part of a process went on with. */
   takenOver = 0;
+  /** Paused sockets that have reported the end of their connection. */
+  endedEarly = 0;
 
   constructor({ clock, random, latencyMsMax = 2 }: SimulatedNetworkOptions) {
     this.#clock = clock;
@@ -99,6 +101,24 @@ export class SimulatedNetwork {
     for (const { sockets } of cut) {
       for (const socket of sockets) socket.destroy(cause);
     }
+  }
+
+  /**
+   * The clients of the chosen connections stop reading, so their servers' writes stay pending. The
+   * returned function ends that, and returns the number of writes that had to wait.
+   */
+  block(isBlocked: (owners: readonly [client: string, server: string]) => boolean): () => number {
+    const servers = this.#links
+      .filter((link) => isBlocked(link.owners))
+      .map(({ sockets }) => sockets[1]);
+    for (const socket of servers) socket.block();
+    return () => servers.reduce((writes, socket) => writes + socket.unblock(), 0);
+  }
+
+  /** The clients of the chosen connections abort them. Their servers learn of it by the network. */
+  reset(isReset: (owners: readonly [client: string, server: string]) => boolean): void {
+    const cause = new Fault("network", "The connection was reset");
+    for (const { owners, sockets } of this.#links) if (isReset(owners)) sockets[0].destroy(cause);
   }
 
   /** Takes the place of what was severed before; what may pass by that, arrives now. */
@@ -156,6 +176,7 @@ export class SimulatedNetwork {
       addresses: [from, address],
       deliver: [this.#inOrder(owner, to), this.#inOrder(to, owner)],
       cutAt: (length) => this.#random.below(CUT_ONE_IN) > 0 ? length : this.#random.below(length),
+      endedEarly: () => void this.endedEarly++,
     });
     this.#links = this.#links.filter(({ sockets }) => !sockets.every((socket) => socket.isEnded));
     this.#links.push({ owners: [owner, to], sockets: [near, far] });

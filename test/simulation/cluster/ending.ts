@@ -116,9 +116,10 @@ async function checkOutputs(
   exactlyOnce.finish(inputs.map(inputText));
 }
 
-async function allInSync({ world, topics }: ClientSurroundings, cluster: Cluster): Promise<void> {
+async function allInSync({ world }: ClientSurroundings, cluster: Cluster): Promise<void> {
   const admin = new Admin(cluster);
   for (;;) {
+    const topics = await admin.listTopics();
     const listed = await admin.describeTopics(topics.map(({ name }) => name));
     const all = [...listed.values()];
     const isSo = all.every((topic) =>

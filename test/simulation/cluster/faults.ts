@@ -31,6 +31,8 @@ export interface ClusterFaultsOptions {
 }
 
 const PAUSE_MS_MAX = 35_000;
+const RESUME_MS_MAX = 5000;
+const POLL_MS = 200;
 /** After which a node that was cut off knows again who leads. */
 const KNOWN_AGAIN_MS = 5000;
 
@@ -42,6 +44,10 @@ export class ClusterFaults {
   #loser: { readonly id: NodeId; readonly epoch: number } | undefined;
   #isSevered = false;
   #mendedAtMs = Number.NEGATIVE_INFINITY;
+  /** Ends the impairment of the machines that a network partition affects. */
+  #reconnect: (() => void)[] = [];
+  #inProgress = 0;
+  #isSuspended = false;
 
   constructor(options: ClusterFaultsOptions) {
     this.#options = options;
@@ -70,8 +76,19 @@ export class ClusterFaults {
 
   async #repeat(faults: readonly (readonly [number, Fault])[]): Promise<void> {
     while (await this.rest(this.#random.below(this.#options.pauseMsMax ?? PAUSE_MS_MAX))) {
+      while (this.#isSuspended) if (!await this.rest(this.#random.below(RESUME_MS_MAX))) return;
+      this.#inProgress++;
       await weighted(this.#random, faults)();
+      this.#inProgress--;
     }
+  }
+
+  /** Waits for the faults in progress, and starts no others until `fault` has ended. */
+  async alone(fault: Fault): Promise<void> {
+    this.#isSuspended = true;
+    while (this.#inProgress > 0) if (!await this.rest(POLL_MS)) return;
+    await fault();
+    this.#isSuspended = false;
   }
 
   /** Everything works again. */
@@ -102,7 +119,7 @@ export class ClusterFaults {
   /** `how`: a loss of power is a kill where it could lose what was promised. */
   crash(machine = this.some(), how = this.#someCrash()): void {
     if (!machine.hasProcess) return;
-    if (how === "kill" || !this.#mayLosePower(machine)) {
+    if (how === "kill" || !this.mayLoseData(machine)) {
       this.#happens("kills", machine.name, "kill");
       return machine.crash("kill");
     }
@@ -123,11 +140,13 @@ export class ClusterFaults {
 
   /**
    * Where nodes don't sync, records are safe because several have them: one may lose what it has
-   * not synced if all others have everything. Any of them may be killed meanwhile.
+   * not synced if all others have everything. Any of them may be killed meanwhile. A node with a
+   * failed disk counts as having lost data, because the controller cannot know that it has not.
    */
-  #mayLosePower({ name }: Node): boolean {
+  mayLoseData({ name }: Node): boolean {
     const { isSynced, machines } = this.#options;
     if (isSynced) return true;
+    if (machines.some((one) => one.name !== name && one.isDataEndangered)) return false;
     const image = this.#image;
     const others = machines.filter((one) => one.name !== name)
       .map((one) => idOf(one.name) as NodeId);
@@ -161,7 +180,7 @@ export class ClusterFaults {
     if (!machine.pause()) return;
     this.#happens("pauses", machine.name, `stands still for ${ms} ms`);
     const is = isOf(machine);
-    this.cutWays((from, to) => is(from) !== is(to));
+    this.cutWays((from, to) => is(from) !== is(to), [machine]);
     await this.rest(ms);
     machine.goOn();
     this.mend();
@@ -189,17 +208,20 @@ export class ClusterFaults {
     const ms = between(this.#random, 500, 30_000);
     this.#happens("nodes cut off", "network", `cuts ${machine.name} off for ${ms} ms`);
     const is = isOf(machine);
-    this.cutWays((from, to) => is(from) !== is(to));
+    this.cutWays((from, to) => is(from) !== is(to), [machine]);
     await this.rest(ms);
     this.mend();
   }
 
-  cutWays(isSevered: Severed): void {
+  /** `affected`: the machines that count as unhealthy until `mend`. */
+  cutWays(isSevered: Severed, affected = this.#options.machines): void {
+    this.#reconnect.push(...affected.map((machine) => machine.impair()));
     this.#isSevered = true;
     this.#options.world.network.sever(isSevered);
   }
 
   mend(): void {
+    for (const reconnect of this.#reconnect.splice(0)) reconnect();
     this.#isSevered = false;
     this.#mendedAtMs = this.#now;
     this.#options.world.network.sever(() => false);

@@ -61,7 +61,8 @@ export class MetadataWatch {
     if (now < this.#activeSinceMs + SETTLED_MS) return undefined;
     // A node that is still starting is not among the controllers, but may already lead the quorum.
     // Its followers then have records of a later epoch than a stalled former leader.
-    if (controllers.some(({ controller }) => controller.image.epoch > this.#epoch)) return undefined;
+    const epochs = controllers.map(({ controller }) => controller.image.epoch);
+    if (Math.max(...epochs) > this.#epoch) return undefined;
     const active = controllers.find(({ controller: { isActive, epoch } }) =>
       isActive && epoch === this.#epoch
     );

@@ -20,8 +20,26 @@ export function idOf(host: string): number {
   return Number(host.slice(hostOf(0).length - 1));
 }
 
+/** The directories of each node. Each is a volume of its own. */
+export interface Layout {
+  readonly logDirs: readonly string[];
+  readonly metadataLogDir: string;
+}
+
+const LAYOUTS: readonly Layout[] = [
+  { logDirs: ["/data"], metadataLogDir: "/data" },
+  { logDirs: ["/data"], metadataLogDir: "/metadata" },
+  { logDirs: ["/data1", "/data2"], metadataLogDir: "/data1" },
+  { logDirs: ["/data1", "/data2"], metadataLogDir: "/metadata" },
+];
+
+export function volumesOf({ logDirs, metadataLogDir }: Layout): string[] {
+  return [...new Set([...logDirs, metadataLogDir])];
+}
+
 export interface ClusterProperties {
   textOf(id: number): string;
+  readonly layout: Layout;
   /** Every node syncs before it acknowledges: then losses of power lose nothing. */
   readonly isSynced: boolean;
 }
@@ -35,9 +53,21 @@ function metadataSizes(random: Random, times: number): Readonly<Record<string, n
   };
 }
 
+/** Segments roll so often that the internal topics are compacted several times in a seed. */
+function compaction(random: Random): Readonly<Record<string, number>> {
+  return {
+    "log.roll.ms": between(random, 60_000, 200_000),
+    "log.cleaner.backoff.ms": between(random, 5000, 30_000),
+    "log.cleaner.dedupe.buffer.size": 65_536,
+    "log.cleaner.io.buffer.size": 65_536,
+    "log.segment.delete.delay.ms": between(random, 0, 10_000),
+  };
+}
+
 /** `reactors`: of each node; undefined: by chance. */
 export function clusterProperties(random: Random, reactors?: number): ClusterProperties {
   const isSynced = random.below(2) === 0;
+  const layout = oneOf(random, LAYOUTS);
   const shared = {
     "process.roles": "broker,controller",
     "controller.listener.names": "CONTROLLER",
@@ -45,7 +75,8 @@ export function clusterProperties(random: Random, reactors?: number): ClusterPro
     // Who is away is asked again and again: seconds of that are as good as minutes.
     "controller.quorum.retry.backoff.ms": between(random, 20, 300),
     "cluster.id": "AAAAAAAAQACAAAAAAAAAAQ",
-    "log.dirs": "/data",
+    "log.dirs": layout.logDirs.join(","),
+    "metadata.log.dir": layout.metadataLogDir,
     "auto.create.topics.enable": false,
     "default.replication.factor": 3,
     "min.insync.replicas": 2,
@@ -61,12 +92,14 @@ export function clusterProperties(random: Random, reactors?: number): ClusterPro
     "metadata.log.segment.ms": between(random, 5000, 60_000),
     "metadata.log.max.snapshot.interval.ms": between(random, 10_000, 60_000),
     ...weighted(random, [[2, metadataSizes(random, 10)], [1, metadataSizes(random, 1)]]),
+    ...compaction(random),
     "replica.high.watermark.checkpoint.interval.ms": between(random, 500, 8000),
     "odradek.fsync": isSynced ? "always" : weighted(random, [[4, "kafka"], [1, "group:5"]]),
     "odradek.reactors": oneOf(random, reactors === undefined ? REACTORS : [reactors]),
   };
   return {
     isSynced,
+    layout,
     textOf(id) {
       const own = {
         "node.id": id,

@@ -15,6 +15,9 @@ import { watchUnhandled } from "../world/unhandled.ts";
 import { World } from "../world/world.ts";
 import { auditGroup, electPreferred, makeTopics } from "./clients/admin.ts";
 import { consume } from "./clients/consumers.ts";
+import { Probes } from "./clients/probes.ts";
+import { writeKeyed } from "./compaction/keyed_writes.ts";
+import { LatestValues } from "./compaction/latest_values.ts";
 import { Coverage } from "./coverage.ts";
 import { checkAll } from "./ending.ts";
 import { ClusterFaults } from "./faults.ts";
@@ -22,6 +25,7 @@ import { beMember } from "./clients/members.ts";
 import { produce } from "./clients/producers.ts";
 import { clusterProperties, hostOf, NODES } from "./properties.ts";
 import { ReplicaFaults } from "./moments/replica_faults.ts";
+import { Outages } from "./outages/outages.ts";
 import { readNear } from "./clients/rack_readers.ts";
 import type { ClientSurroundings } from "./surroundings.ts";
 import { TERMS } from "./terms.ts";
@@ -50,6 +54,8 @@ const RACK_READERS = 2;
 const MEMBERS = 3;
 const TRANSACTIONAL = 2;
 const WORKERS = 2;
+/** Between two faults of machines, and between two of the network. */
+const PAUSE_MS_MAX = 30_000;
 /** At most, without faults, until everything works again. */
 const HEALED_MS = 120_000;
 
@@ -69,6 +75,9 @@ class ClusterSimulation {
   readonly #coverage = new Coverage();
   readonly #faults: ClusterFaults;
   readonly #watch: ClusterWatch;
+  readonly #probes: Probes;
+  readonly #outages: Outages;
+  readonly #latest: LatestValues;
   readonly #surroundings: ClientSurroundings;
   readonly #stopping = new AbortController();
   readonly #faulting = new AbortController();
@@ -96,12 +105,14 @@ class ClusterSimulation {
       })
     );
     const watched = { world, machines: this.#machines, coverage: this.#coverage };
-    const { isSynced } = properties;
+    const { isSynced, layout } = properties;
+    if (layout.logDirs.length > 1) this.#coverage.count("clusters with several log directories");
     const stopping = this.#faulting.signal;
+    const pauseMsMax = PAUSE_MS_MAX;
     const more = (faults: ClusterFaults) =>
       new ReplicaFaults({ ...watched, isSynced, stopping }, faults).ofNetwork;
-    this.#faults = new ClusterFaults({ ...watched, isSynced, stopping, more });
-    this.#watch = new ClusterWatch({ ...watched, isSynced });
+    this.#faults = new ClusterFaults({ ...watched, isSynced, stopping, more, pauseMsMax });
+    this.#watch = new ClusterWatch({ ...watched, isSynced, logDirs: layout.logDirs });
     for (const machine of this.#machines) {
       machine.watchers.push({ ending: () => this.#checkBugs(machine) });
     }
@@ -116,6 +127,10 @@ class ClusterSimulation {
       isWhole: () => this.#faults.isWhole,
       stopping: this.#stopping.signal,
     };
+    this.#latest = new LatestValues(world);
+    this.#probes = new Probes(this.#surroundings, this.#machines);
+    const parts = { faults: this.#faults, watch: this.#watch, probes: this.#probes };
+    this.#outages = new Outages({ ...watched, ...parts, layout });
   }
 
   async run(): Promise<void> {
@@ -148,7 +163,13 @@ class ClusterSimulation {
       read,
       starts: sum(({ starts }) => starts),
       powerLosses: sum(({ powerLosses }) => powerLosses),
-      coverage: { ...this.#coverage.all, "connections moved": this.#world.network.takenOver },
+      coverage: {
+        ...this.#coverage.all,
+        "connections moved": this.#world.network.takenOver,
+        "early ends of sockets": this.#world.network.endedEarly,
+        "operations failed by I/O errors": sum(({ disk }) => disk.faults.counts.failed),
+        "writes without space": sum(({ disk }) => disk.faults.counts.full),
+      },
       failure,
     };
   }
@@ -168,6 +189,8 @@ class ClusterSimulation {
       makeTopics(surroundings),
       electPreferred(surroundings),
       auditGroup(surroundings),
+      writeKeyed(surroundings, this.#latest),
+      this.#probes.run(),
       ...names("producer", PRODUCERS).map((name) => produce(name, surroundings)),
       ...names("consumer", CONSUMERS).map((name) => consume(name, surroundings)),
       ...names("near", RACK_READERS).map((name) => readNear(name, surroundings)),
@@ -175,7 +198,8 @@ class ClusterSimulation {
       ...names("mover", TRANSACTIONAL).map((name) => transact(name, surroundings)),
       ...names("worker", WORKERS).map((name) => work(name, surroundings)),
     ];
-    const running = [this.#faults.run(), ...clients].map((one) => watchedClient(this.#world, one));
+    const running = [this.#faults.run(), this.#outages.run(), ...clients]
+      .map((one) => watchedClient(this.#world, one));
     await this.#world.runUntil(this.#extent.faultsMs);
     this.#faulting.abort();
     this.#faults.heal();
@@ -198,6 +222,7 @@ class ClusterSimulation {
     if (world.violation !== undefined || checked === undefined) return;
     this.#checkImages();
     for (const name of checked) this.#watch.checkEqual(name);
+    this.#watch.checkCompacted(this.#latest);
     this.#surroundings.history.finish();
   }
 

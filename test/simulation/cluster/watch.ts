@@ -14,6 +14,7 @@ import { ReplicaLogs } from "../truth/replica_logs.ts";
 import type { StoredBatch } from "../truth/stored.ts";
 import type { Machine } from "../world/machine.ts";
 import type { World } from "../world/world.ts";
+import { COMPACTED, type LatestValues } from "./compaction/latest_values.ts";
 import type { Coverage } from "./coverage.ts";
 import {
   type FetchedSnapshot,
@@ -38,6 +39,7 @@ export interface ClusterWatchOptions {
   readonly coverage: Coverage;
   /** Every node syncs before it acknowledges. */
   readonly isSynced: boolean;
+  readonly logDirs: readonly string[];
 }
 
 interface Watched {
@@ -70,7 +72,7 @@ export class ClusterWatch implements Witness {
   readonly #seen = new WeakMap<Partition, Seen>();
   #isOver = false;
 
-  constructor({ world, machines, coverage, isSynced }: ClusterWatchOptions) {
+  constructor({ world, machines, coverage, isSynced, logDirs }: ClusterWatchOptions) {
     this.#world = world;
     this.#isSynced = isSynced;
     this.#leader = new OneLeader(world);
@@ -84,13 +86,14 @@ export class ClusterWatch implements Witness {
     const now = (): number => world.clock.monotonic();
     const reread = (log: DiskLog): void => this.#replicas.forget(log);
     this.#nodes = machines.map((machine) => {
-      const logs = new ReplicaLogs(machine, { now, reread });
+      const logs = new ReplicaLogs(machine, { now, reread, logDirs });
       const node: Watched = { machine, logs, uncut: new Map() };
       machine.watchers.push({
         // What it has committed last counts, too.
         ending: () => this.#lookAtReplicas(node),
         operation: (operation, path) => {
           this.#lookAtSnapshot(node, fetchedSnapshot(operation, path));
+          countCompaction(coverage, operation, path);
           const [, name] = LOG_FILE.exec(path) ?? [];
           if (name === undefined) return;
           if (operation === "truncate") coverage.count("logs cut back");
@@ -170,6 +173,13 @@ export class ClusterWatch implements Witness {
     const replicas = this.#onDisks((logs) => logs.reread(name));
     const end = Math.max(...replicas.map(({ log }) => log.endOffset));
     for (const replica of replicas) this.#replicas.check(name, replica, end);
+  }
+
+  /** Checks the compacted topic on all nodes. All its replicas must be in sync. */
+  checkCompacted(latest: LatestValues): void {
+    for (const { machine: { name: node, disk }, logs } of this.#nodes) {
+      latest.check({ node, disk, path: logs.pathOf(`${COMPACTED}-0`) ?? "" });
+    }
   }
 
   #checkHeld(record: Holding): void {
@@ -271,6 +281,13 @@ export class ClusterWatch implements Witness {
       this.#inSync.check(name, replica, committedEnd);
     }
   }
+}
+
+/** Each compacted group of segments is renamed from `.cleaned` once. */
+function countCompaction(coverage: Coverage, operation: string, path: string): void {
+  if (operation !== "rename" || !path.endsWith(".log.cleaned")) return;
+  const isInternal = path.includes("/__");
+  coverage.count(isInternal ? "compactions of internal topics" : "compactions of a user topic");
 }
 
 const LOG_FILE = /(topic-\d+-\d+)\/\d+\.log$/;

@@ -1,7 +1,7 @@
 // One simulated node: what users run, composed on one thread. What are ports between threads in a
 // real node are sockets in memory and handed-over calls here.
 
-import { BrokerEpoch, MetadataProgress } from "@odradek/broker";
+import { BrokerEpoch, isOffline, MetadataProgress } from "@odradek/broker";
 import type { Partition } from "@odradek/broker/partitions/partition";
 import type { GatheringTerms } from "@odradek/broker/partitions/writing/write_turn";
 import { Reactor } from "@odradek/broker/reactors/reactor";
@@ -43,6 +43,7 @@ export interface SimulatedNode extends Program {
   readonly bugs: () => number;
   /** All that it has. */
   readonly partitions: () => Iterable<Partition>;
+  readonly hasOfflineDirectory: () => boolean;
 }
 
 /** Nobody reads them, and to make them for each process takes a hundredth of a simulation. */
@@ -105,6 +106,7 @@ export async function startNode(process: Process, options: NodeOptions): Promise
     voters: () => votersOf(threads.replica),
     bugs: () => threads.hosted.reduce((sum, { bugs }) => sum + bugs, 0),
     partitions: () => threads.hosted.flatMap(({ partitions }) => [...partitions]),
+    hasOfflineDirectory: () => prepared.opened.logs.some(isOffline),
     stop,
   };
 }

@@ -7,6 +7,7 @@ import { DiskLog } from "./disk_log.ts";
 /** Nothing that a process does to its files takes longer, on a disk however slow. */
 const SETTLED_MS = 2000;
 const CUTTING = new Set(["truncate", "remove", "rename"]);
+const REPLICA_PATH = /^(\/[^/]+)\/([^/]+)/;
 
 interface Kept {
   readonly log: DiskLog;
@@ -18,20 +19,30 @@ interface Kept {
   lost: { readonly endOffset: number; readonly leftEndOffset: number } | undefined;
 }
 
+export interface ReplicaLogsOptions {
+  readonly now: () => number;
+  readonly reread: (log: DiskLog) => void;
+  readonly logDirs: readonly string[];
+}
+
 export class ReplicaLogs implements MachineWatcher {
   readonly #machine: Machine<Program>;
   readonly #now: () => number;
   /** Told of each log that is read anew. */
   readonly #reread: (log: DiskLog) => void;
   readonly #logs = new Map<string, Kept>();
+  readonly #logDirs: readonly string[];
+  /** The log directory in which each replica was last written. */
+  readonly #homes = new Map<string, string>();
 
   constructor(
     machine: Machine<Program>,
-    { now, reread }: { readonly now: () => number; readonly reread: (log: DiskLog) => void },
+    { now, reread, logDirs }: ReplicaLogsOptions,
   ) {
     this.#machine = machine;
     this.#now = now;
     this.#reread = reread;
+    this.#logDirs = logDirs;
     machine.watchers.push(this);
   }
 
@@ -68,19 +79,34 @@ export class ReplicaLogs implements MachineWatcher {
     return lost?.leftEndOffset === log.endOffset ? lost.endOffset : 0;
   }
 
+  /** The directory of a replica. Of two copies, the one that was last written counts. */
+  pathOf(name: string): string | undefined {
+    return [this.#homes.get(name) ?? [], this.#logDirs].flat()
+      .map((directory) => `${directory}/${name}`)
+      .find((path) => this.#machine.disk.find(path) !== undefined);
+  }
+
+  /** Call this after files were changed from outside of the node. */
+  rereadAll(): void {
+    for (const name of this.#logs.keys()) this.reread(name);
+  }
+
   #kept(name: string): Kept {
     const known = this.#logs.get(name);
     if (known !== undefined) return known;
-    const log = new DiskLog(this.#machine.disk, () => `${DIRECTORY}/${name}`);
+    const log = new DiskLog(this.#machine.disk, () => this.pathOf(name));
     const kept = { log, isUnsettled: false, unsettledUntilMs: 0, lost: undefined };
     this.#logs.set(name, kept);
     return kept;
   }
 
   operation(operation: string, path: string): void {
-    if (!CUTTING.has(operation)) return;
-    const [, name = ""] = path.split(`${DIRECTORY}/`);
-    this.#unsettle(this.#logs.get(name.slice(0, name.indexOf("/"))));
+    const isAppend = operation === "write" && this.#logDirs.length > 1 && path.endsWith(".log");
+    if (!isAppend && !CUTTING.has(operation)) return;
+    const [, directory = "", name = ""] = REPLICA_PATH.exec(path) ?? [];
+    if (isAppend && this.#homes.get(name) === directory) return;
+    if (isAppend) this.#homes.set(name, directory);
+    this.#unsettle(this.#logs.get(name));
   }
 
   ending(how: End): void {
@@ -103,5 +129,3 @@ export class ReplicaLogs implements MachineWatcher {
     one.unsettledUntilMs = this.#now() + SETTLED_MS;
   }
 }
-
-const DIRECTORY = "/data";

@@ -57,6 +57,10 @@ export class Machine<P extends Program> {
   #isExcused = false;
   #wasFull = false;
   #wallOffsetMs = 0;
+  #impairments = 0;
+  #dataHazards = 0;
+  /** When it last began to serve, or its last impairment ended. */
+  #recoveredMs = 0;
   /** Processes so far. */
   starts = 0;
   /** Kills and losses of power so far. */
@@ -86,6 +90,32 @@ export class Machine<P extends Program> {
     return this.#process !== undefined;
   }
 
+  /** Since when it has served without any fault, in monotonic ms. Infinity: it does not now. */
+  get healthySinceMs(): number {
+    const isHealthy = this.program !== undefined && this.#impairments === 0;
+    return isHealthy && this.disk.latencyMsMax <= 1 ? this.#recoveredMs : Number.POSITIVE_INFINITY;
+  }
+
+  /** The machine counts as unhealthy until the returned function is called. */
+  impair(): () => void {
+    this.#impairments++;
+    return () => {
+      this.#impairments--;
+      this.#recoveredMs = this.#world.clock.monotonic();
+    };
+  }
+
+  get isDataEndangered(): boolean {
+    return this.#dataHazards > 0;
+  }
+
+  /** Its processes may die of a disk fault until the returned function is called. */
+  endangerData(): () => void {
+    this.#dataHazards++;
+    this.#isExcused = true;
+    return () => void this.#dataHazards--;
+  }
+
   powerOn(): void {
     const { world, name, start } = this.#options;
     const process = new Process({
@@ -98,12 +128,13 @@ export class Machine<P extends Program> {
     this.#process = process;
     this.#isStopping = false;
     this.#wasFull = this.disk.isFull;
-    this.#isExcused = this.disk.isFull || this.disk.latencyMsMax > 1;
+    this.#isExcused = this.disk.isFull || this.disk.latencyMsMax > 1 || this.isDataEndangered;
     world.transcript.note(name, "starts", `process ${this.starts}`);
     this.#expectSoon(process, "start", () => this.#program !== undefined);
     start(process, (error) => this.#died(process, error)).then((program) => {
       if (!process.isAlive) return;
       this.#program = program;
+      this.#recoveredMs = world.clock.monotonic();
       world.transcript.note(name, "serves");
       for (const watcher of this.watchers) watcher.ready?.();
     }, (error: unknown) => this.#died(process, error));
@@ -172,6 +203,7 @@ export class Machine<P extends Program> {
 
   setLatency(msMax: number): void {
     this.disk.latencyMsMax = msMax;
+    this.#recoveredMs = this.#world.clock.monotonic();
     this.#isExcused = true;
   }
 
@@ -192,7 +224,7 @@ export class Machine<P extends Program> {
   #died(process: Process, error: unknown): void {
     if (!process.isAlive) return;
     this.#world.transcript.note(this.name, "dies", reason(error));
-    const isExcused = this.#isExcused && error instanceof Fault && EXCUSED.has(error.kind);
+    const isExcused = this.#isExcused && isExcusable(error);
     this.#world.expect(isExcused, "no_bugs", () => `The node died: ${stackOf(error)}`);
     this.#end("exit");
   }
@@ -218,6 +250,11 @@ export class Machine<P extends Program> {
       this.#world.fail("liveness", `A ${what} takes more than ${PATIENCE_MS} ms`);
     });
   }
+}
+
+/** A start reports a directory that it cannot read as a configuration error with that cause. */
+function isExcusable(error: unknown): boolean {
+  return error instanceof Fault && (EXCUSED.has(error.kind) || isExcusable(error.cause));
 }
 
 function stackOf(error: unknown): string {

@@ -18,7 +18,10 @@ export async function makeTopics(surroundings: ClientSurroundings): Promise<void
   await makeOutputs(surroundings, admin);
   const hasOldProtocol = random.below(2) === 0;
   if (hasOldProtocol) await setProtocol(surroundings, admin, 0);
-  const configs = { "unclean.leader.election.enable": String(TERMS.isUncleanAllowed) };
+  const configs = {
+    "unclean.leader.election.enable": String(TERMS.isUncleanAllowed),
+    "internal.segment.bytes": String(between(random, 4000, 20_000)),
+  };
   for (let number = 1; topics.length < TOPICS_MAX;) {
     // Five partitions have two reactors, where a node has several.
     const count = weighted(random, [[4, between(random, 1, 3)], [1, 5]]);

@@ -1,6 +1,6 @@
 // What else goes wrong in a cluster, at moments that chance alone would seldom hit: a replica loses
 // what it has, or is cut off, while it is let in; a node is killed while it begins anew behind a
-// snapshot. And connections that flap.
+// snapshot. And connections that flap, and clients and followers that read slowly.
 
 import type { Random } from "@odradek/base";
 import type { SimulatedNode } from "../../node/composition.ts";
@@ -9,7 +9,7 @@ import { between, oneOf } from "../../workload/chances.ts";
 import type { Machine } from "../../world/machine.ts";
 import type { World } from "../../world/world.ts";
 import type { Coverage } from "../coverage.ts";
-import type { ClusterFaults, Fault } from "../faults.ts";
+import { type ClusterFaults, type Fault, isOf } from "../faults.ts";
 import { cutWhileJoining, loseWhileJoining } from "./joining.ts";
 
 type Node = Machine<SimulatedNode>;
@@ -42,6 +42,7 @@ export class ReplicaFaults {
     // Where nodes sync, a replica has synced what it says to have.
     return [
       [2, () => this.#flap()],
+      [2, () => this.#readSlowly()],
       [isSynced ? 0 : 2, () => this.#loseWhileJoining()],
       [2, () => this.#cutWhileJoining()],
     ];
@@ -62,14 +63,40 @@ export class ReplicaFaults {
 
   async #flap(): Promise<void> {
     const { coverage, machines, world: { network } } = this.#options;
-    const { name } = oneOf(this.#random, machines);
+    const machine = oneOf(this.#random, machines);
+    const { name } = machine;
     const times = between(this.#random, 3, 20);
     coverage.count("flapping connections");
     this.#faults.noted(name, `connections flap ${times} times`);
+    const recover = machine.impair();
     for (let i = 0; i < times; i++) {
       network.cut((owners) => owners.some((owner) => owner.startsWith(`${name}.`)));
-      if (!await this.#faults.rest(between(this.#random, 20, 600))) return;
+      if (!await this.#faults.rest(between(this.#random, 20, 600))) break;
     }
+    recover();
+  }
+
+  /** Some connections to a node take its responses only in bursts, also those of followers. */
+  async #readSlowly(): Promise<void> {
+    const { coverage, machines, world: { network } } = this.#options;
+    const machine = oneOf(this.#random, machines);
+    const [times, oneIn] = [between(this.#random, 1, 6), between(this.#random, 1, 3)];
+    coverage.count("slow readers");
+    this.#faults.noted(machine.name, `one reader in ${oneIn} stops reading, ${times} times`);
+    const isServer = isOf(machine);
+    const isChosen = ([, server]: readonly [string, string]): boolean =>
+      isServer(server) && this.#random.below(oneIn) === 0;
+    const recover = machine.impair();
+    for (let i = 0, isOn = true; i < times && isOn; i++) {
+      const unblock = network.block(isChosen);
+      isOn = await this.#faults.rest(between(this.#random, 50, 4000));
+      if (isOn && this.#random.below(3) === 0) {
+        network.reset(isChosen);
+        isOn = await this.#faults.rest(between(this.#random, 1, 50));
+      }
+      coverage.count("responses delayed by slow readers", unblock());
+    }
+    recover();
   }
 
   async #loseWhileJoining(): Promise<void> {

@@ -1,0 +1,143 @@
+// Schedules outages. An isolated outage begins in a healthy cluster and suspends the other faults.
+// It lasts until every partition has accepted a write, so a node that blocks a partition cannot
+// outwait the liveness checker. Disk faults also occur briefly amid the other faults.
+
+import type { Random } from "@odradek/base";
+import { between, oneOf, weighted } from "../../workload/chances.ts";
+import type { Probes } from "../clients/probes.ts";
+import type { Coverage } from "../coverage.ts";
+import { activeOf, isOf } from "../faults.ts";
+import { failDisk, fillDisk } from "./disks.ts";
+import type { Node, Outage, OutageContext } from "./outage.ts";
+
+export interface OutagesOptions extends Omit<OutageContext, "victim" | "random" | "report"> {
+  readonly coverage: Coverage;
+  readonly probes: Probes;
+}
+
+const disconnect: Outage = ({ victim, faults, report }) => {
+  report("nodes cut off", "is cut off until it is repaired");
+  const isVictim = isOf(victim);
+  faults.cutWays((from, to) => isVictim(from) !== isVictim(to), [victim]);
+  return () => faults.mend();
+};
+
+const ISOLATED: readonly (readonly [number, Outage])[] = [
+  [1, disconnect],
+  [2, failDisk],
+  [2, fillDisk],
+];
+
+const OVERLAPPING: readonly Outage[] = [failDisk, fillDisk];
+
+const PAUSE_MS_MAX = 100_000;
+/** Without faults, all replicas are back in the ISR within this time. */
+const RECOVERED_WITHIN_MS = 90_000;
+const POLL_MS = 500;
+/** How often the operator looks for offline log directories. */
+const OPERATOR_MS = 3000;
+
+export class Outages {
+  readonly #options: OutagesOptions;
+  readonly #random: Random;
+
+  constructor(options: OutagesOptions) {
+    this.#options = options;
+    this.#random = options.world.chance();
+    this.#restartOffline();
+  }
+
+  async run(): Promise<void> {
+    const { faults } = this.#options;
+    while (await faults.rest(this.#random.below(PAUSE_MS_MAX))) {
+      if (this.#random.below(3) === 0) await this.#overlapping();
+      else await faults.alone(() => this.#isolated());
+    }
+  }
+
+  async #overlapping(): Promise<void> {
+    const { faults } = this.#options;
+    const victim = faults.some();
+    if (!faults.mayLoseData(victim)) return;
+    const duration = () => faults.rest(between(this.#random, 100, 20_000));
+    await this.#suffer(victim, oneOf(this.#random, OVERLAPPING), duration);
+  }
+
+  async #isolated(): Promise<void> {
+    const { faults, probes, machines } = this.#options;
+    if (!(await this.#untilRecovered())) return;
+    const victim = oneOf(this.#random, [...machines, activeOf(machines) ?? faults.some()]);
+    await this.#suffer(victim, weighted(this.#random, ISOLATED), async () => {
+      await probes.probeAll();
+      // Some faults take effect only at the next segment roll, checkpoint or metadata change.
+      if (await faults.rest(between(this.#random, 0, 15_000))) await probes.probeAll();
+    });
+    await this.#untilRecovered();
+  }
+
+  async #suffer(victim: Node, outage: Outage, duration: () => Promise<unknown>): Promise<void> {
+    const { faults, coverage } = this.#options;
+    const recover = victim.impair();
+    const forgive = victim.endangerData();
+    const repair = await outage({
+      ...this.#options,
+      victim,
+      random: this.#random,
+      report: (what, detail) => {
+        coverage.count(what);
+        faults.noted(victim.name, detail);
+      },
+    });
+    if (repair !== undefined) {
+      await duration();
+      await repair();
+      this.#options.world.transcript.note("fault", victim.name, "is repaired");
+    }
+    forgive();
+    recover();
+  }
+
+  /** Waits until all nodes serve and all replicas are in sync. False: it is time to stop. */
+  async #untilRecovered(): Promise<boolean> {
+    const { world, faults } = this.#options;
+    for (let waitedMs = 0; await faults.rest(POLL_MS); waitedMs += POLL_MS) {
+      const missing = this.#notRecovered();
+      if (missing === undefined) return true;
+      world.expect(
+        waitedMs < RECOVERED_WITHIN_MS,
+        "liveness",
+        () => `Not recovered after ${waitedMs} ms without faults: ${missing}`,
+      );
+    }
+    return false;
+  }
+
+  #notRecovered(): string | undefined {
+    const { world, machines } = this.#options;
+    const settledMs = world.clock.monotonic() - OPERATOR_MS;
+    const sick = machines.find(
+      ({ healthySinceMs, program }) => healthySinceMs > settledMs || program?.hasOfflineDirectory(),
+    );
+    if (sick !== undefined) return `${sick.name} does not serve`;
+    const image = activeOf(machines)?.program?.controller.image;
+    if (image === undefined) return "there is no active controller";
+    for (const { name, partitions } of image.topics.values()) {
+      const short = partitions.find(({ isr, replicas }) => isr.length < replicas.length);
+      if (short !== undefined) return `the ISR of ${name}-${short.partition} is ${short.isr}`;
+    }
+    return undefined;
+  }
+
+  /** An offline log directory returns only with a restart, which follows the repair of its disk. */
+  #restartOffline(): void {
+    const { world, machines, coverage } = this.#options;
+    world.clock.schedule(OPERATOR_MS, () => {
+      for (const machine of machines) {
+        if (machine.isDataEndangered || !machine.program?.hasOfflineDirectory()) continue;
+        coverage.count("restarts with an offline directory");
+        machine.stop();
+      }
+      this.#restartOffline();
+    });
+  }
+}
