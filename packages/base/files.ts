@@ -121,6 +121,11 @@ export interface Files {
    */
   readWhole(path: string, bytesMax?: number): Promise<Uint8Array | undefined>;
   /**
+   * Reads from the storage device, bypassing the page cache; fewer bytes at the end of the file.
+   * Absent, or resolves with undefined, where that is not possible.
+   */
+  readUncached?(path: string, position: number, length: number): Promise<Uint8Array | undefined>;
+  /**
    * Creates or overwrites a file, and syncs it unless `isSynced` is false. Not atomic: see
    * `replaceFile` in the log package.
    */

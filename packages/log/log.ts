@@ -7,6 +7,7 @@ import type { Batch } from "@odradek/protocol/records/batch";
 import { Refusal } from "@odradek/protocol/refusal";
 import { compact, type CompactContext, findRange } from "./compaction/compact.ts";
 import type { CompactionRange } from "./compaction/range.ts";
+import { inRewriteTurn } from "./compaction/rewrite_turn.ts";
 import { type LogConfig, LogCore, type LogState } from "./core.ts";
 import type { EpochEnd, LeaderEpochs } from "./epochs.ts";
 import { type ProducerStates, replay } from "./producers/producers.ts";
@@ -16,6 +17,7 @@ import { abortedBetween, bytesBetween, readSlice } from "./reading/lookups.ts";
 import type { LogSlice, ReadRequest } from "./reads.ts";
 import { expired, removeFirst } from "./removal.ts";
 import { roll } from "./rolling.ts";
+import { ClosedSegment } from "./scrub/closed_segment.ts";
 import { type Ahead, isOverdue, mustRoll } from "./segments/roll.ts";
 import type { Segment } from "./segments/segment.ts";
 import type { AbortedTransaction } from "./segments/transaction_index.ts";
@@ -258,7 +260,12 @@ export class PartitionLog {
    * Fault "corrupt" if their records cannot be read.
    */
   compact(range: CompactionRange, context: CompactContext): Promise<boolean> {
-    return compact(this.#core, range, context);
+    return inRewriteTurn(this.#core, () => compact(this.#core, range, context));
+  }
+
+  /** Returns the segment with this base offset for scrubbing, if it is closed and synced. */
+  closedSegment(baseOffset: number): ClosedSegment | undefined {
+    return ClosedSegment.at(this.#core, baseOffset);
   }
 
   /**

@@ -19,6 +19,7 @@ import { DiskFile } from "./data_file.ts";
 import { errorCode, onDisk } from "./errors.ts";
 import { diskContext, diskFiles, type DiskOptions } from "./files.ts";
 import { checkSize } from "./size_limit.ts";
+import { readUncached } from "./uncached.ts";
 
 /** As `diskFiles`, but the thread waits in the calls of which there are many. */
 export function blockingFiles(options: DiskOptions): Files {
@@ -32,6 +33,7 @@ export function blockingFiles(options: DiskOptions): Files {
     },
     known: (path, size) => new DiskFile(path, size, context),
     readWhole: async (path, bytesMax) => absent("read", path, () => readPlain(path, bytesMax)),
+    readUncached: async (path, position, length) => readUncached(path, position, length),
     writeWhole: async (path, content, { isSynced = true } = {}) =>
       onDisk("write", path, () => writeWhole(path, content, isSynced)),
     list: async (path) => absent("list", path, () => list(path)),
