@@ -146,6 +146,15 @@ export class Broker {
     return this.#lifecycle.brokerEpoch;
   }
 
+  get isServing(): boolean {
+    return this.#isServing;
+  }
+
+  /** The end of the committed metadata that this node has received. */
+  get metadataEndOffset(): number {
+    return this.#unread.at(-1)?.endOffset ?? this.#feed.newest.endOffset;
+  }
+
   get image(): ClusterImage {
     this.#readOn();
     return this.#feed.newest;

@@ -10,8 +10,13 @@ import { windowShare } from "@odradek/log/disk/windows";
 import { duplicate } from "@odradek/log/native/duplicate";
 import { trimMemory } from "@odradek/log/native/trim";
 import { limitUnsent } from "@odradek/log/native/unsent";
+import type { WatchedDirectory } from "@odradek/log/watch/directory_operations";
 import type { MetadataSnapshot } from "@odradek/metadata";
-import { type NodeConfigSources, readNodeConfig } from "@odradek/metadata/configs/mod";
+import {
+  type NodeConfig,
+  type NodeConfigSources,
+  readNodeConfig,
+} from "@odradek/metadata/configs/mod";
 import {
   collectAtRest,
   createLogger,
@@ -27,8 +32,8 @@ import {
   ThreadCounters,
 } from "@odradek/network";
 import type { LogDirectory } from "./partitions/log_directories.ts";
-import { handleOf } from "./reactors/handle.ts";
-import { type PooledJobs, pooledJobs } from "./reactors/jobs.ts";
+import { handleOf, reactorDiskWatch } from "./reactors/handle.ts";
+import { type PooledJobs, pooledJobsByDirectory } from "./reactors/jobs.ts";
 import { EndsReader, EndsWriter } from "./reactors/lending/ends_board.ts";
 import { ReactorLink } from "./reactors/link/link.ts";
 import { RingPolling } from "./reactors/ring/polling.ts";
@@ -45,6 +50,7 @@ export interface ReactorThreadOptions {
   readonly clusterId: string;
   readonly incarnationId: Uuid;
   readonly directories: readonly LogDirectory[];
+  readonly watched: readonly WatchedDirectory[];
   readonly progress: SharedArrayBuffer;
   readonly brokerEpoch: SharedArrayBuffer;
   /** Files that it may have open. */
@@ -92,16 +98,16 @@ function host(data: ReactorThreadOptions): void {
   const clock = systemClock;
   const counters = new ThreadCounters(data.counters);
   const connectController = portConnector(data.controller);
-  const jobs = pooledJobs({ threadsMax: node.config.value("num.recovery.threads.per.data.dir") });
+  const { jobs, disks } = diskWorkOf(data, node);
   const reactor = new Reactor({
     index,
     neighbours: links,
     broker: { node, clusterId, incarnationId: data.incarnationId, directories },
     ports: {
-      files: filesOf(data, { others, counters }),
+      files: disks.files(filesOf(data, { others, counters })),
       clock,
       random: systemRandom,
-      jobs,
+      jobs: disks.jobs(jobs),
       transport: tcpTransport(limitUnsent, duplicate),
       lookup: lookupAddress,
     },
@@ -122,22 +128,30 @@ function host(data: ReactorThreadOptions): void {
   assert(parentPort !== null, "A reactor's host runs on a thread of its own");
   const rest = collectAtRest({ clock, trim: trimMemory, ...workOf(jobs, counters) });
   const pulse = startPulse(clock, counters);
-  const handle = handleOf(reactor, directories);
+  const handle = handleOf(reactor, directories, disks);
   const main = portCalls(parentPort, {
     ...handle,
     figures: (knownMark: number) => reactor.figures(knownMark),
     groupFigures: () => reactor.groupFigures(),
     stop: async () => {
       rest.cancel();
-      pulse.cancel();
       await handle.stop();
       await jobs.close();
+      pulse.cancel();
       for (const link of others) link.close();
       data.feed.close();
       data.controller.close();
     },
     bugs: () => reactor.bugs,
   });
+}
+
+function diskWorkOf({ index, links, watched }: ReactorThreadOptions, node: NodeConfig) {
+  const threadsMax = node.config.value("num.recovery.threads.per.data.dir");
+  return {
+    jobs: pooledJobsByDirectory(watched, threadsMax),
+    disks: reactorDiskWatch(watched, { index, count: links.length, node }),
+  };
 }
 
 /** By number; its own place is empty. */
@@ -191,6 +205,7 @@ function sharedWithAll(
   return {
     fedEndOffset: () => Number(Atomics.load(fed, 0)),
     applied: (endOffset: number) => progress.applied(index, endOffset),
+    stepped: () => progress.stepped(index),
     appliedByAll: (endOffset: number) => progress.until(endOffset),
     drops: {
       dropped: (endOffset: number) => progress.dropped(index, endOffset),

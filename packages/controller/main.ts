@@ -2,10 +2,12 @@
 // the active controller. The node's main thread starts it and hands it its ports.
 
 import { type MessagePort, parentPort } from "node:worker_threads";
-import { assert, systemClock, systemRandom, type Uuid } from "@odradek/base";
+import { assert, type Files, systemClock, systemRandom, type Uuid } from "@odradek/base";
 import { diskFiles } from "@odradek/log/disk/files";
 import { trimMemory } from "@odradek/log/native/trim";
 import { limitUnsent } from "@odradek/log/native/unsent";
+import type { WatchedDirectory } from "@odradek/log/watch/directory_operations";
+import { DiskWatch } from "@odradek/log/watch/disk_watch";
 import { type NodeConfigSources, readNodeConfig } from "@odradek/metadata/configs/mod";
 import {
   acceptOnPort,
@@ -29,6 +31,7 @@ export interface QuorumThreadOptions {
   readonly sources: NodeConfigSources;
   readonly clusterId: string;
   readonly metadataLogDir: string;
+  readonly watched: readonly WatchedDirectory[];
   readonly directoryId: Uuid;
   readonly wasClean: boolean;
   readonly places: readonly ControllerPlace[];
@@ -52,7 +55,7 @@ function host(data: QuorumThreadOptions): void {
   const { node } = readNodeConfig(data.sources, (texts) => main.ask("lookUp", texts));
   const fed = new BigInt64Array(data.fed);
   const counters = new ThreadCounters(data.counters);
-  const files = diskFiles({ clock: systemClock, synced: (_, ms) => counters.synced(0, ms) });
+  const files = filesOf(data, counters);
   const opening = MetadataReplica.open({
     node,
     clusterId: data.clusterId,
@@ -97,11 +100,16 @@ function host(data: QuorumThreadOptions): void {
     },
     stop: async () => {
       rest.cancel();
-      pulse.cancel();
       await (await opening).stop();
+      pulse.cancel();
       for (const port of [...data.local, ...data.followers]) port.close();
     },
   });
+}
+
+function filesOf({ watched }: QuorumThreadOptions, counters: ThreadCounters): Files {
+  const files = diskFiles({ clock: systemClock, synced: (_, ms) => counters.synced(0, ms) });
+  return new DiskWatch(watched).files(files);
 }
 
 /** The main thread sees it, and ends the process. */

@@ -5,10 +5,13 @@
 import type { Found } from "@odradek/base/texts/references.mjs";
 import { type Broker, forgetAllFound, renewCopyMarks } from "@odradek/broker";
 import { writeCleanShutdown } from "@odradek/log/directories/mod";
+import { DiskWatch } from "@odradek/log/watch/disk_watch";
 import type { LookUp } from "@odradek/metadata/configs/mod";
 import { RareLines } from "@odradek/network";
 import { makeBroker } from "./make_broker.ts";
 import type { MainCalls, NodeParts, NodeThreads } from "./parts.ts";
+import { nodeWatchdog } from "./watchdog/node_watchdog.ts";
+import type { Watchdog } from "./watchdog/watchdog.ts";
 
 export interface CompositionOptions<Threads extends NodeThreads> extends NodeParts {
   /** Starts the quorum's replica and the reactors. */
@@ -19,6 +22,7 @@ export interface ComposedNode<Threads extends NodeThreads> {
   readonly threads: Threads;
   /** Undefined: the node is only a controller. */
   readonly broker: Broker | undefined;
+  readonly watchdog: Watchdog;
   /** Resolves when clients are served. */
   start(): Promise<void>;
   stop(): Promise<void>;
@@ -29,10 +33,11 @@ export function composeNode<Threads extends NodeThreads>(
 ): ComposedNode<Threads> {
   const {
     node,
-    prepared: { opened },
-    ports: { files },
+    prepared: { opened, watched },
     logger,
   } = options;
+  const disks = new DiskWatch(watched);
+  const files = disks.files(options.ports.files);
   const { directory } = opened.metadata;
   // The broker renews the marks of its log directories.
   const isShared = node.roles.broker && opened.logs.some(({ path }) => path === directory.path);
@@ -46,26 +51,30 @@ export function composeNode<Threads extends NodeThreads>(
     lookUp: lookUpFor(options),
   });
   if (node.roles.broker) {
-    broker = makeBroker({ ...options, threads });
+    const standstill = (): string | undefined => watchdog.heartbeatObstacle;
+    broker = makeBroker({ ...options, ports: { ...options.ports, files }, standstill, threads });
     threads.follow(broker);
   }
+  const watchdog = nodeWatchdog({ ...options, broker, disks });
+  const start = async (): Promise<void> => {
+    await threads.quorum.start();
+    await broker?.start();
+    await renewMark();
+    opened.logs.forEach(forgetAllFound);
+  };
+  const stop = async (): Promise<void> => {
+    await broker?.stop();
+    await threads.quorum.stop();
+    await renewMark();
+    // A broker writes the file itself.
+    if (broker === undefined) await writeCleanShutdown(files, directory.path, { brokerEpoch: -1 });
+  };
   return {
     threads,
     broker,
-    start: async () => {
-      await threads.quorum.start();
-      await broker?.start();
-      await renewMark();
-      opened.logs.forEach(forgetAllFound);
-    },
-    stop: async () => {
-      await broker?.stop();
-      await threads.quorum.stop();
-      await renewMark();
-      // A broker reports that itself.
-      if (broker !== undefined) return;
-      await writeCleanShutdown(files, directory.path, { brokerEpoch: -1 });
-    },
+    watchdog,
+    start: () => watchdog.watchStart(start),
+    stop: () => watchdog.watchShutdown(stop),
   };
 }
 

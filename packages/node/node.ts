@@ -40,12 +40,8 @@ import { type NodeReports, reportsOf } from "./report/node_reports.ts";
 import { logDescriptorsMax } from "./resources.ts";
 import { startThreads, threadNames, type ThreadsOptions } from "./threads.ts";
 import { type Told, toldOf } from "./told.ts";
-
-/**
- * Time without a sign of life from a thread after which the broker sends no more heartbeats.
- * Threads give one twice a second.
- */
-const SILENT_MS = 2000;
+import { exitDespiteBlockedThreads, systemHost } from "./watchdog/system_host.ts";
+import { THREAD_STALL_MS } from "./watchdog/watchdog.ts";
 
 export interface NodeOptions {
   readonly hosts: Hosts;
@@ -168,14 +164,18 @@ async function startParts(
 ): Promise<Pick<RunningNode, "stop">> {
   const { hosts, logger, metrics, counters, ports: { files } } = starting;
   const brokerEpoch = BrokerEpoch.none();
-  const { broker, threads, start, stop } = composeNode({
+  const { broker, threads, watchdog, start, stop } = composeNode({
     ...starting,
     node,
     prepared,
     brokerEpoch,
-    standstill: () => standstills(counters, { nowMs: systemClock.now(), msMax: SILENT_MS })[0],
+    standstill: () =>
+      standstills(counters, { nowMs: systemClock.now(), msMax: THREAD_STALL_MS })[0],
+    host: systemHost(prepared.places),
     begin: (main) => startThreads(threadsOptions({ prepared, starting, brokerEpoch, main })),
   });
+  metrics.watch(watchdog);
+  exitDespiteBlockedThreads(watchdog);
   // More threads may have started than there is work for: the first reactor always does.
   await hosts.dismiss();
   if (broker !== undefined) {
@@ -191,7 +191,8 @@ async function startParts(
       rest.cancel();
       tuned[Symbol.dispose]();
       await stop();
-      await threads.end();
+      // A thread cannot be joined while one of its system calls is blocked.
+      if (!watchdog.mayBeBlocked) await threads.end();
     },
   };
 }
@@ -246,10 +247,10 @@ interface Threading {
 }
 
 function threadsOptions({ prepared, starting, brokerEpoch, main }: Threading): ThreadsOptions {
-  const { clusterId, incarnationId, places, opened } = prepared;
+  const { clusterId, incarnationId, places, opened, watched } = prepared;
   const { hosts, sources, reactors, bounds, gauges, progress, counters, logging } = starting;
   const { directory: { path, directoryId }, wasClean } = opened.metadata;
-  const own = { sources, clusterId };
+  const own = { sources, clusterId, watched };
   const descriptorsMax = logDescriptorsMax(reactors);
   return {
     hosts,

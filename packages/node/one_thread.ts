@@ -6,6 +6,7 @@ import type { ReactorHandle } from "@odradek/broker";
 import { handleOf, type HostedReactor } from "@odradek/broker/reactors/handle";
 import type { MetadataFollower } from "@odradek/controller/controller";
 import { MetadataReplica } from "@odradek/controller/metadata_replica";
+import { DiskWatch } from "@odradek/log/watch/disk_watch";
 import { LogLevels } from "@odradek/network";
 import type { Crossing } from "./one_thread/local_port.ts";
 import { type LocalReactor, localReactors } from "./one_thread/local_reactors.ts";
@@ -72,6 +73,7 @@ export class OneThread implements NodeThreads {
     this.#replica = await MetadataReplica.open(
       {
         ...ports,
+        files: new DiskWatch(prepared.watched).files(ports.files),
         node,
         clusterId,
         metadataLogDir: directory.path,
@@ -90,8 +92,8 @@ export class OneThread implements NodeThreads {
   }
 
   /** A handle whose calls arrive through a crossing. */
-  #crossed({ reactor, unlink }: LocalReactor): ReactorHandle {
-    const handle = handleOf(reactor, this.#options.prepared.opened.logs);
+  #crossed({ reactor, disks, unlink }: LocalReactor): ReactorHandle {
+    const handle = handleOf(reactor, this.#options.prepared.opened.logs, disks);
     const cross = this.#options.crossing();
     const call = <Result>(action: () => Promise<Result>): Promise<Result> =>
       new Promise<void>(cross).then(action);

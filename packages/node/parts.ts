@@ -12,6 +12,8 @@ import type { LookUp, NodeConfig } from "@odradek/metadata/configs/mod";
 import type { Logger } from "@odradek/network";
 import type { NodePorts } from "./ports.ts";
 import type { Prepared } from "./prepare.ts";
+import type { DeviceActivity } from "./watchdog/directory_progress.ts";
+import type { ProgressSource } from "./watchdog/watchdog.ts";
 
 /** The parts of a node that run beside the broker. */
 export interface NodeThreads {
@@ -34,6 +36,14 @@ export interface MainCalls {
   readonly lookUp: LookUp;
 }
 
+/** What the watchdog can see and do only in a node with threads, disks and sockets of its own. */
+export interface WatchdogHost {
+  deviceActivityOf(path: string): () => DeviceActivity | undefined;
+  /** Closes all connections to the broker's listeners, even those of a blocked reactor. */
+  disconnectClients(): void;
+  readonly rings: readonly ProgressSource[];
+}
+
 /** The parts from which a broker is made, apart from the threads. */
 export interface NodeParts {
   readonly node: NodeConfig;
@@ -43,8 +53,9 @@ export interface NodeParts {
   /** The offset up to which the reactors have applied the metadata. */
   readonly progress: MetadataProgress;
   readonly brokerEpoch: BrokerEpoch;
-  /** See `LifecycleOptions`. */
+  /** Describes a thread whose pulse is missing; undefined if there is none. */
   readonly standstill: () => string | undefined;
+  readonly host?: WatchdogHost;
   /** Called when the node cannot continue and the process must end. */
   readonly halted: (cause: Fault) => void;
 }

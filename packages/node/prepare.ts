@@ -3,6 +3,7 @@
 import { type Files, randomUuid, type Uuid } from "@odradek/base";
 import { unusableDirectory } from "@odradek/broker";
 import { readIdentity } from "@odradek/log/directories/mod";
+import { type WatchedDirectory, watchedDirectory } from "@odradek/log/watch/directory_operations";
 import { ConnectionLimitsReader, type NodeConfig } from "@odradek/metadata/configs/mod";
 import type { Logger } from "@odradek/network";
 import {
@@ -27,6 +28,8 @@ export interface Prepared {
   readonly incarnationId: Uuid;
   readonly places: Places;
   readonly opened: OpenedDirectories;
+  /** The log directories and the metadata directory, each once. */
+  readonly watched: readonly WatchedDirectory[];
 }
 
 export interface PrepareOptions {
@@ -87,7 +90,10 @@ export async function prepare(
     .map((path) => unusableDirectory(path, randomUuid(random)));
   const logs = [...opened.logs, ...missing];
   const previousBrokerEpoch = missing.length > 0 ? -1 : opened.previousBrokerEpoch;
-  return { clusterId, incarnationId, places, opened: { ...opened, logs, previousBrokerEpoch } };
+  const paths = new Set([...opened.logs, opened.metadata.directory].map(({ path }) => path));
+  const watched = [...paths].map((path) => watchedDirectory(path, reactors));
+  const all = { ...opened, logs, previousBrokerEpoch };
+  return { clusterId, incarnationId, places, opened: all, watched };
 }
 
 /** Whether the directory of the metadata log is that of this node, and not another one's. */

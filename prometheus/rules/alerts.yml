@@ -92,6 +92,12 @@ groups:
         annotations:
           summary: "{{ $value }} log directories of {{ $labels.broker }} have failed"
           description: Repair or replace the disk, then restart the broker; the broker's log says what went wrong.
+      - alert: NodeStalled
+        expr: odradek_stall_seconds > 10
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.broker }} has made no progress ({{ $labels.kind }}) for {{ $value | humanizeDuration }}"
+          description: The node's log names the disk or thread. Check the disks, and restart the node if its liveness check fails.
       - alert: RunningOutOfSpace
         expr: odradek_disk_free_bytes / odradek_disk_size_bytes < 0.15
         for: 10s

@@ -1,5 +1,9 @@
 // A reactor as its broker calls it: the same whether a thread lies between them or not.
 
+import { resolve } from "node:path";
+import type { WatchedDirectory } from "@odradek/log/watch/directory_operations";
+import { DiskWatch } from "@odradek/log/watch/disk_watch";
+import type { NodeConfig } from "@odradek/metadata/configs/mod";
 import type { ReactorHandle } from "../broker.ts";
 import type { LogDirectory } from "../partitions/log_directories.ts";
 import type { Reactor } from "./reactor.ts";
@@ -19,15 +23,30 @@ export type HostedReactor = Pick<
   | "bugs"
 >;
 
+/** The watch that a host puts around the Files and Jobs ports of its reactor. */
+export function reactorDiskWatch(
+  watched: readonly WatchedDirectory[],
+  { node, ...reactor }: { readonly index: number; readonly count: number; node: NodeConfig },
+): DiskWatch {
+  const logDirectories = watched.filter(({ path }) =>
+    node.logDirs.some((dir) => resolve(dir) === resolve(path)),
+  );
+  return new DiskWatch(logDirectories, { ...reactor, awaitsSyncs: node.fsync.kind !== "kafka" });
+}
+
 /** `directories`: in the order in which the broker knows them. */
 export function handleOf(
   reactor: HostedReactor,
   directories: readonly LogDirectory[],
+  disks: Pick<DiskWatch, "abortHung">,
 ): ReactorHandle {
   return {
     listen: (places) => reactor.listen(places),
     checkpoints: () => Promise.all(directories.map((one) => reactor.checkpoints(one))),
-    checkpointMark: async () => reactor.checkpointMark(),
+    checkpointMark: async () => {
+      disks.abortHung();
+      return reactor.checkpointMark();
+    },
     closedLogs: async () => directories.map((one) => reactor.closedLogs(one)),
     stopListening: () => reactor.stopListening(),
     stop: () => reactor.stop(),

@@ -2,11 +2,15 @@
 
 import { assert, Fault, type FaultKind, type Job, systemClock } from "@odradek/base";
 import { blockingFiles } from "@odradek/log/disk/blocking_files";
+import type { WatchedDirectory } from "@odradek/log/watch/directory_operations";
+import { DiskWatch } from "@odradek/log/watch/disk_watch";
 
 export interface Order {
   readonly module: string;
   readonly name: string;
   readonly arguments_: unknown;
+  /** The directory whose watchdog counts the job's disk operations. */
+  readonly watched?: WatchedDirectory | undefined;
 }
 
 /** What has become of it. `kind`: of a Fault, which comes over as a plain Error. */
@@ -23,10 +27,11 @@ const files = blockingFiles({ clock: systemClock });
 const known = new Map<string, Job<unknown, unknown>>();
 
 /** Called by the pool. */
-export async function runJob({ module, name, arguments_ }: Order): Promise<JobOutcome> {
+export async function runJob({ module, name, arguments_, watched }: Order): Promise<JobOutcome> {
   try {
     const job = known.get(`${module} ${name}`) ?? await load(module, name);
-    return { result: await job.run(arguments_, files, systemClock) };
+    const own = watched === undefined ? files : new DiskWatch([watched]).files(files);
+    return { result: await job.run(arguments_, own, systemClock) };
   } catch (error) {
     return error instanceof Fault ? { error, kind: error.kind } : { error };
   }

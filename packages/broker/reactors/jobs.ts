@@ -3,6 +3,12 @@
 
 import { fileURLToPath } from "node:url";
 import { type Job, type Jobs, moduleBeside } from "@odradek/base";
+import {
+  directoryIndexOf,
+  DirectoryOperations,
+  type WatchedDirectory,
+} from "@odradek/log/watch/directory_operations";
+import { directoryOfJob } from "@odradek/log/watch/disk_watch";
 import type { Piscina } from "piscina";
 import { BriefJobs, thrownBy } from "./brief_jobs.ts";
 import type { Order, JobOutcome } from "./job_worker.ts";
@@ -15,13 +21,41 @@ export interface PooledJobs extends Jobs {
 
 export interface PooledJobsOptions {
   readonly threadsMax: number;
+  /** The directory in which the jobs work. */
+  readonly watched?: WatchedDirectory | undefined;
 }
 
 const IDLE_MS = 5000;
 /** Whoever asks for long jobs has few under way; each has a thread of its own. */
 const LONG_THREADS_MAX = 256;
 
-export function pooledJobs({ threadsMax }: PooledJobsOptions): PooledJobs {
+/** A pool for each directory, so that jobs on a hung disk cannot occupy all threads. */
+export function pooledJobsByDirectory(
+  directories: readonly WatchedDirectory[],
+  threadsMax: number,
+): PooledJobs {
+  const elsewhere = pooledJobs({ threadsMax });
+  const pools = directories.map((watched) => pooledJobs({ threadsMax, watched }));
+  const all = [elsewhere, ...pools];
+  return {
+    get hasThreads() {
+      return all.some(({ hasThreads }) => hasThreads);
+    },
+    run(job, arguments_, signal) {
+      const pool = pools[directoryIndexOf(directories, directoryOfJob(arguments_))] ?? elsewhere;
+      return pool.run(job, arguments_, signal);
+    },
+    async close() {
+      // A job in a hung directory may never return.
+      const isUsable = (index: number): boolean =>
+        !new DirectoryOperations(directories[index] as WatchedDirectory).isHung;
+      const usable = [elsewhere, ...pools.filter((_, index) => isUsable(index))];
+      await Promise.all(usable.map((pool) => pool.close()));
+    },
+  };
+}
+
+export function pooledJobs({ threadsMax, watched }: PooledJobsOptions): PooledJobs {
   const pool = new Pool(threadsMax);
   const long = new Pool(LONG_THREADS_MAX);
   const brief = new BriefJobs({
@@ -37,7 +71,8 @@ export function pooledJobs({ threadsMax }: PooledJobsOptions): PooledJobs {
       arguments_: Arguments,
       signal?: AbortSignal,
     ): Promise<Result> {
-      const order: Order = { module, name, arguments_ };
+      // An abort terminates the thread, whose operation would then count as in flight forever.
+      const order: Order = { module, name, arguments_, watched: signal ? undefined : watched };
       if (isBrief) return await brief.run(order) as Result;
       const outcome = await (isLong ? long : pool).run("runJob", order, signal) as JobOutcome;
       if ("error" in outcome) throw thrownBy(outcome);

@@ -22,20 +22,22 @@ export class MetadataProgress {
   readonly memory: SharedArrayBuffer;
   readonly #applied: Offsets;
   readonly #dropped: Offsets;
+  readonly #steps: Offsets;
   readonly #signals: OffsetSignals;
 
   constructor(memory: SharedArrayBuffer, signals = BETWEEN_THREADS) {
     this.memory = memory;
     this.#signals = signals;
-    const half = memory.byteLength / 2;
-    const reactors = half / BigInt64Array.BYTES_PER_ELEMENT;
+    const third = memory.byteLength / 3;
+    const reactors = third / BigInt64Array.BYTES_PER_ELEMENT;
     this.#applied = new BigInt64Array(memory, 0, reactors);
-    this.#dropped = new BigInt64Array(memory, half, reactors);
+    this.#dropped = new BigInt64Array(memory, third, reactors);
+    this.#steps = new BigInt64Array(memory, 2 * third, reactors);
   }
 
   /** Of so many reactors, none of which has applied anything. */
   static of(reactors: number): MetadataProgress {
-    const bytes = 2 * reactors * BigInt64Array.BYTES_PER_ELEMENT;
+    const bytes = 3 * reactors * BigInt64Array.BYTES_PER_ELEMENT;
     const progress = new MetadataProgress(new SharedArrayBuffer(bytes));
     progress.#applied.fill(NEVER);
     progress.#dropped.fill(NEVER);
@@ -43,7 +45,19 @@ export class MetadataProgress {
   }
 
   applied(reactor: number, endOffset: number): void {
+    this.stepped(reactor);
     this.#publish(this.#applied, reactor, endOffset);
+  }
+
+  /** A reactor has done a part of an apply, such as opening or deleting one replica. */
+  stepped(reactor: number): void {
+    Atomics.add(this.#steps, reactor, 1n);
+  }
+
+  /** The steps of the first reactor that is furthest behind. The others may go on without it. */
+  get steps(): number {
+    const slowest = Math.max(0, this.#applied.indexOf(BigInt(this.lowest)));
+    return Number(Atomics.load(this.#steps, slowest));
   }
 
   /** What is deleted below an offset has left its directory; what is new may not be there yet. */

@@ -79,6 +79,8 @@ export interface SharedByReactors {
   readonly fedEndOffset?: () => number;
   /** Everything below an offset of the metadata is applied here. */
   readonly applied: (endOffset: number) => void;
+  /** Reports progress within an apply, so that a long one does not count as stalled. */
+  readonly stepped?: () => void;
   /** Resolves when it is applied by all reactors of this node. Absent: there is no other. */
   readonly appliedByAll?: (endOffset: number) => Promise<void>;
   /** How far all reactors have dropped what is deleted. Absent: there is no other. */

@@ -22,7 +22,7 @@ exec node "$0" "$@"
 // own mistakes; it is no sandbox.
 
 import { existsSync, mkdirSync, readFileSync } from "node:fs";
-import { homedir } from "node:os";
+import { availableParallelism, homedir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { logDirs } from "./log_dirs.mjs";
@@ -35,8 +35,11 @@ const source = join(here, "..", "main.ts");
 /** In this project's repository; a package has what was made of the sources. */
 const isSource = existsSync(source);
 const IMPORTS = new URL("imports.mjs", import.meta.url).href;
-/** fsync and the like wait there for the disk: a few slow ones must not keep the others waiting. */
-const THREAD_POOL = 48;
+/**
+ * Disk operations wait in this pool. It is larger than what one hung log directory can occupy: 36
+ * threads, or three for each reactor.
+ */
+const THREAD_POOL = Math.max(48, 3 * availableParallelism() + 12);
 
 function main() {
   const args = process.argv.slice(2);

@@ -32,5 +32,10 @@ export function startPulse(
     timer = clock.schedule(BEAT_MS, beat);
   };
   beat();
-  return { cancel: () => timer.cancel() };
+  return {
+    cancel: () => {
+      timer.cancel();
+      counters.endPulse();
+    },
+  };
 }

@@ -150,7 +150,12 @@ export class ThreadCounters {
     this.#add(LAGS_AT + durationBucket(lateMs));
   }
 
-  /** Wall clock, ms, of the last time; 0: it has not begun. */
+  /** The thread has shut down, so its missing pulse is no stall. */
+  endPulse(): void {
+    this.#cells[BEAT_MS] = 0;
+  }
+
+  /** Wall clock, ms, of the last pulse; 0 before the first one and after `endPulse`. */
   get beatAtMs(): number {
     return this.#cell(BEAT_MS);
   }

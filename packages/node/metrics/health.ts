@@ -2,6 +2,7 @@
 
 import type { QuorumGauges } from "@odradek/controller";
 import type { ThreadCounters } from "@odradek/network";
+import { THREAD_TIMEOUT_MS } from "../watchdog/watchdog.ts";
 import type { HttpAnswer } from "./http.ts";
 
 export interface Health {
@@ -11,14 +12,17 @@ export interface Health {
   readonly reasons: readonly string[];
 }
 
-/** Time without a sign of life after which a thread counts as stuck. */
-const STUCK_MS = 10_000;
 /** Time in which a broker should apply new metadata. */
 const LAG_MS_MAX = 1000;
 
-/** Whether all threads are running. `nowMs`: ms since 1970. */
-export function liveness(threads: ReadonlyMap<string, ThreadCounters>, nowMs: number): Health {
-  return health("stuck", standstills(threads, { nowMs, msMax: STUCK_MS }));
+/** Whether all threads run. `nowMs`: ms since 1970. `failures`: what the watchdog has found. */
+export function liveness(
+  threads: ReadonlyMap<string, ThreadCounters>,
+  nowMs: number,
+  failures: readonly string[] = [],
+): Health {
+  const stuck = standstills(threads, { nowMs, msMax: THREAD_TIMEOUT_MS });
+  return health("stuck", failures.length > 0 ? failures : stuck);
 }
 
 /** The threads without a sign of life for longer than `msMax`, except those that have not begun. */

@@ -10,6 +10,7 @@ import { LiveConfig, type NodeConfig, topicSetting } from "@odradek/metadata/con
 import { type NodeBounds, startPulse, type ThreadCounters } from "@odradek/network";
 import { descriptorsMax } from "../resources.ts";
 import type { StartProgress } from "../state/state_listener.ts";
+import type { Watchdog } from "../watchdog/watchdog.ts";
 import { brokerFamilies, type BrokerState } from "./families/broker.ts";
 import { CertificateTerms } from "./families/certificates.ts";
 import { boundFamilies, connectionFamilies, type ListeningThread } from "./families/connections.ts";
@@ -24,6 +25,7 @@ import { processFamilies, threadFamilies, Utilizations } from "./families/proces
 import { quorumFamilies } from "./families/quorum.ts";
 import { quotaFamilies } from "./families/quotas.ts";
 import { requestCounts, requestFamilies } from "./families/requests.ts";
+import { stallFamilies } from "./families/stalls.ts";
 import { diskFamilies, syncFamilies } from "./families/syncs.ts";
 import { type DirectoryView, directoryFamilies, trafficFamilies } from "./families/traffic.ts";
 import { transactionFamilies } from "./families/transactions.ts";
@@ -91,6 +93,7 @@ export class NodeMetrics {
   readonly #pulse: Timer;
   readonly #config: LiveConfig;
   #parts: ToldParts | undefined;
+  #watchdog: Pick<Watchdog, "stalls" | "livenessFailures"> | undefined;
   #state: BrokerState = "starting";
 
   /** Starts the main thread's signs of life, which `close` ends. */
@@ -110,6 +113,10 @@ export class NodeMetrics {
     this.#parts = parts;
   }
 
+  watch(watchdog: Pick<Watchdog, "stalls" | "livenessFailures">): void {
+    this.#watchdog = watchdog;
+  }
+
   /** Sets the state of the broker. */
   become(state: BrokerState): void {
     this.#state = state;
@@ -120,7 +127,7 @@ export class NodeMetrics {
   }
 
   get liveness(): Health {
-    return liveness(this.#options.counters, systemClock.now());
+    return liveness(this.#options.counters, systemClock.now(), this.#watchdog?.livenessFailures);
   }
 
   get readiness(): Health {
@@ -196,6 +203,7 @@ export class NodeMetrics {
       }),
       ...syncFamilies(this.#syncs(), this.#syncWindows, nowMs),
       ...await diskFamilies(),
+      ...this.#watchdog === undefined ? [] : stallFamilies(this.#watchdog.stalls),
       ...await this.#brokerFamilies(),
       ...processFamilies(this.#descriptorsMax),
       ...await threadFamilies(threads, read),

@@ -2,10 +2,11 @@
 
 import type { Socket } from "@odradek/base";
 import { MetadataProgress } from "@odradek/broker";
-import type { HostedReactor } from "@odradek/broker/reactors/handle";
+import { type HostedReactor, reactorDiskWatch } from "@odradek/broker/reactors/handle";
 import { Reactor } from "@odradek/broker/reactors/reactor";
 import type { ReactorOptions, SharedByReactors } from "@odradek/broker/reactors/reactor_options";
 import { endsMemory, EndsWriter } from "@odradek/broker/reactors/lending/ends_board";
+import type { DiskWatch } from "@odradek/log/watch/disk_watch";
 import { LogLevels, NodeBounds } from "@odradek/network";
 import { linkAll } from "./local_links.ts";
 import type { OneThreadOptions } from "./options.ts";
@@ -22,6 +23,7 @@ const SIMULATED_ROWS = 16;
 
 export interface LocalReactor {
   readonly reactor: HostedReactor;
+  readonly disks: DiskWatch;
   /** Closes the links to the other reactors. */
   readonly unlink: () => void;
 }
@@ -33,8 +35,13 @@ export function localReactors(options: LocalReactorsOptions): readonly LocalReac
   const shared = sharedBy(options, ends);
   return Array.from({ length: reactors }, (_, index) => {
     const neighbours = links[index] ?? [];
+    const { node, prepared, ports } = options;
+    const disks = reactorDiskWatch(prepared.watched, { index, count: reactors, node });
+    const watched = { ...ports, files: disks.files(ports.files), jobs: disks.jobs(ports.jobs) };
+    const own = { index, neighbours, shared: shared(index) };
     return {
-      reactor: makeReactor(reactorOptions(options, { index, neighbours, shared: shared(index) })),
+      reactor: makeReactor(reactorOptions({ ...options, ports: watched }, own)),
+      disks,
       unlink: () => {
         for (const link of neighbours) link?.close();
       },
@@ -60,10 +67,12 @@ function sharedBy(
   });
   return (index) => {
     const applied = (endOffset: number): void => progress.applied(index, endOffset);
-    if (reactors === 1) return { ...base, applied };
+    const stepped = (): void => progress.stepped(index);
+    if (reactors === 1) return { ...base, applied, stepped };
     return {
       ...base,
       applied,
+      stepped,
       board: EndsWriter.over(ends[index] as SharedArrayBuffer),
       appliedByAll: (endOffset) => progress.until(endOffset),
       drops: {

@@ -52,6 +52,9 @@ export const OWN = table({
       "in ms."),
   "odradek.early.fencing": boolean(true, {},
     "Whether the controller fences a broker at once when nothing answers at its address any more."),
+  "odradek.stall.timeout.ms": int(30_000, { min: 3000 },
+    "Time, in ms, without any progress after which a log directory is taken offline, or the " +
+      "node fails its liveness check."),
   "odradek.group.lag.metrics": boolean(true, {},
     "Whether metrics include the lag of each group."),
   "odradek.connection.queued.max.request.bytes": int(16_777_216, { min: 1 },

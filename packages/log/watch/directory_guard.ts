@@ -1,0 +1,84 @@
+// Runs the operations of one thread on one directory: counts them for the watchdog, limits how many
+// occupy the process's thread pool, and fails them once the directory is declared hung.
+
+import { Fault } from "@odradek/base";
+import { atMost, type Gate } from "../native/at_most.ts";
+import {
+  DirectoryOperations,
+  type OperationClass,
+  type WatchedDirectory,
+} from "./directory_operations.ts";
+
+export class DirectoryGuard {
+  readonly operations: DirectoryOperations;
+  readonly #gates: Readonly<Record<OperationClass, Gate>> | undefined;
+  /** The `reject` of each promise that has not settled. */
+  readonly #pending = new Set<(fault: Fault) => void>();
+
+  /** `inFlightMax`: for each class of operations; undefined: no limit. */
+  constructor(directory: WatchedDirectory, inFlightMax: number | undefined) {
+    this.operations = new DirectoryOperations(directory);
+    if (inFlightMax === undefined) return;
+    const gate = (): Gate => atMost(inFlightMax);
+    this.#gates = { foreground: gate(), background: gate(), read: gate() };
+  }
+
+  get path(): string {
+    return this.operations.path;
+  }
+
+  /** Throws Fault "disk" if the directory is hung, so that the thread does not block in it. */
+  check(): void {
+    if (this.operations.isHung) throw this.#fault();
+  }
+
+  /** Runs an operation that waits for the disk. `syncBytes`: what it may have to write back. */
+  run<T>(kind: OperationClass, work: () => Promise<T>, syncBytes = 0): Promise<T> {
+    const counted = (): Promise<T> => this.#counted(kind, work, Math.ceil(syncBytes / 1024));
+    const gate = this.#gates?.[kind];
+    return this.abortable(gate === undefined ? counted : () => gate(counted));
+  }
+
+  /** Runs work that may take any time, but must not outlast a hung directory. */
+  abortable<T>(work: () => Promise<T>): Promise<T> {
+    return new Promise((resolve, reject) => {
+      this.check();
+      const result = work();
+      this.#pending.add(reject);
+      result.then(
+        (value) => {
+          this.#pending.delete(reject);
+          resolve(value);
+        },
+        (error: unknown) => {
+          this.#pending.delete(reject);
+          reject(error);
+        },
+      );
+    });
+  }
+
+  /**
+   * Rejects what is pending if the directory is hung. A system call may still take effect later.
+   * Nothing follows it, so the files are then as after a kill.
+   */
+  abortIfHung(): void {
+    if (!this.operations.isHung) return;
+    for (const reject of this.#pending) reject(this.#fault());
+    this.#pending.clear();
+  }
+
+  async #counted<T>(kind: OperationClass, work: () => Promise<T>, syncKib: number): Promise<T> {
+    this.check();
+    const ticket = this.operations.begin(kind, syncKib);
+    try {
+      return await work();
+    } finally {
+      this.operations.end(kind, ticket, syncKib);
+    }
+  }
+
+  #fault(): Fault {
+    return new Fault("disk", `Cannot use "${this.path}": its disk stopped responding`);
+  }
+}

@@ -1,0 +1,120 @@
+// Wraps the Files and Jobs ports of one thread, so that every operation on a watched directory has
+// a deadline. The node's watchdog enforces the deadlines; this side sets no timer.
+
+import type { DataFile, Files, Jobs } from "@odradek/base";
+import { DirectoryGuard } from "./directory_guard.ts";
+import {
+  directoryIndexOf,
+  type OperationClass,
+  type WatchedDirectory,
+} from "./directory_operations.ts";
+import { type FileWatch, WatchedFile } from "./watched_file.ts";
+
+export interface WatchedReactor {
+  readonly index: number;
+  /** The number of reactors of the node. */
+  readonly count: number;
+  /** Whether produce responses wait for a sync. */
+  readonly awaitsSyncs: boolean;
+}
+
+/**
+ * Threads of the process's pool that one class of operations on one directory may occupy. With
+ * three classes a hung directory leaves a quarter of the pool to the others.
+ */
+const POOL_THREADS_MAX = 12;
+
+export class DiskWatch {
+  readonly #guards: readonly DirectoryGuard[];
+  readonly #watches: readonly FileWatch[];
+  readonly #changes: OperationClass;
+
+  /** `reactor`: absent on other threads, whose changes all count as background work. */
+  constructor(directories: readonly WatchedDirectory[], reactor?: WatchedReactor) {
+    const inFlightMax =
+      reactor === undefined || directories.length === 1
+        ? undefined
+        : Math.max(1, Math.floor(POOL_THREADS_MAX / reactor.count));
+    this.#guards = directories.map((directory) => new DirectoryGuard(directory, inFlightMax));
+    this.#changes = reactor === undefined ? "background" : "foreground";
+    this.#watches = this.#guards.map((guard) => ({
+      guard,
+      changes: this.#changes,
+      syncs: reactor?.awaitsSyncs === true ? "foreground" : "background",
+      reactor: reactor?.index,
+    }));
+  }
+
+  /** Rejects this thread's pending operations and jobs in directories that are declared hung. */
+  abortHung(): void {
+    for (const guard of this.#guards) guard.abortIfHung();
+  }
+
+  /** Paths outside the watched directories are passed through. */
+  files(files: Files): Files {
+    const change = <T>(path: string, work: () => Promise<T>): Promise<T> =>
+      this.#run(this.#changes, path, work);
+    const read = <T>(path: string, work: () => Promise<T>): Promise<T> =>
+      this.#run("read", path, work);
+    return {
+      open: async (path, options) => {
+        const run = options?.create === true ? change : read;
+        return this.#watched(await run(path, () => files.open(path, options)));
+      },
+      known: (path, size) => this.#watched(files.known(path, size)),
+      readWhole: (path, bytesMax) => read(path, () => files.readWhole(path, bytesMax)),
+      readUncached: (path, position, length) =>
+        read(path, async () => await files.readUncached?.(path, position, length)),
+      writeWhole: (path, content, options) =>
+        change(path, () => files.writeWhole(path, content, options)),
+      space: (path) => read(path, () => files.space(path)),
+      list: (path) => read(path, () => files.list(path)),
+      makeDirectory: (path) => change(path, () => files.makeDirectory(path)),
+      rename: (from, to) => change(from, () => files.rename(from, to)),
+      modifiedMs: (path) => {
+        this.#watchOf(path)?.guard.check();
+        return files.modifiedMs(path);
+      },
+      setModified: (path, modifiedMs) => change(path, () => files.setModified(path, modifiedMs)),
+      remove: (path) => this.#run("background", path, () => files.remove(path)),
+      syncDirectory: (path) => change(path, () => files.syncDirectory(path)),
+      bootId: () => files.bootId(),
+      mountOf: (path) => read(path, () => files.mountOf(path)),
+      fileId: (path) => read(path, () => files.fileId(path)),
+      lock: (path) => change(path, () => files.lock(path)),
+    };
+  }
+
+  /**
+   * A job has no deadline, since a recovery may take hours: the operations of its thread have. It
+   * is rejected if its directory hangs.
+   */
+  jobs(jobs: Jobs): Jobs {
+    return {
+      run: (job, arguments_, signal) => {
+        const guard = this.#watchOf(directoryOfJob(arguments_))?.guard;
+        const run = () => jobs.run(job, arguments_, signal);
+        return guard === undefined ? run() : guard.abortable(run);
+      },
+    };
+  }
+
+  #run<T>(kind: OperationClass, path: string, work: () => Promise<T>): Promise<T> {
+    return this.#watchOf(path)?.guard.run(kind, work) ?? work();
+  }
+
+  #watched(file: DataFile): DataFile {
+    const watch = this.#watchOf(file.path);
+    return watch === undefined ? file : new WatchedFile(file, watch);
+  }
+
+  #watchOf(path: string): FileWatch | undefined {
+    return this.#watches[directoryIndexOf(this.#guards, path)];
+  }
+}
+
+/** A job on a log names the log's path in its argument `directory`. Empty for other jobs. */
+export function directoryOfJob(arguments_: unknown): string {
+  const { directory } = (arguments_ ?? {}) as { readonly directory?: unknown };
+  return typeof directory === "string" ? directory : "";
+}

@@ -1,0 +1,120 @@
+// A data file whose operations go through the guard of its directory.
+
+import type { DataFile, Lease } from "@odradek/base";
+import type { DirectoryGuard } from "./directory_guard.ts";
+import type { OperationClass } from "./directory_operations.ts";
+
+/** What the files of one thread in one directory share. */
+export interface FileWatch {
+  readonly guard: DirectoryGuard;
+  /** The classes under which this thread's changes and syncs are counted. */
+  readonly changes: OperationClass;
+  readonly syncs: OperationClass;
+  /** The index of the reactor; undefined on other threads. */
+  readonly reactor: number | undefined;
+}
+
+export class WatchedFile implements DataFile {
+  readonly #file: DataFile;
+  readonly #watch: FileWatch;
+  /** Starts at 0, because a killed process may have left the whole file unsynced. */
+  #syncedSize = 0;
+  /** Operations that wait for their turn in the guard, which the file itself does not know yet. */
+  #queued: Set<Promise<unknown>> | undefined;
+
+  constructor(file: DataFile, watch: FileWatch) {
+    this.#file = file;
+    this.#watch = watch;
+  }
+
+  get path(): string {
+    return this.#file.path;
+  }
+
+  get size(): number {
+    return this.#file.size;
+  }
+
+  /** The watchdog notices a write that blocks by the missing pulse of its thread. */
+  write(parts: readonly Uint8Array[], position: number): void {
+    const { guard, reactor } = this.#watch;
+    guard.check();
+    if (reactor !== undefined) guard.operations.setWriting(reactor, true);
+    try {
+      this.#file.write(parts, position);
+    } finally {
+      if (reactor !== undefined) guard.operations.setWriting(reactor, false);
+    }
+  }
+
+  view(position: number, length: number): Lease {
+    this.#watch.guard.check();
+    return this.#file.view(position, length);
+  }
+
+  readSync(target: Uint8Array, position: number): void {
+    this.#watch.guard.check();
+    this.#file.readSync(target, position);
+  }
+
+  isInMemory(position: number, length: number): boolean {
+    return !this.#watch.guard.operations.isHung && this.#file.isInMemory(position, length);
+  }
+
+  warm(position: number, length: number): Promise<void> {
+    return this.#run("read", () => this.#file.warm(position, length));
+  }
+
+  read(position: number, length: number): Promise<Uint8Array> {
+    return this.#run("read", () => this.#file.read(position, length));
+  }
+
+  sync(): Promise<void> {
+    const { size } = this;
+    const sync = async (): Promise<void> => {
+      await this.#file.sync();
+      this.#syncedSize = Math.min(size, this.size);
+    };
+    return this.#run(this.#watch.syncs, sync, Math.max(0, size - this.#syncedSize));
+  }
+
+  /** Not counted: it waits for readers, and its system call is synchronous, as in `write`. */
+  truncate(size: number): Promise<void> {
+    this.#syncedSize = Math.min(this.#syncedSize, size);
+    return this.#watch.guard.abortable(() => this.#file.truncate(size));
+  }
+
+  rename(path: string): Promise<void> {
+    return this.#run(this.#watch.changes, () => this.#file.rename(path));
+  }
+
+  /**
+   * Not counted: it may wait for readers. In a hung directory the descriptor stays open, because
+   * system calls still use it and closing it could block.
+   */
+  async close(): Promise<void> {
+    const { guard } = this.#watch;
+    if (this.#queued !== undefined) await Promise.allSettled(this.#queued);
+    try {
+      await guard.abortable(() => this.#file.close());
+    } catch (error) {
+      if (!guard.operations.isHung) throw error;
+    }
+  }
+
+  #run<T>(kind: OperationClass, work: () => Promise<T>, syncBytes = 0): Promise<T> {
+    let hasStarted = false;
+    const start = (): Promise<T> => {
+      hasStarted = true;
+      return work();
+    };
+    const result = this.#watch.guard.run(kind, start, syncBytes);
+    if (hasStarted) return result;
+    this.#queued ??= new Set();
+    this.#queued.add(result);
+    return result.finally(() => {
+      this.#queued?.delete(result);
+      if (this.#queued?.size === 0) this.#queued = undefined;
+    });
+  }
+}
