@@ -79,6 +79,8 @@ export class LogCore {
   isAsClosed: boolean;
   /** The number of files of removed segments that still exist. */
   doomedFiles = 0;
+  /** The paths of those files that wait for the deletion delay, one list for each removal. */
+  delayedDeletions: Set<readonly string[]> | undefined;
   /** Whether there are files of an unfinished compaction. */
   hasCleaned = false;
   #startOffset: number;

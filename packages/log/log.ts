@@ -15,7 +15,7 @@ import { writeSnapshot } from "./producers/snapshot_files.ts";
 import { ColdBytes, warmFor, withoutBlocking } from "./reading/cold.ts";
 import { abortedBetween, bytesBetween, readSlice } from "./reading/lookups.ts";
 import type { LogSlice, ReadRequest } from "./reads.ts";
-import { expired, removeFirst } from "./removal.ts";
+import { deleteRemovedFiles, expired, removeFirst } from "./removal.ts";
 import { roll } from "./rolling.ts";
 import { ClosedSegment } from "./scrub/closed_segment.ts";
 import { type Ahead, isOverdue, mustRoll } from "./segments/roll.ts";
@@ -241,6 +241,11 @@ export class PartitionLog {
   /** Removes the first segments, but never the active one. Their files are deleted later. */
   removeFirst(segments: readonly Segment[]): void {
     removeFirst(this.#core, segments);
+  }
+
+  /** Deletes the files of removed segments in the background, without the usual delay. */
+  deleteRemovedFiles(): Promise<void> {
+    return deleteRemovedFiles(this.#core);
   }
 
   /** Whether the active segment must be rolled, so that it can be compacted in time. */

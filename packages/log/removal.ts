@@ -80,13 +80,24 @@ async function close(
   segments: readonly Segment[],
   doomed: readonly string[],
 ): Promise<void> {
-  const { files, clock, durability, config } = core;
+  const { clock, config } = core;
   for (const segment of segments) await segment.close();
   core.doomedFiles += doomed.length;
-  clock.schedule(config.deleteDelayMs, () => {
-    durability.later(async () => {
-      for (const path of doomed) await files.remove(path);
-      core.doomedFiles -= doomed.length;
-    });
+  core.delayedDeletions ??= new Set();
+  core.delayedDeletions.add(doomed);
+  clock.schedule(config.deleteDelayMs, () => deleteFiles(core, doomed));
+}
+
+/** As `PartitionLog.deleteRemovedFiles`. */
+export async function deleteRemovedFiles(core: LogCore): Promise<void> {
+  await core.durability.settled();
+  for (const doomed of core.delayedDeletions ?? []) deleteFiles(core, doomed);
+}
+
+function deleteFiles(core: LogCore, doomed: readonly string[]): void {
+  if (core.delayedDeletions?.delete(doomed) !== true) return;
+  core.durability.later(async () => {
+    for (const path of doomed) await core.files.remove(path);
+    core.doomedFiles -= doomed.length;
   });
 }

@@ -1,5 +1,6 @@
 // What is known of log directories without opening a log: whoever only looks after them loads this.
 
+export { BALLAST_FILE } from "../disk/ballast.ts";
 export * from "./checkpoints.ts";
 export * from "./closed_logs.ts";
 export * from "./copy_mark.ts";

@@ -1,6 +1,7 @@
 // What the system says when the disk fails, as Faults that name the file.
 
 import { Fault, type FaultKind, sleep, systemClock } from "@odradek/base";
+import { releaseBallast } from "./ballast.ts";
 
 const FULL = new Set(["ENOSPC", "EDQUOT", "EFBIG"]);
 /** The system has none left for this process now, and may have some soon. */
@@ -16,8 +17,15 @@ export function onDisk<T>(verb: string, path: string, action: () => T): T {
   try {
     return action();
   } catch (error) {
+    if (hasMadeSpace(verb, error)) return onDisk(verb, path, action);
     throw diskFault(verb, path, error);
   }
+}
+
+/** A failed sync is never repeated, because the kernel reports a lost write only once. */
+function hasMadeSpace(verb: string, error: unknown): boolean {
+  const isRepeatable = verb !== "sync" && verb !== "close";
+  return isRepeatable && FULL.has(errorCode(error)) && releaseBallast();
 }
 
 /**
@@ -34,6 +42,7 @@ export async function onDiskAsync<T>(
     try {
       return await action();
     } catch (error) {
+      if (hasMadeSpace(verb, error)) continue;
       if (!isShortage(error) || systemClock.monotonic() >= endMs) {
         throw diskFault(verb, path, error);
       }
