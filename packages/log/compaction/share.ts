@@ -8,6 +8,9 @@ const [TICKETS, ENDED, RUNNING] = [0, 1, 2];
 const RATE_AT = 16;
 const BYTES = RATE_AT + BigInt64Array.BYTES_PER_ELEMENT;
 
+/** Tickets wrap at 32 bits. They start just below the wrap, so that every run crosses it. */
+const FIRST_TICKET = 2 ** 31 - 2;
+
 /** How often who waits looks whether it may go on. */
 const LOOK_MS = 1000;
 const AHEAD_MS_MAX = 100;
@@ -25,7 +28,7 @@ export class CompactionShare {
   readonly #counts: Int32Array;
   readonly #rate: BigInt64Array;
 
-  constructor(memory = new SharedArrayBuffer(BYTES)) {
+  constructor(memory = newMemory()) {
     this.memory = memory;
     this.#counts = new Int32Array(memory, 0, RATE_AT / Int32Array.BYTES_PER_ELEMENT);
     this.#rate = new BigInt64Array(memory, RATE_AT);
@@ -51,7 +54,7 @@ export class CompactionShare {
     // Who comes next is known by tickets: a thread with much to compact would push in else.
     const ticket = Atomics.add(this.#counts, TICKETS, 1);
     try {
-      while (ticket - this.#count(ENDED) >= threadsMax()) {
+      while (((ticket - this.#count(ENDED)) | 0) >= threadsMax()) {
         if (signal.aborted) return;
         await sleep(clock, LOOK_MS, signal).catch(() => undefined);
       }
@@ -69,6 +72,13 @@ export class CompactionShare {
   #count(which: number): number {
     return Atomics.load(this.#counts, which);
   }
+}
+
+function newMemory(): SharedArrayBuffer {
+  const memory = new SharedArrayBuffer(BYTES);
+  const counts = new Int32Array(memory);
+  counts[TICKETS] = counts[ENDED] = FIRST_TICKET;
+  return memory;
 }
 
 /** Holds one compaction back, so that it reads and writes no faster than it may, on average. */

@@ -17,10 +17,13 @@ export async function simulateRing(seed: number, { print }: SeedOptions = {}): P
   other ??= new Worker(new URL("other_side.ts", import.meta.url), {
     workerData: { bug: plantedHere() },
   });
-  const bytes = 1024 << seededRandom(seed).below(4);
+  const random = seededRandom(seed);
+  const bytes = 1024 << random.below(4);
+  // A few laps below the change of sign, or below the return to 0.
+  const start = (): number => 2 ** (31 + random.below(2)) - bytes * (1 + random.below(20));
   const life: Life = {
     seed,
-    rings: [ringBuffer(bytes), ringBuffer(bytes)],
+    rings: [ringBuffer(bytes, start()), ringBuffer(bytes, start())],
     turns: new SharedArrayBuffer(TURNS_BYTES),
   };
   const { port1, port2 } = new MessageChannel();
