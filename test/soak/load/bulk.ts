@@ -1,0 +1,86 @@
+// Most of the bytes: idempotent producers with every codec write to a topic with size retention.
+
+import type { CodecName, NewTopic, Producer } from "@odradek/client";
+import { connectClient } from "../connection.ts";
+import { drawLengths, phaseAt } from "../phases.ts";
+import { VALUE_BYTES_MAX } from "../runs.ts";
+import type { Soak } from "../soak.ts";
+import { RunTopic } from "./run_topic.ts";
+
+/** Three runs of eight partitions, so that each of three reactors owns some. */
+const PARTITIONS = 24;
+const RETENTION_BYTES = 40 << 20;
+/** Writers slow down at this lag, so retention never deletes a record before it was read. */
+const UNREAD_BYTES_MAX = RETENTION_BYTES / 2;
+const INTERVAL_MS = 500;
+const STEP_MS_MAX = 2000;
+/** A writer that is behind its target sends up to so many times the target rate. */
+const CATCH_UP_FACTOR = 3;
+/** Partition p uses producer p % 7, so each producer's requests span reactors. */
+const PRODUCERS: readonly { readonly compression: CodecName; readonly batchBytesMax: number }[] = [
+  { compression: "none", batchBytesMax: 16 << 10 },
+  { compression: "none", batchBytesMax: 64 << 10 },
+  { compression: "none", batchBytesMax: 1000 << 10 },
+  { compression: "lz4", batchBytesMax: 32 << 10 },
+  { compression: "snappy", batchBytesMax: 256 << 10 },
+  { compression: "zstd", batchBytesMax: 256 << 10 },
+  { compression: "gzip", batchBytesMax: 64 << 10 },
+];
+
+export const BULK_TOPIC: NewTopic = {
+  name: "bulk",
+  partitions: PARTITIONS,
+  configs: {
+    "retention.bytes": `${RETENTION_BYTES}`,
+    "segment.bytes": `${16 << 20}`,
+    "file.delete.delay.ms": "5000",
+    "max.message.bytes": `${2 * VALUE_BYTES_MAX}`,
+  },
+};
+
+/** Resolves, after the final check, with the number of records that retention has deleted. */
+export async function runBulk(soak: Soak): Promise<number> {
+  const topic = new RunTopic(soak, BULK_TOPIC.name, PARTITIONS);
+  await Promise.all(
+    PRODUCERS.map(async (settings, number) => {
+      await using cluster = connectClient(soak.addresses);
+      const limits = { requestBytesMax: 2 * VALUE_BYTES_MAX, replicationTimeoutMs: 5000 };
+      await using producer = cluster.producer({ ...settings, ...limits });
+      const writers: Promise<void>[] = [];
+      for (let partition = number; partition < PARTITIONS; partition += PRODUCERS.length) {
+        writers.push(writePartition(soak, { topic, producer, partition }));
+      }
+      await Promise.all(writers);
+    }),
+  );
+  return await topic.finish();
+}
+
+interface PartitionWriter {
+  readonly topic: RunTopic;
+  readonly producer: Producer;
+  readonly partition: number;
+}
+
+function writePartition(soak: Soak, { topic, producer, partition }: PartitionWriter) {
+  const { bytesPerSecond, durationMs } = soak.settings;
+  const bytesPerMs = bytesPerSecond / 1000 / PARTITIONS;
+  const activity = `writing ${BULK_TOPIC.name}-${partition}`;
+  let [written, previousMs] = [0, 0];
+  return soak.repeat("produce", INTERVAL_MS, async () => {
+    const behind = bytesPerMs * soak.elapsedMs - written;
+    // On a busy machine steps take longer than the interval, and runs grow to keep the rate.
+    const stepMs = Math.min(soak.elapsedMs - previousMs, STEP_MS_MAX);
+    previousMs = soak.elapsedMs;
+    const due = Math.min(behind, CATCH_UP_FACTOR * bytesPerMs * stepMs);
+    // A writer with nothing due still sends one byte, to notice a stall.
+    const isIdle = due <= 0 || topic.unreadBytes(partition) > UNREAD_BYTES_MAX;
+    const phase = phaseAt(soak.elapsedMs, durationMs);
+    const lengths = isIdle ? [1] : drawLengths(phase, due, soak.random);
+    soak.stalls.waiting(activity);
+    const run = await topic.write(producer, { process: `bulk.${partition}`, partition, lengths });
+    soak.stalls.progressed(activity);
+    written += run.bytes;
+    topic.expect(run);
+  });
+}

@@ -1,0 +1,85 @@
+// Short-lived topics, groups, producers and connections: a node must free all it keeps for them.
+
+import { type Cluster, text, topic, unwrap } from "@odradek/client";
+import { once } from "node:events";
+import { connect } from "node:net";
+import { connectClient } from "../connection.ts";
+import type { Soak } from "../soak.ts";
+
+const TOPIC_INTERVAL_MS = 10_000;
+const CONNECTION_INTERVAL_MS = 200;
+const RECORDS = 20;
+const STEP_MS_MAX = 60_000;
+/** Several faults in a row may each fail one cycle. */
+const WITHOUT_CYCLE_MS_MAX = 180_000;
+const PREFIX = "churn-";
+/** ApiVersions v0 with its size prefix. */
+const REQUEST = Uint8Array.of(0, 0, 0, 10, 0, 18, 0, 0, 0, 0, 0, 1, 255, 255);
+
+export async function runChurn(soak: Soak): Promise<void> {
+  let [number, completedMs] = [0, 0];
+  await Promise.all([
+    soak.repeat("connection", CONNECTION_INTERVAL_MS, () => connectOnce(soak)),
+    soak.repeat("topic churn", TOPIC_INTERVAL_MS, async () => {
+      if (soak.elapsedMs - completedMs > WITHOUT_CYCLE_MS_MAX) {
+        soak.fail(`no new topic could be used and deleted for ${WITHOUT_CYCLE_MS_MAX} ms`);
+        completedMs = soak.elapsedMs;
+      }
+      await using cluster = connectClient(soak.addresses);
+      await useTopic(soak, cluster, `${PREFIX}${++number}`);
+      await deleteAll(cluster);
+      completedMs = soak.elapsedMs;
+      soak.totals.topics++;
+    }),
+  ]);
+}
+
+/** Creates a topic, writes to it, and reads it in a group of the same name. */
+async function useTopic(soak: Soak, cluster: Cluster, name: string): Promise<void> {
+  const created = { name, partitions: 1 + soak.random.below(10), replicationFactor: 3 };
+  unwrap((await cluster.admin.createTopics([created])).get(created));
+  const churned = topic(name, { value: text });
+  const unread = new Set(Array.from({ length: RECORDS }, (_, i) => `${i}`));
+  await using producer = cluster.producer({ replicationTimeoutMs: 5000 });
+  await producer.sendAll(
+    churned,
+    [...unread].map((value) => ({ key: value, value })),
+  );
+  await using consumer = cluster.consumer(name, { sessionTimeoutMs: 10_000 });
+  const signal = AbortSignal.timeout(STEP_MS_MAX);
+  for await (const batch of consumer.batches(churned, { signal })) {
+    for (const { value } of batch) unread.delete(`${value}`);
+    if (unread.size === 0) return await consumer.commit();
+  }
+  soak.fail(`${unread.size} acknowledged records of ${name} were not read in ${STEP_MS_MAX} ms`);
+}
+
+/** Includes what earlier cycles left behind during faults. */
+async function deleteAll({ admin }: Cluster): Promise<void> {
+  const isChurned = (name: string): boolean => name.startsWith(PREFIX);
+  const groups = (await admin.listGroups()).map(({ groupId }) => groupId);
+  await admin.deleteGroups(groups.filter(isChurned));
+  const topics = (await admin.listTopics()).map(({ name }) => name);
+  for (const outcome of (await admin.deleteTopics(topics.filter(isChurned))).values()) {
+    unwrap(outcome);
+  }
+}
+
+/** Ends after a response, in the middle of a request, or with a reset. */
+async function connectOnce({ addresses, random, totals }: Soak): Promise<void> {
+  const all = addresses.split(",");
+  const [host, port] = (all[random.below(all.length)] as string).split(":");
+  const signal = AbortSignal.timeout(2000);
+  const socket = connect({ host, port: Number(port) }).on("error", () => socket.destroy());
+  try {
+    await once(socket, "connect", { signal });
+    socket.write(REQUEST);
+    await once(socket, "data", { signal });
+    const ending = random.below(3);
+    if (ending === 1) socket.write(REQUEST.subarray(0, 7));
+    if (ending === 2) socket.resetAndDestroy();
+    totals.connections++;
+  } finally {
+    socket.destroy();
+  }
+}

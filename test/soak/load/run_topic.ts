@@ -1,0 +1,221 @@
+// A topic of runs: writes them, follows them with a reader, and reads what is retained once more
+// at the end, which finds records that were lost after they had been read.
+
+import {
+  bytes,
+  type Cluster,
+  OFFSET_TIMES,
+  type RecordBatch,
+  type RecordSender,
+  type Topic,
+  topic,
+  unwrap,
+} from "@odradek/client";
+import { setTimeout as sleep } from "node:timers/promises";
+import { connectClient } from "../connection.ts";
+import { READ_COMMITTED } from "../../history/events.ts";
+import { RunAssembler, runBytes, runRecords } from "../runs.ts";
+import type { Soak } from "../soak.ts";
+
+export interface RunWrite {
+  readonly process: string;
+  readonly partition: number;
+  readonly lengths: readonly number[];
+  readonly transaction?: string;
+}
+
+/** An acknowledged run that readers are entitled to see. */
+export interface VisibleRun {
+  readonly partition: number;
+  /** Of its last record. */
+  readonly offset: number;
+  readonly records: number;
+  readonly bytes: number;
+}
+
+interface Reader {
+  readonly process: string;
+  readonly assembler: RunAssembler;
+  next: number;
+  /** The offset at which it began, until the history has been given it. */
+  start: number | undefined;
+}
+
+const RETRY_MS = 200;
+const FETCH_BYTES_MAX = 4 << 20;
+/** A reader that gets nothing for so long at the end gives up. */
+const DRAIN_MS_MAX = 60_000;
+
+let lastRun = 0;
+
+export class RunTopic {
+  readonly #soak: Soak;
+  readonly #topic: Topic<Uint8Array, Uint8Array>;
+  readonly #partitions: readonly number[];
+  /** By partition, in offset order. */
+  readonly #unread: VisibleRun[][];
+  /** By partition: the last offset of the last visible run. */
+  readonly #lastOffsets: number[];
+  readonly #tailReaders: readonly Reader[];
+  readonly #unacknowledged = new Set<number>();
+  readonly #stopping = new AbortController();
+  readonly #following: Promise<void>;
+
+  constructor(soak: Soak, name: string, partitions: number) {
+    this.#soak = soak;
+    this.#topic = topic(name, { key: bytes, value: bytes });
+    this.#partitions = Array.from({ length: partitions }, (_, partition) => partition);
+    this.#unread = this.#partitions.map(() => []);
+    this.#lastOffsets = this.#partitions.map(() => -1);
+    this.#tailReaders = this.#partitions.map(() => {
+      return { process: "tail", assembler: new RunAssembler(false), next: 0, start: 0 };
+    });
+    this.#following = this.#follow();
+  }
+
+  unreadBytes(partition: number): number {
+    return (this.#unread[partition] ?? []).reduce((sum, run) => sum + run.bytes, 0);
+  }
+
+  async write(sender: RecordSender, write: RunWrite): Promise<VisibleRun> {
+    const { process, partition, lengths, transaction } = write;
+    const { history } = this.#soak;
+    const run = ++lastRun;
+    const { name } = this.#topic;
+    const event = { process, op: "produce", topic: name, value: `r${run}`, transaction } as const;
+    history.add({ ...event, type: "invoke" });
+    this.#unacknowledged.add(run);
+    try {
+      const records = runRecords(run, lengths).map((record) => ({ ...record, partition }));
+      const last = (await sender.sendAll(this.#topic, records)).at(-1);
+      const offset = last === undefined || last.offset < 0 ? -1 : last.offset + last.count - 1;
+      history.add({ ...event, type: "ok", partition, offset });
+      this.#unacknowledged.delete(run);
+      return { partition, offset, records: lengths.length, bytes: runBytes(lengths) };
+    } catch (error) {
+      history.add({ ...event, type: "info" });
+      throw error;
+    }
+  }
+
+  /** Counts the run, and starts the stall timer of its reader. */
+  expect(run: VisibleRun): void {
+    const { partition, offset } = run;
+    this.#soak.totals.bytes += run.bytes;
+    this.#soak.totals.records += run.records;
+    this.#lastOffsets[partition] = Math.max(this.#lastOffsets[partition] ?? -1, offset);
+    this.#unread[partition]?.push(run);
+    this.#updateUnread(partition);
+  }
+
+  /** After the last write. Returns the number of records that retention has deleted. */
+  async finish(): Promise<number> {
+    const untilMs = this.#soak.elapsedMs + DRAIN_MS_MAX;
+    while (this.#unread.some((runs) => runs.length > 0) && this.#soak.elapsedMs < untilMs) {
+      await sleep(RETRY_MS);
+    }
+    this.#stopping.abort();
+    await this.#following;
+    await using cluster = connectClient(this.#soak.addresses);
+    let deleted = 0;
+    for (const partition of this.#partitions) {
+      this.#report(partition, this.#tailReaders[partition] as Reader);
+      deleted += await this.#reread(cluster, partition);
+    }
+    return deleted;
+  }
+
+  async #follow(): Promise<void> {
+    const { signal } = this.#stopping;
+    while (!signal.aborted) {
+      await using cluster = connectClient(this.#soak.addresses);
+      // After an error all partitions are read again from the start; known offsets are skipped.
+      const options = {
+        isolationLevel: READ_COMMITTED,
+        reset: "fail",
+        maxBytes: FETCH_BYTES_MAX,
+        signal,
+      } as const;
+      try {
+        for await (const batch of cluster.read(this.#topic, options)) {
+          this.#take(this.#tailReaders[batch.partition] as Reader, batch);
+          this.#soak.stalls.progressed(this.#readActivity(batch.partition));
+          this.#updateUnread(batch.partition);
+        }
+      } catch (error) {
+        this.#soak.log(`the reader of ${this.#topic.name} restarts: ${error}`);
+        this.#soak.timeline.failed("read", error as Error);
+        await sleep(RETRY_MS);
+      }
+    }
+  }
+
+  /** Returns the log start offset. */
+  async #reread(cluster: Cluster, partition: number): Promise<number> {
+    const { name } = this.#topic;
+    const last = this.#lastOffsets[partition] ?? -1;
+    for (let attempt = 1; ; attempt++) {
+      const query = { topic: name, partition, timestamp: OFFSET_TIMES.earliest };
+      const from = unwrap((await cluster.admin.listOffsets([query])).get(query)).offset;
+      if (last < 0) return from;
+      const process = `final.${attempt}`;
+      const reader = { process, assembler: new RunAssembler(from > 0), next: from, start: from };
+      const signal = AbortSignal.timeout(DRAIN_MS_MAX);
+      const options = { partition, from, signal, isolationLevel: READ_COMMITTED } as const;
+      try {
+        for await (const batch of cluster.read(this.#topic, { ...options, reset: "fail" })) {
+          this.#take(reader, batch);
+          if (reader.next > last) break;
+        }
+      } catch (error) {
+        // Retention may delete the segment that is being read.
+        if (attempt < 3) continue;
+        throw error;
+      }
+      this.#report(partition, reader);
+      if (reader.next <= last) {
+        this.#soak.fail(`${name}-${partition} ends at ${reader.next}; ${last} was acknowledged`);
+      }
+      return from;
+    }
+  }
+
+  #take(reader: Reader, batch: RecordBatch<Uint8Array, Uint8Array>): void {
+    const records: [number, string][] = [];
+    for (const record of batch) {
+      if (record.offset < reader.next) continue;
+      reader.next = record.offset + 1;
+      const run = reader.assembler.add(record, record.offset);
+      if (run !== undefined) records.push([record.offset, `r${run}`]);
+    }
+    if (records.length === 0) return;
+    const { topic: name, partition } = batch;
+    const event = {
+      type: "ok",
+      op: "fetch",
+      isolation: READ_COMMITTED,
+      from: reader.start,
+    } as const;
+    reader.start = undefined;
+    this.#soak.history.add({ ...event, process: reader.process, topic: name, partition, records });
+  }
+
+  #updateUnread(partition: number): void {
+    const unread = this.#unread[partition] as VisibleRun[];
+    const { next } = this.#tailReaders[partition] as Reader;
+    while (unread[0] !== undefined && unread[0].offset < next) unread.shift();
+    if (unread.length > 0) this.#soak.stalls.waiting(this.#readActivity(partition));
+  }
+
+  #readActivity(partition: number): string {
+    return `reading ${this.#topic.name}-${partition}`;
+  }
+
+  #report(partition: number, { process, assembler }: Reader): void {
+    const lost = [...assembler.incomplete].filter((run) => !this.#unacknowledged.has(run));
+    const defects = [...assembler.defects, ...lost.map((run) => `run r${run} lacks records`)];
+    if (defects.length === 0) return;
+    const where = `${this.#topic.name}-${partition}, reader ${process}`;
+    this.#soak.fail(`${where}: ${defects.length} defects, first: ${defects[0]}`);
+  }
+}

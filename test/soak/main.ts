@@ -1,0 +1,129 @@
+// The soak test: starts three nodes, runs all loads and faults, and prints the verdict.
+
+import { Fault, reason } from "@odradek/base";
+import { connect, unwrap } from "@odradek/client";
+import { appendFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { parseArgs } from "node:util";
+import { unusable, wholeNumber } from "../command_line.ts";
+import { checkFiles } from "../history/files.ts";
+import { HistoryRecorder } from "../history/recorder.ts";
+import { removeFolder, temporaryFolder } from "../integration/processes.ts";
+import { NODES, ThreeNodes } from "../integration/three_nodes.ts";
+import { runFaults } from "./faults.ts";
+import { BULK_TOPIC, runBulk } from "./load/bulk.ts";
+import { runChurn } from "./load/churn.ts";
+import { COMPACTED_TOPIC, runCompacted } from "./load/compacted.ts";
+import { GROUP_TOPIC, runGroup } from "./load/group.ts";
+import { runTransactions, TRANSACTIONS_TOPIC } from "./load/transactions.ts";
+import { monitor } from "./monitor.ts";
+import { Soak, type SoakSettings } from "./soak.ts";
+import { type Check, checksOf } from "./verdict.ts";
+
+/** For the final reads. A part that takes longer hangs, and fails the soak. */
+const FINISH_MS_MAX = 600_000;
+const ERRORS_SHOWN = 8;
+
+const FLAGS = {
+  minutes: { type: "string", default: "60" },
+  "mb-per-second": { type: "string", default: "10" },
+  "fault-seconds": { type: "string", default: "180" },
+  reactors: { type: "string", default: "3" },
+  seed: { type: "string", default: "1" },
+} as const;
+
+function readArguments(args: string[]): SoakSettings & { readonly reactors: number } {
+  try {
+    const { values } = parseArgs({ args, options: FLAGS });
+    const number = (flag: keyof typeof FLAGS): number => wholeNumber(`--${flag}`, values[flag], 1);
+    return {
+      durationMs: number("minutes") * 60_000,
+      bytesPerSecond: number("mb-per-second") * 1e6,
+      faultIntervalMs: number("fault-seconds") * 1000,
+      reactors: number("reactors"),
+      seed: number("seed"),
+    };
+  } catch (error) {
+    throw unusable(reason(error));
+  }
+}
+
+async function createTopics(addresses: string): Promise<void> {
+  await using cluster = connect(addresses);
+  const topics = [BULK_TOPIC, TRANSACTIONS_TOPIC, COMPACTED_TOPIC, GROUP_TOPIC].map((topic) => {
+    const configs = { ...topic.configs, "min.insync.replicas": "2" };
+    return { ...topic, replicationFactor: 3, configs };
+  });
+  for (const outcome of (await cluster.admin.createTopics(topics)).values()) unwrap(outcome);
+  // The first use of a coordinator creates its internal topic, which is not a stall under load.
+  await cluster.admin.listGroupOffsets(GROUP_TOPIC.name);
+  await using producer = cluster.producer({ transactionalId: "warm-up" });
+  await producer.transaction(() => undefined);
+}
+
+/** `folder` gets the history, the samples and the logs of the nodes. */
+async function runSoak(
+  settings: SoakSettings,
+  nodes: ThreeNodes,
+  folder: string,
+): Promise<Check[]> {
+  await createTopics(nodes.addresses);
+  await using recorder = new HistoryRecorder(join(folder, "history.jsonl"));
+  const soak = new Soak(settings, nodes.addresses, recorder);
+  const saveLog = (node: number, output: string): void =>
+    appendFileSync(join(folder, `node-${node}.log`), output);
+  const timeout = sleep(settings.durationMs + FINISH_MS_MAX, undefined, { ref: false });
+  const guarded = <T>(name: string, part: Promise<T>): Promise<T | undefined> =>
+    Promise.race([part, timeout.then(() => Promise.reject(new Error("it did not finish")))]).catch(
+      (error: unknown) => void soak.fail(`${name}: ${reason(error)}`),
+    );
+  const [observations, deletedByRetention = 0, removedByCompaction = 0] = await Promise.all([
+    monitor(soak, nodes),
+    guarded("bulk load", runBulk(soak)),
+    guarded("compacted topic", runCompacted(soak)),
+    guarded("transactions", runTransactions(soak)),
+    guarded("consumer group", runGroup(soak)),
+    guarded("churn", runChurn(soak)),
+    guarded("faults", runFaults(soak, nodes, saveLog)),
+  ]);
+  for (const node of NODES) saveLog(node, nodes.outputOf(node));
+  writeFileSync(join(folder, "samples.json"), JSON.stringify([...observations.samples]));
+  await nodes.killAll();
+  await recorder.close();
+  soak.log("checking the history");
+  const history = await checkFiles([recorder.path], { examplesMax: 5 });
+  const errors = [...soak.timeline.errors].sort(([, a], [, b]) => b - a).slice(0, ERRORS_SHOWN);
+  for (const [error, count] of errors) console.log(`client error, ${count} times: ${error}`);
+  return checksOf(soak, { ...observations, history, deletedByRetention, removedByCompaction });
+}
+
+async function main(args: string[]): Promise<number> {
+  const { reactors, ...settings } = readArguments(args);
+  // Clients warn of every node that a fault has stopped.
+  process.removeAllListeners("warning");
+  const folder = await temporaryFolder("soak");
+  await using nodes = await ThreeNodes.start({ overrides: [`odradek.reactors=${reactors}`] });
+  for (const signal of ["SIGINT", "SIGTERM"] as const) {
+    process.once(signal, () => {
+      const cleanups = [nodes[Symbol.asyncDispose](), removeFolder(folder)];
+      void Promise.allSettled(cleanups).then(() => process.exit(130));
+    });
+  }
+  console.log(`soak of ${settings.durationMs / 60_000} minutes on ${nodes.addresses}`);
+  const checks = await runSoak(settings, nodes, folder);
+  for (const { status, text } of checks) console.log(`${status.padEnd(4)}  ${text}`);
+  const isPassed = checks.every(({ status }) => status !== "FAIL");
+  if (isPassed) await removeFolder(folder);
+  console.log(isPassed ? "soak passed" : `soak failed; history and node logs are in ${folder}`);
+  return isPassed ? 0 : 1;
+}
+
+// A client that hangs must not keep the process alive.
+process.exit(
+  await main(process.argv.slice(2)).catch((error: unknown) => {
+    if (!(error instanceof Fault) || error.kind !== "configuration") throw error;
+    console.error(`soak: ${error.message}`);
+    return 2;
+  }),
+);

@@ -1,0 +1,68 @@
+// The state that all parts of one soak share.
+
+import { type Random, seededRandom } from "@odradek/base";
+import { setTimeout as sleep } from "node:timers/promises";
+import { Timeline } from "../chaos/timeline.ts";
+import type { HistoryRecorder } from "../history/recorder.ts";
+import { Stalls } from "./stalls.ts";
+
+export interface SoakSettings {
+  readonly durationMs: number;
+  /** The target for acknowledged keys and values, before compression. */
+  readonly bytesPerSecond: number;
+  readonly faultIntervalMs: number;
+  readonly seed: number;
+}
+
+export class Soak {
+  readonly settings: SoakSettings;
+  readonly addresses: string;
+  readonly history: HistoryRecorder;
+  readonly random: Random;
+  /** Collects client errors, which are expected during faults. */
+  readonly timeline = new Timeline();
+  readonly stalls = new Stalls(() => this.elapsedMs);
+  /** Each one fails the soak. */
+  readonly problems: string[] = [];
+  readonly totals = { bytes: 0, records: 0, transactions: 0, topics: 0, connections: 0, faults: 0 };
+  readonly #startedMs = performance.now();
+
+  constructor(settings: SoakSettings, addresses: string, history: HistoryRecorder) {
+    this.settings = settings;
+    this.addresses = addresses;
+    this.history = history;
+    this.random = seededRandom(settings.seed);
+  }
+
+  get elapsedMs(): number {
+    return performance.now() - this.#startedMs;
+  }
+
+  get isRunning(): boolean {
+    return this.elapsedMs < this.settings.durationMs;
+  }
+
+  log(line: string): void {
+    console.log(`${clockText(this.elapsedMs)}  ${line}`);
+  }
+
+  fail(problem: string): void {
+    this.problems.push(problem);
+    this.log(`PROBLEM: ${problem}`);
+  }
+
+  /** Runs a step at most once per interval until the time is up. Errors are only counted. */
+  async repeat(name: string, intervalMs: number, step: () => Promise<void>): Promise<void> {
+    await sleep(this.random.below(intervalMs));
+    while (this.isRunning) {
+      const nextMs = Math.min(this.elapsedMs + intervalMs, this.settings.durationMs);
+      await step().catch((error: Error) => this.timeline.failed(name, error));
+      await sleep(Math.max(0, nextMs - this.elapsedMs));
+    }
+  }
+}
+
+export function clockText(ms: number): string {
+  const seconds = Math.floor(ms / 1000);
+  return [Math.floor(seconds / 60), seconds % 60].map((n) => `${n}`.padStart(2, "0")).join(":");
+}
