@@ -145,7 +145,9 @@ export class PartitionLog {
     for (const batch of batches) {
       if (this.epochs.assignOf(batch)) core.durability.hasNewEpochs();
       const aborted = batch.producerId < 0 ? undefined : replay(core.producers, batch);
-      if (aborted !== undefined) active.transactions.append(aborted);
+      if (aborted !== undefined && active.transactions.append(aborted)) {
+        core.durability.later(() => active.spillTransactions());
+      }
       core.publish({ endOffset: batch.nextOffset });
     }
   }

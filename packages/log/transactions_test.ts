@@ -72,7 +72,7 @@ test("PartitionLog.abortedIn returns very many for one large read", async () => 
   await fill(world, log);
   const [one] = expected();
   const found = Array.from({ length: 200_000 }, () => one);
-  const segment = log.segments.find(({ aborted }) => aborted.length > 0);
+  const segment = log.segments.find(({ abortedCount }) => abortedCount > 0);
   Object.assign(segment?.transactions ?? {}, { overlapping: () => ({ found, isDone: true }) });
   const read = { offset: 0, upTo: log.endOffset, bytesMax: 1 << 20, minOneBatch: true };
   assert.is(log.abortedIn(read, 1).length, found.length);

@@ -1,8 +1,10 @@
 // A round of compaction of one log: what is due, the job that does it, and its result put in place,
 // unless the log was cut or lost segments meanwhile.
 
-import type { Jobs } from "@odradek/base";
+import type { DataFile, Jobs } from "@odradek/base";
 import type { LogCore } from "../core.ts";
+import { whenWarm } from "../reading/cold.ts";
+import { abortedBetween } from "../reading/lookups.ts";
 import type { Segment } from "../segments/segment.ts";
 import { type Compacted, type CompactRequest, compactSegments } from "./compact_job.ts";
 import { type CompactionRange, compactionRange } from "./range.ts";
@@ -56,7 +58,9 @@ export async function compact(
   core.hasCleaned = true;
   let compacted: Compacted;
   try {
-    const request = { ...requestOf(core, range, sources), share: share?.memory };
+    const owner = { uses: (file: DataFile) => core.segments.some((one) => one.uses(file)) };
+    const lookup = () => ({ ...requestOf(core, range, sources), share: share?.memory });
+    const request = await whenWarm(owner, lookup);
     compacted = await jobs.run(compactSegments, request, signal);
   } catch (error) {
     if (signal.aborted) return false;
@@ -91,8 +95,7 @@ function requestOf(
     segments: sources.map(({ baseOffset, sizeBytes }) => ({ baseOffset, sizeBytes })),
     firstDirtyOffset,
     upTo,
-    aborted: core.segments.flatMap((segment) => segment.aborted)
-      .filter(({ firstOffset }) => firstOffset < upTo),
+    aborted: abortedBetween(core, 0, () => upTo),
     producers: core.producers.all().map(({ producerId, epoch, batches }) => ({
       producerId,
       epoch,

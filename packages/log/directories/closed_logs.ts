@@ -16,6 +16,12 @@ import { readText, replaceFile } from "./checkpoints.ts";
 const FILE = ".odradek_closed_logs";
 const VERSION = 0;
 
+/**
+ * Follows the name of a log that has aborted transactions, of which its line has only the count.
+ * Older releases expect a list. They find no line under this name, and inspect the directory.
+ */
+export const WITH_ABORTED = "/aborted";
+
 /** By the name of the log's directory: what was written down of it. */
 export type ClosedLogs = Map<string, string>;
 
@@ -60,7 +66,7 @@ export async function readClosedLogs(
   }
   return new Map(lines.split("\n").filter((line) => line !== "").map((line) => {
     const space = line.indexOf(" ");
-    return [line.slice(0, space), line.slice(space + 1)];
+    return [line.slice(0, space).replace(WITH_ABORTED, ""), line.slice(space + 1)];
   }));
 }
 

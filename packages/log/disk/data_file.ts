@@ -6,6 +6,7 @@ import { rename } from "node:fs/promises";
 import { promisify } from "node:util";
 import { assert, type Clock, type DataFile, Fault, type Lease, sleep } from "@odradek/base";
 import type { Kernel } from "../native/kernel.ts";
+import { tryRead } from "../native/read.ts";
 import { currentSize } from "../native/size.ts";
 import { syncContent, syncContentNow } from "../native/sync.ts";
 import type { DescriptorPool, Reopenable } from "./descriptors.ts";
@@ -113,6 +114,7 @@ export class DiskFile implements DataFile, Reopenable {
 
   readSync(target: Uint8Array, position: number): void {
     const fd = this.#descriptor();
+    if (tryRead(fd, target, position)) return;
     try {
       for (let at = 0; at < target.length; ) {
         const count = readSync(fd, target, at, target.length - at, position + at);

@@ -4,12 +4,19 @@
 
 import type { Files } from "@odradek/base";
 import { LEADER_EPOCH_FILE } from "../directories/checkpoints.ts";
-import type { ClosedLogs } from "../directories/closed_logs.ts";
+import { type ClosedLogs, WITH_ABORTED } from "../directories/closed_logs.ts";
 import { segmentFileName, type SegmentSuffix } from "../segments/parts.ts";
+import type { SegmentState } from "../segments/segment.ts";
 import type { Survey } from "./survey.ts";
 
+interface StoredSegment extends Omit<SegmentState, "abortedCount"> {
+  /** Absent in a line of an older release, which lists the transactions in `aborted`. */
+  readonly abortedCount?: number;
+  readonly aborted: readonly unknown[];
+}
+
 interface ClosedLog {
-  readonly survey: Survey;
+  readonly survey: Omit<Survey, "segments"> & { readonly segments: readonly StoredSegment[] };
   /** Of `placesOf`, in their order; wall clock ms, null: there is no such file. */
   readonly modifiedMs: readonly (number | null)[];
 }
@@ -20,8 +27,11 @@ const CHARS_MAX = 8192;
 /** A line for `writeClosedLogs`; empty: the next start has to look. */
 export function closedLogLine(files: Files, directory: string, survey: Survey): string {
   const modifiedMs = placesOf(directory, survey).map((path) => files.modifiedMs(path) ?? null);
-  const text = JSON.stringify({ survey, modifiedMs } satisfies ClosedLog);
-  return text.length > CHARS_MAX ? "" : `${nameOf(directory)} ${text}\n`;
+  const hasAborted = survey.segments.some(({ abortedCount }) => abortedCount > 0);
+  const segments = survey.segments.map((state) => ({ ...state, aborted: [] }));
+  const text = JSON.stringify({ survey: { ...survey, segments }, modifiedMs } satisfies ClosedLog);
+  const name = nameOf(directory) + (hasAborted ? WITH_ABORTED : "");
+  return text.length > CHARS_MAX ? "" : `${name} ${text}\n`;
 }
 
 /** Undefined: nothing was written down of it, or somebody has changed it since. */
@@ -32,7 +42,12 @@ export function closedLog(
 ): Survey | undefined {
   const text = logs.get(nameOf(directory));
   if (text === undefined) return undefined;
-  const { survey, modifiedMs } = JSON.parse(text) as ClosedLog;
+  const { survey: stored, modifiedMs } = JSON.parse(text) as ClosedLog;
+  const segments = stored.segments.map(({ aborted, ...state }) => ({
+    abortedCount: aborted.length,
+    ...state,
+  }));
+  const survey = { ...stored, segments };
   const isSame = placesOf(directory, survey)
     .every((path, i) => (files.modifiedMs(path) ?? null) === modifiedMs[i]);
   return isSame ? survey : undefined;
@@ -40,8 +55,8 @@ export function closedLog(
 
 /** The names in the directory, and the files that a start would do without, or go wrong with. */
 function placesOf(directory: string, { segments }: Survey): readonly string[] {
-  const files = segments.flatMap(({ baseOffset, aborted }) => {
-    const suffixes = ["log", "index", "timeindex", ...aborted.length > 0 ? ["txnindex"] : []];
+  const files = segments.flatMap(({ baseOffset, abortedCount }) => {
+    const suffixes = ["log", "index", "timeindex", ...abortedCount > 0 ? ["txnindex"] : []];
     return suffixes.map((suffix) => segmentFileName(baseOffset, suffix as SegmentSuffix));
   });
   return [directory, ...[LEADER_EPOCH_FILE, ...files].map((name) => `${directory}/${name}`)];

@@ -4,6 +4,7 @@
 import { randomUuid, seededRandom } from "@odradek/base";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { readClosedLogs, writeClosedLogs } from "../directories/closed_logs.ts";
 import type { PartitionLog } from "../log.ts";
 import { inlineJobs } from "@odradek/base/inline_jobs";
 import { markerBatch, textBatch } from "../testing/batches.ts";
@@ -161,6 +162,27 @@ test("closedLogLine of a log with very many segments is empty", async () => {
   await append(world, log, 500);
   const told = await world.settle(log.close()) as Survey;
   assert.is(closedLogLine(world.files, world.directory, { ...told, topicId: TOPIC_ID }), "");
+});
+
+test("closedLogLine of a log with aborted transactions is hidden from older releases", async () => {
+  const world = new SimulatedLog();
+  await world.format();
+  const log = await world.open();
+  await abort(world, log);
+  const survey = { ...await world.settle(log.close()) as Survey, topicId: TOPIC_ID };
+  const { files, directory } = world;
+  const lines = closedLogLine(files, directory, survey);
+  assert.not(lines.startsWith("t-0 "));
+  await world.settle(writeClosedLogs(files, "/data", { brokerEpoch: 1, lines }));
+  const last = { brokerEpoch: 1, wasClean: true };
+  const logs = await world.settle(readClosedLogs(files, "/data", last));
+  assert.is(closedLog(files, directory, logs)?.segments[0]?.abortedCount, 1);
+
+  const older = JSON.parse(logs.get("t-0") ?? "");
+  delete older.survey.segments[0].abortedCount;
+  older.survey.segments[0].aborted = log.segments[0]?.transactions.entries;
+  logs.set("t-0", JSON.stringify(older));
+  assert.is(closedLog(files, directory, logs)?.segments[0]?.abortedCount, 1);
 });
 
 test.run();

@@ -50,7 +50,7 @@ export function emptySegment(baseOffset: number): SegmentState {
     sizes: { log: 0, index: 0, timeindex: 0 },
     lastOffsetEntry: undefined,
     lastTimeEntry: undefined,
-    aborted: [],
+    abortedCount: 0,
     largest: { timestamp: NO_TIMESTAMP, offset: baseOffset },
     firstTimestamp: undefined,
     bytesSinceEntry: 0,

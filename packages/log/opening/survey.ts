@@ -113,8 +113,8 @@ async function surveyWhole(
   entries: readonly DirectoryEntry[],
 ): Promise<Whole> {
   const hasRepaired = await repairIndexes(files, { directory, entries, intervalBytes });
-  await repairTransactions(files, { directory, entries, logStartOffset });
-  const now = hasRepaired ? await files.list(directory) ?? [] : entries;
+  const hasRewritten = await repairTransactions(files, { directory, entries, logStartOffset });
+  const now = hasRepaired || hasRewritten ? await files.list(directory) ?? [] : entries;
   return { entries: now, segments: await surveySegments(files, directory, now) };
 }
 

@@ -11,7 +11,7 @@ import {
 } from "../segments/transaction_index.ts";
 import { loadProducers } from "./load.ts";
 
-/** Of all segments of a partition. `entries` is what lies in the directory. */
+/** Checks all segments among a directory's `entries`. Returns whether it has rewritten a file. */
 export async function repairTransactions(
   files: Files,
   { directory, entries, logStartOffset }: {
@@ -19,8 +19,9 @@ export async function repairTransactions(
     readonly entries: readonly DirectoryEntry[];
     readonly logStartOffset: number;
   },
-): Promise<void> {
+): Promise<boolean> {
   const segments = segmentOffsetsAmong(entries);
+  let hasRepaired = false;
   for (const { name } of entries) {
     const baseOffset = Number(/^(\d{20})\.txnindex$/.exec(name)?.[1] ?? Number.NaN);
     const index = segments.indexOf(baseOffset);
@@ -37,7 +38,9 @@ export async function repairTransactions(
     });
     const own = aborted.filter(({ lastOffset }) => lastOffset >= baseOffset);
     await files.writeWhole(path, encodeAborted(own));
+    hasRepaired = true;
   }
+  return hasRepaired;
 }
 
 async function isSound(files: Files, path: string): Promise<boolean> {

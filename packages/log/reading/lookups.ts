@@ -53,7 +53,7 @@ export function abortedBetween(
   let to: number | undefined;
   for (let i = Math.max(0, core.list.indexOf(from)); i < segments.length; i++) {
     const segment = segments[i] as Segment;
-    if (segment.isGone || segment.aborted.length === 0) continue;
+    if (segment.isGone || segment.abortedCount === 0) continue;
     to ??= findEnd();
     const { found, isDone } = segment.transactions.overlapping(from, to);
     for (const one of found) aborted.push(one);

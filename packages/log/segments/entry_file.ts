@@ -2,7 +2,7 @@
 // memory until the owner writes them; written ones are read in blocks, through a shared cache.
 
 import type { DataFile } from "@odradek/base";
-import { IndexBlocks } from "../reading/index_blocks.ts";
+import { BlockCache, BlockPool } from "../reading/block_cache.ts";
 
 export interface EntryFormat<T> {
   readonly sizeBytes: number;
@@ -11,6 +11,7 @@ export interface EntryFormat<T> {
 }
 
 const NONE: DataView = new DataView(new ArrayBuffer(0));
+const POOL = new BlockPool(4096, 512);
 
 export class EntryFile<T> {
   readonly file: DataFile;
@@ -20,7 +21,7 @@ export class EntryFile<T> {
   #pendingCount = 0;
   /** Of the file, as far as it is known without looking. */
   #last: T | undefined;
-  #blocks: IndexBlocks | undefined;
+  #blocks: BlockCache | undefined;
   /** The block in which the last search ended. Most readers continue there. */
   #recentBlock = 0;
 
@@ -35,8 +36,16 @@ export class EntryFile<T> {
     return this.#format.sizeBytes;
   }
 
+  get #entriesPerBlock(): number {
+    return Math.floor(POOL.blockBytes / this.#entryBytes);
+  }
+
   get count(): number {
     return this.#written + this.#pendingCount;
+  }
+
+  get unwrittenBytes(): number {
+    return this.#pendingCount * this.#entryBytes;
   }
 
   append(write: (view: DataView) => void): void {
@@ -56,9 +65,8 @@ export class EntryFile<T> {
     if (index >= this.#written) {
       return read(this.#pending, (index - this.#written) * this.#entryBytes);
     }
-    const blocks = this.#writtenBlocks();
-    const view = blocks.get(Math.floor(index / blocks.entriesPerBlock), this.#written);
-    return read(view, (index % blocks.entriesPerBlock) * this.#entryBytes);
+    const view = this.#block(Math.floor(index / this.#entriesPerBlock));
+    return read(view, (index % this.#entriesPerBlock) * this.#entryBytes);
   }
 
   /** The last entry for which `isWithin` holds; it must hold for a prefix of all entries. */
@@ -79,20 +87,19 @@ export class EntryFile<T> {
 
   /** A binary search over blocks, which tries the most recent one first. */
   #countWritten(isWithin: (entry: T) => boolean): number {
-    const blocks = this.#writtenBlocks();
+    const perBlock = this.#entriesPerBlock;
     let count = 0;
     let low = 0;
-    let high = Math.ceil(this.#written / blocks.entriesPerBlock);
+    let high = Math.ceil(this.#written / perBlock);
     const first = Math.min(this.#recentBlock, high - 1);
     for (let block = first; low < high; block = (low + high) >>> 1) {
-      const view = blocks.get(block, this.#written);
-      const size = view.byteLength / this.#entryBytes;
-      const within = this.#search(view, size, isWithin);
+      const size = Math.min(perBlock, this.#written - block * perBlock);
+      const within = this.#search(this.#block(block), size, isWithin);
       if (within === 0) {
         high = block;
         continue;
       }
-      count = block * blocks.entriesPerBlock + within;
+      count = block * perBlock + within;
       this.#recentBlock = block;
       if (within < size) break;
       low = block + 1;
@@ -116,7 +123,7 @@ export class EntryFile<T> {
     await this.file.truncate(this.#written * this.#entryBytes);
   }
 
-  /** Brings what has gathered to the file. */
+  /** Writes the new entries, and frees their memory. After a Fault nothing has changed. */
   write(): void {
     if (this.#pendingCount === 0) return;
     const { last } = this;
@@ -140,8 +147,12 @@ export class EntryFile<T> {
     return low;
   }
 
-  #writtenBlocks(): IndexBlocks {
-    return (this.#blocks ??= new IndexBlocks(this.file, this.#entryBytes));
+  /** The written entries of a block. Valid until the next call. */
+  #block(number: number): DataView {
+    const first = number * this.#entriesPerBlock;
+    const end = Math.min(this.#written, first + this.#entriesPerBlock);
+    this.#blocks ??= new BlockCache(this.file, POOL);
+    return this.#blocks.get(first * this.#entryBytes, end * this.#entryBytes).view;
   }
 
   #grow(): void {

@@ -28,6 +28,10 @@ export class OffsetIndex {
     return this.#entries.count;
   }
 
+  get unwrittenBytes(): number {
+    return this.#entries.unwrittenBytes;
+  }
+
   get last(): OffsetEntry | undefined {
     const entry = this.#entries.last;
     return entry && { ...entry, offset: this.#baseOffset + entry.offset };

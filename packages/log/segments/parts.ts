@@ -4,7 +4,7 @@
 import { type DataFile, Fault, type Files } from "@odradek/base";
 import { OFFSET_ENTRY_BYTES, type OffsetEntry, OffsetIndex } from "./offset_index.ts";
 import { TIME_ENTRY_BYTES, type TimeEntry, TimeIndex } from "./time_index.ts";
-import { type AbortedTransaction, TransactionIndex } from "./transaction_index.ts";
+import { TransactionIndex } from "./transaction_index.ts";
 
 export type SegmentSuffix =
   | "log"
@@ -37,10 +37,12 @@ export interface FoundParts {
   /** Undefined: not looked for, or there is none. */
   readonly lastOffsetEntry?: OffsetEntry | undefined;
   readonly lastTimeEntry?: TimeEntry | undefined;
-  readonly aborted?: readonly AbortedTransaction[];
+  /** The number of entries in the transaction index. */
+  readonly abortedCount?: number;
 }
 
-const NONE: readonly AbortedTransaction[] = [];
+/** Unwritten entries of the offset index; the time index has at most as many. */
+const UNWRITTEN_BYTES_MAX = 4096;
 
 /** The same in one object, for a start keeps it of each segment. */
 class Found {
@@ -51,16 +53,16 @@ class Found {
   /** Undefined: there is none, or none was looked for. */
   readonly #lastTimestamp: number | undefined;
   readonly #lastTimeOffset: number;
-  readonly aborted: readonly AbortedTransaction[];
+  readonly abortedCount: number;
 
-  constructor({ sizes, lastOffsetEntry, lastTimeEntry, aborted = NONE }: FoundParts) {
+  constructor({ sizes, lastOffsetEntry, lastTimeEntry, abortedCount = 0 }: FoundParts) {
     this.log = sizes.log;
     this.index = sizes.index;
     this.timeindex = sizes.timeindex;
     this.lastOffsetEntry = lastOffsetEntry;
     this.#lastTimestamp = lastTimeEntry?.timestamp;
     this.#lastTimeOffset = lastTimeEntry?.offset ?? 0;
-    this.aborted = aborted.length === 0 ? NONE : aborted;
+    this.abortedCount = abortedCount;
   }
 
   get lastTimeEntry(): TimeEntry | undefined {
@@ -69,7 +71,7 @@ class Found {
   }
 
   get isEmpty(): boolean {
-    return this.log === 0 && this.index === 0 && this.timeindex === 0 && this.aborted === NONE;
+    return this.log === 0 && this.index === 0 && this.timeindex === 0 && this.abortedCount === 0;
   }
 }
 
@@ -124,14 +126,13 @@ export class SegmentParts {
   get transactions(): TransactionIndex {
     return (this.#transactions ??= new TransactionIndex(
       this.#files,
-      this.path("txnindex"),
-      this.#found.aborted,
+      this.openablePath("txnindex"),
+      this.#found.abortedCount,
     ));
   }
 
-  /** Of `transactions`. */
-  get aborted(): readonly AbortedTransaction[] {
-    return this.#transactions?.entries ?? this.#found.aborted;
+  get abortedCount(): number {
+    return this.#transactions?.count ?? this.#found.abortedCount;
   }
 
   /** The last entry of `timeIndex`. */
@@ -152,7 +153,7 @@ export class SegmentParts {
       },
       lastOffsetEntry: offsets === undefined ? found.lastOffsetEntry : offsets.last,
       lastTimeEntry: times === undefined ? found.lastTimeEntry : times.last,
-      aborted: this.aborted,
+      abortedCount: this.abortedCount,
     };
   }
 
@@ -178,9 +179,18 @@ export class SegmentParts {
 
   /** Brings new entries of the indexes to their files. Whether there may have been some. */
   protected writeEntries(): boolean {
-    this.#offsetIndex?.write();
+    // The time index first: `Segment.resume` trusts it up to the last entry of the offset index.
     this.#timeIndex?.write();
+    this.#offsetIndex?.write();
     return this.#offsetIndex !== undefined || this.#timeIndex !== undefined;
+  }
+
+  /**
+   * Keeps the indexes of an active segment from growing in memory. They need no sync yet, since
+   * recovery rebuilds those of every segment that ends after the recovery point, and of the last.
+   */
+  protected spillEntries(): void {
+    if ((this.#offsetIndex?.unwrittenBytes ?? 0) >= UNWRITTEN_BYTES_MAX) this.writeEntries();
   }
 
   /** Batches, and what no scan of this segment alone could bring back. */
@@ -198,7 +208,8 @@ export class SegmentParts {
   }
 
   protected hasFile(file: DataFile): boolean {
-    return file === this.#log || file === this.#offsetIndex?.file || file === this.#timeIndex?.file;
+    const indexes = [this.#offsetIndex, this.#timeIndex, this.#transactions];
+    return file === this.#log || indexes.some((index) => index?.file === file);
   }
 
   async close(): Promise<void> {
@@ -210,9 +221,13 @@ export class SegmentParts {
   }
 
   private open(suffix: "log" | "index" | "timeindex"): DataFile {
+    return this.#files.known(this.openablePath(suffix), this.#found[suffix]);
+  }
+
+  private openablePath(suffix: SegmentSuffix): string {
     const path = this.path(suffix);
     if (this.#isClosed) throw new Fault("process", `Cannot use "${path}": it is closed`);
-    return this.#files.known(path, this.#found[suffix]);
+    return path;
   }
 
   private path(suffix: SegmentSuffix): string {

@@ -8,7 +8,9 @@ import {
   batchOf,
   HEAD_BYTES,
 } from "@odradek/protocol/records/batch";
-import { CHUNK_BYTES_MAX, readChunk, restOfChunk } from "../reading/chunk.ts";
+import type { Block } from "../reading/block_cache.ts";
+import type { Chunks } from "../reading/chunks.ts";
+import { readNow } from "../reading/cold.ts";
 
 export interface BatchPlace {
   readonly position: number;
@@ -17,8 +19,8 @@ export interface BatchPlace {
   readonly maxTimestamp: number;
 }
 
-/** With the default index interval of 4 KiB, one read reaches the batch and a small fetch. */
-const FIND_BYTES = 5 * 1024 + 512;
+/** The part of a file that `walk` inspects at a time. */
+const walked = new Uint8Array(32 * 1024);
 
 /**
  * All batches from `start`, where one begins; the file may be cut while somebody walks. Fault
@@ -39,7 +41,8 @@ export function* walk(file: DataFile, start: number): Generator<BatchPlace> {
 
 /** At least one batch. They are collected first, since the caller may read other chunks. */
 function placesInChunk(file: DataFile, position: number): BatchPlace[] {
-  const bytes = readChunk(file, position, CHUNK_BYTES_MAX);
+  const bytes = walked.subarray(0, file.size - position);
+  readNow(file, bytes, position);
   const headers = new BatchHeaders(bytes);
   const places: BatchPlace[] = [];
   let at = 0;
@@ -59,35 +62,60 @@ function placesInChunk(file: DataFile, position: number): BatchPlace[] {
  * The first batch from `start` on whose last offset is `offset` or more; undefined if there is
  * none. Every fetch calls this, so it uses no generator and creates no object for other batches.
  */
-export function findBatch(file: DataFile, start: number, offset: number): BatchPlace | undefined {
+export function findBatch(chunks: Chunks, start: number, offset: number): BatchPlace | undefined {
+  const { file } = chunks;
   if (start < 0) throw noBatch(file, start);
-  if (start >= file.size) return undefined;
-  readChunk(file, start, FIND_BYTES);
-  return findNextBatch(file, start, offset);
+  for (let next = start; next < file.size; ) {
+    const chunk = chunks.read(next);
+    const found = findInChunk(chunks, chunk, { start: next, offset });
+    if (typeof found === "object") return found;
+    // A message, or less than the header of a batch, or damage.
+    if (found === next) return findAmongAll(file, next, offset);
+    next = found;
+  }
+  return undefined;
 }
 
-/** As `findBatch`, but reuses the chunk that an earlier search of the same lookup has read. */
+/** As `findBatch`, for a batch that is probably in the chunk that was read last. */
 export function findNextBatch(
-  file: DataFile,
+  chunks: Chunks,
   start: number,
   offset: number,
 ): BatchPlace | undefined {
-  let position = start;
-  while (position < file.size) {
-    const bytes =
-      restOfChunk(file, position, BATCH_HEADER_BYTES) ?? readChunk(file, position, FIND_BYTES);
-    const headers = new BatchHeaders(bytes);
-    let at = 0;
-    while (at + BATCH_HEADER_BYTES <= bytes.length && !headers.isMessage(at)) {
-      if (!isWhole(file, { headers, at, position })) throw noBatch(file, position + at);
-      if (headers.lastOffset(at) >= offset) return placeAt(headers, at, position);
-      at += headers.sizeBytes(at);
-    }
-    // A message, or less than the header of a batch, or damage.
-    if (at === 0) return findAmongAll(file, position, offset);
-    position += at;
+  const chunk = chunks.recent(start, BATCH_HEADER_BYTES);
+  const found = chunk === undefined ? start : findInChunk(chunks, chunk, { start, offset });
+  return typeof found === "object" ? found : findBatch(chunks, found, offset);
+}
+
+/** Returns the batch, or else the position of the first header that it could not inspect. */
+function findInChunk(
+  chunks: Chunks,
+  chunk: Block,
+  { start, offset }: { readonly start: number; readonly offset: number },
+): BatchPlace | number {
+  const { file } = chunks;
+  const { start: position } = chunk;
+  const headers = headersOf(chunk);
+  // The file is shorter than a cached chunk during a truncation.
+  const length = Math.min(chunk.end, file.size) - position;
+  let at = start - position;
+  while (at + BATCH_HEADER_BYTES <= length && !headers.isMessage(at)) {
+    if (!isWhole(file, { headers, at, position })) throw noBatch(file, position + at);
+    chunks.noteBatch(headers.sizeBytes(at));
+    if (headers.lastOffset(at) >= offset) return placeAt(headers, at, position);
+    at += headers.sizeBytes(at);
   }
-  return undefined;
+  return position + at;
+}
+
+const blockHeaders = new WeakMap<Block, BatchHeaders>();
+
+function headersOf(block: Block): BatchHeaders {
+  const known = blockHeaders.get(block);
+  if (known !== undefined) return known;
+  const headers = new BatchHeaders(block.bytes);
+  blockHeaders.set(block, headers);
+  return headers;
 }
 
 /** As `findBatch`, where messages of older formats may stand. */

@@ -4,6 +4,7 @@ import * as fc from "fast-check";
 import { Fault } from "@odradek/base";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { Chunks } from "../reading/chunks.ts";
 import { batchOfBytes } from "../testing/batches.ts";
 import { SimulatedLog } from "../testing/simulated_log.ts";
 import { findBatch, walk } from "./places.ts";
@@ -39,7 +40,7 @@ test("walk gives every batch from where it starts, whatever their sizes", async 
       assert.equal([...walk(file, position)], places.slice(i));
       for (let offset = 10 * i - 1; offset <= 10 * sizes.length; offset += 5) {
         const expected = places.slice(i).find(({ lastOffset }) => lastOffset >= offset);
-        assert.equal(findBatch(file, position, offset), expected);
+        assert.equal(findBatch(new Chunks(file), position, offset), expected);
       }
     });
     assert.equal([...walk(file, file.size)], []);
@@ -56,7 +57,7 @@ test("walk maps nothing, and its reader may search the file between two batches"
   const positions: number[] = [];
   for (const { position } of walk(unmapped, 0)) {
     positions.push(position);
-    assert.is(findBatch(unmapped, 40_200, 0)?.position, 40_200);
+    assert.is(findBatch(new Chunks(unmapped), 40_200, 0)?.position, 40_200);
   }
   assert.equal(positions, [0, 100, 200, 40_200]);
 });
@@ -78,14 +79,15 @@ test("walk says where a file is corrupt, after the batches before", async () => 
     assert.ok(error instanceof Fault && error.kind === "corrupt", what);
     const message = `Cannot read "/data/x.log" at byte ${position}: no batch is there`;
     assert.is((error as Fault).message, message, what);
-    assert.equal(thrownBy(() => findBatch(file, 0, 1000)), error, what);
+    assert.equal(thrownBy(() => findBatch(new Chunks(file), 0, 1000)), error, what);
   }
 });
 
 test("walk says so where an index points before the file", async () => {
   const file = await fileOf([100]);
   assert.match((thrownBy(() => [...walk(file, -5)]) as Fault).message, /at byte -5: no batch/);
-  assert.match((thrownBy(() => findBatch(file, -5, 0)) as Fault).message, /at byte -5: no batch/);
+  const chunks = new Chunks(file);
+  assert.match((thrownBy(() => findBatch(chunks, -5, 0)) as Fault).message, /at byte -5: no batch/);
 });
 
 function thrownBy(action: () => unknown): unknown {

@@ -1,7 +1,7 @@
 // One segment: a `.log` of batches back to back, with its indexes. The active one is written to,
 // all are read. Which offsets may be read is for the log to say.
 
-import type { DataFile, Lease } from "@odradek/base";
+import { type DataFile, Fault, type Lease } from "@odradek/base";
 import {
   type Batch,
   BATCH_HEADER_BYTES,
@@ -10,8 +10,8 @@ import {
   MAGIC,
   NO_TIMESTAMP,
 } from "@odradek/protocol/records/batch";
-import { restOfChunk } from "../reading/chunk.ts";
-import { readNow, requireWarm, whenWarm } from "../reading/cold.ts";
+import { Chunks } from "../reading/chunks.ts";
+import { requireWarm, whenWarm } from "../reading/cold.ts";
 import { type FoundParts, SegmentParts, type SegmentPlace } from "./parts.ts";
 import { type BatchPlace, findBatch, findNextBatch, walk } from "./places.ts";
 import { scan } from "./scan.ts";
@@ -43,6 +43,7 @@ export class Segment extends SegmentParts {
   /** Of the first batch; what rolling by time counts from. */
   #firstTimestamp: number | undefined;
   #isGone = false;
+  #chunks: Chunks | undefined;
 
   /** `known`: what is not in it was not looked for. */
   constructor(
@@ -99,6 +100,8 @@ export class Segment extends SegmentParts {
 
   /** One write of batches that follow what is there. Fault if the disk does not take them. */
   append(batches: readonly Batch[], indexIntervalBytes: number): void {
+    // Before the batches, so that a failure leaves the log unchanged.
+    this.spillEntries();
     let position = this.file.size;
     this.file.write(batches.map((batch) => batch.bytes), position);
     for (const batch of batches) {
@@ -156,16 +159,22 @@ export class Segment extends SegmentParts {
       // Loads the index blocks that the truncations below search.
       this.offsetIndex.countBelow(offset);
       this.timeIndex.countBelow(offset);
+      this.transactions.countBelow(offset);
       return this.locate(offset)?.position;
     });
     await this.transactions.truncate(offset);
     if (position === undefined) return;
     await this.file.truncate(position);
+    this.#chunks?.clear();
     await this.offsetIndex.truncate(offset);
     await this.timeIndex.truncate(offset);
     this.#firstTimestamp = undefined;
     this.#largestMs = undefined;
     await this.resume();
+  }
+
+  private get chunks(): Chunks {
+    return (this.#chunks ??= new Chunks(this.file));
   }
 
   /** The first batch whose last offset is `offset` or more. */
@@ -174,12 +183,12 @@ export class Segment extends SegmentParts {
   }
 
   locateFrom(position: number, offset: number): BatchPlace | undefined {
-    return findBatch(this.file, position, offset);
+    return findBatch(this.chunks, position, offset);
   }
 
-  /** As `locateFrom`, directly after a successful `locate`, whose read it reuses. */
+  /** As `locateFrom`, for a position near the batch that was located last. */
   locateNext(position: number, offset: number): BatchPlace | undefined {
-    return findNextBatch(this.file, position, offset);
+    return findNextBatch(this.chunks, position, offset);
   }
 
   /** The batches from a position on, where one begins. */
@@ -201,11 +210,9 @@ export class Segment extends SegmentParts {
     return bytes;
   }
 
-  /** Fills `target` directly after a successful `locate`, whose read it reuses. */
+  /** Fills `target`, without a read if the bytes are near the batch that was located last. */
   copyLocated(target: Uint8Array, position: number): void {
-    const rest = restOfChunk(this.file, position, target.length);
-    if (rest === undefined) readNow(this.file, target, position);
-    else target.set(rest.subarray(0, target.length));
+    this.chunks.copy(target, position);
   }
 
   /** Whether the file is one of this segment's, and the segment is still part of its log. */
@@ -226,6 +233,16 @@ export class Segment extends SegmentParts {
   finishIndexes(): void {
     if (this.sizeBytes > 0) this.timeIndex.append(this.largestTimestamp);
     this.writeIndexes();
+  }
+
+  /** Moves aborted transactions from memory to their file, without a sync. */
+  async spillTransactions(): Promise<void> {
+    try {
+      if (!this.#isGone) await this.transactions.spill();
+    } catch (error) {
+      // They stay in memory for the next attempt, and appends report the full disk themselves.
+      if (!(error instanceof Fault && error.kind === "disk full")) throw error;
+    }
   }
 
   writeIndexes(): void {

@@ -2,10 +2,13 @@
 // or compaction has left.
 
 import type { DirectoryEntry, Files } from "@odradek/base";
+import { readLastEntry } from "./last_entry.ts";
+import { decodeOffsetEntry, OFFSET_ENTRY_BYTES } from "./offset_index.ts";
 import { scan } from "./scan.ts";
 import { segmentFileName, type SegmentSuffix } from "./parts.ts";
 import { Segment, type SegmentState } from "./segment.ts";
-import { type AbortedTransaction, decodeAborted } from "./transaction_index.ts";
+import { decodeTimeEntry, TIME_ENTRY_BYTES } from "./time_index.ts";
+import { TRANSACTION_ENTRY_BYTES } from "./transaction_index.ts";
 
 /** Base offsets of all segments, ascending. */
 export async function segmentOffsets(
@@ -36,14 +39,23 @@ export async function openSegment(
     `${directory}/${segmentFileName(baseOffset, suffix)}${ending}`;
   const sizeOf = async (suffix: "log" | "index" | "timeindex"): Promise<number> =>
     (await files.open(pathOf(suffix), { create: true })).size;
-  const [log, index, timeindex, aborted] = await Promise.all([
+  const [log, index, timeindex, transactions] = await Promise.all([
     sizeOf("log"),
     sizeOf("index"),
     sizeOf("timeindex"),
-    readAborted(files, pathOf("txnindex")),
+    files.readWhole(pathOf("txnindex")),
   ]);
-  const place = { files, directory, baseOffset, ending };
-  return new Segment(place, createdMs, { sizes: { log, index, timeindex }, aborted });
+  // Read now, since retention needs them later and must not block.
+  const last = (suffix: SegmentSuffix, size: number, entryBytes: number) =>
+    readLastEntry(files, { path: pathOf(suffix), size }, entryBytes);
+  const lastOffset = await last("index", index, OFFSET_ENTRY_BYTES);
+  const lastTime = await last("timeindex", timeindex, TIME_ENTRY_BYTES);
+  return new Segment({ files, directory, baseOffset, ending }, createdMs, {
+    sizes: { log, index, timeindex },
+    lastOffsetEntry: lastOffset && decodeOffsetEntry(lastOffset, baseOffset),
+    lastTimeEntry: lastTime && decodeTimeEntry(lastTime, baseOffset),
+    abortedCount: Math.floor((transactions?.length ?? 0) / TRANSACTION_ENTRY_BYTES),
+  });
 }
 
 /** Without a look at its files: another thread has had one. */
@@ -53,15 +65,6 @@ export function reopenSegment(
   { state, createdMs }: { readonly state: SegmentState; readonly createdMs: number },
 ): Segment {
   return new Segment({ files, directory, baseOffset: state.baseOffset }, createdMs, state);
-}
-
-/** A segment without aborted transactions has no file of them. */
-export async function readAborted(
-  files: Files,
-  path: string,
-): Promise<readonly AbortedTransaction[]> {
-  const bytes = await files.readWhole(path);
-  return bytes === undefined ? [] : decodeAborted(bytes);
 }
 
 export async function removeSegmentFiles(

@@ -6,8 +6,9 @@ import { readLastEntry } from "./last_entry.ts";
 import { decodeOffsetEntry, OFFSET_ENTRY_BYTES } from "./offset_index.ts";
 import { type FoundParts, segmentFileName, type SegmentSuffix } from "./parts.ts";
 import { Segment, type SegmentState } from "./segment.ts";
-import { readAborted, segmentOffsetsAmong } from "./segment_files.ts";
+import { segmentOffsetsAmong } from "./segment_files.ts";
 import { decodeTimeEntry, TIME_ENTRY_BYTES } from "./time_index.ts";
+import { TRANSACTION_ENTRY_BYTES } from "./transaction_index.ts";
 
 export interface SegmentsSurvey {
   /** Ascending. */
@@ -40,7 +41,7 @@ const NOTHING: Required<FoundParts> = {
   sizes: { log: 0, index: 0, timeindex: 0 },
   lastOffsetEntry: undefined,
   lastTimeEntry: undefined,
-  aborted: [],
+  abortedCount: 0,
 };
 
 class SegmentSurvey {
@@ -82,9 +83,7 @@ class SegmentSurvey {
       },
       lastOffsetEntry: lastOffset && decodeOffsetEntry(lastOffset, baseOffset),
       lastTimeEntry: lastTime && decodeTimeEntry(lastTime, baseOffset),
-      aborted: this.#size("txnindex") === undefined
-        ? []
-        : await readAborted(files, this.#path("txnindex")),
+      abortedCount: Math.floor((this.#size("txnindex") ?? 0) / TRANSACTION_ENTRY_BYTES),
     };
     return new Segment({ files, directory, baseOffset }, 0, this.#found);
   }

@@ -4,13 +4,14 @@
 //   entries of 34 bytes, ascending by last offset: version int16 (0), producerId int64,
 //   firstOffset int64, lastOffset int64 (of the ABORT marker), lastStableOffset int64
 //
-// The file is small, so all of it is in memory. It is made when its first entry is written, which
-// is before the recovery point passes the marker; after a crash it is made anew from there on.
+// Written entries are read on demand. The file is created when its first entry is written, which is
+// before the recovery point passes the marker; after a crash it is rebuilt from there on.
 
-import { assert, type DataFile, type Files } from "@odradek/base";
+import { assert, type DataFile, Fault, type Files } from "@odradek/base";
 import { AbortedTxn } from "@odradek/protocol/schemas/storage/mod";
 import { decodeVersioned, encodeVersioned } from "@odradek/protocol/schemas/versioned";
 import { Malformed } from "@odradek/protocol/wire/malformed";
+import { EntryFile, type EntryFormat } from "./entry_file.ts";
 
 export interface AbortedTransaction {
   readonly producerId: number;
@@ -25,97 +26,158 @@ export interface AbortedTransaction {
 export const TRANSACTION_ENTRY_BYTES = 34;
 const VERSION = 0;
 
+/** About 4 KB of entries. */
+const UNWRITTEN_MAX = 128;
+
 export class TransactionIndex {
   readonly #files: Files;
   #path: string;
-  readonly #entries: AbortedTransaction[];
-  /** Entries that are in the file. */
-  #written: number;
-  #file: Promise<DataFile> | undefined;
+  /** Undefined while there is no file, or it is empty and unopened. */
+  #stored: EntryFile<AbortedTransaction> | undefined;
+  #creating: Promise<void> | undefined;
+  /** The entries after the stored ones. */
+  #unwritten: AbortedTransaction[] = [];
+  #hasNewName = false;
+  #wasChanged = false;
 
-  /** `entries` are what the file holds. */
-  constructor(files: Files, path: string, entries: readonly AbortedTransaction[]) {
+  /** `count`: the number of entries in the file. */
+  constructor(files: Files, path: string, count: number) {
     this.#files = files;
     this.#path = path;
-    this.#entries = [...entries];
-    this.#written = entries.length;
+    if (count > 0) this.#use(files.known(path, count * TRANSACTION_ENTRY_BYTES));
   }
 
+  get file(): DataFile | undefined {
+    return this.#stored?.file;
+  }
+
+  get count(): number {
+    return (this.#stored?.count ?? 0) + this.#unwritten.length;
+  }
+
+  /** Reads all entries, and may block on the disk. For checks, not for a reactor. */
   get entries(): readonly AbortedTransaction[] {
-    return this.#entries;
+    return Array.from({ length: this.count }, (_, i) => this.#at(i));
   }
 
-  append(entry: AbortedTransaction): void {
-    const last = this.#entries.at(-1)?.lastOffset ?? -1;
+  /** Returns true if enough entries have accumulated for the caller to call `spill`. */
+  append(entry: AbortedTransaction): boolean {
+    const last = this.#unwritten.at(-1)?.lastOffset ?? -1;
     assert(entry.lastOffset > last, "Aborted transactions are kept in the order of their markers", {
       path: this.#path,
       lastOffset: entry.lastOffset,
       last,
     });
-    this.#entries.push(entry);
+    return this.#unwritten.push(entry) % UNWRITTEN_MAX === 0;
   }
 
   /** Those that overlap [from, to). Done: no later segment holds one that does. */
   overlapping(from: number, to: number): Overlap {
     const found: AbortedTransaction[] = [];
-    for (let i = this.#firstEndingAt(from); i < this.#entries.length; i++) {
-      const entry = this.#entries[i] as AbortedTransaction;
+    for (let i = this.countBelow(from); i < this.count; i++) {
+      const entry = this.#at(i);
       if (entry.firstOffset < to) found.push(entry);
       if (entry.lastStableOffset >= to) return { found, isDone: true };
     }
     return { found, isDone: false };
   }
 
-  /** Brings new entries to the file. True: the file had to be made, its name is not synced. */
+  /** The number of entries whose marker lies below an offset. */
+  countBelow(offset: number): number {
+    const isBelow = (entry: AbortedTransaction): boolean => entry.lastOffset < offset;
+    const unwritten = this.#unwritten.findLastIndex(isBelow) + 1;
+    if (unwritten > 0) return (this.#stored?.count ?? 0) + unwritten;
+    return this.#stored?.countWithin(isBelow) ?? 0;
+  }
+
+  /** Moves new entries from memory to the file. After a Fault they are still readable. */
+  async spill(): Promise<void> {
+    if (this.count === 0) return;
+    if (this.#stored === undefined) await (this.#creating ??= this.#create());
+    const stored = this.#stored as EntryFile<AbortedTransaction>;
+    for (const entry of this.#unwritten) stored.append((view) => writeEntry(view, entry));
+    this.#unwritten = [];
+    if (stored.unwrittenBytes > 0) this.#wasChanged = true;
+    stored.write();
+  }
+
+  /** As `spill`. True: the file was created since the last call, so its name needs a sync. */
   async write(): Promise<boolean> {
-    if (this.#written === this.#entries.length) return false;
-    const isNew = this.#file === undefined && this.#written === 0;
-    this.#file ??= this.#files.open(this.#path, { create: true });
-    const file = await this.#file;
-    // Somebody else may have written them meanwhile.
-    const entries = this.#entries.slice(this.#written);
-    if (entries.length === 0) return isNew;
-    file.write([encodeAborted(entries)], this.#written * TRANSACTION_ENTRY_BYTES);
-    this.#written += entries.length;
-    return isNew;
+    await this.spill();
+    const hasNewName = this.#hasNewName;
+    this.#hasNewName = false;
+    return hasNewName;
   }
 
   /** Keeps those whose marker lies below an offset. */
   async truncate(offset: number): Promise<void> {
-    this.#entries.length = this.#firstEndingAt(offset);
-    if (this.#written <= this.#entries.length) return;
-    this.#written = this.#entries.length;
-    this.#file ??= this.#files.open(this.#path, { create: true });
-    await (await this.#file).truncate(this.#written * TRANSACTION_ENTRY_BYTES);
+    const count = this.countBelow(offset);
+    const storedCount = this.#stored?.count ?? 0;
+    this.#unwritten.length = Math.max(0, count - storedCount);
+    if (count >= storedCount) return;
+    this.#wasChanged = true;
+    await this.#stored?.truncate(count);
   }
 
   /** Its file gets this name, if it has one. */
   async rename(path: string): Promise<void> {
-    const old = this.#path;
     this.#path = path;
-    const file = await this.#file;
-    if (file !== undefined) await file.rename(path);
-    else if (this.#written > 0) await this.#files.rename(old, path);
+    await this.#creating;
+    await this.file?.rename(path);
   }
 
   async sync(): Promise<void> {
-    await (await this.#file)?.sync();
+    if (this.#wasChanged) await this.file?.sync();
   }
 
   async close(): Promise<void> {
-    await (await this.#file)?.close();
+    // A failure is reported to the caller of `spill`.
+    await this.#creating?.catch(() => undefined);
+    await this.file?.close();
   }
 
-  /** The index of the first entry whose marker lies at or behind an offset. */
-  #firstEndingAt(offset: number): number {
-    let [low, high] = [0, this.#entries.length];
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((this.#entries[middle]?.lastOffset ?? 0) < offset) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+  #at(index: number): AbortedTransaction {
+    const storedCount = this.#stored?.count ?? 0;
+    if (this.#stored !== undefined && index < storedCount) return this.#stored.at(index);
+    return this.#unwritten[index - storedCount] as AbortedTransaction;
   }
+
+  async #create(): Promise<void> {
+    try {
+      const file = await this.#files.open(this.#path, { create: true });
+      if (file.size > 0) await file.truncate(0);
+      this.#use(file);
+      this.#hasNewName = true;
+    } finally {
+      this.#creating = undefined;
+    }
+  }
+
+  #use(file: DataFile): void {
+    this.#stored = new EntryFile(file, formatOf(file));
+  }
+}
+
+function formatOf(file: DataFile): EntryFormat<AbortedTransaction> {
+  return {
+    sizeBytes: TRANSACTION_ENTRY_BYTES,
+    read(view, at) {
+      const entry = {
+        producerId: Number(view.getBigInt64(at + 2)),
+        firstOffset: Number(view.getBigInt64(at + 10)),
+        lastOffset: Number(view.getBigInt64(at + 18)),
+        lastStableOffset: Number(view.getBigInt64(at + 26)),
+      };
+      const { firstOffset, lastOffset } = entry;
+      const isOrdered = firstOffset >= 0 && lastOffset >= firstOffset;
+      if (view.getInt16(at) === VERSION && isOrdered) return entry;
+      throw new Fault("corrupt", `Cannot read "${file.path}": it has an invalid entry`);
+    },
+  };
+}
+
+function writeEntry(view: DataView, entry: AbortedTransaction): void {
+  new Uint8Array(view.buffer, view.byteOffset, view.byteLength).set(encodeAborted([entry]));
 }
 
 export interface Overlap {

@@ -30,7 +30,7 @@ async function world() {
   const log = new SimulatedLog();
   await log.format();
   const bytes = () => log.settle(log.files.readWhole(PATH));
-  return { log, bytes, index: new TransactionIndex(log.files, PATH, []) };
+  return { log, bytes, index: new TransactionIndex(log.files, PATH, 0) };
 }
 
 const SEARCHES: readonly [from: number, to: number, found: number[], isDone: boolean][] = [
@@ -47,11 +47,16 @@ const SEARCHES: readonly [from: number, to: number, found: number[], isDone: boo
 ];
 
 for (const [from, to, found, isDone] of SEARCHES) {
-  test(`TransactionIndex of [${from}, ${to}) has ${found}${isDone ? ", and is done" : ""}`, () => {
-    const index = new TransactionIndex(new SimulatedLog().files, PATH, ENTRIES);
-    const overlap = index.overlapping(from, to);
-    assert.equal(overlap.found.map(({ firstOffset }) => firstOffset), found);
-    assert.is(overlap.isDone, isDone);
+  test(`TransactionIndex of [${from}, ${to}) has ${found}, done: ${isDone}`, async () => {
+    for (let stored = 0; stored <= ENTRIES.length; stored++) {
+      const { log } = await world();
+      await log.settle(log.files.writeWhole(PATH, encodeAborted(ENTRIES.slice(0, stored))));
+      const index = new TransactionIndex(log.files, PATH, stored);
+      for (const entry of ENTRIES.slice(stored)) index.append(entry);
+      const overlap = index.overlapping(from, to);
+      assert.equal(overlap.found.map(({ firstOffset }) => firstOffset), found);
+      assert.is(overlap.isDone, isDone);
+    }
   });
 }
 
@@ -80,7 +85,7 @@ test("TransactionIndex writes each entry once, however many ask at a time", asyn
 test("TransactionIndex goes on behind what the file holds", async () => {
   const { log, bytes } = await world();
   await log.settle(log.files.writeWhole(PATH, encodeAborted(ENTRIES.slice(0, 3))));
-  const index = new TransactionIndex(log.files, PATH, ENTRIES.slice(0, 3));
+  const index = new TransactionIndex(log.files, PATH, 3);
   index.append(ENTRIES[3] as AbortedTransaction);
   await log.settle(index.write());
   assert.equal(decodeAborted(await bytes() ?? new Uint8Array(0)), ENTRIES);
