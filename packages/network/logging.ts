@@ -9,6 +9,8 @@ import { onOneLine } from "@odradek/base/texts/one_line";
 import type pino from "pino";
 import { RareLines } from "./bounds/rare_lines.ts";
 import { Repeats } from "./bounds/repeats.ts";
+import { LineQueue } from "./output/line_queue.ts";
+import { type QueuedOutput, queuedOutput } from "./output/queued_output.ts";
 import { KeptLog, type KeptLogState } from "./report/kept_log.ts";
 import type { AccessLines } from "./security/access_log.ts";
 import { LogOutput, putTo, STANDARD_ERROR, STANDARD_OUTPUT, tell } from "./log_output.ts";
@@ -49,6 +51,8 @@ export interface LoggingOptions {
   readonly levels: LogLevelsState;
   /** Where the last lines are kept. Absent: nowhere. */
   readonly kept?: KeptLogState;
+  /** The memory of `queuedLogOutput`. Absent: the thread writes to the output itself. */
+  readonly output?: SharedArrayBuffer | undefined;
   /** Whether lines of level info are kept even if they are not written. Default: false. */
   readonly keepsInfo?: boolean;
 }
@@ -153,7 +157,7 @@ function partsOf([first, text]: Parameters<pino.LogFn>) {
 }
 
 function open(
-  { node, thread, format, kept }: LoggingOptions,
+  { node, thread, format, kept, output: queue }: LoggingOptions,
   level: LogLevelName,
   { logger = packageOf(thread), muting }: {
     readonly logger?: string;
@@ -163,13 +167,10 @@ function open(
 ): pino.Logger {
   const library = createRequire(import.meta.url)("pino") as typeof pino;
   const isText = format === "text";
-  const output = new LogOutput({
-    put: putTo(isText ? STANDARD_ERROR : STANDARD_OUTPUT),
-    clock: systemClock,
-    failed: (why) => tell(`odradek: ${thread} cannot write its log, and goes on: ${why}`),
-    resumed: (lost) => opened.warn({ lost }, `${lost} lines before this one could not be written`),
-  });
-  process.once("exit", () => output.end());
+  const resumed = (lost: number): void => opened.warn({ lost }, lostText(lost));
+  const output = queue === undefined
+    ? directOutput({ thread, format }, resumed)
+    : new LineQueue(queue);
   // Clients cause as many lines about requests as they like, which would drive out all others.
   const keptLog = muting && kept && KeptLog.of(kept);
   const write = (line: string): void => {
@@ -184,6 +185,39 @@ function open(
     timestamp: library.stdTimeFunctions.isoTime,
   }, { write });
   return opened;
+}
+
+/** For pipes and sockets, whose writes do not block. */
+function directOutput(
+  { thread, format }: Pick<LoggingOptions, "thread" | "format">,
+  resumed: (lost: number) => void,
+): LogOutput {
+  const output = new LogOutput({
+    put: putTo(descriptorOf(format)),
+    clock: systemClock,
+    failed: (why) => tell(`odradek: ${thread} cannot write its log, and goes on: ${why}`),
+    resumed,
+  });
+  process.once("exit", () => output.end());
+  return output;
+}
+
+/** Call it on the main thread. Returns undefined if threads can write without blocking. */
+export function queuedLogOutput(node: number, format: LogFormat): QueuedOutput | undefined {
+  return queuedOutput(descriptorOf(format), (lost) => {
+    const time = new Date(systemClock.now()).toISOString();
+    const fields = { node, thread: "main", logger: "root", lost, msg: lostText(lost) };
+    const line = `${JSON.stringify({ level: "warn", time, ...fields })}\n`;
+    return format === "text" ? asText(line) : line;
+  });
+}
+
+function descriptorOf(format: LogFormat): number {
+  return format === "text" ? STANDARD_ERROR : STANDARD_OUTPUT;
+}
+
+function lostText(lost: number): string {
+  return `${lost} lines before this one could not be written`;
 }
 
 /** By the name that errors have themselves. */

@@ -1,6 +1,10 @@
 // What a logger writes: to the output of a process, so each test has one of its own.
 
-import { execFile } from "node:child_process";
+import { execFile, spawn, type StdioOptions } from "node:child_process";
+import { once } from "node:events";
+import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { promisify } from "node:util";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
@@ -73,6 +77,7 @@ test("lines that each client can cause do not fill the kept log", async () => {
     for (let i = 0; i < 3; i++) keeping.access.write("info", "denied");
     keeping.requests.write({}, "asked");
     keeping.warn("trouble");
+    await KeptLog.of(kept).writer.drained();
     const [name] = readdirSync(folder);
     logger.info(readFileSync(folder + "/" + name, "utf8"));
     rmSync(folder, { recursive: true });`,
@@ -81,6 +86,29 @@ test("lines that each client can cause do not fill the kept log", async () => {
   assert.equal(messages.slice(0, 5), ["denied", "denied", "denied", "asked", "trouble"]);
   const kept = [...(messages[5] ?? "").matchAll(/"msg":"(.*?)"\}/g)].map(([, text]) => text);
   assert.equal(kept, ["denied", "trouble"]);
+});
+
+test("an output that is a file gets all lines through the queue, also at an exit", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "odradek-output-"));
+  const script = `
+    import { createLogger, LogLevels, queuedLogOutput } from "@odradek/network";
+    const { memory: output, writer } = queuedLogOutput(7, "json");
+    const levels = LogLevels.of(["main"], "info").state;
+    const logger = createLogger({ node: 7, thread: "main", format: "json", levels, output });
+    logger.info("first");
+    logger.info(process.getBuiltinModule("node:fs").fstatSync(1).size + " bytes so far");
+    await writer.drained();
+    logger.info("last");
+    writer.flushSync();
+    process.exit();`;
+  const fd = openSync(join(folder, "out"), "a");
+  const args = [...process.execArgv, "--input-type=module", "-e", script];
+  const stdio: StdioOptions = ["ignore", fd, "inherit"];
+  await once(spawn(process.execPath, args, { cwd: import.meta.dirname, stdio }), "exit");
+  closeSync(fd);
+  const lines = readFileSync(join(folder, "out"), "utf8").trim().split("\n");
+  rmSync(folder, { recursive: true });
+  assert.equal(lines.map((line) => JSON.parse(line).msg), ["first", "0 bytes so far", "last"]);
 });
 
 test.run();

@@ -19,6 +19,8 @@ export * from "./context.ts";
 export * from "./dispatch.ts";
 export * from "./endpoint.ts";
 export * from "./bounds/connection_limits.ts";
+export { queuedLogOutput } from "./logging.ts";
+export type { QueueWriter } from "./output/queue_writer.ts";
 export { KeptLog, type KeptLogState } from "./report/kept_log.ts";
 export * from "./listener.ts";
 export { localSockets } from "./local/sockets.ts";

@@ -23,11 +23,13 @@ import {
   type LoggingOptions,
   LogLevels,
   type Logger,
+  queuedLogOutput,
 } from "@odradek/network";
 import { tuneCollector } from "./collector.ts";
 import { composeNode } from "./compose.ts";
 import { type Hosts, reactorCount } from "./hosts.ts";
 import { followLevelsFile } from "./logging/levels_file.ts";
+import { LogWriters } from "./logging/log_writers.ts";
 import { standstills } from "./metrics/health.ts";
 import { listenForMetrics } from "./metrics/listener.ts";
 import { listenForState } from "./state/state_listener.ts";
@@ -81,7 +83,7 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   const doubts = checkLogins({ ...node.loginSources, config: node.config }, node.listeners);
   const reactors = reactorCount(node);
   options.hosts.expectReactors(reactors);
-  const logging = loggingOf(node, { isTerminal: options.isTerminal, reactors });
+  const { logging, writers } = loggingOf(node, { isTerminal: options.isTerminal, reactors });
   const logger = createLogger({ ...logging, thread: "main" });
   for (const warning of [...warnings, ...doubts]) logger.warn(warning);
   for (const note of notes) logger.debug(note);
@@ -90,13 +92,17 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   }
   const uncaught = keepUncaught(logging);
   try {
-    const configuredOptions = { ...options, reactors, logging, logger };
+    const configuredOptions = { ...options, reactors, logging, writers, logger };
     const { stop, ...running } = await startConfigured(node, configuredOptions);
-    const stopped = (): void => keepStop(logging);
+    const stopped = async (): Promise<void> => {
+      keepStop(logging);
+      await writers.drained();
+    };
     const ended = (): void => uncaught[Symbol.dispose]();
     return { ...running, config: configured, stop: () => stop().then(stopped).finally(ended) };
   } catch (cause) {
     keepLastWords(logging, { thread: "main", cause });
+    writers.flushSync();
     uncaught[Symbol.dispose]();
     throw cause;
   }
@@ -105,6 +111,7 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
 interface Configured extends NodeOptions {
   readonly reactors: number;
   readonly logging: Omit<LoggingOptions, "thread"> & { readonly kept: KeptLogState };
+  readonly writers: LogWriters;
   readonly logger: Logger;
 }
 
@@ -131,6 +138,7 @@ async function startConfigured(
   const reports = reportsOf({ node, ports, told, hosts: options.hosts });
   const halted = (cause: Fault): void => {
     keepLastWords(logging, { thread: "main", cause });
+    options.writers.flushSync();
     options.halted(cause);
   };
   const starting = { ...options, ...told, halted, ports, reports };
@@ -236,7 +244,12 @@ function loggingOf(
   for (const [name, level] of logging.loggers) levels.set(name, level);
   // A terminal shows what somebody must know; whoever looks for a fault later wants more.
   const keepsInfo = isTerminal && logging.rootLevel === undefined;
-  return { node: nodeId, format, levels: levels.state, kept, keepsInfo };
+  const output = queuedLogOutput(nodeId, format);
+  const shared = { levels: levels.state, kept, output: output?.memory };
+  return {
+    logging: { node: nodeId, format, keepsInfo, ...shared },
+    writers: new LogWriters(KeptLog.of(kept), output?.writer),
+  };
 }
 
 interface Threading {
@@ -276,6 +289,7 @@ function threadsOptions({ prepared, starting, brokerEpoch, main }: Threading): T
     tellReport: starting.reports.tell,
     died: (thread, cause) => {
       keepLastWords(logging, { thread, cause });
+      starting.writers.flushSync();
       if (isOfDisk(cause)) main.diskFailed();
       starting.died(thread, cause);
     },

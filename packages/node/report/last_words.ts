@@ -38,5 +38,6 @@ interface LastLine {
 function keep({ node, kept }: Ending, { level, ...rest }: LastLine): void {
   if (kept === undefined) return;
   const line = { level, time: new Date().toISOString(), node, logger: "root", ...rest };
-  KeptLog.of(kept).write(`${JSON.stringify(line)}\n`, { isLast: true });
+  // After a clean shutdown the caller waits for the writer, without blocking the thread.
+  KeptLog.of(kept).write(`${JSON.stringify(line)}\n`, { isLast: level === "fatal" });
 }
