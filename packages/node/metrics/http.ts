@@ -8,6 +8,7 @@ import type {
   ServerOptions,
   ServerResponse,
 } from "node:http";
+import type { Socket } from "node:net";
 import type { Server as TlsServer, TlsOptions } from "node:tls";
 import { type Address, addressText, Fault, reason } from "@odradek/base";
 import { listenOn } from "@odradek/network/transport";
@@ -74,7 +75,7 @@ export async function serveHttp(
   const server = tls === undefined
     ? createServer(options, respond)
     : securely(tls, options, respond);
-  server.maxConnections = CONNECTIONS_MAX;
+  limitConnections(server);
   server.timeout = SILENCE_MS_MAX;
   try {
     const bound = await listenOn(server, address);
@@ -88,6 +89,32 @@ export async function serveHttp(
   } catch (error) {
     throw faultOf(`${cannot} on ${addressText(address)}`, error as Error);
   }
+}
+
+/**
+ * Closes the least recently used connection to admit a new one. If new ones were rejected instead,
+ * idle or slow clients could lock out the probes, and a healthy node would be restarted.
+ */
+function limitConnections(server: Server): void {
+  // Keyed by address, because with TLS a request has another socket object than its connection.
+  const sockets = new Map<string, Socket>();
+  const keyOf = ({ remoteAddress, remotePort, localAddress }: Socket): string =>
+    `${remoteAddress} ${remotePort} ${localAddress}`;
+  server.on("connection", (socket: Socket) => {
+    const key = keyOf(socket);
+    sockets.get(key)?.destroy();
+    sockets.set(key, socket);
+    socket.once("close", () => sockets.get(key) === socket && sockets.delete(key));
+    const [oldest] = sockets;
+    if (oldest === undefined || sockets.size <= CONNECTIONS_MAX) return;
+    sockets.delete(oldest[0]);
+    oldest[1].destroy();
+  });
+  server.on("request", (request: IncomingMessage) => {
+    const key = keyOf(request.socket);
+    const socket = sockets.get(key);
+    if (socket !== undefined && sockets.delete(key)) sockets.set(key, socket);
+  });
 }
 
 function securely(tls: HttpTls, options: ServerOptions, respond: RequestListener): Server {

@@ -97,28 +97,25 @@ test("listenForMetrics says what else it would not do", () =>
     assert.is((await fetch(`${base}/livez`, { headers })).status, 431);
   }));
 
-test("listenForMetrics takes so many connections and no more", () =>
-  serving(async (base, port) => {
-    const sockets = Array.from({ length: 40 }, () => connect({ host: "127.0.0.1", port }));
-    let ended = 0;
-    await new Promise<void>((resolve) => {
-      for (const socket of sockets) {
-        socket.on("error", () => undefined);
-        socket.on("close", () => ++ended === 8 && resolve());
-      }
-    });
-    for (const socket of sockets) socket.destroy();
-    assert.is(await listenAgain(`${base}/livez`), 200);
-  }));
-
-/** The others are let go one by one. */
-async function listenAgain(url: string): Promise<number> {
-  for (let i = 0; i < 100; i++) {
-    const status = await fetch(url).then((answer) => answer.status, () => 0);
-    if (status !== 0) return status;
-    await new Promise((resolve) => setImmediate(resolve));
-  }
-  return 0;
+for (const [clients, sent] of [
+  ["silent", ""],
+  ["slow", "GET /livez HTTP/1.1\r\nHost: "],
+  ["idle", "GET /livez HTTP/1.1\r\nHost: node\r\n\r\n"],
+] as const) {
+  test(`listenForMetrics limits connections, and answers a probe despite ${clients} ones`, () =>
+    serving(async (base, port) => {
+      const sockets = Array.from({ length: 40 }, () => connect({ host: "127.0.0.1", port }));
+      let ended = 0;
+      await new Promise<void>((resolve) => {
+        for (const socket of sockets) {
+          socket.on("error", () => undefined).resume().write(sent);
+          socket.on("close", () => ++ended === 8 && resolve());
+        }
+      });
+      const status = await fetch(`${base}/livez`).then(({ status }) => status, String);
+      for (const socket of sockets) socket.destroy();
+      assert.is(status, 200);
+    }));
 }
 
 test("listenForMetrics: a port that is taken is an error, or where nobody asked a warning", () =>
