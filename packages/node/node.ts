@@ -37,6 +37,7 @@ import { toldParts } from "./metrics/told_parts.ts";
 import type { MainCalls } from "./parts.ts";
 import { type NodePorts, systemPorts } from "./ports.ts";
 import { prepare, type Prepared } from "./prepare.ts";
+import { type ReactorRings, reactorRings } from "./reactor_ways.ts";
 import { keepLastWords, keepStop, keepUncaught } from "./report/last_words.ts";
 import { type NodeReports, reportsOf } from "./report/node_reports.ts";
 import { logDescriptorsMax } from "./resources.ts";
@@ -172,6 +173,7 @@ async function startParts(
 ): Promise<Pick<RunningNode, "stop">> {
   const { hosts, logger, metrics, counters, ports: { files } } = starting;
   const brokerEpoch = BrokerEpoch.none();
+  const rings = reactorRings(starting.reactors);
   const { broker, threads, watchdog, start, stop } = composeNode({
     ...starting,
     node,
@@ -179,8 +181,8 @@ async function startParts(
     brokerEpoch,
     standstill: () =>
       standstills(counters, { nowMs: systemClock.now(), msMax: THREAD_STALL_MS })[0],
-    host: systemHost(prepared.places),
-    begin: (main) => startThreads(threadsOptions({ prepared, starting, brokerEpoch, main })),
+    host: systemHost(prepared.places, rings),
+    begin: (main) => startThreads(threadsOptions({ prepared, starting, brokerEpoch, rings, main })),
   });
   metrics.watch(watchdog);
   exitDespiteBlockedThreads(watchdog);
@@ -256,10 +258,12 @@ interface Threading {
   readonly prepared: Prepared;
   readonly starting: Starting & Told;
   readonly brokerEpoch: BrokerEpoch;
+  readonly rings: ReactorRings;
   readonly main: MainCalls;
 }
 
-function threadsOptions({ prepared, starting, brokerEpoch, main }: Threading): ThreadsOptions {
+function threadsOptions(threading: Threading): ThreadsOptions {
+  const { prepared, starting, brokerEpoch, rings, main } = threading;
   const { clusterId, incarnationId, places, opened, watched } = prepared;
   const { hosts, sources, reactors, bounds, gauges, progress, counters, logging } = starting;
   const { directory: { path, directoryId }, wasClean } = opened.metadata;
@@ -268,6 +272,7 @@ function threadsOptions({ prepared, starting, brokerEpoch, main }: Threading): T
   return {
     hosts,
     reactors,
+    rings,
     quorum: {
       ...own,
       metadataLogDir: path,

@@ -12,31 +12,37 @@ import { ringBuffer } from "@odradek/broker/reactors/ring/ring";
  */
 const RING_BYTES = 1 << 20;
 
+/** The ring from each reactor to each other one, as `rings[from][to]`; null if they are equal. */
+export type ReactorRings = readonly (readonly (SharedArrayBuffer | null)[])[];
+
+export function reactorRings(count: number): ReactorRings {
+  return Array.from({ length: count }, (_, from) =>
+    Array.from({ length: count }, (_, to) => (from === to ? null : ringBuffer(RING_BYTES))),
+  );
+}
+
 /**
- * Makes a way between any two reactors, whose `endsMemory` are given. Returns the ends of each, by
- * the number of the other.
+ * Connects any two reactors, whose `endsMemory` are given. Returns the links of each, by the index
+ * of the other.
  */
-export function connectReactors(told: readonly SharedArrayBuffer[]): (ReactorWay | null)[][] {
-  const count = told.length;
+export function connectReactors(
+  ends: readonly SharedArrayBuffer[],
+  rings = reactorRings(ends.length),
+): (ReactorWay | null)[][] {
+  const count = ends.length;
   const ways = Array.from({ length: count }, () => new Array<ReactorWay | null>(count).fill(null));
+  const memoryOf = (own: number, other: number) => ({
+    outgoing: rings[own]?.[other] as SharedArrayBuffer,
+    incoming: rings[other]?.[own] as SharedArrayBuffer,
+    ends: ends[other] as SharedArrayBuffer,
+  });
   ways.forEach((own, i) => {
     for (let j = i + 1; j < count; j++) {
-      const [near, far] = connectTwo(told[i] as SharedArrayBuffer, told[j] as SharedArrayBuffer);
-      own[j] = near;
-      (ways[j] as typeof own)[i] = far;
+      const [calls, wakeUps] = [new MessageChannel(), new MessageChannel()];
+      own[j] = { port: calls.port1, ringPort: wakeUps.port1, ...memoryOf(i, j) };
+      const other = ways[j] as typeof own;
+      other[i] = { port: calls.port2, ringPort: wakeUps.port2, ...memoryOf(j, i) };
     }
   });
   return ways;
-}
-
-function connectTwo(
-  nearEnds: SharedArrayBuffer,
-  farEnds: SharedArrayBuffer,
-): readonly [ReactorWay, ReactorWay] {
-  const [calls, rings] = [new MessageChannel(), new MessageChannel()];
-  const [there, back] = [ringBuffer(RING_BYTES), ringBuffer(RING_BYTES)];
-  return [
-    { port: calls.port1, ringPort: rings.port1, outgoing: there, incoming: back, ends: farEnds },
-    { port: calls.port2, ringPort: rings.port2, outgoing: back, incoming: there, ends: nearEnds },
-  ];
 }

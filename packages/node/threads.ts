@@ -17,7 +17,7 @@ import {
 } from "@odradek/network";
 import type { MainCalls, NodeThreads } from "./parts.ts";
 import type { HostPackage, Hosts, Start } from "./hosts.ts";
-import { connectReactors } from "./reactor_ways.ts";
+import { connectReactors, type ReactorRings } from "./reactor_ways.ts";
 
 type Shared = Pick<ReactorThreadOptions, "progress" | "brokerEpoch" | "bounds" | "compactionShare">;
 /** The options in which the reactors differ. */
@@ -27,6 +27,7 @@ export interface ThreadsOptions {
   readonly hosts: Hosts;
   /** The number of reactors; 0: the node is no broker. */
   readonly reactors: number;
+  readonly rings: ReactorRings;
   readonly quorum: Omit<
     QuorumThreadOptions,
     "local" | "followers" | "fed" | "logging" | "counters"
@@ -63,7 +64,7 @@ export function startThreads(options: ThreadsOptions): Threads {
   const ways = Array.from({ length }, () => new MessageChannel());
   const feeds = Array.from({ length }, () => new MessageChannel());
   const ends = Array.from({ length: count }, () => endsMemory());
-  const links = connectReactors(ends);
+  const links = connectReactors(ends, options.rings);
   const fed = new SharedArrayBuffer(8);
   const workers = new Workers(options);
   const local = ways.map(({ port2 }) => port2);

@@ -6,7 +6,7 @@ import { DirectoryOperations } from "@odradek/log/watch/directory_operations";
 import type { DiskWatch } from "@odradek/log/watch/disk_watch";
 import type { NodeParts } from "../parts.ts";
 import { DirectoryProgress } from "./directory_progress.ts";
-import { Watchdog } from "./watchdog.ts";
+import { type ProgressSource, Watchdog } from "./watchdog.ts";
 
 export interface WatchedParts extends NodeParts {
   /** Undefined if the node is only a controller. */
@@ -29,7 +29,7 @@ export function nodeWatchdog(parts: WatchedParts): Watchdog {
     logger,
     timeoutMs: node.config.value("odradek.stall.timeout.ms"),
     standstill,
-    sources: host?.rings ?? [],
+    sources: broker === undefined ? [] : sourcesOf(parts, broker),
     directories,
     isDispensable: (path) =>
       path !== metadata.directory.path && logs.some((log) => log.path !== path && !isOffline(log)),
@@ -44,6 +44,19 @@ export function nodeWatchdog(parts: WatchedParts): Watchdog {
     },
     halted,
   });
+}
+
+function sourcesOf({ progress, host }: NodeParts, broker: Broker): ProgressSource[] {
+  const isApplying = (): boolean => progress.lowest < broker.metadataEndOffset;
+  const rings = (host?.rings ?? []).map((ring) => ({
+    ...ring,
+    // A reactor holds a frame until it has applied the metadata that the sender had.
+    position: () => {
+      const position = ring.position();
+      return position === undefined || !broker.isServing || isApplying() ? undefined : position;
+    },
+  }));
+  return rings;
 }
 
 /** Whether another broker could take over, as far as this one knows. */

@@ -169,7 +169,8 @@ export class Watchdog {
 
   #sourceStall(source: ProgressSource, elapsedMs: number): NodeStall[] {
     const { kind, subject } = source;
-    const position = source.position();
+    // Reactors stop one by one, and leave frames and metadata unread.
+    const position = this.#isShuttingDown ? undefined : source.position();
     const before = this.#positions.get(source);
     if (position === undefined) {
       this.#positions.delete(source);

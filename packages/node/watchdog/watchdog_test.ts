@@ -182,6 +182,13 @@ test("Watchdog ends a shutdown that a hung disk blocks", async () => {
   assert.ok(watchdog.mayBeBlocked);
 });
 
+test("Watchdog lets a long shutdown leave metadata unapplied", async () => {
+  const { clock, watchdog, halts, until } = await bench({ diskMs: 0, position: 7 });
+  void watchdog.watchShutdown(() => sleep(clock, 60_000));
+  await until(61);
+  assert.equal(halts, []);
+});
+
 test("parseDeviceActivity adds writes, discards and flushes, and ignores empty statistics", () => {
   const text = "   7 0 0 0   20 0 0 0 1 0 0 300 0 0 0 4000 0\n";
   assert.equal(parseDeviceActivity(text), { reads: 7, writes: 4320 });

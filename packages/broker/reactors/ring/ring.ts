@@ -10,6 +10,7 @@
 //   FREED    reader   below it is room again, and the reader touches it no more
 //   ASLEEP   reader   1: it looks no more until it gets a message. Who swaps it for 0 sends that
 //   STUCK    writer   1: it waits for room. Who swaps it for 0 sends a message
+//   BACKLOG  writer   1: it has frames that are not in the ring yet. Only the watchdog reads it
 //   room     writer   of a frame; negated by the reader, who has given the frame back
 //   length   writer   of a frame's content; or GAP, or BESIDE: the content comes by a message
 //
@@ -29,6 +30,7 @@ const WRITTEN = 0;
 const FREED = 32;
 const ASLEEP = 64;
 const STUCK = 96;
+const BACKLOG = 97;
 /** The first position. It never changes, so either side may be constructed at any time. */
 const START = 127;
 /** Before the first frame. */
@@ -61,6 +63,19 @@ export function ringBuffer(bytes: number, start = 2 ** 31 - bytes): SharedArrayB
 /** The longest frame that surely finds room in a ring of which nothing is held. */
 export function frameBytesMax(buffer: SharedArrayBuffer): number {
   return (buffer.byteLength - RING_HEAD_BYTES) / 4 - FRAME_HEAD_BYTES;
+}
+
+/**
+ * For any thread: a number that changes whenever the reader releases a frame. Undefined if no frame
+ * is in the ring or waits for it.
+ */
+export function ringProgress(buffer: SharedArrayBuffer): () => number | undefined {
+  const words = new Int32Array(buffer);
+  return () => {
+    const freed = Atomics.load(words, FREED);
+    const isIdle = Atomics.load(words, WRITTEN) === freed && Atomics.load(words, BACKLOG) === 0;
+    return isIdle ? undefined : freed;
+  };
 }
 
 export class RingWriter {
@@ -126,6 +141,10 @@ export class RingWriter {
     if (!this.#isInFlight(end)) return true;
     this.#freed = this.#words.load(FREED);
     return !this.#isInFlight(end);
+  }
+
+  setBacklog(hasBacklog: boolean): void {
+    this.#words.set(BACKLOG, hasBacklog ? 1 : 0);
   }
 
   /** From now on the reader sends a message once it has given something back. Look again then. */

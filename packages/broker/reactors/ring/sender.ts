@@ -92,6 +92,7 @@ export class FrameSender implements FrameOutput {
       // Room that came before is not told any more.
       count = this.#sendFrom(count);
     }
+    this.#ring.setBacklog(count < this.#waiting.length);
     if (count === 0) return;
     this.#waiting = this.#waiting.slice(count);
     this.#wake();
@@ -101,6 +102,7 @@ export class FrameSender implements FrameOutput {
   clear(): void {
     this.#waiting = [];
     this.#waitingBytes = 0;
+    this.#ring.setBacklog(false);
   }
 
   /** Returns the first one that has to wait on. */

@@ -3,7 +3,7 @@
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { FrameReceiver } from "./receiver.ts";
-import { frameBytesMax, ringBuffer } from "./ring.ts";
+import { frameBytesMax, ringBuffer, ringProgress } from "./ring.ts";
 import { FrameSender } from "./sender.ts";
 import { AtomicWords } from "./shared_words.ts";
 
@@ -59,6 +59,28 @@ test("FrameSender holds back large frames until the earlier ones are read", () =
     receiver.read();
     assert.is(received.length, count);
   }
+});
+
+test("ringProgress shows frames that are unread or wait for the ring, and nothing else", () => {
+  const buffer = ringBuffer(RING_BYTES);
+  const memory = { buffer, words: new AtomicWords(buffer) };
+  const progress = ringProgress(buffer);
+  // The reader's wake-up message is lost.
+  const receiver = new FrameReceiver(memory, { post: () => undefined, take: () => undefined });
+  const sender = new FrameSender(memory, (message) => message === 0 || receiver.bring(message));
+  assert.is(progress(), undefined);
+  for (const bytes of [LARGE, LARGE]) {
+    sender.begin(4 + bytes.length).bytes(bytes);
+    sender.end();
+  }
+  const unread = progress();
+  receiver.read();
+  assert.type(unread, "number");
+  assert.type(progress(), "number");
+  assert.is.not(progress(), unread);
+  sender.sendWaiting();
+  receiver.read();
+  assert.is(progress(), undefined);
 });
 
 test.run();
