@@ -127,6 +127,7 @@ export class ClosedSegment {
         isPatched =
           file.size === this.sizeBytes && (await applyPatches(file, patches, { isCompacted }));
       } finally {
+        this.#segment.dropCachedBytes();
         await file.close();
       }
     });

@@ -105,6 +105,16 @@ test("a flipped bit in any byte is found, and a patch restores the file", async 
   }
 });
 
+test("reads return the patched bytes, not a cached copy of the damaged ones", async () => {
+  const { house, log, segment, bytesOf, verify } = await filled();
+  const original = bytesOf("log").slice();
+  const read = () => house.read(log, segment().baseOffset, { bytesMax: 200 });
+  flip(bytesOf("log"), 70);
+  assert.not.equal(await read(), original.slice(0, 200));
+  await house.settle(segment().patch(patchesFrom(original, rangesOf(await verify()))));
+  assert.equal(await read(), original.slice(0, 200));
+});
+
 test("separate damage gives separate ranges, also behind a zeroed header", async () => {
   const { bytesOf, verify } = await filled();
   bytesOf("log").fill(0, 0, 150);

@@ -165,12 +165,17 @@ export class Segment extends SegmentParts {
     await this.transactions.truncate(offset);
     if (position === undefined) return;
     await this.file.truncate(position);
-    this.#chunks?.clear();
+    this.dropCachedBytes();
     await this.offsetIndex.truncate(offset);
     await this.timeIndex.truncate(offset);
     this.#firstTimestamp = undefined;
     this.#largestMs = undefined;
     await this.resume();
+  }
+
+  /** Must be called after bytes of the `.log` file were truncated or overwritten. */
+  dropCachedBytes(): void {
+    this.#chunks?.clear();
   }
 
   private get chunks(): Chunks {
