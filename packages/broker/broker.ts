@@ -29,6 +29,8 @@ import { Attention } from "./attention.ts";
 import { type CheckpointEntry, CheckpointFiles } from "./checkpoint_files.ts";
 import { FailedDirectories } from "./failed_directories.ts";
 import { renewCopyMarks } from "./identity/copy_marks.ts";
+import { duplicatesOf, rejectDuplicates } from "./identity/duplicates.ts";
+import { rejectTieredReplicas, tieredReplicas } from "./identity/tiered_topics.ts";
 import { IncarnationMarks } from "./incarnation_marks.ts";
 import { Lifecycle, type LifecycleOptions } from "./lifecycle.ts";
 import { MetadataFeed } from "./metadata_feed.ts";
@@ -99,6 +101,7 @@ export class Broker {
   #unreadBytes = 0;
   #quorumEpoch = -1;
   #isServing = false;
+  #hasCheckedReplicas = false;
   /** Checkpoints were written since the copy marks were renewed. */
   #hasChangedFiles = false;
 
@@ -122,6 +125,7 @@ export class Broker {
         options.registered(brokerEpoch);
         await this.#marks.write(brokerEpoch);
       },
+      appliedEndOffset: () => this.#checkedEndOffset(),
       offlineDirectoryIds: () => failed.ids(),
       cordonedDirectoryIds: () => {
         const image = this.#feed.newest;
@@ -244,6 +248,23 @@ export class Broker {
     logger.debug("All logs are closed");
   }
 
+  /**
+   * The applied metadata offset for heartbeats. It lets the controller unfence this broker only
+   * after its replicas were checked against the metadata. Throws Fault if it must not start.
+   */
+  #checkedEndOffset(): number {
+    const { appliedEndOffset, directories, nodeId, incarnationId } = this.#options;
+    if (this.#hasCheckedReplicas) return appliedEndOffset();
+    const { image } = this;
+    if (image.brokers.get(nodeId)?.incarnationId !== incarnationId) {
+      return Math.min(appliedEndOffset(), image.endOffset);
+    }
+    rejectTieredReplicas(tieredReplicas(image, nodeId), nodeId);
+    rejectDuplicates(directories, image, nodeId);
+    this.#hasCheckedReplicas = true;
+    return appliedEndOffset();
+  }
+
   /** Every reactor has what this thread has seen of the metadata, the unfencing included. */
   async #caughtUp(): Promise<void> {
     const { appliedEndOffset, clock, nodeId, incarnationId } = this.#options;
@@ -257,13 +278,17 @@ export class Broker {
   }
 
   /** Replicas that the metadata does not give to this broker are put aside, never served. */
-  async #moveStrays({ path, replicas }: LogDirectory): Promise<void> {
-    const { files, random, nodeId, logger } = this.#options;
-    for (const name of replicas) {
+  async #moveStrays(directory: LogDirectory): Promise<void> {
+    const { directories, files, random, nodeId, logger } = this.#options;
+    const { path, replicas } = directory;
+    const outdated = duplicatesOf(directories, this.image, nodeId)
+      .filter((one) => one.current.length === 1 && one.outdated.includes(directory))
+      .map(({ name }) => name);
+    for (const name of new Set([...replicas, ...outdated])) {
       const replica = parsePartitionDirectory(name);
       const topic = replica && topicNamed(this.image, replica.topic);
       const partition = topic?.partitions[replica?.partition ?? -1];
-      if (partition?.replicas.includes(nodeId)) continue;
+      if (partition?.replicas.includes(nodeId) && !outdated.includes(name)) continue;
       const hex = Buffer.from(random.bytes(16)).toString("hex");
       const stray = doomedDirectoryName(name, { hex, fate: "stray" });
       logger.warn(`${path}/${name} does not belong to this broker: moved to ${stray}`);

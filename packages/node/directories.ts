@@ -1,8 +1,9 @@
 // Prepares the log directories at a start: locks and formats them, and reads whether the last stop
 // was clean.
 
-import { Fault, type FileLock, type Files, METADATA_TOPIC } from "@odradek/base";
-import { type LogDirectory, online } from "@odradek/broker";
+import { Fault, type FileLock, type Files, METADATA_TOPIC, type Uuid } from "@odradek/base";
+import { online } from "@odradek/broker";
+import type { FoundDirectory } from "@odradek/broker/identity/found_directory";
 import {
   type CleanShutdown,
   type LastIncarnation,
@@ -14,12 +15,13 @@ import {
   readClosedLogs,
   readCopyMark,
   readIdentity,
+  readTopicId,
   takeCleanShutdown,
 } from "@odradek/log/directories/mod";
 import type { FormattedDirectory } from "./formatting/format.ts";
 
 export interface OpenedDirectories {
-  readonly logs: readonly LogDirectory[];
+  readonly logs: readonly FoundDirectory[];
   /** The directory of the metadata log. */
   readonly metadata: {
     readonly directory: FormattedDirectory;
@@ -116,7 +118,7 @@ export async function openDirectories(
   formatted: readonly FormattedDirectory[],
   { logDirs, metadataLogDir }: DirectoriesOfNode,
 ): Promise<OpenedDirectories> {
-  const logs: LogDirectory[] = [];
+  const logs: FoundDirectory[] = [];
   let metadata: OpenedDirectories["metadata"] | undefined;
   const epochs = new Set<number>();
   for (const directory of formatted) {
@@ -129,12 +131,32 @@ export async function openDirectories(
     const closedLogs = await readClosedLogs(files, path, { brokerEpoch, wasClean });
     const replicas = await replicasIn(files, path);
     const copy = isCopy ? { brokerEpoch } : undefined;
-    logs.push({ path, id, wasClean, copy, checkpoints, closedLogs, offline: online(), replicas });
+    const lastRun = { wasClean, copy, hasAllWrites: wasClean || brokerEpoch >= 0 };
+    logs.push({ path, id, ...lastRun, checkpoints, closedLogs, offline: online(), replicas });
   }
   if (metadata === undefined) throw new Fault("configuration", "There is no metadata.log.dir");
   // A new or replaced directory lacks records.
   const [previousBrokerEpoch = -1, ...others] = epochs;
-  return { logs, metadata, previousBrokerEpoch: others.length > 0 ? -1 : previousBrokerEpoch };
+  return {
+    logs: await Promise.all(logs.map((log) => withDuplicates(files, log, logs))),
+    metadata,
+    previousBrokerEpoch: others.length > 0 ? -1 : previousBrokerEpoch,
+  };
+}
+
+/** Adds the topic ids of the replicas whose names also exist in another log directory. */
+async function withDuplicates(
+  files: Files,
+  log: FoundDirectory,
+  all: readonly FoundDirectory[],
+): Promise<FoundDirectory> {
+  const duplicates = new Map<string, Uuid | undefined>();
+  for (const name of log.replicas) {
+    if (!all.some((other) => other !== log && other.replicas.has(name))) continue;
+    const topicId = await readTopicId(files, `${log.path}/${name}`);
+    duplicates.set(name, topicId === "none" ? undefined : topicId);
+  }
+  return { ...log, duplicates };
 }
 
 interface LastRun extends LastIncarnation {

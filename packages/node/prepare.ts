@@ -1,8 +1,8 @@
 // Checks and prepares everything that a node needs before its threads start.
 
-import { type Files, randomUuid, type Uuid } from "@odradek/base";
+import { Fault, type Files, randomUuid, type Uuid } from "@odradek/base";
 import { unusableDirectory } from "@odradek/broker";
-import { readIdentity } from "@odradek/log/directories/mod";
+import { mayBeFromKafka, readIdentity } from "@odradek/log/directories/mod";
 import { type WatchedDirectory, watchedDirectory } from "@odradek/log/watch/directory_operations";
 import { ConnectionLimitsReader, type NodeConfig } from "@odradek/metadata/configs/mod";
 import type { Logger } from "@odradek/network";
@@ -49,6 +49,7 @@ export async function prepare(
   { ports, reactors, logger, first: given, locked }: PrepareOptions,
 ): Promise<Prepared> {
   const { clock, files, random, transport } = ports;
+  if (node.roles.broker) await checkKafkaDirectories(node, files);
   const usable = await usableOf(node, files, logger);
   if (locked !== undefined && await isFormattedFor(node, files)) locked();
   await checkHosts(node, ports);
@@ -94,6 +95,22 @@ export async function prepare(
   const watched = [...paths].map((path) => watchedDirectory(path, reactors));
   const all = { ...opened, logs, previousBrokerEpoch };
   return { clusterId, incarnationId, places, opened: all, watched };
+}
+
+/** Throws Fault "configuration" if Kafka has left replicas of tiered topics. */
+async function checkKafkaDirectories(node: NodeConfig, files: Files): Promise<void> {
+  const isFromKafka = (path: string): boolean => {
+    try {
+      return mayBeFromKafka(files, path);
+    } catch (error) {
+      // `lockUsable` reports the directory.
+      if (error instanceof Fault) return false;
+      throw error;
+    }
+  };
+  if (!node.logDirs.some(isFromKafka)) return;
+  const { checkTieredReplicas } = await import("./formatting/tiered_replicas.ts");
+  await checkTieredReplicas(node, files);
 }
 
 /** Whether the directory of the metadata log is that of this node, and not another one's. */

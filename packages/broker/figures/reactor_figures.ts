@@ -2,6 +2,7 @@
 // each, a slice of them at a time, so that nobody who is served waits for it.
 
 import type { Clock, Uuid } from "@odradek/base";
+import type { GuardTotals } from "../identity/replica_guard.ts";
 import type { Partition } from "../partitions/partition.ts";
 import type { GroupFigures } from "./group_figures.ts";
 import type { TransactionCounts, TransactionFigures } from "./transaction_figures.ts";
@@ -26,7 +27,7 @@ export type FigureName = (typeof FIGURES)[number];
 export interface Totals extends PartitionTotals, TransactionCounts, TransactionFigures {}
 
 /** Figures of all partitions of a reactor together. */
-export interface PartitionTotals {
+export interface PartitionTotals extends GuardTotals {
   readonly inSyncShrinks: number;
   readonly inSyncExpands: number;
   readonly failedInSyncChanges: number;

@@ -7,8 +7,10 @@ import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
 import { NodeBounds, type NodeRoute } from "@odradek/network";
 import type { ControllerLink } from "../controller_link.ts";
 import type { PartitionTotals } from "../figures/reactor_figures.ts";
+import { ReplicaGuard } from "../identity/replica_guard.ts";
 import { LogDirectories } from "../partitions/log_directories.ts";
 import { OwnPartitions } from "../partitions/serving/own_partitions.ts";
+import type { Partition } from "../partitions/partition.ts";
 import { Partitions } from "../partitions/partitions.ts";
 import type { PartitionFollower } from "../partitions/partitions_options.ts";
 import type { TransactionEntryOptions } from "../partitions/serving/transaction_entry.ts";
@@ -42,6 +44,7 @@ export class DataPlane {
   readonly #replication: Replication;
   readonly #assignments: DirectoryAssignments;
   readonly #upkeep: Upkeep;
+  readonly #guard: ReplicaGuard;
 
   constructor(options: DataPlaneOptions) {
     this.#options = options;
@@ -54,6 +57,7 @@ export class DataPlane {
     const { compactionShare, brokerEpoch, board } = shared;
     const warn: Warn = (message, error) => diagnostics.logger.error({ err: error }, message);
     const { nodeId } = broker.node;
+    this.#guard = this.#makeGuard();
     this.#replication = this.#replicate(warn);
     this.#assignments = new DirectoryAssignments({ nodeId, brokerEpoch, controller, clock });
     this.partitions = this.#makePartitions(warn);
@@ -63,6 +67,32 @@ export class DataPlane {
     const { transactions } = options;
     const more = { throttle, gathering, transactions, board };
     this.service = new OwnPartitions(partitions, { clock, ...more });
+  }
+
+  #makeGuard(): ReplicaGuard {
+    const { reactor, config, owns } = this.#options;
+    const { node, directories } = reactor.broker;
+    return new ReplicaGuard({
+      nodeId: node.nodeId,
+      directories,
+      config,
+      owns,
+      files: reactor.ports.files,
+      clock: reactor.ports.clock,
+      logger: reactor.diagnostics.logger,
+      partition: ({ topicId, partition }) => this.partitions.get(topicId, partition),
+      leave: (partition) => {
+        partition.leave();
+        this.#follow(partition);
+      },
+      assign: (replica, directoryId) => this.#assignments.add(replica, directoryId),
+      assigned: () => this.#assignments.settled(),
+    });
+  }
+
+  #follow(partition: Partition): void {
+    this.#options.follower.follow(partition);
+    this.#replication.follow(partition);
   }
 
   #replicate(warn: Warn): Replication {
@@ -86,13 +116,14 @@ export class DataPlane {
       partitions: () => this.partitions.all(),
       partition: ({ topicId, partition }) => this.partitions.get(topicId, partition),
       failed: (partition, fault) => this.partitions.failed(partition, fault),
+      watch: this.#guard,
       warn,
       tell: (line) => reactor.diagnostics.logger.info(line),
     });
   }
 
   #makePartitions(warn: Warn): Partitions {
-    const { reactor, config, owns, follower } = this.#options;
+    const { reactor, config } = this.#options;
     const {
       broker: { node, directories },
       ports,
@@ -107,7 +138,7 @@ export class DataPlane {
         nodeId: node.nodeId,
         config,
         fsync: node.fsync,
-        owns,
+        owns: (topicId, partition) => this.#guard.serves(topicId, partition),
         directories: new LogDirectories(directories),
         context: { files, clock, jobs, note: tell },
         random,
@@ -118,14 +149,9 @@ export class DataPlane {
         },
         forget: main.forget,
         drops: shared.drops,
-        follower: {
-          follow: (partition) => {
-            follower.follow(partition);
-            this.#replication.follow(partition);
-          },
-        },
+        follower: { follow: (partition) => this.#follow(partition) },
         cluster: this.#replication.cluster,
-        placed: (partition, directoryId) => this.#assignments.add(partition, directoryId),
+        placed: (partition, directoryId) => this.#guard.placed(partition, directoryId),
       },
       EMPTY_IMAGE,
     );
@@ -134,7 +160,7 @@ export class DataPlane {
   /** After the settings of the same image have become the newest. */
   async apply(image: ClusterImage): Promise<void> {
     this.#upkeep.configured();
-    await this.partitions.apply(image);
+    await this.#guard.apply(image, () => this.partitions.apply(image));
   }
 
   /** For metrics. */
@@ -148,6 +174,7 @@ export class DataPlane {
       leadershipsBegun: this.partitions.leadershipsBegun,
       offlineReplicas: this.partitions.offline.count,
       replicaWithdrawals: this.partitions.offline.withdrawals,
+      ...this.#guard.totals(),
       waitingFetches: fetches,
       waitingProduces: produces,
       waitingDeletes: deletes,
@@ -157,6 +184,7 @@ export class DataPlane {
   /** Closes the logs in order. */
   async stop(): Promise<void> {
     this.partitions.offline.stop();
+    await this.#guard.stop();
     await this.#upkeep.stop();
     this.#assignments.stop();
     await this.#replication.stop();

@@ -44,6 +44,7 @@ export class DirectoryAssignments {
   readonly #waiting = new Map<string, Placed>();
   readonly #stopping = new AbortController();
   #isAsking = false;
+  #asking: Promise<void> = Promise.resolve();
 
   constructor(options: DirectoryAssignmentsOptions) {
     this.#options = options;
@@ -51,7 +52,12 @@ export class DirectoryAssignments {
 
   add({ topicId, partition }: PartitionRef, directoryId: Uuid): void {
     this.#waiting.set(idKeyOf({ topicId, partition }), { topicId, partition, directoryId });
-    if (!this.#isAsking) void this.#tellAll();
+    if (!this.#isAsking) this.#asking = this.#tellAll();
+  }
+
+  /** Resolves when the controller has accepted everything that was added, or at a stop. */
+  settled(): Promise<void> {
+    return this.#asking;
   }
 
   stop(): void {

@@ -19,13 +19,14 @@ import {
   type LeaderOptions,
   type PartitionAnswer,
 } from "./leader.ts";
-import { carryOutAnswer, isNear } from "./partition_answers.ts";
+import { carryOutAnswer, type FollowerWatch, isNear } from "./partition_answers.ts";
 import type { Throttle } from "./throttle.ts";
 
 export interface ReplicaFetcherOptions extends LeaderOptions {
   readonly leader: NodeId;
   /** Returns where the leader listens for other brokers, according to the metadata. */
   readonly address: () => Address | undefined;
+  readonly watch?: FollowerWatch | undefined;
   /** Limits how much this broker fetches. */
   readonly throttle: Throttle;
   /** Called when a disk of this broker has failed. */
@@ -196,7 +197,7 @@ export class ReplicaFetcher {
     const failed = (error: unknown): void => this.#failed(followed, error);
     this.#options.throttle.moved(partition, answer.records?.length ?? 0);
     try {
-      const carriedOut = carryOutAnswer(leader, followed, answer);
+      const carriedOut = carryOutAnswer(followed, answer, { leader, watch: this.#options.watch });
       if (carriedOut !== undefined) return carriedOut.then(taken).catch(failed);
       taken();
     } catch (error) {

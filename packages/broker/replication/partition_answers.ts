@@ -12,33 +12,60 @@ import { EARLIEST, LATEST, type LeaderLink, type PartitionAnswer } from "./leade
 const NEAR_BYTES = 512 * 1024;
 const NO_RECORDS = new Uint8Array(0);
 
+/** Observes what leaders' responses mean for the completeness of replicas. */
+export interface FollowerWatch {
+  /** The leader agrees with the replica's log so far. */
+  fetched(partition: Partition, leaderHighWatermark: number): void;
+  /** The log now ends below `highWatermark`, which it had before: committed records are gone. */
+  truncated(partition: Partition, highWatermark: number): void;
+}
+
 /**
  * Returns undefined if there is nothing to wait for. Throws or rejects with the leader's Refusal,
  * or with a Fault if the records are damaged or the disk fails.
  */
 export function carryOutAnswer(
-  leader: LeaderLink,
   followed: Followed,
   answer: PartitionAnswer,
+  { leader, watch }: { readonly leader: LeaderLink; readonly watch: FollowerWatch | undefined },
 ): Promise<void> | undefined {
   const { partition, leaderEpoch, fetchOffset = 0 } = followed;
   const error = errorName(answer.errorCode);
-  if (error === "OFFSET_OUT_OF_RANGE") return comeWithin(leader, followed);
+  if (error === "OFFSET_OUT_OF_RANGE") {
+    return watched(partition, watch, () => comeWithin(leader, followed));
+  }
   if (error !== "NONE") throw new Refusal(error);
   const {
     divergingEpoch: { epoch, endOffset },
     records,
   } = answer;
   if (endOffset >= 0n) {
-    return cutDiverging(partition, leaderEpoch, { epoch, endOffset: Number(endOffset) });
+    const end = { epoch, endOffset: Number(endOffset) };
+    return watched(partition, watch, () => cutDiverging(partition, leaderEpoch, end));
   }
+  const highWatermark = Number(answer.highWatermark);
+  watch?.fetched(partition, highWatermark);
   return takeFetched(partition, {
     fetchOffset,
     leaderEpoch,
     records: records ?? NO_RECORDS,
-    highWatermark: Number(answer.highWatermark),
+    highWatermark,
     logStartOffset: Number(answer.logStartOffset),
   });
+}
+
+/** Runs a truncation, and reports it if it removes committed records. */
+async function watched(
+  partition: Partition,
+  watch: FollowerWatch | undefined,
+  truncate: () => Promise<void>,
+): Promise<void> {
+  const { highWatermark } = partition;
+  try {
+    await truncate();
+  } finally {
+    if (partition.log.endOffset < highWatermark) watch?.truncated(partition, highWatermark);
+  }
 }
 
 /** Truncates a log that ends after the leader's. Empties one that ends before that starts. */

@@ -11,6 +11,7 @@ import type { ReplicaCluster } from "../partitions/replica/replica_cluster.ts";
 import { ReplicaFetcher } from "./fetcher.ts";
 import { InSyncChanges, type InSyncChangesOptions } from "./in_sync_changes.ts";
 import type { LeaderOptions } from "./leader.ts";
+import type { FollowerWatch } from "./partition_answers.ts";
 import { Throttle } from "./throttle.ts";
 
 export interface ReplicationOptions extends LeaderOptions, InSyncChangesOptions {
@@ -23,6 +24,7 @@ export interface ReplicationOptions extends LeaderOptions, InSyncChangesOptions 
   readonly broker: (id: NodeId) => BrokerImage | undefined;
   readonly partitions: () => Iterable<Partition>;
   readonly failed: (partition: Partition, fault: Fault) => void;
+  readonly watch?: FollowerWatch | undefined;
   readonly tell: (line: string) => void;
 }
 

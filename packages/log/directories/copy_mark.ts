@@ -7,7 +7,7 @@
 // The change time is not used: Kubernetes changes it for all files when it applies `fsGroup`.
 
 import type { Files } from "@odradek/base";
-import { readText } from "./checkpoints.ts";
+import { HIGH_WATERMARK_FILE, readText } from "./checkpoints.ts";
 
 const FILE = ".odradek_copy_mark";
 
@@ -31,6 +31,15 @@ export async function readCopyMark(files: Files, path: string): Promise<Director
 /** Whether a directory was copied or restored since a node last ran on it: see `readCopyMark`. */
 export async function isCopiedDirectory(files: Files, path: string): Promise<boolean> {
   return (await readCopyMark(files, path)) !== undefined;
+}
+
+/**
+ * Whether Kafka or an older release may have run on a log directory last. They write checkpoints
+ * and leave the mark as it is.
+ */
+export function mayBeFromKafka(files: Files, path: string): boolean {
+  const markedMs = files.modifiedMs(`${path}/${FILE}`) ?? Number.NEGATIVE_INFINITY;
+  return markedMs < (files.modifiedMs(`${path}/${HIGH_WATERMARK_FILE}`) ?? markedMs);
 }
 
 /**

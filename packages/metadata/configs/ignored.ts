@@ -94,8 +94,8 @@ export const REFUSED: readonly RefusedKey[] = [
     refuses: (text) => text.trim().toLowerCase() === "true",
     reason: "there is no tiered storage",
     remedy:
-      "remove the key (Strimzi: spec.kafka.tieredStorage), and plan the disks for all that " +
-      "retention keeps",
+      "keep brokers that have replicas of tiered topics on Kafka; if no topic has " +
+      "remote.storage.enable=true, remove the key (Strimzi: spec.kafka.tieredStorage)",
   },
   {
     name: "create.topic.policy.class.name",

@@ -63,8 +63,8 @@ const REFUSED: readonly (readonly [Record<string, string>, string])[] = [
   [
     { "remote.log.storage.system.enable": "true" },
     'Cannot use remote.log.storage.system.enable="true" (given): there is no tiered storage; ' +
-      "remove the key (Strimzi: spec.kafka.tieredStorage), and plan the disks for all that " +
-      "retention keeps",
+      "keep brokers that have replicas of tiered topics on Kafka; if no topic has " +
+      "remote.storage.enable=true, remove the key (Strimzi: spec.kafka.tieredStorage)",
   ],
   [
     { "listener.name.inside.oauthbearer.sasl.oauthbearer.jwt.validator.class": "a.B" },

@@ -27,6 +27,7 @@ import { quotaFamilies } from "./families/quotas.ts";
 import { requestCounts, requestFamilies } from "./families/requests.ts";
 import { stallFamilies } from "./families/stalls.ts";
 import { diskFamilies, syncFamilies } from "./families/syncs.ts";
+import { lossFamilies } from "./families/losses.ts";
 import { type DirectoryView, directoryFamilies, trafficFamilies } from "./families/traffic.ts";
 import { transactionFamilies } from "./families/transactions.ts";
 import type { Family } from "./family.ts";
@@ -246,6 +247,7 @@ export class NodeMetrics {
         nowMs: systemClock.now(),
       }),
       ...trafficFamilies(hosted, figures),
+      ...lossFamilies(figures),
       ...directoryFamilies(disks),
       ...groupFamilies(groups, { withLags }),
     ];

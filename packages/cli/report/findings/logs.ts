@@ -39,7 +39,7 @@ export const strayLogs: Rule = ({ nodes }) =>
             sinceMs: null,
             remedy:
               "if topics are missing, the controllers have lost their disks: stop all nodes, and " +
-              "restore a controller's disk from a backup; else remove these directories",
+              "restore all of them from one backup; else remove these directories",
             files: [`nodes/${id}/storage/directories.json`],
           },
         ],

@@ -10,6 +10,7 @@ import { hangingTransactions, overdueTransactions, stuckGroups } from "./groups.
 import { pods, resources } from "./platforms/kubernetes.ts";
 import { refusedLogins } from "./logins.ts";
 import { damagedLogs, lastReplicas, strayLogs } from "./logs.ts";
+import { incompleteReplicas, truncatedReplicas, withheldReplicas } from "./lost_records.ts";
 import { clocks, disks, limits } from "./machines.ts";
 import { offline, underMinIsr, underReplicated } from "./partitions.ts";
 import { quorum, unreachable } from "./reach.ts";
@@ -27,6 +28,9 @@ export const RULES: Readonly<Record<string, Rule>> = {
   resources,
   disks,
   damagedLogs,
+  truncatedReplicas,
+  withheldReplicas,
+  incompleteReplicas,
   offline,
   underMinIsr,
   hangingTransactions,

@@ -32,6 +32,7 @@ const logged = (msg: string, agoMs: number) => ({
   msg,
   count: 1,
 });
+const ofReplica = (text: string) => logged(`Replica ${text}`, 5);
 const lostVoter = (id: number, agoMs: number) =>
   logged(`Node ${id} has another directory than the one that votes under this number`, agoMs);
 
@@ -199,6 +200,21 @@ const CASES: readonly (readonly [rule: string, Partial<ReportFacts>, expected: R
       ]),
     },
     /^node 2: 1 log \(t-0\) damaged; the first: torn restart it/,
+  ],
+  [
+    "truncatedReplicas",
+    { logged: [logged("Replica t-0 was truncated to offset 3, below its high watermark 9", 5)] },
+    /node 3.*committed records were truncated from 1 replica \(t-0\)/,
+  ],
+  [
+    "incompleteReplicas",
+    { logged: ["t-0 starts empty: ", "t-1 starts shortened: "].map(ofReplica) },
+    /2 replicas \(t-0, t-1\) started empty or shortened/,
+  ],
+  [
+    "withheldReplicas",
+    { logged: ["t-0 is withheld", "t-1 is withheld", "t-0 is no longer withheld"].map(ofReplica) },
+    /1 replica \(t-1\) may lack records/,
   ],
   [
     "strayLogs",

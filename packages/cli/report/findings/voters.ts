@@ -48,9 +48,9 @@ export const lostVoters: Rule = (facts) => {
 };
 
 const REMEDY_MOST =
-  "bring back the old volumes, or backups of them, until most voters have theirs; without them " +
-  "nothing makes a controller lead again: copy the records, as far as they can be read, to a new " +
-  "cluster (docs/recovery.md)";
+  "bring back the old volumes until most voters have theirs; without them, restore all nodes " +
+  "from one backup, never a single node, or copy the records, as far as they can be read, to a " +
+  "new cluster (docs/recovery.md)";
 
 const REMEDY_FEW =
   "start the other controllers: once one of them leads, who lost its directory joins again";

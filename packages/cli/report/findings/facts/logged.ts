@@ -39,7 +39,11 @@ export interface LoggedLine {
   readonly bound?: string;
 }
 
-const KEPT = [LOST_VOTER, REFUSED_LOGIN, DENIED];
+export const TRUNCATED = /^Replica (\S+) was truncated to offset \d+, below its high watermark/;
+export const STARTED_INCOMPLETE = /^Replica (\S+) starts (?:empty|shortened): /;
+export const WITHHELD = /^Replica (\S+) is (no longer )?withheld/;
+
+const KEPT = [LOST_VOTER, REFUSED_LOGIN, DENIED, TRUNCATED, STARTED_INCOMPLETE, WITHHELD];
 const LOGS = /^(nodes\/.*\/log\/current\.log|(reports|docker)\/logs\/.*\.log)$/;
 const LEFT_OUT = / \(and (\d+) more since the last such line\)$/;
 

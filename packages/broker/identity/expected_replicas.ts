@@ -1,0 +1,86 @@
+// Finds out at a start which replicas lack records that they had. The checkpoints of all log
+// directories and the directory in the metadata tell what to expect before the logs are opened.
+
+import { type NodeId, type PartitionRef, type Uuid, ZERO_UUID } from "@odradek/base";
+import { offsetsKey, partitionDirectoryName } from "@odradek/log/directories/mod";
+import type { PartitionImage, TopicImage } from "@odradek/metadata";
+import { isOffline } from "../partitions/log_directories.ts";
+import type { FoundDirectory } from "./found_directory.ts";
+
+export interface NamedReplica extends PartitionRef {
+  readonly topic: string;
+}
+
+export interface ExpectedReplica extends NamedReplica {
+  /** The checkpointed high watermark; 0 if there is none. */
+  readonly highWatermark: number;
+  /** A power loss cannot explain a log that ends below this offset. */
+  readonly durableOffset: number;
+  /** Why the replica starts empty, if it does although it existed. */
+  readonly absence: string | undefined;
+  /** Why a replica that exists may be outdated, whatever its checkpoints say. */
+  readonly doubt: string | undefined;
+}
+
+/** KIP-858: the directory of a replica that predates directory ids. */
+const MIGRATING = "AAAAAAAAAAAAAAAAAAAAAg";
+
+export interface FoundAtStart {
+  readonly nodeId: NodeId;
+  readonly directories: readonly FoundDirectory[];
+}
+
+/** Undefined if nothing is expected of the replica, or it cannot be opened anyway. */
+export function expectedReplica(
+  { id: topicId, name: topic }: TopicImage,
+  image: PartitionImage,
+  { nodeId, directories }: FoundAtStart,
+): ExpectedReplica | undefined {
+  const { partition } = image;
+  const name = partitionDirectoryName({ topic, partition });
+  const home = directories.find(({ replicas }) => replicas.has(name));
+  const hasOffline = directories.some(isOffline);
+  if (home === undefined && hasOffline) return undefined;
+  const offsets = checkpointed(offsetsKey(topic, partition), directories);
+  const assigned = image.directories[image.replicas.indexOf(nodeId)];
+  const isAway = isKnown(assigned) && !directories.some(({ id }) => id === assigned);
+  let absence: string | undefined;
+  let doubt: string | undefined;
+  if (home === undefined) {
+    if (isAway) absence = `its log directory ${assigned} was replaced or removed from log.dirs`;
+    else if (offsets.highWatermark > 0) absence = "its directory was removed";
+  } else if (isAway && hasOffline) {
+    doubt = `it was last used in log directory ${assigned}, which is offline`;
+  } else if (isOutdatedCopy(home, image, nodeId)) {
+    doubt = `"${home.path}" was restored from a copy`;
+  }
+  if ((absence ?? doubt) === undefined && offsets.highWatermark === 0) return undefined;
+  return { topic, topicId, partition, ...offsets, absence, doubt };
+}
+
+function isKnown(directory: Uuid | undefined): boolean {
+  return directory !== undefined && directory !== ZERO_UUID && directory !== MIGRATING;
+}
+
+/** All directories count: a replica that was moved by hand left its checkpoints behind. */
+function checkpointed(key: string, directories: readonly FoundDirectory[]) {
+  let [highWatermark, durableOffset] = [0, 0];
+  for (const { checkpoints, hasAllWrites } of directories) {
+    const committed = checkpoints.highWatermarks.get(key) ?? 0;
+    const synced = hasAllWrites ? committed : (checkpoints.recoveryPoints.get(key) ?? 0);
+    highWatermark = Math.max(highWatermark, committed);
+    durableOffset = Math.max(durableOffset, Math.min(committed, synced));
+  }
+  return { highWatermark, durableOffset };
+}
+
+/**
+ * A copy of a stopped node is outdated if the node ran again afterwards. The controller then takes
+ * the registration for an unclean one, which leaves the replica only as the last known leader.
+ */
+function isOutdatedCopy({ copy }: FoundDirectory, image: PartitionImage, nodeId: NodeId): boolean {
+  if (copy === undefined) return false;
+  const { isr, eligibleLeaderReplicas, lastKnownElr } = image;
+  const isTrusted = isr.includes(nodeId) || eligibleLeaderReplicas.includes(nodeId);
+  return copy.brokerEpoch < 0 || (lastKnownElr.includes(nodeId) && !isTrusted);
+}

@@ -1,0 +1,163 @@
+// The replicas of a reactor that may lack records that they had. Applies `withholding.ts` to them
+// on each change of the metadata, and tells the controller.
+
+import {
+  type Clock,
+  Fault,
+  type Files,
+  idKeyOf,
+  type NodeId,
+  type PartitionRef,
+  type Timer,
+  type Uuid,
+} from "@odradek/base";
+import {
+  type ClusterImage,
+  CONFIG_RESOURCE,
+  configKey,
+  EMPTY_IMAGE,
+  hasDirectories,
+  LOST_DIRECTORY,
+} from "@odradek/metadata";
+import { type ResolvedConfig, topicSetting } from "@odradek/metadata/configs/mod";
+import type { Logger } from "@odradek/network";
+import { isOffline, type LogDirectory } from "../partitions/log_directories.ts";
+import type { Partition } from "../partitions/partition.ts";
+import type { NamedReplica } from "./expected_replicas.ts";
+import { changeMarks, type MarkChange } from "./incomplete_marks.ts";
+import { type Withholding, verdictOf } from "./withholding.ts";
+
+export interface IncompleteReplicasOptions {
+  readonly nodeId: NodeId;
+  readonly directories: readonly LogDirectory[];
+  readonly config: () => ResolvedConfig;
+  readonly files: Files;
+  readonly clock: Clock;
+  readonly logger: Pick<Logger, "info" | "warn" | "error">;
+  /** Returns a replica if it is open. */
+  readonly partition: (replica: PartitionRef) => Partition | undefined;
+  /** Tells the controller the log directory of a replica. */
+  readonly assign: (replica: PartitionRef, directoryId: Uuid) => void;
+}
+
+interface Incomplete extends NamedReplica {
+  readonly cause: string;
+  /** Undefined before the first decision. */
+  verdict: Withholding | undefined;
+  /** The log directory that has its mark, if any. */
+  markPath: string | undefined;
+  /** From the last fetch response. */
+  leaderHighWatermark: number;
+}
+
+/** Catching up changes no metadata, so it is checked at this interval. */
+const CHECK_MS = 250;
+
+export class IncompleteReplicas {
+  readonly #options: IncompleteReplicasOptions;
+  readonly #all = new Map<string, Incomplete>();
+  #image = EMPTY_IMAGE;
+  #marking: Promise<void> = Promise.resolve();
+  #timer: Timer | undefined;
+  #isStopped = false;
+
+  constructor(options: IncompleteReplicasOptions) {
+    this.#options = options;
+  }
+
+  get withheldCount(): number {
+    return [...this.#all.values()].filter(({ verdict }) => verdict === "withheld").length;
+  }
+
+  isWithheld(replica: PartitionRef): boolean {
+    return this.#all.size > 0 && this.#all.get(idKeyOf(replica))?.verdict === "withheld";
+  }
+
+  /** Takes effect with the next `follow`. `markPath`: where an earlier run left its mark. */
+  add({ topic, topicId, partition }: NamedReplica, cause: string, markPath?: string): void {
+    const replica = { topic, topicId, partition };
+    if (this.#all.has(idKeyOf(replica))) return;
+    const state = { verdict: undefined, markPath, leaderHighWatermark: Number.POSITIVE_INFINITY };
+    this.#all.set(idKeyOf(replica), { ...replica, cause, ...state });
+  }
+
+  /** Called for each fetch response whose leader agrees with the replica's log. */
+  fetched(replica: PartitionRef, leaderHighWatermark: number): void {
+    const known = this.#all.size > 0 ? this.#all.get(idKeyOf(replica)) : undefined;
+    if (known !== undefined) known.leaderHighWatermark = leaderHighWatermark;
+  }
+
+  /** Resolves when the marks of withheld replicas are on disk. */
+  follow(image: ClusterImage): Promise<void> {
+    this.#image = image;
+    const changes = [...this.#all.values()].flatMap((one) => this.#decide(one));
+    if (changes.length > 0) this.#marking = this.#marking.then(() => this.#mark(changes));
+    if (this.#timer === undefined && !this.#isStopped && this.withheldCount > 0) {
+      this.#timer = this.#options.clock.schedule(CHECK_MS, () => {
+        this.#timer = undefined;
+        void this.follow(this.#image);
+      });
+    }
+    return this.#marking;
+  }
+
+  stop(): Promise<void> {
+    this.#isStopped = true;
+    this.#timer?.cancel();
+    return this.#marking;
+  }
+
+  #decide(replica: Incomplete): MarkChange[] {
+    const { assign, logger, directories, partition } = this.#options;
+    const verdict = this.#verdictOf(replica);
+    const wasWithheld = replica.verdict === "withheld";
+    replica.verdict = verdict;
+    if (verdict === "complete") this.#all.delete(idKeyOf(replica));
+    if (verdict === "withheld" && !wasWithheld) {
+      logger.warn(withheldText(replica));
+      assign(replica, LOST_DIRECTORY);
+    } else if (verdict !== "withheld" && wasWithheld) {
+      logger.info(`Replica ${replica.topic}-${replica.partition} is no longer withheld`);
+      const open = partition(replica);
+      if (open !== undefined) assign(replica, open.directory.id);
+    }
+    const isMarked = verdict === "withheld";
+    if (isMarked === (replica.markPath !== undefined)) return [];
+    const path = replica.markPath ?? directories.find((one) => !isOffline(one))?.path;
+    replica.markPath = isMarked ? path : undefined;
+    return path === undefined ? [] : [{ ...replica, path, isMarked }];
+  }
+
+  #verdictOf(replica: Incomplete): Withholding {
+    const { nodeId, config, partition } = this.#options;
+    const { topics, brokers, configs } = this.#image;
+    const image = topics.get(replica.topicId)?.partitions[replica.partition];
+    if (!image?.replicas.includes(nodeId) || !hasDirectories(this.#image)) return "complete";
+    const overrides = configs.get(configKey(CONFIG_RESOURCE.topic, replica.topic)) ?? new Map();
+    return verdictOf({
+      nodeId,
+      image,
+      brokers,
+      hasCaughtUp: (partition(replica)?.log.endOffset ?? -1) >= replica.leaderHighWatermark,
+      allowsUnclean: topicSetting("unclean.leader.election.enable", overrides, config()),
+    });
+  }
+
+  async #mark(changes: readonly MarkChange[]): Promise<void> {
+    const { files, logger } = this.#options;
+    try {
+      await changeMarks(files, changes);
+    } catch (error) {
+      if (!(error instanceof Fault)) throw error;
+      logger.error({ err: error }, `Cannot record which replicas are withheld: ${error.message}`);
+    }
+  }
+}
+
+function withheldText({ topic, partition, cause }: Incomplete): string {
+  return (
+    `Replica ${topic}-${partition} is withheld from leader elections: ${cause}. If the partition ` +
+    "stays without a leader, start its other replicas, then elect one with " +
+    "`odradek leader-election --election-type unclean`"
+  );
+}

@@ -1,0 +1,152 @@
+// Stands between the metadata and a reactor's partitions, so that a replica that cannot be trusted
+// does no damage: tiered and duplicated ones are never opened, and incomplete ones never lead.
+
+import { idKeyOf, type PartitionRef, type Uuid } from "@odradek/base";
+import {
+  type ClusterImage,
+  EMPTY_IMAGE,
+  hasDirectories,
+  LOST_DIRECTORY,
+  type TopicImage,
+} from "@odradek/metadata";
+import { forgetFound } from "../partitions/log_directories.ts";
+import type { Partition } from "../partitions/partition.ts";
+import type { FollowerWatch } from "../replication/partition_answers.ts";
+import { duplicatesOf, isAmbiguous } from "./duplicates.ts";
+import { IncompleteReplicas } from "./incomplete_replicas.ts";
+import { StartAudit, type StartAuditOptions } from "./start_audit.ts";
+import { isTiered } from "./tiered_topics.ts";
+
+export interface ReplicaGuardOptions extends StartAuditOptions {
+  /** Ends the use of an open replica, and leaves its files. */
+  readonly leave: (partition: Partition) => void;
+  /** Resolves when the controller has accepted all assignments so far. */
+  readonly assigned: () => Promise<void>;
+}
+
+export interface GuardTotals {
+  readonly committedTruncations: number;
+  readonly replicasStartedIncomplete: number;
+  readonly withheldReplicas: number;
+}
+
+export class ReplicaGuard implements FollowerWatch {
+  readonly #options: ReplicaGuardOptions;
+  readonly #incomplete: IncompleteReplicas;
+  readonly #audit: StartAudit;
+  /** Replicas that stay closed until the next start, by `idKeyOf`. */
+  readonly #closed = new Map<string, PartitionRef>();
+  #image = EMPTY_IMAGE;
+  #tiered: readonly Uuid[] = [];
+  #truncations = 0;
+
+  constructor(options: ReplicaGuardOptions) {
+    this.#options = options;
+    this.#incomplete = new IncompleteReplicas(options);
+    const owns = (topicId: Uuid, partition: number): boolean => this.serves(topicId, partition);
+    this.#audit = new StartAudit({ ...options, owns }, this.#incomplete);
+  }
+
+  /** Whether this reactor owns a partition and may open it. */
+  serves(topicId: Uuid, partition: number): boolean {
+    return this.#options.owns(topicId, partition) && !this.#isClosed({ topicId, partition });
+  }
+
+  /** Tells the controller the log directory of a replica, unless it has to stay LOST. */
+  placed(replica: PartitionRef, directoryId: Uuid): void {
+    if (this.#incomplete.isWithheld(replica) || this.#isClosed(replica)) return;
+    this.#options.assign(replica, directoryId);
+  }
+
+  /**
+   * `applyToPartitions` opens the logs. The first call resolves only when the controller knows the
+   * withheld replicas, because the broker is unfenced, and may be elected, right afterwards.
+   */
+  async apply(image: ClusterImage, applyToPartitions: () => Promise<void>): Promise<void> {
+    const isFirst = this.#image === EMPTY_IMAGE;
+    this.#closeTiered(image, isFirst);
+    this.#image = image;
+    if (isFirst) {
+      this.#resolveDuplicates(image);
+      await this.#audit.beforeOpening(image);
+      await this.#incomplete.follow(image);
+    }
+    await applyToPartitions();
+    if (isFirst) await this.#audit.afterOpening();
+    const marked = this.#incomplete.follow(image);
+    if (!isFirst || this.#incomplete.withheldCount === 0) return;
+    await marked;
+    await this.#options.assigned();
+  }
+
+  fetched(partition: Partition, leaderHighWatermark: number): void {
+    this.#incomplete.fetched(partition, leaderHighWatermark);
+  }
+
+  truncated({ topic, partition, log, leaderId }: Partition, highWatermark: number): void {
+    this.#truncations++;
+    this.#options.logger.error(
+      `Replica ${topic}-${partition} was truncated to offset ${log.endOffset}, below its high ` +
+        `watermark ${highWatermark}: leader ${leaderId} lacks these committed records`,
+    );
+  }
+
+  totals(): GuardTotals {
+    return {
+      committedTruncations: this.#truncations,
+      replicasStartedIncomplete: this.#audit.losses,
+      withheldReplicas: this.#incomplete.withheldCount + this.#closed.size,
+    };
+  }
+
+  stop(): Promise<void> {
+    return this.#incomplete.stop();
+  }
+
+  #isClosed(replica: PartitionRef): boolean {
+    return this.#closed.size > 0 && this.#closed.has(idKeyOf(replica));
+  }
+
+  /** The main thread fails the start for an ambiguous one, and moves outdated ones aside. */
+  #resolveDuplicates(image: ClusterImage): void {
+    const { directories, nodeId } = this.#options;
+    for (const duplicate of duplicatesOf(directories, image, nodeId)) {
+      if (isAmbiguous(duplicate)) this.#closed.set(idKeyOf(duplicate), duplicate);
+      if (duplicate.current.length !== 1) continue;
+      for (const directory of duplicate.outdated) forgetFound(directory, duplicate);
+    }
+  }
+
+  /** A Kafka controller can assign a tiered replica, or enable tiering, while this broker runs. */
+  #closeTiered(image: ClusterImage, isFirst: boolean): void {
+    const { nodeId } = this.#options;
+    if (isFirst || image.configs !== this.#image.configs) {
+      const tiered = [...image.topics.values()].filter((topic) => isTiered(image, topic));
+      this.#tiered = tiered.map(({ id }) => id);
+    }
+    for (const [key, replica] of this.#closed) {
+      const assignment = image.topics.get(replica.topicId)?.partitions[replica.partition];
+      if (!assignment?.replicas.includes(nodeId)) this.#closed.delete(key);
+    }
+    for (const id of this.#tiered) {
+      const topic = image.topics.get(id);
+      if (topic !== undefined) this.#closeTopic(topic, !isFirst && hasDirectories(image));
+    }
+  }
+
+  #closeTopic({ id: topicId, name, partitions }: TopicImage, isReported: boolean): void {
+    const { nodeId, logger, leave, assign } = this.#options;
+    for (const { partition, replicas } of partitions) {
+      if (!replicas.includes(nodeId) || !this.serves(topicId, partition)) continue;
+      const replica = { topicId, partition };
+      this.#closed.set(idKeyOf(replica), replica);
+      const open = this.#options.partition(replica);
+      if (open !== undefined) leave(open);
+      if (isReported) assign(replica, LOST_DIRECTORY);
+      logger.error(
+        `Replica ${name}-${partition} is offline: its topic has remote.storage.enable=true, and ` +
+          "there is no tiered storage; reassign it to a Kafka broker before this broker restarts",
+      );
+    }
+  }
+}

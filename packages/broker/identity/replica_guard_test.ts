@@ -1,0 +1,190 @@
+// What a reactor does with replicas that are missing, shortened, copied or tiered.
+
+import { nodeId, type Uuid } from "@odradek/base";
+import { LOST_DIRECTORY as LOST } from "@odradek/metadata";
+import { configOf } from "@odradek/metadata/configs/mod";
+import { suite } from "uvu";
+import * as assert from "uvu/assert";
+import { carryOutAnswer } from "../replication/partition_answers.ts";
+import { logDirectory } from "../testing/directories.ts";
+import { clusterImage, type PartitionSketch, testTopic, testUuid } from "../testing/images.ts";
+import { ownedPartitions, writeTo } from "../testing/owned.ts";
+import { simulatedWorld, type World } from "../testing/world.ts";
+import type { FoundDirectory } from "./found_directory.ts";
+import { ReplicaGuard } from "./replica_guard.ts";
+
+const test = suite("ReplicaGuard");
+
+const [TOPIC, HERE, THERE] = [testUuid(1), testUuid(900), testUuid(901)];
+const PAIR = { replicas: [1, 2], directories: [HERE, THERE] };
+const LAST_LEADER = { ...PAIR, leader: -1, isr: [], lastKnownElr: [1] };
+
+function started(world: World, found: Partial<FoundDirectory> = {}) {
+  const directories = [{ ...logDirectory("/data"), ...found }];
+  const [lines, assigned]: [string[], Uuid[]] = [[], []];
+  const log = (...parts: unknown[]): void => void lines.push(String(parts.at(-1)));
+  const owned = ownedPartitions({ world, directories, owns: (id, i) => guard.serves(id, i) });
+  const guard: ReplicaGuard = new ReplicaGuard({
+    ...world.context,
+    nodeId: nodeId(1),
+    directories,
+    config: () => configOf({}),
+    logger: { info: log, warn: log, error: log },
+    owns: () => true,
+    partition: ({ topicId, partition }) => owned.partitions.get(topicId, partition),
+    leave: (partition) => partition.leave(),
+    assign: (_, id) => void assigned.push(id),
+    assigned: () => Promise.resolve(),
+  });
+  const apply = (partition: PartitionSketch, configs: Record<string, string> = {}) => {
+    const topics = [{ ...testTopic(partition), configs }];
+    const image = clusterImage({ topics, brokers: [{ id: 1 }, { id: 2 }], level: 25 });
+    return world.settle(guard.apply(image, () => owned.partitions.apply(image)));
+  };
+  return { guard, owned, lines, assigned, apply };
+}
+
+async function emptyWorld(): Promise<World> {
+  const world = simulatedWorld();
+  await world.settle(world.context.files.makeDirectory("/data"));
+  return world;
+}
+
+/** The replica has one record. */
+async function writtenWorld(): Promise<World> {
+  const world = await emptyWorld();
+  const { apply, owned } = started(world);
+  await apply({});
+  await writeTo(owned, TOPIC, "a");
+  await world.settle(owned.partitions.close());
+  return world;
+}
+
+function checkpointed(highWatermark: number, replicas = ["t-0"]): Partial<FoundDirectory> {
+  const checkpoints = { highWatermarks: new Map([["t 0", highWatermark]]) };
+  return logDirectory("/data", { checkpoints, replicas });
+}
+
+const CASES: readonly (readonly [string, () => Partial<FoundDirectory>, RegExp, Uuid[]])[] = [
+  ["an intact replica", () => ({ ...checkpointed(1), hasAllWrites: true }), /^$/, []],
+  [
+    "a restored partition directory",
+    () => ({ ...checkpointed(9), hasAllWrites: true }),
+    /t-0 starts shortened: its log ends at offset 1, below high watermark 9/,
+    [LOST],
+  ],
+  ["a log that a power loss has shortened", () => checkpointed(9), /t-0 starts shortened/, []],
+  ["a live copy", () => ({ ...checkpointed(1), copy: { brokerEpoch: -1 } }), /a copy/, [LOST]],
+  ["an outdated copy", () => ({ ...checkpointed(1), copy: { brokerEpoch: 7 } }), /a copy/, [LOST]],
+];
+
+for (const [what, found, logged, expected] of CASES) {
+  test(`a start ${expected.length > 0 ? "withholds" : "does not withhold"} ${what}`, async () => {
+    const { apply, lines, assigned } = started(await writtenWorld(), found());
+    await apply(LAST_LEADER);
+    assert.match(lines.join("\n"), logged);
+    assert.equal(assigned, expected);
+  });
+}
+
+test("a start trusts a stopped node that was moved to another disk", async () => {
+  const found = { ...checkpointed(1), copy: { brokerEpoch: 7 } };
+  const { apply, lines } = started(await writtenWorld(), found);
+  await apply({ ...LAST_LEADER, eligibleLeaderReplicas: [1] });
+  assert.equal(lines, []);
+});
+
+test("a start reports no loss for a new replica, or for a re-created topic", async () => {
+  const fresh = started(await emptyWorld());
+  await fresh.apply(LAST_LEADER);
+  const deleted = await emptyWorld();
+  await deleted.settle(deleted.context.files.makeDirectory(`/data/t-0.${"a".repeat(32)}-delete`));
+  const afterDeletion = started(deleted, checkpointed(9, []));
+  await afterDeletion.apply(LAST_LEADER);
+  const old = await writtenWorld();
+  const metadata = new TextEncoder().encode(`version: 0\ntopic_id: ${testUuid(2)}`);
+  await old.settle(old.context.files.writeWhole("/data/t-0/partition.metadata", metadata));
+  const afterOtherTopic = started(old, { ...checkpointed(9), hasAllWrites: true });
+  await afterOtherTopic.apply(LAST_LEADER);
+  assert.equal([fresh.lines, afterDeletion.lines, afterOtherTopic.lines], [[], [], []]);
+});
+
+test("the only replica starts empty on a new disk, which is logged and counted", async () => {
+  const { apply, guard, lines, assigned } = started(await emptyWorld());
+  await apply({ ...LAST_LEADER, replicas: [1], directories: [THERE] });
+  assert.match(lines.join("\n"), /^Replica t-0 starts empty: its log directory \S+ was replaced/);
+  assert.equal([guard.totals().replicasStartedIncomplete, assigned], [1, []]);
+});
+
+test("an empty eligible replica is withheld across restarts until it has caught up", async () => {
+  const world = await emptyWorld();
+  const eligible = { ...PAIR, leader: 2, isr: [2], eligibleLeaderReplicas: [1] };
+  const first = started(world, checkpointed(9, []));
+  await first.apply(eligible);
+  assert.match(first.lines[0] ?? "", "t-0 starts empty: its directory was removed");
+  await world.settle(first.guard.stop());
+  const { apply, guard, owned, assigned } = started(world, checkpointed(0));
+  await apply(eligible);
+  guard.placed(owned.find(TOPIC), HERE);
+  guard.fetched(owned.find(TOPIC), 9);
+  await apply(eligible);
+  assert.equal([assigned, guard.totals().withheldReplicas], [[LOST], 1]);
+  guard.fetched(owned.find(TOPIC), 0);
+  await apply(eligible);
+  assert.equal([assigned, guard.totals().withheldReplicas], [[LOST, HERE], 0]);
+  await world.settle(guard.stop());
+  const third = started(world, checkpointed(0));
+  await third.apply(eligible);
+  assert.equal(third.lines, []);
+});
+
+test("a withheld replica may lead only if no other replica can do better", async () => {
+  const unclean = { "unclean.leader.election.enable": "true" };
+  const table: [PartitionSketch, Record<string, string>, Uuid[]][] = [
+    [LAST_LEADER, unclean, [LOST]],
+    [{ ...LAST_LEADER, directories: [LOST, LOST] }, {}, [LOST, HERE]],
+    [{ ...LAST_LEADER, directories: [LOST, LOST], lastKnownElr: [2] }, {}, [LOST]],
+    [{ ...LAST_LEADER, replicas: [1, 3] }, {}, [LOST]],
+    [{ ...LAST_LEADER, replicas: [1, 3] }, unclean, [LOST, HERE]],
+    [{ ...PAIR, leader: 2, isr: [2] }, {}, [LOST, HERE]],
+  ];
+  for (const [partition, configs, expected] of table) {
+    const { apply, assigned } = started(await emptyWorld(), checkpointed(9, []));
+    await apply(LAST_LEADER);
+    await apply(partition, configs);
+    assert.equal(assigned, expected, JSON.stringify([partition, configs]));
+  }
+});
+
+test("a truncation is logged and counted only below the high watermark", async () => {
+  for (const highWatermark of [0, 1]) {
+    const world = await writtenWorld();
+    const { apply, guard, owned, lines } = started(world, checkpointed(highWatermark));
+    await apply({ ...PAIR, leader: 2, leaderEpoch: 1 });
+    const followed = { partition: owned.find(TOPIC), leaderEpoch: 1 };
+    const response = { errorCode: 0, divergingEpoch: { epoch: 0, endOffset: 0n } };
+    const source = { leader: {} as never, watch: guard };
+    await world.settle(carryOutAnswer(followed as never, response as never, source));
+    assert.equal([followed.partition.log.endOffset, lines.length], [0, highWatermark]);
+    assert.is(guard.totals().committedTruncations, highWatermark);
+  }
+});
+
+test("a replica that becomes tiered goes offline, and its files stay", async () => {
+  const world = await writtenWorld();
+  const { apply, owned, assigned } = started(world, checkpointed(1));
+  await apply(PAIR);
+  await apply(PAIR, { "remote.storage.enable": "true" });
+  assert.equal([owned.find(TOPIC).isGone, assigned], [true, [LOST]]);
+  assert.ok(world.disk.find("/data/t-0"));
+});
+
+test("a tiered replica that is assigned to a running broker is not created", async () => {
+  const world = await emptyWorld();
+  const { apply, assigned } = started(world);
+  await apply({ replicas: [2] });
+  await apply(PAIR, { "remote.storage.enable": "true" });
+  assert.equal([world.disk.find("/data/t-0"), assigned], [undefined, [LOST]]);
+});
+
+test.run();

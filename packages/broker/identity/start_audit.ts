@@ -1,0 +1,123 @@
+// Compares the replicas that a reactor opens at a start with what the broker had before, and logs
+// each one that has lost records. `expected_replicas.ts` has the evidence.
+
+import { Fault, type Uuid } from "@odradek/base";
+import { doomedDirectoryName, partitionDirectoryName } from "@odradek/log/directories/mod";
+import type { ClusterImage } from "@odradek/metadata";
+import { isOffline } from "../partitions/log_directories.ts";
+import { type ExpectedReplica, expectedReplica } from "./expected_replicas.ts";
+import { parseMarkName } from "./incomplete_marks.ts";
+import type { IncompleteReplicas, IncompleteReplicasOptions } from "./incomplete_replicas.ts";
+
+export interface StartAuditOptions extends IncompleteReplicasOptions {
+  readonly owns: (topicId: Uuid, partition: number) => boolean;
+}
+
+interface Entry {
+  /** The path of the log directory. */
+  readonly path: string;
+  readonly name: string;
+}
+
+export class StartAudit {
+  readonly #options: StartAuditOptions;
+  readonly #incomplete: IncompleteReplicas;
+  #present: ExpectedReplica[] = [];
+  /** The names of the stray directories that existed before the logs were opened. */
+  #strays: ReadonlySet<string> = new Set();
+  /** The number of replicas that started empty or shortened. */
+  losses = 0;
+
+  constructor(options: StartAuditOptions, incomplete: IncompleteReplicas) {
+    this.#options = options;
+    this.#incomplete = incomplete;
+  }
+
+  /** Finds missing replicas and copies. Opening the logs destroys the evidence. */
+  async beforeOpening(cluster: ClusterImage): Promise<void> {
+    const { nodeId, owns } = this.#options;
+    const entries = await this.#list();
+    this.#resume(entries, cluster);
+    const names = entries.map(({ name }) => name);
+    this.#strays = new Set(names.filter((name) => name.endsWith("-stray")));
+    const deleted = new Set(names.filter((name) => name.endsWith("-delete")).map(withoutHex));
+    for (const topic of cluster.topics.values()) {
+      for (const image of topic.partitions) {
+        if (!image.replicas.includes(nodeId) || !owns(topic.id, image.partition)) continue;
+        const expected = expectedReplica(topic, image, this.#options);
+        if (expected === undefined) continue;
+        const { absence, doubt } = expected;
+        if (doubt !== undefined) this.#incomplete.add(expected, doubt);
+        if (absence === undefined) this.#present.push(expected);
+        // The checkpoints still name a replica that was deleted just before a crash.
+        else if (!deleted.has(doomedName(expected, "delete"))) this.#startsEmpty(expected, absence);
+      }
+    }
+  }
+
+  /** Finds logs that end below their checkpointed high watermark. */
+  async afterOpening(): Promise<void> {
+    const { partition, logger } = this.#options;
+    const shortened = this.#present.flatMap((expected) => {
+      const endOffset = partition(expected)?.log.endOffset ?? expected.highWatermark;
+      return endOffset < expected.highWatermark ? [{ ...expected, endOffset }] : [];
+    });
+    this.#present = [];
+    if (shortened.length === 0) return;
+    const names = (await this.#list()).map(({ name }) => name);
+    const moved = new Set(names.filter((name) => !this.#strays.has(name)).map(withoutHex));
+    for (const replica of shortened) {
+      // The directory and its checkpoints belonged to a deleted topic with the same name.
+      if (moved.has(doomedName(replica, "stray"))) continue;
+      const { endOffset, highWatermark, durableOffset } = replica;
+      const cause = `its log ends at offset ${endOffset}, below high watermark ${highWatermark}`;
+      this.losses++;
+      logger.warn(`Replica ${partitionDirectoryName(replica)} starts shortened: ${cause}`);
+      // After a power loss the registration is unclean, and the other replicas may have lost more.
+      if (endOffset < durableOffset) this.#incomplete.add(replica, cause);
+    }
+  }
+
+  #startsEmpty(replica: ExpectedReplica, cause: string): void {
+    const { highWatermark } = replica;
+    const had = highWatermark > 0 ? `; its high watermark was ${highWatermark}` : "";
+    this.losses++;
+    const name = partitionDirectoryName(replica);
+    this.#options.logger.warn(`Replica ${name} starts empty: ${cause}${had}`);
+    this.#incomplete.add(replica, cause);
+  }
+
+  /** Takes up the replicas that were withheld when the broker stopped. */
+  #resume(entries: readonly Entry[], { topics }: ClusterImage): void {
+    for (const { path, name } of entries) {
+      const marked = parseMarkName(name);
+      if (marked === undefined || !this.#options.owns(marked.topicId, marked.partition)) continue;
+      const topic = topics.get(marked.topicId)?.name ?? marked.topicId;
+      this.#incomplete.add({ ...marked, topic }, "it was incomplete at an earlier start", path);
+    }
+  }
+
+  async #list(): Promise<Entry[]> {
+    const { directories, files, logger } = this.#options;
+    const lists: Entry[][] = [];
+    for (const { path } of directories.filter((directory) => !isOffline(directory))) {
+      try {
+        lists.push(((await files.list(path)) ?? []).map(({ name }) => ({ path, name })));
+      } catch (error) {
+        if (!(error instanceof Fault)) throw error;
+        logger.error({ err: error }, `Cannot check the replicas in "${path}": ${error.message}`);
+      }
+    }
+    return lists.flat();
+  }
+}
+
+const NO_HEX = "0".repeat(32);
+
+function doomedName(replica: ExpectedReplica, fate: "delete" | "stray"): string {
+  return doomedDirectoryName(partitionDirectoryName(replica), { hex: NO_HEX, fate });
+}
+
+function withoutHex(name: string): string {
+  return name.replace(/[0-9a-f]{32}(?=-(delete|stray)$)/, NO_HEX);
+}

@@ -1,0 +1,58 @@
+// Rules about replicas that have lost committed records, as their brokers have logged it.
+
+import type { ReportFacts } from "./facts/facts.ts";
+import { STARTED_INCOMPLETE, TRUNCATED, WITHHELD } from "./facts/logged.ts";
+import type { ReportFinding, Rule } from "./finding.ts";
+import { counted } from "./texts.ts";
+
+export const truncatedReplicas: Rule = (facts) =>
+  findings(facts, TRUNCATED, (replicas) => ({
+    severity: "error",
+    fault: `committed records were truncated from ${replicas}`,
+    remedy:
+      "a leader that lacked them was elected, and they are lost: the log has the offsets; have " +
+      "the producers send them again",
+  }));
+
+export const incompleteReplicas: Rule = (facts) =>
+  findings(facts, STARTED_INCOMPLETE, (replicas) => ({
+    severity: "warning",
+    fault: `${replicas} started empty or shortened`,
+    remedy:
+      "the records are fetched again from other replicas; a partition without one has lost them, " +
+      "unless you bring back its directory",
+  }));
+
+export const withheldReplicas: Rule = (facts) =>
+  findings(facts, WITHHELD, (replicas) => ({
+    severity: "warning",
+    fault: `${replicas} may lack records and cannot be elected`,
+    remedy:
+      "start the other replicas; for a partition that stays without a leader, run " +
+      "`odradek leader-election --election-type unclean` (docs/recovery.md)",
+  }));
+
+/**
+ * One finding for each log with matching lines. The pattern's first group names the replica; a line
+ * in which its second group matches withdraws the earlier ones about that replica.
+ */
+function findings(
+  { logged }: ReportFacts,
+  pattern: RegExp,
+  describe: (replicas: string) => Pick<ReportFinding, "severity" | "fault" | "remedy">,
+): ReportFinding[] {
+  return [...Map.groupBy(logged, ({ file }) => file)].flatMap(([file, lines]) => {
+    const since = new Map<string, number>();
+    for (const { msg, timeMs } of lines) {
+      const [, name, ended] = pattern.exec(msg) ?? [];
+      if (name === undefined) continue;
+      if (ended !== undefined) since.delete(name);
+      else if (!since.has(name)) since.set(name, timeMs);
+    }
+    const [sinceMs] = since.values();
+    if (sinceMs === undefined) return [];
+    const node = /^nodes\/([^/]+)\//.exec(file)?.[1];
+    const subject = node === undefined ? file : `node ${node}`;
+    return { ...describe(counted("replica", [...since.keys()])), subject, sinceMs, files: [file] };
+  });
+}
