@@ -83,6 +83,11 @@ export class LogCore {
   delayedDeletions: Set<readonly string[]> | undefined;
   /** Whether there are files of an unfinished compaction. */
   hasCleaned = false;
+  /**
+   * The lowest start offset that a crash can restore, since the current one may not be in a
+   * checkpoint yet. Recovery has not checked the segments below it, so they may be torn.
+   */
+  startOffsetMin: number;
   #startOffset: number;
   #endOffset: number;
 
@@ -93,6 +98,7 @@ export class LogCore {
     this.#producers = state.producers;
     this.epochs = state.epochs;
     this.#startOffset = state.startOffset;
+    this.startOffsetMin = state.startOffset;
     this.#endOffset = state.endOffset;
     this.compactedTo = state.compactedTo;
     this.isAsClosed = state.isAsClosed;
@@ -154,6 +160,7 @@ export class LogCore {
   /** Moves the ends of the log, between which records can be read. */
   publish({ startOffset = this.#startOffset, endOffset = this.#endOffset }): void {
     this.#startOffset = startOffset;
+    if (startOffset < this.startOffsetMin) this.startOffsetMin = startOffset;
     this.#endOffset = endOffset;
     this.isAsClosed = false;
     this.check();

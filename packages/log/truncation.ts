@@ -37,7 +37,7 @@ export async function truncateTo(core: LogCore, offset: number): Promise<void> {
     core.producers = await loadProducers(core.files, {
       directory: core.directory,
       segments: core.segments.map(({ baseOffset }) => baseOffset),
-      logStartOffset: core.startOffset,
+      logStartOffset: core.startOffsetMin,
       offset: endOffset,
     });
     await core.lowerCheckpoints?.(endOffset);

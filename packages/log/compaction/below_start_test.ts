@@ -1,10 +1,12 @@
 // Compaction ignores segments below the log start offset, which recovery does not check.
 
 import { inlineJobs } from "@odradek/base/inline_jobs";
+import { Batch, readBatches } from "@odradek/protocol/records/batch";
 import { buildBatch } from "@odradek/protocol/records/builder";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { segmentFileName } from "../segments/parts.ts";
+import { markerBatch } from "../testing/batches.ts";
 import { SimulatedLog, SMALL_COMPACTION, SMALL_LOG } from "../testing/simulated_log.ts";
 
 const test = suite("compaction/below_start");
@@ -26,6 +28,28 @@ test("PartitionLog.compact succeeds although a segment below the log start is to
   const context = { jobs: inlineJobs(world.files), signal: new AbortController().signal };
   assert.ok(await world.settle(log.compact(range, context)));
   assert.is(log.compactedTo, 3);
+});
+
+test("PartitionLog.compact keeps a producer's commit after an abort below the start", async () => {
+  const world = new SimulatedLog();
+  await world.format();
+  const config = { ...SMALL_LOG, compaction: SMALL_COMPACTION };
+  const before = await world.open({ config });
+  const producer = { producerId: 7, producerEpoch: 0, leaderEpoch: 0, timestamp: 1000 };
+  for (const [i, isCommit] of [false, true].entries()) {
+    const header = { ...producer, baseOffset: 2 * i, baseSequence: i, isTransactional: true };
+    before.append([new Batch(buildBatch([{ key: Uint8Array.of(i), value: null }], header))]);
+    before.append([markerBatch({ ...producer, baseOffset: 2 * i + 1, isCommit })]);
+    await world.settle(before.roll());
+  }
+  await world.settle(before.close());
+  const log = await world.open({ config, wasClean: true, logStartOffset: 2 });
+  const range = await world.settle(log.compactionRange(log.endOffset));
+  assert.ok(range);
+  const context = { jobs: inlineJobs(world.files), signal: new AbortController().signal };
+  assert.ok(await world.settle(log.compact(range, context)));
+  const [first] = readBatches(await world.read(log, 2));
+  assert.equal([first?.baseOffset, first?.recordCount], [2, 1]);
 });
 
 test.run();

@@ -46,9 +46,8 @@ export async function compact(
   range: CompactionRange,
   { jobs, signal, share }: CompactContext,
 ): Promise<boolean> {
-  // Recovery does not check segments below the log start offset, so they may be torn.
   const sources = core.segments
-    .slice(core.list.indexOf(core.startOffset))
+    .slice(core.list.indexOf(core.startOffsetMin))
     .filter(({ baseOffset }) => baseOffset < range.upTo);
   const sizes = sources.map(({ sizeBytes }) => sizeBytes);
   const isStale = (): boolean =>
@@ -90,12 +89,14 @@ function requestOf(
 ): CompactRequest {
   const { directory, clock } = core;
   const { segmentBytes, indexIntervalBytes, compaction } = core.config;
+  // A transaction whose marker the job never reads would claim its producer's later batches.
+  const from = sources[0]?.baseOffset ?? 0;
   return {
     directory,
     segments: sources.map(({ baseOffset, sizeBytes }) => ({ baseOffset, sizeBytes })),
     firstDirtyOffset,
     upTo,
-    aborted: abortedBetween(core, 0, () => upTo),
+    aborted: abortedBetween(core, from, () => upTo),
     producers: core.producers.all().map(({ producerId, epoch, batches }) => ({
       producerId,
       epoch,

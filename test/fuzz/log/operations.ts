@@ -259,7 +259,8 @@ class Run {
     const least = this.#model.endBelow(losesPower ? recoveryPoint : this.#model.endOffset);
     if (endOffset < least) throw new Error(`It ends at ${endOffset}, ${least} was on disk`);
     // What is left may lie below the start: then nothing is.
-    if (startOffset === endOffset) this.#model.truncateFully(endOffset);
+    const isEmpty = this.#log.sizeBytes === 0 && startOffset === endOffset;
+    if (isEmpty) this.#model.truncateFully(endOffset);
     else this.#model.truncateTo(endOffset);
     // Records that were deleted may be back; a first segment may be lost as a whole.
     const { startOffset: before } = this.#model;
