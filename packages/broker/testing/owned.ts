@@ -3,6 +3,7 @@
 import { nodeId, seededRandom, type Uuid } from "@odradek/base";
 import { EMPTY_IMAGE } from "@odradek/metadata";
 import { configOf, type FsyncPolicy } from "@odradek/metadata/configs/mod";
+import type { CheckpointEntry } from "../checkpoint_files.ts";
 import { type Drops, LogDirectories, type LogDirectory } from "../partitions/log_directories.ts";
 import { OwnPartitions } from "../partitions/serving/own_partitions.ts";
 import type { TransactionEntryOptions } from "../partitions/serving/transaction_entry.ts";
@@ -21,6 +22,8 @@ export interface OwnedDraft {
   readonly fsync?: FsyncPolicy;
   /** The node's. */
   readonly config?: Readonly<Record<string, string>>;
+  /** As `PartitionsOptions.forget`. */
+  readonly forget?: (entry: CheckpointEntry) => Promise<void>;
   /** There are other reactors. */
   readonly drops?: Drops;
   /** As `PartitionsOptions.opening`. */
@@ -60,7 +63,7 @@ export function ownedPartitions(draft: OwnedDraft = {}): ServiceBench {
       context: world.context,
       random: seededRandom(3),
       warn: (message) => void warnings.push(message),
-      forget: () => Promise.resolve(),
+      forget: draft.forget ?? (() => Promise.resolve()),
       ...(draft.opening && { opening: draft.opening }),
       drops: draft.drops,
       placed: ({ topic, partition }, id) => void placed.set(`${topic}-${partition}`, id),

@@ -5,7 +5,7 @@ import { LOST_DIRECTORY } from "@odradek/metadata";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { type PartitionSketch, testTopic, testUuid } from "../../testing/images.ts";
-import { ownedPartitions, writeTo } from "../../testing/owned.ts";
+import { type OwnedDraft, ownedPartitions, writeTo } from "../../testing/owned.ts";
 import { batchOf, namesIn, valuesIn } from "../../testing/world.ts";
 import { isInOrder, isOffline } from "../log_directories.ts";
 import { isRefused } from "../refused.ts";
@@ -19,8 +19,8 @@ const HERE = [DIRECTORY, DIRECTORY, DIRECTORY];
 const LOST = [LOST_DIRECTORY, DIRECTORY, DIRECTORY];
 const WITHDRAWN: PartitionSketch = { leader: 2, leaderEpoch: 1, isr: [2, 3], directories: LOST };
 
-function bench() {
-  const owned = ownedPartitions();
+function bench(draft: OwnedDraft = {}) {
+  const owned = ownedPartitions(draft);
   const { world, service, partitions, placed } = owned;
   const pass = (ms: number) => world.clock.runUntil(world.clock.monotonic() + ms);
   const produce = async (): Promise<string> => {
@@ -172,6 +172,23 @@ test("a failed log is reopened with its records and its log start offset", async
   assert.is(await b.produce(), "NONE");
   assert.equal(await valuesIn(b.world, b.find(TOPIC).log), ["b", "x"]);
   assert.equal(b.directories.map(isOffline), [false]);
+});
+
+test("a reopen lowers the checkpoint files if a truncation could not", async () => {
+  const lowered: unknown[] = [];
+  const b = bench({
+    async forget({ above }) {
+      if (above !== undefined && lowered.push(above) === 1) throw new Fault("disk full", "full");
+    },
+  });
+  await b.follow({ isr: [1, 2] });
+  await writeTo(b, TOPIC, "a");
+  await writeTo(b, TOPIC, "b");
+  await b.follow(WITHDRAWN);
+  await b.world.settle(b.find(TOPIC).truncateTo(1).catch(String));
+  b.partitions.checkDirectories();
+  await b.pass(1500);
+  assert.equal(lowered, [1, 1]);
 });
 
 test("a leader that has lost records by a reopen does not go on", async () => {

@@ -118,6 +118,9 @@ export class PartitionOpener {
       const loss = `recovery kept only the records below offset ${log.endOffset}`;
       throw new Fault("disk", `${loss}, so the log directory is offline until the next start`);
     }
+    // A truncation may have failed before it had lowered the checkpoint files.
+    const key = offsetsKey(previous.topic, previous.partition);
+    await this.#parts.disk.forget({ directory: found.id, key, above: log.endOffset });
     return log;
   }
 
