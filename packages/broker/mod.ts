@@ -15,6 +15,13 @@ export { TRAFFIC, type TrafficName } from "./figures/traffic.ts";
 export { renewCopyMarks } from "./identity/copy_marks.ts";
 export * from "./lifecycle.ts";
 export {
+  isFull,
+  publishSpace,
+  reserveBytesOf,
+  UNLIMITED_BUDGET_BYTES,
+  unmeasuredSpace,
+} from "./partitions/writing/free_space.ts";
+export {
   allOffline,
   forgetAllFound,
   isOffline,

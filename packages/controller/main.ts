@@ -3,6 +3,7 @@
 
 import { type MessagePort, parentPort } from "node:worker_threads";
 import { assert, type Files, systemClock, systemRandom, type Uuid } from "@odradek/base";
+import { useBallastOf } from "@odradek/log/disk/ballast";
 import { diskFiles } from "@odradek/log/disk/files";
 import { trimMemory } from "@odradek/log/native/trim";
 import { limitUnsent } from "@odradek/log/native/unsent";
@@ -56,6 +57,7 @@ function host(data: QuorumThreadOptions): void {
   const fed = new BigInt64Array(data.fed);
   const counters = new ThreadCounters(data.counters);
   const files = filesOf(data, counters);
+  useBallastOf(data.metadataLogDir);
   const opening = MetadataReplica.open({
     node,
     clusterId: data.clusterId,

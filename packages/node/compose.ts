@@ -10,6 +10,7 @@ import type { LookUp } from "@odradek/metadata/configs/mod";
 import { RareLines } from "@odradek/network";
 import { makeBroker } from "./make_broker.ts";
 import type { MainCalls, NodeParts, NodeThreads } from "./parts.ts";
+import { volumeMonitors } from "./volumes/volume_monitor.ts";
 import { nodeWatchdog } from "./watchdog/node_watchdog.ts";
 import type { Watchdog } from "./watchdog/watchdog.ts";
 
@@ -43,6 +44,7 @@ export function composeNode<Threads extends NodeThreads>(
   const isShared = node.roles.broker && opened.logs.some(({ path }) => path === directory.path);
   const renewMark = (): Promise<void> =>
     renewCopyMarks(isShared ? [] : [directory], { files, logger });
+  const volumes = volumeMonitors(options);
   let broker: Broker | undefined;
   const threads = options.begin({
     // `broker` is set by then: partitions are opened after it has registered.
@@ -57,12 +59,14 @@ export function composeNode<Threads extends NodeThreads>(
   }
   const watchdog = nodeWatchdog({ ...options, broker, disks });
   const start = async (): Promise<void> => {
+    for (const monitor of volumes) monitor.start();
     await threads.quorum.start();
     await broker?.start();
     await renewMark();
     opened.logs.forEach(forgetAllFound);
   };
   const stop = async (): Promise<void> => {
+    for (const monitor of volumes) monitor.stop();
     await broker?.stop();
     await threads.quorum.stop();
     await renewMark();

@@ -2,7 +2,7 @@
 // was clean.
 
 import { Fault, type FileLock, type Files, METADATA_TOPIC, type Uuid } from "@odradek/base";
-import { online } from "@odradek/broker";
+import { online, unmeasuredSpace } from "@odradek/broker";
 import type { FoundDirectory } from "@odradek/broker/identity/found_directory";
 import {
   type CleanShutdown,
@@ -19,6 +19,7 @@ import {
   takeCleanShutdown,
 } from "@odradek/log/directories/mod";
 import type { FormattedDirectory } from "./formatting/format.ts";
+import { makeSpaceForStart } from "./volumes/ballast_file.ts";
 
 export interface OpenedDirectories {
   readonly logs: readonly FoundDirectory[];
@@ -48,6 +49,7 @@ export async function lockDirectories(
     try {
       await makeDurably(files, path);
       locks.push(await lockDirectory(files, path));
+      await makeSpaceForStart(files, path);
     } catch (error) {
       if (error instanceof Fault && error.kind === "disk") throw unusable(path, error);
       throw error;
@@ -132,7 +134,8 @@ export async function openDirectories(
     const replicas = await replicasIn(files, path);
     const copy = isCopy ? { brokerEpoch } : undefined;
     const lastRun = { wasClean, copy, hasAllWrites: wasClean || brokerEpoch >= 0 };
-    logs.push({ path, id, ...lastRun, checkpoints, closedLogs, offline: online(), replicas });
+    const shared = { offline: online(), space: unmeasuredSpace() };
+    logs.push({ path, id, ...lastRun, checkpoints, closedLogs, replicas, ...shared });
   }
   if (metadata === undefined) throw new Fault("configuration", "There is no metadata.log.dir");
   // A new or replaced directory lacks records.

@@ -105,6 +105,20 @@ groups:
         annotations:
           summary: "{{ $labels.dir }} of {{ $labels.broker }} has {{ $value | humanizePercentage }} left"
           description: Shorten the retention of large topics, move partitions away, or enlarge the disk.
+      - alert: VolumeFull
+        expr: odradek_disk_full > 0
+        for: 10s
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.dir }} of {{ $labels.broker }} has reached its reserve and rejects records"
+          description: Lower retention.ms, delete records or topics, or enlarge the volume; the broker resumes without a restart.
+      - alert: UnusableReplicas
+        expr: odradek_unusable_replicas > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} replicas of {{ $labels.broker }} cannot be opened or written"
+          description: The broker's log names each replica and the cause; it retries them by itself.
       - alert: FsyncSlow
         expr: cluster_broker_dir:odradek_fsync_duration_seconds:p99 > 0.1
         for: 5m

@@ -40,6 +40,10 @@ tests:
       - { series: 'kafka_log_logmanager_offlinelogdirectorycount{cluster="c",broker="2"}', values: "0x70" }
       - { series: 'odradek_stall_seconds{cluster="c",broker="1",kind="disk"}', values: "0x60 10+10x10" }
       - { series: 'odradek_stall_seconds{cluster="c",broker="2",kind="disk"}', values: "4x70" }
+      - { series: 'odradek_disk_full{cluster="c",broker="1",dir="/data"}', values: "1x70" }
+      - { series: 'odradek_disk_full{cluster="c",broker="2",dir="/data"}', values: "0x70" }
+      - { series: 'odradek_unusable_replicas{cluster="c",broker="1"}', values: "2x70" }
+      - { series: 'odradek_unusable_replicas{cluster="c",broker="2"}', values: "0x70" }
       - { series: 'odradek_disk_free_bytes{cluster="c",broker="1",dir="/data"}', values: "10x70" }
       - { series: 'odradek_disk_size_bytes{cluster="c",broker="1",dir="/data"}', values: "100x70" }
       - { series: 'odradek_disk_free_bytes{cluster="c",broker="2",dir="/data"}', values: "20x70" }
@@ -59,4 +63,6 @@ tests:
           - { labels: '{alertname="OfflineLogDirectoryCount",broker="1"}', value: 1 }
           - { labels: '{alertname="NodeStalled",broker="1"}', value: 1 }
           - { labels: '{alertname="RunningOutOfSpace",broker="1"}', value: 1 }
+          - { labels: '{alertname="VolumeFull",broker="1"}', value: 1 }
+          - { labels: '{alertname="UnusableReplicas",broker="1"}', value: 1 }
           - { labels: '{alertname="FsyncSlow",broker="1"}', value: 1 }

@@ -1,9 +1,11 @@
 // A node whose log directory is a small volume of its own (tmpfs). Producers fill it until they are
 // refused, readers go on, room is made, the node is started again: nothing that was acknowledged
-// may be lost. The volume is mounted in a namespace of this script's, so that it goes with it.
+// may be lost. Then each remedy must free the volume without a restart, and the node must survive
+// and start on a volume that another program has filled. The volume is mounted in a namespace of
+// this script's, so that it goes with it.
 
 import { spawn, spawnSync } from "node:child_process";
-import { mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { appendFileSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
@@ -26,6 +28,25 @@ const VALUE_BYTES = 50_000;
 /** What is kept free, and given away, when there is to be room again. */
 const BALLAST_PART = 0.25;
 const FULL_MS = 10_000;
+/** The time in which a remedy has to make the node accept records again. */
+const FREED_MS_MAX = 20_000;
+
+const REMEDIES: Readonly<Record<string, (admin: Admin, node: NodeProcess) => Promise<void>>> = {
+  async DeleteRecords(admin) {
+    const partitions = Array.from({ length: PARTITIONS }, (_, partition) => partition);
+    const cuts = partitions.map((partition) => ({ topic: TOPIC, partition, offset: -1 }));
+    for (const outcome of (await admin.deleteRecords(cuts)).values()) unwrap(outcome);
+  },
+  async "a lowered retention.ms"(admin) {
+    const change = { type: "topic", name: TOPIC, set: { "retention.ms": "1000" } } as const;
+    unwrap((await admin.alterConfigs([change])).get(change));
+  },
+  async "deleting the topic"(admin, node) {
+    unwrap((await admin.deleteTopics([TOPIC])).get(TOPIC));
+    await createTopic(node);
+  },
+};
+const CHECKS = 6 + Object.keys(REMEDIES).length;
 
 /** Of each record that was acknowledged, its number, by partition and offset. */
 type Acknowledged = Map<string, number>;
@@ -44,7 +65,7 @@ async function main(): Promise<number> {
   try {
     const problems = await fillAndFree({ folder, megabytes, isKilled: values.kill });
     for (const problem of problems) console.log(`FAIL ${problem}`);
-    console.log(`${5 - problems.length} passed, ${problems.length} failed`);
+    console.log(`${CHECKS - problems.length} passed, ${problems.length} failed`);
     return problems.length === 0 ? 0 : 1;
   } finally {
     spawnSync("umount", [folder]);
@@ -108,8 +129,47 @@ async function fillAndFree(
   await fill(node, acknowledged, 20);
   console.log(`${acknowledged.size - before} more after a restart`);
   check(acknowledged.size >= before + 20, "the node takes nothing more");
+  for (const [name, remedy] of Object.entries(REMEDIES)) {
+    check(await isFreedBy(node, remedy), `${name} does not free the volume`);
+  }
+  await node.kill();
+  fillUp(ballast);
+  node = await start();
+  const last: Acknowledged = new Map();
+  await fill(node, last);
+  check(last.size === 0, "records are accepted on a volume that another program has filled");
   await node.stop();
   return problems;
+}
+
+/** Fills the volume with records, applies a remedy, and waits until records are accepted again. */
+async function isFreedBy(
+  node: NodeProcess,
+  remedy: (admin: Admin, node: NodeProcess) => Promise<void>,
+): Promise<boolean> {
+  await using cluster = connect(node.address);
+  const admin = new Admin(cluster);
+  const reset = { type: "topic", name: TOPIC, set: { "retention.ms": "-1" } } as const;
+  unwrap((await admin.alterConfigs([reset])).get(reset));
+  await fill(node, new Map());
+  await remedy(admin, node);
+  const beganMs = Date.now();
+  const acknowledged: Acknowledged = new Map();
+  while (acknowledged.size === 0 && Date.now() - beganMs < FREED_MS_MAX) {
+    await fill(node, acknowledged, 1);
+  }
+  console.log(`${remedy.name}: ${acknowledged.size} records after ${Date.now() - beganMs} ms`);
+  return acknowledged.size > 0;
+}
+
+/** Leaves no free byte on the volume. */
+function fillUp(path: string): void {
+  const block = new Uint8Array(MB);
+  try {
+    for (;;) appendFileSync(path, block);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== "ENOSPC") throw error;
+  }
 }
 
 async function createTopic({ address }: NodeProcess): Promise<void> {

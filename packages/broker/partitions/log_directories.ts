@@ -10,6 +10,7 @@ import {
   type PartitionOffsets,
 } from "@odradek/log/directories/mod";
 import type { ClusterImage } from "@odradek/metadata";
+import { isFull, unmeasuredSpace } from "./writing/free_space.ts";
 
 export interface LogDirectory {
   readonly path: string;
@@ -27,6 +28,8 @@ export interface LogDirectory {
   readonly closedLogs: ClosedLogs;
   /** The state for `isOffline` and `isInOrder`, in memory that all threads share. */
   readonly offline: Int32Array;
+  /** The state of `writing/free_space.ts`, in memory that all threads share. */
+  readonly space: Int32Array;
   /** The names of the replicas that were there at the start and are not open yet. */
   readonly replicas: Set<string>;
 }
@@ -118,6 +121,7 @@ export function unusableDirectory(path: string, id: Uuid): LogDirectory {
     },
     closedLogs: new Map(),
     offline,
+    space: unmeasuredSpace(),
     replicas: new Set(),
   };
 }
@@ -148,7 +152,7 @@ export class LogDirectories {
 
   /**
    * Returns the directory that a replica is in. A new one goes to the assigned directory, or to the
-   * one with the fewest replicas. Cordoned directories get a new one only if there are no others.
+   * one with the fewest replicas. Full and cordoned directories are the last choice.
    */
   placeOf(name: string, assigned?: Uuid, cordoned: readonly Uuid[] = []): LogDirectory {
     const present = this.all.find(({ replicas }) => replicas.has(name));
@@ -167,8 +171,9 @@ export class LogDirectories {
     const count = (directory: LogDirectory): number => this.#counts.get(directory) ?? 0;
     const usable = this.all.filter((directory) => !isOffline(directory));
     const open = usable.filter(({ id }) => !cordoned.includes(id));
+    const spacious = open.filter((directory) => !isFull(directory));
     // If all are offline, the caller finds that out from the one that is returned.
-    const choice = [open, usable, this.all].find((some) => some.length > 0) ?? [];
+    const choice = [spacious, open, usable, this.all].find((some) => some.length > 0) ?? [];
     return choice.reduce((least, one) => (count(one) < count(least) ? one : least));
   }
 }

@@ -15,6 +15,7 @@ import {
   PartitionCore,
   type PartitionSurroundings,
 } from "./core.ts";
+import { isFull } from "./writing/free_space.ts";
 import type { LogDirectory } from "./log_directories.ts";
 import {
   checkEpoch,
@@ -380,7 +381,7 @@ export class Partition {
    * none. Fault if the disk fails.
    */
   retain(): Promise<void> | undefined {
-    return retain(this.#core);
+    return retain(this.#core, isFull(this.directory));
   }
 
   /** Rolls the last segment if compaction, which leaves it out, has waited for it for too long. */

@@ -7,6 +7,8 @@ import type { BrokerImage, ClusterImage } from "@odradek/metadata";
 import type { Traffic } from "../figures/traffic.ts";
 import { CheckpointMark } from "./checkpoint_mark.ts";
 import { LogShutdown } from "./closing/log_shutdown.ts";
+import { isFull } from "./writing/free_space.ts";
+import { isOffline, type LogDirectory } from "./log_directories.ts";
 import type { OfflineReplicas } from "./offline/offline_replicas.ts";
 import type { Partition } from "./partition.ts";
 import { PartitionTable } from "./partition_table.ts";
@@ -19,6 +21,7 @@ export class Partitions {
   readonly #reconciler: Reconciler;
   readonly #failures: Failures;
   readonly #shutdown: LogShutdown;
+  readonly #directories: readonly LogDirectory[];
 
   constructor(options: PartitionsOptions, image: ClusterImage) {
     const { context, warn, follower } = options;
@@ -27,6 +30,7 @@ export class Partitions {
       follower?.follow(partition);
     };
     this.#reconciler = new Reconciler(options, { table: this.#table, image, leave });
+    this.#directories = options.directories.all;
     this.#shutdown = new LogShutdown(context.files, leave);
     this.#failures = new Failures({
       clock: context.clock,
@@ -61,6 +65,10 @@ export class Partitions {
   /** Stops using the partitions in log directories that went offline, also on another thread. */
   checkDirectories(): void {
     this.#table.each((partition) => this.#failures.check(partition));
+  }
+
+  get hasFullDirectory(): boolean {
+    return this.#directories.some((directory) => isFull(directory) && !isOffline(directory));
   }
 
   *all(): Generator<Partition> {

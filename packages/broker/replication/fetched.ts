@@ -4,6 +4,12 @@
 import { Fault } from "@odradek/base";
 import { type PartitionLog, truncationFor } from "@odradek/log";
 import { type Batch, MAGIC, readBatches } from "@odradek/protocol/records/batch";
+import {
+  claimSpace,
+  fullVolumeFault,
+  isExhausted,
+  isFullFor,
+} from "../partitions/writing/free_space.ts";
 import type { Partition } from "../partitions/partition.ts";
 
 export interface FetchedRecords {
@@ -18,7 +24,7 @@ export interface FetchedRecords {
 
 /**
  * Returns undefined if there is nothing to wait for. Fault "corrupt" if the records are damaged,
- * "disk" if they cannot be written.
+ * "disk" or "disk full" if they cannot be written.
  */
 export function takeFetched(
   partition: Partition,
@@ -35,6 +41,12 @@ export function takeFetched(
 function store(partition: Partition, fetched: FetchedRecords): Promise<void> | undefined {
   const { leaderEpoch, fetchOffset } = fetched;
   const batches = checkedBatches(partition, fetched);
+  const { directory } = partition;
+  if (!claimSpace(directory, fetched.records.length) && !mayUseReserve(partition, batches)) {
+    // Retention and DeleteRecords free space only below the offsets that the leader reports.
+    partition.followLeader(leaderEpoch, fetched);
+    throw fullVolumeFault(directory);
+  }
   return partition.asFollower(leaderEpoch, (log) => {
     // What was cut meanwhile is fetched again from where the log ends now.
     if (log.endOffset !== fetchOffset) return undefined;
@@ -45,6 +57,12 @@ function store(partition: Partition, fetched: FetchedRecords): Promise<void> | u
     log.append(batches);
     return undefined;
   });
+}
+
+/** Internal topics and transaction markers may use the reserve of a full volume. */
+function mayUseReserve({ directory, topic }: Partition, batches: readonly Batch[]): boolean {
+  if (!isFullFor(directory, topic)) return true;
+  return !isExhausted(directory) && batches.every((batch) => batch.isControl);
 }
 
 /** Returns the whole batches. An incomplete last one is fetched again. */

@@ -2,6 +2,7 @@
 
 import type { Uuid } from "@odradek/base";
 import type { Checkpoints } from "@odradek/log";
+import { unmeasuredSpace } from "../partitions/writing/free_space.ts";
 import { type LogDirectory, online } from "../partitions/log_directories.ts";
 import { testUuid } from "./images.ts";
 
@@ -27,6 +28,7 @@ export function logDirectory(path: string, draft: DirectoryDraft = {}): LogDirec
     },
     closedLogs: new Map(),
     offline: online(),
+    space: unmeasuredSpace(),
     replicas: new Set(draft.replicas),
   };
 }

@@ -1,7 +1,7 @@
 // Describes the log directories for metrics, with the free space of their volumes.
 
 import { statfs } from "node:fs/promises";
-import { isOffline, type LogDirectory } from "@odradek/broker";
+import { isFull, isOffline, type LogDirectory, reserveBytesOf } from "@odradek/broker";
 import type { DirectoryView } from "./families/traffic.ts";
 
 export async function directoryViews(
@@ -12,6 +12,8 @@ export async function directoryViews(
     return {
       path: directory.path,
       isOffline: isOffline(directory),
+      isFull: isFull(directory),
+      reserveBytes: reserveBytesOf(directory),
       freeBytes: (space?.bavail ?? 0) * (space?.bsize ?? 0),
       sizeBytes: (space?.blocks ?? 0) * (space?.bsize ?? 0),
     };

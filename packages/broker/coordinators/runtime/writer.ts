@@ -6,6 +6,7 @@ import type { Clock } from "@odradek/base";
 import { BATCH_HEADER_BYTES } from "@odradek/protocol/records/batch";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { KeyValue } from "@odradek/protocol/schemas/key_value";
+import { fullVolumeFault, isExhausted } from "../../partitions/writing/free_space.ts";
 import type { Partition } from "../../partitions/partition.ts";
 import { waitFor } from "../../partitions/waiters.ts";
 import { BatchDraft, MarkerDraft, sizeOf } from "./batch_draft.ts";
@@ -146,6 +147,7 @@ export class ShardWriter {
   async #append(gathered: BatchDraft | MarkerDraft): Promise<void> {
     const { partition, leaderEpoch, settings, signal, failed } = this.#options;
     try {
+      if (isExhausted(partition.directory)) throw fullVolumeFault(partition.directory);
       const batch = gathered.toBatch(settings().codec);
       const appending = partition.appendOwn(batch, leaderEpoch());
       const { nextOffset } = appending instanceof Promise ? await appending : appending;

@@ -3,6 +3,7 @@
 
 import { reason } from "@odradek/base";
 import { partitionDirectoryName, readTopicId } from "@odradek/log";
+import { isFull } from "../writing/free_space.ts";
 import { isOffline } from "../log_directories.ts";
 import type { ReplicaLocation } from "../offline/outage.ts";
 import { moveAway, type ReplicaDisk } from "../opening/replica_log.ts";
@@ -54,7 +55,8 @@ async function deleteLater(
   const path = `${replica.directory.path}/${partitionDirectoryName(replica)}`;
   const doomed = await moveAway(path, "delete", disk);
   // The delay is the node's, since the topic's own configuration is deleted already.
-  clock.schedule(config().value("log.segment.delete.delay.ms"), () => {
+  const delayMs = config().value("log.segment.delete.delay.ms");
+  clock.schedule(isFull(replica.directory) ? 0 : delayMs, () => {
     files.remove(doomed).catch((error: unknown) => warn(`Cannot remove "${doomed}"`, error));
   });
 }

@@ -13,6 +13,7 @@ import {
   LOST_DIRECTORY,
   type PartitionImage,
 } from "@odradek/metadata";
+import { isFullFor } from "../writing/free_space.ts";
 import { isOffline, needsRecovery } from "../log_directories.ts";
 import type { Partition } from "../partition.ts";
 import type { PartitionTable } from "../partition_table.ts";
@@ -317,7 +318,8 @@ export class OfflineReplicas {
     const { nodeId, context } = this.#options;
     const image = this.#parts.image().topics.get(replica.topicId)?.partitions[replica.partition];
     if (image?.replicas.includes(nodeId) !== true) return undefined;
-    return { nodeId, image, nowMs: context.clock.monotonic(), isFull: false };
+    const isFull = isFullFor(replica.directory, replica.topic);
+    return { nodeId, image, nowMs: context.clock.monotonic(), isFull };
   }
 
   #assignedTo({ directories, replicas }: PartitionImage): Uuid | undefined {

@@ -4,6 +4,7 @@
 import type { Clock } from "@odradek/base";
 import type { ErrorName } from "@odradek/protocol/errors";
 import { Batch } from "@odradek/protocol/records/batch";
+import { claimSpace, fullVolumeFault } from "../writing/free_space.ts";
 import type { Appended, Partition } from "../partition.ts";
 import { attemptAsync, type CallOutcome, isRefused, type Refused, refusedBy } from "../refused.ts";
 import type {
@@ -131,6 +132,10 @@ export class Appends {
     const { length: sizeBytes } = call.batch;
     const wanted: WantedAppend = { partition, sizeBytes, acks: call.acks, timeoutMs, leaderEpoch };
     try {
+      if (!claimSpace(partition.directory, sizeBytes)) {
+        partition.checkLeader();
+        throw fullVolumeFault(partition.directory);
+      }
       const batch = new Batch(call.batch);
       const appended =
         call.transaction !== undefined && this.#entry?.isGuarded(call.transaction) === true

@@ -7,6 +7,7 @@
 import { type Clock, Fault, type Jobs, reason, sleep } from "@odradek/base";
 import type { CompactionRange, CompactionShare } from "@odradek/log";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
+import { isExhausted } from "../writing/free_space.ts";
 import type { Partition } from "../partition.ts";
 
 export interface CompactorOptions {
@@ -103,6 +104,8 @@ export class Compactor {
       // Most logs are not compacted. They should not cost a promise each time.
       if (partition.log.config.compaction === undefined) continue;
       if (partition.isGone || this.#damaged.has(partition) || isLeftOut(partition)) continue;
+      // Compaction needs free space before it releases any.
+      if (isExhausted(partition.directory)) continue;
       const range = await this.#attempt(partition, () => rangeOf(partition));
       if (range === undefined || range.dirtyRatio <= most) continue;
       most = range.dirtyRatio;

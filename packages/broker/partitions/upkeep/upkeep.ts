@@ -35,6 +35,9 @@ type Work = (one: Partition) => Promise<void> | undefined;
 const FIRST_MS_MAX = 30_000;
 /** A shorter interval would leave the thread no time for other work. */
 const INTERVAL_MS_MIN = 100;
+/** How often retention checks for a full volume, and how often it runs while one is full. */
+const FULL_CHECK_MS = 5000;
+const FULL_INTERVAL_MS = 2000;
 
 export class Upkeep {
   readonly #options: UpkeepOptions;
@@ -90,17 +93,29 @@ export class Upkeep {
   }
 
   async #atIntervals(interval: Interval, work: () => Promise<void>): Promise<void> {
-    const { clock, config } = this.#options;
+    const { config } = this.#options;
     const intervalMs = (): number => Math.max(INTERVAL_MS_MIN, config().value(interval));
     const { signal } = this.#stopping;
     try {
-      await sleep(clock, Math.min(intervalMs(), FIRST_MS_MAX), signal);
+      await this.#wait(interval, Math.min(intervalMs(), FIRST_MS_MAX));
       for (;;) {
         await work();
-        await sleep(clock, intervalMs(), signal);
+        await this.#wait(interval, intervalMs());
       }
     } catch (error) {
       if (error !== signal.reason) throw error;
+    }
+  }
+
+  /** Waits for the next round. A full volume shortens the wait of retention. */
+  async #wait(interval: Interval, ms: number): Promise<void> {
+    const { clock, partitions } = this.#options;
+    const { signal } = this.#stopping;
+    if (interval !== "log.retention.check.interval.ms") return await sleep(clock, ms, signal);
+    for (let leftMs = ms; leftMs > 0; leftMs -= FULL_CHECK_MS) {
+      const stepMs = partitions.hasFullDirectory ? FULL_INTERVAL_MS : FULL_CHECK_MS;
+      await sleep(clock, Math.min(leftMs, stepMs), signal);
+      if (stepMs === FULL_INTERVAL_MS || partitions.hasFullDirectory) return;
     }
   }
 
@@ -117,8 +132,13 @@ export class Upkeep {
     }
   }
 
-  #failed({ topic, partition }: Partition, error: unknown): void {
+  #failed(partition: Partition, error: unknown): void {
     if (!(error instanceof Fault)) throw error;
-    this.#options.warn(`Cannot maintain the log of ${topic}-${partition}: ${reason(error)}`, error);
+    const { partitions, warn } = this.#options;
+    const name = `${partition.topic}-${partition.partition}`;
+    const message = `Cannot maintain the log of ${name}: ${reason(error)}`;
+    const fault = new Fault(error.kind, message, { cause: error });
+    if (fault.kind === "corrupt") warn(message, fault);
+    else partitions.failed(partition, fault, "maintenance");
   }
 }

@@ -120,6 +120,8 @@ test("Upkeep forgets producers that were idle for a day", async () => {
 test("Upkeep tells of a partition that it cannot keep, and goes on with the others", async () => {
   const { owned, pass, log } = await kept({ "retention.bytes": "0" });
   await write(owned, 20);
+  // The background work of the appends ends first; its failure would fail the log.
+  await pass(1000);
   owned.world.disk.isFull = true;
   await pass(MINUTE_MS);
   assert.is(owned.warnings.length, 1);

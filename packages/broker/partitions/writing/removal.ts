@@ -19,8 +19,25 @@ export function deleteRecordsBefore(core: PartitionCore, offset: number): number
   return wanted;
 }
 
-/** As `Partition.retain`. */
-export function retain(core: PartitionCore): Promise<void> | undefined {
+/** As `Partition.retain`. On a full volume it also frees what would otherwise wait. */
+export function retain(core: PartitionCore, isFull: boolean): Promise<void> | undefined {
+  return isFull && !core.isGone ? freeSpace(core) : removeExpired(core);
+}
+
+async function freeSpace(core: PartitionCore): Promise<void> {
+  const { log } = core;
+  const isAllDeleted = (): boolean => log.startOffset === log.endOffset && log.sizeBytes > 0;
+  // Retention keeps the active segment even if DeleteRecords has deleted all of its records.
+  if (isAllDeleted()) {
+    await core.activity.writes.take(async () => {
+      if (!core.isGone && isAllDeleted()) await log.roll();
+    });
+  }
+  await removeExpired(core);
+  await log.deleteRemovedFiles();
+}
+
+function removeExpired(core: PartitionCore): Promise<void> | undefined {
   const expired = core.log.expired(core.highWatermark);
   if (expired instanceof Promise) return expired.then((found) => remove(core, found));
   return expired.length === 0 ? undefined : remove(core, expired);

@@ -50,6 +50,10 @@ export const OWN = table({
     { validity: form("kafka, always or group:<ms>", /^(kafka|always|group:\d{1,9})$/) },
     "When records are forced to disk: as log.flush.* says, at every write, or at an interval " +
       "in ms."),
+  "odradek.disk.reserve.bytes": long(null, { min: 0 },
+    "The free space of a log directory's volume below which produced records are rejected, so " +
+      "that metadata, offset commits and retention can still write. The default is 1 % of the " +
+      "volume, between 64 MiB and 1 GiB, but at most an eighth of it. 0 disables the reserve."),
   "odradek.early.fencing": boolean(true, {},
     "Whether the controller fences a broker at once when nothing answers at its address any more."),
   "odradek.stall.timeout.ms": int(30_000, { min: 3000 },

@@ -122,12 +122,20 @@ export function directoryFamilies(
     ),
     each("odradek_disk_free_bytes", "Bytes that may still be written.", (one) => one.freeBytes),
     each("odradek_disk_size_bytes", "Size of the volume.", (one) => one.sizeBytes),
+    each(
+      "odradek_disk_reserve_bytes",
+      "Free space below which produced records are rejected.",
+      (one) => one.reserveBytes,
+    ),
+    each("odradek_disk_full", "1 while produced records are rejected.", (one) => +one.isFull),
   ];
 }
 
 export interface DirectoryView {
   readonly path: string;
   readonly isOffline: boolean;
+  readonly isFull: boolean;
+  readonly reserveBytes: number;
   /** 0 where the system does not tell. */
   readonly freeBytes: number;
   readonly sizeBytes: number;
