@@ -24,6 +24,8 @@ export interface PartitionsOptions {
   readonly tell?: (line: string) => void;
   /** Told how many logs are still to be opened or created. */
   readonly opening?: (left: number) => void;
+  /** Called after each replica that an apply has opened or dropped. */
+  readonly stepped?: (() => void) | undefined;
   /** As `ReplicaDisk.forget`. */
   readonly forget: (entry: CheckpointEntry) => Promise<void>;
   /** Knows other reactors that have replicas in the same directories. Absent: there are none. */

@@ -113,6 +113,7 @@ export class Reconciler {
     const done = (): void => {
       progress.opened();
       opening?.(--left);
+      this.#options.stepped?.();
     };
     opening?.(left);
     await atMost(
@@ -161,7 +162,10 @@ export class Reconciler {
   }
 
   async #dropTopic({ id: topicId, partitions }: TopicImage): Promise<void> {
-    for (const { partition } of partitions) await this.#drop({ topicId, partition });
+    for (const { partition } of partitions) {
+      await this.#drop({ topicId, partition });
+      this.#options.stepped?.();
+    }
   }
 
   /** Removes a replica from the table, and renames its directory for a later deletion. */

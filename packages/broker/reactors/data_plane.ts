@@ -147,6 +147,7 @@ export class DataPlane {
         opening: (left) => {
           if (diagnostics.counters !== undefined) diagnostics.counters.logsToOpen = left;
         },
+        stepped: shared.stepped,
         forget: main.forget,
         drops: shared.drops,
         follower: { follow: (partition) => this.#follow(partition) },

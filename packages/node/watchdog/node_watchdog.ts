@@ -56,7 +56,13 @@ function sourcesOf({ progress, host }: NodeParts, broker: Broker): ProgressSourc
       return position === undefined || !broker.isServing || isApplying() ? undefined : position;
     },
   }));
-  return rings;
+  const metadata: ProgressSource = {
+    kind: "metadata",
+    subject: "the metadata apply",
+    // Before the broker serves, a single step can be the recovery of a large log.
+    position: () => (broker.isServing && isApplying() ? progress.steps : undefined),
+  };
+  return [metadata, ...rings];
 }
 
 /** Whether another broker could take over, as far as this one knows. */
