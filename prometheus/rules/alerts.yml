@@ -30,6 +30,26 @@ groups:
         annotations:
           summary: A replica that was not in sync leads a partition of {{ $labels.cluster }}
           description: Acknowledged records may be lost. Find the partition in the controller's log and ask its producers to send again.
+      # The second part covers a counter that is already above zero at its first scrape.
+      - alert: CommittedRecordsTruncated
+        expr: increase(odradek_committed_truncations_total[15m]) > 0 or (odradek_committed_truncations_total > 0 unless odradek_committed_truncations_total offset 15m)
+        labels: { severity: critical }
+        annotations:
+          summary: Broker {{ $labels.broker }} truncated committed records
+          description: Acknowledged records are lost. The broker's log names the partition and the offsets; have its producers send them again.
+      - alert: ReplicaStartedIncomplete
+        expr: increase(odradek_replicas_started_incomplete_total[15m]) > 0 or (odradek_replicas_started_incomplete_total > 0 unless odradek_replicas_started_incomplete_total offset 15m)
+        labels: { severity: warning }
+        annotations:
+          summary: Replicas of {{ $labels.broker }} started empty or shortened
+          description: The broker's log names them. A partition without another replica has lost these records.
+      - alert: ReplicaWithheld
+        expr: odradek_withheld_replicas > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} replicas of {{ $labels.broker }} cannot be elected"
+          description: The broker's log says why. If a partition has no leader, start its other replicas and run an unclean leader election.
       - alert: IsrFlapping
         expr: rate(kafka_server_replicamanager_isrshrinks_total[5m]) > 0
         for: 5m

@@ -35,6 +35,23 @@ tests:
           - { labels: '{alertname="UnderMinIsrPartitionCount",broker="2"}', value: 1 }
           - { labels: '{alertname="HangingTransaction",broker="2"}', value: 1 }
 
+  - name: lost records raise alerts at once, also at the first scrape, and withheld replicas after five minutes
+    interval: 10s
+    input_series:
+      - { series: 'odradek_committed_truncations_total{cluster="c",broker="1"}', values: "0x5 1x200" }
+      - { series: 'odradek_replicas_started_incomplete_total{cluster="c",broker="2"}', values: "3x200" }
+      - { series: 'odradek_withheld_replicas{cluster="c",broker="2"}', values: "3x200" }
+    promql_expr_test:
+      - expr: count by (alertname, broker) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples:
+          - { labels: '{alertname="CommittedRecordsTruncated",broker="1"}', value: 1 }
+          - { labels: '{alertname="ReplicaStartedIncomplete",broker="2"}', value: 1 }
+      - expr: count by (alertname, broker) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - { labels: '{alertname="ReplicaWithheld",broker="2"}', value: 1 }
+
   - name: an unclean election is told at once and for five minutes, a follower that flaps after five
     interval: 10s
     input_series:
