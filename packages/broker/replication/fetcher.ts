@@ -69,6 +69,25 @@ export class ReplicaFetcher {
   /** Begins to copy a partition, or goes on in its new leader epoch. */
   follow(partition: Partition): void {
     if (!this.#partitions.add(partition)) return;
+    // A fetch confirms all records below its offset. If the node or topic requires syncs, records
+    // from the previous leader, or from before a kill, must be synced before the first fetch.
+    const syncing = partition.asFollower(partition.leaderEpoch, () => undefined);
+    if (syncing === undefined) this.#fetchSoon();
+    else this.#fetchAfter(syncing, this.#partitions.get(partition) as Followed);
+  }
+
+  #fetchAfter(syncing: Promise<void>, followed: Followed): void {
+    followed.dueMs = Number.POSITIVE_INFINITY;
+    this.#partitions.postpone(followed);
+    void syncing
+      .then(
+        () => void (followed.dueMs = 0),
+        (error: unknown) => this.#failed(followed, error),
+      )
+      .then(() => this.#fetchSoon());
+  }
+
+  #fetchSoon(): void {
     this.waiters.wake();
     this.#interrupt();
   }

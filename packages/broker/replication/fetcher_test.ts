@@ -1,6 +1,6 @@
-// How often a follower tries to reach a leader that hangs up.
+// When a follower connects to its leader: after required syncs, and with backoff.
 
-import { nodeId, type Transport } from "@odradek/base";
+import { nodeId, sleep, type Transport } from "@odradek/base";
 import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
 import { configOf } from "@odradek/metadata/configs/mod";
 import { socketPair } from "@odradek/network/testing/memory_sockets";
@@ -18,9 +18,11 @@ const PARTITION = {
   partition: 0,
   leaderEpoch: 1,
   log: { startOffset: 0, endOffset: 0 },
-} as Partition;
+  asFollower: () => undefined,
+} as unknown as Partition;
 
-test("ReplicaFetcher waits longer each time its connection ends at once", async () => {
+/** A fetcher whose leader closes every connection at once. */
+function bench() {
   const clock = new SimulatedClock();
   const config = configOf({ "replica.fetch.backoff.ms": "1000" });
   const connectedMs: number[] = [];
@@ -48,6 +50,19 @@ test("ReplicaFetcher waits longer each time its connection ends at once", async 
     warn: () => undefined,
     tell: (line) => void told.push(line),
   });
+  return { clock, fetcher, connectedMs, told };
+}
+
+test("ReplicaFetcher does not fetch a partition before its required sync is done", async () => {
+  const { clock, fetcher, connectedMs } = bench();
+  fetcher.follow({ ...PARTITION, asFollower: () => sleep(clock, 3000) } as unknown as Partition);
+  await clock.runUntil(3010);
+  assert.equal(connectedMs, [3000]);
+  await fetcher.stop();
+});
+
+test("ReplicaFetcher waits longer each time its connection ends at once", async () => {
+  const { clock, fetcher, connectedMs, told } = bench();
   fetcher.follow(PARTITION);
   await clock.runUntil(5000);
   const pauses = connectedMs.slice(1).map((ms, i) => ms - (connectedMs[i] ?? 0));
