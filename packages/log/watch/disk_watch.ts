@@ -1,7 +1,7 @@
 // Wraps the Files and Jobs ports of one thread, so that every operation on a watched directory has
 // a deadline. The node's watchdog enforces the deadlines; this side sets no timer.
 
-import type { DataFile, Files, Jobs } from "@odradek/base";
+import { type DataFile, type Files, type Jobs, METADATA_TOPIC } from "@odradek/base";
 import { DirectoryGuard } from "./directory_guard.ts";
 import {
   directoryIndexOf,
@@ -24,12 +24,15 @@ export interface WatchedReactor {
  */
 const POOL_THREADS_MAX = 12;
 
+/** While a change there is pending, the node applies no new metadata. */
+const METADATA_LOG = `/${METADATA_TOPIC}-0`;
+
 export class DiskWatch {
   readonly #guards: readonly DirectoryGuard[];
   readonly #watches: readonly FileWatch[];
   readonly #changes: OperationClass;
 
-  /** `reactor`: absent on other threads, whose changes all count as background work. */
+  /** `reactor`: absent on other threads, where only the metadata log is foreground work. */
   constructor(directories: readonly WatchedDirectory[], reactor?: WatchedReactor) {
     const inFlightMax =
       reactor === undefined || directories.length === 1
@@ -53,7 +56,7 @@ export class DiskWatch {
   /** Paths outside the watched directories are passed through. */
   files(files: Files): Files {
     const change = <T>(path: string, work: () => Promise<T>): Promise<T> =>
-      this.#run(this.#changes, path, work);
+      this.#run(path.includes(METADATA_LOG) ? "foreground" : this.#changes, path, work);
     const read = <T>(path: string, work: () => Promise<T>): Promise<T> =>
       this.#run("read", path, work);
     return {
@@ -105,7 +108,9 @@ export class DiskWatch {
 
   #watched(file: DataFile): DataFile {
     const watch = this.#watchOf(file.path);
-    return watch === undefined ? file : new WatchedFile(file, watch);
+    if (watch === undefined) return file;
+    if (!file.path.includes(METADATA_LOG)) return new WatchedFile(file, watch);
+    return new WatchedFile(file, { ...watch, changes: "foreground", syncs: "foreground" });
   }
 
   #watchOf(path: string): FileWatch | undefined {

@@ -43,6 +43,11 @@ const TICK_MS = 500;
 /** Time without progress after which a disk, a ring or the metadata apply counts as stalled. */
 const DISK_STALL_MS = 3000;
 const SOURCE_STALL_MS = 5000;
+/**
+ * Stalled background work stops heartbeats after this time. Clients seldom wait for it, but a
+ * segment roll or a truncation can, and then blocks its partition.
+ */
+const BACKGROUND_STALL_MS = 10_000;
 /** `standstill` reports a thread after so long. */
 export const THREAD_STALL_MS = 2000;
 /** Time without a pulse after which a thread fails the liveness check. */
@@ -162,8 +167,9 @@ export class Watchdog {
     const subject = `directory "${operations.path}"`;
     const description = `disk operations in ${subject} have made no progress for ${seconds(ms)}`;
     const isFatal = ms >= this.#timeoutMs;
-    // Clients do not wait for background work, so that alone is no reason to move leaders early.
-    const stopsHeartbeats = isFatal || directory.stalledMs("foreground") >= DISK_STALL_MS;
+    // Followers wait for reads: a leader that cannot read would shrink its ISR to itself.
+    const awaitedMs = Math.max(directory.stalledMs("foreground"), directory.stalledMs("read"));
+    const stopsHeartbeats = isFatal || awaitedMs >= DISK_STALL_MS || ms >= BACKGROUND_STALL_MS;
     return [{ kind: "disk", subject, description, ms, stopsHeartbeats, isFatal }];
   }
 

@@ -15,7 +15,7 @@ import { Watchdog } from "./watchdog.ts";
 const test = suite("Watchdog");
 
 interface World {
-  /** How long each rename, removal and sync takes. */
+  /** How long each rename, removal, listing and sync takes. */
   diskMs: number;
   standstill?: string | undefined;
   position?: number | undefined;
@@ -50,9 +50,12 @@ async function bench(world: World) {
     halted: ({ message }) => void halts.push(message),
   });
   await watchdog.watchStart(() => Promise.resolve());
-  const files = disks.files({ ...memory, known, rename: slowly, remove: slowly });
+  const list = () => slowly().then(() => []);
+  const slow = { ...memory, known, list, rename: slowly, remove: slowly };
+  const files = disks.files(slow);
+  const quorumFiles = new DiskWatch(watched).files(slow);
   const until = (seconds: number): Promise<void> => clock.runUntil(seconds * 1000);
-  return { clock, files, watchdog, lines, offline, halts, until };
+  return { clock, files, quorumFiles, watchdog, lines, offline, halts, until };
 }
 
 test("Watchdog stops heartbeats for a stalled change, and resumes them afterwards", async () => {
@@ -82,16 +85,32 @@ test("Watchdog takes a hung directory offline, and needs a restart once it is ba
   assert.match(watchdog.livenessFailures.join(), '"/a" responds again');
 });
 
-test("Watchdog allows heartbeats during stalled background work until the timeout", async () => {
+test("Watchdog allows heartbeats during stalled background work for 10 s", async () => {
   const { files, watchdog, offline, until } = await bench({ diskMs: 40_000 });
   void files.known("/metadata/x", 100).sync();
-  await until(29);
+  await until(9);
   assert.equal([watchdog.heartbeatObstacle, watchdog.stalls.count("disk")], [undefined, 1]);
-  await until(32);
+  await until(12);
   assert.ok(watchdog.heartbeatObstacle);
+  assert.equal(watchdog.livenessFailures, []);
+  await until(32);
   assert.equal([offline, watchdog.livenessFailures.length], [[], 1]);
   await until(41);
   assert.equal([watchdog.heartbeatObstacle, watchdog.livenessFailures], [undefined, []]);
+});
+
+test("Watchdog stops heartbeats while the metadata log cannot be synced", async () => {
+  const { quorumFiles, watchdog, until } = await bench({ diskMs: 20_000 });
+  void quorumFiles.known("/metadata/__cluster_metadata-0/0.log", 100).sync();
+  await until(4);
+  assert.match(watchdog.heartbeatObstacle ?? "", 'directory "/metadata"');
+});
+
+test("Watchdog stops heartbeats while reads are stalled", async () => {
+  const { files, watchdog, until } = await bench({ diskMs: 20_000 });
+  void files.list("/a");
+  await until(4);
+  assert.match(watchdog.heartbeatObstacle ?? "", 'directory "/a"');
 });
 
 test("Watchdog takes no directory offline while several are stalled", async () => {
