@@ -128,6 +128,10 @@ export class SimulatedDisk {
     return this.#clock.now();
   }
 
+  get clock(): Clock {
+    return this.#clock;
+  }
+
   get locks(): Map<string, MountedFiles> {
     return this.#locks;
   }

@@ -45,7 +45,9 @@ export class SimulatedFaults {
   readonly #hangs = new Set<Hang>();
   readonly #volumes = new Set<Volume>();
   /** How many operations have met each fault. */
-  readonly counts = { failed: 0, hung: 0, full: 0 };
+  readonly counts = { failed: 0, hung: 0, full: 0, delayedByLeases: 0 };
+  /** How often the page cache was emptied. */
+  evictions = 0;
 
   constructor(tree: Tree) {
     this.#tree = tree;
@@ -77,6 +79,15 @@ export class SimulatedFaults {
   /** Makes the directory a volume that holds `capacityBytes`. Deleting files frees space. */
   limit(path: string, capacityBytes: number): () => void {
     return added(this.#volumes, { path, capacityBytes });
+  }
+
+  isHung(path: string): boolean {
+    return [...this.#hangs].some((hang) => contains(hang.path, path));
+  }
+
+  /** Empties the page cache: all bytes need `warm` again. */
+  evictPages(): void {
+    this.evictions++;
   }
 
   /** The total size of the files at or below a path. */

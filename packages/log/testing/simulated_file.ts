@@ -1,7 +1,7 @@
 // A file in the memory of a simulated disk, and what it has to remember so that a loss of power can
 // take back what was not synced.
 
-import { type DataFile, Fault, type Files, type Lease } from "@odradek/base";
+import { type Clock, type DataFile, Fault, type Files, type Lease, sleep } from "@odradek/base";
 import { type MemoryContent, put } from "../memory/file_tree.ts";
 import type { Access, SimulatedFaults } from "./simulated_faults.ts";
 
@@ -23,6 +23,7 @@ export interface FileNode extends MemoryContent {
 export interface Mounted extends Pick<Files, "rename"> {
   readonly disk: {
     readonly faults: SimulatedFaults;
+    readonly clock: Clock;
     delay(mounted: Mounted, access?: Access, path?: string): Promise<void>;
     checkSpace(path: string, growthBytes: number): void;
     assertMounted(mounted: Mounted): void;
@@ -31,6 +32,9 @@ export interface Mounted extends Pick<Files, "rename"> {
 }
 
 const PAGE_BYTES = 4096;
+/** As in the real driver: how long a truncation waits for readers, and how often it checks. */
+const LEASES_MS_MAX = 1000;
+const LEASES_CHECK_MS = 5;
 
 /** An open file of a process. Only what it has written or warmed counts as in memory. */
 export class SimulatedFile implements DataFile {
@@ -39,6 +43,9 @@ export class SimulatedFile implements DataFile {
   readonly #files: Mounted;
   #writtenFrom = Number.POSITIVE_INFINITY;
   readonly #warmPages = new Set<number>();
+  #evictions = 0;
+  /** The end position of each lease that is not released yet. */
+  readonly #leases = new Map<Lease, number>();
 
   constructor(path: string, node: FileNode, files: Mounted) {
     this.path = path;
@@ -63,32 +70,49 @@ export class SimulatedFile implements DataFile {
       at += piece.length;
     }
     write(this.#node, position, bytes);
+    this.#forgetEvicted();
     this.#writtenFrom = Math.min(this.#writtenFrom, position);
     this.#node.modifiedMs = disk.now();
   }
 
   view(position: number, length: number): Lease {
+    const bytes = this.#bytesAt(position, length);
+    const lease: Lease = { bytes, release: () => void this.#leases.delete(lease) };
+    this.#leases.set(lease, position + length);
+    return lease;
+  }
+
+  #bytesAt(position: number, length: number): Uint8Array {
     if (position + length > this.#node.size) {
       throw new Fault("disk", `A view beyond the end of "${this.path}"`);
     }
-    const bytes = this.#node.content.subarray(position, position + length);
-    return { bytes, release: () => undefined };
+    return this.#node.content.subarray(position, position + length);
   }
 
   /** A failing disk fails this too, as if the pages had been evicted since they were checked. */
   readSync(target: Uint8Array, position: number): void {
     this.#files.disk.faults.check("read", this.path);
-    target.set(this.view(position, target.length).bytes);
+    target.set(this.#bytesAt(position, target.length));
   }
 
   isInMemory(position: number, length: number): boolean {
+    this.#forgetEvicted();
     const end = Math.min(position + length, this.#writtenFrom);
     return pagesOf(position, end).every((page) => this.#warmPages.has(page));
   }
 
   async warm(position: number, length: number): Promise<void> {
     await this.#files.disk.delay(this.#files, "read", this.path);
+    this.#forgetEvicted();
     for (const page of pagesOf(position, position + length)) this.#warmPages.add(page);
+  }
+
+  #forgetEvicted(): void {
+    const { evictions } = this.#files.disk.faults;
+    if (evictions === this.#evictions) return;
+    this.#evictions = evictions;
+    this.#writtenFrom = Number.POSITIVE_INFINITY;
+    this.#warmPages.clear();
   }
 
   async read(position: number, length: number): Promise<Uint8Array> {
@@ -108,6 +132,7 @@ export class SimulatedFile implements DataFile {
   }
 
   async truncate(size: number): Promise<void> {
+    if (this.#leasesAbove(size).length > 0) await this.#endLeasesAbove(size);
     await this.#files.disk.delay(this.#files, "write", this.path);
     const node = this.#node;
     const old = node.content.slice(size, node.size);
@@ -120,6 +145,24 @@ export class SimulatedFile implements DataFile {
     node.unsynced.push(undo);
     node.size = size;
     node.modifiedMs = this.#files.disk.now();
+  }
+
+  #leasesAbove(size: number): Lease[] {
+    return [...this.#leases].filter(([, end]) => end > size).map(([lease]) => lease);
+  }
+
+  async #endLeasesAbove(size: number): Promise<void> {
+    const { clock, faults } = this.#files.disk;
+    faults.counts.delayedByLeases++;
+    for (let ms = 0; ms < LEASES_MS_MAX; ms += LEASES_CHECK_MS) {
+      if (this.#leasesAbove(size).length === 0) return;
+      await sleep(clock, LEASES_CHECK_MS);
+    }
+    const cause = new Fault("disk", `Bytes of "${this.path}" were truncated while they were read`);
+    for (const lease of this.#leasesAbove(size)) {
+      lease.holder?.destroy(cause);
+      lease.release();
+    }
   }
 
   async rename(path: string): Promise<void> {

@@ -32,6 +32,17 @@ export class HighWatermark {
     return this.#highest.get(name) ?? 0;
   }
 
+  /** With `odradek.fsync=always`, a leader commits only what it has synced itself. */
+  checkSynced(
+    { name, node }: { readonly name: string; readonly node: string },
+    highWatermark: number,
+    { durableEndOffset }: { readonly durableEndOffset: number },
+  ): void {
+    this.#world.expect(highWatermark <= durableEndOffset, NAME, () =>
+      `${name} on ${node}: the high watermark is ${highWatermark}, but the log is synced only ` +
+      `below ${durableEndOffset}`);
+  }
+
   /** A client was told of a record at this offset. */
   checkCommitted(name: string, offset: number, what: string): void {
     const highest = this.highest(name);

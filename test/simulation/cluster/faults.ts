@@ -83,6 +83,11 @@ export class ClusterFaults {
     }
   }
 
+  /** Whether an isolated fault is in progress, or waits to begin. */
+  get isSuspended(): boolean {
+    return this.#isSuspended;
+  }
+
   /** Waits for the faults in progress, and starts no others until `fault` has ended. */
   async alone(fault: Fault): Promise<void> {
     this.#isSuspended = true;

@@ -93,6 +93,7 @@ export function clusterProperties(random: Random, reactors?: number): ClusterPro
     "metadata.log.max.snapshot.interval.ms": between(random, 10_000, 60_000),
     ...weighted(random, [[2, metadataSizes(random, 10)], [1, metadataSizes(random, 1)]]),
     ...compaction(random),
+    "odradek.connection.queued.max.response.bytes": oneOf(random, [1024, 65_536]),
     "replica.high.watermark.checkpoint.interval.ms": between(random, 500, 8000),
     "odradek.fsync": isSynced ? "always" : weighted(random, [[4, "kafka"], [1, "group:5"]]),
     "odradek.reactors": oneOf(random, reactors === undefined ? REACTORS : [reactors]),

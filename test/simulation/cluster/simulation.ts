@@ -168,6 +168,8 @@ class ClusterSimulation {
         "connections moved": this.#world.network.takenOver,
         "early ends of sockets": this.#world.network.endedEarly,
         "operations failed by I/O errors": sum(({ disk }) => disk.faults.counts.failed),
+        "operations that hung": sum(({ disk }) => disk.faults.counts.hung),
+        "truncations delayed by leases": sum(({ disk }) => disk.faults.counts.delayedByLeases),
         "writes without space": sum(({ disk }) => disk.faults.counts.full),
       },
       failure,

@@ -175,6 +175,11 @@ export class ClusterWatch implements Witness {
     for (const replica of replicas) this.#replicas.check(name, replica, end);
   }
 
+  /** Call this after a machine's files were changed from outside. */
+  reread(machine: Machine<SimulatedNode>): void {
+    this.#nodes.find((node) => node.machine === machine)?.logs.rereadAll();
+  }
+
   /** Checks the compacted topic on all nodes. All its replicas must be in sync. */
   checkCompacted(latest: LatestValues): void {
     for (const { machine: { name: node, disk }, logs } of this.#nodes) {
@@ -214,15 +219,15 @@ export class ClusterWatch implements Witness {
     for (const node of this.#nodes) this.#lookAtReplicas(node);
   }
 
-  #lookAtReplicas({ machine: { name, running } }: Watched): void {
-    for (const partition of running?.partitions() ?? []) {
+  #lookAtReplicas(node: Watched): void {
+    for (const partition of node.machine.running?.partitions() ?? []) {
       const seen = this.#seenOf(partition);
       const { isLeader, leaderEpoch, highWatermark } = partition;
       const isSame = seen.highWatermark === highWatermark && seen.isLeader === isLeader &&
         seen.leaderEpoch === leaderEpoch;
       if (isSame) continue;
       Object.assign(seen, { isLeader, leaderEpoch, highWatermark });
-      this.#lookAtReplica(name, seen.name, partition);
+      this.#lookAtReplica(node, seen.name, partition);
     }
   }
 
@@ -235,7 +240,8 @@ export class ClusterWatch implements Witness {
     return seen;
   }
 
-  #lookAtReplica(node: string, name: string, partition: Partition): void {
+  #lookAtReplica({ machine, logs }: Watched, name: string, partition: Partition): void {
+    const node = machine.name;
     const { isLeader, leaderEpoch, highWatermark } = partition;
     if (isLeader) {
       this.#leader.leads(name, leaderEpoch, node);
@@ -247,6 +253,8 @@ export class ClusterWatch implements Witness {
     if (highWatermark <= before || !isUsed(name)) return;
     const offset = highWatermark - 1;
     this.#checkHeld({ name, offset, what: `${node} has committed everything up to this` });
+    if (!this.#isSynced || !isLeader || logs.roughly(name).durableEndOffset > offset) return;
+    this.#highWatermark.checkSynced({ name, node }, highWatermark, logs.reread(name));
   }
 
   #lookAtDisks(): void {

@@ -1,26 +1,31 @@
 // One simulated node: what users run, composed on one thread. What are ports between threads in a
 // real node are sockets in memory and handed-over calls here.
 
+import type { Socket } from "@odradek/base";
 import { BrokerEpoch, isOffline, MetadataProgress } from "@odradek/broker";
 import type { Partition } from "@odradek/broker/partitions/partition";
 import type { GatheringTerms } from "@odradek/broker/partitions/writing/write_turn";
-import { Reactor } from "@odradek/broker/reactors/reactor";
 import type { Controller, MetadataFollower } from "@odradek/controller/controller";
 import type { MetadataReplica } from "@odradek/controller/metadata_replica";
 import { inlineJobs } from "@odradek/base/inline_jobs";
 import { type NodeConfig, readNodeConfig } from "@odradek/metadata/configs/mod";
 import { type Logger, ThreadCounters } from "@odradek/network";
-import { socketPair } from "@odradek/network/testing/memory_sockets";
+import { type Deliver, socketPair } from "@odradek/network/testing/memory_sockets";
 import { composeNode } from "@odradek/node/compose";
 import type { FirstMetadata } from "@odradek/node/formatting/format";
 import { OneThread } from "@odradek/node/one_thread";
 import { localRings } from "@odradek/node/one_thread/local_rings";
+import type { WatchdogHost } from "@odradek/node/parts";
+import type { NodePorts } from "@odradek/node/ports";
 import { prepare } from "@odradek/node/prepare";
+import { THREAD_STALL_MS } from "@odradek/node/watchdog/watchdog";
 import { VoterSet } from "@odradek/raft";
 import { oneOf } from "../workload/chances.ts";
 import type { Program } from "../world/machine.ts";
 import type { Process } from "../world/process.ts";
+import { SimulatedThread } from "../world/thread.ts";
 import { EmptyReactor } from "./empty_reactor.ts";
+import { ThreadedReactor } from "./threaded_reactor.ts";
 
 export interface NodeOptions {
   /** As in server.properties. */
@@ -44,6 +49,8 @@ export interface SimulatedNode extends Program {
   /** All that it has. */
   readonly partitions: () => Iterable<Partition>;
   readonly hasOfflineDirectory: () => boolean;
+  /** The quorum's thread and those of the reactors. */
+  readonly threads: readonly SimulatedThread[];
 }
 
 /** Nobody reads them, and to make them for each process takes a hundredth of a simulation. */
@@ -63,11 +70,8 @@ const ALWAYS: GatheringTerms = { batchesMin: 0, batchesBetween: 0 };
 
 export async function startNode(process: Process, options: NodeOptions): Promise<SimulatedNode> {
   const { logger, fatal, first, follower, isWithoutPartitions = false } = options;
-  const { node } = readNodeConfig({
-    properties: options.properties,
-    environment: {},
-    overrides: [],
-  });
+  const { properties } = options;
+  const { node } = readNodeConfig({ properties, environment: {}, overrides: [] });
   const { files, clock, random, transport } = process;
   const ports = { files, clock, random, transport };
   const { reactors = 1 } = node;
@@ -75,29 +79,36 @@ export async function startNode(process: Process, options: NodeOptions): Promise
   const prepared = await prepare(node, { ports, reactors, logger, first });
   const shared = { progress: MetadataProgress.of(reactors), brokerEpoch: BrokerEpoch.none() };
   const parts = { node, prepared, logger, ...shared };
+  const quorum = new SimulatedThread("quorum", process);
+  const simulated = [quorum];
   const { threads, start, stop } = composeNode({
     ...parts,
     ports,
-    standstill: () => undefined,
+    standstill: () => standstillOf(simulated),
+    host: hostOf(process),
     halted: fatal,
     begin: (main) =>
       new OneThread({
         ...parts,
-        ports: { ...ports, jobs: inlineJobs(files, clock) },
+        ports: { ...portsOf(quorum, ports), jobs: inlineJobs(files, clock) },
         reactors,
         // Hot calls must work over both.
-        rings: reactors > 1 && random.below(2) === 0 ? localRings : undefined,
+        rings: reactors > 1 && random.below(2) === 0 ? ringsOf(process) : undefined,
         main,
         fatal,
         crossing: () =>
           process.crossing(reactors === 1 ? CROSSING_MS_MAX : oneOf(random, CROSSINGS_MS_MAX)),
-        connection: (deliver) => socketPair({ deliver }),
+        connection: (deliver) => connectionTo(quorum, deliver),
         counters: COUNTERS,
         affinity: { window: oneOf(random, [1, 8, 64]), stayMsMin: oneOf(random, [100, 10_000]) },
         follower,
         fetchMaxWaitMs: fetchMaxWaitMs(node),
-        makeReactor: (own) =>
-          isWithoutPartitions ? new EmptyReactor(own) : new Reactor({ ...own, gathering }),
+        makeReactor: (own) => {
+          if (isWithoutPartitions) return new EmptyReactor(own);
+          const thread = new SimulatedThread(`reactor-${own.index}`, process);
+          simulated.push(thread);
+          return new ThreadedReactor({ ...own, gathering }, thread);
+        },
       }),
   });
   await start();
@@ -107,8 +118,41 @@ export async function startNode(process: Process, options: NodeOptions): Promise
     bugs: () => threads.hosted.reduce((sum, { bugs }) => sum + bugs, 0),
     partitions: () => threads.hosted.flatMap(({ partitions }) => [...partitions]),
     hasOfflineDirectory: () => prepared.opened.logs.some(isOffline),
+    threads: simulated,
     stop,
   };
+}
+
+/** The counters of a block device grow unless it hangs. Clients rely on their own timeouts. */
+function hostOf({ clock, isDeviceHung }: Process): WatchdogHost {
+  return {
+    deviceActivityOf: (path) => () => {
+      const completed = isDeviceHung(path) ? 0 : clock.monotonic();
+      return { reads: completed, writes: completed };
+    },
+    disconnectClients: () => undefined,
+    rings: [],
+  };
+}
+
+function portsOf({ clock, transport }: SimulatedThread, ports: NodePorts): NodePorts {
+  return { ...ports, clock, transport };
+}
+
+/** Rings join two reactors, so they must not use the clock of the quorum's thread. */
+function ringsOf({ clock }: Process): typeof localRings {
+  return (options) => localRings({ ...options, clock });
+}
+
+function connectionTo(thread: SimulatedThread, deliver: Deliver): readonly [Socket, Socket] {
+  const [near, far] = socketPair({ deliver });
+  return [near, thread.own(far)];
+}
+
+/** What the pulses of real threads show. */
+function standstillOf(threads: readonly SimulatedThread[]): string | undefined {
+  const stalled = threads.find(({ stalledMs }) => stalledMs > THREAD_STALL_MS);
+  return stalled && `thread ${stalled.name} has not moved for ${Math.round(stalled.stalledMs)} ms`;
 }
 
 function fetchMaxWaitMs({ config }: NodeConfig): number {

@@ -66,6 +66,8 @@ export class Machine<P extends Program> {
   /** Kills and losses of power so far. */
   crashes = 0;
   powerLosses = 0;
+  /** The message with which its process is expected to refuse to run. */
+  expectedExit: RegExp | undefined;
 
   constructor(options: MachineOptions<P>) {
     const { world, name } = options;
@@ -124,6 +126,7 @@ export class Machine<P extends Program> {
       files: watchedFiles(this.disk.mount(), (operation, path) => this.#watch(operation, path)),
       random: world.chance(),
       wallOffsetMs: () => this.#wallOffsetMs,
+      isDeviceHung: (path) => this.disk.faults.isHung(path),
     });
     this.#process = process;
     this.#isStopping = false;
@@ -224,7 +227,8 @@ export class Machine<P extends Program> {
   #died(process: Process, error: unknown): void {
     if (!process.isAlive) return;
     this.#world.transcript.note(this.name, "dies", reason(error));
-    const isExcused = this.#isExcused && isExcusable(error);
+    const isExcused = (this.#isExcused && isExcusable(error)) ||
+      (error instanceof Fault && this.expectedExit?.test(error.message) === true);
     this.#world.expect(isExcused, "no_bugs", () => `The node died: ${stackOf(error)}`);
     this.#end("exit");
   }

@@ -13,6 +13,8 @@ export interface ProcessOptions {
   readonly random: Random;
   /** Of the machine's wall clock to the world's. */
   readonly wallOffsetMs: () => number;
+  /** Whether the device under a directory completes no I/O. Default: never. */
+  readonly isDeviceHung?: (path: string) => boolean;
 }
 
 export class Process {
@@ -21,12 +23,14 @@ export class Process {
   readonly files: Files;
   readonly random: Random;
   readonly transport: Transport;
+  readonly isDeviceHung: (path: string) => boolean;
   readonly #world: World;
   #isAlive = true;
   /** Due while it is paused, in order; undefined: it is not. */
   #held: (() => void)[] | undefined;
 
-  constructor({ world, name, files, random, wallOffsetMs }: ProcessOptions) {
+  constructor({ world, name, files, random, wallOffsetMs, isDeviceHung }: ProcessOptions) {
+    this.isDeviceHung = isDeviceHung ?? (() => false);
     this.#world = world;
     this.name = name;
     this.files = files;

@@ -108,9 +108,14 @@ export class Probes {
       clientId: process,
       requestTimeoutMs: ATTEMPT_MS,
       connectTimeoutMs: ATTEMPT_MS,
+      callTimeoutMs: ATTEMPT_MS,
     });
-    const timeouts = { deliveryTimeoutMs: ATTEMPT_MS, topicTimeoutMs: ATTEMPT_MS };
-    const producer = new Producer(cluster, { ...timeouts, acks: -1, lingerMs: 0 });
+    const producer = new Producer(cluster, {
+      acks: -1,
+      deliveryTimeoutMs: ATTEMPT_MS,
+      replicationTimeoutMs: ATTEMPT_MS,
+      topicTimeoutMs: ATTEMPT_MS,
+    });
     const origin = { producer: process, number: 0 };
     const value = originText(origin);
     const operation = { process, op: "produce", topic: place.topic, value } as const;

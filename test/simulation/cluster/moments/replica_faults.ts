@@ -3,13 +3,15 @@
 // snapshot. And connections that flap, and clients and followers that read slowly.
 
 import type { Random } from "@odradek/base";
+import type { Severed } from "@odradek/network/testing/simulated_network";
 import type { SimulatedNode } from "../../node/composition.ts";
 import { fetchedSnapshot } from "../fetched_snapshots.ts";
 import { between, oneOf } from "../../workload/chances.ts";
 import type { Machine } from "../../world/machine.ts";
 import type { World } from "../../world/world.ts";
+import { COMPACTED } from "../compaction/latest_values.ts";
 import type { Coverage } from "../coverage.ts";
-import { type ClusterFaults, type Fault, isOf } from "../faults.ts";
+import { activeOf, type ClusterFaults, type Fault, isOf } from "../faults.ts";
 import { cutWhileJoining, loseWhileJoining } from "./joining.ts";
 
 type Node = Machine<SimulatedNode>;
@@ -24,6 +26,9 @@ export interface ReplicaFaultsOptions {
 
 /** From the moment at which a snapshot is whole until the log goes on behind it. */
 const OPERATIONS_MAX = 25;
+const ROLLS_PER_LOSS = 6;
+/** `broker.session.timeout.ms`, and the time that fencing takes. */
+const SESSION_MS = 10_000;
 
 export class ReplicaFaults {
   readonly #options: ReplicaFaultsOptions;
@@ -34,7 +39,10 @@ export class ReplicaFaults {
     this.#options = options;
     this.#random = options.world.chance();
     this.#faults = faults;
-    for (const machine of options.machines) this.#watchSnapshots(machine);
+    for (const machine of options.machines) {
+      this.#watchSnapshots(machine);
+      if (!options.isSynced) this.#watchRolls(machine);
+    }
   }
 
   get ofNetwork(): readonly (readonly [number, Fault])[] {
@@ -42,7 +50,9 @@ export class ReplicaFaults {
     // Where nodes sync, a replica has synced what it says to have.
     return [
       [2, () => this.#flap()],
+      [1, () => this.#evictPages()],
       [2, () => this.#readSlowly()],
+      [1, () => this.#truncateUnderLease()],
       [isSynced ? 0 : 2, () => this.#loseWhileJoining()],
       [2, () => this.#cutWhileJoining()],
     ];
@@ -57,6 +67,26 @@ export class ReplicaFaults {
       coverage.count("kills");
       this.#faults.noted(machine.name, "will be killed, some operations later");
       machine.crashAfter(between(this.#random, 1, OPERATIONS_MAX), "kill");
+    };
+    machine.watchers.push({ operation });
+  }
+
+  /** Power fails while a segment of the compacted topic is being synced, as after its roll. */
+  #watchRolls(machine: Node): void {
+    const { world, coverage, stopping } = this.#options;
+    const faults = this.#faults;
+    const operation = (name: string, path: string): void => {
+      if (name !== "sync" || !path.includes(`/${COMPACTED}-0/`) || !path.endsWith(".log")) return;
+      if (stopping.aborted || faults.isSuspended || this.#random.below(ROLLS_PER_LOSS) > 0) return;
+      if (!faults.mayLoseData(machine)) return;
+      const release = machine.disk.faults.hang(path, ["sync"]);
+      world.clock.schedule(between(this.#random, 10, 500), () => {
+        if (!stopping.aborted && !faults.isSuspended) {
+          coverage.count("crashes after a roll");
+          faults.crash(machine, "power loss");
+        }
+        release();
+      });
     };
     machine.watchers.push({ operation });
   }
@@ -97,6 +127,39 @@ export class ReplicaFaults {
       coverage.count("responses delayed by slow readers", unblock());
     }
     recover();
+  }
+
+  #evictPages(): void {
+    const { coverage, machines } = this.#options;
+    coverage.count("page caches emptied");
+    this.#faults.noted("all", "pages leave the cache");
+    for (const { disk } of machines) disk.faults.evictPages();
+  }
+
+  /**
+   * 1. Followers stop reading, so a leader's sockets hold leases on uncommitted records.
+   * 2. The leader is cut off until it is fenced.
+   * 3. It reaches the controller again and truncates, while one follower's socket is still open.
+   */
+  async #truncateUnderLease(): Promise<void> {
+    const { machines, world } = this.#options;
+    const faults = this.#faults;
+    const active = activeOf(machines);
+    if (active === undefined) return;
+    const others = machines.filter((one) => one !== active);
+    const leader = oneOf(this.#random, others);
+    const [isLeader, isActive] = [isOf(leader), isOf(active)];
+    faults.noted(leader.name, "its followers stop reading, and it is cut off");
+    faults.cutWays(() => false);
+    const unblock = world.network.block(([from, to]) => isLeader(to) && from.startsWith("node-"));
+    await faults.rest(between(this.#random, 1000, 2000));
+    const isOfLeader: Severed = (from, to) => isLeader(from) !== isLeader(to);
+    faults.cutWays(isOfLeader);
+    await faults.rest(SESSION_MS);
+    faults.cutWays((from, to) => isOfLeader(from, to) && !isActive(from) && !isActive(to));
+    await faults.rest(between(this.#random, 3000, 5000));
+    unblock();
+    faults.mend();
   }
 
   async #loseWhileJoining(): Promise<void> {

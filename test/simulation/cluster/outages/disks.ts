@@ -1,4 +1,4 @@
-// Outages of one volume that lose no data: I/O errors, no free space.
+// Outages of one volume that lose no data: I/O errors, operations that hang, no free space.
 
 import type { Access } from "@odradek/log/testing/simulated_faults";
 import { between, oneOf } from "../../workload/chances.ts";
@@ -12,6 +12,13 @@ export const failDisk: Outage = ({ victim, layout, random, report }) => {
   const accesses = oneOf<readonly Access[]>(random, [["read"], ["write"], ["sync"], EVERYTHING]);
   report("failing disks", `${volume} returns I/O errors for ${accesses.join(", ")}`);
   return victim.disk.faults.fail(volume, accesses);
+};
+
+export const hangDisk: Outage = ({ victim, layout, random, report }) => {
+  const volume = oneOf(random, volumesOf(layout));
+  const accesses = oneOf<readonly Access[]>(random, [["sync"], EVERYTHING]);
+  report("hung disks", `${volume} hangs for ${accesses.join(", ")}`);
+  return victim.disk.faults.hang(volume, accesses);
 };
 
 /** The volume is full at once, or after a few more writes. */

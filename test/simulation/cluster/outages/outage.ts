@@ -19,6 +19,8 @@ export interface OutageContext {
   readonly faults: ClusterFaults;
   readonly watch: ClusterWatch;
   readonly random: Random;
+  /** Waits until all nodes serve and all replicas are in sync. False: it is time to stop. */
+  readonly untilInSync: () => Promise<boolean>;
   /** Counts the fault and writes it to the transcript. */
   readonly report: (what: Covered, detail: string) => void;
 }

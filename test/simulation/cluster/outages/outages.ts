@@ -7,10 +7,12 @@ import { between, oneOf, weighted } from "../../workload/chances.ts";
 import type { Probes } from "../clients/probes.ts";
 import type { Coverage } from "../coverage.ts";
 import { activeOf, isOf } from "../faults.ts";
-import { failDisk, fillDisk } from "./disks.ts";
+import { failDisk, fillDisk, hangDisk } from "./disks.ts";
 import type { Node, Outage, OutageContext } from "./outage.ts";
+import { duplicatePartition, restoreVolumes, wipeVolumes } from "./volumes.ts";
 
-export interface OutagesOptions extends Omit<OutageContext, "victim" | "random" | "report"> {
+export interface OutagesOptions
+  extends Omit<OutageContext, "victim" | "random" | "report" | "untilInSync"> {
   readonly coverage: Coverage;
   readonly probes: Probes;
 }
@@ -22,13 +24,24 @@ const disconnect: Outage = ({ victim, faults, report }) => {
   return () => faults.mend();
 };
 
+const stallThread: Outage = ({ victim, random, report }) => {
+  const thread = oneOf(random, victim.program?.threads ?? []);
+  report("stalled threads", `thread ${thread.name} stalls`);
+  return thread.stall();
+};
+
 const ISOLATED: readonly (readonly [number, Outage])[] = [
   [1, disconnect],
   [2, failDisk],
   [2, fillDisk],
+  [3, hangDisk],
+  [2, stallThread],
+  [2, wipeVolumes],
+  [3, restoreVolumes],
+  [2, duplicatePartition],
 ];
 
-const OVERLAPPING: readonly Outage[] = [failDisk, fillDisk];
+const OVERLAPPING: readonly Outage[] = [failDisk, hangDisk, fillDisk];
 
 const PAUSE_MS_MAX = 100_000;
 /** Without faults, all replicas are back in the ISR within this time. */
@@ -83,6 +96,7 @@ export class Outages {
       ...this.#options,
       victim,
       random: this.#random,
+      untilInSync: () => this.#untilRecovered(victim),
       report: (what, detail) => {
         coverage.count(what);
         faults.noted(victim.name, detail);
@@ -98,10 +112,10 @@ export class Outages {
   }
 
   /** Waits until all nodes serve and all replicas are in sync. False: it is time to stop. */
-  async #untilRecovered(): Promise<boolean> {
+  async #untilRecovered(victim?: Node): Promise<boolean> {
     const { world, faults } = this.#options;
     for (let waitedMs = 0; await faults.rest(POLL_MS); waitedMs += POLL_MS) {
-      const missing = this.#notRecovered();
+      const missing = this.#notRecovered(victim);
       if (missing === undefined) return true;
       world.expect(
         waitedMs < RECOVERED_WITHIN_MS,
@@ -112,11 +126,14 @@ export class Outages {
     return false;
   }
 
-  #notRecovered(): string | undefined {
+  /** The victim of an outage in progress counts as unhealthy throughout, and only has to serve. */
+  #notRecovered(victim: Node | undefined): string | undefined {
     const { world, machines } = this.#options;
     const settledMs = world.clock.monotonic() - OPERATOR_MS;
     const sick = machines.find(
-      ({ healthySinceMs, program }) => healthySinceMs > settledMs || program?.hasOfflineDirectory(),
+      (one) =>
+        one.program?.hasOfflineDirectory() !== false ||
+        (one !== victim && one.healthySinceMs > settledMs),
     );
     if (sick !== undefined) return `${sick.name} does not serve`;
     const image = activeOf(machines)?.program?.controller.image;
