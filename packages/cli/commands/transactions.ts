@@ -56,7 +56,8 @@ export const transactions: CliCommand = {
       .option("--start-offset <offset>", "the transaction's StartOffset", integer)
       .option("--producer-id <id>", "for brokers older than 3.0, with both epochs", integer)
       .option("--producer-epoch <epoch>", "the epoch of the producer", integer)
-      .option("--coordinator-epoch <epoch>", "the epoch of the coordinator", integer);
+      .option("--coordinator-epoch <epoch>", "the epoch of the coordinator", integer)
+      .option("--force", "abort even if the transaction is live or committed at its coordinator");
     verb("find-hanging", "find transactions that no coordinator will end", findHanging)
       .option("--topic <name>", "search a topic")
       .option("--partition <number>", "search only this partition of the topic", integer)

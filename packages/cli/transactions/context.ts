@@ -18,6 +18,7 @@ export interface TransactionsFlags {
   readonly producerId?: number;
   readonly producerEpoch?: number;
   readonly coordinatorEpoch?: number;
+  readonly force?: boolean;
   /** Minutes. */
   readonly maxTransactionTimeout?: number;
 }

@@ -45,6 +45,7 @@ async function ran(
 }
 
 const place = { topic: "t", partition: 1 };
+const forced = { ...place, startOffset: 9, force: true };
 const pay = { transactionalId: "pay", coordinator: 2, producerId: 7, state: "Ongoing" };
 
 test("transactions print tables as Kafka's tool does", async () => {
@@ -123,7 +124,7 @@ test("transactions give documents with --json", async () => {
     ],
     [describeProducers, place, { ...place, producers: [{ ...producer, transactionStart }] }],
     [findHanging, place, { hanging: [] }],
-    [abortTransaction, { ...place, startOffset: 9 }, { aborted: { ...place, ...hanging } }],
+    [abortTransaction, forced, { aborted: { ...place, ...hanging } }],
     [forceTerminate, { transactionalId: "pay" }, { terminated: "pay" }],
   ];
   for (const [verb, flags, expected] of cases) {
@@ -174,7 +175,8 @@ test("findHanging says if a broker has nothing to search, as one that does not e
 test("abortTransaction ends the one that begins at an offset, or a named one", async () => {
   const named = { producerId: 8, producerEpoch: 0, coordinatorEpoch: 5 };
   const cases: [TransactionsFlags, readonly unknown[]][] = [
-    [{ ...place, startOffset: 9 }, [7n, 3, 0]],
+    [forced, [7n, 3, 0]],
+    [{ topic: "u", partition: 0, startOffset: 9 }, [8n, 0, 0]],
     [{ ...place, ...named }, [8n, 0, 5]],
   ];
   for (const [flags, expected] of cases) {
@@ -182,6 +184,25 @@ test("abortTransaction ends the one that begins at an offset, or a named one", a
     assert.equal(await ran(abortTransaction, flags, given), { out: "", failure: undefined });
     const [marker] = given.markers;
     assert.equal([marker?.producerId, marker?.producerEpoch, marker?.coordinatorEpoch], expected);
+  }
+});
+
+test("abortTransaction rejects a live or committed transaction without --force", async () => {
+  const cases: [state: string, producerEpoch: number, failure: RegExp | undefined][] = [
+    ["Ongoing", 3, /it is live.*force-terminate --transactional-id pay.*--force/],
+    ["PrepareCommit", 2, /state PrepareCommit.*--force/],
+    ["CompleteCommit", 3, /state CompleteCommit.*--force/],
+    ["CompleteCommit", 2, /state CompleteCommit.*--force/],
+    ["CompleteCommit", 1, undefined],
+    ["CompleteAbort", 2, undefined],
+    ["Ongoing", 4, undefined],
+  ];
+  for (const [state, producerEpoch, expected] of cases) {
+    const given = fakeTransactionLists({}, state);
+    const flags = { ...place, producerId: 7, producerEpoch, coordinatorEpoch: 0 };
+    const { failure } = await ran(abortTransaction, flags, given);
+    assert.is(given.markers.length, expected === undefined ? 1 : 0, `${state} ${producerEpoch}`);
+    if (expected !== undefined) assert.match(failure ?? "", expected);
   }
 });
 

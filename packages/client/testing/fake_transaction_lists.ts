@@ -26,7 +26,11 @@ export interface TransactionLists {
   readonly markers: readonly WriteTxnMarkersRequest["markers"][number][];
 }
 
-export function fakeTransactionLists(options: FakeClusterOptions = {}): TransactionLists {
+/** `state`: the state in which "pay" is described. */
+export function fakeTransactionLists(
+  options: FakeClusterOptions = {},
+  state = "Ongoing",
+): TransactionLists {
   const filters: Request<typeof ListTransactions>[] = [];
   const markers: WriteTxnMarkersRequest["markers"][number][] = [];
   const more = (serve: Serve): Endpoint[] => [
@@ -34,7 +38,7 @@ export function fakeTransactionLists(options: FakeClusterOptions = {}): Transact
       filters.push(request);
       return listed(broker, request);
     }),
-    serve(DescribeTransactions, described),
+    serve(DescribeTransactions, (broker, request) => described(broker, request, state)),
     serve(DescribeProducers, producers),
     serve(WriteTxnMarkers, (_, request) => {
       markers.push(...request.markers);
@@ -59,6 +63,7 @@ function listed({ node }: FakeBroker, { producerIdFilters }: Request<typeof List
 function described(
   { node }: FakeBroker,
   { transactionalIds }: Request<typeof DescribeTransactions>,
+  transactionState: string,
 ) {
   return {
     transactionStates: transactionalIds.map((transactionalId) => {
@@ -67,11 +72,11 @@ function described(
       return {
         errorCode: errorCode(node === COORDINATOR ? error : "NOT_COORDINATOR"),
         transactionalId,
-        transactionState: "Ongoing",
+        transactionState,
         transactionTimeoutMs: 60_000,
         transactionStartTimeMs: 5n,
         ...PAY,
-        topics: [{ topic: "t", partitions: [1] }],
+        topics: transactionState.startsWith("Complete") ? [] : [{ topic: "t", partitions: [1] }],
       };
     }),
   };
