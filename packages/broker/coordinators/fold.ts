@@ -48,6 +48,8 @@ export interface TransactionMarker extends TransactionOutcome {
   readonly coordinatorEpoch: number;
   /** Whether each transaction of the producer raises its epoch (KIP-890). */
   readonly raisesEpoch: boolean;
+  /** As in `ProducerStates.checkEnd`. Only a leader that ends a hanging transaction sets it. */
+  readonly expectedLastOffset?: number;
 }
 
 /** The transaction that records belong to. They take effect when it is committed. */

@@ -11,6 +11,10 @@ export class TransactionCounts {
   abortedTransactions = 0;
   /** How often a coordinator did not confirm a transaction to a leader here. */
   unconfirmedTransactions = 0;
+  /** Hanging transactions that a leader here has ended, by their outcome at the coordinator. */
+  hangingCommitted = 0;
+  hangingAborted = 0;
+  hangingUnknown = 0;
 }
 
 /** The transactional ids that a reactor coordinates, by what they do. */

@@ -23,6 +23,7 @@ import { InternalTopicGrowth } from "../internal_topics/growth.ts";
 import { MetadataFeed } from "../metadata_feed.ts";
 import { forgetOthers, type LogDirectory } from "../partitions/log_directories.ts";
 import type { Partition } from "../partitions/partition.ts";
+import { HangingTransactionResolver } from "../transactions/hanging/resolver.ts";
 import { TransactionMembership } from "../transactions/verification/membership.ts";
 import type { MembershipQuestion } from "../transactions/verification/request.ts";
 import { DataPlane } from "./data_plane.ts";
@@ -43,6 +44,7 @@ export class Reactor {
   readonly #growth: InternalTopicGrowth;
   readonly #data: DataPlane;
   readonly #serving: Serving;
+  readonly #hanging: HangingTransactionResolver;
   readonly #sheet = new FigureSheet();
   readonly #counts = new TransactionCounts();
   readonly #owns = (topicId: Uuid, partition: number): boolean => {
@@ -102,6 +104,23 @@ export class Reactor {
     const reactor = options;
     const served = { partitions, coordinators, metadata, controller };
     this.#serving = new Serving({ reactor, config, ...served });
+    this.#hanging = this.#resolveHanging();
+  }
+
+  #resolveHanging(): HangingTransactionResolver {
+    const { broker, ports, diagnostics } = this.#options;
+    return new HangingTransactionResolver({
+      nodeId: broker.node.nodeId,
+      config: () => this.#config.current,
+      image: () => this.#feed.image,
+      links: this.#links,
+      partitions: () => this.#data.partitions.all(),
+      service: this.#data.service,
+      coordinators: this.#serving.coordinators,
+      counts: this.#counts,
+      clock: ports.clock,
+      logger: diagnostics.logger,
+    });
   }
 
   #linkController(): ControllerLink {
@@ -177,6 +196,7 @@ export class Reactor {
     forgetOthers(this.#options.broker.directories, this.#feed.image, this.#owns);
     await this.#config.lookedUp();
     await this.#serving.open(places);
+    this.#hanging.start();
   }
 
   /** Those that it owns. */
@@ -227,6 +247,7 @@ export class Reactor {
 
   /** Takes no more connections, and answers what was asked. */
   async stopListening(): Promise<void> {
+    this.#hanging.stop();
     // Some of what was asked would only be answered by the next rebalance.
     this.#coordinators.close();
     await this.#serving.close();

@@ -47,6 +47,8 @@ export interface ServingOptions {
 }
 
 export class Serving {
+  /** The coordinators of all reactors of this broker. */
+  readonly coordinators: CoordinatorService;
   readonly #options: ServingOptions;
   readonly #bounds: ThreadBounds;
   readonly #dispatch: Dispatch;
@@ -73,6 +75,7 @@ export class Serving {
     this.#quotas = quotas;
     this.#quotaFollower = new QuotaFollower({ quotas, lookup, logger });
     const services = this.#reachAll();
+    this.coordinators = services.coordinators;
     const relocation = relocationBy(options.reactor, services.connections);
     this.#dispatch = this.#makeDispatch(services, relocation !== undefined);
     this.#listeners = new Listeners({

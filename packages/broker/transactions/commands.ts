@@ -7,6 +7,7 @@ import type { ListTransactionsResponse } from "@odradek/protocol/messages/list_t
 import type { ResponseDraft } from "@odradek/protocol/schema/mod";
 import type { TransactionStateName } from "@odradek/protocol/schemas/transaction/mod";
 import type { PartitionsOfTopic } from "../groups/commands.ts";
+import type { Transaction } from "./state.ts";
 
 /** The partitions of one topic in a transaction. */
 export type EnlistedPartitions = Pick<PartitionsOfTopic, "topic" | "partitions">;
@@ -88,7 +89,8 @@ export interface ListTransactionsQuery {
 export type TransactionQuery =
   | VerifyPartitionsQuery
   | ListTransactionsQuery
-  | { readonly type: "describeTransaction"; readonly transactionalId: string };
+  | { readonly type: "describeTransaction"; readonly transactionalId: string }
+  | { readonly type: "clientProtocol"; readonly transactionalId: string };
 
 /** The id and epoch that a producer goes on with. */
 export type ProducerReply =
@@ -110,6 +112,8 @@ export interface TransactionReplies {
   /** An error for each partition, in the order of the query. */
   readonly verifyPartitions: { readonly errors: readonly ErrorName[] };
   readonly describeTransaction: TransactionDescription;
+  /** The transaction.version of the latest transaction, which no Kafka response contains. */
+  readonly clientProtocol: Pick<Transaction, "state" | "epoch" | "clientVersion">;
   readonly listTransactions: {
     readonly transactions: ListTransactionsResponse["transactionStates"];
   };

@@ -56,16 +56,22 @@ export function answerTransactions(
       rejectPendingProducerId(known, query);
       return verifyPartitions(known, query);
     }
-    case "describeTransaction": {
-      const transaction = transactions.get(query.transactionalId);
-      if (transaction === undefined) throw new Refusal("TRANSACTIONAL_ID_NOT_FOUND");
-      return describeTransaction(transaction);
+    case "describeTransaction":
+      return describeTransaction(existing(transactions.get(query.transactionalId)));
+    case "clientProtocol": {
+      const { state, epoch, clientVersion } = existing(transactions.get(query.transactionalId));
+      return { state, epoch, clientVersion };
     }
     case "listTransactions":
       return { transactions: listTransactions(transactions.values(), query) };
     default:
       return unreachable(query);
   }
+}
+
+function existing(transaction: Transaction | undefined): Transaction {
+  if (transaction === undefined) throw new Refusal("TRANSACTIONAL_ID_NOT_FOUND");
+  return transaction;
 }
 
 /**

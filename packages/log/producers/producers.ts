@@ -21,6 +21,7 @@ import {
   duplicateOf,
   isInTransaction,
   type KeptBatch,
+  lastDataOffset,
   type ProducerState,
   stateAfter,
 } from "./producer_state.ts";
@@ -143,13 +144,18 @@ export class ProducerStates {
    * Whether a transaction may be ended. Refuses with INVALID_PRODUCER_EPOCH a marker that comes too
    * late, and with TRANSACTION_COORDINATOR_FENCED what an older coordinator sends. Where each end
    * raises the epoch (`raisesEpoch`, KIP-890), a marker of the epoch that the records have is late
-   * as well.
+   * as well. With `expectedLastOffset`, rejects with INVALID_TXN_STATE unless the transaction is
+   * open and its last record has that offset.
    */
   checkEnd(
-    { producerId, epoch, coordinatorEpoch }: Omit<TransactionEnd, "offset" | "timestamp">,
+    marker: Omit<TransactionEnd, "offset" | "timestamp"> & { readonly expectedLastOffset?: number },
     raisesEpoch: boolean,
   ): void {
+    const { producerId, epoch, coordinatorEpoch, expectedLastOffset } = marker;
     const state = this.#states.get(producerId);
+    if (expectedLastOffset !== undefined && !isOpenUpTo(state, expectedLastOffset)) {
+      throw new Refusal("INVALID_TXN_STATE", `Producer ${producerId} has written meanwhile`);
+    }
     if (state === undefined) return;
     checkEpoch(state, epoch);
     // Without an open transaction this is the marker again, whose answer was lost. The largest
@@ -191,6 +197,11 @@ export class ProducerStates {
       this.#finished.push({ firstOffset, lastOffset: marker.offset });
     }
     return firstOffset;
+  }
+
+  /** The producers that have an open transaction, oldest first. */
+  withOpenTransaction(): ProducerState[] {
+    return [...this.#open.keys()].flatMap((producerId) => this.get(producerId) ?? []);
   }
 
   /** Where the oldest transaction began that is open; undefined if none is. */
@@ -236,6 +247,11 @@ export class ProducerStates {
       }
     }
   }
+}
+
+function isOpenUpTo(state: ProducerState | undefined, lastOffset: number): boolean {
+  if (state === undefined || state.transactionFirstOffset < 0) return false;
+  return lastDataOffset(state) === lastOffset;
 }
 
 /**

@@ -293,4 +293,15 @@ test("ProducerStates accept what comes in order, and call it known when it is re
   }));
 });
 
+test("checkEnd rejects a conditional marker once the transaction has changed", () => {
+  const states = new ProducerStates();
+  const marker = { producerId: ID, epoch: 1, coordinatorEpoch: 0, expectedLastOffset: 0 };
+  const check = (): void => states.checkEnd(marker, false);
+  assert.throws(check, /has written meanwhile/);
+  states.update(batchOf({ sequence: 0, isTransactional: true }));
+  assert.not.throws(check);
+  states.update(batchOf({ epoch: 1, sequence: 0, offset: 1, isTransactional: true }));
+  assert.throws(check, /has written meanwhile/);
+});
+
 test.run();

@@ -109,6 +109,7 @@ const BROKER_SETTINGS = namesOf(`allow.everyone.if.no.acl.found sasl.enabled.mec
   odradek.group.lag.metrics odradek.log.format odradek.format.enable
   odradek.format.scram.file odradek.metrics.listener odradek.metrics.tls.file
   odradek.metrics.token.file odradek.reactors sasl.oauthbearer.allow.unverified.audience
+  odradek.resolve.hanging.transactions
   sasl.oauthbearer.allow.unverified.issuer`);
 const OTHER_APIS = namesOf(`ConsumerGroupHeartbeat ConsumerGroupDescribe ShareGroupHeartbeat
   ShareGroupDescribe ShareFetch ShareAcknowledge

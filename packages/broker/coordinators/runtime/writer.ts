@@ -94,6 +94,10 @@ export class ShardWriter {
     checkAppend(partition, leaderEpoch());
     this.#flush();
     signal.throwIfAborted();
+    // A conditional marker is checked against the log, so no earlier batch may still be queued.
+    if (marker.expectedLastOffset !== undefined && partition.log.endOffset !== this.endOffset) {
+      throw new Refusal("CONCURRENT_TRANSACTIONS");
+    }
     partition.log.producers.checkEnd(marker, marker.raisesEpoch);
     this.#gathered = new MarkerDraft(this.endOffset, { ...marker, timestamp: clock.now() });
     this.#pace.plan(settings().lingerMs);

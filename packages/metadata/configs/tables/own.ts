@@ -54,6 +54,8 @@ export const OWN = table({
     "The free space of a log directory's volume below which produced records are rejected, so " +
       "that metadata, offset commits and retention can still write. The default is 1 % of the " +
       "volume, between 64 MiB and 1 GiB, but at most an eighth of it. 0 disables the reserve."),
+  "odradek.resolve.hanging.transactions": boolean(true, {},
+    "Whether leaders end open transactions that their coordinators have completed or lost."),
   "odradek.early.fencing": boolean(true, {},
     "Whether the controller fences a broker at once when nothing answers at its address any more."),
   "odradek.stall.timeout.ms": int(30_000, { min: 3000 },

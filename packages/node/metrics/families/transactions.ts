@@ -51,12 +51,30 @@ export function transactionFamilies(view: TransactionsView): Family[] {
       "How often a coordinator did not confirm a transaction to this broker.",
       figures.total("unconfirmedTransactions"),
     ),
+    hangingFamily(figures),
     gauge(
       "kafka_server_replicamanager_partitionswithlatetransactionscount",
       "Partitions led here with transactions that are open for too long.",
       hosted.filter((one) => isLate(one, view)).length,
     ),
   ];
+}
+
+function hangingFamily(figures: TransactionsView["figures"]): Family {
+  const outcomes = [
+    ["committed", "hangingCommitted"],
+    ["aborted", "hangingAborted"],
+    ["unknown", "hangingUnknown"],
+  ] as const;
+  return {
+    name: "odradek_hanging_transactions_ended_total",
+    help: "Hanging transactions that leaders on this broker have ended, by their outcome.",
+    type: "counter",
+    samples: outcomes.map(([outcome, name]) => ({
+      labels: { outcome },
+      value: figures.total(name),
+    })),
+  };
 }
 
 function isLate({ isLed, figures }: Hosted, { timeoutMsMax, nowMs }: TransactionsView): boolean {

@@ -40,6 +40,9 @@ test("transactionFamilies tell what coordinators count", () => {
     "odradek_transactional_ids idle": "idleTransactionalIds".length,
     "odradek_transactions_ended_total committed": "committedTransactions".length,
     "odradek_transactions_ended_total aborted": "abortedTransactions".length,
+    "odradek_hanging_transactions_ended_total committed": "hangingCommitted".length,
+    "odradek_hanging_transactions_ended_total aborted": "hangingAborted".length,
+    "odradek_hanging_transactions_ended_total unknown": "hangingUnknown".length,
     odradek_oldest_transaction_seconds: 1.5,
     odradek_transaction_verification_failures_total: "unconfirmedTransactions".length,
   });
