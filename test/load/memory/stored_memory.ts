@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { Admin, connect, OFFSET_TIMES, unwrap } from "@odradek/client";
-import { errorName } from "@odradek/protocol";
+import { Batch, errorName } from "@odradek/protocol";
 import { anonymousBytes } from "../../../scripts/bench/costs.ts";
 import { runPipeline } from "../../../scripts/bench/pipeline.ts";
 import { ANSWERS, batchOf, produceRequest } from "../../../scripts/bench/requests.ts";
@@ -104,6 +104,7 @@ interface Load {
 }
 
 async function produce({ port }: NodeProcess, { batch, partitions, bytes }: Load): Promise<void> {
+  const batchAt = Buffer.from(produceRequest(TOPIC, batch, 1).frame).indexOf(batch);
   let sent = 0;
   await runPipeline({
     address: { host: "127.0.0.1", port },
@@ -111,13 +112,28 @@ async function produce({ port }: NodeProcess, { batch, partitions, bytes }: Load
     inFlight: 64,
     requests: Math.max(1, Math.ceil(bytes / batch.length)),
     make: () => produceRequest(TOPIC, batch, 1),
-    // Runs of batches for one partition are written together, which saves time.
-    prepare: (request) => request.setPartition(Math.floor(sent++ / 64) % partitions),
+    prepare(request) {
+      // Runs of batches for one partition are written together, which saves time.
+      request.setPartition(Math.floor(sent++ / 64) % partitions);
+      stamp(request.frame.subarray(batchAt, batchAt + batch.length));
+    },
     check(head) {
       const code = head.getInt16(ANSWERS.produceErrorAt(TOPIC));
       if (code !== 0) throw new Error(`Produce failed with ${errorName(code)}`);
     },
   });
+}
+
+/** Begins two days ago and advances 1 ms with each batch, so that the time index grows too. */
+let timestamp = Date.now() - 2 * 86_400_000;
+const BASE_TIMESTAMP_AT = 27;
+
+function stamp(bytes: Uint8Array): void {
+  const view = new DataView(bytes.buffer, bytes.byteOffset);
+  view.setBigInt64(BASE_TIMESTAMP_AT, BigInt(++timestamp));
+  const batch = new Batch(bytes);
+  batch.setMaxTimestamp("CreateTime", timestamp);
+  batch.updateCrc();
 }
 
 /** The total size of the last segment of each partition. */

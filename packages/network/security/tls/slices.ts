@@ -11,6 +11,8 @@ const SLICE_BYTES = 8 * RECORD_BYTES;
 
 /** Cuts buffers into groups. Those with more than one buffer are small enough to be joined. */
 export function slicesOf(buffers: readonly Uint8Array[]): Uint8Array[][] {
+  // Mapped bytes are copied anyway, so joining costs nothing and saves writes.
+  const joinedBytesMax = buffers.some(isMapped) ? SLICE_BYTES : RECORD_BYTES;
   const groups: Uint8Array[][] = [];
   let small: Uint8Array[] = [];
   let smallBytes = 0;
@@ -21,14 +23,16 @@ export function slicesOf(buffers: readonly Uint8Array[]): Uint8Array[][] {
   };
   for (const buffer of buffers) {
     let at = 0;
-    if (small.length > 0 || buffer.length < RECORD_BYTES) {
-      at = Math.min(buffer.length, RECORD_BYTES - smallBytes);
+    if (small.length > 0 || buffer.length < joinedBytesMax) {
+      at = Math.min(buffer.length, joinedBytesMax - smallBytes);
       small.push(buffer.subarray(0, at));
       smallBytes += at;
-      if (smallBytes === RECORD_BYTES) end();
+      if (smallBytes === joinedBytesMax) end();
     }
     for (; at < buffer.length; at += SLICE_BYTES) {
-      groups.push([buffer.subarray(at, at + SLICE_BYTES)]);
+      const slice = buffer.subarray(at, at + SLICE_BYTES);
+      if (joinedBytesMax === RECORD_BYTES || slice.length === SLICE_BYTES) groups.push([slice]);
+      else [small, smallBytes] = [[slice], slice.length];
     }
   }
   end();

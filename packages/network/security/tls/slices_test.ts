@@ -1,5 +1,6 @@
 // Groups of buffers as TLS gets them: the same bytes in the same order, and little to be joined.
 
+import { registerMapped } from "@odradek/base/mapped_memory";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { slicesOf } from "./slices.ts";
@@ -39,5 +40,16 @@ for (const [lengths, groups] of GROUPS) {
     assert.is(Buffer.compare(Buffer.concat(slices.flat()), Buffer.concat(buffers)), 0);
   });
 }
+
+test("slicesOf fills whole slices if some bytes are mapped", () => {
+  const mapped = new Uint8Array(200_000);
+  registerMapped(mapped.buffer, (source, target) => target.set(source));
+  const groups = slicesOf([new Uint8Array(72), mapped, new Uint8Array(3)]);
+  const lengths = groups.map((group) => group.map(({ length }) => length));
+  assert.equal(lengths, [
+    [72, 131_000],
+    [69_000, 3],
+  ]);
+});
 
 test.run();
