@@ -77,7 +77,7 @@ export function composeNode<Threads extends NodeThreads>(
     threads,
     broker,
     watchdog,
-    start: () => watchdog.watchStart(start),
+    start: options.detectsStalls === false ? start : () => watchdog.watchStart(start),
     stop: () => watchdog.watchShutdown(stop),
   };
 }

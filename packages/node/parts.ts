@@ -56,6 +56,8 @@ export interface NodeParts {
   /** Describes a thread whose pulse is missing; undefined if there is none. */
   readonly standstill: () => string | undefined;
   readonly host?: WatchdogHost;
+  /** False: the watchdog sets no timer. For a node without threads or disks. Default: true. */
+  readonly detectsStalls?: boolean;
   /** Called when the node cannot continue and the process must end. */
   readonly halted: (cause: Fault) => void;
 }

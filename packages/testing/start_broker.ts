@@ -77,6 +77,8 @@ async function compose(options: Composed): Promise<ComposedNode<OneThread>> {
     ...parts,
     ports,
     standstill: () => undefined,
+    // A test that skips weeks would run the watchdog millions of times.
+    detectsStalls: false,
     halted: failure.report,
     begin: (main) =>
       new OneThread({

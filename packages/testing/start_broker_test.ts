@@ -213,4 +213,17 @@ test("a mistake of the broker fails the test that closes it", async () => {
   assert.is(error.message, "The broker of this test has failed: The clock is broken");
 });
 
+test("an idle broker sets few timers, so that its clock skips time quickly", async () => {
+  const clock = new TestClock();
+  await using _ = await startBroker({ clock });
+  const schedule = clock.schedule.bind(clock);
+  let timers = 0;
+  clock.schedule = (ms, run) => {
+    timers++;
+    return schedule(ms, run);
+  };
+  await clock.pass(60 * MINUTE);
+  assert.ok(timers < 3600, `${timers} timers in an hour`);
+});
+
 test.run();
