@@ -47,9 +47,20 @@ interface Run {
 const runsIn = (texts: Texts): readonly Run[] => JSON.parse(texts.get("runs.json") ?? "") as Run[];
 const READY = / ready in \d+ ms on /;
 
+async function untilLogged(folder: string, line: RegExp): Promise<void> {
+  const files = diskFiles({ clock: systemClock });
+  const deadline = Date.now() + 10_000;
+  const read = async () => (await textsOf(readOffline([folder], "log", files))).get("current.log");
+  while (!line.test((await read()) ?? "")) {
+    assert.ok(Date.now() < deadline, `${line} is in the log on disk`);
+  }
+}
+
 test("a node keeps the log of its run and of the one that was killed", async ({ folder }) => {
   const port = await freePort();
   const first = await startProcess({ port, dataDir: folder });
+  // The log on disk is written in the background, so it can trail the output by a moment.
+  await untilLogged(folder, READY);
   await first.kill();
   const second = await startProcess({ port, dataDir: folder });
   const texts = await tell(second.address, "log");

@@ -38,6 +38,7 @@ export class QueueWriter {
   #inFlight: Uint8Array | undefined;
   #isStalled = false;
   #isFailing = false;
+  #wake = (): void => undefined;
 
   constructor(options: QueueWriterOptions) {
     this.#options = options;
@@ -47,6 +48,11 @@ export class QueueWriter {
   /** Whether a write has been in flight for a second. */
   get isStalled(): boolean {
     return this.#isStalled;
+  }
+
+  /** For lines of this thread: starts the write before the next turn of the event loop. */
+  wake(): void {
+    this.#wake();
   }
 
   /** Resolves when all lines are written, or the sink has failed or stalled. */
@@ -70,10 +76,10 @@ export class QueueWriter {
   }
 
   async #run(): Promise<void> {
-    const { queue, retryMs, failed } = this.#options;
+    const { retryMs, failed } = this.#options;
     for (;;) {
       try {
-        await (this.#refill() ? this.#write(this.#pending) : queue.nonEmpty());
+        await (this.#refill() ? this.#write(this.#pending) : this.#idle());
         this.#isFailing = false;
       } catch (error) {
         this.#isFailing = true;
@@ -81,6 +87,13 @@ export class QueueWriter {
         await delay(retryMs, undefined, { ref: false });
       }
     }
+  }
+
+  #idle(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#wake = resolve;
+      void this.#options.queue.nonEmpty().then(resolve);
+    });
   }
 
   async #write(bytes: Uint8Array): Promise<void> {

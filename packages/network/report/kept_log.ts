@@ -63,6 +63,7 @@ export class KeptLog {
     if (isLast) this.#writer?.flushSync();
     this.#queue.write(line);
     if (isLast) this.#writer?.flushSync();
+    else this.#writer?.wake();
   }
 
   /** Also removes the files of old runs. */
