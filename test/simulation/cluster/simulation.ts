@@ -13,6 +13,7 @@ import { transcriptLogger } from "../world/log_lines.ts";
 import { Machine } from "../world/machine.ts";
 import { watchUnhandled } from "../world/unhandled.ts";
 import { World } from "../world/world.ts";
+import { Aging, isAgedSeed } from "./age/aging.ts";
 import { auditGroup, electPreferred, makeTopics } from "./clients/admin.ts";
 import { consume } from "./clients/consumers.ts";
 import { Probes } from "./clients/probes.ts";
@@ -64,7 +65,7 @@ export async function simulateCluster(
   { print, reactors, extent = EXTENT }: SeedOptions & { readonly extent?: ClusterExtent } = {},
 ): Promise<Outcome> {
   const simulation = new ClusterSimulation(new World(seed, print), { reactors, extent });
-  await simulation.run();
+  await simulation.run(isAgedSeed(seed));
   return simulation.outcome(seed);
 }
 
@@ -75,6 +76,7 @@ class ClusterSimulation {
   readonly #coverage = new Coverage();
   readonly #faults: ClusterFaults;
   readonly #watch: ClusterWatch;
+  readonly #aging: Aging;
   readonly #probes: Probes;
   readonly #outages: Outages;
   readonly #latest: LatestValues;
@@ -92,16 +94,19 @@ class ClusterSimulation {
     this.#world = world;
     this.#extent = extent;
     const properties = clusterProperties(world.chance(), reactors);
+    this.#aging = new Aging(world, properties.layout.logDirs);
     this.#machines = NODES.map((id) =>
       new Machine({
         world,
         name: hostOf(id),
-        start: (process, fatal) =>
-          startNode(process, {
+        start: async (process, fatal) => {
+          await this.#aging.beforeStart(hostOf(id), process);
+          return await startNode(process, {
             properties: properties.textOf(id),
             logger: transcriptLogger(world, process),
             fatal,
-          }),
+          });
+        },
       })
     );
     const watched = { world, machines: this.#machines, coverage: this.#coverage };
@@ -133,10 +138,11 @@ class ClusterSimulation {
     this.#outages = new Outages({ ...watched, ...parts, layout });
   }
 
-  async run(): Promise<void> {
+  async run(isAged: boolean): Promise<void> {
     const unwatch = watchUnhandled(this.#world);
     try {
       for (const machine of this.#machines) machine.powerOn();
+      if (isAged) await this.#aging.prepare(this.#machines);
       this.#watch.begin();
       await this.#runFaulty();
       if (this.#world.violation === undefined) await this.#runHealed();
@@ -189,6 +195,7 @@ class ClusterSimulation {
     const surroundings = this.#surroundings;
     const clients = [
       makeTopics(surroundings),
+      ...this.#aging.clients(surroundings),
       electPreferred(surroundings),
       auditGroup(surroundings),
       writeKeyed(surroundings, this.#latest),
