@@ -139,6 +139,13 @@ groups:
         annotations:
           summary: "{{ $value }} replicas of {{ $labels.broker }} cannot be opened or written"
           description: The broker's log names each replica and the cause; it retries them by itself.
+      - alert: DamagedSegments
+        expr: odradek_scrub_unrepaired_segments > 0
+        for: 15m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $value }} segments on {{ $labels.broker }} are damaged and could not be repaired"
+          description: The broker's log names the files and the cause. Bring the other replicas back in sync, or restore the files from a backup.
       - alert: FsyncSlow
         expr: cluster_broker_dir:odradek_fsync_duration_seconds:p99 > 0.1
         for: 5m

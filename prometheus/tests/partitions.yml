@@ -67,3 +67,14 @@ tests:
         eval_time: 10m
         exp_samples:
           - { labels: '{alertname="IsrFlapping",broker="1"}', value: 1 }
+
+  - name: damage that the scrubber repairs at once raises no alert
+    interval: 1m
+    input_series:
+      - { series: 'odradek_scrub_unrepaired_segments{cluster="c",broker="1"}', values: "0x2 1x1 0x20" }
+      - { series: 'odradek_scrub_unrepaired_segments{cluster="c",broker="2"}', values: "0x2 1x22" }
+    promql_expr_test:
+      - expr: count by (alertname, broker) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - { labels: '{alertname="DamagedSegments",broker="2"}', value: 1 }

@@ -4,6 +4,7 @@
 import type { Clock, Uuid } from "@odradek/base";
 import type { GuardTotals } from "../identity/replica_guard.ts";
 import type { Partition } from "../partitions/partition.ts";
+import type { ScrubTotals } from "../scrubbing/scrubber.ts";
 import type { GroupFigures } from "./group_figures.ts";
 import type { TransactionCounts, TransactionFigures } from "./transaction_figures.ts";
 import { type Traffic, TRAFFIC } from "./traffic.ts";
@@ -27,7 +28,7 @@ export type FigureName = (typeof FIGURES)[number];
 export interface Totals extends PartitionTotals, TransactionCounts, TransactionFigures {}
 
 /** Figures of all partitions of a reactor together. */
-export interface PartitionTotals extends GuardTotals {
+export interface PartitionTotals extends ScrubTotals, GuardTotals {
   readonly inSyncShrinks: number;
   readonly inSyncExpands: number;
   readonly failedInSyncChanges: number;

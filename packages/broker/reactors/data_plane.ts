@@ -17,6 +17,7 @@ import type { TransactionEntryOptions } from "../partitions/serving/transaction_
 import { Upkeep } from "../partitions/upkeep/upkeep.ts";
 import { DirectoryAssignments } from "../replication/directory_assignments.ts";
 import { Replication } from "../replication/replication.ts";
+import { Scrubber } from "../scrubbing/scrubber.ts";
 import type { ReactorOptions } from "./reactor_options.ts";
 
 export interface DataPlaneOptions {
@@ -44,6 +45,8 @@ export class DataPlane {
   readonly #replication: Replication;
   readonly #assignments: DirectoryAssignments;
   readonly #upkeep: Upkeep;
+  readonly #scrubber: Scrubber;
+  #image: ClusterImage = EMPTY_IMAGE;
   readonly #guard: ReplicaGuard;
 
   constructor(options: DataPlaneOptions) {
@@ -62,7 +65,9 @@ export class DataPlane {
     this.#assignments = new DirectoryAssignments({ nodeId, brokerEpoch, controller, clock });
     this.partitions = this.#makePartitions(warn);
     const { partitions } = this;
-    this.#upkeep = new Upkeep({ partitions, jobs, compactionShare, config, clock, warn });
+    this.#scrubber = this.#makeScrubber(warn);
+    const damaged = (partition: Partition): void => this.#scrubber.suspect(partition);
+    this.#upkeep = new Upkeep({ damaged, partitions, jobs, compactionShare, config, clock, warn });
     const throttle = this.#replication.leaderThrottle;
     const { transactions } = options;
     const more = { throttle, gathering, transactions, board };
@@ -122,6 +127,25 @@ export class DataPlane {
     });
   }
 
+  #makeScrubber(warn: Warn): Scrubber {
+    const { reactor, route, config } = this.#options;
+    const { broker, ports, shared, neighbours, diagnostics } = reactor;
+    return new Scrubber({
+      ...route,
+      nodeId: broker.node.nodeId,
+      listener: broker.node.interBrokerListener,
+      brokerEpoch: shared.brokerEpoch,
+      reactors: Math.max(1, neighbours.length),
+      partitions: this.partitions,
+      image: () => this.#image,
+      config,
+      clock: ports.clock,
+      jobs: ports.jobs,
+      warn,
+      info: (line) => diagnostics.logger.info(line),
+    });
+  }
+
   #makePartitions(warn: Warn): Partitions {
     const { reactor, config } = this.#options;
     const {
@@ -160,6 +184,7 @@ export class DataPlane {
 
   /** After the settings of the same image have become the newest. */
   async apply(image: ClusterImage): Promise<void> {
+    this.#image = image;
     this.#upkeep.configured();
     await this.#guard.apply(image, () => this.partitions.apply(image));
   }
@@ -169,6 +194,7 @@ export class DataPlane {
     const { shrinks, expands, failures } = this.#replication.inSyncCounts;
     const { fetches, produces, deletes } = this.service.waiting;
     return {
+      ...this.#scrubber.totals,
       inSyncShrinks: shrinks,
       inSyncExpands: expands,
       failedInSyncChanges: failures,
@@ -186,7 +212,7 @@ export class DataPlane {
   async stop(): Promise<void> {
     this.partitions.offline.stop();
     await this.#guard.stop();
-    await this.#upkeep.stop();
+    await Promise.all([this.#scrubber.stop(), this.#upkeep.stop()]);
     this.#assignments.stop();
     await this.#replication.stop();
     await this.partitions.close();

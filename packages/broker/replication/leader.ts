@@ -108,6 +108,36 @@ export class LeaderLink {
     return answer;
   }
 
+  /**
+   * Returns the leader's batches from an offset on, without a session and without waiting. The last
+   * batch may be incomplete. The bytes are valid until the next call. Refuses like the leader.
+   */
+  async readAt({ partition, leaderEpoch }: FollowedPartition, offset: number): Promise<Uint8Array> {
+    const { nodeId, brokerEpoch, config } = this.#options;
+    const maxBytes = config().value("replica.fetch.response.max.bytes");
+    const wanted = {
+      partition: partition.partition,
+      currentLeaderEpoch: leaderEpoch,
+      fetchOffset: BigInt(offset),
+      logStartOffset: BigInt(Math.min(offset, partition.log.startOffset)),
+      partitionMaxBytes: config().value("replica.fetch.max.bytes"),
+    };
+    const body = {
+      replicaState: { replicaId: nodeId, replicaEpoch: BigInt(brokerEpoch()) },
+      maxWaitMs: 0,
+      minBytes: 0,
+      maxBytes,
+      topics: [{ topicId: partition.topicId, partitions: [wanted] }],
+    };
+    this.letGo();
+    const timeoutMs = config().value("replica.socket.timeout.ms");
+    const response = await this.#peer.ask(Fetch, { version: FETCH_VERSION, body }, { timeoutMs });
+    const found = response.responses[0]?.partitions[0];
+    const errorCode = response.errorCode || (found?.errorCode ?? 0);
+    if (errorCode !== 0) throw new Refusal(errorName(errorCode));
+    return found?.records ?? new Uint8Array(0);
+  }
+
   /** Returns the start or the end of the leader's log. Refuses like the leader. */
   async endOf({ partition, leaderEpoch }: FollowedPartition, timestamp: number): Promise<number> {
     const { nodeId, config } = this.#options;

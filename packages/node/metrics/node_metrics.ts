@@ -29,6 +29,7 @@ import { stallFamilies } from "./families/stalls.ts";
 import { diskFamilies, syncFamilies } from "./families/syncs.ts";
 import { lossFamilies } from "./families/losses.ts";
 import { type DirectoryView, directoryFamilies, trafficFamilies } from "./families/traffic.ts";
+import { scrubbingFamilies } from "./families/scrubbing.ts";
 import { transactionFamilies } from "./families/transactions.ts";
 import type { Family } from "./family.ts";
 import { type FigureReader, Figures } from "./figures.ts";
@@ -246,6 +247,7 @@ export class NodeMetrics {
         timeoutMsMax: this.#config.current.value("transaction.max.timeout.ms"),
         nowMs: systemClock.now(),
       }),
+      ...scrubbingFamilies(figures),
       ...trafficFamilies(hosted, figures),
       ...lossFamilies(figures),
       ...directoryFamilies(disks),

@@ -1,7 +1,7 @@
 // Compacts the logs of a reactor's partitions: the dirtiest first, until none is dirty enough, and
 // as many at a time as the node may. `upkeep.ts` calls it at intervals.
 //
-// A damaged log causes one warning, and is left out until the next start. A log that failed for
+// A damaged log causes one warning, and is left out until it is repaired. A log that failed for
 // another reason, such as a full disk, is tried again in the next round.
 
 import { type Clock, Fault, type Jobs, reason, sleep } from "@odradek/base";
@@ -18,6 +18,8 @@ export interface CompactorOptions {
   /** Limits the compactions of all reactors of the node together. */
   readonly share: CompactionShare;
   readonly warn: (message: string, error: unknown) => void;
+  /** Called when a log has turned out to be damaged. */
+  readonly damaged?: ((partition: Partition) => void) | undefined;
   /** Called when a disk has failed. */
   readonly failed: (partition: Partition, fault: Fault) => void;
   /** As `OfflineReplicas.using`. */
@@ -131,6 +133,7 @@ export class Compactor {
     const { warn, failed } = this.#options;
     if (error.kind !== "corrupt") return failed(partition, error);
     this.#damaged.add(partition);
+    this.#options.damaged?.(partition);
     const name = `${partition.topic}-${partition.partition}`;
     warn(`Partition ${name} is not compacted any more: ${reason(error)}`, error);
   }

@@ -16,6 +16,8 @@ export interface UpkeepOptions {
   readonly jobs: Jobs;
   /** Absent if there is no other reactor. */
   readonly compactionShare?: CompactionShare | undefined;
+  /** Called when compaction has met damage in a log. */
+  readonly damaged?: (partition: Partition) => void;
   /** Returns the current configuration. */
   readonly config: () => ResolvedConfig;
   readonly clock: Clock;

@@ -56,6 +56,11 @@ export const OWN = table({
       "volume, between 64 MiB and 1 GiB, but at most an eighth of it. 0 disables the reserve."),
   "odradek.resolve.hanging.transactions": boolean(true, {},
     "Whether leaders end open transactions that their coordinators have completed or lost."),
+  "odradek.scrub.interval.ms": long(604_800_000, { min: 1000, scope: "both" },
+    "The interval, in ms, at which the scrubber verifies the CRCs and indexes of each closed " +
+      "segment."),
+  "odradek.scrub.bytes.per.second": long(16_777_216, { min: 0, scope: "both" },
+    "The bytes per second that the scrubber may read on a broker; 0 turns it off."),
   "odradek.early.fencing": boolean(true, {},
     "Whether the controller fences a broker at once when nothing answers at its address any more."),
   "odradek.stall.timeout.ms": int(30_000, { min: 3000 },

@@ -1,0 +1,203 @@
+// Verifies the closed segments of a reactor's partitions in the background, one at a time and at a
+// limited rate, so that damage is repaired while other replicas still have the records.
+// `schedule.ts` says when a segment is due, and `segment_repairs.ts` acts on damage.
+
+import { Fault, idKeyOf, reason, sleep } from "@odradek/base";
+import type { ClosedSegment, SegmentDamage } from "@odradek/log";
+import { Refusal } from "@odradek/protocol/refusal";
+import { Malformed } from "@odradek/protocol/wire/malformed";
+import type { Partition } from "../partitions/partition.ts";
+import { Slices } from "../slices.ts";
+import { DamagedSegments, type SegmentRef } from "./damaged_segments.ts";
+import { isDue, nextWindow } from "./schedule.ts";
+import {
+  describeDamage,
+  type FoundDamage,
+  repairSegment,
+  type SegmentRepairOptions,
+} from "./segment_repairs.ts";
+
+export interface ScrubberOptions extends SegmentRepairOptions {
+  /** The number of reactors, which share the node's rate equally. */
+  readonly reactors: number;
+  readonly warn: (message: string, error: unknown) => void;
+  readonly info: (message: string) => void;
+}
+
+export interface ScrubTotals {
+  readonly scrubbedBytes: number;
+  /** Bytes of segments that are due and not verified yet. */
+  readonly scrubPendingBytes: number;
+  readonly damagedSegments: number;
+  readonly unrepairedSegments: number;
+  readonly segmentRepairs: number;
+}
+
+/** The longest time between two searches for due segments, and their least number per interval. */
+const TICK_MS_MAX = 60_000;
+const TICKS_MIN = 4;
+/** Batches of this size count as plausible in any topic, since its limit may have been higher. */
+const BATCH_BYTES_PLAUSIBLE = 128 * 1024 * 1024;
+
+export class Scrubber {
+  readonly #options: ScrubberOptions;
+  readonly #stopping = new AbortController();
+  readonly #damaged: DamagedSegments;
+  /** Partitions whose segments are all due, because other work has met damage in them. */
+  readonly #suspects = new WeakSet<Partition>();
+  readonly #running: Promise<void>;
+  #windowEndMs: number | undefined;
+  #scrubbedBytes = 0;
+  #pendingBytes = 0;
+  #repairs = 0;
+
+  constructor(options: ScrubberOptions) {
+    this.#options = options;
+    this.#damaged = new DamagedSegments(options.clock);
+    this.#running = this.#run();
+  }
+
+  get totals(): ScrubTotals {
+    return {
+      scrubbedBytes: this.#scrubbedBytes,
+      scrubPendingBytes: this.#pendingBytes,
+      damagedSegments: this.#damaged.foundCount,
+      unrepairedSegments: this.#damaged.unrepairedCount,
+      segmentRepairs: this.#repairs,
+    };
+  }
+
+  /** Has all closed segments of a partition verified in the next round. */
+  suspect(partition: Partition): void {
+    this.#suspects.add(partition);
+  }
+
+  async stop(): Promise<void> {
+    this.#stopping.abort(new Fault("in use", "The broker is stopping"));
+    await this.#running;
+  }
+
+  get #intervalMs(): number {
+    return this.#options.config().value("odradek.scrub.interval.ms");
+  }
+
+  /** This reactor's share of the rate; 0 if scrubbing is off. */
+  get #bytesPerSecond(): number {
+    const { config, reactors } = this.#options;
+    return config().value("odradek.scrub.bytes.per.second") / reactors;
+  }
+
+  async #run(): Promise<void> {
+    const { signal } = this.#stopping;
+    try {
+      for (;;) {
+        const tickMs = Math.min(TICK_MS_MAX, this.#intervalMs / TICKS_MIN);
+        const recheckMs = this.#bytesPerSecond > 0 ? this.#damaged.nextDueInMs : tickMs;
+        await sleep(this.#options.clock, Math.ceil(Math.min(tickMs, recheckMs)), signal);
+        if (this.#bytesPerSecond > 0) await this.#round();
+        else this.#windowEndMs = undefined;
+      }
+    } catch (error) {
+      if (error !== signal.reason) throw error;
+    }
+  }
+
+  async #round(): Promise<void> {
+    await this.#recheck();
+    const due = await this.#findDue();
+    this.#pendingBytes = due.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+    for (const { ref, sizeBytes } of due) {
+      if (this.#bytesPerSecond === 0) break;
+      if (this.#damaged.get(ref) === undefined) await this.#scrub(ref);
+      this.#pendingBytes -= sizeBytes;
+      await this.#recheck();
+    }
+    this.#pendingBytes = 0;
+  }
+
+  async #recheck(): Promise<void> {
+    for (const entry of this.#damaged.due()) {
+      this.#damaged.postpone(entry, this.#intervalMs);
+      await this.#scrub(entry);
+    }
+  }
+
+  async #findDue(): Promise<{ readonly ref: SegmentRef; readonly sizeBytes: number }[]> {
+    const { partitions, clock, nodeId } = this.#options;
+    const now = { nowMs: clock.now(), intervalMs: this.#intervalMs };
+    const window = nextWindow(this.#windowEndMs, now);
+    this.#windowEndMs = window.toMs;
+    const slices = new Slices(clock, this.#stopping.signal);
+    const due = [];
+    for (const replica of partitions.all()) {
+      const { topicId, partition, log } = replica;
+      const isSuspect = this.#suspects.delete(replica);
+      for (const { baseOffset, sizeBytes } of log.segments.slice(0, -1)) {
+        if (isSuspect || isDue(`${nodeId} ${idKeyOf(replica)} ${baseOffset}`, window)) {
+          due.push({ ref: { topicId, partition, baseOffset }, sizeBytes });
+        }
+      }
+      if (slices.isOverAfterStep) await slices.pause();
+    }
+    return due;
+  }
+
+  async #scrub(ref: SegmentRef): Promise<void> {
+    const { partitions, warn } = this.#options;
+    const partition = partitions.get(ref.topicId, ref.partition);
+    // An offline replica keeps its entry until it is open again.
+    if (partition?.isGone === true) return;
+    const segment = partition?.log.closedSegment(ref.baseOffset);
+    if (partition === undefined || segment === undefined) return this.#damaged.remove(ref);
+    if (segment.endOffset > partition.highWatermark) return;
+    try {
+      // A second pass rules out a transient error and a race with a change of the files.
+      const damage =
+        (await this.#verify(partition, segment)) && (await this.#verify(partition, segment));
+      // The replica may have been deleted or taken offline meanwhile.
+      if (partition.isGone) return;
+      if (damage === undefined) return this.#damaged.remove(ref);
+      await this.#repair(ref, { partition, segment, damage });
+    } catch (error) {
+      this.#stopping.signal.throwIfAborted();
+      if (!(error instanceof Fault || error instanceof Refusal || error instanceof Malformed)) {
+        throw error;
+      }
+      const action = this.#damaged.get(ref) === undefined ? "verify" : "repair";
+      warn(`Cannot ${action} segment "${segment.path}", will retry: ${reason(error)}`, error);
+    }
+  }
+
+  async #verify(partition: Partition, segment: ClosedSegment): Promise<SegmentDamage | undefined> {
+    const { jobs, clock } = this.#options;
+    const { signal } = this.#stopping;
+    const bytesPerSecond = Math.max(1, this.#bytesPerSecond);
+    const batchBytesMax = Math.max(BATCH_BYTES_PLAUSIBLE, partition.config.messageBytesMax);
+    const startMs = clock.monotonic();
+    const damage = await segment.verify({ bytesPerSecond, batchBytesMax }, { jobs, signal });
+    this.#scrubbedBytes += segment.sizeBytes;
+    // A job may run slightly ahead of the rate, which would add up over many small segments.
+    const aheadMs = startMs + (1000 * segment.sizeBytes) / bytesPerSecond - clock.monotonic();
+    if (damage === undefined && aheadMs > 0) await sleep(clock, Math.ceil(aheadMs), signal);
+    return damage;
+  }
+
+  async #repair(ref: SegmentRef, found: FoundDamage): Promise<void> {
+    const { warn, info } = this.#options;
+    const { partition, segment, damage } = found;
+    const name = `"${segment.path}" of ${partition.topic}-${partition.partition}`;
+    let entry = this.#damaged.get(ref);
+    if (entry === undefined || entry.isRepaired) {
+      warn(`Segment ${name} is damaged: ${describeDamage(damage)}`, undefined);
+    }
+    if (entry === undefined) {
+      entry = this.#damaged.add(ref);
+      this.#damaged.postpone(entry, this.#intervalMs);
+    }
+    entry.isRepaired = false;
+    const outcome = await repairSegment(found, this.#options, this.#stopping.signal);
+    entry.isRepaired = true;
+    this.#repairs++;
+    info(`Repaired segment ${name}: ${outcome}`);
+  }
+}

@@ -1,0 +1,100 @@
+// Acts on the damage that a verification has found. Indexes are rebuilt from the replica's own
+// batches while it keeps serving. For batches the replica leaves the ISR, and `repair.ts` uses the
+// leader's copy. The only in-sync replica is never changed.
+
+import { Fault, type Jobs, type NodeId } from "@odradek/base";
+import type { ClosedSegment, DamagedRange, SegmentDamage } from "@odradek/log";
+import type { ClusterImage } from "@odradek/metadata";
+import type { Partition } from "../partitions/partition.ts";
+import type { Partitions } from "../partitions/partitions.ts";
+import { LeaderLink, type LeaderOptions } from "../replication/leader.ts";
+import { LeaderCopy } from "./leader_copy.ts";
+import { repairFromLeader } from "./repair.ts";
+
+export interface SegmentRepairOptions extends LeaderOptions {
+  readonly partitions: Partitions;
+  readonly jobs: Jobs;
+  /** Returns the newest metadata. */
+  readonly image: () => ClusterImage;
+  /** The name of the inter-broker listener. */
+  readonly listener: string | undefined;
+}
+
+export interface FoundDamage {
+  readonly partition: Partition;
+  readonly segment: ClosedSegment;
+  readonly damage: SegmentDamage;
+}
+
+const RANGES_NAMED_MAX = 3;
+
+export function describeDamage(damage: SegmentDamage): string {
+  if (damage.kind === "unreadable") return damage.cause;
+  if (damage.kind === "indexes") {
+    return `the batches do not match ${damage.suffixes.map((one) => `.${one}`).join(" and ")}`;
+  }
+  const named = damage.ranges
+    .slice(0, RANGES_NAMED_MAX)
+    .map(
+      ({ position, offset, endOffset }) => `byte ${position} (offsets ${offset}-${endOffset - 1})`,
+    );
+  const more = damage.ranges.length > RANGES_NAMED_MAX ? ", …" : "";
+  return `invalid batches at ${named.join(", ")}${more}`;
+}
+
+/** Returns what was done, for the log. Rejects with a Fault or a Refusal that says why not. */
+export async function repairSegment(
+  found: FoundDamage,
+  options: SegmentRepairOptions,
+  signal: AbortSignal,
+): Promise<string> {
+  const { partition, segment, damage } = found;
+  const { partitions, jobs } = options;
+  if (damage.kind === "indexes") {
+    const rebuilding = segment.rebuildIndexes(damage.suffixes, { jobs, signal });
+    const isRebuilt = await partitions.offline.using(partition, rebuilding);
+    return isRebuilt ? "rebuilt its indexes" : "the segment was removed meanwhile";
+  }
+  if (!partition.isInSyncElsewhere) {
+    const remedy = "start the other replicas, or restore the file from a backup";
+    throw new Fault("corrupt", `No other replica is in sync: ${remedy}`);
+  }
+  const cause = `segment ${segment.baseOffset} is damaged`;
+  if (!(await partitions.offline.takeOffline(partition, cause))) {
+    const needs = "an active controller, and min.insync.replicas other replicas in sync";
+    throw new Fault("in use", `The replica cannot leave the ISR, which needs ${needs}`);
+  }
+  try {
+    const ranges = damage.kind === "records" ? damage.ranges : undefined;
+    return await repairOffline({ partition, segment, ranges }, options, signal);
+  } finally {
+    partitions.offline.reopen(partition);
+  }
+}
+
+async function repairOffline(
+  found: Omit<FoundDamage, "damage"> & { readonly ranges: readonly DamagedRange[] | undefined },
+  options: SegmentRepairOptions,
+  signal: AbortSignal,
+): Promise<string> {
+  const { partition, segment, ranges } = found;
+  const { image, listener, clock } = options;
+  const { topics, brokers } = image();
+  const placed = topics.get(partition.topicId)?.partitions[partition.partition];
+  const { leader = -1, leaderEpoch = -1 } = placed ?? {};
+  const address = brokers.get(leader as NodeId)?.endpoints.find(({ name }) => name === listener);
+  if (address === undefined) {
+    throw new Fault("network", `Leader ${leader} has no registered inter-broker endpoint`);
+  }
+  const link = await LeaderLink.reach(options, address, signal);
+  const close = (): void => link.destroy();
+  signal.addEventListener("abort", close);
+  try {
+    const copy = new LeaderCopy({ link, followed: { partition, leaderEpoch }, clock, signal });
+    const { log, highWatermark } = partition;
+    return await repairFromLeader({ log, highWatermark, segment, ranges }, copy);
+  } finally {
+    signal.removeEventListener("abort", close);
+    close();
+  }
+}
