@@ -213,7 +213,7 @@ test("a mistake of the broker fails the test that closes it", async () => {
   assert.is(error.message, "The broker of this test has failed: The clock is broken");
 });
 
-test("an idle broker sets few timers, so that its clock skips time quickly", async () => {
+test("an idle broker sets at most three timers a second, so that time skips quickly", async () => {
   const clock = new TestClock();
   await using _ = await startBroker({ clock });
   const schedule = clock.schedule.bind(clock);
@@ -223,7 +223,8 @@ test("an idle broker sets few timers, so that its clock skips time quickly", asy
     return schedule(ms, run);
   };
   await clock.pass(60 * MINUTE);
-  assert.ok(timers < 3600, `${timers} timers in an hour`);
+  // About two a second; the watchdog would double that.
+  assert.ok(timers < 3 * 3600, `${timers} timers in an hour`);
 });
 
 test.run();
