@@ -158,7 +158,9 @@ export class Watchdog {
     const where = written === undefined ? "" : `: a write to "${written.path}" is blocked`;
     const ms = THREAD_STALL_MS + this.#standstillMs;
     const stall = { subject: "a thread", description: thread + where, stopsHeartbeats: true };
-    this.stalls.update([{ kind: "thread", ...stall, ms, isFatal: ms >= THREAD_TIMEOUT_MS }]);
+    const isFatal = ms >= THREAD_TIMEOUT_MS;
+    const others = this.stalls.current.filter(({ kind }) => kind !== "thread");
+    this.stalls.update([{ kind: "thread", ...stall, ms, isFatal }, ...others]);
   }
 
   #diskStall(directory: DirectoryProgress): NodeStall[] {

@@ -165,6 +165,19 @@ test("Watchdog blames no disk for the time in which a thread stands still", asyn
   assert.equal([offline, watchdog.livenessFailures, watchdog.stalls.count("thread")], [[], [], 1]);
 });
 
+test("Watchdog does not report a disk's stall as over when a thread blocks too", async () => {
+  const world: World = { diskMs: 60_000 };
+  const { files, watchdog, until } = await bench(world);
+  void files.remove("/a/x");
+  await until(5);
+  world.standstill = "thread reactor-0 has not moved";
+  await until(8);
+  assert.equal(
+    watchdog.stalls.current.map(({ kind }) => kind),
+    ["thread", "disk"],
+  );
+});
+
 test("Watchdog finds nothing overdue after a pause of the process", async () => {
   const { clock, files, lines, until } = await bench({ diskMs: 3000 });
   void files.rename("/a/x", "/a/y");
