@@ -14,6 +14,7 @@ import {
   SUPPORTED_FEATURES,
 } from "@odradek/metadata/features";
 import { lockDirectories } from "@odradek/node/directories";
+import { isOwnQuorum } from "@odradek/node/formatting/first_start";
 import { type FirstMetadata, formatDirectories } from "@odradek/node/formatting/format";
 import { directoriesOf, readIdentities } from "@odradek/node/formatting/identities";
 import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
@@ -69,7 +70,9 @@ export const format: CliCommand = {
 async function run(flags: FormatFlags, terminal: Terminal): Promise<void> {
   const node = await readNode(flags, terminal);
   const level = releaseNamed(flags.releaseVersion).levels.get(METADATA_VERSION) ?? 0;
-  const quorum = firstQuorum(flags, node);
+  const files = diskFiles({ clock: systemClock });
+  const isMember = flags.ignoreFormatted === true && (await isQuorumMember(node, files));
+  const quorum = firstQuorum(flags, node, { isMember });
   const first: FirstMetadata = {
     records: [
       ...firstRecords(flags, { level, node }),
@@ -78,7 +81,6 @@ async function run(flags: FormatFlags, terminal: Terminal): Promise<void> {
     voters: quorum.voters,
     directoryId: quorum.directoryId,
   };
-  const files = diskFiles({ clock: systemClock });
   const locks = await lockDirectories(files, directoriesOf(node));
   try {
     const fresh = await formatAll(node, { files, first, isAgain: flags.ignoreFormatted === true });
@@ -96,6 +98,16 @@ async function run(flags: FormatFlags, terminal: Terminal): Promise<void> {
   } finally {
     for (const lock of locks) await lock.release();
   }
+}
+
+/** Whether the node has its voters on disk, or has a formatted disk and a quorum to rejoin. */
+async function isQuorumMember(node: NodeConfig, files: Files): Promise<boolean> {
+  const found = await readIdentities(node, files);
+  if (found.has(node.metadataLogDir)) return true;
+  const endpoints = node.advertised.filter(({ name }) =>
+    node.controllerListenerNames.includes(name),
+  );
+  return found.size > 0 && !isOwnQuorum(node, endpoints);
 }
 
 interface Formatting {

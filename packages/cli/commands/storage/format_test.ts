@@ -115,6 +115,22 @@ test("storage format leaves alone what is formatted", async ({ folder }) => {
   assert.match(other.remarks, `belongs to cluster ${CLUSTER}`);
 });
 
+test("storage format --ignore-formatted needs no voters for a new disk", async ({ folder }) => {
+  const ofSeveral = DYNAMIC.replace("servers=", "servers=127.0.0.1:9094,");
+  const again = ["-t", CLUSTER, "--ignore-formatted"];
+  assert.match((await format(folder, ofSeveral, ...again)).remarks, "must specify one of");
+  await format(folder, ofSeveral, "-t", CLUSTER, "-s");
+  for (const [properties, disk] of [[DYNAMIC, "b"], [ofSeveral, "a"]] as const) {
+    await rm(join(folder, disk), { recursive: true });
+    const { code, out, remarks } = await format(folder, properties, ...again);
+    assert.is(code, 0, remarks);
+    assert.match(out, `directory ${join(folder, disk)} with`);
+  }
+  // The only controller has no quorum from which it could learn the voters.
+  await rm(join(folder, "a"), { recursive: true });
+  assert.match((await format(folder, DYNAMIC, ...again)).remarks, "must specify one of");
+});
+
 test("storage format --initial-controllers gives out directory ids", async ({ folder }) => {
   const voters = `7@127.0.0.1:9093:${DIRECTORY},8@127.0.0.1:9094:${OTHER}`;
   const { out } = await format(folder, DYNAMIC, "-t", CLUSTER, "-I", voters);

@@ -26,8 +26,15 @@ const OBSERVER = "dynamic metadata directory";
 const STATIC = "controller.quorum.voters";
 const DYNAMIC = "controller.quorum.bootstrap.servers";
 
-/** Failure if the flags are too many, too few, or not for this node. */
-export function firstQuorum(flags: QuorumFlags, node: NodeConfig): FirstQuorum {
+/**
+ * Throws Failure if the flags conflict, are missing, or do not fit this node. A member of an
+ * existing quorum needs none.
+ */
+export function firstQuorum(
+  flags: QuorumFlags,
+  node: NodeConfig,
+  { isMember }: { readonly isMember: boolean },
+): FirstQuorum {
   const { standalone, initialControllers: initial } = flags;
   if (standalone && initial !== undefined) {
     throw new Failure("Give one of --standalone, --initial-controllers, --no-initial-controllers");
@@ -41,7 +48,8 @@ export function firstQuorum(flags: QuorumFlags, node: NodeConfig): FirstQuorum {
   }
   if (standalone) return alone(node);
   if (typeof initial === "string") return given(initial, node);
-  if (initial === undefined && node.roles.controller && node.quorum.kind !== "static") {
+  const needsFlag = node.roles.controller && node.quorum.kind !== "static" && !isMember;
+  if (initial === undefined && needsFlag) {
     throw new Failure(
       `Because ${STATIC} is not set on this controller, you must specify one of the following: ` +
         `--standalone, --initial-controllers, or --no-initial-controllers.`,
