@@ -10,8 +10,9 @@ image:
 
 # The name of all resources; that of the release if empty.
 fullnameOverride: ""
-# The id of a new cluster, as `odradek storage random-uuid` makes it. If it is empty, it comes from
-# the names of the namespace and the release. It must not change later.
+# The id of a new cluster, as `odradek storage random-uuid` makes it. If it is empty, `helm install`
+# draws one at random and keeps it, while `helm template` derives it from the names of the namespace
+# and the release. It must not change later.
 clusterId: ""
 
 # ---- Pools of nodes ----

@@ -104,10 +104,36 @@ ssl.truststore.type=PEM
 ssl.truststore.location=/etc/odradek/tls/ca.crt
 {{- end }}
 
-{{/* 128 bits in base64, as Kafka's ids. */}}
+{{/* The cluster id. It is stored in the values so that all templates of one run get the same. */}}
 {{- define "odradek.clusterId" -}}
-{{- $hash := printf "%s/%s" .Release.Namespace .Release.Name | sha256sum }}
-{{- .Values.clusterId | default (printf "%sA" (trunc 21 $hash)) }}
+{{- if not .Values.clusterId }}
+{{- $_ := set .Values "clusterId" (include "odradek.findClusterId" .) }}
+{{- end }}
+{{- .Values.clusterId }}
+{{- end }}
+
+{{/*
+The id of the running release, else the one on its claims, else a random one: 128 bits in base64, as in Kafka.
+It is derived from the names instead where a random id would change or not match the volumes: `helm template`
+cannot look anything up, and claims without the annotation may hold a cluster of an older chart.
+*/}}
+{{- define "odradek.findClusterId" -}}
+{{- $config := lookup "v1" "ConfigMap" .Release.Namespace (include "odradek.name" .) }}
+{{- $id := dig "metadata" "annotations" "odradek/fixed" "{}" $config | fromJson | dig "clusterId" "" }}
+{{- $claims := lookup "v1" "PersistentVolumeClaim" .Release.Namespace "" }}
+{{- $isNew := not (empty $claims) }}
+{{- $own := list }}
+{{- range include "odradek.pools" . | fromJson }}
+{{- range .nodes }}{{ $own = append $own (printf "data-%s" .pod) }}{{ end }}
+{{- end }}
+{{- range $claims.items }}
+{{- if has .metadata.name $own }}
+{{- $isNew = false }}
+{{- $id = $id | default (dig "metadata" "annotations" "odradek/cluster-id" "" .) }}
+{{- end }}
+{{- end }}
+{{- $seed := $isNew | ternary (randAlphaNum 32) (printf "%s/%s" .Release.Namespace .Release.Name) }}
+{{- $id | default (printf "%sA" (sha256sum $seed | trunc 21)) }}
 {{- end }}
 
 {{/* A value as a properties file has it. Helm takes every number for a fraction. */}}

@@ -9,7 +9,9 @@ metadata:
   labels:
     {{- include "odradek.selector" $ | nindent 4 }}
     odradek/pool: {{ $name }}
-  annotations: { helm.sh/resource-policy: keep }
+  annotations:
+    helm.sh/resource-policy: keep
+    odradek/cluster-id: {{ include "odradek.clusterId" $ | quote }}
 spec: {{- include "odradek.claim" (dict "storage" $pool.storage "size" $pool.storage.size) | nindent 2 }}
 {{- end }}
 {{- end }}

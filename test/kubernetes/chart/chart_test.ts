@@ -43,6 +43,15 @@ helmTest("helm lint finds nothing", () => {
   assert.match(helm(["lint", "--strict", CHART]), "0 chart(s) failed");
 });
 
+helmTest("helm template derives one stable cluster id, and notes it on the claims", () => {
+  const rendered = render({});
+  // Clusters that were rendered by earlier charts have this id on their volumes.
+  const id = "67b7cc8b97a75d5ceb1c9A";
+  assert.is(configOf(rendered, "kafka-node-1").clusterId, id);
+  const claim = textOf(rendered, "PersistentVolumeClaim/data-kafka-node-1");
+  assert.match(claim, `odradek/cluster-id: "${id}"`);
+});
+
 helmTest("three nodes are brokers and controllers, each in its zone", () => {
   const rendered = render({});
   assert.equal([...rendered.properties.keys()], ["kafka-node-0", "kafka-node-1", "kafka-node-2"]);
