@@ -191,6 +191,8 @@ export function makeReplicas(
       const all = voters().get(id)?.endpoints ?? [];
       return all.find((one) => one.name === name) ?? all[0];
     },
+    configuredAddressOf: (id) =>
+      quorum.kind === "static" ? quorum.voters.find((voter) => voter.id === id) : undefined,
     ...route,
     transport: limitedTransport(route.transport, { clock, random, limits: setupLimits(config) }),
     clock,
@@ -220,7 +222,9 @@ export function quorumOptions(
   voters: VoterHistory,
 ) {
   const timing = timingOf(config, fetchMaxWaitMs);
-  return { nodeId, directoryId, voters, timing, files, clock, random, logger, fatal };
+  const waitsForVoters = config.value("odradek.quorum.wait.for.voters");
+  const ports = { files, clock, random, logger };
+  return { nodeId, directoryId, voters, timing, waitsForVoters, fatal, ...ports };
 }
 
 function timingOf(

@@ -1,7 +1,16 @@
 // The active controller: decides on `next`, appends, and answers when what it decided is committed.
 // Standbys and the time after a restart are the same fold, fed by what the quorum has committed.
 
-import { assert, type Clock, type Epoch, type NodeId, type Random, sleep } from "@odradek/base";
+import {
+  assert,
+  type Clock,
+  type Epoch,
+  Fault,
+  METADATA_TOPIC,
+  type NodeId,
+  type Random,
+  sleep,
+} from "@odradek/base";
 import {
   applyBatch,
   applyInTransaction,
@@ -194,7 +203,7 @@ export class Controller implements Committed {
         } else this.#committed = applyBatch(this.#committed, metadataBatch(batch));
       }
     } catch (error) {
-      return this.#options.fatal(error);
+      return this.#options.fatal(withRemedy(error));
     }
     if (this.#versions.length === 0) this.#next = this.#committed;
     for (const follower of this.#options.followers) follower.follow(bytes, endOffset);
@@ -250,6 +259,15 @@ export class Controller implements Committed {
       throw error;
     }
   }
+}
+
+function withRemedy(error: unknown): unknown {
+  if (!(error instanceof Fault) || error.kind !== "corrupt") return error;
+  const remedy =
+    "This node's metadata log is damaged, or mixes two histories after a controller was " +
+    "restored or emptied. If the other controllers are healthy, delete this node's " +
+    `${METADATA_TOPIC}-0 directory and restart it`;
+  return new Fault("corrupt", `${error.message}. ${remedy}`, { cause: error });
 }
 
 /** Its new leader has to recover what it was not in sync with (KIP-704). */

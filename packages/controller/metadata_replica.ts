@@ -111,7 +111,8 @@ export class MetadataReplica {
     const commits = controller.commitTimes.at(this.#options.clock.monotonic());
     const { uncleanElections } = controller;
     const self = { id, directoryId };
-    const counts = { commits, uncleanElections, lastFailoverMs };
+    const faults = { diskStalls: quorum.disk.stalls, withheldVotes: quorum.history.withheldVotes };
+    const counts = { commits, uncleanElections, lastFailoverMs, ...faults };
     gauges.tell({ self, state, image, endOffset, isActive, joins, ...counts });
   }
 
@@ -197,6 +198,7 @@ export class MetadataReplica {
       // The id of a node that is only a broker may also be that of a controller.
       mayLead: roles.controller,
       quorum,
+      isConfirmed: () => quorum.history.isConfirmed,
       replicas,
       clock,
       timeoutMs: LOOKING_PART * config.value("controller.quorum.request.timeout.ms"),

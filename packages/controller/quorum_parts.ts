@@ -25,6 +25,7 @@ import type { IdleRecords } from "./idle_records.ts";
 import { openMetadataLog } from "./metadata_log.ts";
 import { PeriodicDecisions } from "./periodic_decisions.ts";
 import { firstVoters } from "./quorum/first_voters.ts";
+import { CommitMark } from "./quorum/history/commit_mark.ts";
 import { Quorum } from "./quorum/quorum.ts";
 import { readQuorumState } from "./quorum/quorum_state_file.ts";
 import type { ReplicaLinks } from "./quorum/replicas.ts";
@@ -69,12 +70,13 @@ export async function openParts(
   const bootstrap = await readCheckpoint(files, `${metadataLogDir}/${BOOTSTRAP_FILE}`);
   const endpoints = places.map(endpointOf);
   const identity = { incarnationId: randomUuid(random), endpoints };
-  const voters = await firstVoters({ node, directoryId, endpoints, loaded, log });
+  const voters = await firstVoters({ node, directoryId, endpoints, loaded, log, warn });
   await clean({ files, clock, log, limits: snapshotLimits(node) }).catch((error: unknown) =>
     warn(`Cannot remove old snapshots of the metadata: ${reason(error)}`),
   );
   const persisted = await readQuorumState(files, directory);
-  const found = { loaded, log, voters, persisted, formatted: bootstrap?.records ?? [] };
+  const mark = await CommitMark.open({ log, files, clock, logger });
+  const found = { loaded, log, mark, voters, persisted, formatted: bootstrap?.records ?? [] };
   const users = places.some((place) => takesScram(node, place))
     ? await storedUsers(found)
     : undefined;
@@ -90,6 +92,7 @@ function takesScram({ config, loginSources }: NodeConfig, place: ControllerPlace
 interface StoredMetadata {
   readonly loaded: LoadedSnapshot | undefined;
   readonly log: PartitionLog;
+  readonly mark: CommitMark;
   readonly voters: VoterHistory;
   readonly persisted: ElectionState;
   /** The records that the cluster was formatted with. */
@@ -100,14 +103,10 @@ interface StoredMetadata {
 function tie(
   options: MetadataReplicaOptions,
   identity: ControllerIdentity,
-  { loaded, log, voters, persisted, formatted }: StoredMetadata,
+  { loaded, log, mark, voters, persisted, formatted }: StoredMetadata,
 ): Omit<Parts, keyof ControllerIdentity | "users"> {
-  const {
-    node: { config },
-    files,
-    clock,
-    logger,
-  } = options;
+  const { files, clock, logger } = options;
+  const { config } = options.node;
   const activity = (isActive: boolean): void => {
     fencing.activity(isActive);
     periodic.activity(isActive);
@@ -137,10 +136,12 @@ function tie(
     ...quorumOptions(options, voters),
     persisted,
     log,
+    mark,
+    image: known.image,
     replicas,
     snapshot: prefixOf(loaded),
     appliedEndOffset: loaded?.endOffset ?? log.startOffset,
-    listener: listening({ controller, snapshots, fencing }),
+    listener: listening({ controller, snapshots, fencing }, mark),
   });
   controller.attach(quorum);
   if (loaded !== undefined) {
@@ -158,14 +159,14 @@ function tie(
 }
 
 /** Tells the controller first, since the others look at its image. */
-function listening({
-  controller,
-  snapshots,
-  fencing,
-}: Pick<Parts, "controller" | "snapshots" | "fencing">): Committed {
+function listening(
+  { controller, snapshots, fencing }: Pick<Parts, "controller" | "snapshots" | "fencing">,
+  mark: CommitMark,
+): Committed {
   return {
     committed: (bytes, endOffset) => {
       controller.committed(bytes, endOffset);
+      mark.follow(bytes);
       snapshots.follow(bytes);
       fencing.follow();
     },

@@ -4,6 +4,7 @@
 import type { NodeId, Uuid } from "@odradek/base";
 import type { ClusterImage } from "@odradek/metadata";
 import { isDynamic, type State } from "@odradek/raft";
+import { observersOf } from "../quorum/led.ts";
 import { partitionCounts } from "./partition_counts.ts";
 
 const GAUGES = [
@@ -39,6 +40,10 @@ const GAUGES = [
   "uncleanElections",
   /** From the last sign of life of a broker until others had its partitions; 0: none was lost. */
   "lastFailoverMs",
+  /** Operations on the metadata log that took longer than the fetch timeout. */
+  "diskStalls",
+  /** Votes that this node withheld because its log was restored or lost. */
+  "withheldVotes",
 ] as const;
 
 export type QuorumGauge = (typeof GAUGES)[number];
@@ -69,6 +74,8 @@ export interface ToldOfQuorum {
   readonly commits: { readonly msMean: number; readonly msMax: number };
   readonly uncleanElections: number;
   readonly lastFailoverMs: number;
+  readonly diskStalls: number;
+  readonly withheldVotes: number;
 }
 
 const NOBODY = -1;
@@ -95,13 +102,11 @@ export class QuorumGauges {
 
   tell(told: ToldOfQuorum): void {
     const { self, state, image, endOffset, isActive, commits } = told;
-    const { leaderId, votedFor, epoch, highWatermark, voters, log, role } = state;
+    const { leaderId, votedFor, epoch, highWatermark, voters, log } = state;
     const isJoining = told.joins && isDynamic(voters) && !voters.has(self);
     const hasCaughtUp = leaderId !== NOBODY && highWatermark > 0 &&
       image.endOffset >= highWatermark && !isJoining;
-    const observers = role.name === "leader"
-      ? [...role.progress.values()].filter(({ replica }) => !voters.has(replica)).length
-      : 0;
+    const observers = observersOf(state).length;
     const brokers = [...image.brokers.values()];
     const { partitions, offline, notPreferred } = partitionCounts(image);
     const values: Readonly<Record<QuorumGauge, number>> = {
@@ -129,6 +134,8 @@ export class QuorumGauges {
       commitMsMax: commits.msMax,
       uncleanElections: told.uncleanElections,
       lastFailoverMs: told.lastFailoverMs,
+      diskStalls: told.diskStalls,
+      withheldVotes: told.withheldVotes,
     };
     for (const [i, gauge] of GAUGES.entries()) this.#cells[i] = values[gauge];
   }

@@ -16,6 +16,8 @@ const counts = {
   commits: { msMean: 0, msMax: 0 },
   uncleanElections: 0,
   lastFailoverMs: 0,
+  diskStalls: 0,
+  withheldVotes: 0,
 };
 const epochs = [{ epoch: epoch(3), startOffset: offset(0) }];
 const initial = initialState({

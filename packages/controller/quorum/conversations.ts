@@ -35,7 +35,7 @@ export interface RaftAnswer {
 
 export interface ConversationsOptions {
   readonly step: (event: Event, payload?: AnswerPayload) => void;
-  readonly replicas: ReplicaLinks;
+  readonly replicas: Pick<ReplicaLinks, "ask">;
   readonly log: PartitionLog;
   readonly outsider: Outsider;
   readonly logger: Logger;

@@ -2,7 +2,7 @@
 // it writes it beside the log, so that a damaged one never gets there. `quorum.ts` calls it.
 
 import { Fault, type Files } from "@odradek/base";
-import { snapshotState } from "@odradek/metadata";
+import { type ClusterImage, snapshotState } from "@odradek/metadata";
 import type { LogPrefix } from "@odradek/raft";
 import { decodeCheckpointControl } from "../checkpoint_file.ts";
 import type { LoadedSnapshot } from "../snapshots/load.ts";
@@ -38,13 +38,17 @@ export class Download {
     this.#length = 0;
   }
 
-  /** Throws if the snapshot is damaged. Fault "disk" if it cannot be written. */
-  async install({ endOffset, epoch }: LogPrefix): Promise<LoadedSnapshot> {
+  /** Throws if the snapshot is damaged or fails `check`. Fault "disk" if it cannot be written. */
+  async install(
+    { endOffset, epoch }: LogPrefix,
+    check: (image: ClusterImage) => Promise<void>,
+  ): Promise<LoadedSnapshot> {
     const bytes = joined(this.#slices, this.#length);
     this.forget();
     const control = decodeCheckpointControl(bytes);
     const snapshot = { bytes, endOffset, epoch };
     const loaded = { ...snapshot, control, state: snapshotState(snapshot) };
+    await check(loaded.state.image);
     const path = `${this.#directory}/${snapshotFileName(snapshot)}`;
     await this.#files.writeWhole(`${path}.part`, bytes);
     await this.#files.rename(`${path}.part`, path);

@@ -1,10 +1,10 @@
-// Who votes, as far as a node knows when it starts: the configuration (kraft.version 0), or what
-// the newest snapshot and the log behind it say (kraft.version 1, KIP-853).
+// The voters that a node knows at its start. At kraft.version 1 (KIP-853) they are those of the
+// newest snapshot and the log, whatever is configured: an outdated list could split the quorum.
 
 import { type NodeId, type Uuid, ZERO_UUID } from "@odradek/base";
 import type { PartitionLog } from "@odradek/log";
+import { metadataBatch } from "@odradek/metadata";
 import type { NodeConfig } from "@odradek/metadata/configs/mod";
-import { readBatches } from "@odradek/protocol/records/batch";
 import {
   type RaftEndpoint,
   type Voter,
@@ -14,6 +14,7 @@ import {
 } from "@odradek/raft";
 import type { LoadedSnapshot } from "../snapshots/load.ts";
 import { votersAmong, votersIn } from "./control_batches.ts";
+import { visitBatches } from "./log/stored_batches.ts";
 
 export interface VotersSource {
   readonly node: NodeConfig;
@@ -22,18 +23,34 @@ export interface VotersSource {
   readonly endpoints: readonly RaftEndpoint[];
   readonly loaded: LoadedSnapshot | undefined;
   readonly log: PartitionLog;
+  readonly warn: (message: string) => void;
 }
 
 /** The values of the feature kraft.version that this version works with. */
 export const KRAFT_VERSIONS: Voter["kraftVersions"] = { min: 0, max: 1 };
 
 export async function firstVoters(source: VotersSource): Promise<VoterHistory> {
-  const { node: { quorum }, loaded, log } = source;
-  if (quorum.kind === "static") return VoterHistory.of(configured(source));
-  const voters = votersAmong(loaded?.control ?? []) ?? alone(source);
-  const first = new VoterHistory([{ offset: undefined, voters }]);
-  const logged = await loggedVoters(log, Math.max(loaded?.endOffset ?? 0, log.startOffset));
-  return logged.reduce((history, set) => history.append(set), first);
+  const { node, loaded, log, warn } = source;
+  const logged: VotersAt[] = [];
+  let kraftVersion = loaded?.state.image.kraftVersion ?? 0;
+  await visitBatches(log, loaded?.endOffset ?? 0, (batch) => {
+    if (!batch.isControl) return;
+    logged.push(...votersIn([batch]));
+    kraftVersion = metadataBatch(batch).kraftVersion ?? kraftVersion;
+  });
+  const isStatic = node.quorum.kind === "static";
+  if (isStatic && kraftVersion === 0) return VoterHistory.of(configured(source));
+  const voters = votersAmong(loaded?.control ?? []) ?? (isStatic ? configured : alone)(source);
+  const history = new VoterHistory([{ offset: undefined, voters }, ...logged]);
+  if (isStatic) {
+    const ids = [...history.latest].map(({ id }) => id).join(", ");
+    warn(
+      `controller.quorum.voters does not decide who votes: the metadata log has kraft.version ` +
+        `${kraftVersion} and the voters ${ids}. Replace the key with ` +
+        "controller.quorum.bootstrap.servers",
+    );
+  }
+  return history;
 }
 
 /** Directories are not known then (KIP-853). */
@@ -53,24 +70,4 @@ function alone({ node, directoryId, endpoints }: VotersSource): VoterSet {
   if (node.quorum.kind !== "alone") return new VoterSet([]);
   const id: NodeId = node.nodeId;
   return new VoterSet([{ id, directoryId, endpoints, kraftVersions: KRAFT_VERSIONS }]);
-}
-
-const READ_BYTES = 1024 * 1024;
-
-async function loggedVoters(log: PartitionLog, from: number): Promise<VotersAt[]> {
-  const found: VotersAt[] = [];
-  const upTo = log.endOffset;
-  for (let at = from; at < upTo;) {
-    const request = { offset: at, upTo, bytesMax: READ_BYTES, minOneBatch: true };
-    const { lease } = await log.read(request);
-    if (lease === undefined) break;
-    try {
-      const batches = [...readBatches(lease.bytes)];
-      found.push(...votersIn(batches));
-      at = batches.at(-1)?.nextOffset ?? upTo;
-    } finally {
-      lease.release();
-    }
-  }
-  return found;
 }

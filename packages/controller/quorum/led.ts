@@ -1,12 +1,18 @@
 // Says how far each replica of the quorum is, for DescribeQuorum (KIP-595, KIP-836).
 
-import type { Clock } from "@odradek/base";
+import { type Clock, NO_NODE } from "@odradek/base";
 import { progressOf, type ReplicaProgress, type ReplicaKey, type State } from "@odradek/raft";
 import type { LedQuorum, LedReplica } from "../requests/describe_quorum.ts";
 
 export interface LedContext {
   readonly self: ReplicaKey;
   readonly clock: Clock;
+}
+
+/** Empty unless this node leads. An anonymous Fetch, which compares logs, is not an observer. */
+export function observersOf({ role, voters }: State): ReplicaProgress[] {
+  const all = role.name === "leader" ? [...role.progress.values()] : [];
+  return all.filter(({ replica }) => replica.id !== NO_NODE && !voters.has(replica));
 }
 
 /** Returns undefined if this node does not lead, since only the leader knows. */
@@ -23,7 +29,7 @@ export function ledQuorum(state: State, { self, clock }: LedContext): LedQuorum 
     fetchedAtMs: wall(progress?.fetchedAtMs),
     caughtUpAtMs: wall(progress?.caughtUpAtMs),
   });
-  const observers = [...role.progress.values()].filter((one) => !voters.has(one.replica));
+  const observers = observersOf(state);
   return {
     leaderId,
     epoch,

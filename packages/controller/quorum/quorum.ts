@@ -38,6 +38,7 @@ import { Alarm } from "./alarm.ts";
 import { leaderChangeBatch, votersAmong, votersBatch } from "./control_batches.ts";
 import { type AnswerPayload, Conversations, type RaftAnswer } from "./conversations.ts";
 import { Download } from "./download.ts";
+import { HistoryGuard, type HistoryGuardOptions } from "./history/history_guard.ts";
 import { MajorityContact } from "./majority_contact.ts";
 import { CommitFeed } from "./log/commit_feed.ts";
 import { viewOf } from "./log/log_view.ts";
@@ -47,7 +48,8 @@ import { Outsider } from "./outsider.ts";
 import { writeQuorumState } from "./quorum_state_file.ts";
 import type { ReplicaLinks } from "./replicas.ts";
 
-export interface QuorumOptions {
+export interface QuorumOptions
+  extends Pick<HistoryGuardOptions, "mark" | "waitsForVoters" | "image"> {
   readonly nodeId: NodeId;
   readonly directoryId: Uuid;
   readonly voters: VoterHistory;
@@ -78,6 +80,7 @@ export class Quorum {
   readonly #feed: CommitFeed;
   readonly #alarm: Alarm;
   readonly disk: StallWatch;
+  readonly history: HistoryGuard;
   /** Tells whether a majority still follows this node as its leader. */
   readonly contact: MajorityContact;
   /** Ends when the effects of all steps are carried out, one step after the other. */
@@ -89,7 +92,7 @@ export class Quorum {
   #isStopped = false;
 
   constructor(options: QuorumOptions) {
-    const { log, nodeId, directoryId, timing, replicas, logger, files, clock } = options;
+    const { log, nodeId, directoryId, timing, logger, files, clock } = options;
     this.#options = options;
     this.#log = log;
     this.#download = new Download(files, log.directory);
@@ -115,6 +118,12 @@ export class Quorum {
     this.contact = new MajorityContact({ id: nodeId, directoryId }, timing, clock);
     const step = (event: Event, payload?: AnswerPayload): void => void this.#step(event, payload);
     const outsider = new Outsider({ ...options, voters: () => this.state.voters.size });
+    this.history = new HistoryGuard({
+      ...options,
+      state: () => this.state,
+      conflict: (error, trusted) => this.#stopInConflict(error, trusted),
+    });
+    const replicas = this.history;
     this.#conversations = new Conversations({ step, replicas, log, outsider, logger });
     this.#raft = new Raft({ ...options, config: timing, log: viewOf(log) });
   }
@@ -171,6 +180,8 @@ export class Quorum {
    */
   serve(request: RaftRequest, bytesMax?: number): Promise<RaftAnswer> {
     if (this.#isStopped) return Promise.reject(new Refusal("BROKER_NOT_AVAILABLE"));
+    const response = this.history.intercept(request);
+    if (response !== undefined) return Promise.resolve({ response, lease: undefined });
     return this.#conversations.serve(request, bytesMax);
   }
 
@@ -235,6 +246,7 @@ export class Quorum {
     this.#end();
     this.#alarm.cancel();
     await this.#work;
+    await this.#options.mark.close();
     await this.#log.close();
   }
 
@@ -279,6 +291,7 @@ export class Quorum {
       case "votersChanged":
         return this.#conversations.votersChanged(effect);
       case "commitTo":
+        this.history.committed();
         return await this.#feed.deliver(effect.offset);
       case "became":
         return effect.role === "leader" ? undefined : this.#feed.resign();
@@ -316,7 +329,8 @@ export class Quorum {
   }
 
   async #install(snapshot: LogPrefix): Promise<void> {
-    this.#installed = await this.#download.install(snapshot).catch((error: unknown) => {
+    const installing = this.#download.install(snapshot, (one) => this.history.checkSnapshot(one));
+    this.#installed = await installing.catch((error: unknown) => {
       // A directory that cannot be written ends the node. Going on would only fetch the snapshot
       // again and again.
       if (error instanceof Fault && error.kind !== "corrupt") throw error;
@@ -346,6 +360,18 @@ export class Quorum {
     if (this.#isStopped) return;
     this.#end();
     this.#options.fatal(error);
+  }
+
+  /** An observer forgets the other history's epoch, with which no leader of its own serves it. */
+  #stopInConflict(error: Fault, trusted: ElectionState): void {
+    if (this.#isStopped) return;
+    this.#end();
+    const { files, nodeId, fatal } = this.#options;
+    const { voters, votedFor } = this.state;
+    const isObserver = voters.get(nodeId) === undefined && votedFor === undefined;
+    const restore = () => writeQuorumState(files, this.#log.directory, { ...trusted, nodeId });
+    const exit = (): void => fatal(error);
+    this.#work = this.#work.then(() => (isObserver ? restore() : undefined)).then(exit, exit);
   }
 
   #end(): void {

@@ -30,6 +30,7 @@ import { Vote } from "@odradek/protocol/messages/vote";
 import type { AnyApi, RequestDraft, Response } from "@odradek/protocol/schema/mod";
 import type {
   RaftEndpoint,
+  RaftFetchRequest,
   RaftFetchResponse,
   RaftRequest,
   RaftResponse,
@@ -53,6 +54,8 @@ export interface ReplicasOptions extends NodeRoute {
   readonly bootstrap: readonly Address[];
   /** Returns where a voter listens, if that is known. */
   readonly addressOf: (id: NodeId) => Address | undefined;
+  /** The address in `controller.quorum.voters`, used in turns with the other after a failure. */
+  readonly configuredAddressOf?: (id: NodeId) => Address | undefined;
   readonly clock: Clock;
   readonly random: Random;
   /** Limits the wait for an answer. A Fetch may also wait for records. */
@@ -100,6 +103,8 @@ export class ReplicaLinks {
   readonly #told = new Map<NodeId, Address>();
   /** Why the last request to a node had no answer. */
   readonly #failures = new Map<NodeId, string>();
+  /** The voters that are currently tried at their configured address. */
+  readonly #atConfigured = new Set<NodeId>();
   readonly #refusals: Refusals;
   readonly #stopping = new AbortController();
 
@@ -146,6 +151,17 @@ export class ReplicaLinks {
     }
   }
 
+  /**
+   * Fetches one batch without acknowledging anything. It avoids the connection of the node's own
+   * Fetch, which the leader attributes to the first replica that it sees on it. Throws as `ask`.
+   */
+  async probe(to: NodeId, request: RaftFetchRequest): Promise<RemoteAnswer> {
+    const body = encodeFetch(request, { ...this.#options, fetchBytesMax: 1 });
+    const answer = await this.#call(to, "votes", { api: Fetch, version: 18, body });
+    const { response, records } = decodeFetchAnswer(answer);
+    return { response, bytes: records };
+  }
+
   /** Any request to another controller. Throws NoAnswer. */
   relay<A extends AnyApi>(to: NodeId, call: Call<A>, use: Relay = "relay"): Promise<Response<A>> {
     return this.#call(to, use, call);
@@ -172,7 +188,14 @@ export class ReplicaLinks {
 
   /** Where a controller listens, as far as known. */
   addressOf(id: NodeId): Address | undefined {
-    return this.#options.addressOf(id) ?? this.#told.get(id);
+    const { addressOf, configuredAddressOf } = this.#options;
+    const configured = this.#atConfigured.has(id) ? configuredAddressOf?.(id) : undefined;
+    return configured ?? addressOf(id) ?? this.#told.get(id);
+  }
+
+  /** Concurrent requests that fail at one address switch only once. */
+  #switchAddress(id: NodeId, failed: Address): void {
+    if (this.addressOf(id) === failed && !this.#atConfigured.delete(id)) this.#atConfigured.add(id);
   }
 
   /** As it is told to others: also of this node itself. */
@@ -208,6 +231,7 @@ export class ReplicaLinks {
       if (!(error instanceof Fault)) throw error;
       if (isRefusedByPeer(error)) this.#refusals.refused(address, error);
       this.#failures.set(to, error.message);
+      this.#switchAddress(to, address);
       const isLate = clock.monotonic() - beganMs >= timeoutMs;
       // Who turns this node away is there, and may lead the others well.
       const isGone = error instanceof NoAnswer ? error.isGone : !isLate && !isRefusedByPeer(error);

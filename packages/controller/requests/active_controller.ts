@@ -10,6 +10,8 @@ export interface ActiveControllerOptions {
   readonly own: NodeId;
   readonly mayLead: boolean;
   readonly quorum: Pick<Quorum, "leaderId" | "refusal">;
+  /** False until a leader has confirmed the local metadata log: nothing is relayed before. */
+  readonly isConfirmed?: () => boolean;
   readonly replicas: Pick<ReplicaLinks, "relay">;
   readonly clock: Clock;
   /** How long a request may look for it. */
@@ -29,7 +31,9 @@ export function activeController(options: ActiveControllerOptions): ActiveContro
     { api, version, body }: ToRelay,
     { timeoutMs: ms, use }: { readonly timeoutMs: number; readonly use: Relay },
   ) => {
-    if (leaderId === NO_NODE || isHere()) throw quorum.refusal ?? new Refusal("NOT_CONTROLLER");
+    if (leaderId === NO_NODE || isHere() || options.isConfirmed?.() === false) {
+      throw quorum.refusal ?? new Refusal("NOT_CONTROLLER");
+    }
     const call = { api, version, body: body as never, timeoutMs: ms };
     return replicas.relay(leaderId, call, use) as Promise<RelayedAnswer>;
   };

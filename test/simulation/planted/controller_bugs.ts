@@ -91,8 +91,8 @@ export const CONTROLLER_BUGS: readonly PlantedBug[] = [
     // KIP-853: who votes stands in the log, behind what the newest snapshot says.
     name: "voters_of_log_forgotten",
     file: "packages/controller/quorum/first_voters.ts",
-    text: "      found.push(...votersIn(batches));\n",
-    instead: "      found.push(...votersIn(batches).slice(1));\n",
+    text: "[{ offset: undefined, voters }, ...logged]",
+    instead: "[{ offset: undefined, voters }, ...logged.slice(1)]",
     caughtBy: ["voters", "one_leader", "committed_agrees", "no_bugs", "liveness"],
   },
 ];

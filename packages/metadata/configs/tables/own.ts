@@ -66,6 +66,9 @@ export const OWN = table({
   "odradek.stall.timeout.ms": int(30_000, { min: 3000 },
     "Time, in ms, without any progress after which a log directory is taken offline, or the " +
       "node fails its liveness check."),
+  "odradek.quorum.wait.for.voters": boolean(true, {},
+    "Whether a controller whose metadata log was restored or lost waits for all other voters " +
+      "before it votes."),
   "odradek.group.lag.metrics": boolean(true, {},
     "Whether metrics include the lag of each group."),
   "odradek.connection.queued.max.request.bytes": int(16_777_216, { min: 1 },

@@ -54,6 +54,16 @@ export function quorumFamilies(view: QuorumView): Family[] {
       "Leaders of the quorum that this replica has seen elected.",
       gauges.value("elections"),
     ),
+    counter(
+      "odradek_raft_disk_stalls_total",
+      "Operations on the metadata log that took longer than the quorum's fetch timeout.",
+      gauges.value("diskStalls"),
+    ),
+    counter(
+      "odradek_raft_withheld_votes_total",
+      "Votes that this node withheld because its metadata log was restored or lost.",
+      gauges.value("withheldVotes"),
+    ),
     ...(isController ? controllerFamilies(gauges) : []),
   ];
 }
