@@ -222,4 +222,16 @@ test("truncateTo destroys the connections that read what goes for more than a se
     assert.equal(textsIn(lease(log, 10, 100).bytes), [[10, "again"]]);
   }));
 
+test("truncateTo remembers a transaction below a start offset that a crash can undo", async () => {
+  const world = new SimulatedLog();
+  await world.format();
+  const log = await world.open();
+  const producer = { producerId: 7, producerEpoch: 0, baseSequence: 0, isTransactional: true };
+  log.append([textBatch(["open"], { ...producer, baseOffset: 0 })]);
+  for (const baseOffset of [1, 2]) log.append([textBatch(["plain"], { baseOffset })]);
+  log.advanceStart(1);
+  await world.settle(log.truncateTo(2));
+  assert.is(log.producers.get(7)?.transactionFirstOffset, 0);
+});
+
 test.run();
