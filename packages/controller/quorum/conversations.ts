@@ -111,7 +111,8 @@ export class Conversations {
     const { from } = response.result;
     const upTo = Math.min(response.result.upTo, log.endOffset);
     if (from < log.startOffset || from >= upTo) return undefined;
-    const { lease } = await log.read({ offset: from, upTo, bytesMax, minOneBatch: true });
+    const request = { offset: from, upTo, bytesMax, minOneBatch: true, isOnlySent: true };
+    const { lease } = await log.read(request);
     return lease;
   }
 
