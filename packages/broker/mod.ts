@@ -12,7 +12,6 @@ export {
   type ToldReactor,
 } from "./figures/reactor_figures.ts";
 export { TRAFFIC, type TrafficName } from "./figures/traffic.ts";
-export { renewCopyMarks } from "./identity/copy_marks.ts";
 export * from "./lifecycle.ts";
 export {
   isFull,

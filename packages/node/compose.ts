@@ -3,7 +3,7 @@
 // run on threads of their own or all on one (`one_thread.ts`).
 
 import type { Found } from "@odradek/base/texts/references.mjs";
-import { type Broker, forgetAllFound, renewCopyMarks } from "@odradek/broker";
+import { type Broker, forgetAllFound } from "@odradek/broker";
 import { writeCleanShutdown } from "@odradek/log/directories/mod";
 import { DiskWatch } from "@odradek/log/watch/disk_watch";
 import type { LookUp } from "@odradek/metadata/configs/mod";
@@ -35,15 +35,10 @@ export function composeNode<Threads extends NodeThreads>(
   const {
     node,
     prepared: { opened, watched },
-    logger,
   } = options;
   const disks = new DiskWatch(watched);
   const files = disks.files(options.ports.files);
   const { directory } = opened.metadata;
-  // The broker renews the marks of its log directories.
-  const isShared = node.roles.broker && opened.logs.some(({ path }) => path === directory.path);
-  const renewMark = (): Promise<void> =>
-    renewCopyMarks(isShared ? [] : [directory], { files, logger });
   const volumes = volumeMonitors(options);
   let broker: Broker | undefined;
   const threads = options.begin({
@@ -62,14 +57,12 @@ export function composeNode<Threads extends NodeThreads>(
     for (const monitor of volumes) monitor.start();
     await threads.quorum.start();
     await broker?.start();
-    await renewMark();
     opened.logs.forEach(forgetAllFound);
   };
   const stop = async (): Promise<void> => {
     for (const monitor of volumes) monitor.stop();
     await broker?.stop();
     await threads.quorum.stop();
-    await renewMark();
     // A broker writes the file itself.
     if (broker === undefined) await writeCleanShutdown(files, directory.path, { brokerEpoch: -1 });
   };

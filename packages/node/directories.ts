@@ -24,12 +24,7 @@ import { makeSpaceForStart } from "./volumes/ballast_file.ts";
 export interface OpenedDirectories {
   readonly logs: readonly FoundDirectory[];
   /** The directory of the metadata log. */
-  readonly metadata: {
-    readonly directory: FormattedDirectory;
-    readonly wasClean: boolean;
-    /** It was copied or restored, so it may lack votes and records of a later run. */
-    readonly isCopy: boolean;
-  };
+  readonly metadata: { readonly directory: FormattedDirectory; readonly wasClean: boolean };
   /** Broker epoch of the last registration, if all later writes are preserved; otherwise -1. */
   readonly previousBrokerEpoch: number;
 }
@@ -126,7 +121,7 @@ export async function openDirectories(
   for (const directory of formatted) {
     const { path, directoryId: id } = directory;
     const { brokerEpoch, wasClean, isCopy } = await takeLastRun(files, path);
-    if (path === metadataLogDir) metadata = { directory, wasClean, isCopy };
+    if (path === metadataLogDir) metadata = { directory, wasClean };
     if (!logDirs.includes(path)) continue;
     epochs.add(brokerEpoch);
     const checkpoints = await readCheckpoints(files, path);
