@@ -25,7 +25,7 @@ import { isOffline, type LogDirectory } from "../partitions/log_directories.ts";
 import type { Partition } from "../partitions/partition.ts";
 import type { NamedReplica } from "./expected_replicas.ts";
 import { changeMarks, type MarkChange } from "./incomplete_marks.ts";
-import { type Withholding, verdictOf } from "./withholding.ts";
+import { areOthersLost, verdictOf, type Withholding } from "./withholding.ts";
 
 export interface IncompleteReplicasOptions {
   readonly nodeId: NodeId;
@@ -48,6 +48,8 @@ interface Incomplete extends NamedReplica {
   markPath: string | undefined;
   /** From the last fetch response. */
   leaderHighWatermark: number;
+  /** Monotonic ms since when `areOthersLost` is true. */
+  othersLostSinceMs?: number | undefined;
 }
 
 /** Catching up changes no metadata, so it is checked at this interval. */
@@ -129,12 +131,16 @@ export class IncompleteReplicas {
   }
 
   #verdictOf(replica: Incomplete): Withholding {
-    const { nodeId, config, partition } = this.#options;
+    const { nodeId, config, partition, clock } = this.#options;
     const { topics, brokers, configs } = this.#image;
     const image = topics.get(replica.topicId)?.partitions[replica.partition];
     if (!image?.replicas.includes(nodeId) || !hasDirectories(this.#image)) return "complete";
     const overrides = configs.get(configKey(CONFIG_RESOURCE.topic, replica.topic)) ?? new Map();
+    const nowMs = clock.monotonic();
+    const isAlone = areOthersLost(image, { nodeId, brokers });
+    replica.othersLostSinceMs = isAlone ? (replica.othersLostSinceMs ?? nowMs) : undefined;
     return verdictOf({
+      othersLostMs: nowMs - (replica.othersLostSinceMs ?? nowMs),
       nodeId,
       image,
       brokers,

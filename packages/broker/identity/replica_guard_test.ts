@@ -145,15 +145,29 @@ test("a withheld replica may lead only if no other replica can do better", async
     [{ ...LAST_LEADER, directories: [LOST, LOST] }, {}, [LOST, HERE]],
     [{ ...LAST_LEADER, directories: [LOST, LOST], lastKnownElr: [2] }, {}, [LOST]],
     [{ ...LAST_LEADER, replicas: [1, 3] }, {}, [LOST]],
+    // Broker 3 is down. Its replica may be intact, and LOST only because it could not be written.
+    [{ ...LAST_LEADER, replicas: [1, 3], directories: [LOST, LOST] }, {}, [LOST]],
     [{ ...LAST_LEADER, replicas: [1, 3] }, unclean, [LOST, HERE]],
     [{ ...PAIR, leader: 2, isr: [2] }, {}, [LOST, HERE]],
   ];
   for (const [partition, configs, expected] of table) {
-    const { apply, assigned } = started(await emptyWorld(), checkpointed(9, []));
+    const world = await emptyWorld();
+    const { apply, assigned } = started(world, checkpointed(9, []));
     await apply(LAST_LEADER);
     await apply(partition, configs);
+    await world.clock.runUntil(world.clock.monotonic() + 6000);
     assert.equal(assigned, expected, JSON.stringify([partition, configs]));
   }
+});
+
+test("a replica that is LOST only until its broker has started is not passed over", async () => {
+  const world = await emptyWorld();
+  const { apply, assigned } = started(world, checkpointed(9, []));
+  await apply({ ...LAST_LEADER, directories: [LOST, LOST] });
+  await world.clock.runUntil(world.clock.monotonic() + 1000);
+  await apply({ ...LAST_LEADER, directories: [LOST, THERE] });
+  await world.clock.runUntil(world.clock.monotonic() + 6000);
+  assert.equal(assigned, [LOST]);
 });
 
 test("a truncation is logged and counted only below the high watermark", async () => {

@@ -8,7 +8,9 @@
 // |                   | or, with unclean.leader.election.enable, unless no other replica can lead |
 //
 // Replicas that could not be elected are withheld too while there is no leader. That is how the one
-// next in line learns that nobody has more, as after all nodes were restored from live copies.
+// next in line learns that no replica has more, as after all nodes were restored from live copies.
+// An intact replica that could not be written is LOST too, until its broker sees that the partition
+// has no leader. So LOST counts as withheld only on a broker that has been running for a while.
 
 import type { NodeId } from "@odradek/base";
 import {
@@ -29,18 +31,33 @@ export interface IncompleteStatus {
   /** The log has reached the high watermark of a leader. */
   readonly hasCaughtUp: boolean;
   readonly allowsUnclean: boolean;
+  /** For how long `areOthersLost` has been true; 0 if it is false. */
+  readonly othersLostMs: number;
+}
+
+/** Ample time for a running broker to assign an intact replica to its directory again. */
+const OTHERS_LOST_MS_MIN = 5000;
+
+/** Whether there is no leader, and all other replicas are LOST although their brokers run. */
+export function areOthersLost(
+  { leader, replicas, directories }: PartitionImage,
+  { nodeId, brokers }: Pick<IncompleteStatus, "nodeId" | "brokers">,
+): boolean {
+  const isLost = (id: NodeId, i: number): boolean => {
+    const broker = brokers.get(id);
+    return directories[i] === LOST_DIRECTORY && broker !== undefined && isActive(broker);
+  };
+  return leader < 0 && replicas.every((id, i) => id === nodeId || isLost(id, i));
 }
 
 export function verdictOf(status: IncompleteStatus): Withholding {
-  const { nodeId, image, brokers, hasCaughtUp, allowsUnclean } = status;
-  const { leader, replicas, directories, isr, eligibleLeaderReplicas, lastKnownElr } = image;
+  const { nodeId, image, brokers, hasCaughtUp, allowsUnclean, othersLostMs } = status;
+  const { leader, replicas, isr, eligibleLeaderReplicas, lastKnownElr } = image;
   if (hasCaughtUp || replicas.length === 1) return "complete";
   if (leader >= 0 && isr.includes(nodeId)) return "complete";
   const isNext = [...isr, ...eligibleLeaderReplicas, ...lastKnownElr].includes(nodeId);
   if (leader >= 0) return isNext ? "withheld" : "released";
-  const isOtherLost = (id: NodeId, i: number): boolean =>
-    id === nodeId || directories[i] === LOST_DIRECTORY;
-  if (isNext && replicas.every(isOtherLost)) return "released";
+  if (isNext && othersLostMs >= OTHERS_LOST_MS_MIN) return "released";
   const canOtherLead = replicas.some((id) => {
     const broker = id === nodeId ? undefined : brokers.get(id);
     return broker !== undefined && isActive(broker) && isOnDisk(image, broker);
