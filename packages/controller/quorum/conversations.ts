@@ -59,8 +59,8 @@ export class Conversations {
   readonly #options: ConversationsOptions;
   readonly #askers = new Map<number, Asker>();
   readonly #changers = new Map<number, Changer>();
-  /** Messages under way that say that this node does not lead any more. */
-  #ends: Promise<unknown>[] = [];
+  /** EndQuorumEpoch requests in flight. */
+  readonly #ends = new Set<Promise<unknown>>();
   #token = 0;
 
   constructor(options: ConversationsOptions) {
@@ -132,7 +132,9 @@ export class Conversations {
         step({ type: "unanswered", from: to, correlation, isGone });
       },
     );
-    if (request.type === "endQuorumEpoch") this.#ends.push(asked);
+    if (request.type !== "endQuorumEpoch") return;
+    this.#ends.add(asked);
+    void asked.finally(() => this.#ends.delete(asked));
   }
 
   #answered({ to, correlation, request }: Send, { response, bytes }: RemoteAnswer): void {
