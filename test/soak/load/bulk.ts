@@ -13,9 +13,10 @@ const RETENTION_BYTES = 40 << 20;
 /** Writers slow down at this lag, so retention never deletes a record before it was read. */
 const UNREAD_BYTES_MAX = RETENTION_BYTES / 2;
 const INTERVAL_MS = 500;
-const STEP_MS_MAX = 2000;
+/** A run that takes longer makes the next ones smaller. */
+const SLOW_MS = 2000;
 /** A writer that is behind its target sends up to so many times the target rate. */
-const CATCH_UP_FACTOR = 3;
+const CATCH_UP_FACTOR = 4;
 /** Partition p uses producer p % 7, so each producer's requests span reactors. */
 const PRODUCERS: readonly { readonly compression: CodecName; readonly batchBytesMax: number }[] = [
   { compression: "none", batchBytesMax: 16 << 10 },
@@ -66,20 +67,22 @@ function writePartition(soak: Soak, { topic, producer, partition }: PartitionWri
   const { bytesPerSecond, durationMs } = soak.settings;
   const bytesPerMs = bytesPerSecond / 1000 / PARTITIONS;
   const activity = `writing ${BULK_TOPIC.name}-${partition}`;
-  let [written, previousMs] = [0, 0];
+  const targetBytes = bytesPerMs * INTERVAL_MS;
+  let [written, windowBytes] = [0, targetBytes];
   return soak.repeat("produce", INTERVAL_MS, async () => {
-    const behind = bytesPerMs * soak.elapsedMs - written;
-    // On a busy machine steps take longer than the interval, and runs grow to keep the rate.
-    const stepMs = Math.min(soak.elapsedMs - previousMs, STEP_MS_MAX);
-    previousMs = soak.elapsedMs;
-    const due = Math.min(behind, CATCH_UP_FACTOR * bytesPerMs * stepMs);
+    const startedMs = soak.elapsedMs;
+    const due = Math.min(bytesPerMs * startedMs - written, windowBytes);
     // A writer with nothing due still sends one byte, to notice a stall.
     const isIdle = due <= 0 || topic.unreadBytes(partition) > UNREAD_BYTES_MAX;
-    const phase = phaseAt(soak.elapsedMs, durationMs);
-    const lengths = isIdle ? [1] : drawLengths(phase, due, soak.random);
+    const drawn = isIdle ? [1] : drawLengths(phaseAt(startedMs, durationMs), due, soak.random);
+    const lengthMax = windowBytes < targetBytes ? Math.ceil(windowBytes) : VALUE_BYTES_MAX;
+    const lengths = drawn.map((length) => Math.min(length, lengthMax));
     soak.stalls.waiting(activity);
     const run = await topic.write(producer, { process: `bulk.${partition}`, partition, lengths });
     soak.stalls.progressed(activity);
+    // Congestion control: on a busy machine the load's own queues would count as stalls.
+    if (soak.elapsedMs - startedMs > SLOW_MS) windowBytes = Math.max(windowBytes, 4096) / 4;
+    else windowBytes = Math.min(windowBytes * 1.5, CATCH_UP_FACTOR * targetBytes);
     written += run.bytes;
     topic.expect(run);
   });
