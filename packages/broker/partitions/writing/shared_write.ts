@@ -49,6 +49,8 @@ export class SharedWrite {
     try {
       this.#batches.write();
       this.#flushed = this.#partition.written(this.#batches.endOffset);
+      // If all appends were rejected, no result handles a failed sync. The log keeps the failure.
+      this.#flushed?.catch(() => undefined);
     } catch (error) {
       this.#failure = error;
     }
