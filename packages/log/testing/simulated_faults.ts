@@ -45,7 +45,7 @@ export class SimulatedFaults {
   readonly #hangs = new Set<Hang>();
   readonly #volumes = new Set<Volume>();
   /** How many operations have met each fault. */
-  readonly counts = { failed: 0, hung: 0, full: 0, delayedByLeases: 0 };
+  readonly counts = { failed: 0, hung: 0, full: 0 };
   /** How often the page cache was emptied. */
   evictions = 0;
 

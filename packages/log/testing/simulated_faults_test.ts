@@ -72,4 +72,24 @@ test("SimulatedFaults.fill rejects growth but allows overwriting", async () => {
   assert.is(await outcome(() => file.write([TEN_BYTES], 0)), "done");
 });
 
+test("SimulatedFaults.evictPages makes written bytes need a warm", async () => {
+  const { disk, file, outcome } = await twoDirectories();
+  file.write([TEN_BYTES], 10);
+  assert.ok(file.isInMemory(10, 10));
+  disk.faults.evictPages();
+  assert.not.ok(file.isInMemory(10, 10));
+  await outcome(() => file.warm(10, 10));
+  assert.ok(file.isInMemory(10, 10));
+});
+
+test("SimulatedFile.truncate destroys the holder of a lease on the removed bytes", async () => {
+  const { file, outcome } = await twoDirectories();
+  const destroyed: number[] = [];
+  for (const position of [0, 5]) {
+    file.view(position, 5).holder = { destroy: () => void destroyed.push(position) };
+  }
+  assert.is(await outcome(() => file.truncate(5)), "done");
+  assert.equal(destroyed, [5]);
+});
+
 test.run();

@@ -152,8 +152,7 @@ export class SimulatedFile implements DataFile {
   }
 
   async #endLeasesAbove(size: number): Promise<void> {
-    const { clock, faults } = this.#files.disk;
-    faults.counts.delayedByLeases++;
+    const { clock } = this.#files.disk;
     for (let ms = 0; ms < LEASES_MS_MAX; ms += LEASES_CHECK_MS) {
       if (this.#leasesAbove(size).length === 0) return;
       await sleep(clock, LEASES_CHECK_MS);

@@ -40,6 +40,8 @@ export function volumesOf({ logDirs, metadataLogDir }: Layout): string[] {
 export interface ClusterProperties {
   textOf(id: number): string;
   readonly layout: Layout;
+  /** Undefined: the default, which is longer than a seed. */
+  readonly scrubIntervalMs: number | undefined;
   /** Every node syncs before it acknowledges: then losses of power lose nothing. */
   readonly isSynced: boolean;
 }
@@ -68,6 +70,7 @@ function compaction(random: Random): Readonly<Record<string, number>> {
 export function clusterProperties(random: Random, reactors?: number): ClusterProperties {
   const isSynced = random.below(2) === 0;
   const layout = oneOf(random, LAYOUTS);
+  const scrubIntervalMs = oneOf(random, [undefined, between(random, 20_000, 30_000)]);
   const shared = {
     "process.roles": "broker,controller",
     "controller.listener.names": "CONTROLLER",
@@ -93,6 +96,7 @@ export function clusterProperties(random: Random, reactors?: number): ClusterPro
     "metadata.log.max.snapshot.interval.ms": between(random, 10_000, 60_000),
     ...weighted(random, [[2, metadataSizes(random, 10)], [1, metadataSizes(random, 1)]]),
     ...compaction(random),
+    ...(scrubIntervalMs && { "odradek.scrub.interval.ms": scrubIntervalMs }),
     "odradek.connection.queued.max.response.bytes": oneOf(random, [1024, 65_536]),
     "replica.high.watermark.checkpoint.interval.ms": between(random, 500, 8000),
     "odradek.fsync": isSynced ? "always" : weighted(random, [[4, "kafka"], [1, "group:5"]]),
@@ -101,6 +105,7 @@ export function clusterProperties(random: Random, reactors?: number): ClusterPro
   return {
     isSynced,
     layout,
+    scrubIntervalMs,
     textOf(id) {
       const own = {
         "node.id": id,

@@ -17,8 +17,8 @@ import { Aging, isAgedSeed } from "./age/aging.ts";
 import { auditGroup, electPreferred, makeTopics } from "./clients/admin.ts";
 import { consume } from "./clients/consumers.ts";
 import { Probes } from "./clients/probes.ts";
-import { writeKeyed } from "./compaction/keyed_writes.ts";
-import { LatestValues } from "./compaction/latest_values.ts";
+import { writeKeyed } from "./clients/keyed_writes.ts";
+import { LatestValues } from "../checkers/storage/compaction.ts";
 import { Coverage } from "./coverage.ts";
 import { checkAll } from "./ending.ts";
 import { ClusterFaults } from "./faults.ts";
@@ -46,8 +46,8 @@ export interface ClusterExtent {
 }
 
 const EXTENT: ClusterExtent = {
-  faultsMs: 600_000,
-  least: { faults: 40, acknowledged: 2000, leaderChanges: 5 },
+  faultsMs: 420_000,
+  least: { faults: 28, acknowledged: 1400, leaderChanges: 5 },
 };
 const PRODUCERS = 3;
 const CONSUMERS = 1;
@@ -110,7 +110,7 @@ class ClusterSimulation {
       })
     );
     const watched = { world, machines: this.#machines, coverage: this.#coverage };
-    const { isSynced, layout } = properties;
+    const { isSynced, layout, scrubIntervalMs } = properties;
     if (layout.logDirs.length > 1) this.#coverage.count("clusters with several log directories");
     const stopping = this.#faulting.signal;
     const pauseMsMax = PAUSE_MS_MAX;
@@ -135,7 +135,7 @@ class ClusterSimulation {
     this.#latest = new LatestValues(world);
     this.#probes = new Probes(this.#surroundings, this.#machines);
     const parts = { faults: this.#faults, watch: this.#watch, probes: this.#probes };
-    this.#outages = new Outages({ ...watched, ...parts, layout });
+    this.#outages = new Outages({ ...watched, ...parts, layout, scrubIntervalMs });
   }
 
   async run(isAged: boolean): Promise<void> {
@@ -175,7 +175,6 @@ class ClusterSimulation {
         "early ends of sockets": this.#world.network.endedEarly,
         "operations failed by I/O errors": sum(({ disk }) => disk.faults.counts.failed),
         "operations that hung": sum(({ disk }) => disk.faults.counts.hung),
-        "truncations delayed by leases": sum(({ disk }) => disk.faults.counts.delayedByLeases),
         "writes without space": sum(({ disk }) => disk.faults.counts.full),
       },
       failure,

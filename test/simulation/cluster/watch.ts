@@ -14,7 +14,7 @@ import { ReplicaLogs } from "../truth/replica_logs.ts";
 import type { StoredBatch } from "../truth/stored.ts";
 import type { Machine } from "../world/machine.ts";
 import type { World } from "../world/world.ts";
-import { COMPACTED, type LatestValues } from "./compaction/latest_values.ts";
+import { COMPACTED, type LatestValues } from "../checkers/storage/compaction.ts";
 import type { Coverage } from "./coverage.ts";
 import {
   type FetchedSnapshot,
@@ -47,6 +47,8 @@ interface Watched {
   readonly logs: ReplicaLogs;
   /** Logs that are being cut, as they were before. */
   readonly uncut: Map<string, readonly StoredBatch[]>;
+  /** Replicas with a flipped bit, which their node may not have found yet. */
+  readonly damaged: Set<string>;
 }
 
 /** A replica at the last look: most are as they were. */
@@ -87,7 +89,7 @@ export class ClusterWatch implements Witness {
     const reread = (log: DiskLog): void => this.#replicas.forget(log);
     this.#nodes = machines.map((machine) => {
       const logs = new ReplicaLogs(machine, { now, reread, logDirs });
-      const node: Watched = { machine, logs, uncut: new Map() };
+      const node: Watched = { machine, logs, uncut: new Map(), damaged: new Set() };
       machine.watchers.push({
         // What it has committed last counts, too.
         ending: () => this.#lookAtReplicas(node),
@@ -97,7 +99,8 @@ export class ClusterWatch implements Witness {
           const [, name] = LOG_FILE.exec(path) ?? [];
           if (name === undefined) return;
           if (operation === "truncate") coverage.count("logs cut back");
-          if (!TERMS.isUncleanAllowed) this.#lookAtCut(node, name, operation);
+          if (TERMS.isUncleanAllowed || node.damaged.has(name)) return;
+          this.#lookAtCut(node, name, operation);
         },
       });
       return node;
@@ -178,6 +181,21 @@ export class ClusterWatch implements Witness {
   /** Call this after a machine's files were changed from outside. */
   reread(machine: Machine<SimulatedNode>): void {
     this.#nodes.find((node) => node.machine === machine)?.logs.rereadAll();
+  }
+
+  /**
+   * Call this before damaging a replica. It is exempt from the checks until the returned function
+   * finds that it has all of its committed records again.
+   */
+  damage(machine: Machine<SimulatedNode>, name: string): () => boolean {
+    const { logs, damaged } = this.#nodes.find((node) => node.machine === machine) as Watched;
+    damaged.add(name);
+    return () => {
+      const { problem, endOffset } = logs.reread(name);
+      if (problem !== undefined || endOffset < this.#highWatermark.highest(name)) return false;
+      damaged.delete(name);
+      return true;
+    };
   }
 
   /** Checks the compacted topic on all nodes. All its replicas must be in sync. */
@@ -263,7 +281,7 @@ export class ClusterWatch implements Witness {
       const { machine, logs } = node;
       for (const partition of machine.running?.partitions() ?? []) {
         const { name, highWatermark } = this.#seenOf(partition);
-        if (!isUsed(name)) continue;
+        if (!isUsed(name) || node.damaged.has(name)) continue;
         this.#replicas.check(name, { node: machine.name, log: logs.log(name) }, highWatermark);
       }
     }
@@ -282,7 +300,8 @@ export class ClusterWatch implements Witness {
 
   #lookAtInSyncOf(name: string, isr: readonly NodeId[]): void {
     const committedEnd = this.#highWatermark.highest(name);
-    for (const { machine, logs } of this.#nodes) {
+    for (const { machine, logs, damaged } of this.#nodes) {
+      if (damaged.has(name)) continue;
       const isMeant = machine.program !== undefined && isr.includes(idOf(machine.name) as NodeId);
       if (!isMeant || logs.roughly(name).endOffset >= committedEnd) continue;
       const replica = { node: machine.name, log: logs.reread(name) };

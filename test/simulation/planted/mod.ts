@@ -29,6 +29,7 @@ export const NODE_BUGS: readonly PlantedBug[] = [
 
 export { CLUSTER_BUGS, CLUSTER_TERMS } from "./cluster_bugs.ts";
 export { CONTROLLER_BUGS } from "./controller_bugs.ts";
+export { DURABILITY_BUGS } from "./durability_bugs.ts";
 export { RAFT_BUGS } from "./raft_bugs.ts";
 export { REACTOR_BUGS } from "./reactor_bugs.ts";
 export { RING_BUGS } from "./ring_bugs.ts";

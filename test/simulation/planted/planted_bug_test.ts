@@ -9,6 +9,7 @@ import {
   CLUSTER_BUGS,
   CLUSTER_TERMS,
   CONTROLLER_BUGS,
+  DURABILITY_BUGS,
   NODE_BUGS,
   RAFT_BUGS,
   REACTOR_BUGS,
@@ -23,8 +24,8 @@ const ROOT = new URL("../../../", import.meta.url);
 const BUG: PlantedBug = { name: "b", file: "f.ts", text: "x < 1", instead: "x < 2", caughtBy: [] };
 
 function isThere(checker: string): boolean {
-  const folders = ["checkers", "checkers/control_plane"];
-  return checker === "no_bugs" ||
+  const folders = ["checkers", "checkers/control_plane", "checkers/storage"];
+  return checker === "no_bugs" || checker === "age" ||
     folders.some((one) => existsSync(new URL(`test/simulation/${one}/${checker}.ts`, ROOT)));
 }
 
@@ -56,6 +57,7 @@ const BUGS = [
   ...CLUSTER_BUGS,
   ...CLUSTER_TERMS,
   ...CONTROLLER_BUGS,
+  ...DURABILITY_BUGS,
   ...REACTOR_BUGS,
   ...TRANSACTION_BUGS,
 ];

@@ -5,6 +5,7 @@ import {
   CLUSTER_BUGS,
   CLUSTER_TERMS,
   CONTROLLER_BUGS,
+  DURABILITY_BUGS,
   NODE_BUGS,
   RAFT_BUGS,
   REACTOR_BUGS,
@@ -51,9 +52,9 @@ export const SIMULATIONS = {
   },
   cluster: {
     load: async () => (await import("../cluster/simulation.ts")).simulateCluster,
-    planted: [...CLUSTER_BUGS, ...REACTOR_BUGS, ...TRANSACTION_BUGS],
+    planted: [...CLUSTER_BUGS, ...DURABILITY_BUGS, ...REACTOR_BUGS, ...TRANSACTION_BUGS],
     terms: CLUSTER_TERMS,
-    plantedSeeds: 40,
+    plantedSeeds: 100,
     hasReactors: true,
   },
 } as const satisfies Readonly<Record<string, Simulation>>;

@@ -108,6 +108,7 @@ class RackReader {
   ): void {
     const { surroundings: { history, witness, tally, coverage }, place } = this.#options;
     const batches = [...readBatches(told.records ?? new Uint8Array(0))];
+    if (!batches.every((batch) => batch.isCrcValid())) throw new BrokerRefused("CORRUPT_MESSAGE");
     const records = batches.filter(({ isControl }) => !isControl)
       .flatMap((batch) => [...readRecords(batch)])
       .filter(({ offset }) => offset >= this.#offset)

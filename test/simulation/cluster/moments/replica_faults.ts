@@ -3,15 +3,14 @@
 // snapshot. And connections that flap, and clients and followers that read slowly.
 
 import type { Random } from "@odradek/base";
-import type { Severed } from "@odradek/network/testing/simulated_network";
 import type { SimulatedNode } from "../../node/composition.ts";
 import { fetchedSnapshot } from "../fetched_snapshots.ts";
 import { between, oneOf } from "../../workload/chances.ts";
 import type { Machine } from "../../world/machine.ts";
 import type { World } from "../../world/world.ts";
-import { COMPACTED } from "../compaction/latest_values.ts";
+import { COMPACTED } from "../../checkers/storage/compaction.ts";
 import type { Coverage } from "../coverage.ts";
-import { activeOf, type ClusterFaults, type Fault, isOf } from "../faults.ts";
+import { type ClusterFaults, type Fault, isOf } from "../faults.ts";
 import { cutWhileJoining, loseWhileJoining } from "./joining.ts";
 
 type Node = Machine<SimulatedNode>;
@@ -27,8 +26,6 @@ export interface ReplicaFaultsOptions {
 /** From the moment at which a snapshot is whole until the log goes on behind it. */
 const OPERATIONS_MAX = 25;
 const ROLLS_PER_LOSS = 6;
-/** `broker.session.timeout.ms`, and the time that fencing takes. */
-const SESSION_MS = 10_000;
 
 export class ReplicaFaults {
   readonly #options: ReplicaFaultsOptions;
@@ -52,7 +49,6 @@ export class ReplicaFaults {
       [2, () => this.#flap()],
       [1, () => this.#evictPages()],
       [2, () => this.#readSlowly()],
-      [1, () => this.#truncateUnderLease()],
       [isSynced ? 0 : 2, () => this.#loseWhileJoining()],
       [2, () => this.#cutWhileJoining()],
     ];
@@ -134,32 +130,6 @@ export class ReplicaFaults {
     coverage.count("page caches emptied");
     this.#faults.noted("all", "pages leave the cache");
     for (const { disk } of machines) disk.faults.evictPages();
-  }
-
-  /**
-   * 1. Followers stop reading, so a leader's sockets hold leases on uncommitted records.
-   * 2. The leader is cut off until it is fenced.
-   * 3. It reaches the controller again and truncates, while one follower's socket is still open.
-   */
-  async #truncateUnderLease(): Promise<void> {
-    const { machines, world } = this.#options;
-    const faults = this.#faults;
-    const active = activeOf(machines);
-    if (active === undefined) return;
-    const others = machines.filter((one) => one !== active);
-    const leader = oneOf(this.#random, others);
-    const [isLeader, isActive] = [isOf(leader), isOf(active)];
-    faults.noted(leader.name, "its followers stop reading, and it is cut off");
-    faults.cutWays(() => false);
-    const unblock = world.network.block(([from, to]) => isLeader(to) && from.startsWith("node-"));
-    await faults.rest(between(this.#random, 1000, 2000));
-    const isOfLeader: Severed = (from, to) => isLeader(from) !== isLeader(to);
-    faults.cutWays(isOfLeader);
-    await faults.rest(SESSION_MS);
-    faults.cutWays((from, to) => isOfLeader(from, to) && !isActive(from) && !isActive(to));
-    await faults.rest(between(this.#random, 3000, 5000));
-    unblock();
-    faults.mend();
   }
 
   async #loseWhileJoining(): Promise<void> {

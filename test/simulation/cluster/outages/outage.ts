@@ -16,6 +16,8 @@ export interface OutageContext {
   readonly machines: readonly Node[];
   readonly victim: Node;
   readonly layout: Layout;
+  /** Undefined: the default, which is longer than a seed. */
+  readonly scrubIntervalMs: number | undefined;
   readonly faults: ClusterFaults;
   readonly watch: ClusterWatch;
   readonly random: Random;

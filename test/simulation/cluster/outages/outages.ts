@@ -8,6 +8,7 @@ import type { Probes } from "../clients/probes.ts";
 import type { Coverage } from "../coverage.ts";
 import { activeOf, isOf } from "../faults.ts";
 import { failDisk, fillDisk, hangDisk } from "./disks.ts";
+import { flipBit } from "./flipped_bits.ts";
 import type { Node, Outage, OutageContext } from "./outage.ts";
 import { duplicatePartition, restoreVolumes, wipeVolumes } from "./volumes.ts";
 
@@ -39,11 +40,12 @@ const ISOLATED: readonly (readonly [number, Outage])[] = [
   [2, wipeVolumes],
   [3, restoreVolumes],
   [2, duplicatePartition],
+  [4, flipBit],
 ];
 
 const OVERLAPPING: readonly Outage[] = [failDisk, hangDisk, fillDisk];
 
-const PAUSE_MS_MAX = 100_000;
+const PAUSE_MS_MAX = 80_000;
 /** Without faults, all replicas are back in the ISR within this time. */
 const RECOVERED_WITHIN_MS = 90_000;
 const POLL_MS = 500;
@@ -80,7 +82,9 @@ export class Outages {
     const { faults, probes, machines } = this.#options;
     if (!(await this.#untilRecovered())) return;
     const victim = oneOf(this.#random, [...machines, activeOf(machines) ?? faults.some()]);
-    await this.#suffer(victim, weighted(this.#random, ISOLATED), async () => {
+    const outage: Outage = async (context) =>
+      (await weighted(this.#random, ISOLATED)(context)) ?? (await hangDisk(context));
+    await this.#suffer(victim, outage, async () => {
       await probes.probeAll();
       // Some faults take effect only at the next segment roll, checkpoint or metadata change.
       if (await faults.rest(between(this.#random, 0, 15_000))) await probes.probeAll();

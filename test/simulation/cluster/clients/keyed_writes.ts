@@ -5,7 +5,7 @@ import { reason } from "@odradek/base";
 import { Admin, BrokerRefused, Producer } from "@odradek/client";
 import { between } from "../../workload/chances.ts";
 import { type ClientSurroundings, clusterOf, rest } from "../surroundings.ts";
-import { COMPACTED, type LatestValues } from "./latest_values.ts";
+import { COMPACTED, type LatestValues } from "../../checkers/storage/compaction.ts";
 
 const NAME = "keyed";
 const HOT_KEYS = 5;
