@@ -7,9 +7,18 @@
 //
 // So a replica that is made waits until the files do not speak of its name. Likewise, a log that
 // has become shorter accepts no append until the files have no offset above its new end.
+//
+// A replica that has not been opened since the start keeps its lines. Without them the next
+// recovery would begin at offset 0, and would end the log at a torn segment below the log start.
 
 import { Fault, type Files, type Uuid } from "@odradek/base";
-import { type CheckpointLines, linesOf, writeCheckpoints } from "@odradek/log/directories/mod";
+import {
+  type CheckpointLines,
+  linesOf,
+  offsetsKey,
+  parsePartitionDirectory,
+  writeCheckpoints,
+} from "@odradek/log/directories/mod";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
 import { isOffline, type LogDirectory, takeOffline } from "./partitions/log_directories.ts";
 
@@ -50,6 +59,8 @@ export class CheckpointFiles {
   readonly #options: CheckpointFilesOptions;
   /** What each directory's files hold, or may hold while they are written. */
   readonly #written: Map<Uuid, readonly CheckpointLines[]>;
+  /** By directory: the keys of the replicas found at the start that no reactor has reported yet. */
+  readonly #unopened: ReadonlyMap<Uuid, Set<string>>;
   /** As of the files that were written last; undefined: not of all reactors, or a write failed. */
   #marks: readonly number[] | undefined;
   /** Reactors tell what they have: also of a replica that is deleted meanwhile. */
@@ -64,6 +75,7 @@ export class CheckpointFiles {
     this.#written = new Map(
       options.directories.map(({ id, checkpoints }) => [id, [linesOf(checkpoints)]]),
     );
+    this.#unopened = new Map(options.directories.map((one) => [one.id, replicaKeysOf(one)]));
   }
 
   /** Writes what holds now. Fault if a disk fails; its directory is offline then. */
@@ -106,7 +118,7 @@ export class CheckpointFiles {
     return lowering.done;
   }
 
-  /** Edits the last lines, because newly gathered ones would omit logs that are not open. */
+  /** Edits the last lines, because a log that is being opened reports no lines of its own. */
   async #writeLowered(id: Uuid, limits: ReadonlyMap<string, number>): Promise<void> {
     this.#lowerings.delete(id);
     const directory = this.#options.directories.find((one) => one.id === id) as LogDirectory;
@@ -163,11 +175,39 @@ export class CheckpointFiles {
       if (isOffline(directory)) return [];
       const { id } = directory;
       const left = without?.directory === id ? without.key : undefined;
-      const checkpoints = merged(parts.map((part) => part[i] as CheckpointLines), left);
+      const reported = parts.map((part) => part[i] as CheckpointLines);
+      const checkpoints = merged([...reported, this.#unopenedLines(id, reported)], left);
       this.#written.set(id, [checkpoints, ...this.#written.get(id) ?? []]);
       return [{ directory, checkpoints }];
     });
   }
+
+  /** The last lines of the replicas that no reactor has reported so far. */
+  #unopenedLines(id: Uuid, reported: readonly CheckpointLines[]): CheckpointLines {
+    const keys = this.#unopened.get(id) as Set<string>;
+    for (const { recoveryPoints } of reported) {
+      if (keys.size === 0) break;
+      for (const line of recoveryPoints.split("\n")) keys.delete(keyOf(line));
+    }
+    const last = this.#written.get(id)?.[0] as CheckpointLines;
+    const kept = (text: string): string =>
+      keys.size === 0 ? "" : text.replace(/.+\n/g, (line) => (keys.has(keyOf(line)) ? line : ""));
+    return {
+      recoveryPoints: kept(last.recoveryPoints),
+      logStarts: kept(last.logStarts),
+      highWatermarks: kept(last.highWatermarks),
+      compactedTo: kept(last.compactedTo),
+    };
+  }
+}
+
+function replicaKeysOf({ replicas }: LogDirectory): Set<string> {
+  const found = [...replicas].flatMap((name) => parsePartitionDirectory(name) ?? []);
+  return new Set(found.map(({ topic, partition }) => offsetsKey(topic, partition)));
+}
+
+function keyOf(line: string): string {
+  return line.slice(0, line.lastIndexOf(" "));
 }
 
 const NAMES = ["recoveryPoints", "logStarts", "highWatermarks", "compactedTo"] as const;

@@ -149,4 +149,32 @@ test("checkpointIntervalMs is the shortest of the three intervals that are set",
   assert.is(of({ [high]: "0", [start]: "0", [flush]: "0" }), Number.MAX_SAFE_INTEGER);
 });
 
+test("CheckpointFiles keeps the offsets of a replica until it has been open", async () => {
+  const found = checkpoints({ "a 0": 1, "closed 0": 7, "absent 0": 9 });
+  const draft = { checkpoints: found, replicas: ["a-0", "closed-0"] };
+  const { told, settle, written, read } = await bench(draft);
+  const afterRound = async (offsets: Record<string, number>): Promise<Checkpoints> => {
+    told.parts = [lines(offsets)];
+    await settle(written.write());
+    return await read();
+  };
+  for (const offset of [2, 3]) {
+    const open = { "a 0": offset };
+    assert.equal(await afterRound(open), checkpoints({ ...open, "closed 0": 7 }));
+  }
+  assert.equal(await afterRound({ "closed 0": 8 }), checkpoints({ "closed 0": 8 }));
+  assert.equal(await afterRound({}), checkpoints({}));
+});
+
+test("CheckpointFiles lowers and forgets the offsets of a replica that is not open", async () => {
+  const draft = { checkpoints: checkpoints({ [KEY]: 7 }), replicas: ["reused-0"] };
+  const { settle, written, entry, read } = await bench(draft);
+  await settle(written.forget({ ...entry, above: 5 }));
+  await settle(written.write());
+  assert.equal(await read(), checkpoints({ [KEY]: 5 }));
+  await settle(written.forget(entry));
+  await settle(written.write());
+  assert.equal(await read(), checkpoints({}));
+});
+
 test.run();
