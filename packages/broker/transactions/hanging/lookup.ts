@@ -147,9 +147,13 @@ class Lookup {
     return placeOf(this.#image, TRANSACTIONS_TOPIC.name, transactionalId);
   }
 
-  /** A broker authorizes all its own requests. Others may grant it no more than ClusterAction. */
+  /**
+   * A broker authorizes all its own requests. Others may grant it no more than ClusterAction, even
+   * if it has no authorizer itself, as during the rolling restart that enables one.
+   */
   #isFiltered(broker: NodeId): boolean {
-    return broker !== this.#options.nodeId && hasAuthorizer(this.#options.config());
+    if (broker === this.#options.nodeId) return false;
+    return this.#image.acls.size > 0 || hasAuthorizer(this.#options.config());
   }
 
   #succeeded(broker: NodeId, error: ErrorName): boolean {

@@ -1,6 +1,7 @@
 // A producer that no coordinator lists counts as unknown only if the lists are complete.
 
 import { Fault, nodeId } from "@odradek/base";
+import type { AclImage } from "@odradek/metadata";
 import { configOf } from "@odradek/metadata/configs/mod";
 import { type ErrorName, errorCode } from "@odradek/protocol/errors";
 import { suite } from "uvu";
@@ -19,6 +20,7 @@ interface Coordinator {
   readonly described?: ErrorName;
   readonly listed?: ErrorName | "no response";
   readonly settings?: Readonly<Record<string, string>>;
+  readonly hasAcls?: boolean;
 }
 
 async function doubtOf(coordinator: Coordinator): Promise<string | undefined> {
@@ -40,10 +42,12 @@ async function doubtOf(coordinator: Coordinator): Promise<string | undefined> {
     { replicas: [2], leader },
   ];
   const topics = [{ name: "__transaction_state", id: testUuid(1), partitions }];
+  const image = clusterImage({ topics });
+  const acls = coordinator.hasAcls === true ? image.acls.with("id", {} as AclImage) : image.acls;
   const { views, doubt } = await lookUpProducers([7], {
     nodeId: nodeId(1),
     config: () => configOf(coordinator.settings ?? {}),
-    image: () => clusterImage({ topics }),
+    image: () => ({ ...image, acls }),
     links: { ask } as unknown as BrokerLinks,
     coordinators: { query: () => Promise.reject(new Error("No coordinator is local")) },
   });
@@ -63,6 +67,7 @@ const INCOMPLETE: readonly [Coordinator, RegExp][] = [
   [{ listed: "COORDINATOR_LOAD_IN_PROGRESS" }, /COORDINATOR_LOAD_IN_PROGRESS/],
   [{ listed: "no response" }, /broker 2 does not respond/],
   [{ settings: { "authorizer.class.name": AUTHORIZER } }, /ACLs may hide/],
+  [{ hasAcls: true }, /ACLs may hide/],
 ];
 
 for (const [coordinator, expected] of INCOMPLETE) {
