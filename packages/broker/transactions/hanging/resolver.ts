@@ -53,6 +53,8 @@ interface Tracking {
 
 interface Suspect extends PartitionTransaction {
   readonly replica: Partition;
+  /** As it was before the coordinator was queried. */
+  readonly leaderEpoch: number;
   readonly tracking: Tracking;
 }
 
@@ -125,7 +127,7 @@ export class HangingTransactionResolver {
         const tracking = this.#tracked.get(key) ?? { checkAtMs };
         tracked.set(key, tracking);
         if (tracking.checkAtMs > clock.monotonic()) continue;
-        suspects.push({ topic, partition, producer, replica, tracking });
+        suspects.push({ topic, partition, producer, replica, leaderEpoch, tracking });
       }
       if (slices.isOverAfterStep) await slices.pause();
     }
@@ -161,7 +163,8 @@ export class HangingTransactionResolver {
     view: CoordinatorView | undefined,
   ): Promise<void> {
     const { counts, logger } = this.#options;
-    const { producer, replica } = suspect;
+    const { producer, replica, leaderEpoch } = suspect;
+    if (!replica.isLeaderIn(leaderEpoch)) return;
     const marker: TransactionMarker = {
       producerId: producer.producerId,
       epoch: markerEpoch,
@@ -178,6 +181,14 @@ export class HangingTransactionResolver {
       return this.#failed(suspect, `the marker was rejected with ${rejected.refused}`);
     }
     suspect.tracking.failingSinceMs = undefined;
+    // The log of a deposed leader may lack the real marker, and is then truncated.
+    if (rejected !== undefined && !replica.isLeaderIn(leaderEpoch)) {
+      const kind = marker.isCommit ? "a commit" : "an abort";
+      const marked = `${kind} marker for the ${nameOf(suspect)}`;
+      return logger.warn(
+        `The leader changed before ${marked} was confirmed. The new leader decides the outcome`,
+      );
+    }
     counts[COUNTERS[outcome]]++;
     const report = `Ended the hanging ${nameOf(suspect)}: ${coordinatorText(view)}`;
     if (outcome !== "unknown") return logger.warn(`${report}, so it is ${outcome}`);
