@@ -3,15 +3,27 @@
 import { type Uuid, ZERO_UUID } from "@odradek/base";
 import type { BrokerImage, PartitionImage } from "./image.ts";
 
-/** Reserved ids, which stand for no directory. */
-export const LOST_DIRECTORY = "AAAAAAAAAAAAAAAAAAAAAQ" as Uuid;
-const MIGRATING = "AAAAAAAAAAAAAAAAAAAAAg";
+/** Kafka's reserved ids: MIGRATING is 0, UNASSIGNED 1 and LOST 2. KIP-858 has other values. */
+export const UNASSIGNED_DIRECTORY = "AAAAAAAAAAAAAAAAAAAAAQ" as Uuid;
+const KAFKA_LOST_DIRECTORY = "AAAAAAAAAAAAAAAAAAAAAg";
+
+/**
+ * The directory to which a broker assigns a replica that must not lead. Older releases take 1 for
+ * lost and 2 for online, the reverse of Kafka. All controllers agree that an id is offline if the
+ * broker has not registered it, so this is an ordinary id that no directory has.
+ */
+export const LOST_DIRECTORY = "odradek-offline-dir-AA" as Uuid;
+
+/** Whether the metadata does not say yet which directory has a replica. */
+export function isUnassigned(directory: Uuid | undefined): boolean {
+  return directory === undefined || directory === ZERO_UUID || directory === UNASSIGNED_DIRECTORY;
+}
 
 /** Whether a directory of a broker works. An unknown one counts as working. */
 export function isOnline(directory: Uuid | undefined, { directories }: BrokerImage): boolean {
-  if (directory === LOST_DIRECTORY) return false;
-  const isUntold = directory === undefined || directory === ZERO_UUID || directory === MIGRATING;
-  return isUntold || directories.length === 0 || directories.includes(directory);
+  if (directory === LOST_DIRECTORY || directory === KAFKA_LOST_DIRECTORY) return false;
+  if (isUnassigned(directory) || directories.length === 0) return true;
+  return directories.some((id) => id === directory);
 }
 
 /** Whether a broker takes no new replicas, since all of its directories are cordoned (KIP-1066). */

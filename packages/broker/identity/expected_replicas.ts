@@ -1,9 +1,14 @@
 // Finds out at a start which replicas lack records that they had. The checkpoints of all log
 // directories and the directory in the metadata tell what to expect before the logs are opened.
 
-import { type NodeId, type PartitionRef, type Uuid, ZERO_UUID } from "@odradek/base";
+import type { NodeId, PartitionRef } from "@odradek/base";
 import { offsetsKey, partitionDirectoryName } from "@odradek/log/directories/mod";
-import type { PartitionImage, TopicImage } from "@odradek/metadata";
+import {
+  isUnassigned,
+  LOST_DIRECTORY,
+  type PartitionImage,
+  type TopicImage,
+} from "@odradek/metadata";
 import { isOffline } from "../partitions/log_directories.ts";
 import type { FoundDirectory } from "./found_directory.ts";
 
@@ -21,9 +26,6 @@ export interface ExpectedReplica extends NamedReplica {
   /** Why a replica that exists may be outdated, whatever its checkpoints say. */
   readonly doubt: string | undefined;
 }
-
-/** KIP-858: the directory of a replica that predates directory ids. */
-const MIGRATING = "AAAAAAAAAAAAAAAAAAAAAg";
 
 export interface FoundAtStart {
   readonly nodeId: NodeId;
@@ -43,11 +45,13 @@ export function expectedReplica(
   if (home === undefined && hasOffline) return undefined;
   const offsets = checkpointed(offsetsKey(topic, partition), directories);
   const assigned = image.directories[image.replicas.indexOf(nodeId)];
-  const isAway = isKnown(assigned) && !directories.some(({ id }) => id === assigned);
+  const isAway = !isUnassigned(assigned) && !directories.some(({ id }) => id === assigned);
   let absence: string | undefined;
   let doubt: string | undefined;
   if (home === undefined) {
-    if (isAway) absence = `its log directory ${assigned} was replaced or removed from log.dirs`;
+    if (assigned === LOST_DIRECTORY) absence = "it was offline, and has no directory";
+    else if (isAway)
+      absence = `its log directory ${assigned} was replaced or removed from log.dirs`;
     else if (offsets.highWatermark > 0) absence = "its directory was removed";
   } else if (isAway && hasOffline) {
     doubt = `it was last used in log directory ${assigned}, which is offline`;
@@ -56,10 +60,6 @@ export function expectedReplica(
   }
   if ((absence ?? doubt) === undefined && offsets.highWatermark === 0) return undefined;
   return { topic, topicId, partition, ...offsets, absence, doubt };
-}
-
-function isKnown(directory: Uuid | undefined): boolean {
-  return directory !== undefined && directory !== ZERO_UUID && directory !== MIGRATING;
 }
 
 /** All directories count: a replica that was moved by hand left its checkpoints behind. */

@@ -109,6 +109,12 @@ test("a start reports no loss for a new replica, or for a re-created topic", asy
   assert.equal([fresh.lines, afterDeletion.lines, afterOtherTopic.lines], [[], [], []]);
 });
 
+test("a start reports no loss for a replica that Kafka's controller left unassigned", async () => {
+  const { apply, lines } = started(await emptyWorld());
+  await apply({ ...LAST_LEADER, directories: ["AAAAAAAAAAAAAAAAAAAAAQ" as Uuid, THERE] });
+  assert.equal(lines, []);
+});
+
 test("the only replica starts empty on a new disk, which is logged and counted", async () => {
   const { apply, guard, lines, assigned } = started(await emptyWorld());
   await apply({ ...LAST_LEADER, replicas: [1], directories: [THERE] });

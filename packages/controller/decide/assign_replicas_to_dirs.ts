@@ -6,7 +6,9 @@ import {
   type ClusterImage,
   hasDirectories,
   isOnline,
+  LOST_DIRECTORY,
   type PartitionImage,
+  UNASSIGNED_DIRECTORY,
 } from "@odradek/metadata";
 import { errors } from "@odradek/protocol/errors";
 import type {
@@ -57,12 +59,17 @@ export function decideAssignReplicasToDirs(
     topics: topics.map(({ topicId, partitions }) => ({
       topicId,
       partitions: partitions.map(({ partitionIndex: partition }) => {
-        const one = { id: brokerId as NodeId, directory, topicId, partition };
+        const one = { id: brokerId as NodeId, directory: storedId(directory), topicId, partition };
         return { partitionIndex: partition, errorCode: assignOne(one) };
       }),
     })),
   }));
   return { records, reply };
+}
+
+/** Older releases report a lost replica with Kafka's UNASSIGNED, which Kafka never sends. */
+function storedId(directory: Uuid): Uuid {
+  return directory === UNASSIGNED_DIRECTORY ? LOST_DIRECTORY : directory;
 }
 
 function assigned(

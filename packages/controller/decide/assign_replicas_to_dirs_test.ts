@@ -1,7 +1,7 @@
 // Where replicas lie, and what becomes of those whose directory has failed.
 
-import { nodeId, ZERO_UUID } from "@odradek/base";
-import { LOST_DIRECTORY } from "@odradek/metadata";
+import { isUuid, nodeId, type Uuid, ZERO_UUID } from "@odradek/base";
+import { type BrokerImage, isOnline, LOST_DIRECTORY } from "@odradek/metadata";
 import { brokerRecord, imageOf, topicRecords, uuidOf } from "@odradek/metadata/testing/image_of";
 import { errorName } from "@odradek/protocol/errors";
 import { suite } from "uvu";
@@ -14,6 +14,9 @@ import { decideBrokerHeartbeat } from "./broker_heartbeat.ts";
 const test = suite("decideAssignReplicasToDirs");
 
 const [ONE, TWO, GONE] = [uuidOf(71), uuidOf(72), uuidOf(79)];
+
+/** Kafka's MIGRATING (0), UNASSIGNED (1) or LOST (2). */
+const uuidFromKafka = (value: number): Uuid => `${"A".repeat(21)}${"AQg"[value]}` as Uuid;
 
 /** Broker 1 has two directories, and has not told in which its replicas lie. */
 const image = imageOf([
@@ -86,6 +89,23 @@ test("decideAssignReplicasToDirs takes what lies in a failed directory for lost"
       [2, [2]],
     ]);
   }
+});
+
+test("decideAssignReplicasToDirs understands how older releases report a lost replica", () => {
+  const { partitions } = assigned(uuidFromKafka(1));
+  assert.equal([partitions[0]?.directories[0], partitions[0]?.isr], [LOST_DIRECTORY, [2]]);
+});
+
+test("isOnline agrees with Kafka on its reserved directory ids", () => {
+  const broker = image.brokers.get(nodeId(1)) as BrokerImage;
+  const reserved = [0, 1, 2].map(uuidFromKafka);
+  assert.equal(
+    reserved.map((id) => isOnline(id, broker)),
+    [true, true, false],
+  );
+  // Kafka and older releases disagree on these, so none of them can withdraw a replica.
+  assert.not(reserved.includes(LOST_DIRECTORY));
+  assert.ok(isUuid(LOST_DIRECTORY));
 });
 
 test("decideAssignReplicasToDirs refuses each that is not there, and all of an old life", () => {
