@@ -4,8 +4,6 @@
 
 import { Fault, idKeyOf, reason, sleep } from "@odradek/base";
 import type { ClosedSegment, SegmentDamage } from "@odradek/log";
-import { Refusal } from "@odradek/protocol/refusal";
-import { Malformed } from "@odradek/protocol/wire/malformed";
 import type { Partition } from "../partitions/partition.ts";
 import { Slices } from "../slices.ts";
 import { DamagedSegments, type SegmentRef } from "./damaged_segments.ts";
@@ -160,9 +158,8 @@ export class Scrubber {
       await this.#repair(ref, { partition, segment, damage });
     } catch (error) {
       this.#stopping.signal.throwIfAborted();
-      if (!(error instanceof Fault || error instanceof Refusal || error instanceof Malformed)) {
-        throw error;
-      }
+      // No error may end the reactor: after a restart the same segment would be due again. Errors
+      // of a job also lose their class between threads.
       const action = this.#damaged.get(ref) === undefined ? "verify" : "repair";
       warn(`Cannot ${action} segment "${segment.path}", will retry: ${reason(error)}`, error);
     }

@@ -198,6 +198,29 @@ test("a read error is damage of the segment, not a failure of the log", async ()
   assert.is(log.failure, undefined);
 });
 
+test("an unreadable index is rebuilt from the replica's own batches", async () => {
+  const { house, context, segment, verify } = await filled();
+  const heal = house.disk.faults.fail(segment().path.replace(/log$/, "index"), ["read"]);
+  assert.equal(await verify(), { kind: "indexes", suffixes: ["index"] });
+  assert.ok(await house.settle(segment().rebuildIndexes(["index"], context)));
+  heal();
+  assert.is(await verify(), undefined);
+});
+
+test("batches that agree on their epoch are not blamed for a wrong checkpoint", async () => {
+  const { log, verify } = await filled();
+  log.epochs.truncateFromEnd(0);
+  log.epochs.assign(7, 0);
+  assert.is(await verify(), undefined);
+});
+
+test("index entries that recovery omits below the log start offset are no damage", async () => {
+  const { log, segment, bytesOf, verify } = await filled();
+  log.advanceStart(segment().endOffset - 1);
+  bytesOf("txnindex").fill(0);
+  assert.is(await verify(), undefined);
+});
+
 test("a segment that is removed during its verification is not reported", async () => {
   const { house, log, context, segment } = await filled();
   const verifying = segment().verify({ ...LIMITS, bytesPerSecond: 100 }, context);

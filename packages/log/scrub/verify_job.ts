@@ -67,6 +67,9 @@ class Verification {
   readonly #files: Files;
   readonly #reader: SegmentReader;
   readonly #epochs: LeaderEpochs;
+  readonly #unreadableIndexes = new Set<IndexSuffix>();
+  /** The leader epoch of the latest batch that was accepted. */
+  #lastEpoch: number | undefined;
 
   constructor(request: VerifyRequest, files: Files, clock: Clock) {
     this.#request = request;
@@ -88,7 +91,8 @@ class Verification {
     let previous = at;
     while (at.position < sizeBytes) {
       const batch = await this.#reader.validBatch(at.position);
-      if (batch !== undefined && this.#belongs(batch, at.offset)) {
+      if (batch !== undefined && (await this.#belongs(batch, at))) {
+        this.#lastEpoch = batch.leaderEpoch;
         for (const audit of all) audit.add(batch, at.position);
         previous = at;
         at = { position: at.position + batch.bytes.length, offset: batch.nextOffset };
@@ -102,16 +106,24 @@ class Verification {
       previous = at;
     }
     if (ranges.length > 0) return { kind: "records", ranges };
-    const suffixes = (Object.keys(audits) as IndexSuffix[]).filter((one) => !audits[one].isValid());
+    const suffixes = (Object.keys(audits) as IndexSuffix[]).filter(
+      (one) => this.#unreadableIndexes.has(one) || !audits[one].isValid(),
+    );
     return suffixes.length > 0 ? { kind: "indexes", suffixes } : undefined;
   }
 
   /** Checks the fields that the CRC does not cover. */
-  #belongs(batch: Batch, offset: number): boolean {
+  async #belongs(batch: Batch, { position, offset }: Boundary): Promise<boolean> {
     if (!batch.isFrom(offset) || batch.nextOffset > this.#request.endOffset) return false;
+    const { leaderEpoch } = batch;
     const epoch = this.#epochs.epochAt(batch.baseOffset);
     // Records from before Kafka 0.11 have no epoch.
-    return epoch < 0 || batch.leaderEpoch === -1 || batch.leaderEpoch === epoch;
+    if (epoch < 0 || leaderEpoch === -1 || leaderEpoch === epoch) return true;
+    // If a neighbour agrees, the epoch checkpoint is wrong, and no repair of batches would end.
+    if (leaderEpoch === this.#lastEpoch) return true;
+    const next = position + batch.bytes.length;
+    if (next >= this.#request.sizeBytes) return false;
+    return (await this.#reader.validBatch(next))?.leaderEpoch === leaderEpoch;
   }
 
   /** Finds a valid batch after a damaged one, by its stated size or else by the offset index. */
@@ -122,7 +134,8 @@ class Verification {
       for (const position of candidates) {
         if (position <= damaged.position || position >= sizeBytes) continue;
         const batch = await this.#reader.validBatch(position);
-        if (batch === undefined || !this.#belongs(batch, damaged.offset)) continue;
+        if (batch === undefined) continue;
+        if (!(await this.#belongs(batch, { position, offset: damaged.offset }))) continue;
         return { position, offset: batch.baseOffset };
       }
     }
@@ -147,10 +160,16 @@ class Verification {
     if (suffix === "txnindex" && this.#files.modifiedMs(path) === undefined) {
       return new Uint8Array(0);
     }
-    const file = await this.#files.open(path);
-    const length = file.size;
-    await file.close();
-    return await readStored(this.#files, path, { position: 0, length });
+    try {
+      const file = await this.#files.open(path);
+      const length = file.size;
+      await file.close();
+      return await readStored(this.#files, path, { position: 0, length });
+    } catch (error) {
+      if (!(error instanceof Fault) || error.kind !== "disk") throw error;
+      this.#unreadableIndexes.add(suffix);
+      return new Uint8Array(0);
+    }
   }
 
   #path(suffix: SegmentSuffix): string {

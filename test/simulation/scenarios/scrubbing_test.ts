@@ -2,6 +2,7 @@
 
 import type { Partition } from "@odradek/broker/partitions/partition";
 import { Admin, Producer, unwrap } from "@odradek/client";
+import type { ClosedSegment } from "@odradek/log";
 import { type SegmentSuffix, segmentFileName } from "@odradek/log/segments/parts";
 import type { FileNode } from "@odradek/log/testing/simulated_file";
 import { suite } from "uvu";
@@ -119,6 +120,15 @@ test("nothing is truncated while the leader's copy is damaged too", async () => 
     [1, 2].every((id) => !replica(id).isGone && replica(id).inSyncCount === 2),
   );
   assert.equal([bytesOf(1), bytesOf(2)], before);
+});
+
+test("an unexpected error of a verification does not end the broker", async () => {
+  const { nodes, replica, send, logged } = await filled({ replicas: [1] });
+  const segment = replica(1).log.closedSegment(0) as ClosedSegment;
+  segment.verify = () => Promise.reject(new Error("The worker thread has exited"));
+  replica(1).log.closedSegment = () => segment;
+  await nodes.until("it is logged", () => logged(/Cannot verify segment .* thread has exited/));
+  await send();
 });
 
 test("the last copy is reported and keeps serving; its index is rebuilt", async () => {
