@@ -4,6 +4,7 @@ import type { Batch } from "@odradek/protocol/records/batch";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import type { PartitionLog } from "./log.ts";
+import { segmentFileName } from "./segments/parts.ts";
 import type { AbortedTransaction } from "./segments/transaction_index.ts";
 import { markerBatch, textBatch } from "./testing/batches.ts";
 import { SimulatedLog } from "./testing/simulated_log.ts";
@@ -115,5 +116,24 @@ test("openLog forgets producers that were idle for too long", async () => {
   const known = again.producers.all().map(({ producerId }) => producerId);
   assert.equal(known, [2], "its transaction is open");
 });
+
+for (const isRolled of [false, true]) {
+  const where = isRolled ? "an earlier segment" : "the recovered segment";
+  test(`recovery keeps the abort of a batch in ${where} that holds the log start`, async () => {
+    const world = new SimulatedLog();
+    await world.format();
+    const log = await world.open();
+    const header = { producerId: 1, producerEpoch: 0, baseSequence: 0, isTransactional: true };
+    await world.append(log, [textBatch(["a", "b", "c"], { ...header, baseOffset: 0 })]);
+    if (isRolled) await world.settle(log.roll());
+    await world.append(log, [end(log, 1, false)]);
+    await world.settle(log.flush());
+    world.crash();
+    if (isRolled) await world.remove(segmentFileName(3, "snapshot"));
+    const recovered = await world.open({ wasClean: false, recoveryPoint: 4, logStartOffset: 1 });
+    const transaction = { producerId: 1, firstOffset: 0, lastOffset: 3, lastStableOffset: 4 };
+    assert.equal(abortedIn(recovered), [transaction]);
+  });
+}
 
 test.run();

@@ -172,7 +172,8 @@ class Recovery {
     const lacksRecords = batch.magic === MAGIC && batch.recordCount <= batch.lastOffsetDelta;
     if (lacksRecords || batch.isFrom(this.#endOffset + 1)) this.#mayHaveGaps = true;
     this.#epochs.assignOf(batch);
-    if (batch.isFrom(this.#request.logStartOffset)) {
+    // The log may start inside a batch, whose remaining records can still be aborted.
+    if (batch.lastOffset >= this.#request.logStartOffset) {
       const aborted = replay(this.#producers, batch);
       if (aborted !== undefined) this.#aborted.push(aborted);
     }

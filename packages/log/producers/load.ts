@@ -38,7 +38,7 @@ export async function loadProducers(files: Files, request: LoadRequest): Promise
     try {
       for await (const { batch } of scan(file)) {
         if (batch.isFrom(offset)) break;
-        if (!batch.isFrom(snapshot.offset)) continue;
+        if (batch.lastOffset < snapshot.offset) continue;
         const transaction = replay(states, batch);
         if (transaction !== undefined) request.aborted?.(transaction);
       }

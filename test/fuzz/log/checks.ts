@@ -1,5 +1,6 @@
 // What must be true of a log at any time, by the model.
 
+import { inlineJobs } from "@odradek/base/inline_jobs";
 import type { Random } from "@odradek/base";
 import { findByTimestamp, type PartitionLog } from "@odradek/log";
 import { ProducerStates, replay } from "@odradek/log/producers/producers";
@@ -75,8 +76,12 @@ function checkProducers(log: PartitionLog, model: LogModel): void {
   }
   // Compaction takes the data first, the marker later: the log may tell of more.
   const own = log.segments.flatMap(({ transactions }) => transactions.entries);
-  for (const { firstOffset, lastOffset } of aborted) {
-    if (firstOffset < model.startOffset) continue;
+  for (const { producerId, firstOffset: begun, lastOffset } of aborted) {
+    // The log may forget the batches that lie entirely below its start.
+    const [first] = model.from(Math.max(begun, model.startOffset))
+      .filter((batch) => batch.producerId === producerId);
+    const firstOffset = first?.baseOffset ?? lastOffset;
+    if (firstOffset >= lastOffset) continue;
     const told = own.find((one) => one.lastOffset === lastOffset)?.firstOffset ?? Infinity;
     if (told > firstOffset) throw new Error(`No aborted transaction ${firstOffset}-${lastOffset}`);
   }
@@ -146,4 +151,17 @@ function contentOf(batches: readonly Batch[]) {
 
 function equal(what: string, is: unknown, expected: unknown): void {
   if (is !== expected) throw new Error(`${what} is ${String(is)}, it must be ${String(expected)}`);
+}
+
+/** The scrubber must find no damage in a log on a healthy disk. */
+export async function checkScrub(world: SimulatedLog, log: PartitionLog): Promise<void> {
+  const limits = { bytesPerSecond: 1e12, batchBytesMax: 1 << 20 };
+  const jobs = inlineJobs(world.files, world.clock);
+  const context = { jobs, signal: new AbortController().signal };
+  for (const { baseOffset } of [...log.segments]) {
+    const segment = log.closedSegment(baseOffset);
+    const damage = segment && (await world.settle(segment.verify(limits, context)));
+    if (damage === undefined) continue;
+    throw new Error(`Segment ${baseOffset} counts as damaged: ${JSON.stringify(damage)}`);
+  }
 }

@@ -11,7 +11,7 @@ import { SimulatedLog, SMALL_COMPACTION, SMALL_LOG } from "@odradek/log/testing/
 import { Batch } from "@odradek/protocol/records/batch";
 import { buildBatch } from "@odradek/protocol/records/builder";
 import { FuzzedCheckpoints } from "./checkpoints.ts";
-import { checkCompacted, checkHoles, checkLog } from "./checks.ts";
+import { checkCompacted, checkHoles, checkLog, checkScrub } from "./checks.ts";
 import { LogModel } from "./model.ts";
 
 export interface FuzzOptions {
@@ -87,6 +87,7 @@ class Run {
       [4, "retain", () => this.#retain()],
       [6, "hold a read", () => this.#hold()],
       [4, "let go of reads", () => Promise.resolve(this.#letGo())],
+      [8, "scrub", () => checkScrub(this.#world, this.#log)],
       [2, "wait", () => this.#world.clock.runUntil(this.#world.clock.monotonic() + 61_000)],
       [4, "close and open", () => this.#reopen()],
       [4, "kill", () => this.#crash(false)],
