@@ -31,6 +31,15 @@ export async function leftoversIn(
   return found.flat();
 }
 
+/**
+ * Removes one file at a time. A recursive removal would queue all files in the thread pool, ahead
+ * of every other disk's work, and the watchdog would see one operation that makes no progress.
+ */
+export async function removeReplicaDirectory(files: Files, path: string): Promise<void> {
+  for (const { name } of (await files.list(path)) ?? []) await files.remove(`${path}/${name}`);
+  await files.remove(path);
+}
+
 /** Removes the directories after the delay. Never rejects. */
 export async function removeLeftovers(paths: readonly string[], removal: Removal): Promise<void> {
   const { files, clock, delayMs, signal, warn } = removal;
@@ -39,7 +48,7 @@ export async function removeLeftovers(paths: readonly string[], removal: Removal
   for (const path of paths) {
     if (signal.aborted) return;
     try {
-      await files.remove(path);
+      await removeReplicaDirectory(files, path);
     } catch (error) {
       warn(`Cannot remove "${path}": ${reason(error)}`, error);
     }

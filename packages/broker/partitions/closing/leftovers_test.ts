@@ -63,6 +63,7 @@ test("removeLeftovers tells what it cannot remove, and goes on", async () => {
     settle,
   } = await bench();
   const refusing: Files = Object.create(files, {
+    list: { value: (path: string) => files.list(path) },
     remove: {
       value: (path: string) =>
         path === STRAY ? Promise.reject(new Error("busy")) : files.remove(path),
@@ -75,6 +76,22 @@ test("removeLeftovers tells what it cannot remove, and goes on", async () => {
   await settle(removeLeftovers([STRAY, GONE], removal));
   assert.equal(warnings, [`Cannot remove "${STRAY}": busy`]);
   assert.is(await settle(files.list(GONE)), undefined);
+});
+
+test("removeLeftovers removes each file in an operation of its own", async () => {
+  const {
+    context: { files, clock },
+    settle,
+  } = await bench();
+  const segments = [`${GONE}/0.log`, `${GONE}/7.log`];
+  for (const path of segments) await settle(files.writeWhole(path, new Uint8Array(1)));
+  const removed: string[] = [];
+  const remove = (path: string) => files.remove(path).then(() => void removed.push(path));
+  const recording: Files = { ...files, list: (path) => files.list(path), remove };
+  const { signal } = new AbortController();
+  const warn = assert.unreachable;
+  await settle(removeLeftovers([GONE], { files: recording, clock, delayMs: 1, signal, warn }));
+  assert.equal(removed, [...segments, GONE]);
 });
 
 test.run();

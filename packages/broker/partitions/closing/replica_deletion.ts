@@ -9,6 +9,7 @@ import type { ReplicaLocation } from "../offline/outage.ts";
 import { moveAway, type ReplicaDisk } from "../opening/replica_log.ts";
 import type { Partition } from "../partition.ts";
 import type { PartitionsOptions } from "../partitions_options.ts";
+import { removeReplicaDirectory } from "./leftovers.ts";
 
 type DeletionOptions = Pick<PartitionsOptions, "config" | "warn">;
 
@@ -57,6 +58,8 @@ async function deleteLater(
   // The delay is the node's, since the topic's own configuration is deleted already.
   const delayMs = config().value("log.segment.delete.delay.ms");
   clock.schedule(isFull(replica.directory) ? 0 : delayMs, () => {
-    files.remove(doomed).catch((error: unknown) => warn(`Cannot remove "${doomed}"`, error));
+    removeReplicaDirectory(files, doomed).catch((error: unknown) =>
+      warn(`Cannot remove "${doomed}"`, error),
+    );
   });
 }
