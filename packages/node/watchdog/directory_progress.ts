@@ -16,7 +16,7 @@ export interface DeviceActivity {
 /** Without device counters, a sync is assumed to progress for as long as it takes at this rate. */
 const SYNC_BYTES_PER_MS_MIN = 4000;
 /** After so long without completing, an operation is stalled however busy its disk is. */
-const OPERATION_MS_MAX = 600_000;
+export const OPERATION_MS_MAX = 600_000;
 
 /** The oldest operations of one class. */
 interface Oldest {
@@ -33,6 +33,7 @@ export class DirectoryProgress {
   readonly #readDevice: () => DeviceActivity | undefined;
   readonly #oldest = { foreground: none(), background: none(), read: none() };
   #device: DeviceActivity | undefined;
+  #isWaiting = false;
 
   constructor(operations: DirectoryOperations, readDevice: () => DeviceActivity | undefined) {
     this.operations = operations;
@@ -48,6 +49,11 @@ export class DirectoryProgress {
     return Math.max(...OPERATION_CLASSES.map((kind) => this.stalledMs(kind)));
   }
 
+  /** Whether operations have been in flight for a tick or longer, on a disk that works. */
+  get isSlow(): boolean {
+    return this.#isWaiting && this.longestMs === 0;
+  }
+
   /** Forgets the time that has passed: a stalled thread cannot report what the disk completes. */
   reset(): void {
     for (const kind of OPERATION_CLASSES) this.#oldest[kind] = none();
@@ -56,6 +62,7 @@ export class DirectoryProgress {
   advance(elapsedMs: number): void {
     const { operations } = this;
     const isWaiting = OPERATION_CLASSES.some((kind) => operations.previousInFlight(kind) > 0);
+    this.#isWaiting = isWaiting;
     const before = this.#device;
     this.#device = isWaiting ? this.#readDevice() : undefined;
     for (const kind of OPERATION_CLASSES) {

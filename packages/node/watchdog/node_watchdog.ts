@@ -33,6 +33,7 @@ export function nodeWatchdog(parts: WatchedParts): Watchdog {
     directories,
     isDispensable: (path) =>
       path !== metadata.directory.path && logs.some((log) => log.path !== path && !isOffline(log)),
+    arePeersFenced: () => peersOf(parts).length > 0 && !hasPeer(parts),
     takeOffline: (path) => {
       for (const log of logs.filter((one) => one.path === path)) takeOffline(log);
       disks.abortHung();
@@ -66,7 +67,10 @@ function sourcesOf({ progress, host }: NodeParts, broker: Broker): ProgressSourc
 }
 
 /** Whether another broker could take over, as far as this one knows. */
-function hasPeer({ broker, node }: WatchedParts): boolean {
-  const brokers = [...(broker?.image.brokers.values() ?? [])];
-  return brokers.some(({ id, isFenced }) => id !== node.nodeId && !isFenced);
+function hasPeer(parts: WatchedParts): boolean {
+  return peersOf(parts).some(({ isFenced }) => !isFenced);
+}
+
+function peersOf({ broker, node }: WatchedParts): { readonly isFenced: boolean }[] {
+  return [...(broker?.image.brokers.values() ?? [])].filter(({ id }) => id !== node.nodeId);
 }

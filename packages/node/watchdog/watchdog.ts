@@ -10,7 +10,7 @@
 
 import { type Clock, Fault, type Timer } from "@odradek/base";
 import type { Logger } from "@odradek/network";
-import type { DirectoryProgress } from "./directory_progress.ts";
+import { type DirectoryProgress, OPERATION_MS_MAX } from "./directory_progress.ts";
 import { seconds, type NodeStall, Stalls } from "./stalls.ts";
 
 /** Something other than a disk that must keep moving while it has work. */
@@ -19,6 +19,13 @@ export interface ProgressSource {
   readonly subject: string;
   /** A number that changes with each step; undefined while there is no work. */
   readonly position: () => number | undefined;
+}
+
+interface SourceState {
+  readonly position: number;
+  /** Time at this position, and the part of it for which no slow disk accounts. */
+  waitedMs: number;
+  stalledMs: number;
 }
 
 export interface WatchdogOptions {
@@ -32,6 +39,8 @@ export interface WatchdogOptions {
   readonly directories: readonly DirectoryProgress[];
   /** Whether the node can continue without a directory. */
   readonly isDispensable: (path: string) => boolean;
+  /** Whether the cluster has other brokers, and all of them are fenced. */
+  readonly arePeersFenced: () => boolean;
   readonly takeOffline: (path: string) => void;
   /** Called at each tick with the time for which heartbeats have been stopped, unless that is 0. */
   readonly silent: (ms: number) => void;
@@ -52,13 +61,15 @@ const BACKGROUND_STALL_MS = 10_000;
 export const THREAD_STALL_MS = 2000;
 /** Time without a pulse after which a thread fails the liveness check. */
 export const THREAD_TIMEOUT_MS = 10_000;
+/** How long a hung directory stays online while all other brokers are fenced. */
+const SHARED_STALL_MS_MAX = 300_000;
 /** The stall timeout during a shutdown, which supervisors usually give 30 s. */
 const SHUTDOWN_TIMEOUT_MS = 10_000;
 
 export class Watchdog {
   readonly stalls: Stalls;
   readonly #options: WatchdogOptions;
-  readonly #positions = new Map<ProgressSource, { position: number; stalledMs: number }>();
+  readonly #positions = new Map<ProgressSource, SourceState>();
   #timer: Timer | undefined;
   #standstillMs = 0;
   #silentMs = 0;
@@ -184,8 +195,18 @@ export class Watchdog {
       this.#positions.delete(source);
       return [];
     }
-    const ms = before?.position === position ? before.stalledMs + elapsedMs : 0;
-    this.#positions.set(source, { position, stalledMs: ms });
+    if (before?.position !== position) {
+      this.#positions.set(source, { position, waitedMs: 0, stalledMs: 0 });
+      return [];
+    }
+    before.waitedMs += elapsedMs;
+    // One step of an apply can wait for a large sync: a deletion waits for the log's flush.
+    const isExcused =
+      kind === "metadata" &&
+      before.waitedMs < OPERATION_MS_MAX &&
+      this.#options.directories.some(({ isSlow }) => isSlow);
+    if (!isExcused) before.stalledMs += elapsedMs;
+    const ms = before.stalledMs;
     if (ms < SOURCE_STALL_MS) return [];
     const description = `${subject} has made no progress for ${seconds(ms)}`;
     // The usual cause is a disk, which must get the chance to go offline first.
@@ -198,12 +219,14 @@ export class Watchdog {
    * pool that is used up. A healthy disk could then be blamed, so none is taken offline.
    */
   #abandonHungDirectory(): void {
-    const { directories, isDispensable, takeOffline, logger } = this.#options;
+    const { directories, isDispensable, arePeersFenced, takeOffline, logger } = this.#options;
     const [stalled, ...others] = directories.filter(({ longestMs }) => longestMs >= DISK_STALL_MS);
     if (stalled === undefined || others.length > 0) return;
     const { operations, longestMs } = stalled;
     const { path } = operations;
     if (operations.isHung || longestMs < this.#timeoutMs || !isDispensable(path)) return;
+    // If shared storage pauses, all replicas would go offline, and stay so when it resumes.
+    if (arePeersFenced() && longestMs < SHARED_STALL_MS_MAX && !this.#isShuttingDown) return;
     const cause = `its disk has made no progress for ${seconds(longestMs)}`;
     const remedy = "repair the disk and restart the node, or raise odradek.stall.timeout.ms";
     logger.error(`Log directory "${path}" is offline until the next start: ${cause}; ${remedy}`);

@@ -19,6 +19,7 @@ interface World {
   diskMs: number;
   standstill?: string | undefined;
   position?: number | undefined;
+  arePeersFenced?: boolean;
   device?: () => DeviceActivity;
 }
 
@@ -42,6 +43,7 @@ async function bench(world: World) {
       (one) => new DirectoryProgress(new DirectoryOperations(one), () => world.device?.()),
     ),
     isDispensable: (path) => path !== "/metadata",
+    arePeersFenced: () => world.arePeersFenced === true,
     takeOffline: (path) => {
       offline.push(path);
       disks.abortHung();
@@ -118,6 +120,15 @@ test("Watchdog takes no directory offline while several are stalled", async () =
   for (const path of ["/a/x", "/b/x"]) void files.remove(path);
   await until(50);
   assert.equal([offline, watchdog.livenessFailures.length], [[], 2]);
+});
+
+test("Watchdog keeps a hung directory for five minutes while all peers are fenced", async () => {
+  const { files, offline, until } = await bench({ diskMs: 3_600_000, arePeersFenced: true });
+  files.remove("/a/x").catch(() => undefined);
+  await until(299);
+  assert.equal(offline, []);
+  await until(302);
+  assert.equal(offline, ["/a"]);
 });
 
 test("Watchdog sees no stall in a long queue that moves, or in a large sync", async () => {
@@ -201,6 +212,19 @@ test("Watchdog reports a metadata apply only while it takes no steps", async () 
   assert.equal(watchdog.livenessFailures, []);
   await until(133);
   assert.is(watchdog.livenessFailures.length, 1);
+});
+
+test("Watchdog lets a metadata apply wait for ten minutes for a slow disk", async () => {
+  let writes = 1;
+  const device = (): DeviceActivity => ({ reads: 0, writes: writes++ });
+  const { files, watchdog, lines, until } = await bench({ diskMs: 400_000, device, position: 7 });
+  void files.known("/a/x", 1 << 30).sync();
+  await until(300);
+  void files.known("/a/y", 1 << 30).sync();
+  await until(600);
+  assert.equal(lines, []);
+  await until(610);
+  assert.is(watchdog.stalls.count("metadata"), 1);
 });
 
 test("Watchdog ends a shutdown that a hung disk blocks", async () => {

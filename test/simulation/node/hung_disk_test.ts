@@ -4,6 +4,7 @@ import { type DataFile, type Files, type NodeId, sleep } from "@odradek/base";
 import { Admin, Producer } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { BROKERS, CONTROLLER, ScriptedCluster } from "../scenarios/scripted_cluster.ts";
 import { House } from "./house.ts";
 
 const test = suite("hung disk");
@@ -40,6 +41,22 @@ test("a node with a hung log directory is fenced, and then serves the other one"
   await produce(house, "old");
   await house.stop();
   assert.is(house.fatal, undefined);
+});
+
+test("a storage pause on all brokers takes no directory offline", async () => {
+  const nodes = new ScriptedCluster(1, { "log.dirs": "/a,/b" });
+  for (const id of [CONTROLLER, ...BROKERS]) await nodes.start(id);
+  const heals = BROKERS.map((id) => nodes.machine(id).disk.faults.hang("/b"));
+  const cluster = nodes.connect("client");
+  const topic = { name: "t", partitions: 4, replicationFactor: 3 };
+  new Admin(cluster).createTopics([topic]).catch(() => undefined);
+  await nodes.world.runUntil(nodes.world.clock.monotonic() + 45_000);
+  for (const heal of heals) heal();
+  assert.not.ok(BROKERS.some((id) => nodes.machine(id).running?.hasOfflineDirectory()));
+  const producer = new Producer(cluster);
+  for (let partition = 0; partition < topic.partitions; partition++) {
+    assert.ok(await nodes.within(producer.send({ topic: "t", partition, value: "x" })));
+  }
 });
 
 test("a node is fenced while its metadata apply is stalled, and recovers", async () => {
