@@ -43,7 +43,9 @@ export class House {
   async start(): Promise<SimulatedNode> {
     const { world } = this;
     const { over = (files) => files, settings = {} } = this.#options;
+    const isDeviceHung = (path: string): boolean => this.disk.faults.isHung(path);
     const process = new Process({
+      isDeviceHung,
       world,
       name: this.name,
       files: over(this.disk.mount(), world),
