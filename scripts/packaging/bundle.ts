@@ -23,6 +23,8 @@ export const ENTRIES: readonly string[] = [
   "log/compaction/compact_job",
   "log/opening/making",
   "log/opening/survey",
+  "log/scrub/reindex_job",
+  "log/scrub/verify_job",
   "node/report/inspection/last_segment",
   "node/report/inspection/metadata_log",
   "node/report/inspection/process_report",

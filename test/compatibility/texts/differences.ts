@@ -104,12 +104,7 @@ const BROKER_SETTINGS = namesOf(`allow.everyone.if.no.acl.found sasl.enabled.mec
   errors.deadletterqueue.topic.name.prefix group.streams.assignors
   group.streams.rack.aware.assignment.tags group.streams.topology.description.plugin.class
   log.remote.copy.lag.bytes log.remote.copy.lag.ms max.decompressed.message.bytes
-  odradek.connection.queued.max.request.bytes odradek.connection.queued.max.response.bytes
-  odradek.connection.stalled.max.ms odradek.early.fencing odradek.fsync
-  odradek.group.lag.metrics odradek.log.format odradek.format.enable
-  odradek.format.scram.file odradek.metrics.listener odradek.metrics.tls.file
-  odradek.metrics.token.file odradek.reactors sasl.oauthbearer.allow.unverified.audience
-  odradek.resolve.hanging.transactions
+  sasl.oauthbearer.allow.unverified.audience
   sasl.oauthbearer.allow.unverified.issuer`);
 const OTHER_APIS = namesOf(`ConsumerGroupHeartbeat ConsumerGroupDescribe ShareGroupHeartbeat
   ShareGroupDescribe ShareFetch ShareAcknowledge
@@ -299,7 +294,7 @@ export const DIFFERENCES: readonly Difference[] = [
     reason: "The recorded tools are of Kafka 4.3. GSSAPI, Kafka's default mechanism, is not " +
       "supported.",
     files: "configs-describe-broker-all",
-    without: BROKER_SETTINGS.map((name) => `  ${name}=`),
+    without: [...BROKER_SETTINGS.map((name) => `  ${name}=`), "  odradek."],
   },
   {
     ours: "Requests for features that are not built yet are UNSUPPORTED.",
