@@ -16,7 +16,7 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
     file: IN_SYNC,
     text: "    end = Math.min(end, progress.endOffset);\n",
     instead: "    end = Math.max(end, progress.endOffset);\n",
-    caughtBy: ["history", "high_watermark", "in_sync", "replicas"],
+    caughtBy: ["history", "high_watermark", "in_sync", "replicas", "compaction"],
   },
   {
     // KIP-101: what a new leader does not have goes.
@@ -37,7 +37,7 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
       void this.truncateTo(highWatermark, this.leaderEpoch);
     }
 `,
-    caughtBy: ["history", "high_watermark", "in_sync", "replicas"],
+    caughtBy: ["history", "high_watermark", "in_sync", "replicas", "compaction"],
   },
   {
     // KIP-497: who is in sync is for the controller to say.
@@ -45,7 +45,7 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
     file: IN_SYNC,
     text: "    if (!maximal.includes(id) && !isAboutToJoin(id, progress, moment)) continue;\n",
     instead: "    if (moment.nowMs - progress.caughtUpMs > moment.lagMsMax / 10) continue;\n",
-    caughtBy: ["history", "high_watermark", "in_sync", "replicas"],
+    caughtBy: ["history", "high_watermark", "in_sync", "replicas", "compaction"],
   },
   {
     // KIP-966: while a change is under way, the larger set counts.
@@ -53,7 +53,7 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
     file: IN_SYNC,
     text: "    if (!maximal.includes(id) && !isAboutToJoin(id, progress, moment)) continue;\n",
     instead: "    if (!replicas.isr.includes(id) || maximal.length === 0) continue;\n",
-    caughtBy: ["history", "high_watermark", "in_sync", "replicas"],
+    caughtBy: ["history", "high_watermark", "in_sync", "replicas", "compaction"],
   },
   {
     // KIP-966: min.insync.replicas is of those in sync, not of those that there should be.
@@ -70,7 +70,7 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
       text: "  if (count < core.inSyncMin) throw",
       instead: "  if (count < 0) throw",
     }],
-    caughtBy: ["history", "high_watermark", "in_sync", "replicas"],
+    caughtBy: ["history", "high_watermark", "in_sync", "replicas", "compaction"],
   },
   {
     // A record is safe when its own leader says so, not when that is none any more.
@@ -78,7 +78,7 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
     file: "packages/broker/partitions/serving/committed.ts",
     text: "  if (!isLed()) throw access.notLed(partition.topicId);\n",
     instead: "  if (!isLed()) return;\n",
-    caughtBy: ["history", "high_watermark", "in_sync", "replicas"],
+    caughtBy: ["history", "high_watermark", "in_sync", "replicas", "compaction"],
   },
   {
     // KIP-98: followers know producers as their leader does.
@@ -122,7 +122,7 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
       text: "    const isSame = brokerEpoch < 0 || brokerEpoch === broker?.epoch;\n",
       instead: "    const isSame = brokerEpoch <= (broker?.epoch ?? -1);\n",
     }],
-    caughtBy: ["history", "high_watermark", "in_sync", "replicas"],
+    caughtBy: ["history", "high_watermark", "in_sync", "replicas", "compaction"],
   },
   {
     // KIP-966: in sync is who has everything that is committed.
@@ -133,7 +133,7 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
     moment.isEligible(id, progress.brokerEpoch);
 `,
     instead: "  return moment.isEligible(id, progress.brokerEpoch);\n",
-    caughtBy: ["history", "high_watermark", "in_sync", "replicas"],
+    caughtBy: ["history", "high_watermark", "in_sync", "replicas", "compaction"],
   },
   {
     // KIP-595: a leader says where a log has parted from its own.
@@ -141,7 +141,7 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
     file: FETCH,
     text: "  return isSame ? undefined : end;\n",
     instead: "  return isSame || end.epoch >= 0 ? undefined : end;\n",
-    caughtBy: ["history", "high_watermark", "in_sync", "replicas", "liveness"],
+    caughtBy: ["history", "high_watermark", "in_sync", "replicas", "compaction", "liveness"],
   },
   {
     // What a new leader has above its high watermark is not committed yet.
@@ -151,7 +151,7 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
     instead: `    this.log.assignEpoch(image.leaderEpoch, startOffset);
     this.#highWatermark = startOffset;
 `,
-    caughtBy: ["history", "high_watermark", "in_sync", "replicas"],
+    caughtBy: ["history", "high_watermark", "in_sync", "replicas", "compaction"],
   },
   {
     // odradek.fsync=always holds for followers, too: what they say to have must outlive power.
@@ -159,7 +159,7 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
     file: "packages/broker/partitions/writing/copy.ts",
     text: "const flushed = (): Promise<void> | undefined => core.flushed(log.endOffset);",
     instead: "const flushed = (): Promise<void> | undefined => undefined;",
-    caughtBy: ["history", "high_watermark", "in_sync", "replicas", "liveness"],
+    caughtBy: ["history", "high_watermark", "in_sync", "replicas", "compaction", "liveness"],
   },
   {
     // KIP-227: what a session has at rest is read again once it has moved.
@@ -191,7 +191,7 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
     file: "packages/controller/decide/partition_change.ts",
     text: '  const living = election === "unclean" ? replicas.find(isAcceptable) : undefined;\n',
     instead: "  const living = replicas.find(isAcceptable);\n",
-    caughtBy: ["history", "high_watermark", "in_sync", "replicas", "liveness"],
+    caughtBy: ["history", "high_watermark", "in_sync", "replicas", "compaction", "liveness"],
   },
   {
     // A broker that has started again leaves the replicas in sync until it has caught up.
@@ -199,7 +199,7 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
     file: "packages/controller/decide/leaders.ts",
     text: "    ({ isr }) => ({ isr: without(isr, id), unclean: id }),\n",
     instead: "    ({ isr }) => ({ isr }),\n",
-    caughtBy: ["history", "high_watermark", "in_sync", "replicas", "liveness"],
+    caughtBy: ["history", "high_watermark", "in_sync", "replicas", "compaction", "liveness"],
   },
   {
     // When all are killed and one has lost power, those that have everything must lead.
@@ -207,7 +207,7 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
     file: "packages/log/directories/incarnation_mark.ts",
     text: "isStillMounted(mounted, await files.mountOf(path)) ? Number(brokerEpoch) : -1;\n",
     instead: "isStillMounted(mounted, await files.mountOf(path)) ? -1 : -1;\n",
-    caughtBy: ["history", "high_watermark", "in_sync", "replicas"],
+    caughtBy: ["history", "high_watermark", "in_sync", "replicas", "compaction"],
   },
   {
     // A snapshot stands for a log that has no record left, also for its epoch.

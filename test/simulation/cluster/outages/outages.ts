@@ -38,7 +38,7 @@ const ISOLATED: readonly (readonly [number, Outage])[] = [
   [3, hangDisk],
   [2, stallThread],
   [2, wipeVolumes],
-  [3, restoreVolumes],
+  [4, restoreVolumes],
   [2, duplicatePartition],
   [4, flipBit],
 ];
@@ -49,6 +49,8 @@ const PAUSE_MS_MAX = 80_000;
 /** Without faults, all replicas are back in the ISR within this time. */
 const RECOVERED_WITHIN_MS = 90_000;
 const POLL_MS = 500;
+/** Longer than `odradek.stall.timeout.ms`, after which a hung directory goes offline. */
+const LONG_MS = 35_000;
 /** How often the operator looks for offline log directories. */
 const OPERATOR_MS = 3000;
 
@@ -87,7 +89,8 @@ export class Outages {
     await this.#suffer(victim, outage, async () => {
       await probes.probeAll();
       // Some faults take effect only at the next segment roll, checkpoint or metadata change.
-      if (await faults.rest(between(this.#random, 0, 15_000))) await probes.probeAll();
+      const lingerMs = this.#random.below(5) === 0 ? LONG_MS : between(this.#random, 0, 12_000);
+      if (await faults.rest(lingerMs)) await probes.probeAll();
     });
     await this.#untilRecovered();
   }

@@ -24,7 +24,7 @@ export const restoreVolumes: Outage = async (context) => {
   const volumes = someVolumes(context);
   const copy = () => volumes.map((volume) => ({ volume, backup: backUp(victim.disk, volume) }));
   let copies = copy();
-  if (random.below(2) === 0) await whileDown(context, () => (copies = copy()));
+  if (random.below(3) === 0) await whileDown(context, () => (copies = copy()));
   if (!(await faults.rest(between(random, 2000, 10_000)))) return undefined;
   if (!(await context.untilInSync())) return undefined;
   const putBack = oneOf(random, [restore, restore, rollBack]);
@@ -74,7 +74,7 @@ function someVolumes({ layout, random }: OutageContext): readonly string[] {
 }
 
 /**
- * Changes the victim's files between two of its processes. In half of the cases the other nodes are
+ * Changes the victim's files between two of its processes. In most cases the other nodes are
  * killed at that moment, so that the victim's replicas are candidates in the next elections.
  */
 async function restartWith(context: OutageContext, change: () => void): Promise<void> {
@@ -83,7 +83,7 @@ async function restartWith(context: OutageContext, change: () => void): Promise<
     change();
     watch.reread(victim);
   };
-  if (random.below(2) === 0) return await whileDown(context, changeAndReread);
+  if (random.below(3) === 0) return await whileDown(context, changeAndReread);
   // A voter that loses its log must not be needed for a committed metadata record.
   while (!haveSameMetadata(machines)) if (!(await faults.rest(POLL_MS))) return;
   for (const machine of machines) faults.crash(machine, "kill");
