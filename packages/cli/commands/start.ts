@@ -36,7 +36,7 @@ export async function start(options: StartOptions): Promise<number> {
   const isTerminal = process.stdout.isTTY === true;
   let node: RunningNode;
   const died = (thread: string, cause: unknown): never => {
-    failed(`odradek: thread ${thread} has failed: ${describe(cause)}`);
+    failed(threadFailureText(thread, cause));
     process.exit(1);
   };
   const halted = ({ message }: Fault): never => {
@@ -107,6 +107,14 @@ export async function readSources(
     ? {}
     : { properties: await readPropertiesText(path), propertiesName: path };
   return await withReferencedFiles({ ...given, ...file });
+}
+
+/** A configuration error has its remedy in its message, and needs no stack trace. */
+export function threadFailureText(thread: string, cause: unknown): string {
+  // A Fault from another thread keeps its kind, but not its class.
+  const hasRemedy = cause instanceof Error && "kind" in cause && cause.kind === "configuration";
+  if (hasRemedy) return `odradek: ${cause.message}`;
+  return `odradek: thread ${thread} has failed: ${describe(cause)}`;
 }
 
 function describe(error: unknown): string {

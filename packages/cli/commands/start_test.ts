@@ -1,9 +1,11 @@
 // The hash of a configuration: what changes it, and what does not.
 
+import { once } from "node:events";
+import { Worker } from "node:worker_threads";
 import { readNodeConfig } from "@odradek/metadata/configs/mod";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { hashOf } from "./start.ts";
+import { hashOf, threadFailureText } from "./start.ts";
 
 const test = suite("start");
 
@@ -19,6 +21,13 @@ test("hashOf tells settings apart, whatever their order, and knows no secrets", 
     ([name = "", text = ""], i) => [`${i}`, { name, text, origin: "" }],
   ));
   assert.is(hashOf({ settings }), hashOf({ settings: new Map() }));
+});
+
+test("threadFailureText has no stack trace for a thread's configuration error", async () => {
+  const source = 'throw Object.assign(new Error("Do this"), { kind: "configuration" })';
+  const [cause] = await once(new Worker(source, { eval: true }), "error");
+  assert.is(threadFailureText("quorum", cause), "odradek: Do this");
+  assert.match(threadFailureText("quorum", new Error("x")), /quorum has failed: Error: x\n +at /);
 });
 
 test.run();
