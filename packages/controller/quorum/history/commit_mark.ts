@@ -123,7 +123,9 @@ async function provenEndOffset(log: PartitionLog): Promise<number> {
     if (startOffset >= endOffset) continue;
     const last = await batchAt(log, endOffset - 1);
     if (last === undefined) return 0;
-    if (!last.isControl) return startOffset < log.startOffset ? 0 : startOffset + 1;
+    // The first entry is moved to the log start, where its epoch need not have begun.
+    const isClipped = startOffset > 0 && startOffset <= log.startOffset;
+    if (!last.isControl) return isClipped ? 0 : startOffset + 1;
     endOffset = startOffset;
   }
   return 0;
