@@ -162,8 +162,8 @@ export interface Files {
   /** The mount that a path lies on; undefined: the system does not provide it. */
   mountOf(path: string): Promise<Mount | undefined>;
   /**
-   * Identifies a file by its inode number and, where available, its birth time. Writes, renames and
-   * reboots preserve it; a copy has another one. Contains no whitespace.
+   * Identifies a file as `inode:birth time`, with 0 for no time. Writes, renames and reboots
+   * preserve it; a copy has another one. Contains no whitespace.
    */
   fileId(path: string): Promise<string>;
   /** Creates and locks a file. Throws Fault "in use" if another process has locked it. */

@@ -24,8 +24,15 @@ export interface DirectoryCopy {
 export async function readCopyMark(files: Files, path: string): Promise<DirectoryCopy | undefined> {
   const file = `${path}/${FILE}`;
   const [, marked, epoch] = /^(\S+) (-?\d+)\n$/.exec((await readText(files, file)) ?? "") ?? [];
-  if (marked === undefined || marked === (await files.fileId(file))) return undefined;
+  if (marked === undefined || isSameFile(marked, await files.fileId(file))) return undefined;
   return { stoppedEpoch: Number(epoch) };
+}
+
+/** The birth time is 0 where the kernel, the C library or a sandbox does not report it. */
+function isSameFile(marked: string, found: string): boolean {
+  const [markedInode, markedBirth] = marked.split(":");
+  const [inode, birth] = found.split(":");
+  return markedInode === inode && (markedBirth === birth || markedBirth === "0" || birth === "0");
 }
 
 /** Whether a directory was copied or restored since a node last ran on it: see `readCopyMark`. */

@@ -46,6 +46,21 @@ test("isCopiedDirectory is false after a rename or a change of permissions", () 
     assert.is(await isCopiedDirectory(files, `${path}2`), false);
   }));
 
+test("isCopiedDirectory compares birth times only if both are known", () =>
+  withMarked(async (files, path) => {
+    const table = [
+      ["12:34", "12:0", false],
+      ["12:0", "12:34", false],
+      ["12:34", "12:35", true],
+      ["12:34", "13:0", true],
+    ] as const;
+    for (const [marked, found, isCopy] of table) {
+      writeFileSync(`${path}/${MARK}`, `${marked} -1\n`);
+      const elsewhere = { ...files, fileId: async () => found };
+      assert.is(await isCopiedDirectory(elsewhere, path), isCopy, `${marked} ${found}`);
+    }
+  }));
+
 test("isCopiedDirectory is false if the mark is missing or torn", () =>
   withMarked(async (files, path) => {
     for (const text of ["", "\0\0\0", "12:34 4"]) {
