@@ -2,8 +2,8 @@
 // limited rate, so that damage is repaired while other replicas still have the records.
 // `schedule.ts` says when a segment is due, and `segment_repairs.ts` acts on damage.
 
-import { Fault, idKeyOf, reason, sleep } from "@odradek/base";
-import type { ClosedSegment, SegmentDamage } from "@odradek/log";
+import { Fault, idKeyOf, reason, sleep, type Timer } from "@odradek/base";
+import { type ClosedSegment, CompactionShare, type SegmentDamage } from "@odradek/log";
 import type { Partition } from "../partitions/partition.ts";
 import { Slices } from "../slices.ts";
 import { DamagedSegments, type SegmentRef } from "./damaged_segments.ts";
@@ -34,6 +34,8 @@ export interface ScrubTotals {
 /** The longest time between two searches for due segments, and their least number per interval. */
 const TICK_MS_MAX = 60_000;
 const TICKS_MIN = 4;
+/** How often a verification in progress picks up a changed rate. */
+const RATE_POLL_MS = 1000;
 /** Batches of this size count as plausible in any topic, since its limit may have been higher. */
 const BATCH_BYTES_PLAUSIBLE = 128 * 1024 * 1024;
 
@@ -43,6 +45,7 @@ export class Scrubber {
   readonly #damaged: DamagedSegments;
   /** Partitions whose segments are all due, because other work has met damage in them. */
   readonly #suspects = new WeakSet<Partition>();
+  readonly #rate = new CompactionShare();
   readonly #running: Promise<void>;
   #windowEndMs: number | undefined;
   #scrubbedBytes = 0;
@@ -168,15 +171,35 @@ export class Scrubber {
   async #verify(partition: Partition, segment: ClosedSegment): Promise<SegmentDamage | undefined> {
     const { jobs, clock } = this.#options;
     const { signal } = this.#stopping;
-    const bytesPerSecond = Math.max(1, this.#bytesPerSecond);
     const batchBytesMax = Math.max(BATCH_BYTES_PLAUSIBLE, partition.config.messageBytesMax);
+    const limits = { rate: this.#rate.memory, batchBytesMax };
     const startMs = clock.monotonic();
-    const damage = await segment.verify({ bytesPerSecond, batchBytesMax }, { jobs, signal });
+    const damage = await this.#withCurrentRate(() => segment.verify(limits, { jobs, signal }));
     this.#scrubbedBytes += segment.sizeBytes;
     // A job may run slightly ahead of the rate, which would add up over many small segments.
-    const aheadMs = startMs + (1000 * segment.sizeBytes) / bytesPerSecond - clock.monotonic();
-    if (damage === undefined && aheadMs > 0) await sleep(clock, Math.ceil(aheadMs), signal);
+    while (damage === undefined && this.#bytesPerSecond > 0) {
+      const endMs = startMs + (1000 * segment.sizeBytes) / this.#bytesPerSecond;
+      const aheadMs = endMs - clock.monotonic();
+      if (aheadMs <= 0) break;
+      await sleep(clock, Math.min(Math.ceil(aheadMs), RATE_POLL_MS), signal);
+    }
     return damage;
+  }
+
+  /** Passes rate changes to a running job, which at a low rate could take days for one segment. */
+  async #withCurrentRate<T>(job: () => Promise<T>): Promise<T> {
+    let timer: Timer | undefined;
+    const publish = (): void => {
+      // A rate of 0 becomes 1 byte per second, which pauses the job.
+      this.#rate.bytesPerSecondMax = this.#bytesPerSecond;
+      timer = this.#options.clock.schedule(RATE_POLL_MS, publish);
+    };
+    publish();
+    try {
+      return await job();
+    } finally {
+      timer?.cancel();
+    }
   }
 
   async #repair(ref: SegmentRef, found: FoundDamage): Promise<void> {

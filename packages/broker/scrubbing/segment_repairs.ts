@@ -56,7 +56,9 @@ export async function repairSegment(
     return isRebuilt ? "rebuilt its indexes" : "the segment was removed meanwhile";
   }
   if (!partition.isInSyncElsewhere) {
-    const remedy = "start the other replicas, or restore the file from a backup";
+    const remedy =
+      "start the other replicas if there are any, stop this broker and restore the " +
+      "file from a backup, or delete all records through the damage with odradek delete-records";
     throw new Fault("corrupt", `No other replica is in sync: ${remedy}`);
   }
   const cause = `segment ${segment.baseOffset} is damaged`;

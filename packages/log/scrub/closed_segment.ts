@@ -18,7 +18,8 @@ export interface ScrubContext {
 }
 
 export interface VerifyLimits {
-  readonly bytesPerSecond: number;
+  /** The memory of a `CompactionShare` that holds the read rate. */
+  readonly rate: SharedArrayBuffer;
   /** A batch that states a larger size counts as damaged. */
   readonly batchBytesMax: number;
 }

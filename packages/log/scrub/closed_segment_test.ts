@@ -5,6 +5,7 @@ import { inlineJobs } from "@odradek/base/inline_jobs";
 import { readBatches } from "@odradek/protocol/records/batch";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { CompactionShare } from "../compaction/share.ts";
 import { type SegmentSuffix, segmentFileName } from "../segments/parts.ts";
 import { markerBatch, textBatch } from "../testing/batches.ts";
 import type { FileNode } from "../testing/simulated_file.ts";
@@ -14,7 +15,13 @@ import type { DamagedRange, IndexSuffix, SegmentDamage } from "./verify_job.ts";
 
 const test = suite("closed segment");
 
-const LIMITS = { bytesPerSecond: 1e9, batchBytesMax: 1 << 20 };
+function rateOf(bytesPerSecond: number): SharedArrayBuffer {
+  const share = new CompactionShare();
+  share.bytesPerSecondMax = bytesPerSecond;
+  return share.memory;
+}
+
+const LIMITS = { rate: rateOf(1e9), batchBytesMax: 1 << 20 };
 
 /** A log of several segments with two leader epochs, and transactions that span segments. */
 async function filled(config = SMALL_LOG) {
@@ -223,7 +230,7 @@ test("index entries that recovery omits below the log start offset are no damage
 
 test("a segment that is removed during its verification is not reported", async () => {
   const { house, log, context, segment } = await filled();
-  const verifying = segment().verify({ ...LIMITS, bytesPerSecond: 100 }, context);
+  const verifying = segment().verify({ ...LIMITS, rate: rateOf(100) }, context);
   await house.clock.runUntil(house.clock.monotonic() + 0.5);
   log.removeFirst(log.segments.slice(0, 2));
   assert.is(await house.settle(verifying), undefined);
@@ -232,7 +239,7 @@ test("a segment that is removed during its verification is not reported", async 
 test("verification keeps to its rate", async () => {
   const { house, segment, verify } = await filled();
   const startMs = house.clock.monotonic();
-  await verify({ ...LIMITS, bytesPerSecond: 100 });
+  await verify({ ...LIMITS, rate: rateOf(100) });
   assert.ok(house.clock.monotonic() - startMs >= segment().sizeBytes * 10);
 });
 

@@ -19,7 +19,8 @@ export interface VerifyRequest {
   readonly sizeBytes: number;
   readonly epochs: readonly EpochEntry[];
   readonly batchBytesMax: number;
-  readonly bytesPerSecond: number;
+  /** The memory of a `CompactionShare`, whose rate the caller may change while the job runs. */
+  readonly rate: SharedArrayBuffer;
 }
 
 /** Bytes of a segment between two valid batches, or between one and an end of the file. */
@@ -75,9 +76,7 @@ class Verification {
     this.#request = request;
     this.#files = files;
     this.#epochs = new LeaderEpochs(request.epochs);
-    const limit = new CompactionShare();
-    limit.bytesPerSecondMax = request.bytesPerSecond;
-    const pacer = new Pacer(limit, clock);
+    const pacer = new Pacer(new CompactionShare(request.rate), clock);
     const throttle = (bytes: number): Promise<void> | undefined => pacer.took(bytes);
     this.#reader = new SegmentReader(files, { ...request, path: this.#path("log"), throttle });
   }

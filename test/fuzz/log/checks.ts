@@ -2,7 +2,7 @@
 
 import { inlineJobs } from "@odradek/base/inline_jobs";
 import type { Random } from "@odradek/base";
-import { findByTimestamp, type PartitionLog } from "@odradek/log";
+import { CompactionShare, findByTimestamp, type PartitionLog } from "@odradek/log";
 import { ProducerStates, replay } from "@odradek/log/producers/producers";
 import type { SimulatedLog } from "@odradek/log/testing/simulated_log";
 import { type Batch, readBatches } from "@odradek/protocol/records/batch";
@@ -155,7 +155,7 @@ function equal(what: string, is: unknown, expected: unknown): void {
 
 /** The scrubber must find no damage in a log on a healthy disk. */
 export async function checkScrub(world: SimulatedLog, log: PartitionLog): Promise<void> {
-  const limits = { bytesPerSecond: 1e12, batchBytesMax: 1 << 20 };
+  const limits = { rate: new CompactionShare().memory, batchBytesMax: 1 << 20 };
   const jobs = inlineJobs(world.files, world.clock);
   const context = { jobs, signal: new AbortController().signal };
   for (const { baseOffset } of [...log.segments]) {

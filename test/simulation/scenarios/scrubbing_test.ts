@@ -52,6 +52,11 @@ async function filled({ replicas = [1, 2, 3], configs = {} } = {}) {
     original,
     send,
     repairs,
+    async setRate(bytesPerSecond: number) {
+      const set = { "odradek.scrub.bytes.per.second": String(bytesPerSecond) };
+      const change = { type: "broker", name: "", set } as const;
+      unwrap((await nodes.within(new Admin(cluster).alterConfigs([change])))?.get(change));
+    },
     logged: (pattern: RegExp) => nodes.lines.some((line) => pattern.test(line)),
     flip(id: number, path: string, position = 70) {
       const bytes = contentOf(id, path);
@@ -143,6 +148,15 @@ test("the last copy is reported and keeps serving; its index is rebuilt", async 
   assert.ok(bytesOf(1).equals(before));
   assert.is(repairs().length, 1);
   await send();
+});
+
+test("a raised rate also applies to the segment that is being verified", async () => {
+  const { nodes, pathOf, flip, setRate, logged } = await filled({ replicas: [1] });
+  await setRate(1);
+  await nodes.world.runUntil(nodes.world.clock.monotonic() + 10_000);
+  flip(1, pathOf(1, 1));
+  await setRate(1_000_000);
+  await nodes.until("it is reported", () => logged(/Segment .* is damaged/), 20_000);
 });
 
 test.run();
