@@ -212,7 +212,10 @@ export class Broker {
     const usable = directories.filter((directory) => !isOffline(directory));
     for (const { path, copy } of usable) {
       if (copy?.brokerEpoch !== -1) continue;
-      logger.warn(`Log directory "${path}" is a copy of a node that had not shut down cleanly`);
+      logger.warn(
+        `Log directory "${path}" is a copy of a node that had not shut down cleanly: records ` +
+          "written after the copy are fetched from other replicas, and are lost if there are none",
+      );
     }
     await this.#renewCopyMarks();
     const leftovers = await leftoversIn(files, usable);

@@ -5,6 +5,10 @@ import { type Files, isUuid, type PartitionRef } from "@odradek/base";
 
 const PREFIX = ".odradek_incomplete";
 
+export function markName({ topicId, partition }: PartitionRef): string {
+  return `${PREFIX}.${topicId}.${partition}`;
+}
+
 /** Undefined if the name is not that of a mark. */
 export function parseMarkName(name: string): PartitionRef | undefined {
   if (!name.startsWith(`${PREFIX}.`)) return undefined;
@@ -21,7 +25,7 @@ export interface MarkChange extends PartitionRef {
 /** Resolves when the changes survive a power loss. Fault if a disk fails. */
 export async function changeMarks(files: Files, changes: readonly MarkChange[]): Promise<void> {
   for (const { path, topicId, partition, isMarked } of changes) {
-    const file = `${path}/${PREFIX}.${topicId}.${partition}`;
+    const file = `${path}/${markName({ topicId, partition })}`;
     if (isMarked) await files.writeWhole(file, new Uint8Array(0), { isSynced: false });
     else await files.remove(file);
   }

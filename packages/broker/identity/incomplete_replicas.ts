@@ -24,7 +24,7 @@ import type { Logger } from "@odradek/network";
 import { isOffline, type LogDirectory } from "../partitions/log_directories.ts";
 import type { Partition } from "../partitions/partition.ts";
 import type { NamedReplica } from "./expected_replicas.ts";
-import { changeMarks, type MarkChange } from "./incomplete_marks.ts";
+import { changeMarks, type MarkChange, markName } from "./incomplete_marks.ts";
 import { areOthersLost, verdictOf, type Withholding } from "./withholding.ts";
 
 export interface IncompleteReplicasOptions {
@@ -160,10 +160,13 @@ export class IncompleteReplicas {
   }
 }
 
-function withheldText({ topic, partition, cause }: Incomplete): string {
+function withheldText(replica: Incomplete): string {
+  const { topic, partition, cause } = replica;
   return (
     `Replica ${topic}-${partition} is withheld from leader elections: ${cause}. If the partition ` +
-    "stays without a leader, start its other replicas, then elect one with " +
-    "`odradek leader-election --election-type unclean`"
+    "stays without a leader, stop this broker, bring back the original directory and delete " +
+    `${markName(replica)} from the log directories. Or accept a loss of records: start the other ` +
+    "replicas, then run `odradek leader-election --election-type unclean " +
+    `--topic ${topic} --partition ${partition}\``
   );
 }

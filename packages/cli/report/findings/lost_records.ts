@@ -28,8 +28,8 @@ export const withheldReplicas: Rule = (facts) =>
     severity: "warning",
     fault: `${replicas} may lack records and cannot be elected`,
     remedy:
-      "start the other replicas; for a partition that stays without a leader, run " +
-      "`odradek leader-election --election-type unclean` (docs/recovery.md)",
+      "start the other replicas; for a partition that stays without a leader, bring back the " +
+      "original directory, or run an unclean leader election and lose records (docs/recovery.md)",
   }));
 
 /**
