@@ -27,6 +27,7 @@ export interface FoundDamage {
 }
 
 const RANGES_NAMED_MAX = 3;
+const ASSIGNMENT_CHECK_MS = 250;
 
 export function describeDamage(damage: SegmentDamage): string {
   if (damage.kind === "unreadable") return damage.cause;
@@ -66,12 +67,30 @@ export async function repairSegment(
     const needs = "an active controller, and min.insync.replicas other replicas in sync";
     throw new Fault("in use", `The replica cannot leave the ISR, which needs ${needs}`);
   }
+  const assigned = whileAssigned(partition, options);
   try {
     const ranges = damage.kind === "records" ? damage.ranges : undefined;
-    return await repairOffline({ partition, segment, ranges }, options, signal);
+    const either = AbortSignal.any([signal, assigned.signal]);
+    return await repairOffline({ partition, segment, ranges }, options, either);
   } finally {
+    assigned.cancel();
     partitions.offline.reopen(partition);
   }
+}
+
+/** The signal aborts when the replica is deleted, since the metadata apply waits for a repair. */
+function whileAssigned(
+  { topicId, partition }: Partition,
+  { image, clock, nodeId }: SegmentRepairOptions,
+): { readonly signal: AbortSignal; readonly cancel: () => void } {
+  const controller = new AbortController();
+  const check = (): void => {
+    const replicas = image().topics.get(topicId)?.partitions[partition]?.replicas ?? [];
+    if (replicas.includes(nodeId)) timer = clock.schedule(ASSIGNMENT_CHECK_MS, check);
+    else controller.abort(new Fault("in use", "The replica was deleted"));
+  };
+  let timer = clock.schedule(ASSIGNMENT_CHECK_MS, check);
+  return { signal: controller.signal, cancel: () => timer.cancel() };
 }
 
 async function repairOffline(

@@ -127,6 +127,22 @@ test("nothing is truncated while the leader's copy is damaged too", async () => 
   assert.equal([bytesOf(1), bytesOf(2)], before);
 });
 
+test("a repair that waits for the leader does not delay the deletion of its topic", async () => {
+  const { nodes, replica, pathOf, flip } = await filled();
+  const { log } = replica(1);
+  const read = log.read.bind(log);
+  let isWaiting = false;
+  log.read = (request) => {
+    if (request.offset >= 30) return read(request);
+    isWaiting = true;
+    return new Promise(() => undefined);
+  };
+  flip(2, pathOf(2, 1));
+  await nodes.until("the repair waits", () => isWaiting);
+  await nodes.within(new Admin(nodes.connect("admin")).deleteTopics([TOPIC]));
+  await nodes.until("it is deleted", () => nodes.replica(2, TOPIC) === undefined, 2000);
+});
+
 test("an unexpected error of a verification does not end the broker", async () => {
   const { nodes, replica, send, logged } = await filled({ replicas: [1] });
   const segment = replica(1).log.closedSegment(0) as ClosedSegment;
