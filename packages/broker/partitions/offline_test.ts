@@ -44,7 +44,7 @@ class FailingDisk {
   }
 
   #file(file: DataFile): DataFile {
-    const methods = new Set(["write", "view", "sync", "verify", "read", "warm"]);
+    const methods = new Set(["write", "view", "sync", "readSync", "read", "warm"]);
     return new Proxy(file, {
       get: (target, name) => {
         const own: unknown = Reflect.get(target, name, target);
