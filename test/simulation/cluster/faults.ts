@@ -43,6 +43,7 @@ export class ClusterFaults {
   /** Whose power was lost last, and its broker's epoch then. */
   #loser: { readonly id: NodeId; readonly epoch: number } | undefined;
   #isSevered = false;
+  #isMetadataWithheld = false;
   #mendedAtMs = Number.NEGATIVE_INFINITY;
   /** Ends the impairment of the machines that a network partition affects. */
   #reconnect: (() => void)[] = [];
@@ -110,7 +111,18 @@ export class ClusterFaults {
 
   /** Nobody is cut off from anybody, or has been a moment ago. */
   get isWhole(): boolean {
-    return !this.#isSevered && this.#now > this.#mendedAtMs + KNOWN_AGAIN_MS;
+    return !this.#isSevered && !this.#isMetadataWithheld &&
+      this.#now > this.#mendedAtMs + KNOWN_AGAIN_MS;
+  }
+
+  /** A stalled node may receive no metadata, so it counts as cut off until the returned call. */
+  stalled(release: () => void): () => void {
+    this.#isMetadataWithheld = true;
+    return () => {
+      release();
+      this.#isMetadataWithheld = false;
+      this.#mendedAtMs = this.#now;
+    };
   }
 
   get #now(): number {

@@ -112,7 +112,8 @@ export async function electPreferred(surroundings: ClientSurroundings): Promise<
 
 /**
  * Only answers of a whole network count: a coordinator that is none any more, and cut off from
- * those who could tell it, says what it knew then. So does Kafka's.
+ * those who could tell it, says what it knew then. So does Kafka's. A node whose disk or thread
+ * is stalled is cut off in the same way.
  */
 export async function auditGroup(surroundings: ClientSurroundings): Promise<void> {
   const { world, history, isWhole } = surroundings;

@@ -14,11 +14,11 @@ export const failDisk: Outage = ({ victim, layout, random, report }) => {
   return victim.disk.faults.fail(volume, accesses);
 };
 
-export const hangDisk: Outage = ({ victim, layout, random, report }) => {
+export const hangDisk: Outage = ({ victim, layout, faults, random, report }) => {
   const volume = oneOf(random, volumesOf(layout));
   const accesses = oneOf<readonly Access[]>(random, [["sync"], EVERYTHING]);
   report("hung disks", `${volume} hangs for ${accesses.join(", ")}`);
-  return victim.disk.faults.hang(volume, accesses);
+  return faults.stalled(victim.disk.faults.hang(volume, accesses));
 };
 
 /** The volume is full at once, or after a few more writes. */

@@ -25,10 +25,10 @@ const disconnect: Outage = ({ victim, faults, report }) => {
   return () => faults.mend();
 };
 
-const stallThread: Outage = ({ victim, random, report }) => {
+const stallThread: Outage = ({ victim, faults, random, report }) => {
   const thread = oneOf(random, victim.program?.threads ?? []);
   report("stalled threads", `thread ${thread.name} stalls`);
-  return thread.stall();
+  return faults.stalled(thread.stall());
 };
 
 const ISOLATED: readonly (readonly [number, Outage])[] = [
