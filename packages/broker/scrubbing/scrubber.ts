@@ -146,6 +146,7 @@ export class Scrubber {
   async #scrub(ref: SegmentRef): Promise<void> {
     const { partitions, warn } = this.#options;
     const partition = partitions.get(ref.topicId, ref.partition);
+    if (partition?.isGone === false) await syncClosedSegments(partition);
     // An offline replica keeps its entry until it is open again.
     if (partition?.isGone === true) return;
     const segment = partition?.log.closedSegment(ref.baseOffset);
@@ -220,4 +221,14 @@ export class Scrubber {
     this.#repairs++;
     info(`Repaired segment ${name}: ${outcome}`);
   }
+}
+
+/**
+ * Only synced segments can be verified. After a kill, those above the checkpointed recovery point
+ * would otherwise stay unsynced until the next roll, which an idle partition never has.
+ */
+async function syncClosedSegments({ log }: Partition): Promise<void> {
+  if (log.recoveryPoint >= (log.segments.at(-1)?.baseOffset ?? 0)) return;
+  // The log keeps the failure of a sync, and the broker's upkeep acts on it.
+  await log.flush().catch(() => undefined);
 }
