@@ -209,6 +209,10 @@ class ClusterSimulation {
     const running = [this.#faults.run(), this.#outages.run(), ...clients]
       .map((one) => watchedClient(this.#world, one));
     await this.#world.runUntil(this.#extent.faultsMs);
+    // Long outages suspend the other faults, so a seed may need more time to reach its minimum.
+    if (this.#tooLittle() !== undefined) {
+      await this.#world.runUntil(this.#world.clock.monotonic() + this.#extent.faultsMs / 2);
+    }
     this.#faulting.abort();
     this.#faults.heal();
     this.#stopping.abort();
