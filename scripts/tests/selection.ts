@@ -5,7 +5,11 @@
 export const SLOW_SUITES: readonly RegExp[] = [
   /^test\/packaging\//,
   /^test\/clients\/(clients|transactions)_test/,
-  /^test\/integration\/(start|readme)_test/,
+  /^test\/integration\/(start|readme|doctor|report_command|dead_letters)_test/,
+  /^test\/integration\/(copying|groups|kill|eligible_leaders|coordinator_failover|voters)_test/,
+  /^test\/integration\/(identity|offline_directory|failed_directory)_test/,
+  /^test\/integration\/(disks|handlers)\//,
+  /^test\/simulation\/cluster\/age\//,
 ];
 
 export interface Selection {

@@ -56,8 +56,11 @@ test("sumOf adds what several threads have counted", () => {
 test("startPulse tells that the thread is alive", () => {
   const counters = new ThreadCounters();
   assert.is(counters.beatAtMs, 0);
-  startPulse(systemClock, counters).cancel();
-  assert.ok(Math.abs(counters.beatAtMs - Date.now()) < 60_000);
+  const pulse = startPulse(systemClock, counters);
+  const { beatAtMs } = counters;
+  pulse.cancel();
+  assert.ok(Math.abs(beatAtMs - Date.now()) < 60_000);
+  assert.is(counters.beatAtMs, 0, "a thread that has shut down is not stalled");
 });
 
 test.run();
