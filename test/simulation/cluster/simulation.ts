@@ -46,8 +46,8 @@ export interface ClusterExtent {
 }
 
 const EXTENT: ClusterExtent = {
-  faultsMs: 420_000,
-  least: { faults: 28, acknowledged: 1400, leaderChanges: 5 },
+  faultsMs: 600_000,
+  least: { faults: 40, acknowledged: 2000, leaderChanges: 5 },
 };
 const PRODUCERS = 3;
 const CONSUMERS = 1;
