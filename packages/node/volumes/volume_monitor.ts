@@ -2,7 +2,7 @@
 // keeps the directory's ballast file. Each directory has its own monitor, so that a hung volume
 // delays no other. `reserve.ts` has the rules.
 
-import { type Clock, Fault, type Files, type Timer } from "@odradek/base";
+import { type Clock, type DiskSpace, Fault, type Files, type Timer } from "@odradek/base";
 import {
   isOffline,
   type LogDirectory,
@@ -104,7 +104,7 @@ export class VolumeMonitor {
     const budgetBytes = state === "available" ? spareBytes : 0;
     const isExhausted = state === "exhausted";
     if (directory) publishSpace(directory, { budgetBytes, reserveBytes, isExhausted });
-    if (state !== this.#state) this.#log(state, usableBytes, reserveBytes);
+    if (state !== this.#state) this.#log(state, { totalBytes, usableBytes }, reserveBytes);
     this.#state = state;
     this.#hadBallast = ballast > 0 && !isExhausted;
     if (!this.#isStopped) await this.#keepBallast(ballast, usableBytes, reserveBytes);
@@ -122,14 +122,18 @@ export class VolumeMonitor {
     }
   }
 
-  #log(state: VolumeState, usableBytes: number, reserveBytes: number): void {
+  #log(state: VolumeState, { totalBytes, usableBytes }: DiskSpace, reserveBytes: number): void {
     const { path, directory, logger } = this.#options;
     const free = `The volume of "${path}" has ${usableBytes} bytes free`;
     if (state === "available") return logger.info(`${free}, and is no longer full`);
     const reserve = `its reserve of ${reserveBytes} bytes (odradek.disk.reserve.bytes)`;
     const rejected = state === "full" ? "produced records" : "produced records and offset commits";
     const effect = directory ? `${rejected} are rejected` : "the node exits if it fills up";
-    const remedy = `free space until ${Math.ceil(resumeBytes(reserveBytes))} bytes are available`;
+    const neededBytes = Math.ceil(resumeBytes(reserveBytes));
+    const remedy =
+      neededBytes > totalBytes
+        ? `lower the reserve and restart, since the volume has only ${totalBytes} bytes in all`
+        : `free space until ${neededBytes} bytes are available`;
     logger.error(`${free}, which is within ${reserve}: ${effect}; ${remedy}`);
   }
 }

@@ -72,6 +72,11 @@ test("a volume is full below its reserve, until a quarter more is free", async (
   assert.match(lines[0] ?? "", "produced records are rejected");
 });
 
+test("a reserve that is larger than its volume is named as the thing to change", async () => {
+  const { lines } = await monitored(MIB, 2 * MIB);
+  assert.match(lines.join(), "lower the reserve and restart, since the volume has only 1048576");
+});
+
 test("the ballast goes when the reserve is exhausted, and returns with free space", async () => {
   const { directory, leaveFree, hasBallast, pass } = await monitored(MIB);
   await leaveFree(0);
