@@ -51,6 +51,12 @@ export class DamagedSegments {
     return this.#entries.get(keyOf(ref));
   }
 
+  hasUnrepaired({ topicId, partition }: PartitionRef): boolean {
+    return this.#entries
+      .values()
+      .some((one) => one.topicId === topicId && one.partition === partition && !one.isRepaired);
+  }
+
   add(ref: SegmentRef): DamagedSegment {
     const entry = { ...ref, attempts: 0, isRepaired: false, dueMs: 0 };
     this.#entries.set(keyOf(ref), entry);

@@ -68,9 +68,10 @@ export class Scrubber {
     };
   }
 
-  /** Has all closed segments of a partition verified in the next round. */
+  /** Has all closed segments of a partition verified in the next round, unless damage is known. */
   suspect(partition: Partition): void {
-    this.#suspects.add(partition);
+    // Each failed repair reopens the log, and compaction then reports the same damage again.
+    if (!this.#damaged.hasUnrepaired(partition)) this.#suspects.add(partition);
   }
 
   async stop(): Promise<void> {
