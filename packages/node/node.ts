@@ -2,8 +2,8 @@
 // them. Only this file and threads.ts know how many threads there are.
 
 import { resolve } from "node:path";
-import { addressText, Fault, systemClock } from "@odradek/base";
-import { allOffline, type Broker, BrokerEpoch } from "@odradek/broker";
+import { addressText, type Fault, systemClock } from "@odradek/base";
+import { BrokerEpoch } from "@odradek/broker";
 import { CompactionShare } from "@odradek/log/compaction/share";
 import { trimMemory } from "@odradek/log/native/trim";
 import {
@@ -45,6 +45,7 @@ import { startThreads, threadNames, type ThreadsOptions } from "./threads.ts";
 import { type Told, toldOf } from "./told.ts";
 import { exitDespiteBlockedThreads, systemHost } from "./watchdog/system_host.ts";
 import { THREAD_STALL_MS } from "./watchdog/watchdog.ts";
+import { watchDisks } from "./volumes/failed_disks.ts";
 
 export interface NodeOptions {
   readonly hosts: Hosts;
@@ -189,7 +190,7 @@ async function startParts(
   // More threads may have started than there is work for: the first reactor always does.
   await hosts.dismiss();
   if (broker !== undefined) {
-    watchDisks(broker, node, { prepared, ...starting });
+    watchDisks(broker, { node, prepared, halted: starting.halted });
     metrics.tellOf(toldParts({ node, broker, threads, prepared, files, logger }));
   }
   await start();
@@ -207,29 +208,9 @@ async function startParts(
   };
 }
 
-/** Watches the shared memory in which other threads report failed log directories. */
-function watchDisks(
-  broker: Broker,
-  node: NodeConfig,
-  { prepared: { opened }, halted }: Pick<NodeOptions, "halted"> & { readonly prepared: Prepared },
-): void {
-  const diskFailed = (): void => broker.diskFailed();
-  for (const log of opened.logs) void allOffline([log]).then(diskFailed);
-  void allOffline(opened.logs).then(() => {
-    diskFailed();
-    halted(allFailed(node));
-  });
-}
-
 /** Whether a disk has failed. Errors from other threads are no Faults any more, but have a kind. */
 function isOfDisk(cause: unknown): boolean {
   return cause instanceof Error && "kind" in cause && cause.kind === "disk";
-}
-
-/** The error if no log directory is left: the node ends, so that others lead its partitions. */
-function allFailed({ logDirs }: NodeConfig): Fault {
-  const all = logDirs.map((path) => `"${path}"`).join(", ");
-  return new Fault("disk", `All log directories have failed: ${all}; look at their disks`);
 }
 
 /** Logs lines of text to a terminal, and JSON elsewhere, unless the format is configured. */

@@ -1,7 +1,7 @@
 // One simulated node: what users run, composed on one thread. What are ports between threads in a
 // real node are sockets in memory and handed-over calls here.
 
-import type { Socket } from "@odradek/base";
+import { type Socket, sleep } from "@odradek/base";
 import { BrokerEpoch, isOffline, MetadataProgress } from "@odradek/broker";
 import type { Partition } from "@odradek/broker/partitions/partition";
 import type { GatheringTerms } from "@odradek/broker/partitions/writing/write_turn";
@@ -18,6 +18,7 @@ import { localRings } from "@odradek/node/one_thread/local_rings";
 import type { WatchdogHost } from "@odradek/node/parts";
 import type { NodePorts } from "@odradek/node/ports";
 import { prepare } from "@odradek/node/prepare";
+import { type UntilOffline, watchDisks } from "@odradek/node/volumes/failed_disks";
 import { THREAD_STALL_MS } from "@odradek/node/watchdog/watchdog";
 import { VoterSet } from "@odradek/raft";
 import { oneOf } from "../workload/chances.ts";
@@ -55,6 +56,8 @@ export interface SimulatedNode extends Program {
 
 /** Nobody reads them, and to make them for each process takes a hundredth of a simulation. */
 const COUNTERS = new ThreadCounters();
+/** A real node learns at once that another thread has taken a directory offline. */
+const OFFLINE_POLL_MS = 500;
 /** Between threads of a node. */
 const CROSSING_MS_MAX = 0.1;
 /** With several reactors some calls between threads are slow, as if one thread were busy. */
@@ -81,7 +84,7 @@ export async function startNode(process: Process, options: NodeOptions): Promise
   const parts = { node, prepared, logger, ...shared };
   const quorum = new SimulatedThread("quorum", process);
   const simulated = [quorum];
-  const { threads, start, stop } = composeNode({
+  const { threads, broker, start, stop } = composeNode({
     ...parts,
     ports,
     standstill: () => standstillOf(simulated),
@@ -111,6 +114,7 @@ export async function startNode(process: Process, options: NodeOptions): Promise
         },
       }),
   });
+  if (broker !== undefined) watchDisks(broker, { ...parts, halted: fatal }, pollOffline(process));
   await start();
   return {
     controller: threads.replica.controller,
@@ -120,6 +124,12 @@ export async function startNode(process: Process, options: NodeOptions): Promise
     hasOfflineDirectory: () => prepared.opened.logs.some(isOffline),
     threads: simulated,
     stop,
+  };
+}
+
+function pollOffline({ clock }: Process): UntilOffline {
+  return async (directories) => {
+    while (!directories.every(isOffline)) await sleep(clock, OFFLINE_POLL_MS);
   };
 }
 
