@@ -3,7 +3,7 @@
 // replicas, holds up only those of its own kind.
 
 import { type Address, type Clock, Fault, type NodeId, type Socket } from "@odradek/base";
-import type { BrokerImage } from "@odradek/metadata";
+import type { BrokerImage, ClusterImage } from "@odradek/metadata";
 import { cannotReach, dial, type NodeRoute, Peer } from "@odradek/network";
 import type { AnyApi, RequestDraft, Response } from "@odradek/protocol/schema/mod";
 
@@ -45,7 +45,10 @@ export interface ConnectedBrokersOptions extends NodeRoute {
 
 /** A connection, or an attempt to make one. */
 interface Link {
+  readonly nodeId: NodeId;
   readonly connecting: Promise<Peer>;
+  /** Ends the attempt to connect. */
+  readonly dialing: AbortController;
   /** Undefined: nobody has answered yet. */
   peer?: Peer;
 }
@@ -69,17 +72,30 @@ export class ConnectedBrokers implements BrokerLinks {
     return await peer.ask(api, request, { timeoutMs: timeoutMs + ANSWER_MS });
   }
 
+  /**
+   * Ends the requests to brokers that are fenced or unregistered. A paused or hung broker keeps its
+   * connections open, so they would otherwise wait for their timeout while others already lead.
+   */
+  follow({ brokers }: Pick<ClusterImage, "brokers">): void {
+    for (const link of this.#links.values()) {
+      const { nodeId } = link;
+      if (nodeId === this.#options.nodeId || brokers.get(nodeId)?.isFenced === false) continue;
+      end(link, new Fault("network", `Broker ${nodeId} is fenced`));
+    }
+  }
+
   close(): void {
-    const cause = new Fault("network", "This broker has hung up");
+    const cause = new Fault("network", "This broker has closed its connections");
     this.#closing.abort(cause);
-    for (const { peer } of this.#links.values()) peer?.destroy(cause);
+    for (const link of this.#links.values()) end(link, cause);
   }
 
   #connected(nodeId: NodeId, { key }: AnyApi): Promise<Peer> {
     const name = `${nodeId} ${key}`;
     const known = this.#links.get(name);
     if (known !== undefined && known.peer?.isOpen !== false) return known.connecting;
-    const link: Link = { connecting: this.#connect(nodeId) };
+    const dialing = new AbortController();
+    const link: Link = { nodeId, dialing, connecting: this.#connect(nodeId, dialing.signal) };
     this.#links.set(name, link);
     link.connecting.then(
       (peer) => (link.peer = peer),
@@ -88,18 +104,16 @@ export class ConnectedBrokers implements BrokerLinks {
     return link.connecting;
   }
 
-  async #connect(to: NodeId): Promise<Peer> {
+  async #connect(to: NodeId, signal: AbortSignal): Promise<Peer> {
     const { clock, nodeId, transport, sasl, connectSelf } = this.#options;
     const clientId = `broker-${nodeId}`;
-    const { signal } = this.#closing;
-    if (to === nodeId) {
-      signal.throwIfAborted();
-      return new Peer(connectSelf(), { clock, clientId });
-    }
+    this.#closing.signal.throwIfAborted();
+    if (to === nodeId) return new Peer(connectSelf(), { clock, clientId });
     const address = this.#addressOf(to);
-    if (address === undefined) throw new Fault("network", `Nobody knows where ${to} listens`);
+    if (address === undefined) {
+      throw new Fault("network", `Broker ${to} has no registered inter-broker endpoint`);
+    }
     try {
-      signal.throwIfAborted();
       return await dial(address, { transport, sasl, clock, clientId, signal });
     } catch (error) {
       throw cannotReach(address, error);
@@ -110,4 +124,9 @@ export class ConnectedBrokers implements BrokerLinks {
     const { broker, listener } = this.#options;
     return broker(id)?.endpoints.find(({ name }) => name === listener);
   }
+}
+
+function end({ dialing, peer }: Link, cause: Fault): void {
+  dialing.abort(cause);
+  if (peer?.isOpen === true) peer.destroy(cause);
 }

@@ -8,6 +8,7 @@ import { socketPair } from "@odradek/network/testing/memory_sockets";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { ConnectedBrokers } from "./broker_links.ts";
+import { clusterImage } from "./testing/images.ts";
 
 const test = suite("broker links");
 
@@ -144,6 +145,21 @@ test("ConnectedBrokers.close ends what waits, and connects no more", async () =>
   assert.is(await waiting, "network");
   assert.is(await faultOf(ask(2, "late")), "network");
   assert.equal(connected, [9002]);
+});
+
+test("requests to a broker end when it is fenced, and those to others go on", async () => {
+  const { clock, links, ask } = bench(new Map([2, 3].map((id) => [id, 9000 + id])));
+  const outcomes = new Map<number, unknown>();
+  for (const id of [2, 3]) {
+    await ask(id, "connects");
+    const request = { version: 2, body: { text: "held", hold: 1 }, timeoutMs: 30_000 };
+    void faultOf(links.ask(nodeId(id), Echo, request)).then((one) => outcomes.set(id, one));
+  }
+  await clock.runUntil(clock.monotonic() + 100);
+  links.follow(clusterImage({ brokers: [{ id: 2, isFenced: true }, { id: 3 }] }));
+  await clock.runUntil(clock.monotonic() + 100);
+  assert.equal([...outcomes], [[2, "network"]]);
+  links.close();
 });
 
 test.run();

@@ -11,7 +11,7 @@ import {
   setupLimits,
 } from "@odradek/metadata/configs/mod";
 import { limitedTransport, type NodeRoute, nodeRoute } from "@odradek/network";
-import { type BrokerLinks, ConnectedBrokers } from "../broker_links.ts";
+import { ConnectedBrokers } from "../broker_links.ts";
 import { checkpointLines } from "../checkpoint_lines.ts";
 import { ControllerLink } from "../controller_link.ts";
 import { COORDINATOR_KINDS, GROUPS, TRANSACTIONS } from "../coordinators/kinds.ts";
@@ -39,7 +39,7 @@ export class Reactor {
   readonly #config: LiveConfig;
   readonly #feed: MetadataFeed;
   readonly #controller: ControllerLink;
-  readonly #links: BrokerLinks;
+  readonly #links: ConnectedBrokers;
   readonly #coordinators: OwnCoordinators;
   readonly #growth: InternalTopicGrowth;
   readonly #data: DataPlane;
@@ -141,7 +141,7 @@ export class Reactor {
     return nodeRoute(routeToBrokers(node), { ...ports, logger, config });
   }
 
-  #linkBrokers(route: NodeRoute): BrokerLinks {
+  #linkBrokers(route: NodeRoute): ConnectedBrokers {
     const { broker: { node }, ports: { clock, random } } = this.#options;
     const limits = setupLimits(node.config);
     return new ConnectedBrokers({
@@ -163,6 +163,7 @@ export class Reactor {
         // of those that have their names today must not make way for them.
         if (image.brokers.get(node.nodeId)?.incarnationId !== incarnationId) return;
         this.#config.follow(image);
+        this.#links.follow(image);
         this.#serving.follow(image);
         this.#coordinators.see(image);
         await this.#data.apply(image);
