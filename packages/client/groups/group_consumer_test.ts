@@ -213,6 +213,17 @@ test("GroupConsumer does not go on with a leader that is none any more", async (
   assert.equal(second.values, ["e"]);
 });
 
+test("GroupConsumer.commit adds the leader epoch to an offset before its position", async () => {
+  const b = bench(1);
+  const partition = b.fake.topics.get("t")?.partitions[0] as { leaderEpoch: number };
+  partition.leaderEpoch = 3;
+  await b.write("abcd");
+  const { consumer } = b.read({ autoCommitMs: false });
+  await b.pass(3000);
+  await b.fake.clock.runFor(consumer.commit([{ topic: "t", partition: 0, offset: 3 }]));
+  assert.equal([...b.fake.group("g").leaderEpochs], [["t 0", 3]]);
+});
+
 test("GroupConsumer.commit is refused when the partitions are not the member's", async () => {
   const b = bench(1);
   await b.write("abc");

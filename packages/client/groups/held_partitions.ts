@@ -166,10 +166,14 @@ export class HeldPartitions {
     });
   }
 
-  /** Adds the leader epoch, if the offset follows the last record that was read. */
+  /**
+   * Adds the leader epoch of the last record that was read, unless the offset lies beyond it.
+   * Without an epoch the next owner would believe a deposed leader, and reset its position.
+   */
   withEpoch(offset: GroupOffset): GroupOffset {
     const held = this.get(offset);
-    if (offset.leaderEpoch !== undefined || held?.offset !== offset.offset) return offset;
+    if (offset.leaderEpoch !== undefined || held?.offset === undefined) return offset;
+    if (offset.offset > held.offset) return offset;
     return { ...offset, leaderEpoch: held.leaderEpoch };
   }
 
