@@ -155,7 +155,8 @@ export class Watchdog {
     const fatal = this.stalls.current.find(({ isFatal }) => isFatal);
     if (!this.#isShuttingDown || fatal === undefined) return;
     this.#timer?.cancel();
-    halted(new Fault("process", `Cannot shut down cleanly: ${fatal.description}`));
+    const kind = fatal.kind === "disk" ? "disk" : "process";
+    halted(new Fault(kind, `Cannot shut down cleanly: ${fatal.description}`));
   }
 
   /** Everything else may be waiting for that thread, so it is measured anew afterwards. */
