@@ -27,7 +27,7 @@ export interface RunWrite {
 /** An acknowledged run that readers are entitled to see. */
 export interface VisibleRun {
   readonly partition: number;
-  /** Of its last record. */
+  /** The offset of the run's last record. */
   readonly offset: number;
   readonly records: number;
   readonly bytes: number;

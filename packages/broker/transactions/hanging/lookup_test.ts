@@ -14,7 +14,7 @@ import { lookUpProducers } from "./lookup.ts";
 const test = suite("transactions/hanging/lookup");
 
 interface Coordinator {
-  /** Of the second partition of `__transaction_state`. Broker 2 leads the first. */
+  /** The leader of the second partition of `__transaction_state`. Broker 2 leads the first. */
   readonly leader?: number;
   /** What DescribeTransactions returns for that partition. */
   readonly described?: ErrorName;

@@ -56,7 +56,7 @@ interface Contact extends Leadership {
   readonly atMs: number;
 }
 
-/** Of the fetch timeout: how long a request or response counts as a sign of its sender. */
+/** How long a request or response shows that its sender is alive, in fetch timeouts. */
 const SIGN_FACTOR = 1.5;
 
 export class HistoryGuard {

@@ -50,7 +50,7 @@ function dynamic(controllers: readonly number[], brokers: readonly number[]): Co
   };
 }
 
-test("a stale copy elects nobody until the voter with the longest log is back", async () => {
+test("a stale copy elects no leader until the voter with the longest log is back", async () => {
   const { cluster, ahead, copied, lagging } = await withStaleCopy();
   cluster.powerOn(copied, lagging);
   await cluster.pass(10_000);
