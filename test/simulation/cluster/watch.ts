@@ -258,7 +258,7 @@ export class ClusterWatch implements Witness {
     return seen;
   }
 
-  #lookAtReplica({ machine, logs }: Watched, name: string, partition: Partition): void {
+  #lookAtReplica({ machine, logs, damaged }: Watched, name: string, partition: Partition): void {
     const node = machine.name;
     const { isLeader, leaderEpoch, highWatermark } = partition;
     if (isLeader) {
@@ -271,7 +271,9 @@ export class ClusterWatch implements Witness {
     if (highWatermark <= before || !isUsed(name)) return;
     const offset = highWatermark - 1;
     this.#checkHeld({ name, offset, what: `${node} has committed everything up to this` });
-    if (!this.#isSynced || !isLeader || logs.roughly(name).durableEndOffset > offset) return;
+    // A damaged replica can be read only up to its flipped bit, however much of it is synced.
+    if (!this.#isSynced || !isLeader || damaged.has(name)) return;
+    if (logs.roughly(name).durableEndOffset > offset) return;
     this.#highWatermark.checkSynced({ name, node }, highWatermark, logs.reread(name));
   }
 
