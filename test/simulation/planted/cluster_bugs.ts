@@ -207,7 +207,8 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
     file: "packages/log/directories/incarnation_mark.ts",
     text: "isStillMounted(mounted, await files.mountOf(path)) ? Number(brokerEpoch) : -1;\n",
     instead: "isStillMounted(mounted, await files.mountOf(path)) ? -1 : -1;\n",
-    caughtBy: ["history", "high_watermark", "in_sync", "replicas", "compaction"],
+    // Where the last leader is a restored copy, it is withheld, and the partition has no leader.
+    caughtBy: ["history", "high_watermark", "in_sync", "replicas", "compaction", "liveness"],
   },
   {
     // A snapshot stands for a log that has no record left, also for its epoch.
