@@ -1,6 +1,6 @@
 // A network in memory: the simulated driver of the port `Transport`. Bytes take time, arrive in
 // pieces and in order; connections can be cut, and whole ways can be severed: then nothing breaks,
-// and nothing arrives until they are mended. Clients can stop reading their responses.
+// and nothing arrives until they are restored. Clients can stop reading their responses.
 
 import {
   type Address,
