@@ -2,7 +2,7 @@
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { decodeText } from "./decode.mjs";
+import { decodeText, detectEncoding } from "./decode.mjs";
 
 const test = suite("texts/decode");
 
@@ -38,11 +38,34 @@ test("decodeText takes an empty file, and one of a single character", () => {
 
 test("decodeText refuses what is no Unicode, unless it is told what that is", () => {
   const latin = Buffer.from("broker.rack=Düsseldorf", "latin1");
-  assert.throws(() => decodeText(latin), /^it is no UTF-8 text; save it as UTF-8$/);
+  assert.throws(() => decodeText(latin), /^line 1 is not valid UTF-8; save the file as UTF-8$/);
   assert.is(decodeText(latin, { otherwise: "windows-1252" }), "broker.rack=Düsseldorf");
   const odd = Buffer.from("\uFEFFabc", "utf16le").subarray(0, 7);
   const otherwise = { otherwise: "windows-1252" } as const;
-  assert.throws(() => decodeText(odd, otherwise), /^it is no UTF-16LE text; save it as UTF-8$/);
+  assert.throws(() => decodeText(odd, otherwise), /^it is not valid UTF-16LE; save the file as/);
+});
+
+test("decodeText names the first invalid line", () => {
+  const bytes = Buffer.concat([Buffer.from("ü\uFFFD\n\n"), Buffer.from("ü\nü\n", "latin1")]);
+  assert.throws(() => decodeText(bytes), /^line 3 is not valid UTF-8/);
+});
+
+test("decodeText does not fall back to Windows-1252 after a byte-order mark", () => {
+  const bytes = Buffer.concat([Buffer.from("\uFEFFa=1\n"), Buffer.from("b=ü", "latin1")]);
+  assert.throws(() => decodeText(bytes, { otherwise: "windows-1252" }), /^line 2 is not valid/);
+});
+
+test("decodeText rejects UTF-32", () => {
+  for (const hex of ["fffe000061000000", "0000feff00000061"]) {
+    assert.throws(() => decodeText(Buffer.from(hex, "hex")), /^UTF-32 is not supported/);
+  }
+});
+
+test("detectEncoding does not take binary data with one zero byte for UTF-16", () => {
+  const detect = (hex: string) => detectEncoding(Buffer.from(hex, "hex"), { mayBeBinary: true });
+  assert.is(detect("00414243").encoding, "utf-8");
+  assert.is(detect("00000001").encoding, "utf-8");
+  assert.is(detect("00410042").encoding, "utf-16be");
 });
 
 test.run();

@@ -1,16 +1,17 @@
 // How a command reaches a cluster: as the client properties say, or without TLS and login.
 
-import { readFile } from "node:fs/promises";
 import { type Files, systemClock } from "@odradek/base";
+import { CONFIG_FILE_BYTES_MAX } from "@odradek/base/texts/size_limits.mjs";
 import type { ClusterOptions } from "@odradek/client";
+import { readFileUpTo } from "@odradek/log/disk/size_limit";
 import { readClientSecurity } from "@odradek/metadata/configs/security/client_properties";
 import { tcpTransport } from "@odradek/network/transport";
 import { readPropertiesText } from "./text_file.ts";
 
 const FILES: Pick<Files, "readWhole"> = {
-  readWhole: async (path) => {
+  readWhole: async (path, bytesMax = CONFIG_FILE_BYTES_MAX) => {
     try {
-      return new Uint8Array(await readFile(path));
+      return await readFileUpTo(path, bytesMax);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
       throw error;

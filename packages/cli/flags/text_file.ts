@@ -1,20 +1,22 @@
-// Text files that somebody wrote and a flag names: the one way in which commands read them, however
-// an editor, a shell or a spreadsheet has saved them. `-` is standard input.
+// Reads the files that flags name, up to a size limit, and decodes them however an editor, a shell
+// or a spreadsheet has saved them. `-` is standard input.
 
-import { readFile } from "node:fs/promises";
-import { buffer } from "node:stream/consumers";
+import { fstatSync } from "node:fs";
 import { Fault, reason } from "@odradek/base";
 import { decodeText } from "@odradek/base/texts/decode.mjs";
+import { CONFIG_FILE_BYTES_MAX, PARTITION_FILE_BYTES_MAX } from "@odradek/base/texts/size_limits.mjs";
+import { checkSize, readFileUpTo, readStreamUpTo } from "@odradek/log/disk/size_limit";
 import { parseProperties } from "@odradek/metadata/configs/sources/properties";
 
-/** Fault "configuration", with the file's name, if it cannot be read, or is no Unicode. */
-export async function readText(path: string): Promise<string> {
-  return await reading(path, (bytes) => decodeText(bytes));
+/** Throws Fault "configuration" if the file is unreadable, too large, or not Unicode. */
+export async function readText(path: string, bytesMax = CONFIG_FILE_BYTES_MAX): Promise<string> {
+  return await naming(path, async () => decodeText(await readBytes(path, bytesMax)));
 }
 
-/** The text of a properties file. What is no Unicode is what Java takes it for. */
+/** The text of a properties file. As in Java, one that is not Unicode has one byte a character. */
 export async function readPropertiesText(path: string): Promise<string> {
-  return await reading(path, (bytes) => decodeText(bytes, { otherwise: "windows-1252" }));
+  const bytes = await readBytes(path, CONFIG_FILE_BYTES_MAX);
+  return await naming(path, () => decodeText(bytes, { otherwise: "windows-1252" }));
 }
 
 /** By name; of one that comes twice, the last. Fault "configuration" if it cannot be read. */
@@ -25,7 +27,7 @@ export async function readProperties(path: string): Promise<Map<string, string>>
 
 /** Fault "configuration" if it cannot be read, or is no JSON. */
 export async function readJson(path: string): Promise<unknown> {
-  const text = await readText(path);
+  const text = await readText(path, PARTITION_FILE_BYTES_MAX);
   try {
     return JSON.parse(text);
   } catch (error) {
@@ -33,20 +35,28 @@ export async function readJson(path: string): Promise<unknown> {
   }
 }
 
-/** By this path containers often refuse it: it may belong to another user. */
-const INPUTS = ["-", "/dev/stdin"];
-let input: Promise<Buffer> | undefined;
+/** In a container, opening /dev/stdin often fails because it belongs to another user. */
+const STANDARD_INPUT = ["-", "/dev/stdin"];
+/** Standard input can be read only once, and a command may need it again. */
+let input: Promise<Uint8Array> | undefined;
 
-/** It can be read once, and a command may need it for each of several groups. */
-function readInput(): Promise<Buffer> {
-  input ??= buffer(process.stdin);
-  return input;
+/** Throws Fault "configuration" if the file, pipe or device is unreadable or too large. */
+export async function readBytes(path: string, bytesMax: number): Promise<Uint8Array> {
+  return await naming(path, () => {
+    if (!STANDARD_INPUT.includes(path)) return readFileUpTo(path, bytesMax);
+    const stats = fstatSync(0);
+    if (stats.isFile()) checkSize(path, stats, bytesMax);
+    input ??= readStreamUpTo(process.stdin, path, bytesMax);
+    return input;
+  });
 }
 
-async function reading(path: string, read: (bytes: Uint8Array) => string): Promise<string> {
+/** Adds the name of the file to errors that lack it. */
+async function naming<T>(path: string, read: () => T | Promise<T>): Promise<T> {
   try {
-    return read(await (INPUTS.includes(path) ? readInput() : readFile(path)));
+    return await read();
   } catch (error) {
-    throw new Fault("configuration", `Cannot read "${path}": ${reason(error)}`);
+    if (error instanceof Fault) throw error;
+    throw new Fault("configuration", `Cannot read "${path}": ${reason(error)}`, { cause: error });
   }
 }

@@ -1,7 +1,7 @@
 // Files of users, in every form in which editors, shells and spreadsheets save them.
 
 import { spawnSync } from "node:child_process";
-import { writeFile } from "node:fs/promises";
+import { truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { Fault } from "@odradek/base";
 import { inTemporaryDirectory } from "@odradek/log/testing/temporary";
@@ -9,6 +9,7 @@ import { readNodeConfig } from "@odradek/metadata/configs/mod";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { readOffsets } from "../groups/reset_file.ts";
+import { readSettings } from "../launcher/settings.mjs";
 import { MemoryTerminal } from "../testing/memory_terminal.ts";
 import { connection } from "./connection.ts";
 import { readJson, readProperties, readPropertiesText } from "./text_file.ts";
@@ -73,12 +74,44 @@ test("what cannot be read is refused with its name", () =>
     const path = join(folder, "file");
     assert.match(await message(readJson(path)), `Cannot read "${path}": `);
     await writeFile(path, Buffer.from('{ "topic": "ü" }', "latin1"));
-    const why = "it is no UTF-8 text; save it as UTF-8";
+    const why = "line 1 is not valid UTF-8; save the file as UTF-8";
     assert.is(await message(readJson(path)), `Cannot read "${path}": ${why}`);
     await writeFile(path, "{ partitions: [] }");
     const error: unknown = await readJson(path).catch((thrown: unknown) => thrown);
     assert.instance(error, Fault);
     assert.match((error as Fault).message, `Cannot read "${path}" as JSON: `);
+  }));
+
+test("an oversized --command-config is rejected with its size and the limit", () =>
+  inTemporaryDirectory(async (folder) => {
+    const path = join(folder, "file");
+    await writeFile(path, "");
+    await truncate(path, 600e6);
+    const connecting = connection({ commandConfig: path }, { terminal: new MemoryTerminal() });
+    const sizes = "it has 600000000 bytes, and the limit is 4194304 bytes (4 MiB)";
+    assert.is(await message(connecting), `Cannot read "${path}": ${sizes}`);
+  }));
+
+test("a device that never ends is rejected as properties and as a truststore", async () => {
+  const limit = "it is larger than the limit of 4194304 bytes";
+  assert.match(await message(readProperties("/dev/zero")), limit);
+  const commandProperty = new Map([
+    ["security.protocol", "SSL"],
+    ["ssl.truststore.location", "/dev/zero"],
+  ]);
+  const connecting = connection({ commandProperty }, { terminal: new MemoryTerminal() });
+  assert.match(await message(connecting), limit);
+});
+
+test("the launcher leaves oversized, endless and invalid files to the node", () =>
+  inTemporaryDirectory(async (folder) => {
+    const path = join(folder, "file");
+    await writeFile(path, "node.id=1\n#");
+    await truncate(path, 5e6);
+    assert.is(readSettings([path], {}).values.size, 0);
+    assert.is(readSettings(["/dev/zero"], {}).values.size, 0);
+    await writeFile(path, Buffer.from("fffe61", "hex"));
+    assert.is(readSettings([path], {}).values.size, 0);
   }));
 
 for (const path of ["-", "/dev/stdin"]) {

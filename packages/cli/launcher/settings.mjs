@@ -1,7 +1,7 @@
 // A node's configuration before there is a node: properties file, then environment, then overrides,
 // the later ones counting. Nothing is judged: the node does that.
 
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import { decodeText } from "@odradek/base/texts/decode.mjs";
 import {
@@ -11,6 +11,7 @@ import {
 } from "@odradek/base/texts/environment.mjs";
 import { parseProperties } from "@odradek/base/texts/properties.mjs";
 import { referenceReader, withoutReferences } from "@odradek/base/texts/references.mjs";
+import { CONFIG_FILE_BYTES_MAX } from "@odradek/base/texts/size_limits.mjs";
 import { readReferencedFile } from "./referenced_file.mjs";
 
 /**
@@ -84,10 +85,13 @@ function propertiesFile(args) {
 /** @param {string} path */
 function readFile(path) {
   try {
+    // Reading a pipe here would leave nothing for the node.
+    const stats = statSync(path);
+    if (!stats.isFile() || stats.size > CONFIG_FILE_BYTES_MAX) return [];
     return parseProperties(decodeText(readFileSync(path), { otherwise: "windows-1252" }));
   } catch (error) {
-    // The node itself says in words what is wrong with the file.
-    const isOfFile = error instanceof SyntaxError ||
+    // The node reports what is wrong with the file.
+    const isOfFile = error instanceof SyntaxError || error instanceof TypeError ||
       /** @type {NodeJS.ErrnoException} */ (error).code !== undefined;
     if (!isOfFile) throw error;
     return [];

@@ -2,6 +2,10 @@
 
 import { type FileHandle, open } from "node:fs/promises";
 import { Bug, type DataFile, Fault, reason } from "@odradek/base";
+import { checkSize } from "./size_limit.ts";
+
+/** The limit of `segment.index.bytes`, and of the files that a node reads whole. */
+const WHOLE_BYTES_MAX = 2 ** 31 - 1;
 
 export class DataSource implements DataFile, AsyncDisposable {
   readonly path: string;
@@ -35,9 +39,10 @@ export class DataSource implements DataFile, AsyncDisposable {
     return bytes.subarray(0, at);
   }
 
-  /** The whole of a small file. */
+  /** The content of an index or a producer snapshot. Throws Fault beyond 2 GiB. */
   static async readWhole(path: string): Promise<Uint8Array> {
     await using source = await DataSource.open(path);
+    checkSize(path, await source.#handle.stat(), WHOLE_BYTES_MAX);
     return await source.read(0, source.size);
   }
 

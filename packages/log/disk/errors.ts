@@ -81,6 +81,7 @@ const WORDS: Readonly<Record<string, string>> = {
   EACCES: "permission denied",
   EPERM: "not permitted",
   ERR_ACCESS_DENIED: "outside of the directories that this process may write",
+  ERR_FS_FILE_TOO_LARGE: "it is larger than the limit of 2 GiB",
   ENOSPC: "no space left",
   EDQUOT: "the disk quota is used up",
   EFBIG: "the file would be too large",

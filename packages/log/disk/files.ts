@@ -20,7 +20,7 @@ import { type DiskContext, DiskFile } from "./data_file.ts";
 import { DescriptorPool } from "./descriptors.ts";
 import { diskFault, errorCode, onDisk, onDiskAsync } from "./errors.ts";
 import { Residency } from "./residency.ts";
-import { checkSize } from "./size_limit.ts";
+import { checkSize, readFileUpTo } from "./size_limit.ts";
 import { type BeforeUnmap, WindowPool, WINDOWS_MAX } from "./windows.ts";
 
 export interface DiskOptions {
@@ -144,7 +144,11 @@ async function absent<T>(
 
 /** Not a Buffer, whose `slice` is no copy. */
 async function readPlain(path: string, bytesMax?: number): Promise<Uint8Array> {
-  if (bytesMax !== undefined) checkSize(path, await stat(path), bytesMax);
+  if (bytesMax !== undefined) {
+    // Checked before it is opened: opening a pipe would wait for a writer.
+    checkSize(path, await stat(path), bytesMax);
+    return await readFileUpTo(path, bytesMax);
+  }
   const { buffer, byteOffset, length } = await readFile(path);
   return new Uint8Array(buffer, byteOffset, length);
 }

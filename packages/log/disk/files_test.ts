@@ -68,7 +68,7 @@ for (const [name, make] of Object.entries({ diskFiles, blockingFiles })) {
       assert.equal(await files.readWhole(path, 5), bytes("12345"));
       assert.is(await files.readWhole(join(directory, "none"), 5), undefined);
       const larger = await fault(files.readWhole(path, 4));
-      assert.match(larger.message, /^Cannot read ".*": it has 5 bytes, and at most 4 are read$/);
+      assert.match(larger.message, /^Cannot read ".*": it has 5 bytes, and the limit is 4 bytes$/);
       const device = await fault(files.readWhole("/dev/zero", 5));
       assert.match(device.message, /^Cannot read "\/dev\/zero": it is no file$/);
     }));

@@ -1,0 +1,24 @@
+// Size limits of the files that users provide; docs/limits.md lists them. It is JavaScript for
+// Node 20, since the launcher reads the properties file, too.
+
+const MIB = 1024 * 1024;
+
+/** Properties, JAAS, PEM, password and token files. A bundle of all public CAs is a tenth of it. */
+export const CONFIG_FILE_BYTES_MAX = 4 * MIB;
+
+/** JSON and CSV files that list partitions: enough for an indented plan of 250,000. */
+export const PARTITION_FILE_BYTES_MAX = 64 * MIB;
+
+/**
+ * A size in a message.
+ *
+ * @example
+ * sizeText(4194304) // "4194304 bytes (4 MiB)"
+ *
+ * @param {number} bytes
+ */
+export function sizeText(bytes) {
+  return bytes >= MIB && bytes % MIB === 0
+    ? `${bytes} bytes (${bytes / MIB} MiB)`
+    : `${bytes} bytes`;
+}
