@@ -3,6 +3,7 @@
 
 import { Writable } from "node:stream";
 import { readLines } from "./console/lines.ts";
+import { Failure } from "./failure.ts";
 
 /** What `Questions` needs of standard input. */
 export interface AnswerStream extends NodeJS.ReadableStream {
@@ -58,6 +59,10 @@ export class Questions {
     });
     lines.close();
     if (isHidden) this.#show("\n");
+    // readline has already replaced invalid bytes, which would change a password.
+    if (answer?.includes("\uFFFD")) {
+      throw new Failure("What you typed is not valid UTF-8; set the terminal to UTF-8");
+    }
     return answer;
   }
 }

@@ -1,9 +1,8 @@
 // odradek metadata-shell: walks through a snapshot of the metadata, or a segment of its log, as
 // through directories and files (kafka-metadata-shell). Needs no node.
 
-import { createInterface } from "node:readline/promises";
-import { Readable } from "node:stream";
 import type { CliCommand } from "../command.ts";
+import { readLines } from "../console/lines.ts";
 import { Failure } from "../failure.ts";
 import { readMetadata } from "../shell/read.ts";
 import { ShellSession, SINGLE } from "../shell/session.ts";
@@ -47,8 +46,7 @@ async function typed(session: ShellSession, terminal: Terminal): Promise<void> {
   };
   if (terminal.isInputTyped) terminal.print("[ Kafka Metadata Shell ]");
   prompt();
-  const lines = createInterface({ input: Readable.from(terminal.input), crlfDelay: Infinity });
-  for await (const line of lines) {
+  for await (const line of readLines(terminal.input)) {
     for (const shown of session.line(line)) terminal.print(shown);
     if (session.isOver) return;
     prompt();

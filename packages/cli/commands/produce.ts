@@ -1,25 +1,15 @@
 // odradek produce: writes the lines of standard input to a topic (kafka-console-producer).
 
-import { reason } from "@odradek/base";
-import {
-  Admin,
-  type Cluster,
-  type Delivery,
-  Producer,
-  type ProducerSettings,
-} from "@odradek/client";
+import { Admin, type Cluster, Producer, type ProducerSettings } from "@odradek/client";
 import { CODECS } from "@odradek/protocol/records/compression";
 import { Option } from "commander";
 import type { CliCommand } from "../command.ts";
-import {
-  checkFixedParts,
-  type FixedParts,
-  gatherHeader,
-  withFixedParts,
-} from "../console/fixed_parts.ts";
+import { checkFixedParts, type FixedParts, gatherHeader } from "../console/fixed_parts.ts";
 import { LineReader, lineReaderOptions } from "../console/line_reader.ts";
-import { readLines } from "../console/lines.ts";
+import { LineSender } from "../console/line_sender.ts";
+import { type LineLimit, readByteLines } from "../console/lines.ts";
 import { Failure } from "../failure.ts";
+import { failureText } from "../failure_text.ts";
 import { addConnectionFlags, connection, reach } from "../flags/connection.ts";
 import { producerSettings } from "../flags/producer_settings.ts";
 import { readProperties } from "../flags/text_file.ts";
@@ -51,8 +41,8 @@ interface ProduceFlags {
 
 /** Long enough to gather what comes at once, and too short to be noticed. */
 const LINGER_MS = 5;
-/** Records. */
-const UNDER_WAY_MAX = 20_000;
+/** The default `buffer.memory`, which also limits a record of Kafka's producer. */
+const LINE_BYTES_MAX = 32 * 1024 * 1024;
 const PROMPT = ">";
 const LINE_READER = "LineMessageReader";
 
@@ -111,31 +101,23 @@ async function run(flags: ProduceFlags, terminal: Terminal): Promise<void> {
   await reach(cluster, terminal);
   await tellOfNewTopic(cluster, flags.topic, terminal);
   await using producer = new Producer(cluster, settings);
-  let failures = 0;
-  let underWay = 0;
-  // What goes wrong with one record mostly goes wrong with all.
-  const told = new Set<string>();
-  const send = async (line: string): Promise<void> => {
-    const record = withFixedParts(reader.read(line), flags);
-    const sent: Promise<Delivery> = producer.send({ topic: flags.topic, ...record });
-    if (flags.sync === true) return void await sent;
-    underWay++;
-    const settled = sent.catch((error: unknown) => {
-      failures++;
-      const problem = `Cannot send to topic ${flags.topic}: ${reason(error)}`;
-      if (!told.has(problem)) terminal.remark(problem, "bad");
-      told.add(problem);
-    }).finally(() => underWay--);
-    // Input that comes faster than it can be sent must not pile up.
-    if (underWay >= UNDER_WAY_MAX) await settled;
-  };
+  const sender = new LineSender({ producer, reader, terminal, flags });
   try {
-    if (flags.value === undefined) await sendLines(terminal, send);
-    else await send(flags.value);
-  } finally {
+    if (flags.value === undefined) await sendLines(terminal, sender, lineLimit(settings));
+    else await sender.send(Buffer.from(flags.value));
+  } catch (cause) {
+    if (flags.value !== undefined) throw cause;
     await producer.flush();
+    const problem = failureText(cause).replace(/\.$/, "");
+    throw new Failure(`${problem}. ${sender.summary()}`, { cause });
   }
-  if (failures > 0) throw new Failure("");
+  await producer.flush();
+  if (sender.failures > 0) throw new Failure("");
+}
+
+function lineLimit({ bufferBytesMax = 0 }: ProducerSettings): LineLimit {
+  const remedy = "each line is one record, so split it or raise --max-memory-bytes";
+  return { bytesMax: Math.max(LINE_BYTES_MAX, bufferBytesMax), remedy };
 }
 
 /** A typing error creates a topic, too: as with Kafka's tool, but not without a word. */
@@ -145,15 +127,12 @@ async function tellOfNewTopic(cluster: Cluster, topic: string, terminal: Termina
   terminal.notice(`Topic ${topic} does not exist yet: a record creates it, if brokers allow that`);
 }
 
-async function sendLines(
-  terminal: Terminal,
-  send: (line: string) => Promise<void>,
-): Promise<void> {
+async function sendLines(terminal: Terminal, sender: LineSender, limit: LineLimit): Promise<void> {
   const { input, inputBytes, isInputTyped } = terminal;
   if (isInputTyped) {
     terminal.write(PROMPT);
-    for await (const line of readLines(input)) {
-      await send(line);
+    for await (const line of readByteLines(input, limit)) {
+      await sender.send(line);
       terminal.write(PROMPT);
     }
     return;
@@ -164,9 +143,9 @@ async function sendLines(
   let hasRead = false;
   const notice = "Waiting for lines on standard input; --value writes a record without it";
   using _ = new Silence(terminal, () => hasRead ? undefined : notice);
-  for await (const line of readLines(given)) {
+  for await (const line of readByteLines(given, limit)) {
     hasRead = true;
-    await send(line);
+    await sender.send(line);
     if (unit === "records") progress.add(1);
   }
 }

@@ -54,7 +54,9 @@ test("readLines joins characters that chunks cut", async () => {
 });
 
 function readLine(line: string, ...pairs: string[]) {
-  return new LineReader(lineReaderOptions(properties(...pairs))).read(line);
+  const reader = new LineReader(lineReaderOptions(properties(...pairs)));
+  const { key, value, headers } = reader.read(Buffer.from(line));
+  return { key: key?.toString() ?? null, value: value?.toString() ?? null, headers };
 }
 
 test("LineReader.read cuts headers, key and value in this order", () => {
@@ -96,9 +98,9 @@ test("LineReader.read cuts headers, key and value in this order", () => {
 
 test("LineReader.read tells the line in which a separator is missing", () => {
   const reader = new LineReader(lineReaderOptions(properties("parse.key=true", "key.separator=:")));
-  reader.read("k:v");
+  reader.read(Buffer.from("k:v"));
   assert.throws(
-    () => reader.read("no separator"),
+    () => reader.read(Buffer.from("no separator")),
     (thrown: unknown) =>
       (thrown as Failure).message ===
         "No key separator found on line number 2: 'no separator'",
@@ -108,6 +110,15 @@ test("LineReader.read tells the line in which a separator is missing", () => {
     /No header key separator found in pair '' on line number 1/,
   );
   assert.throws(() => readLine("v", "parse.headers=true"), /No headers delimiter found/);
+});
+
+test("LineReader.read keeps keys and values that are not text, and rejects such headers", () => {
+  const pairs = properties("parse.key=true", "parse.headers=true", "key.separator=§");
+  const reader = new LineReader(lineReaderOptions(pairs));
+  const [key, value] = [Buffer.of(0xfc), Buffer.of(0xa7, 0xff)];
+  const line = Buffer.concat([Buffer.from("h:ü\t"), key, Buffer.from("§"), value]);
+  assert.equal(reader.read(line), { key, value, headers: [{ key: "h", value: "ü" }] });
+  assert.throws(() => reader.read(Buffer.concat([key, line])), /line number 2 are not valid UTF-8/);
 });
 
 test("lineReaderOptions refuses separators that could not be told apart", () => {

@@ -1,8 +1,10 @@
 // A line as a record: headers, key and value in this order, each if it is wanted, with what stands
 // between them. As Kafka's console producer reads them.
 
+import { isUtf8 } from "node:buffer";
 import type { ProducerRecord } from "@odradek/client";
 import { Failure } from "../failure.ts";
+import { excerpt } from "../input/excerpt.ts";
 
 export interface LineReaderOptions {
   readonly parseKey: boolean;
@@ -54,42 +56,63 @@ function checkSeparators(options: LineReaderOptions): void {
 
 type Header = NonNullable<ProducerRecord["headers"]>[number];
 
+/** More than an excerpt shows. */
+const SHOWN_BYTES = 1024;
+
+/** Splits lines as bytes, so that keys and values need not be text. */
 export class LineReader {
   readonly #options: LineReaderOptions;
+  readonly #nullMarker: Buffer | undefined;
   #lineNumber = 0;
 
   constructor(options: LineReaderOptions) {
     this.#options = options;
+    const { nullMarker } = options;
+    this.#nullMarker = nullMarker === undefined ? undefined : Buffer.from(nullMarker);
   }
 
-  /** Failure with the line's number if a separator is missing. */
-  read(line: string): Omit<ProducerRecord, "topic"> {
+  /** Throws Failure, with the line number, for a missing separator or headers that are not text. */
+  read(line: Buffer): Omit<ProducerRecord, "topic"> {
     this.#lineNumber++;
     const { parseKey, parseHeaders, headersDelimiter, keySeparator } = this.#options;
     const [headers, afterHeaders] = parseHeaders
       ? this.#cut(line, headersDelimiter, { name: "headers delimiter", line })
-      : [undefined, line];
+      : [null, line];
     const [key, value] = parseKey
       ? this.#cut(afterHeaders, keySeparator, { name: "key separator", line })
-      : [undefined, afterHeaders];
-    const isNone = headers === undefined || this.#isNull(headers);
+      : [null, afterHeaders];
     return {
-      key: key === undefined || this.#isNull(key) ? null : key,
-      value: this.#isNull(value) ? null : value,
-      headers: isNone ? [] : this.#splitHeaders(headers),
+      key,
+      value: this.#orNull(value),
+      headers: headers === null ? [] : this.#splitHeaders(this.#headersText(headers)),
     };
   }
 
   #cut(
-    text: string,
+    bytes: Buffer,
     separator: string,
-    what: { readonly name: string; readonly line: string },
-  ): [string | undefined, string] {
-    const at = text.indexOf(separator);
-    if (at >= 0) return [text.slice(0, at), text.slice(at + separator.length)];
-    if (this.#options.ignoreError) return [undefined, text];
-    const where = `on line number ${this.#lineNumber}: '${what.line}'`;
-    throw new Failure(`No ${what.name} found ${where}`);
+    what: { readonly name: string; readonly line: Buffer },
+  ): [Buffer | null, Buffer] {
+    const at = bytes.indexOf(separator);
+    if (at >= 0) {
+      const rest = bytes.subarray(at + Buffer.byteLength(separator));
+      return [this.#orNull(bytes.subarray(0, at)), rest];
+    }
+    if (this.#options.ignoreError) return [null, bytes];
+    const shown = excerpt(what.line.toString("utf8", 0, SHOWN_BYTES));
+    const hint = what.line.length === 0 ? " (the line is blank; remove it)" : "";
+    const where = `on line number ${this.#lineNumber}: '${shown}'`;
+    throw new Failure(`No ${what.name} found ${where}${hint}`);
+  }
+
+  #orNull(bytes: Buffer): Buffer | null {
+    return this.#nullMarker?.equals(bytes) === true ? null : bytes;
+  }
+
+  #headersText(bytes: Buffer): string {
+    if (isUtf8(bytes)) return bytes.toString();
+    const problem = `The headers on line number ${this.#lineNumber} are not valid UTF-8`;
+    throw new Failure(`${problem}; convert the input to UTF-8`);
   }
 
   #splitHeaders(text: string): Header[] {
@@ -104,7 +127,7 @@ export class LineReader {
     const at = pair.indexOf(headersKeySeparator);
     if (at < 0) {
       if (ignoreError) return { key: pair, value: null };
-      const where = `in pair '${pair}' on line number ${this.#lineNumber}`;
+      const where = `in pair '${excerpt(pair)}' on line number ${this.#lineNumber}`;
       throw new Failure(`No header key separator found ${where}`);
     }
     const key = pair.slice(0, at);

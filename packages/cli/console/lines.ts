@@ -1,17 +1,111 @@
-// Bytes as lines of text, as they come. A line ends with "\n", "\r" or both; the last one may do
-// without.
+// Splits standard input into lines as it arrives. A line ends with "\n", "\r" or "\r\n"; the last
+// one needs no line ending. Time is linear in the input, and memory is limited by one line.
 
+import { isUtf8 } from "node:buffer";
+import { sizeText } from "@odradek/base/texts/size_limits.mjs";
+import { Failure } from "../failure.ts";
+import { transcode, withoutMark } from "../input/transcode.ts";
+
+export interface LineLimit {
+  /** In UTF-8, without the line ending. */
+  readonly bytesMax: number;
+  /** What to do about a longer line. */
+  readonly remedy?: string;
+}
+
+/** For responses to prompts, and for commands of the metadata shell. */
+const TEXT_LINE_LIMIT: LineLimit = { bytesMax: 64 * 1024 };
+const LINE_FEED = 0x0a;
+const CARRIAGE_RETURN = 0x0d;
+
+/** Lines of text. Throws Failure for a line that is too long or not Unicode. */
 export async function* readLines(input: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
-  const decoder = new TextDecoder();
-  let rest = "";
-  for await (const bytes of input) {
-    rest += decoder.decode(bytes, { stream: true });
-    // A "\r" at the end may be half of "\r\n".
-    const end = rest.endsWith("\r") ? rest.length - 1 : rest.length;
-    const lines = rest.slice(0, end).split(/\r\n|\n|\r/);
-    rest = (lines.pop() ?? "") + rest.slice(end);
-    yield* lines;
+  let number = 0;
+  for await (const line of readByteLines(input, TEXT_LINE_LIMIT)) {
+    number++;
+    if (!isUtf8(line)) throw unreadable(`line ${number} is not valid UTF-8`);
+    yield line.toString();
   }
-  rest += decoder.decode();
-  if (rest !== "") yield rest.replace(/\r$/, "");
+}
+
+/**
+ * Lines as bytes: UTF-16 is converted to UTF-8, and everything else is kept. Throws Failure as soon
+ * as a line exceeds the limit, and for invalid UTF-16.
+ */
+export async function* readByteLines(
+  input: AsyncIterable<Uint8Array>,
+  limit: LineLimit,
+): AsyncGenerator<Buffer> {
+  const splitter = new LineSplitter(limit);
+  try {
+    for await (const { buffer, byteOffset, length } of transcode(input)) {
+      if (length > 0) yield* splitter.split(Buffer.from(buffer, byteOffset, length));
+    }
+  } catch (error) {
+    throw error instanceof TypeError ? unreadable(error.message) : error;
+  }
+  const last = splitter.take();
+  if (last.length > 0) yield last;
+}
+
+class LineSplitter {
+  readonly #limit: LineLimit;
+  /** The unfinished line. */
+  #parts: Buffer[] = [];
+  #bytes = 0;
+  #number = 1;
+  /** A "\n" at the start of the next chunk completes a "\r\n". */
+  #endedWithReturn = false;
+  /** If the input starts with a mark, one at the start of a later line is from a joined file. */
+  #dropsMarks = true;
+
+  constructor(limit: LineLimit) {
+    this.#limit = limit;
+  }
+
+  /** The lines that end in a chunk, which must not be empty. */
+  *split(chunk: Buffer): Generator<Buffer> {
+    let start = this.#endedWithReturn && chunk[0] === LINE_FEED ? 1 : 0;
+    this.#endedWithReturn = chunk.at(-1) === CARRIAGE_RETURN;
+    let [feedAt, returnAt] = [-1, -1];
+    while (start < chunk.length) {
+      if (feedAt < start) feedAt = indexOrLength(chunk, LINE_FEED, start);
+      if (returnAt < start) returnAt = indexOrLength(chunk, CARRIAGE_RETURN, start);
+      const end = Math.min(feedAt, returnAt);
+      this.#add(chunk.subarray(start, end));
+      if (end === chunk.length) return;
+      yield this.take();
+      start = end === returnAt && feedAt === end + 1 ? end + 2 : end + 1;
+    }
+  }
+
+  /** Ends the unfinished line and returns it. */
+  take(): Buffer {
+    const [first] = this.#parts;
+    const line = first?.length === this.#bytes ? first : Buffer.concat(this.#parts);
+    const content = this.#dropsMarks ? withoutMark(line) : line;
+    if (this.#number === 1) this.#dropsMarks = content.length < line.length;
+    this.#parts = [];
+    this.#bytes = 0;
+    this.#number++;
+    return content;
+  }
+
+  #add(part: Buffer): void {
+    this.#parts.push(part);
+    this.#bytes += part.length;
+    const { bytesMax, remedy } = this.#limit;
+    if (this.#bytes <= bytesMax) return;
+    const problem = `line ${this.#number} is longer than the limit of ${sizeText(bytesMax)}`;
+    throw unreadable(remedy === undefined ? problem : `${problem}; ${remedy}`);
+  }
+}
+
+function indexOrLength(chunk: Buffer, byte: number, start: number): number {
+  const index = chunk.indexOf(byte, start);
+  return index < 0 ? chunk.length : index;
+}
+
+function unreadable(problem: string): Failure {
+  return new Failure(`Cannot read standard input: ${problem}`);
 }

@@ -1,8 +1,12 @@
 // The values that `perf produce` sends.
 
-import { readFile } from "node:fs/promises";
 import { reason } from "@odradek/base";
 import { Failure } from "../failure.ts";
+import { readBytes } from "../flags/text_file.ts";
+import { transcode, withoutMark } from "../input/transcode.ts";
+
+const FILE_BYTES_MAX = 256 * 1024 * 1024;
+const PAYLOADS_MAX = 10_000_000;
 
 export interface PayloadFlags {
   readonly recordSize?: number;
@@ -36,13 +40,33 @@ export function letters(length: number): Uint8Array {
 }
 
 async function fromFile(path: string, delimiter: string): Promise<PayloadSource> {
-  const text = await readFile(path, "utf8").catch((error: unknown) => {
-    throw new Failure(`Cannot read "${path}": ${reason(error)}`);
+  const separator = Buffer.from(delimiter.replaceAll("\\n", "\n"));
+  if (separator.length === 0) throw new Failure("--payload-delimiter must not be empty");
+  const content = await readPayloads(path);
+  // The end of each payload. A delimiter at the end of the file does not start another one.
+  const ends: number[] = [];
+  for (let start = 0; start < content.length; ) {
+    const found = content.indexOf(separator, start);
+    const end = found < 0 ? content.length : found;
+    if (ends.push(end) > PAYLOADS_MAX) {
+      throw new Failure(`"${path}" has more payloads than the limit of ${PAYLOADS_MAX}`);
+    }
+    start = end + separator.length;
+  }
+  if (ends.length === 0) throw new Failure(`"${path}" has no payloads`);
+  return () => {
+    const index = Math.floor(Math.random() * ends.length);
+    const previousEnd = ends[index - 1];
+    const start = previousEnd === undefined ? 0 : previousEnd + separator.length;
+    return content.subarray(start, ends[index]);
+  };
+}
+
+/** Converts UTF-16 to UTF-8, and keeps any other bytes, as `produce` does. */
+async function readPayloads(path: string): Promise<Buffer> {
+  const bytes = await readBytes(path, FILE_BYTES_MAX);
+  const chunks = await Array.fromAsync(transcode([bytes])).catch((cause: unknown) => {
+    throw new Failure(`Cannot read "${path}": ${reason(cause)}`, { cause });
   });
-  const parts = text.split(delimiter.replaceAll("\\n", "\n"));
-  // The last line ends, too.
-  if (parts.at(-1) === "") parts.pop();
-  if (parts.length === 0) throw new Failure(`"${path}" has no payloads`);
-  const values = parts.map((part) => new TextEncoder().encode(part));
-  return () => values[Math.floor(Math.random() * values.length)] as Uint8Array;
+  return withoutMark(Buffer.concat(chunks));
 }

@@ -1,0 +1,27 @@
+// The payload file of `perf produce`.
+
+import { truncate, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { reason } from "@odradek/base";
+import { inTemporaryDirectory } from "@odradek/log/testing/temporary";
+import { suite } from "uvu";
+import * as assert from "uvu/assert";
+import { payloadOf } from "./payload.ts";
+
+const test = suite("perf/payload");
+
+test("payloadOf converts UTF-16, keeps other bytes, and limits the file", () =>
+  inTemporaryDirectory(async (folder) => {
+    const flags = { payloadFile: join(folder, "payloads"), payloadDelimiter: "--" };
+    const payloads = async (content: Uint8Array): Promise<string[]> => {
+      await writeFile(flags.payloadFile, content);
+      const source = await payloadOf(flags);
+      return [...new Set(Array.from({ length: 200 }, (_, i) => source(i).toHex()))].sort();
+    };
+    assert.equal(await payloads(Buffer.from("ü--a--", "latin1")), ["61", "fc"]);
+    assert.equal(await payloads(Buffer.from("\uFEFFü--a", "utf16le")), ["61", "c3bc"]);
+    await truncate(flags.payloadFile, 3e9);
+    assert.match(await payloadOf(flags).then(String, reason), "the limit is 268435456 bytes");
+  }));
+
+test.run();
