@@ -1,7 +1,8 @@
 // Who is in a local cluster, and where: made up once, kept as `cluster.json` in its folder, and the
 // same ever after, since the voters of a quorum are known by directory and address.
 
-import { readFile, rename, writeFile } from "node:fs/promises";
+import { existsSync } from "node:fs";
+import { rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import {
   Fault,
@@ -10,10 +11,10 @@ import {
   nodeId,
   type Random,
   randomUuid,
-  reason,
   type Transport,
   type Uuid,
 } from "@odradek/base";
+import { type JsonValue, readJson } from "../input/json_file.ts";
 
 export interface PlannedNode {
   readonly id: NodeId;
@@ -106,30 +107,29 @@ async function freeFrom(transport: Transport, first: number): Promise<number> {
 }
 
 async function readPlan(path: string): Promise<ClusterPlan | undefined> {
-  let text = "";
-  try {
-    text = await readFile(path, "utf8");
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
-    throw new Fault("configuration", `Cannot read "${path}": ${reason(error)}`);
-  }
-  try {
-    return parse(JSON.parse(text));
-  } catch (error) {
-    throw new Fault("configuration", `Cannot use "${path}": ${reason(error)}`, { cause: error });
-  }
+  if (!existsSync(path)) return undefined;
+  const document = await readJson(path);
+  const clusterId = readUuid(document.field("clusterId"));
+  const list = document.field("nodes");
+  const nodes = list.map(readNode);
+  return nodes.length > 0 ? { clusterId, nodes } : list.reject("at least one node");
 }
 
-function parse(given: Partial<ClusterPlan>): ClusterPlan {
-  const { clusterId, nodes } = given;
-  if (clusterId === undefined || !isUuid(clusterId)) throw new Error("clusterId is no uuid");
-  if (!Array.isArray(nodes) || nodes.length === 0) throw new Error("it names no nodes");
-  for (const { id, port, controllerPort, directoryId, rack } of nodes as readonly PlannedNode[]) {
-    const isWhole = [id, port, controllerPort].every(Number.isInteger) &&
-      isUuid(directoryId) && typeof rack === "string";
-    if (!isWhole) throw new Error(`node ${String(id)} is not described`);
-  }
-  return { clusterId, nodes };
+function readNode(entry: JsonValue): PlannedNode {
+  const metricsPort = entry.field("metricsPort").optional?.integer({ min: 0 });
+  return {
+    id: nodeId(entry.field("id").integer({ min: 0 })),
+    rack: entry.field("rack").string(),
+    port: entry.field("port").integer({ min: 0 }),
+    controllerPort: entry.field("controllerPort").integer({ min: 0 }),
+    ...(metricsPort === undefined ? {} : { metricsPort }),
+    directoryId: readUuid(entry.field("directoryId")),
+  };
+}
+
+function readUuid(value: JsonValue): Uuid {
+  const text = value.string();
+  return isUuid(text) ? text : value.reject("a UUID of 22 characters");
 }
 
 function checkSame({ nodes }: ClusterPlan, { folder, nodes: wanted, port }: PlanRequest): void {

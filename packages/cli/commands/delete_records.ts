@@ -4,7 +4,8 @@ import { Admin, BrokerRefused, type RecordsToDelete } from "@odradek/client";
 import type { CliCommand } from "../command.ts";
 import { Failure } from "../failure.ts";
 import { addConnectionFlags, connection } from "../flags/connection.ts";
-import { readJson } from "../flags/text_file.ts";
+import { readJson } from "../input/json_file.ts";
+import { checkVersion, readTopicPartition } from "../input/partition_list.ts";
 import type { Terminal } from "../terminal.ts";
 
 interface DeleteRecordsFlags {
@@ -71,26 +72,15 @@ async function checkPartitions(admin: Admin, cuts: readonly RecordsToDelete[]): 
 }
 
 async function readCuts(path: string): Promise<RecordsToDelete[]> {
-  const cuts = parseCuts(await readJson(path));
-  if (cuts === undefined) {
-    const form = '{"partitions":[{"topic":"t","partition":0,"offset":5}],"version":1}';
-    throw new Failure(`Cannot use "${path}": it must be ${form}`);
-  }
-  const keys = cuts.map(({ topic, partition }) => `${topic}-${partition}`);
-  const twice = [...new Set(keys.filter((key, i) => keys.indexOf(key) < i))];
-  if (twice.length === 0) return cuts;
-  throw new Failure(`Offset json file contains duplicate topic partitions: ${twice.join(",")}`);
-}
-
-/** Undefined if it is of another form. */
-function parseCuts(value: unknown): RecordsToDelete[] | undefined {
-  const { partitions, version = 1 } = (value ?? {}) as Record<string, unknown>;
-  if (version !== 1 || !Array.isArray(partitions)) return undefined;
-  return partitions.every(isCut) ? partitions : undefined;
-}
-
-function isCut(value: unknown): value is RecordsToDelete {
-  const { topic, partition, offset } = (value ?? {}) as Record<string, unknown>;
-  return typeof topic === "string" && Number.isSafeInteger(partition) &&
-    Number.isSafeInteger(offset);
+  const document = await readJson(path);
+  checkVersion(document);
+  const cuts = document.field("partitions").map((entry) => ({
+    ...readTopicPartition(entry),
+    offset: entry.field("offset").integer(),
+  }));
+  const byName = Map.groupBy(cuts, ({ topic, partition }) => `${topic}-${partition}`);
+  const duplicates = [...byName].filter(([, all]) => all.length > 1).map(([name]) => name);
+  if (duplicates.length === 0) return cuts;
+  const names = duplicates.join(",");
+  throw new Failure(`Offset json file contains duplicate topic partitions: ${names}`);
 }

@@ -8,8 +8,9 @@ import type { CliCommand } from "../command.ts";
 import { Failure } from "../failure.ts";
 import { showFailure } from "../failure_text.ts";
 import { addConnectionFlags, connection } from "../flags/connection.ts";
-import { readJson } from "../flags/text_file.ts";
 import { integer } from "../flags/values.ts";
+import { readJson } from "../input/json_file.ts";
+import { readPartitionList, readTopicPartition } from "../input/partition_list.ts";
 import type { Terminal } from "../terminal.ts";
 
 export interface ElectionFlags {
@@ -66,26 +67,10 @@ export async function partitionsOf(flags: ElectionFlags): Promise<TopicPartition
   if ((topic === undefined) !== (partition === undefined)) {
     throw new Failure("--topic and --partition go together");
   }
-  if (pathToJsonFile !== undefined) return await readPartitions(pathToJsonFile);
-  return topic === undefined || partition === undefined ? "all" : [{ topic, partition }];
-}
-
-async function readPartitions(path: string): Promise<TopicPartition[]> {
-  const { partitions } = (await readJson(path) ?? {}) as Record<string, unknown>;
-  if (!Array.isArray(partitions) || !partitions.every(isPartition)) {
-    throw new Failure(`Cannot use "${path}": it must be ${FORM}`);
+  if (pathToJsonFile !== undefined) {
+    return readPartitionList(await readJson(pathToJsonFile), readTopicPartition);
   }
-  if (partitions.length === 0) throw new Failure(`Cannot use "${path}": it names no partition`);
-  const names = partitions.map(nameOf);
-  const known = new Set<string>();
-  const twice = names.filter((name) => known.size === known.add(name).size);
-  if (twice.length === 0) return partitions;
-  throw new Failure(`Cannot use "${path}": it names twice ${[...new Set(twice)].join(", ")}`);
-}
-
-function isPartition(value: unknown): value is TopicPartition {
-  const { topic, partition } = (value ?? {}) as Record<string, unknown>;
-  return typeof topic === "string" && Number.isSafeInteger(partition);
+  return topic === undefined || partition === undefined ? "all" : [{ topic, partition }];
 }
 
 /** Failure if one could not be elected. */

@@ -97,10 +97,10 @@ test("partitionsOf reads a file, and refuses what it cannot use", () =>
     };
     const one = { topic: "t", partition: 0 };
     assert.equal(await read({ partitions: [one] }), [one]);
-    assert.match(String(await read({ partitions: [one, one] })), /it names twice t-0$/);
-    assert.match(String(await read({ partitions: [] })), /it names no partition$/);
-    assert.match(String(await read({ partitions: [{ topic: "t" }] })), /it must be \{/);
-    assert.match(String(await read("null")), /it must be \{/);
+    assert.match(String(await read({ partitions: [one, one] })), /partitions\[0\] is also t-0$/);
+    assert.match(String(await read({ partitions: [] })), /expected at least one partition$/);
+    assert.match(String(await read({ partitions: [{ topic: "t" }] })), /partition is missing/);
+    assert.match(String(await read("null")), /the document is null; expected an object/);
     assert.match(String(await read("{")), /Cannot read "[^"]*" as JSON: /);
   }));
 

@@ -4,7 +4,7 @@
 import { fstatSync } from "node:fs";
 import { Fault, reason } from "@odradek/base";
 import { decodeText } from "@odradek/base/texts/decode.mjs";
-import { CONFIG_FILE_BYTES_MAX, PARTITION_FILE_BYTES_MAX } from "@odradek/base/texts/size_limits.mjs";
+import { CONFIG_FILE_BYTES_MAX } from "@odradek/base/texts/size_limits.mjs";
 import { checkSize, readFileUpTo, readStreamUpTo } from "@odradek/log/disk/size_limit";
 import { parseProperties } from "@odradek/metadata/configs/sources/properties";
 
@@ -23,16 +23,6 @@ export async function readPropertiesText(path: string): Promise<string> {
 export async function readProperties(path: string): Promise<Map<string, string>> {
   const text = await readPropertiesText(path);
   return new Map(parseProperties(text, `"${path}"`).map((one) => [one.name, one.text]));
-}
-
-/** Fault "configuration" if it cannot be read, or is no JSON. */
-export async function readJson(path: string): Promise<unknown> {
-  const text = await readText(path, PARTITION_FILE_BYTES_MAX);
-  try {
-    return JSON.parse(text);
-  } catch (error) {
-    throw new Fault("configuration", `Cannot read "${path}" as JSON: ${reason(error)}`);
-  }
 }
 
 /** In a container, opening /dev/stdin often fails because it belongs to another user. */

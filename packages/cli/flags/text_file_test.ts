@@ -9,10 +9,12 @@ import { readNodeConfig } from "@odradek/metadata/configs/mod";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { readOffsets } from "../groups/reset_file.ts";
+import { readJson } from "../input/json_file.ts";
+import { readPartitionList, readTopicPartition } from "../input/partition_list.ts";
 import { readSettings } from "../launcher/settings.mjs";
 import { MemoryTerminal } from "../testing/memory_terminal.ts";
 import { connection } from "./connection.ts";
-import { readJson, readProperties, readPropertiesText } from "./text_file.ts";
+import { readProperties, readPropertiesText } from "./text_file.ts";
 
 const test = suite("text_file");
 
@@ -59,12 +61,13 @@ for (const [form, save] of FORMS) {
 
   test(`JSON in ${form} is read`, () =>
     withFile('{\n  "partitions": [{ "topic": "t", "partition": 0 }]\n}\n', async (path) => {
-      assert.equal(await readJson(path), { partitions: [{ topic: "t", partition: 0 }] });
+      const partitions = readPartitionList(await readJson(path), readTopicPartition);
+      assert.equal(partitions, [{ topic: "t", partition: 0 }]);
     }));
 
   test(`CSV in ${form} is read`, () =>
     withFile("t,0,5\nt,1,7\n", async (path) => {
-      const read = await readOffsets(path, { groupId: "g", given: ["g"] });
+      const read = (await readOffsets(path, ["g"], new MemoryTerminal()))("g");
       assert.equal(read.map(({ partition, offset }) => [partition, offset]), [[0, 5], [1, 7]]);
     }));
 }
@@ -117,8 +120,8 @@ test("the launcher leaves oversized, endless and invalid files to the node", () 
 for (const path of ["-", "/dev/stdin"]) {
   test(`${path} is standard input, as often as it is read`, () => {
     const module = JSON.stringify(new URL("./text_file.ts", import.meta.url));
-    const code = `import { readJson } from ${module};
-      const read = () => readJson(${JSON.stringify(path)});
+    const code = `import { readText } from ${module};
+      const read = () => readText(${JSON.stringify(path)}).then(JSON.parse);
       console.log(JSON.stringify([await read(), await read()]));`;
     const args = [...process.execArgv, "--input-type=module", "--eval", code];
     const { stdout, stderr } = spawnSync(process.execPath, args, { input: '{"version":1}' });

@@ -7,6 +7,7 @@ import { FakeCluster } from "@odradek/client/testing/fake_cluster";
 import { inTemporaryDirectory } from "@odradek/log/testing/temporary";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { parseOffsetsCsv } from "../input/offsets_csv.ts";
 import { Failure } from "../failure.ts";
 import { MemoryTerminal } from "../testing/memory_terminal.ts";
 import { deleteGroups } from "./delete.ts";
@@ -15,7 +16,6 @@ import { describeGroups } from "./describe.ts";
 import { actionOf, checkGroupsFlags, type GroupsContext, type GroupsFlags } from "./flags.ts";
 import { listGroups } from "./list.ts";
 import { resetOffsets } from "./reset.ts";
-import { parseOffsets } from "./reset_file.ts";
 import { parseDatetime, parseDuration } from "./reset_times.ts";
 import { parseTopicScope } from "./scope.ts";
 import { validateRegex } from "./validate_regex.ts";
@@ -234,25 +234,25 @@ test("resetOffsets takes offsets in all forms, and keeps them within the log", a
   assert.match(remarks, /^New offset \(99\) is higher than latest offset for topic partition t-1/);
 });
 
-test("resetOffsets exports what parseOffsets reads", async () => {
+test("resetOffsets exports what parseOffsetsCsv reads", async () => {
   const fake = await bench();
   const flags = { allTopics: true, toCurrent: true, export: true, dryRun: true };
   const one = await ran(fake, resetOffsets, { ...flags, group: ["old"] });
   assert.is(one.out, "t,0,1\nt,1,4\n\n");
-  assert.equal(parseOffsets(one.out, ["old"]), [
-    { groupId: "old", topic: "t", partition: 0, offset: 1 },
-    { groupId: "old", topic: "t", partition: 1, offset: 4 },
+  assert.equal(parseOffsetsCsv(one.out).rows, [
+    { groupId: undefined, topic: "t", partition: 0, offset: 1, line: 1 },
+    { groupId: undefined, topic: "t", partition: 1, offset: 4, line: 2 },
   ]);
   fake.group("b").offsets.set("t 0", 2);
   const several = await ran(fake, resetOffsets, { ...flags, group: ["old", "b"] });
   assert.is(several.out, "old,t,0,1\nold,t,1,4\nb,t,0,2\n\n");
-  assert.equal(parseOffsets(several.out, ["b", "x"]).map(({ groupId }) => groupId), [
+  assert.equal(parseOffsetsCsv(several.out).rows.map(({ groupId }) => groupId), [
     "old",
     "old",
     "b",
   ]);
   for (const text of ["t,0", "t,x,1", "a,t,0,1,2"]) {
-    assert.throws(() => parseOffsets(`\n${text}`, ["old"]), /^Line 2 must be \[group,\]topic/);
+    assert.throws(() => parseOffsetsCsv(`\n${text}`), /^line 2: (expected \[group,\]|partition)/);
   }
 });
 

@@ -4,7 +4,7 @@ import { BrokerRefused, unwrap } from "@odradek/client";
 import { Failure } from "../failure.ts";
 import { showFailure } from "../failure_text.ts";
 import type { GroupsContext } from "./flags.ts";
-import { exportText, type Planned } from "./reset_file.ts";
+import { exportText, type Planned, readOffsets } from "./reset_file.ts";
 import { planReset } from "./reset_plan.ts";
 import { printTable } from "./table.ts";
 
@@ -15,12 +15,16 @@ export async function resetOffsets(context: GroupsContext): Promise<void> {
     const what = "Nothing is changed without --execute: this is what would be";
     terminal.remark(what, "warning");
   }
+  const { fromFile } = flags;
+  const file = fromFile === undefined
+    ? undefined
+    : await readOffsets(fromFile, flags.group, terminal);
   const groupIds = flags.group ?? (await admin.listGroups()).map(({ groupId }) => groupId).sort();
   const active = await activeGroups(context, groupIds);
   // What is wrong with one of them keeps all as they are.
   const plans = new Map<string, readonly Planned[]>();
   for (const groupId of groupIds.filter((id) => !active.has(id))) {
-    const plan = await planReset(context, groupId);
+    const plan = await planReset(context, groupId, file);
     plans.set(groupId, plan);
     if (plan.length > 0 || flags.group === undefined) continue;
     terminal.remark(`Group ${groupId} has committed no offsets: nothing is reset`, "warning");

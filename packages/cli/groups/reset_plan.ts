@@ -10,15 +10,23 @@ import {
 } from "@odradek/client";
 import { Failure } from "../failure.ts";
 import { type GroupsContext, type GroupsFlags, RESET_FORMS, type ResetForm } from "./flags.ts";
-import { type Planned, readOffsets } from "./reset_file.ts";
+import type { OffsetsOfGroup, Planned } from "./reset_file.ts";
 import { parseDatetime, parseDuration } from "./reset_times.ts";
 import { parseTopicScope, partitionsIn, textOf, type Which } from "./scope.ts";
 
-/** By topic and partition. Failure for what cannot be. */
-export async function planReset(context: GroupsContext, groupId: string): Promise<Planned[]> {
+/** Sorted by topic and partition. `file`: the content of `--from-file`. Throws Failure. */
+export async function planReset(
+  context: GroupsContext,
+  groupId: string,
+  file: OffsetsOfGroup | undefined,
+): Promise<Planned[]> {
   const { admin, flags } = context;
   const committed = await admin.listGroupOffsets(groupId);
-  const wishes = await wishesOf(context, { groupId, committed });
+  const wishes =
+    file?.(groupId).map(({ topic, partition, offset }) => ({
+      which: { topic, partition },
+      offset,
+    })) ?? (await wishesOf(context, committed));
   const bounds = await boundsOf(context, wishes.map(({ which }) => which));
   const planned = wishes.map(({ which, offset }): Planned => {
     const { first, end } = bounds.get(textOf(which)) as Bounds;
@@ -36,24 +44,17 @@ interface Wish {
   readonly offset: number | undefined;
 }
 
-interface Known {
-  readonly groupId: string;
-  readonly committed: readonly CommittedOffset[];
-}
-
-async function wishesOf(context: GroupsContext, known: Known): Promise<Wish[]> {
+async function wishesOf(
+  context: GroupsContext,
+  committed: readonly CommittedOffset[],
+): Promise<Wish[]> {
   const { flags } = context;
-  if (flags.fromFile !== undefined) {
-    const { groupId } = known;
-    const planned = await readOffsets(flags.fromFile, { groupId, given: flags.group });
-    return planned.map(({ topic, partition, offset }) => ({ which: { topic, partition }, offset }));
-  }
   const partitions = flags.allTopics === true
-    ? known.committed.map(({ topic, partition }) => ({ topic, partition }))
+    ? committed.map(({ topic, partition }) => ({ topic, partition }))
     : await partitionsIn(context.admin, (flags.topic ?? []).map(parseTopicScope));
   const timestamp = timeOf(context);
   if (timestamp !== undefined) return await wishesAt(context, partitions, timestamp);
-  const current = new Map(known.committed.map((one) => [textOf(one), one.offset]));
+  const current = new Map(committed.map((one) => [textOf(one), one.offset]));
   return partitions.map((which) => ({
     which,
     offset: offsetOf(flags, which, current.get(textOf(which))),

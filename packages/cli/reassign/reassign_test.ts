@@ -40,14 +40,15 @@ test("readPlacements takes a reassignment or a proposal, and says what is wrong 
     assert.equal(await read({ version: 1, partitions: [one] }), placed);
     assert.equal(await read({ current: {}, proposed: { partitions: [one] } }), placed);
     const wrong: [unknown, RegExp][] = [
-      [null, /it must be \{"version":1,"partitions":/],
-      [{ partitions: [] }, /it names no partition$/],
-      [{ version: 2, partitions: [one] }, /it has version 2, and must have 1$/],
-      [{ partitions: [one, one] }, /it names twice t-0$/],
-      [{ partitions: [{ ...one, replicas: [] }] }, /t-0 must have a replica$/],
-      [{ partitions: [{ ...one, replicas: [1, 1] }] }, /t-0 has two replicas on one broker$/],
-      [{ partitions: [{ ...one, replicas: ["1"] }] }, /it must be \{/],
-      [{ partitions: [{ ...one, log_dirs: ["any"] }] }, /log_dirs of t-0 must name one for each/],
+      [null, /the document is null; expected an object/],
+      [{ partitions: [] }, /partitions is \[\]; expected at least one partition$/],
+      [{ version: 2, partitions: [one] }, /version is 2; expected 1$/],
+      [{ version: "1", partitions: [one] }, /version is "1"; expected an integer without quotes$/],
+      [{ partitions: [one, one] }, /partitions\[1\] is .* but partitions\[0\] is also t-0$/],
+      [{ partitions: [{ ...one, replicas: [] }] }, /replicas is \[\]; expected at least one/],
+      [{ partitions: [{ ...one, replicas: [1, 1] }] }, /\[1,1\]; expected each broker at most/],
+      [{ partitions: [{ ...one, replicas: ["1"] }] }, /partitions\[0\]\.replicas\[0\] is "1"; /],
+      [{ partitions: [{ ...one, log_dirs: ["any"] }] }, /log_dirs is \["any"\]; .* each replica$/],
     ];
     for (const [content, message] of wrong) assert.match(String(await read(content)), message);
   }));
@@ -58,7 +59,7 @@ test("readTopics takes a list of topics", () =>
     await writeFile(path, '{"version":1,"topics":[{"topic":"a"},{"topic":"b"},{"topic":"a"}]}');
     assert.equal(await readTopics(path), ["a", "b"]);
     await writeFile(path, '{"topics":["a"]}');
-    assert.match(String(await readTopics(path).catch(String)), /it must be \{"version":1,"topics"/);
+    assert.match(String(await readTopics(path).catch(String)), /topics\[0\] is "a"; expected an/);
   }));
 
 test("copyingOf has what moves already, from where it came", () => {

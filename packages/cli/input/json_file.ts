@@ -1,0 +1,118 @@
+// The JSON reader of all commands. Every error names the file, the line, the field and its value:
+//   Cannot use "plan.json", line 4: partitions[2].partition is "two"; expected an integer
+
+import { Fault } from "@odradek/base";
+import { PARTITION_FILE_BYTES_MAX } from "@odradek/base/texts/size_limits.mjs";
+import { problemOfTopicName } from "@odradek/metadata/topic_names";
+import { readText } from "../flags/text_file.ts";
+import { excerpt } from "./excerpt.ts";
+import { type JsonPath, lineAndColumn, scanJson } from "./json_syntax.ts";
+
+interface JsonSource {
+  readonly file: string;
+  readonly text: string;
+}
+
+/** Matches wherever a number might have a fraction or an exponent. */
+const MAY_HAVE_FRACTION = /\d[.eE][\d+-]+\s*[,\]}]/;
+
+/** The root of a file. Throws Fault "configuration" if it is unreadable, too large, or not JSON. */
+export async function readJson(file: string): Promise<JsonValue> {
+  const text = await readText(file, PARTITION_FILE_BYTES_MAX);
+  try {
+    scanJson(text);
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error;
+    throw new Fault("configuration", `Cannot read "${file}" as JSON: ${error.message}`);
+  }
+  // A reviver makes parsing several times slower, and hardly any file needs it.
+  const value: unknown = JSON.parse(text, MAY_HAVE_FRACTION.test(text) ? onlyExact : undefined);
+  return new JsonValue({ file, text }, [], value);
+}
+
+/** 1.23457E+11 is an integer to `JSON.parse`, but whatever wrote it has dropped digits. */
+function onlyExact(_key: string, value: unknown, context?: { readonly source?: string }): unknown {
+  const isExact = typeof value !== "number" || /^-?\d+(\.0+)?$/.test(context?.source ?? "");
+  return isExact ? value : Number.NaN;
+}
+
+/** A value in a file, or a missing field. Accessors throw Fault "configuration" for other types. */
+export class JsonValue {
+  readonly #source: JsonSource;
+  readonly #path: JsonPath;
+  readonly #value: unknown;
+
+  constructor(source: JsonSource, path: JsonPath, value: unknown) {
+    this.#source = source;
+    this.#path = path;
+    this.#value = value;
+  }
+
+  /** Undefined if the field is missing or null. */
+  get optional(): JsonValue | undefined {
+    return this.#value === undefined || this.#value === null ? undefined : this;
+  }
+
+  /** Such as `partitions[2].topic`. */
+  get name(): string {
+    const parts = this.#path.map((key) => (typeof key === "number" ? `[${key}]` : `.${key}`));
+    return parts.join("").replace(/^\./, "") || "the document";
+  }
+
+  field(key: string): JsonValue {
+    const value = this.#value;
+    if (typeof value !== "object" || value === null || Array.isArray(value)) {
+      this.reject(`an object with the field "${key}"`);
+    }
+    const found = Object.hasOwn(value, key) ? (value as Record<string, unknown>)[key] : undefined;
+    return new JsonValue(this.#source, [...this.#path, key], found);
+  }
+
+  /** Reads each entry of an array. */
+  map<T>(read: (entry: JsonValue) => T): T[] {
+    if (!Array.isArray(this.#value)) this.reject("an array");
+    return this.#value.map((one, i) => read(new JsonValue(this.#source, [...this.#path, i], one)));
+  }
+
+  string(): string {
+    return typeof this.#value === "string" ? this.#value : this.reject("a string");
+  }
+
+  topicName(): string {
+    const value = this.#value;
+    if (typeof value === "string" && problemOfTopicName(value) === undefined) return value;
+    return this.reject("a topic name: a string of 1 to 249 ASCII letters, digits, '.', '_' or '-'");
+  }
+
+  integer({ min = Number.MIN_SAFE_INTEGER }: { readonly min?: number } = {}): number {
+    const value = this.#value;
+    if (typeof value === "string") this.reject("an integer without quotes");
+    if (typeof value !== "number") this.reject("an integer");
+    if (Number.isNaN(value)) this.reject("an integer with all its digits, without an exponent");
+    if (value < min) this.reject(`an integer of at least ${min}`);
+    if (value > Number.MAX_SAFE_INTEGER) this.reject(`at most ${Number.MAX_SAFE_INTEGER}`);
+    return value;
+  }
+
+  /** Throws, with the value as the file has it. `expected` follows the word "expected". */
+  reject(expected: string): never {
+    const { file, text } = this.#source;
+    const isMissing = this.#value === undefined;
+    const [start, end] = this.#find(isMissing ? this.#path.slice(0, -1) : this.#path);
+    const written = text.slice(start, Math.min(end, start + 1000)).replaceAll(/[\r\n]\s*/g, " ");
+    const shown = isMissing ? `missing from ${excerpt(written)}` : excerpt(written);
+    const [line] = lineAndColumn(text, start);
+    const problem = `${this.name} is ${shown}; expected ${expected}`;
+    throw new Fault("configuration", `Cannot use "${file}", line ${line}: ${problem}`);
+  }
+
+  /** Of duplicate keys the last one counts, as in `JSON.parse`. */
+  #find(wanted: JsonPath): readonly [start: number, end: number] {
+    let found: readonly [number, number] = [0, 0];
+    scanJson(this.#source.text, (path, start, end) => {
+      const isSame = path.length === wanted.length && path.every((key, i) => key === wanted[i]);
+      if (isSame) found = [start, end];
+    });
+    return found;
+  }
+}

@@ -1,0 +1,155 @@
+// Reads the offsets CSV of `groups --reset-offsets`, also after a spreadsheet has saved it. The
+// columns are [group,]topic,partition,offset, unless a header row names them in another order.
+
+import { problemOfTopicName } from "@odradek/metadata/topic_names";
+import { type CsvRow, csvRows, declaredSeparator, SEPARATORS } from "./csv.ts";
+import { excerpt } from "./excerpt.ts";
+import { spreadsheetInteger } from "./spreadsheet_integer.ts";
+
+export interface OffsetRow {
+  /** Undefined if the file has no group column. */
+  readonly groupId: string | undefined;
+  readonly topic: string;
+  readonly partition: number;
+  readonly offset: number;
+  readonly line: number;
+}
+
+export interface OffsetsTable {
+  readonly rows: readonly OffsetRow[];
+  /** Rows above the data that are not a known header. The caller reports them. */
+  readonly titles: readonly CsvRow[];
+}
+
+type Column = "group" | "topic" | "partition" | "offset";
+/** By index; undefined for a column that is ignored. */
+type Columns = readonly (Column | undefined)[];
+
+/** The data starts within this many non-empty rows. */
+const HEAD_ROWS = 20;
+const PARTITION_MAX = 2 ** 31 - 1;
+const DEFAULT_ORDER: readonly Column[] = ["group", "topic", "partition", "offset"];
+const HEADER_NAMES: Readonly<Record<Column, RegExp>> = {
+  group: /^(consumer)?group(id|name)?$/,
+  topic: /^topic(name)?$/,
+  partition: /^partition(id)?$/,
+  offset: /^(new)?offset$/,
+};
+
+/** Throws SyntaxError with the line, the column and the value. */
+export function parseOffsetsCsv(text: string): OffsetsTable {
+  const declared = declaredSeparator(text);
+  const titles: CsvRow[] = [];
+  const rows = new Map<string, OffsetRow>();
+  let columns: Columns | undefined;
+  for (const row of csvRows(text, declared ?? detectSeparator(text))) {
+    if (declared !== undefined && row.line === 1) continue;
+    if (columns !== undefined || isData(row) || titles.length === HEAD_ROWS) {
+      columns ??= defaultColumns(row);
+      addRow(rows, readRow(row, columns));
+      continue;
+    }
+    columns = headerColumns(row);
+    if (columns === undefined) titles.push(row);
+  }
+  const [title] = titles;
+  if (title !== undefined && columns === undefined)
+    failShape(title, "[group,]topic,partition,offset");
+  return { rows: [...rows.values()], titles };
+}
+
+/** The separator with which most of the first rows have enough cells. */
+function detectSeparator(text: string): string {
+  const scores = SEPARATORS.map((separator) => {
+    let score = 0;
+    try {
+      for (const { cells } of csvRows(text, separator).take(2 * HEAD_ROWS)) {
+        if (cells.length > 1) score++;
+        if (cells.length > 2 && cells.slice(0, -2).some(isTopicName)) score += HEAD_ROWS;
+      }
+    } catch (error) {
+      // Quotes are misplaced with the wrong separator. The right one reports the error later.
+      if (!(error instanceof SyntaxError)) throw error;
+    }
+    return score;
+  });
+  return SEPARATORS[scores.indexOf(Math.max(...scores))] ?? ",";
+}
+
+/** A row that could be mistyped data is not a title: skipping it would leave a partition out. */
+function isData({ cells, text }: CsvRow): boolean {
+  const hasNumberCell = cells.slice(1).some((cell) => /^['="+-]*\d[\d.,eE+]*"?$/.test(cell));
+  return hasNumberCell || /[,;|\s]"?\d+"?(?:\s*[,;|]\s*|\s+)"?\d+\W*$/.test(text.slice(-100));
+}
+
+/** Undefined if the row is a title, or a header whose known names agree with the default order. */
+function headerColumns(row: CsvRow): Columns | undefined {
+  const named = row.cells.map((cell) => {
+    const name = cell.toLowerCase().replaceAll(/[\s_.#-]/g, "");
+    return DEFAULT_ORDER.find((column) => HEADER_NAMES[column].test(name));
+  });
+  const known = named.filter((column) => column !== undefined);
+  if (known.length === 0 || row.cells.length < 3) return undefined;
+  const isComplete = DEFAULT_ORDER.slice(1).every((column) => known.includes(column));
+  // An unknown column could be the group, whose rows must not be applied to another group.
+  const mayIgnoreRest =
+    known.includes("group") || known.length === row.cells.filter(Boolean).length;
+  if (isComplete && mayIgnoreRest && new Set(known).size === known.length) return named;
+  const order = DEFAULT_ORDER.slice(-named.length);
+  if (named.length <= 4 && named.every((one, i) => (one ?? order[i]) === order[i]))
+    return undefined;
+  return failShape(row, "a header with the columns [group,]topic,partition,offset");
+}
+
+/** From the first row of data. The table may start in a later column of the sheet. */
+function defaultColumns(row: CsvRow): Columns {
+  const indent = row.cells.findIndex((cell) => cell !== "");
+  const width = row.cells.length - indent;
+  if (width !== 3 && width !== 4) failShape(row, "[group,]topic,partition,offset");
+  return [...Array.from({ length: indent }, () => undefined), ...DEFAULT_ORDER.slice(-width)];
+}
+
+function readRow(row: CsvRow, columns: Columns): OffsetRow {
+  const { cells, line } = row;
+  if (cells.length > columns.length || cells.length <= columns.findLastIndex(Boolean)) {
+    failShape(row, `${columns.map((column) => column ?? "").join(",")} as in the rows above`);
+  }
+  const cell = (column: Column): string => cells[columns.indexOf(column)] ?? "";
+  const integer = (column: Column, max: number): number => {
+    const value = spreadsheetInteger(cell(column), max);
+    if (typeof value === "number") return value;
+    return fail(row, `${column} "${excerpt(cell(column))}" ${value}`);
+  };
+  const topic = cell("topic").trim();
+  if (!isTopicName(topic)) {
+    const expected = "1 to 249 ASCII letters, digits, '.', '_' or '-'";
+    fail(row, `topic "${excerpt(topic)}" is not a topic name; expected ${expected}`);
+  }
+  const groupId = columns.includes("group") ? cell("group") : undefined;
+  if (groupId === "") fail(row, "the group is empty; name it in every row");
+  const partition = integer("partition", PARTITION_MAX);
+  return { groupId, topic, partition, offset: integer("offset", Number.MAX_SAFE_INTEGER), line };
+}
+
+function addRow(rows: Map<string, OffsetRow>, row: OffsetRow): void {
+  const name = `${row.topic}-${row.partition}`;
+  const key = `${name} ${row.groupId ?? ""}`;
+  const first = rows.get(key);
+  if (first === undefined) rows.set(key, row);
+  else if (first.offset !== row.offset) {
+    const other = `${first.offset} on line ${first.line}`;
+    fail(row, `${name} has offset ${row.offset} here and ${other}; remove one of the rows`);
+  }
+}
+
+function isTopicName(cell: string): boolean {
+  return problemOfTopicName(cell) === undefined;
+}
+
+function failShape(row: CsvRow, expected: string): never {
+  return fail(row, `expected ${expected}, found "${excerpt(row.text)}"`);
+}
+
+function fail({ line }: { readonly line: number }, problem: string): never {
+  throw new SyntaxError(`line ${line}: ${problem}`);
+}

@@ -1,0 +1,35 @@
+// What the JSON files of reassign-partitions, delete-records and leader-election have in common.
+
+import type { TopicPartition } from "@odradek/base";
+import type { JsonValue } from "./json_file.ts";
+
+/** Throws Fault "configuration" unless the version is 1 or absent. */
+export function checkVersion(document: JsonValue): void {
+  const version = document.field("version").optional;
+  if (version !== undefined && version.integer() !== 1) version.reject("1");
+}
+
+/** Reads the field `partitions`. Throws Fault "configuration" if it is empty or has duplicates. */
+export function readPartitionList<T extends TopicPartition>(
+  document: JsonValue,
+  read: (entry: JsonValue) => T,
+): T[] {
+  const list = document.field("partitions");
+  const seen = new Map<string, JsonValue>();
+  const partitions = list.map((entry) => {
+    const one = read(entry);
+    const name = `${one.topic}-${one.partition}`;
+    const first = seen.get(name);
+    if (first !== undefined) entry.reject(`each partition once, but ${first.name} is also ${name}`);
+    seen.set(name, entry);
+    return one;
+  });
+  return partitions.length > 0 ? partitions : list.reject("at least one partition");
+}
+
+export function readTopicPartition(entry: JsonValue): TopicPartition {
+  return {
+    topic: entry.field("topic").topicName(),
+    partition: entry.field("partition").integer({ min: 0 }),
+  };
+}
