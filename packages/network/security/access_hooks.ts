@@ -49,7 +49,7 @@ export function accessHooks<Decision extends { readonly isAllowed: boolean }>(
     authorizer.decide({ ...requestOf(context), operation, resource });
   return {
     authorize(context, operation, resource) {
-      if (context.connection.principal === THIS_BROKER) return true;
+      if (isThisBroker(context)) return true;
       const decision = decide(context, operation, resource);
       if (!decision.isAllowed) counters?.denied();
       if (!decision.isAllowed || lines.isDebugOn) {
@@ -57,11 +57,20 @@ export function accessHooks<Decision extends { readonly isAllowed: boolean }>(
       }
       return decision.isAllowed;
     },
-    allows: (context, operation, resource) => decide(context, operation, resource).isAllowed,
+    allows: (context, operation, resource) =>
+      isThisBroker(context) || decide(context, operation, resource).isAllowed,
     allowsSome: (context, operation, type) =>
-      authorizer.decideForSome({ ...requestOf(context), operation, type }),
+      isThisBroker(context) || authorizer.decideForSome({ ...requestOf(context), operation, type }),
     revision: () => authorizer.revision(),
   };
+}
+
+/**
+ * A broker's requests to itself are neither denied nor filtered. It would take a transaction that
+ * is missing from its own ListTransactions response for a hanging one.
+ */
+function isThisBroker({ connection }: RequestContext): boolean {
+  return connection.principal === THIS_BROKER;
 }
 
 function requestOf({ connection }: RequestContext) {

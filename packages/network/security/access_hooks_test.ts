@@ -64,6 +64,10 @@ test("accessHooks allow a broker what it asks of itself, whatever the rules say"
   const cluster = { type: "Cluster", name: "kafka-cluster" } as const;
   assert.ok(hooks.authorize(contextAs(THIS_BROKER), "ClusterAction", cluster));
   assert.not(hooks.authorize(contextAs({ type, name }), "ClusterAction", cluster));
+  const id = { type: "TransactionalId", name: "payments" } as const;
+  assert.ok(hooks.allows(contextAs(THIS_BROKER), "Describe", id), "listings are not filtered");
+  assert.ok(hooks.allowsSome(contextAs(THIS_BROKER), "Write", "Topic"));
+  assert.not(hooks.allows(contextAs({ type, name }), "Describe", id));
   await Promise.resolve();
   assert.is(lines.length, 1);
 });
