@@ -152,7 +152,7 @@ function requestOf({ sessionId, sessionEpoch, topics, forgottenTopicsData }: Ses
   const forgotten = forgottenTopicsData.flatMap(({ topicId = testUuid(1), partitions: all }) =>
     all.map((partition) => ({ topic: "", topicId, partition }))
   );
-  return { sessionId, sessionEpoch, usesIds: true, partitions, forgotten };
+  return { sessionId, sessionEpoch, usesIds: true, owner: "follower", partitions, forgotten };
 }
 
 test.run();

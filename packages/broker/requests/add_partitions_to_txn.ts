@@ -16,7 +16,7 @@ import type { EnlistedPartitions } from "../transactions/commands.ts";
 import type { CompletionOptions } from "../transactions/when_completed.ts";
 import { perTopic } from "./per_partition.ts";
 import type { Services } from "./services.ts";
-import { checkPartition, isInternalTopic, topicByName } from "./topics.ts";
+import { isInternalTopic, PREAUTHORIZED, requirePartition, resolveTopic } from "./topics.ts";
 import {
   addForProducer,
   authorizeTransaction,
@@ -104,16 +104,15 @@ function partitionsOf({ topics }: AskedTransaction): { name: string; partition: 
 }
 
 function problemOf(
-  { image, hooks }: AddPartitionsToTxnServices,
+  services: AddPartitionsToTxnServices,
   { name, partition }: { readonly name: string; readonly partition: number },
   context: RequestContext,
 ): ErrorName | undefined {
-  const isAllowed =
-    context.version >= FROM_BROKERS_SINCE ||
-    (!isInternalTopic(name) && hooks.authorize(context, "Write", { type: "Topic", name }));
-  if (!isAllowed) return "TOPIC_AUTHORIZATION_FAILED";
+  const isFromBroker = context.version >= FROM_BROKERS_SINCE;
+  if (!isFromBroker && isInternalTopic(name)) return "TOPIC_AUTHORIZATION_FAILED";
+  const operation = isFromBroker ? PREAUTHORIZED : "Write";
   try {
-    checkPartition(topicByName(image(), name), partition);
+    requirePartition(resolveTopic(services, context, { operation, name }), partition);
     return undefined;
   } catch (error) {
     return refusedBy(error).refused;

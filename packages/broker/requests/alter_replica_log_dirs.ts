@@ -1,7 +1,7 @@
 // AlterReplicaLogDirs: replicas stay where they lie. To "move" one to where it is already is done
 // at once; a move to another log directory is refused, for nothing could carry it out.
 
-import { CLUSTER, type Endpoint, endpoint } from "@odradek/network";
+import { CLUSTER, type Endpoint, endpoint, type RequestContext } from "@odradek/network";
 import { errors } from "@odradek/protocol/errors";
 import {
   AlterReplicaLogDirs,
@@ -12,7 +12,7 @@ import { Refusal } from "@odradek/protocol/refusal";
 import { codeOf, isRefused } from "../partitions/refused.ts";
 import { askPartitions } from "./per_partition.ts";
 import type { Services } from "./services.ts";
-import { checkPartition, topicByName } from "./topics.ts";
+import { PREAUTHORIZED, requirePartition, resolveTopic } from "./topics.ts";
 
 type AlterReplicaLogDirsServices = Pick<Services, "image" | "partitions" | "hooks" | "logDirs">;
 
@@ -28,7 +28,7 @@ export function alterReplicaLogDirsEndpoint(services: AlterReplicaLogDirsService
       if (!services.hooks.authorize(context, "Alter", CLUSTER)) {
         throw new Refusal("CLUSTER_AUTHORIZATION_FAILED");
       }
-      return await answerAll(services, movesOf(request));
+      return await answerAll(services, movesOf(request), context);
     },
     refuse: (request, { code }) => answersOf(movesOf(request), () => code),
   });
@@ -43,17 +43,18 @@ function movesOf({ dirs }: AlterReplicaLogDirsRequest): Move[] {
 }
 
 async function answerAll(
-  { image, partitions, logDirs }: AlterReplicaLogDirsServices,
+  services: AlterReplicaLogDirsServices,
   moves: readonly Move[],
+  context: RequestContext,
 ) {
+  const { partitions, logDirs } = services;
   const directoryAt = (path: string) => logDirs.all.find((one) => one.path === path);
   const outcomes = await askPartitions(
     moves,
     ({ path, topic: name, partition }) => {
       if (directoryAt(path) === undefined) throw new Refusal("LOG_DIR_NOT_FOUND");
-      const topic = topicByName(image(), name);
-      checkPartition(topic, partition);
-      return { topicId: topic.id, partition };
+      const resolved = resolveTopic(services, context, { operation: PREAUTHORIZED, name });
+      return { topicId: requirePartition(resolved, partition).id, partition };
     },
     (calls) => partitions.located(calls),
   );

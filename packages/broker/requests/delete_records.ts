@@ -14,7 +14,7 @@ import { Refusal } from "@odradek/protocol/refusal";
 import { codeOf, isRefused } from "../partitions/refused.ts";
 import { askPartitions, perTopic } from "./per_partition.ts";
 import type { Services } from "./services.ts";
-import { checkPartition, isInternalTopic, topicByName } from "./topics.ts";
+import { isInternalTopic, requirePartition, resolveTopic } from "./topics.ts";
 
 type DeleteRecordsServices = Pick<Services, "image" | "partitions" | "hooks" | "config">;
 
@@ -45,13 +45,9 @@ async function handleDeleteRecords(
   const outcomes = await askPartitions(
     items,
     ({ name, partitionIndex, offset }) => {
-      const image = services.image();
-      if (!services.hooks.authorize(context, "Delete", { type: "Topic", name })) {
-        throw new Refusal("TOPIC_AUTHORIZATION_FAILED");
-      }
-      const topic = topicByName(image, name);
-      checkPartition(topic, partitionIndex);
-      checkDeletable(services, image, name);
+      const resolved = resolveTopic(services, context, { operation: "Delete", name });
+      const topic = requirePartition(resolved, partitionIndex);
+      checkDeletable(services, services.image(), name);
       return { topicId: topic.id, partition: partitionIndex, offset: safeInteger(offset) };
     },
     (calls) => services.partitions.deleteRecords(calls, { timeoutMs: request.timeoutMs }),

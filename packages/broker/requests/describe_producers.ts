@@ -13,7 +13,7 @@ import { Refusal } from "@odradek/protocol/refusal";
 import { codeOf, isRefused } from "../partitions/refused.ts";
 import { askPartitions, perTopic } from "./per_partition.ts";
 import type { Services } from "./services.ts";
-import { checkPartition, topicByName } from "./topics.ts";
+import { requirePartition, resolveTopic } from "./topics.ts";
 
 type DescribeProducersServices = Pick<Services, "image" | "partitions" | "hooks">;
 
@@ -34,7 +34,7 @@ export function describeProducersEndpoint(services: DescribeProducersServices): 
 }
 
 async function handleDescribeProducers(
-  { image, partitions, hooks }: DescribeProducersServices,
+  services: DescribeProducersServices,
   request: DescribeProducersRequest,
   context: RequestContext,
 ): Promise<DescribeProducersResponse> {
@@ -42,14 +42,11 @@ async function handleDescribeProducers(
     partitionIndexes.map((partition) => ({ name, partition }))
   );
   const outcomes = await askPartitions(items, ({ name, partition }) => {
-    if (!hooks.authorize(context, "Read", { type: "Topic", name })) {
-      throw new Refusal("TOPIC_AUTHORIZATION_FAILED");
-    }
+    const resolved = resolveTopic(services, context, { operation: "Read", name });
+    if (resolved === "TOPIC_AUTHORIZATION_FAILED") throw new Refusal(resolved);
     if (problemOfTopicName(name) !== undefined) throw new Refusal("INVALID_TOPIC_EXCEPTION");
-    const topic = topicByName(image(), name);
-    checkPartition(topic, partition);
-    return { topicId: topic.id, partition };
-  }, (calls) => partitions.producers(calls));
+    return { topicId: requirePartition(resolved, partition).id, partition };
+  }, (calls) => services.partitions.producers(calls));
   const answers = items.map(({ partition: partitionIndex }, i) => {
     const outcome = outcomes[i];
     if (outcome === undefined || isRefused(outcome)) {

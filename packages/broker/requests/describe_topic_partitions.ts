@@ -6,7 +6,6 @@ import {
   type PartitionImage,
   problemOfTopicName,
   type TopicImage,
-  topicNamed,
 } from "@odradek/metadata";
 import {
   type Endpoint,
@@ -24,7 +23,7 @@ import {
 import { Refusal } from "@odradek/protocol/refusal";
 import { isAlive, offlineReplicas } from "./nodes.ts";
 import type { Services } from "./services.ts";
-import { isInternalTopic } from "./topics.ts";
+import { isInternalTopic, PREAUTHORIZED, resolveTopic } from "./topics.ts";
 
 type DescribeTopicPartitionsServices = Pick<Services, "image" | "hooks" | "config">;
 type TopicAnswer = DescribeTopicPartitionsResponse["topics"][number];
@@ -50,21 +49,19 @@ function handleDescribeTopicPartitions(
   const image = services.image();
   const names = namesOf(image, request);
   const isAll = request.topics.length === 0;
-  const mayDescribe = (name: string): boolean => {
-    const resource = { type: "Topic", name } as const;
-    if (isAll) return hooks.allows(context, "Describe", resource);
-    return hooks.authorize(context, "Describe", resource);
-  };
+  const operation = isAll ? PREAUTHORIZED : "Describe";
   const pageMax = config.value("max.request.partition.size.limit");
   let room = Math.max(1, Math.min(pageMax, request.responsePartitionLimit));
   const topics: TopicAnswer[] = [];
   for (const name of names) {
-    if (!mayDescribe(name)) {
-      if (!isAll) topics.push(hiddenTopic(name));
+    // A listing omits topics without logging a denial.
+    if (isAll && !hooks.allows(context, "Describe", { type: "Topic", name })) continue;
+    const topic = resolveTopic(services, context, { operation, name });
+    if (topic === "TOPIC_AUTHORIZATION_FAILED") {
+      topics.push(hiddenTopic(name));
       continue;
     }
-    const topic = topicNamed(image, name);
-    if (topic === undefined) {
+    if (typeof topic === "string") {
       const topicAuthorizedOperations = operationsOn(services, name, context);
       topics.push({ ...unknownTopic(name, errorOfMissing(name)), topicAuthorizedOperations });
       continue;

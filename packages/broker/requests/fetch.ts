@@ -2,7 +2,7 @@
 // views of the logs. Rules: protocol §7.
 
 import { idKeyOf, keyOf, safeInteger } from "@odradek/base";
-import { type Endpoint, endpoint } from "@odradek/network";
+import { type Endpoint, endpoint, type RequestContext } from "@odradek/network";
 import { errors } from "@odradek/protocol/errors";
 import { Fetch, type FetchRequest, type FetchResponse } from "@odradek/protocol/messages/fetch";
 import type { Refusal } from "@odradek/protocol/refusal";
@@ -63,21 +63,39 @@ async function fetchInSession(
   );
   const reading = new FetchReading(question);
   const { reader } = reading;
-  const names = { partitions, forgotten, reader };
+  const names = { partitions, forgotten, reader, owner: sessionOwner(context) };
   const opened = await sessions.open({ sessionId, sessionEpoch, usesIds, ...names });
   if (isRefused(opened)) return { errorCode: codeOf(opened), sessionId: 0, responses: [] };
   const session = reader === undefined ? undefined : sessions.find?.(opened.sessionId);
   const parts = await reading.read(opened.partitions, session);
   const nothing = withheld(question, parts, opened.sessionId);
   if (nothing !== undefined) return nothing;
-  // A session stays with the reactor that made it: none is made if the connection does not stay.
   const hasNone = opened.session === "none" ||
-    (opened.session === "new" && movesFor(question.services, context, parts));
+    (opened.session === "new" && !deservesSession(question, parts));
   if (hasNone) return answerOf(question, { sessionId: 0, parts });
   const read = { ...opened, partitions: parts.map(({ asked }) => asked) };
   const told = await sessions.answer(read, parts.map(toldOf), usesIds);
   if (session !== undefined) reading.rest(parts, session);
   return answerOf(question, { ...told, parts });
+}
+
+/** Everything about a client that ACLs depend on. It may use its session on any connection. */
+function sessionOwner({ connection: { clientAddress, principal } }: RequestContext): string {
+  return `${clientAddress} ${principal.type}:${principal.name}`;
+}
+
+function deservesSession(
+  { services, request, context }: FetchQuestion,
+  parts: readonly FetchPart[],
+): boolean {
+  // A follower's session evicts those of consumers, so claiming a replica id is not enough.
+  if (replicaOf(request, context) >= 0 && parts.some(isDenied)) return false;
+  // A session stays with the reactor that created it, so the connection has to stay too.
+  return !movesFor(services, context, parts);
+}
+
+function isDenied({ outcome }: FetchPart): boolean {
+  return isRefused(outcome) && outcome.refused === "TOPIC_AUTHORIZATION_FAILED";
 }
 
 /** `included`: which parts the client hears of; all if it says nothing. */

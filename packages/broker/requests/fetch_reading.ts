@@ -5,14 +5,13 @@ import { safeInteger } from "@odradek/base";
 import { topicNamed } from "@odradek/metadata";
 import { CLUSTER, type RequestContext } from "@odradek/network";
 import type { FetchRequest } from "@odradek/protocol/messages/fetch";
-import { Refusal } from "@odradek/protocol/refusal";
 import type { FetchTerms } from "../partitions/fetch.ts";
-import { type CallOutcome, isRefused, type Refused, refusedBy } from "../partitions/refused.ts";
+import { type CallOutcome, isRefused, type Refused } from "../partitions/refused.ts";
 import type { FetchAnswer, FetchCall, MaybePromise, Outcomes } from "../partitions/service.ts";
 import type { SessionPartition } from "../sessions/fetch_sessions.ts";
 import type { Session } from "../sessions/session.ts";
 import type { Services } from "./services.ts";
-import { checkPartition, topicById, topicByName } from "./topics.ts";
+import { PREAUTHORIZED, resolveTopic } from "./topics.ts";
 
 export type FetchServices = Pick<
   Services,
@@ -47,9 +46,11 @@ export class FetchReading {
   readonly #bytesMax: number;
   readonly #bytesMin: number;
   readonly #deadlineMs: number;
+  /** The revision of the ACLs by which the partitions were last authorized. */
+  #revision: number;
 
   constructor(question: FetchQuestion) {
-    const { services: { clock, config, quotas }, request, context } = question;
+    const { services: { clock, config, quotas, hooks }, request, context } = question;
     this.#question = question;
     this.#terms = termsOf(question);
     this.#bytesMax = Math.min(request.maxBytes, config.value("fetch.max.bytes"));
@@ -58,6 +59,7 @@ export class FetchReading {
     }
     this.#bytesMin = Math.min(request.minBytes, this.#bytesMax);
     this.#deadlineMs = clock.monotonic() + request.maxWaitMs;
+    this.#revision = hooks.revision();
   }
 
   /**
@@ -125,9 +127,17 @@ export class FetchReading {
       resting,
     });
     const next = session === undefined
-      ? parts
+      ? this.#reauthorize(parts)
       : session.toRead().map((asked) => this.#prepare(asked));
     return await this.#read(next, { session, before });
+  }
+
+  /** A fetch may be parked for as long as its client likes, so an ACL may have been revoked. */
+  #reauthorize(parts: Parts): Parts {
+    const revision = this.#question.services.hooks.revision();
+    if (revision === this.#revision) return parts;
+    this.#revision = revision;
+    return parts.map((part) => (part.call === undefined ? part : this.#prepare(part.asked)));
   }
 
   get #timeLeftMs(): number {
@@ -145,30 +155,25 @@ export class FetchReading {
     });
   }
 
+  /** Runs for every read of a partition: a session stores neither a topic nor a decision. */
   #prepare(asked: SessionPartition): FetchPart {
-    const { services: { image }, context } = this.#question;
-    try {
-      if (!this.#mayRead(asked)) throw new Refusal("TOPIC_AUTHORIZATION_FAILED");
-      const topic = context.version >= FETCH_BY_ID_SINCE
-        ? topicById(image(), asked.topicId)
-        : topicByName(image(), asked.topic);
-      checkPartition(topic, asked.partition);
-      const call = asked.topicId === topic.id ? asked : { ...asked, topicId: topic.id };
-      return { asked, call, outcome: NOT_READ };
-    } catch (error) {
-      const refused = refusedBy(error);
-      const isGone = refused.refused === "UNKNOWN_TOPIC_ID";
-      return { asked, call: undefined, outcome: isGone ? this.#missing(asked) : refused };
-    }
-  }
-
-  /** Asks by name, which a session also knows of a topic that is gone. */
-  #mayRead({ topic: name }: SessionPartition): boolean {
-    const { services: { hooks }, context } = this.#question;
+    const { services, context } = this.#question;
     const isFollower = this.#terms.replicaId >= 0;
-    if (isFollower) return hooks.authorize(context, "ClusterAction", CLUSTER);
-    // There is no topic with this id, and nothing to ask about.
-    return name === "" || hooks.authorize(context, "Read", { type: "Topic", name });
+    if (isFollower && !services.hooks.authorize(context, "ClusterAction", CLUSTER)) {
+      return rejected(asked, { refused: "TOPIC_AUTHORIZATION_FAILED" });
+    }
+    const topic = resolveTopic(services, context, {
+      operation: isFollower ? PREAUTHORIZED : "Read",
+      name: asked.topic,
+      id: context.version >= FETCH_BY_ID_SINCE ? asked.topicId : undefined,
+    });
+    if (topic === "UNKNOWN_TOPIC_ID") return rejected(asked, this.#missing(asked));
+    if (typeof topic === "string") return rejected(asked, { refused: topic });
+    if (topic.partitions[asked.partition] === undefined) {
+      return rejected(asked, { refused: "UNKNOWN_TOPIC_OR_PARTITION" });
+    }
+    const call = asked.topicId === topic.id ? asked : { ...asked, topicId: topic.id };
+    return { asked, call, outcome: NOT_READ };
   }
 
   /** As Kafka, for which a session remembers topics by name: what it has lost was there once. */
@@ -214,6 +219,10 @@ export function replicaOf(
   { version }: Pick<RequestContext, "version">,
 ): number {
   return version < REPLICA_STATE_SINCE ? request.replicaId : request.replicaState.replicaId;
+}
+
+function rejected(asked: SessionPartition, outcome: Refused): FetchPart {
+  return { asked, call: undefined, outcome };
 }
 
 function callsOf(parts: Parts): FetchCall[] {

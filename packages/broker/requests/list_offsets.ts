@@ -13,7 +13,7 @@ import type { OffsetAtTime } from "../partitions/offsets.ts";
 import { codeOf, type CallOutcome, isRefused } from "../partitions/refused.ts";
 import { askPartitions } from "./per_partition.ts";
 import type { Services } from "./services.ts";
-import { checkPartition, topicByName } from "./topics.ts";
+import { PREAUTHORIZED, requirePartition, resolveTopic } from "./topics.ts";
 
 type ListOffsetsServices = Pick<Services, "image" | "partitions" | "hooks">;
 type PartitionAnswer = ListOffsetsResponse["topics"][number]["partitions"][number];
@@ -33,10 +33,11 @@ export function listOffsetsEndpoint(services: ListOffsetsServices): Endpoint {
 }
 
 async function handleListOffsets(
-  { image, partitions, hooks }: ListOffsetsServices,
+  services: ListOffsetsServices,
   request: ListOffsetsRequest,
   context: RequestContext,
 ): Promise<ListOffsetsResponse> {
+  const { partitions, hooks } = services;
   const all = request.topics.flatMap(({ name, partitions: asked }) =>
     asked.map((one) => ({ name, ...one }))
   );
@@ -49,15 +50,12 @@ async function handleListOffsets(
   const isReadCommitted = request.isolationLevel === READ_COMMITTED;
   // A follower that may fetch all records may also ask where they begin and end.
   const isFollower = request.replicaId >= 0 && hooks.allows(context, "ClusterAction", CLUSTER);
+  const operation = isFollower ? PREAUTHORIZED : "Describe";
   const outcomes = await askPartitions(items, (item) => {
-    const mayDescribe =
-      isFollower || hooks.authorize(context, "Describe", { type: "Topic", name: item.name });
-    if (!mayDescribe) {
-      throw new Refusal("TOPIC_AUTHORIZATION_FAILED");
-    }
+    const resolved = resolveTopic(services, context, { operation, name: item.name });
+    if (resolved === "TOPIC_AUTHORIZATION_FAILED") throw new Refusal(resolved);
     if (isTwice(`${item.name} ${item.partitionIndex}`)) throw new Refusal("INVALID_REQUEST");
-    const topic = topicByName(image(), item.name);
-    checkPartition(topic, item.partitionIndex);
+    const topic = requirePartition(resolved, item.partitionIndex);
     return {
       topicId: topic.id,
       partition: item.partitionIndex,

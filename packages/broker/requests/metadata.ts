@@ -6,7 +6,6 @@ import {
   type PartitionImage,
   problemOfTopicName,
   type TopicImage,
-  topicNamed,
 } from "@odradek/metadata";
 import {
   CLUSTER,
@@ -30,7 +29,7 @@ import type { TopicCreation } from "../topic_creation.ts";
 import { forwardedFor } from "./forwarded_for.ts";
 import { addressOf, isAlive, liveNodes, offlineReplicas } from "./nodes.ts";
 import type { Services } from "./services.ts";
-import { isInternalTopic } from "./topics.ts";
+import { isInternalTopic, resolveTopic } from "./topics.ts";
 
 type MetadataServices = Pick<Services, "image" | "hooks" | "config" | "clusterId" | "random"> & {
   readonly creation: TopicCreation;
@@ -164,16 +163,14 @@ function topicsOf(
       .sort((a, b) => (a.name < b.name ? -1 : 1))
       .map((topic) => known(topic, given));
   }
-  const mayDescribe = (name: string): boolean =>
-    services.hooks.authorize(context, "Describe", { type: "Topic", name });
   const asked = request.topics ?? [];
   const ids = [...new Set(asked.map(({ topicId }) => topicId))].filter((id) => id !== ZERO_UUID);
-  if (ids.length > 0) return ids.map((id) => byId(id, mayDescribe, given));
+  if (ids.length > 0) return ids.map((id) => byId(services, id, given));
   const names = new Set(asked.map(({ name }) => name).filter((name) => name !== null));
   return [...names].map((name) => {
-    if (!mayDescribe(name)) return hiddenTopic({ name });
-    const topic = topicNamed(image, name);
-    if (topic !== undefined) return known(topic, given);
+    const topic = resolveTopic(services, context, { operation: "Describe", name });
+    if (topic === "TOPIC_AUTHORIZATION_FAILED") return hiddenTopic({ name });
+    if (typeof topic !== "string") return known(topic, given);
     if (problemOfTopicName(name) !== undefined) {
       return unknownTopic("INVALID_TOPIC_EXCEPTION", { name });
     }
@@ -181,10 +178,11 @@ function topicsOf(
   });
 }
 
-function byId(id: Uuid, mayDescribe: (name: string) => boolean, given: Given): TopicAnswer {
-  const topic = given.image.topics.get(id);
-  if (topic === undefined) return unknownTopic("UNKNOWN_TOPIC_ID", { name: null, topicId: id });
-  return mayDescribe(topic.name) ? known(topic, given) : hiddenTopic({ name: null, topicId: id });
+function byId(services: MetadataServices, id: Uuid, given: Given): TopicAnswer {
+  const topic = resolveTopic(services, given.context, { operation: "Describe", name: "", id });
+  if (typeof topic !== "string") return known(topic, given);
+  const asked = { name: null, topicId: id };
+  return topic === "TOPIC_AUTHORIZATION_FAILED" ? hiddenTopic(asked) : unknownTopic(topic, asked);
 }
 
 /** The answer says nothing of a topic but what the client has said itself. */

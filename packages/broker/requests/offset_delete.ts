@@ -7,11 +7,10 @@ import {
   type OffsetDeleteRequest,
   type OffsetDeleteResponse,
 } from "@odradek/protocol/messages/offset_delete";
-import { Refusal } from "@odradek/protocol/refusal";
 import { refusedBy } from "../partitions/refused.ts";
 import { authorizeGroup, checkGroupId, type GroupServices } from "./group_requests.ts";
 import type { Services } from "./services.ts";
-import { checkPartition, topicByName } from "./topics.ts";
+import { requirePartition, resolveTopic } from "./topics.ts";
 
 type OffsetDeleteServices = GroupServices & Pick<Services, "image">;
 type Topic = OffsetDeleteRequest["topics"][number];
@@ -50,14 +49,12 @@ async function handleOffsetDelete(
 }
 
 /** Which of its partitions the group is asked about, and why not the others. */
-function judge({ image, hooks }: OffsetDeleteServices, context: RequestContext, topic: Topic) {
+function judge(services: OffsetDeleteServices, context: RequestContext, topic: Topic) {
   const failed = new Map<number, ErrorName>();
   for (const { partitionIndex } of topic.partitions) {
     try {
-      if (!hooks.authorize(context, "Read", { type: "Topic", name: topic.name })) {
-        throw new Refusal("TOPIC_AUTHORIZATION_FAILED");
-      }
-      checkPartition(topicByName(image(), topic.name), partitionIndex);
+      const resolved = resolveTopic(services, context, { operation: "Read", name: topic.name });
+      requirePartition(resolved, partitionIndex);
     } catch (error) {
       failed.set(partitionIndex, refusedBy(error).refused);
     }

@@ -13,7 +13,7 @@ import { Refusal } from "@odradek/protocol/refusal";
 import type { FetchedReply } from "../groups/commands.ts";
 import { authorizeGroup, type GroupServices } from "./group_requests.ts";
 import type { Services } from "./services.ts";
-import { topicById } from "./topics.ts";
+import { resolveTopic } from "./topics.ts";
 
 type OffsetFetchServices = GroupServices & Pick<Services, "image">;
 type GroupAnswer = NonNullable<OffsetFetchResponse["groups"]>[number];
@@ -115,28 +115,15 @@ function toldAs(error: ErrorName): ErrorName {
   return error === "COORDINATOR_NOT_AVAILABLE" ? "NOT_COORDINATOR" : error;
 }
 
-/** A topic as the group knows it, or why it is not told. */
-function resolve(
-  { image, hooks }: OffsetFetchServices,
-  context: RequestContext,
-  topic: AskedTopic,
-) {
-  try {
-    const named =
-      context.version >= BY_ID_SINCE
-        ? topicById(image(), topic.topicId)
-        : topicNamed(image(), topic.name);
-    const name = named?.name ?? topic.name;
-    if (!hooks.authorize(context, "Describe", { type: "Topic", name })) {
-      throw new Refusal("TOPIC_AUTHORIZATION_FAILED");
-    }
-    const topicId = named?.id ?? ZERO_UUID;
-    const wanted = { topic: name, topicId, partitions: topic.partitionIndexes };
-    return { topic, wanted, failed: undefined };
-  } catch (error) {
-    if (!(error instanceof Refusal)) throw error;
-    return { topic, wanted: undefined, failed: error.error };
-  }
+/** The topic as the group coordinator knows it, or the error for its partitions. */
+function resolve(services: OffsetFetchServices, context: RequestContext, topic: AskedTopic) {
+  const { name, partitionIndexes: partitions } = topic;
+  const id = context.version >= BY_ID_SINCE ? topic.topicId : undefined;
+  const resolved = resolveTopic(services, context, { operation: "Describe", name, id });
+  // A group may have offsets for a name that no topic has.
+  const known = resolved === "UNKNOWN_TOPIC_OR_PARTITION" ? { name, id: ZERO_UUID } : resolved;
+  if (typeof known === "string") return { topic, wanted: undefined, failed: known };
+  return { topic, wanted: { topic: known.name, topicId: known.id, partitions }, failed: undefined };
 }
 
 /** Nobody hears of topics that he may not see, or of offsets of a topic that is another one now. */

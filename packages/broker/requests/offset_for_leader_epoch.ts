@@ -8,11 +8,10 @@ import {
   type OffsetForLeaderEpochRequest,
   type OffsetForLeaderEpochResponse,
 } from "@odradek/protocol/messages/offset_for_leader_epoch";
-import { Refusal } from "@odradek/protocol/refusal";
 import { codeOf, isRefused } from "../partitions/refused.ts";
 import { askPartitions, perTopic } from "./per_partition.ts";
 import type { Services } from "./services.ts";
-import { checkPartition, topicByName } from "./topics.ts";
+import { PREAUTHORIZED, requirePartition, resolveTopic } from "./topics.ts";
 
 type OffsetForLeaderEpochServices = Pick<Services, "image" | "partitions" | "hooks">;
 
@@ -29,22 +28,18 @@ export function offsetForLeaderEpochEndpoint(services: OffsetForLeaderEpochServi
 }
 
 async function handleOffsetForLeaderEpoch(
-  { image, partitions, hooks }: OffsetForLeaderEpochServices,
+  services: OffsetForLeaderEpochServices,
   request: OffsetForLeaderEpochRequest,
   context: RequestContext,
 ): Promise<OffsetForLeaderEpochResponse> {
+  const { partitions, hooks } = services;
   const items = request.topics.flatMap(({ topic, partitions: asked }) =>
     asked.map((one) => ({ topic, ...one }))
   );
-  const isFollower = hooks.allows(context, "ClusterAction", CLUSTER);
+  const operation = hooks.allows(context, "ClusterAction", CLUSTER) ? PREAUTHORIZED : "Describe";
   const outcomes = await askPartitions(items, (item) => {
-    const mayDescribe =
-      isFollower || hooks.authorize(context, "Describe", { type: "Topic", name: item.topic });
-    if (!mayDescribe) {
-      throw new Refusal("TOPIC_AUTHORIZATION_FAILED");
-    }
-    const topic = topicByName(image(), item.topic);
-    checkPartition(topic, item.partition);
+    const resolved = resolveTopic(services, context, { operation, name: item.topic });
+    const topic = requirePartition(resolved, item.partition);
     return {
       topicId: topic.id,
       partition: item.partition,

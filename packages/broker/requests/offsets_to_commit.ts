@@ -11,7 +11,7 @@ import type { CommittedReply, OffsetToCommit } from "../groups/commands.ts";
 import { refusedBy } from "../partitions/refused.ts";
 import { perTopic } from "./per_partition.ts";
 import type { Services } from "./services.ts";
-import { checkPartition, topicById, topicByName } from "./topics.ts";
+import { requirePartition, resolveTopic, type TopicError } from "./topics.ts";
 
 export type CommitTopic = OffsetCommitRequest["topics"][number];
 type CommitPartition = CommitTopic["partitions"][number];
@@ -44,12 +44,10 @@ export async function commitOffsets(
   context: RequestContext,
   { topics, isById, keep }: OffsetsToCommit,
 ): Promise<CommitTopicAnswer[]> {
-  const parts = topics.flatMap((topic) =>
-    topic.partitions.map((partition) => {
-      const find = () => committable(services, context, { topic, isById });
-      return prepared(find, partition);
-    }),
-  );
+  const parts = topics.flatMap(({ name, topicId, partitions }) => {
+    const access = { operation: "Read", name, id: isById ? topicId : undefined } as const;
+    return partitions.map((one) => prepared(resolveTopic(services, context, access), one));
+  });
   const left = parts.filter(({ offset }) => offset !== undefined);
   const offsets = left.flatMap(({ offset }) => (offset === undefined ? [] : [offset]));
   if (offsets.length > 0) {
@@ -85,31 +83,13 @@ async function outcomesOf(
   }
 }
 
-function prepared(find: () => TopicImage, partition: CommitPartition): Part {
+function prepared(resolved: TopicImage | TopicError, partition: CommitPartition): Part {
   try {
-    const topic = find();
-    checkPartition(topic, partition.partitionIndex);
+    const topic = requirePartition(resolved, partition.partitionIndex);
     return { error: undefined, offset: offsetOf(topic, partition) };
   } catch (error) {
     return { error: refusedBy(error).refused, offset: undefined };
   }
-}
-
-function committable(
-  { image, hooks }: Pick<Services, "hooks" | "image">,
-  context: RequestContext,
-  {
-    topic: { name, topicId },
-    isById,
-  }: {
-    readonly topic: CommitTopic;
-    readonly isById: boolean;
-  },
-): TopicImage {
-  const byId = isById ? topicById(image(), topicId) : undefined;
-  const resource = { type: "Topic", name: byId?.name ?? name } as const;
-  if (!hooks.authorize(context, "Read", resource)) throw new Refusal("TOPIC_AUTHORIZATION_FAILED");
-  return byId ?? topicByName(image(), name);
 }
 
 function offsetOf(

@@ -17,7 +17,7 @@ import { onlyBatch } from "../partitions/batches/validate.ts";
 import { countOwner } from "./belonging.ts";
 import { nodeEndpoints } from "./nodes.ts";
 import type { Services } from "./services.ts";
-import { checkPartition, isInternalTopic, topicById, topicByName } from "./topics.ts";
+import { isInternalTopic, requirePartition, resolveTopic } from "./topics.ts";
 
 type Topic = ProduceRequest["topicData"][number];
 type TopicAnswer = ProduceResponse["responses"][number];
@@ -140,18 +140,12 @@ function checkProducer(parts: readonly Part[]): void {
 }
 
 function writableTopic(
-  { image, hooks }: ProduceServices,
-  { topic: asked, index }: Part,
+  services: ProduceServices,
+  { topic: { name, topicId }, index }: Part,
   context: RequestContext,
 ): TopicImage {
-  const byId = context.version >= BY_ID_SINCE ? topicById(image(), asked.topicId) : undefined;
-  const name = byId?.name ?? asked.name;
-  if (!hooks.authorize(context, "Write", { type: "Topic", name })) {
-    throw new Refusal("TOPIC_AUTHORIZATION_FAILED");
-  }
-  const topic = byId ?? topicByName(image(), name);
-  checkPartition(topic, index);
-  return topic;
+  const id = context.version >= BY_ID_SINCE ? topicId : undefined;
+  return requirePartition(resolveTopic(services, context, { operation: "Write", name, id }), index);
 }
 
 function checkAcks(acks: number): void {

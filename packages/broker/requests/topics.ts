@@ -1,30 +1,61 @@
-// Topics as requests name them: by name, or by id in newer versions.
+// Resolves the topics that requests name, by name or by id (KIP-516), and authorizes them. The two
+// steps are one function so that the ACL is always checked for the topic that is then served.
 
-import { type Uuid, ZERO_UUID } from "@odradek/base";
-import { type ClusterImage, type TopicImage, topicNamed } from "@odradek/metadata";
+import type { Uuid } from "@odradek/base";
+import { type TopicImage, topicNamed } from "@odradek/metadata";
+import type { Operation, RequestContext } from "@odradek/network";
 import { Refusal } from "@odradek/protocol/refusal";
 import { internalTopic } from "../internal_topics/definitions.ts";
+import type { Services } from "./services.ts";
 
-/** Clients do not write to those. */
+export type TopicServices = Pick<Services, "image" | "hooks">;
+
+/** In place of an operation: the caller has verified a permission that covers the topic. */
+export const PREAUTHORIZED = "preauthorized";
+
+/** A topic as a request names it, and what the client wants to do with it. */
+export interface TopicAccess {
+  readonly operation: Operation | typeof PREAUTHORIZED;
+  /** With an id: empty, or the name that a fetch session remembers for a deleted topic. */
+  readonly name: string;
+  /** Undefined if the request names topics by name. */
+  readonly id?: Uuid | undefined;
+}
+
+export type TopicError =
+  | "TOPIC_AUTHORIZATION_FAILED"
+  | "UNKNOWN_TOPIC_ID"
+  | "UNKNOWN_TOPIC_OR_PARTITION";
+
+/**
+ * Returns the topic only if the client may perform the operation on it. A client that lacks the
+ * permission for a name gets the same error whether or not the topic exists.
+ */
+export function resolveTopic(
+  { image, hooks }: TopicServices,
+  context: RequestContext,
+  { operation, name, id }: TopicAccess,
+): TopicImage | TopicError {
+  const topic = id === undefined ? topicNamed(image(), name) : image().topics.get(id);
+  if (topic === undefined && id !== undefined && name === "") return "UNKNOWN_TOPIC_ID";
+  const isAllowed =
+    operation === PREAUTHORIZED ||
+    hooks.authorize(context, operation, { type: "Topic", name: topic?.name ?? name });
+  if (!isAllowed) return "TOPIC_AUTHORIZATION_FAILED";
+  return topic ?? (id === undefined ? "UNKNOWN_TOPIC_OR_PARTITION" : "UNKNOWN_TOPIC_ID");
+}
+
+/**
+ * Returns a resolved topic that has the partition. Throws Refusal with the error of `resolveTopic`,
+ * or with UNKNOWN_TOPIC_OR_PARTITION.
+ */
+export function requirePartition(topic: TopicImage | TopicError, partition: number): TopicImage {
+  if (typeof topic === "string") throw new Refusal(topic);
+  if (topic.partitions[partition] === undefined) throw new Refusal("UNKNOWN_TOPIC_OR_PARTITION");
+  return topic;
+}
+
+/** Whether only brokers write to the topic. */
 export function isInternalTopic(name: string): boolean {
   return internalTopic(name) !== undefined;
-}
-
-/** Refuses with UNKNOWN_TOPIC_OR_PARTITION. */
-export function topicByName(image: ClusterImage, name: string): TopicImage {
-  const topic = topicNamed(image, name);
-  if (topic === undefined) throw new Refusal("UNKNOWN_TOPIC_OR_PARTITION");
-  return topic;
-}
-
-/** Refuses with UNKNOWN_TOPIC_ID. */
-export function topicById(image: ClusterImage, id: Uuid): TopicImage {
-  const topic = id === ZERO_UUID ? undefined : image.topics.get(id);
-  if (topic === undefined) throw new Refusal("UNKNOWN_TOPIC_ID");
-  return topic;
-}
-
-/** Refuses with UNKNOWN_TOPIC_OR_PARTITION. */
-export function checkPartition(topic: TopicImage, partition: number): void {
-  if (topic.partitions[partition] === undefined) throw new Refusal("UNKNOWN_TOPIC_OR_PARTITION");
 }

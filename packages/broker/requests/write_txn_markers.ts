@@ -15,7 +15,7 @@ import { OFFSETS_TOPIC } from "../internal_topics/definitions.ts";
 import { codeOf, isRefused, type Refused, refusedBy } from "../partitions/refused.ts";
 import type { EndCall } from "../partitions/service.ts";
 import type { Services } from "./services.ts";
-import { checkPartition, topicByName } from "./topics.ts";
+import { PREAUTHORIZED, requirePartition, resolveTopic } from "./topics.ts";
 
 type MarkerServices = Pick<Services, "image" | "partitions" | "groups" | "hooks" | "config">;
 type WrittenMarker = WriteTxnMarkersRequest["markers"][number];
@@ -55,7 +55,7 @@ async function handleWriteTxnMarkers(
     hooks.allows(context, "Alter", CLUSTER) || hooks.authorize(context, "ClusterAction", CLUSTER);
   if (!mayEnd) throw new Refusal("CLUSTER_AUTHORIZATION_FAILED");
   const ends: End[] = [];
-  const work = new EndingWork(services);
+  const work = new EndingWork(services, context);
   for (const written of request.markers) {
     const marker = markerOf(written);
     for (const { name, partitionIndexes } of written.topics) {
@@ -87,18 +87,20 @@ function markerOf(written: WrittenMarker): TransactionMarker {
 /** Gathers the markers of each partition, so that the leader writes them in one go. */
 class EndingWork {
   readonly #services: MarkerServices;
+  readonly #context: RequestContext;
   readonly #partitions = new Map<string, PartitionRef & { readonly ends: End[] }>();
   readonly #offsets: Promise<void>[] = [];
 
-  constructor(services: MarkerServices) {
+  constructor(services: MarkerServices, context: RequestContext) {
     this.#services = services;
+    this.#context = context;
   }
 
   add(end: End, topicName: string, partition: number): void {
     try {
-      const topic = topicByName(this.#services.image(), topicName);
-      checkPartition(topic, partition);
-      const { id: topicId } = topic;
+      const access = { operation: PREAUTHORIZED, name: topicName } as const;
+      const resolved = resolveTopic(this.#services, this.#context, access);
+      const { id: topicId } = requirePartition(resolved, partition);
       if (topicName === OFFSETS_TOPIC.name) {
         this.#offsets.push(this.#endOffsets(end, { topicId, partition }));
         return;

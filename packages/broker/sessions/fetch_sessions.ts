@@ -18,6 +18,8 @@ export interface OpenedFetch {
   readonly sessionId: number;
   /** In the order in which they are to be read. */
   readonly partitions: readonly SessionPartition[];
+  /** The owner of the session to create; absent unless `session` is "new". */
+  readonly owner?: string;
 }
 
 export interface SessionAnswer {

@@ -18,11 +18,15 @@ import type { SessionPartition, SessionRequest, PartitionReport } from "./sessio
 
 const NOTHING_TOLD = -1;
 
+export type SessionOptions = Pick<Session, "usesIds" | "isFollower" | "owner">;
+
 export class Session {
   readonly id: number;
   readonly usesIds: boolean;
   /** A follower's: all that it reads is read again and again. */
   readonly isFollower: boolean;
+  /** See `SessionRequest.owner`. */
+  readonly owner: string | undefined;
   /** That the next request must name. */
   epoch = 1;
   /** Monotonic ms. */
@@ -38,10 +42,11 @@ export class Session {
   #reader: string | undefined;
   #isOver = false;
 
-  constructor(id: number, usesIds: boolean, isFollower = false) {
+  constructor(id: number, { usesIds, isFollower, owner }: SessionOptions) {
     this.id = id;
     this.usesIds = usesIds;
     this.isFollower = isFollower;
+    this.owner = owner;
   }
 
   get size(): number {

@@ -53,13 +53,17 @@ export class SessionCache implements FetchSessions {
   }
 
   open(request: SessionRequest): OpenedFetch | Refused {
-    const { sessionId, sessionEpoch, partitions } = request;
+    const { sessionId, sessionEpoch, partitions, owner } = request;
+    // Another client could otherwise learn a session's topics, or change the offsets that a parked
+    // follower fetch reports, and with them the high watermark.
+    const found = this.#sessions.get(sessionId);
+    const session = found?.owner === owner ? found : undefined;
     if (sessionEpoch === FULL_WITHOUT_SESSION || sessionEpoch === FULL_WITH_NEW_SESSION) {
-      this.#end(this.#sessions.get(sessionId));
-      const session = sessionEpoch === FULL_WITHOUT_SESSION ? "none" : "new";
-      return { session, sessionId: 0, partitions };
+      this.#end(session);
+      return sessionEpoch === FULL_WITHOUT_SESSION
+        ? { session: "none", sessionId: 0, partitions }
+        : { session: "new", sessionId: 0, partitions, owner };
     }
-    const session = this.#sessions.get(sessionId);
     if (session === undefined) return { refused: "FETCH_SESSION_ID_NOT_FOUND" };
     if (session.epoch !== sessionEpoch) return { refused: "INVALID_FETCH_SESSION_EPOCH" };
     if (session.usesIds !== request.usesIds) return { refused: "FETCH_SESSION_TOPIC_ID_ERROR" };
@@ -125,11 +129,11 @@ export class SessionCache implements FetchSessions {
   }
 
   #begin(
-    { partitions }: OpenedFetch,
+    { partitions, owner }: OpenedFetch,
     told: readonly PartitionReport[],
     { usesIds, isFollower }: Pick<Session, "usesIds" | "isFollower">,
   ): SessionAnswer {
-    const session = new Session(this.#newId(), usesIds, isFollower);
+    const session = new Session(this.#newId(), { usesIds, isFollower, owner });
     for (const partition of partitions) session.name(partition);
     // It reads them in their order, also those that had records.
     partitions.forEach((partition, i) => {

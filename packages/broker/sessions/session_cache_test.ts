@@ -57,7 +57,8 @@ function bench(options: Partial<SessionCacheOptions> = {}, node = NodeBounds.of(
 
 /** Of a new session, unless it says something else. */
 function request(more: Partial<SessionRequest> = {}): SessionRequest {
-  return { sessionId: 0, sessionEpoch: 0, usesIds: true, partitions: [], forgotten: [], ...more };
+  const empty = { partitions: [], forgotten: [] };
+  return { sessionId: 0, sessionEpoch: 0, usesIds: true, owner: "alice", ...empty, ...more };
 }
 
 function partition(index: number, more: Partial<SessionPartition> = {}): SessionPartition {
@@ -99,7 +100,7 @@ test("SessionCache makes a session of a full fetch, and tells all of it", () => 
   const { cache } = bench();
   const partitions = [partition(0), partition(1)];
   const opened = taken(cache.open(request({ partitions })));
-  assert.equal(opened, { session: "new", sessionId: 0, partitions });
+  assert.equal(opened, { session: "new", sessionId: 0, partitions, owner: "alice" });
   assert.is(cache.count, 0);
   const { sessionId, included } = answerAtOnce(cache, opened, [told(), told()], true);
   assert.ok(sessionId > 0);

@@ -22,6 +22,8 @@ export interface SessionRequest {
   readonly sessionId: number;
   readonly sessionEpoch: number;
   readonly usesIds: boolean;
+  /** Identifies the client. Only the client that created a session can use or close it. */
+  readonly owner: string;
   /** Of a full fetch all of them; in a session the new and the changed ones. */
   readonly partitions: readonly SessionPartition[];
   readonly forgotten: readonly Pick<SessionPartition, "topic" | "topicId" | "partition">[];

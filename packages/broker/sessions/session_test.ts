@@ -13,7 +13,14 @@ import { Session } from "./session.ts";
 
 const test = suite("sessions/session");
 
-const NOTHING = { partitions: [], forgotten: [], sessionId: 1, sessionEpoch: 1, usesIds: true };
+const NOTHING = {
+  partitions: [],
+  forgotten: [],
+  sessionId: 1,
+  sessionEpoch: 1,
+  usesIds: true,
+  owner: "alice",
+};
 const TERMS = { replicaId: -1, isReadCommitted: false };
 
 function named(partition: number, fetchOffset = 0): SessionPartition {
@@ -25,7 +32,7 @@ function named(partition: number, fetchOffset = 0): SessionPartition {
 async function bench() {
   const world = simulatedWorld();
   const partitions: Partition[] = [];
-  const session = new Session(1, true);
+  const session = new Session(1, { usesIds: true, isFollower: false, owner: "alice" });
   session.follow({ ...NOTHING, reader: "me", partitions: [0, 1, 2].map((one) => named(one)) });
   for (const partition of [0, 1, 2]) partitions.push(await openPartition(world, { partition }));
   const [zero, one, two] = partitions as [Partition, Partition, Partition];

@@ -35,12 +35,21 @@ export class Client {
     const connecting = network.transport(from).connect({ host: house.name, port });
     const socket = await house.within(ANSWER_MS_MAX, connecting);
     const client = new Client(house, new Peer(socket, { clock, clientId: "client" }));
-    if (user === undefined) return client;
-    await client.ask(SaslHandshake, 1, { mechanism: "PLAIN" });
-    const authBytes = new TextEncoder().encode(`\0${user}\0${user}`);
-    const { errorMessage } = await client.ask(SaslAuthenticate, 2, { authBytes });
-    assert.is(errorMessage ?? "", "");
+    if (user !== undefined) await client.authenticate(user);
     return client;
+  }
+
+  /** Authenticates with PLAIN, or re-authenticates (KIP-368). */
+  async authenticate(user: string): Promise<void> {
+    await this.ask(SaslHandshake, 1, { mechanism: "PLAIN" });
+    const authBytes = new TextEncoder().encode(`\0${user}\0${user}`);
+    const { errorMessage } = await this.ask(SaslAuthenticate, 2, { authBytes });
+    assert.is(errorMessage ?? "", "");
+  }
+
+  /** Sends a request without advancing the simulated time, so that it can stay parked. */
+  send<A extends AnyApi>(api: A, version: number, body: RequestDraft<A>): Promise<Response<A>> {
+    return this.#peer.ask(api, { version, body }, { timeoutMs: ANSWER_MS_MAX });
   }
 
   async ask<A extends AnyApi>(
@@ -48,8 +57,7 @@ export class Client {
     version: number,
     body: RequestDraft<A>,
   ): Promise<Response<A>> {
-    const asking = this.#peer.ask(api, { version, body }, { timeoutMs: ANSWER_MS_MAX });
-    return await this.#house.within(2 * ANSWER_MS_MAX, asking);
+    return await this.#house.within(2 * ANSWER_MS_MAX, this.send(api, version, body));
   }
 
   close(): void {

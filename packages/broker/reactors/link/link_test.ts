@@ -407,6 +407,7 @@ test("ReactorLink.sessions asks the other reactor's sessions", async () => {
       sessionId: 8,
       sessionEpoch: 1,
       usesIds: true,
+      owner: "alice",
       partitions: [],
       forgotten: [],
     };

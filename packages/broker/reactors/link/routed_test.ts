@@ -287,6 +287,7 @@ const request = (sessionId: number): SessionRequest => ({
   sessionId,
   sessionEpoch: 1,
   usesIds: true,
+  owner: "alice",
   partitions: [],
   forgotten: [],
 });
