@@ -35,7 +35,9 @@ export interface ScramUsers {
   readonly inventing: string;
 }
 
-const [SAFE, VALUE] = ["[\\x01-\\x2b\\x2d-\\x3c\\x3e-\\x7f]", "[\\x01-\\x2b\\x2d-\\x7f]+"];
+/** User names are UTF-8 (RFC 5802). Kafka stores such names too, but authenticates only ASCII. */
+const SAFE = "[^\\x00,=]";
+const VALUE = "[\\x01-\\x2b\\x2d-\\x7f]+";
 const [NAME, NONCE] = [`((?:${SAFE}|=2C|=3D)+)`, "([\\x21-\\x2b\\x2d-\\x7e]+)"];
 const EXTENSIONS = `((?:,[A-Za-z]+=${VALUE})*)`;
 const BASE64 = "((?:[a-zA-Z0-9/+]{4})*(?:[a-zA-Z0-9/+]{3}=|[a-zA-Z0-9/+]{2}==)?)";
