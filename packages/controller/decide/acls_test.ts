@@ -28,7 +28,7 @@ function create(creations: ReturnType<typeof creationOf>[], image = imageOf([lev
   const seed = 1 + image.acls.size;
   const { records, reply } = decideCreateAcls(image, command, circumstances({ seed }));
   const after = imageOf(records, image);
-  return { after, errors: reply.map(({ errorCode }) => errorName(errorCode)), records };
+  return { after, errors: reply.map(({ errorCode }) => errorName(errorCode)), records, reply };
 }
 
 test("decideCreateAcls refuses what is no ACL, and creates the others", () => {
@@ -58,9 +58,9 @@ test("decideCreateAcls refuses what is no ACL, and creates the others", () => {
     assert.is(after.acls.size, error === "NONE" ? 2 : 1, message);
   }
   const old = imageOf([level(30)]);
-  assert.equal(create([creationOf(good, { host: "10.0.0.0/8" })], old).errors, [
-    "UNSUPPORTED_VERSION",
-  ]);
+  const { errors, reply } = create([creationOf(good, { host: "10.0.0.0/8" })], old);
+  assert.equal(errors, ["UNSUPPORTED_VERSION"]);
+  assert.match(reply[0]?.errorMessage ?? "", "odradek features upgrade --metadata 4.4-IV1");
 });
 
 test("decideCreateAcls refuses the request for codes that only filters have", () => {

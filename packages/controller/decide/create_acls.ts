@@ -96,7 +96,8 @@ function checkHost(host: string, next: ClusterImage): void {
   if (host === ANY_HOST || !host.includes("/")) return;
   if (!hasNetworkAcls(next)) {
     const why = "CIDR-based ACL host patterns require metadata version 4.4-IV1 or higher.";
-    throw new Refusal("UNSUPPORTED_VERSION", why);
+    const remedy = "Raise it with: odradek features upgrade --metadata 4.4-IV1";
+    throw new Refusal("UNSUPPORTED_VERSION", `${why} ${remedy}`);
   }
   if (parseIpNetwork(host) === undefined) throw invalid(`Invalid CIDR notation '${host}'`);
 }
