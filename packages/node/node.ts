@@ -14,6 +14,7 @@ import {
   type NodeConfigSources,
   readNodeConfig,
 } from "@odradek/metadata/configs/mod";
+import { securityNearMisses } from "@odradek/metadata/configs/security/near_misses";
 import {
   collectAtRest,
   createLogger,
@@ -82,7 +83,10 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   );
   const node = withAbsolutePaths(configured);
   checkRoutes(node);
-  const doubts = checkLogins({ ...node.loginSources, config: node.config }, node.listeners);
+  const doubts = [
+    ...checkLogins({ ...node.loginSources, config: node.config }, node.listeners),
+    ...securityNearMisses(node),
+  ];
   const reactors = reactorCount(node);
   options.hosts.expectReactors(reactors);
   const { logging, writers } = loggingOf(node, { isTerminal: options.isTerminal, reactors });

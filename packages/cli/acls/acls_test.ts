@@ -175,4 +175,30 @@ test("resourcesOf leaves the cluster out where names are matched", () => {
   ]);
 });
 
+test("acls --add warns of an ACL that would never match, and adds it as Kafka does", async () => {
+  const table: [flags: AclsFlags, warning: RegExp][] = [
+    [{ allowHost: ["localhost"] }, /^Warning: host localhost never matches.*127\.0\.0\.1 and ::1$/],
+    [{ denyPrincipal: ["User:b"], denyHost: ["10.0.0.*"] }, /^Warning: host 10\.0\.0\.\* never/],
+    [{ allowPrincipal: ["user:a"] }, /^Warning: principal user:a does not begin with User:/],
+    [{ allowPrincipal: ["User:a,User:b"] }, /looks like a list$/],
+    [{ topic: ["shop-*"] }, /^Warning: topic shop-\* .*--resource-pattern-type prefixed$/],
+    [
+      { allowHost: ["::1", "10.0.0.1", "10.0.0.0/8"], allowPrincipal: ["User:*"], topic: ["*"] },
+      /^$/,
+    ],
+  ];
+  for (const [more, warning] of table) {
+    const [fake, terminal] = [new FakeAdmin(), new MemoryTerminal()];
+    const flags = {
+      allowPrincipal: ["User:a"],
+      topic: ["t"],
+      operation: ["Read", "Write"],
+      ...more,
+    };
+    await addAcls({ admin: fake as unknown as Admin, flags, terminal });
+    assert.match(terminal.remarks.join("\n"), warning);
+    assert.ok(fake.acls.length > 0);
+  }
+});
+
 test.run();

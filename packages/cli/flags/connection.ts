@@ -2,7 +2,10 @@
 
 import { systemClock, systemRandom } from "@odradek/base";
 import { type Cluster, type ClusterSettings, parseAddresses } from "@odradek/client";
-import { misspeltProperties } from "@odradek/metadata/configs/security/misspelt_properties";
+import {
+  misquotedProperties,
+  misspeltProperties,
+} from "@odradek/metadata/configs/security/misspelt_properties";
 import { type Command, Option } from "commander";
 import { Failure } from "../failure.ts";
 import { ProgressLine } from "../progress.ts";
@@ -75,7 +78,8 @@ export async function connection(
     throw new Failure("--zookeeper is not supported: use --bootstrap-server host:port");
   }
   const properties = await clientProperties(flags, terminal);
-  for (const line of misspeltProperties(properties.keys())) terminal.remark(line, "warning");
+  const nearMisses = [...misspeltProperties(properties.keys()), ...misquotedProperties(properties)];
+  for (const line of nearMisses) terminal.remark(line, "warning");
   if (flags["bootstrapServer"] !== undefined && flags["bootstrapController"] !== undefined) {
     throw new Failure("Only one of --bootstrap-server and --bootstrap-controller can be given");
   }

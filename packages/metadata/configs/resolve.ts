@@ -66,7 +66,11 @@ export function isRefusedWhenSet(name: string): boolean {
 /** The name of a setting in messages: `num.partitions="0" (server.properties line 4)`. */
 export function named(setting: Setting): string {
   const definition = brokerDefinition(setting.name);
-  const hidden = definition?.sensitive ?? /(password|secret|key|jaas\.config)$/.test(setting.name);
+  // DescribeConfigs also hides a boolean, as Kafka does, but a boolean is no secret.
+  const hidden =
+    definition === undefined
+      ? /(password|secret|key|jaas\.config)$/.test(setting.name)
+      : definition.sensitive && definition.type !== "boolean";
   const shown = hidden ? HIDDEN : (setting.written ?? setting.text).trim();
   return `${setting.name}="${shown}" (${setting.origin})`;
 }
@@ -133,7 +137,11 @@ function unknown({ name, origin }: Setting): string {
   return meant === undefined ? what : `${what}; did you mean ${meant}?`;
 }
 
+const LISTENER_PREFIX = /^listener\.name\.[^.]+\.((plain|scram-sha-\d+|oauthbearer)\.)?/;
+
 /** The key that an unknown one is probably a misspelling of. */
 export function meantBy(unknownName: string): string | undefined {
-  return nearest(unknownName, Object.keys(BROKER_CONFIGS));
+  const [prefix = ""] = LISTENER_PREFIX.exec(unknownName) ?? [];
+  const meant = nearest(unknownName.slice(prefix.length), Object.keys(BROKER_CONFIGS));
+  return meant === undefined ? undefined : prefix + meant;
 }

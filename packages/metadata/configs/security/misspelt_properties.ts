@@ -25,3 +25,23 @@ export function misspeltProperties(names: Iterable<string>): string[] {
     return [`Unknown property ${name} has no effect; did you mean ${meant}?`];
   });
 }
+
+/** One warning for each client property with misplaced quotation marks, without its value. */
+export function misquotedProperties(properties: ReadonlyMap<string, string>): string[] {
+  return [...properties].flatMap(([name, text]) => {
+    const problem = quotingNearMiss(name, text.trim());
+    return problem === undefined ? [] : `Property ${name} ${problem}`;
+  });
+}
+
+/** Describes quotation marks that the parsers of properties and JAAS keep in a security value. */
+export function quotingNearMiss(key: string, text: string): string | undefined {
+  if (key === "sasl.jaas.config") {
+    // Within straight quotation marks, curly ones are deliberate.
+    if (!/=\s*[“”‘’„«]/.test(text.replaceAll(/"(?:[^"\\]|\\.)*"/g, '""'))) return undefined;
+    return `has curly quotation marks, which become part of the value; use " instead`;
+  }
+  const isQuoted = /^["'“‘„«].*["'”’“»]$/s.test(text);
+  if (!isQuoted || !/^(ssl|sasl|delegation)\./.test(key)) return undefined;
+  return "is in quotation marks, which become part of the value; remove them";
+}

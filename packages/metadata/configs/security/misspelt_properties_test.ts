@@ -2,7 +2,7 @@
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { misspeltProperties } from "./misspelt_properties.ts";
+import { misquotedProperties, misspeltProperties } from "./misspelt_properties.ts";
 
 const test = suite("misspelt properties");
 
@@ -32,6 +32,14 @@ test("misspeltProperties is silent about what clients of Kafka know", () => {
     "ssl.truststore.location",
   ];
   assert.equal(misspeltProperties(known), []);
+});
+
+test("misquotedProperties finds quotation marks that would become part of a password", () => {
+  const warningsOf = (name: string, text: string) => misquotedProperties(new Map([[name, text]]));
+  assert.match(warningsOf("sasl.jaas.config", "M required password=“a”;").join(), /curly/);
+  assert.match(warningsOf("ssl.key.password", '"a"').join(), /^Property ssl\.key\.password is in/);
+  assert.equal(warningsOf("sasl.jaas.config", 'M required password="a=“b”";'), []);
+  assert.equal(warningsOf("client.id", '"a"'), []);
 });
 
 test.run();
