@@ -83,6 +83,14 @@ export function keysIn(environment) {
 }
 
 /**
+ * Whether a variable names a file with a password, so that its key has a reference to that file.
+ * @param {string} variable
+ */
+export function namesPasswordFile(variable) {
+  return CREDENTIAL_KEYS.has(variable);
+}
+
+/**
  * Whether these keys are the whole configuration of a node. Others are added to the default one.
  * @param {readonly { readonly name: string }[]} keys
  */

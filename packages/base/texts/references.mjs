@@ -20,13 +20,16 @@ export const VALUE_LENGTH_MAX = 4 * 1024 * 1024;
 const REFERENCE_LENGTH_MAX = 8192;
 
 /**
- * The provider of files that variables such as KAFKA_SSL_KEY_CREDENTIALS name. Every configuration
- * has it.
+ * The provider of the files that variables such as KAFKA_SSL_KEY_CREDENTIALS name. It serves only
+ * those variables: see `credentialsReader`.
  */
 export const CREDENTIALS = "credentials";
 
 /** The folder of secrets in a container. */
 export const SECRETS_FOLDER = "/etc/kafka/secrets";
+
+/** The start of a shell variable with a default, which has the syntax of a reference. */
+const SHELL_DEFAULT = /^\$\{\w+:[-=+?]/;
 
 const PROVIDERS = "config.providers";
 const CLASSES = "org.apache.kafka.common.config.provider.";
@@ -99,12 +102,15 @@ export function withoutReferences(text, textOf) {
 export function referenceReader(texts, places) {
   const names = (texts.get(PROVIDERS) ?? "").split(",").map((name) => name.trim());
   /** @type {Map<string, Provider>} */
-  const providers = new Map([[CREDENTIALS, directoryProvider([SECRETS_FOLDER], places.read)]]);
+  const providers = new Map();
   for (const name of names.filter((one) => one !== "")) {
     providers.set(name, providerOf(name, texts, places));
   }
   return ({ text, provider: name, path, key }) => {
     const provider = providers.get(name);
+    if (provider === undefined && SHELL_DEFAULT.test(text)) {
+      return { problem: "this variable of a shell or of Compose was not substituted" };
+    }
     if (provider === undefined) {
       return { problem: `${PROVIDERS} does not name ${name}; add it, with its class` };
     }
@@ -113,6 +119,25 @@ export function referenceReader(texts, places) {
     }
     return provider(path, key);
   };
+}
+
+/**
+ * Looks up the references that stand for variables such as KAFKA_SSL_KEY_CREDENTIALS.
+ * @param {Places} places
+ * @returns {(reference: Reference) => Found}
+ */
+export function credentialsReader({ read }) {
+  const provider = directoryProvider([SECRETS_FOLDER], read);
+  return ({ path, key }) => provider(path, key);
+}
+
+/**
+ * A reference as messages may show it: without the default of `${PASSWORD:-secret}`.
+ * @param {Reference} reference
+ */
+export function shownReference({ text }) {
+  const start = SHELL_DEFAULT.exec(text)?.[0];
+  return start === undefined ? text : `${start}…}`;
 }
 
 /**

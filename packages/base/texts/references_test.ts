@@ -112,7 +112,10 @@ const LOOK_UPS: readonly (readonly [string, string])[] = [
   ["${env:a:NAME}", "? variables have no path; write ${provider:VARIABLE}"],
   ["${none:a}", "? config.providers.none.class is not set"],
   ["${vault:a}", "? config.providers does not name vault; add it, with its class"],
-  ["${credentials:/etc/kafka/secrets:a}", "? no /etc/kafka/secrets/a in [/etc/kafka/secrets]"],
+  [
+    "${credentials:/etc/kafka/secrets:a}",
+    "? config.providers does not name credentials; add it, with its class",
+  ],
 ];
 
 for (const [reference, expected] of LOOK_UPS) {

@@ -7,9 +7,11 @@ import {
   type AlteredKey,
   alterLoggers,
   checkBrokerSettings,
+  checkNewBrokerValues,
   LOGGER_RESOURCE,
   type NamedResource,
   problemOfCordoned,
+  problemOfPasswordKey,
   referring,
   repeatedAmong,
   type ResolvedConfig,
@@ -34,6 +36,9 @@ type AlterConfigsServices = Pick<
   "config" | "checkListeners" | "controller" | "nodeId" | "loggers" | "hooks"
 >;
 type ResourceAnswer = IncrementalAlterConfigsResponse["responses"][number];
+
+/** The operation of IncrementalAlterConfigs that removes a key. */
+const DELETE = 1;
 
 export function alterConfigsEndpoint(services: AlterConfigsServices): Endpoint {
   return endpoint(AlterConfigs, {
@@ -147,8 +152,11 @@ async function checkPlaces(
 ): Promise<void> {
   if (resource.resourceType !== CONFIG_RESOURCE.broker) return;
   if (!services.hooks.allows(context, "AlterConfigs", CLUSTER)) return;
+  // The value of a deleted key is ignored.
+  const set = resource.configs.filter(({ configOperation }) => configOperation !== DELETE);
+  checkNewBrokerValues(set, services.config);
   checkDirectories(resource, services.config);
-  const config = await withFound(services.config, resource);
+  const config = await withFound(services.config, { ...resource, configs: set });
   await checkStores({ ...services, config }, resource, isReplacement);
 }
 
@@ -167,6 +175,9 @@ async function withFound(
       throw new Refusal("INVALID_REQUEST", `Cannot use ${name}: ${one.problem}`);
     }
     checkFound({ name, value: one.value }, resourceName);
+    const problem = problemOfPasswordKey(name, one.value, config);
+    if (problem === undefined) continue;
+    throw new Refusal("INVALID_REQUEST", `Cannot use ${name}: ${problem}`);
   }
   const values = new Map([...(config.dynamic.found ?? []), ...valuesOf(found)]);
   return config.withDynamic({ ...config.dynamic, found: values });

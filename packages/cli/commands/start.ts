@@ -7,8 +7,8 @@ import { MOUNTED_PROPERTIES } from "@odradek/base/texts/environment.mjs";
 import { VERSION } from "@odradek/base/version";
 import {
   brokerDefinition,
-  JAAS_FILE,
-  javaProperties,
+  type JaasFile,
+  jaasFilePath,
   type NodeConfigSources,
   type ResolvedConfig,
 } from "@odradek/metadata/configs/mod";
@@ -100,13 +100,25 @@ export async function readSources(
   overrides: readonly string[],
 ): Promise<NodeConfigSources> {
   const path = named ?? (existsSync(MOUNTED_PROPERTIES) ? MOUNTED_PROPERTIES : undefined);
-  const jaasPath = javaProperties(process.env).get(JAAS_FILE);
-  const jaasFile = jaasPath && { path: jaasPath, text: await readText(jaasPath) };
+  const jaasFile = await readJaasFile();
   const given = { environment: process.env, overrides, ...(jaasFile && { jaasFile }) };
   const file = path === undefined
     ? {}
     : { properties: await readPropertiesText(path), propertiesName: path };
   return await withReferencedFiles({ ...given, ...file });
+}
+
+/** Outside KAFKA_OPTS the file may be meant for JMX, so it must exist only if SASL needs it. */
+async function readJaasFile(): Promise<JaasFile | undefined> {
+  const path = jaasFilePath(process.env);
+  if (path === undefined) return undefined;
+  try {
+    return { path, text: await readText(path) };
+  } catch (error) {
+    const isRequired = path === jaasFilePath({ KAFKA_OPTS: process.env["KAFKA_OPTS"] });
+    if (isRequired || !(error instanceof Fault)) throw error;
+    return { path, text: "", problem: error.message };
+  }
 }
 
 /** A configuration error has its remedy in its message, and needs no stack trace. */

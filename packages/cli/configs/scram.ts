@@ -19,6 +19,7 @@ export function isMechanism(name: string): name is ScramMechanism {
 
 /** What stands between the brackets. */
 interface ScramSettings {
+  readonly isVerbatim: boolean;
   readonly iterations: number;
   readonly password: string | undefined;
   readonly file: string | undefined;
@@ -48,13 +49,14 @@ export async function scramCredential(
 /** A password may have commas, as in Kafka's tool. Iterations may stand before or behind it. */
 function readSettings(name: ScramMechanism, text: string): ScramSettings {
   const [, first, password, last = ""] =
-    /^(?:(.*?),)?\s*password=(.*?)(,\s*iterations=\d+)?$/s.exec(text) ?? [];
+    /^(?:(.*?),)?\s*password=(.*?)((?:,\s*(?:iterations=\d+|verbatim=true))*)$/s.exec(text) ?? [];
   const before = password === undefined ? text : (first ?? "") + last;
   const given = new Map<string, string>();
   for (const part of before.split(",").map((one) => one.trim()).filter((one) => one !== "")) {
     const [key = "", ...value] = part.split("=");
-    if (key !== "iterations" && key !== "password-file") {
-      throw new Failure(`${name} takes iterations, password-file and password, not "${key}"`);
+    if (!["iterations", "password-file", "verbatim"].includes(key)) {
+      const known = "iterations, verbatim, password-file and password";
+      throw new Failure(`${name} takes ${known}, not "${key}"`);
     }
     given.set(key, value.join("="));
   }
@@ -68,5 +70,6 @@ function readSettings(name: ScramMechanism, text: string): ScramSettings {
     const range = `from ${SCRAM_ITERATIONS.min} to ${SCRAM_ITERATIONS.max}`;
     throw new Failure(`Iterations of ${name} must be a number ${range}`);
   }
-  return { iterations, password, file: given.get("password-file") };
+  const isVerbatim = given.get("verbatim") === "true";
+  return { iterations, password, file: given.get("password-file"), isVerbatim };
 }

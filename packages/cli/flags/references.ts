@@ -8,6 +8,7 @@ import {
   type Reference,
   referenceReader,
   resourcesIn,
+  shownReference,
   VALUE_LENGTH_MAX,
   withoutReferences,
 } from "@odradek/base/texts/references.mjs";
@@ -48,7 +49,7 @@ function textOf(text: string, find: (reference: Reference) => Found): Found {
   const value = withoutReferences(text, (reference) => {
     const found = find(reference);
     if ("value" in found) return found.value;
-    problem ??= `${reference.text}: ${found.problem}`;
+    problem ??= `${shownReference(reference)}: ${found.problem}`;
     return "";
   });
   if (problem !== undefined) return { problem };
@@ -91,7 +92,7 @@ async function withValues(
     const value = withoutReferences(text, (reference) => {
       const found = find(reference);
       if ("value" in found) return found.value;
-      const what = `${name} ("${path}"): ${reference.text}: ${found.problem}`;
+      const what = `${name} ("${path}"): ${shownReference(reference)}: ${found.problem}`;
       throw new Fault("configuration", `Cannot use ${what}`);
     });
     properties.set(name, value);

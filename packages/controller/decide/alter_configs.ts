@@ -14,6 +14,7 @@ import {
   checkBrokerSettings,
   checkClientMetricsSettings,
   checkGroupSettings,
+  checkNewBrokerValues,
   clientMetricsDefinition,
   type ConfigDefinition,
   groupDefinition,
@@ -122,7 +123,9 @@ function alterOne(
     });
   rules.checkName(resourceName, image);
   rules.check(settings, resourceName);
-  return recordsBetween(resource, present, settings);
+  const records = recordsBetween(resource, present, settings);
+  if (resourceType === CONFIG_RESOURCE.broker) checkNewBrokerValues(records, config);
+  return records;
 }
 
 function recordsBetween(

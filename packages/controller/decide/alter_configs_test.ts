@@ -267,4 +267,19 @@ test("decideAlterConfigs forgets who is eligible with another minimum of in-sync
   assert.equal(without.errors, ["NONE"]);
 });
 
+test("a reference is rejected outside password keys, but a stored one blocks nothing", () => {
+  const key = "listener.name.a.ssl.cipher.suites";
+  const value = "${file:/a:b}";
+  const alter = (image: ClusterImage, ...changes: Change[]) =>
+    decided({ resources: [resource(BROKER, "1", ...changes)] }, image);
+  assert.match(alter(before, [key, SET, value]).messages[0] ?? "", /only in keys of type password/);
+  assert.equal(alter(before, ["listener.name.a.ssl.key.password", SET, value]).errors, ["NONE"]);
+  const half = alter(before, [key, SET, "${file:/a"]).image;
+  assert.equal(alter(half, [key, APPEND, "b:c}"]).errors, ["INVALID_REQUEST"]);
+  const record = { type: "ConfigRecord", resourceType: BROKER, resourceName: "1" } as const;
+  const stored = imageOf([{ ...record, name: key, value }], before);
+  assert.equal(alter(stored, ["message.max.bytes", SET, "9000"]).errors, ["NONE"]);
+  assert.equal(alter(stored, [key, DELETE, null]).errors, ["NONE"]);
+});
+
 test.run();

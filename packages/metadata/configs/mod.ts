@@ -6,8 +6,10 @@ export * from "./altering/broker_settings.ts";
 export * from "./altering/client_metrics_settings.ts";
 export * from "./altering/group_settings.ts";
 export * from "./altering/logger_settings.ts";
+export * from "./altering/new_values.ts";
 export * from "./altering/resources.ts";
 export * from "./catalogue.ts";
+export { problemOfPasswordKey } from "./credentials/checks.ts";
 export {
   type ConfigDefinition,
   type ConfigType,

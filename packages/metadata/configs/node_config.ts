@@ -27,7 +27,7 @@ import type { ResolvedConfig } from "./resolved_config.ts";
 import type { JaasFile } from "./security/jaas.ts";
 import type { LookUp } from "./sources/look_up.ts";
 import { inOrder, type NodeConfigSources, settingsOf } from "./sources/node_sources.ts";
-import { allowedUrls } from "./sources/java_properties.ts";
+import { allowedUrls, javaProperties } from "./sources/java_properties.ts";
 import { withoutSecrets } from "./sources/references.ts";
 import type { Setting } from "./sources/setting.ts";
 
@@ -100,7 +100,7 @@ export function readNodeConfig(sources: NodeConfigSources, lookUp?: LookUp): Nod
 }
 
 function read(sources: NodeConfigSources, lookUp: LookUp | undefined): NodeReading {
-  const environment = readEnvironment(sources.environment);
+  const environment = readEnvironment(sources.environment, sources.jaasFile?.text);
   const isConfigured = sources.properties !== undefined ||
     isConfiguration(environment.settings);
   const settings = gather(sources, isConfigured);
@@ -130,7 +130,7 @@ function read(sources: NodeConfigSources, lookUp: LookUp | undefined): NodeReadi
     stateAddresses: readStateAddresses(config),
     fsync: readFsync(config),
     logging: readLogging(config, environment),
-    loginSources: { jaasFile: sources.jaasFile, allowedUrls: allowedUrls(sources.environment) },
+    loginSources: loginSourcesOf(sources),
     isConfigured,
     config,
   };
@@ -141,6 +141,13 @@ function read(sources: NodeConfigSources, lookUp: LookUp | undefined): NodeReadi
     ...cleanerWarnings(config),
   ];
   return { node, warnings: [...all, ...more], notes };
+}
+
+function loginSourcesOf({ jaasFile, environment }: NodeConfigSources): LoginSources {
+  return {
+    jaasFile: jaasFile && { ...jaasFile, properties: javaProperties(environment) },
+    allowedUrls: allowedUrls(environment),
+  };
 }
 
 /** Warns if compaction is off, since compacted topics then grow until the disk is full. */

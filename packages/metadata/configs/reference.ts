@@ -112,9 +112,9 @@ the pod. Without a namespace they are those of the pod's own. In their keys \`*\
 text: the values of all keys that fit are joined. \`KUBERNETES_AUTH_SERVICEACCOUNT_TOKEN\` and
 \`KUBERNETES_CERTS_CA_FILE\` name files with another token and another authority.
 
-References can also be set while a node runs, with the providers that it has had since its start.
-They are looked up each time that they are set. So a renewed certificate is used without a restart
-once its references are set again:
+A dynamic configuration can use references too, but only in keys of type password, and only with
+the providers of the node's static configuration. They are looked up each time that they are set,
+so a renewed certificate is used without a restart once its references are set again:
 
 \`\`\`properties
 # odradek configs --alter --entity-type brokers --entity-name 1 --add-config-file this.properties

@@ -12,6 +12,7 @@ import {
 } from "./catalogue.ts";
 import type { ConfigDefinition, ConfigValue } from "./definition.ts";
 import { parseConfig, textOf } from "./parse.ts";
+import { resolvesStoredReferences } from "./sources/dynamic_references.ts";
 import { type LookUp, referring } from "./sources/look_up.ts";
 import type { Setting } from "./sources/setting.ts";
 
@@ -149,7 +150,7 @@ export class ResolvedConfig {
     if (definition === undefined) return { value: undefined, text: null, source: "default" };
     for (const source of SET_SOURCES) {
       const text = this.#said(name, source);
-      const meant = source === "static" ? text : this.#meant(text);
+      const meant = source === "static" ? text : this.#meant(name, text);
       const parsed = typeof meant === "string" ? parseConfig(definition, meant) : undefined;
       if (!parsed?.ok) continue;
       // What a reference stands for may be a secret.
@@ -160,9 +161,9 @@ export class ResolvedConfig {
   }
 
   /** A dynamic text, or what its references stand for. */
-  #meant(text: string | null | undefined): string | null | undefined {
+  #meant(name: string, text: string | null | undefined): string | null | undefined {
     if (!text?.includes("${") || referring([text]).length === 0) return text;
-    return this.dynamic.found?.get(text);
+    return resolvesStoredReferences(name, this) ? this.dynamic.found?.get(text) : undefined;
   }
 
   /** The text of a key in one source. Dynamic values of keys that are read-only are ignored. */

@@ -10,6 +10,8 @@ export interface Validity {
   readonly words: string;
   /** Whether duplicate entries of a list are dropped. */
   readonly distinct?: boolean;
+  /** Whether only the values of a fixed set are valid. */
+  readonly isChoice?: boolean;
   /** The reason for refusing a value, as a whole sentence; undefined: the value is valid. */
   problem(name: string, value: ConfigValue): string | undefined;
 }
@@ -48,6 +50,7 @@ export function oneOf(values: readonly string[], anyCase = false): Validity {
   return {
     notation: `${note.trimStart()}${anyCase ? " " : ""}[${values.join(", ")}]`,
     words: `one of ${values.join(", ")}`,
+    isChoice: true,
     problem(name, value) {
       const text = String(value);
       if (known.has(anyCase ? text.toUpperCase() : text)) return undefined;
@@ -62,6 +65,7 @@ export function eachOf(values: readonly string[]): Validity {
   return {
     notation: each.notation,
     words: `a list of ${values.join(", ")}`,
+    isChoice: true,
     distinct: true,
     problem(name, value) {
       const entries = entriesOf(value);

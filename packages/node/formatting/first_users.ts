@@ -1,6 +1,7 @@
 // The users that exist when a cluster begins. Without one nobody could log in to make the others.
 
 import { Fault, type Files, systemRandom } from "@odradek/base";
+import { placeholderProblem } from "@odradek/metadata/configs/credentials/placeholder";
 import type { NodeConfig } from "@odradek/metadata/configs/mod";
 import {
   isScramMechanism,
@@ -30,7 +31,7 @@ export async function readFirstUsers(
   if (bytes === undefined) throw refused(`Cannot use ${KEY}: there is no "${path}"`);
   const lines = new TextDecoder()
     .decode(bytes)
-    .split("\n")
+    .split(/\r\n?|\n/)
     .map((line) => line.trim());
   return lines
     .filter((line) => line !== "" && !line.startsWith("#"))
@@ -58,6 +59,7 @@ export function scramCredential(text: string, password?: string): MetadataRecord
     throw refused(`The add-scram mechanism ${mechanism} is not supported.`);
   }
   const given = new Map(list.split(",").map(keyAndValue));
+  if (given.get("verbatim") !== "true") rejectPlaceholders(given);
   if (password !== undefined && !given.has("password")) given.set("password", password);
   const user = given.get("name");
   if (user === undefined) throw refused("You must supply 'name' to add-scram");
@@ -74,6 +76,13 @@ export function scramCredential(text: string, password?: string): MetadataRecord
     ...scramKeys(mechanism, salted),
     iterations,
   };
+}
+
+function rejectPlaceholders(given: ReadonlyMap<string, string>): void {
+  for (const key of ["name", "password"]) {
+    const problem = placeholderProblem(given.get(key) ?? "", "verbatim=true");
+    if (problem !== undefined) throw refused(`The '${key}' of add-scram ${problem}`);
+  }
 }
 
 function keyAndValue(text: string): [string, string] {

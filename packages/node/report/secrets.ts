@@ -23,7 +23,11 @@ export function secretsOf({
   const quoted = [...texts, ...(jaasFile === undefined ? [] : [jaasFile.text])].flatMap((text) =>
     [...text.matchAll(QUOTED)].map(([, one, other]) => one ?? other ?? ""),
   );
-  return [...new Set([...texts, ...quoted])]
+  // A JAAS file may take its passwords from Java properties.
+  const substituted = [...(jaasFile?.properties ?? [])]
+    .filter(([name]) => quoted.some((password) => password.includes(`\${${name}}`)))
+    .map(([, value]) => value);
+  return [...new Set([...texts, ...quoted, ...substituted])]
     .filter(({ length }) => length >= LENGTH_MIN)
     .sort((a, b) => b.length - a.length);
 }

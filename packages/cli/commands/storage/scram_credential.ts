@@ -20,7 +20,8 @@ export async function scramCredentials(
     const of = textOf("name");
     const isComplete = of === undefined || textOf("saltedpassword") !== undefined;
     const [password, file] = [textOf("password"), textOf("password-file")];
-    const given = isComplete ? undefined : await readPassword({ password, file, of }, terminal);
+    const sources = { password, file, isVerbatim: textOf("verbatim") === "true" };
+    const given = isComplete ? undefined : await readPassword({ ...sources, of }, terminal);
     credentials.push(scramCredential(text, given));
   }
   return credentials;

@@ -3,9 +3,15 @@
 
 import { Fault } from "@odradek/base";
 import { type BrokerConfigName, type BrokerConfigValue, brokerDefinition } from "../catalogue.ts";
+import {
+  ALLOW_PLACEHOLDERS,
+  problemOfJaasEntry,
+  unusableCredential,
+} from "../credentials/checks.ts";
+import { withJavaProperties } from "../credentials/jaas_properties.ts";
 import { allowed, parseConfig } from "../parse.ts";
 import { ResolvedConfig } from "../resolved_config.ts";
-import { allowedUrls, JAAS_FILE, javaProperties } from "../sources/java_properties.ts";
+import { allowedUrls, jaasFilePath, javaProperties } from "../sources/java_properties.ts";
 import { loginModule, readIdentity, type SaslIdentity } from "./identity.ts";
 import { type JaasEntry, JaasSyntax, parseJaasEntry, parseJaasFile } from "./jaas.ts";
 import { readTls, type TlsKeys } from "./tls.ts";
@@ -44,7 +50,11 @@ export async function readClientSecurity(sources: ClientSources): Promise<Client
     throw wrong("security.protocol", `"${protocol}" is none of ${PROTOCOLS.join(", ")}`);
   }
   const config = configOf(properties);
-  if (protocol !== "PLAINTEXT") refuseClasses(config);
+  if (protocol !== "PLAINTEXT") {
+    refuseClasses(config);
+    const unusable = unusableCredential(config);
+    if (unusable !== undefined) throw wrong(unusable.name, unusable.problem);
+  }
   return {
     tls: protocol.endsWith("SSL") ? readTls(config, "client") : undefined,
     sasl: protocol.startsWith("SASL") ? await readLogin(config, sources) : undefined,
@@ -55,7 +65,7 @@ export async function readClientSecurity(sources: ClientSources): Promise<Client
 function configOf(properties: ReadonlyMap<string, string>): ResolvedConfig {
   const settings = new Map<string, { name: string; text: string; origin: string }>();
   for (const [name, text] of properties) {
-    if (!/^(ssl|sasl|security)\./.test(name)) continue;
+    if (!/^(ssl|sasl|security)\./.test(name) && name !== ALLOW_PLACEHOLDERS) continue;
     const definition = brokerDefinition(name);
     if (definition === undefined) continue;
     if (!parseConfig(definition, text).ok) throw wrong(name, `allowed is ${allowed(definition)}`);
@@ -76,10 +86,9 @@ async function readLogin(config: ResolvedConfig, sources: ClientSources): Promis
   // Kafka's default, Kerberos, is refused: so whoever leaves it out is told to choose.
   const mechanism = sources.properties.get("sasl.mechanism")?.trim() ?? "GSSAPI";
   const module = loginModule(mechanism, "sasl.mechanism");
-  const java = javaProperties(sources.environment);
   return readIdentity({
     mechanism: mechanism as SaslIdentity["mechanism"],
-    entry: await readEntry(config, { ...sources, module, path: java.get(JAAS_FILE) }),
+    entry: await readEntry(config, { ...sources, module }),
     nameOf: (name) => name,
     value: <N extends BrokerConfigName>(name: N): BrokerConfigValue<N> => config.value(name),
     allowedUrls: allowedUrls(sources.environment),
@@ -88,25 +97,28 @@ async function readLogin(config: ResolvedConfig, sources: ClientSources): Promis
 
 async function readEntry(
   config: ResolvedConfig,
-  {
-    module,
-    path,
-    readJaasFile,
-  }: ClientSources & {
-    readonly module: string;
-    readonly path: string | undefined;
-  },
+  { module, environment, readJaasFile }: ClientSources & { readonly module: string },
 ): Promise<JaasEntry> {
   const text = config.value(JAAS);
-  if (text !== null) return parsed(JAAS, () => parseJaasEntry(text));
+  if (text !== null) return checked(JAAS, config, () => parseJaasEntry(text));
+  const path = jaasFilePath(environment);
   if (path === undefined) {
     const options = module.includes("OAuth") ? "" : ` username="…" password="…"`;
     throw wrong(JAAS, `it is missing; set it to: ${module} required${options};`);
   }
   const file = await readJaasFile(path);
   const [entry, ...more] = parsed(path, () => parseJaasFile(file)).get(SECTION) ?? [];
-  if (entry !== undefined && more.length === 0) return entry;
-  throw wrong(path, `it must have a section ${SECTION} with one login module`);
+  if (entry === undefined || more.length > 0) {
+    throw wrong(path, `it must have a section ${SECTION} with one login module`);
+  }
+  return checked(path, config, () => withJavaProperties(entry, javaProperties(environment)));
+}
+
+function checked(source: string, config: ResolvedConfig, read: () => JaasEntry): JaasEntry {
+  const entry = parsed(source, read);
+  const problem = problemOfJaasEntry(entry, config);
+  if (problem !== undefined) throw wrong(source, problem);
+  return entry;
 }
 
 function parsed<T>(name: string, parse: () => T): T {

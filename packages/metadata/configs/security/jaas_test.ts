@@ -27,15 +27,20 @@ test("parseJaasEntry reads values as Java does", () => {
 
 test("parseJaasEntry refuses what Java cuts off or does not take, without a password", () => {
   const table: [text: string, why: RegExp][] = [
-    ["", /a login module is missing/],
-    ["a.B;", /one of required, requisite/],
-    ["a.B needed;", /one of required, requisite/],
-    [`a.B required user_a="secret"`, /an option or the ; that ends the entry is missing/],
-    [`a.B required user_a=1secret;`, /a value of user_a, in quotes if not all letters, is/],
-    [`a.B required password=se/cret;`, /an option or the ;/],
-    [`a.B required password="secret;`, /quotation mark " has no end/],
+    ["", /^line 1, column 1: expected a login module, found the end of the text$/],
+    ["a.B;", /column 4: expected one of required, requisite.*, found ";"$/],
+    ["a.B needed;", /one of required, requisite.*, found a word$/],
+    [`a.B required user_a="secret"`, /expected an option or the ; that ends the entry, found the/],
+    [`a.B required user_a=1secret;`, /the value of user_a in double quotes, found a character/],
+    [`a.B required password=se/cret;`, /an option or the ;.*allowed only in quotes$/],
+    [`a.B required password="secret;`, /column 23: the quotation mark " is not closed/],
     [`a.B required password="a"secret";`, /./],
-    [`a.B required password="a" secret;`, /= after option 2 is missing/],
+    [`a.B required password="a" secret;`, /expected = after option 2, found ";"/],
+    [`a.B required "user_a=secret";`, /expected = after option 1/],
+    [`a.B required password=se;cret`, /more than one login module, found a word$/],
+    [`a.B required password=“secret”;`, /column 23: found a typographic quotation mark/],
+    [`a.B required password=‘secret’;`, /typographic quotation mark/],
+    [`a.B required password="secret"\u00a0user_a="b";`, /non-breaking or invisible space/],
     [`a.B required; c.D required;`, /more than one login module/],
   ];
   for (const [text, why] of table) {
@@ -110,6 +115,28 @@ test("parseJaasFile reads sections with their entries", () => {
       text,
     );
   }
+});
+
+test("parseJaasFile names the line and the token of an error", () => {
+  const table: [text: string, message: string][] = [
+    [
+      "# users\nKafkaServer {};",
+      `line 1, column 1: expected the name of a section, found "#"; JAAS comments are written //`,
+    ],
+    ["KafkaServer {\r\n /* a\r b */ a.B required\n  # b\n;};", "line 4, column 3: expected an"],
+    ["KafkaServer {\n a.B required a=b\n};", `line 3, column 1: expected an option or the ;`],
+    ["Client {}\nKafkaServer {};", `line 2, column 1: expected ; after }, found "KafkaServer"`],
+    ["Client {};\nClient {};", `line 2, column 1: a second section with the same name, "Client"`],
+  ];
+  for (const [text, message] of table) {
+    assert.throws(
+      () => parseJaasFile(text),
+      (error: Error) => error.message.startsWith(message),
+      message,
+    );
+  }
+  const [entry] = parseJaasFile("A { a.B required principal=*; };").get("A") ?? [];
+  assert.is(entry?.options.get("principal"), "*");
 });
 
 test.run();

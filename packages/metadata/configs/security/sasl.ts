@@ -2,8 +2,11 @@
 // doubt closes: what cannot be honoured keeps the node from starting.
 
 import { type BrokerConfigName, type BrokerConfigValue, withoutListener } from "../catalogue.ts";
+import { nonAsciiWarnings, problemOfJaasEntry, unusableCredential } from "../credentials/checks.ts";
+import { withJavaProperties } from "../credentials/jaas_properties.ts";
 import { refuseKeys } from "../node/refuse.ts";
 import type { ResolvedConfig } from "../resolved_config.ts";
+import { JAAS_FILE } from "../sources/java_properties.ts";
 import {
   type JaasEntry,
   type JaasFile,
@@ -70,12 +73,17 @@ export function checkLogins(
   sources: SaslSources,
   listeners: readonly { readonly name: string; readonly protocol: string }[],
 ): string[] {
+  const unusable = unusableCredential(sources.config);
+  if (unusable !== undefined) throw securityRefusal(unusable.name, unusable.problem);
   return listeners.flatMap(({ name, protocol }) => {
     const logins = readLogins(sources, { name, securityProtocol: protocol });
     const isOpen = logins?.mechanisms.some(({ tokens }) => tokens?.kind === "unsecured") === true;
-    if (!isOpen) return [];
+    const plain = logins?.mechanisms.find((mechanism) => mechanism.name === "PLAIN");
+    const warnings = plain === undefined ? [] : nonAsciiWarnings(name, plain.passwords);
+    if (!isOpen) return warnings;
     const what = `ANYBODY can log in on listener ${name}, and be whoever they want`;
-    return [`${what}: OAUTHBEARER takes unsecured tokens there, which are for tests only`];
+    const why = "OAUTHBEARER takes unsecured tokens there, which are for tests only";
+    return [...warnings, `${what}: ${why}`];
   });
 }
 
@@ -184,17 +192,32 @@ export function readJaas({ config, jaasFile }: SaslSources, place: MechanismPlac
   const text = config.read(key).value;
   if (typeof text === "string") {
     const entry = parsed(key, () => parseJaasEntry(text));
-    if (entry.module === module) return entry;
+    if (entry.module === module) return checked(key, entry, config);
     throw securityRefusal(key, `the login module of ${place.mechanism} is ${module}`);
   }
   const entries = jaasFile === undefined ? [] : entriesFor(place.listener, jaasFile);
   const found = entries.find((one) => one.module === module);
-  if (found !== undefined) return found;
+  if (jaasFile !== undefined && found !== undefined) {
+    const { path, properties = new Map() } = jaasFile;
+    const entry = parsed(path, () => withJavaProperties(found, properties));
+    return checked(path, entry, config);
+  }
   const why = `listener ${place.listener} offers ${place.mechanism} and has no JAAS entry for it`;
-  throw securityRefusal(key, `${why}; set the key to "${module} required …;"`);
+  const inFile =
+    jaasFile === undefined
+      ? `name a JAAS file with -D${JAAS_FILE}=… in KAFKA_OPTS`
+      : `add that entry to the section KafkaServer of ${jaasFile.path}`;
+  throw securityRefusal(key, `${why}; set the key to "${module} required …;", or ${inFile}`);
 }
 
-function entriesFor(listener: string, { path, text }: JaasFile): readonly JaasEntry[] {
+function checked(source: string, entry: JaasEntry, config: ResolvedConfig): JaasEntry {
+  const problem = problemOfJaasEntry(entry, config);
+  if (problem !== undefined) throw securityRefusal(source, problem);
+  return entry;
+}
+
+function entriesFor(listener: string, { path, text, problem }: JaasFile): readonly JaasEntry[] {
+  if (problem !== undefined) throw securityRefusal(JAAS_FILE, problem);
   const sections = parsed(path, () => parseJaasFile(text));
   const own = sections.get(`${listener.toLowerCase()}.KafkaServer`);
   return own ?? sections.get("KafkaServer") ?? [];

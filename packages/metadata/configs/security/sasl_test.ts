@@ -72,7 +72,10 @@ test("readLogins falls back to the file: its section for the listener, then Kafk
   ];
   assert.equal(users(general), ["a"]);
   assert.equal(users(own), ["b"]);
-  assert.match(refusal(names, "KafkaServer {"), /start with \/etc\/jaas\.conf: a login module is/);
+  assert.match(
+    refusal(names, "KafkaServer {"),
+    /start with \/etc\/jaas\.conf: line 1, column 14: expected a login module/,
+  );
 });
 
 test("readLogins refuses a listener to which nobody could log in, and names the key", () => {
@@ -150,7 +153,7 @@ test("problemOfLogin refuses what would keep a node from starting", () => {
   assert.is(problemOfLogin(jaas, `${PLAIN} required user_a="secret";`), undefined);
   assert.match(
     problemOfLogin(jaas, `${PLAIN} required user_a="secret"`) ?? "",
-    /^an option or the/,
+    /: expected an option or the/,
   );
   const mechanisms = "listener.name.out.sasl.enabled.mechanisms";
   assert.is(problemOfLogin(mechanisms, "PLAIN,OAUTHBEARER"), undefined);

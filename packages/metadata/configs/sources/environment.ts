@@ -1,7 +1,7 @@
 // What the environment says to a node: keys, and the levels of loggers. Reads a record it is given.
 
-import { javaOptionsIn, keysIn } from "@odradek/base/texts/environment.mjs";
-import { isAllKnown } from "./java_properties.ts";
+import { javaOptionsIn, keysIn, namesPasswordFile } from "@odradek/base/texts/environment.mjs";
+import { ignoredOptions } from "./java_properties.ts";
 import type { Setting } from "./setting.ts";
 
 export interface EnvironmentReading {
@@ -15,18 +15,24 @@ export interface EnvironmentReading {
   readonly loggers: Setting | undefined;
 }
 
+/** `jaasText`: the JAAS file, which gives an effect to the Java properties that it refers to. */
 export function readEnvironment(
   environment: Readonly<Record<string, string | undefined>>,
+  jaasText = "",
 ): EnvironmentReading {
   const variable = (name: string): Setting | undefined => {
     const text = environment[name];
     return text === undefined ? undefined : { name, text, origin: `environment ${name}` };
   };
   return {
-    settings: keysIn(environment)
-      .map(({ variable, name, text }) => ({ name, text, origin: `environment ${variable}` })),
+    settings: keysIn(environment).map(({ variable, name, text }) => ({
+      name,
+      text,
+      origin: `environment ${variable}`,
+      ...(namesPasswordFile(variable) && { isPasswordFile: true as const }),
+    })),
     javaOptions: javaOptionsIn(environment)
-      .filter((name) => name !== "KAFKA_OPTS" || !isAllKnown(environment)),
+      .flatMap((name) => ignoredOptions(name, environment, jaasText) ?? []),
     rootLevel: variable("KAFKA_LOG4J_ROOT_LOGLEVEL"),
     loggers: variable("KAFKA_LOG4J_LOGGERS"),
   };

@@ -1,23 +1,39 @@
-// Properties of Java that Kafka's own start script passes on: `-Dname=value` in KAFKA_OPTS. Two of
-// them say something about logins, which counts here too.
+// Java system properties: `-Dname=value` in the variables that Kafka's start scripts pass to Java.
+// They name the JAAS file and the allowed OAuth URLs, and a JAAS file may refer to any of them.
 
 /** The path of a JAAS file. */
 export const JAAS_FILE = "java.security.auth.login.config";
 /** URLs from which keys and tokens of OAuth may be fetched, separated by commas. */
 export const ALLOWED_URLS = "org.apache.kafka.sasl.oauthbearer.allowed.urls";
 
-const VARIABLE = "KAFKA_OPTS";
+/** In the order of Java's command line: a later one overrides an earlier one. */
+const VARIABLES = [
+  "JAVA_TOOL_OPTIONS",
+  "KAFKA_HEAP_OPTS",
+  "KAFKA_JVM_PERFORMANCE_OPTS",
+  "KAFKA_GC_LOG_OPTS",
+  "KAFKA_JMX_OPTS",
+  "KAFKA_LOG4J_OPTS",
+  "KAFKA_OPTS",
+  "EXTRA_ARGS",
+];
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** By name; of one that comes twice, the last. */
+/** The properties by name. If a name occurs twice, the last value counts. */
 export function javaProperties(environment: Environment): ReadonlyMap<string, string> {
   return new Map(
-    wordsOf(environment).flatMap((word) => {
+    VARIABLES.flatMap((variable) => wordsOf(environment[variable])).flatMap((word) => {
       const [, name, value = ""] = /^-D([^=]+)(?:=(.*))?$/.exec(word) ?? [];
       return name === undefined ? [] : [[name, value] as const];
     }),
   );
+}
+
+/** The path of the JAAS file, without the `=` and `file:` that Java allows before it. */
+export function jaasFilePath(environment: Environment): string | undefined {
+  const value = javaProperties(environment).get(JAAS_FILE) ?? "";
+  return withoutQuotes(value.replace(/^=/, "")).replace(/^file:(\/\/(?=\/))?/, "") || undefined;
 }
 
 /** The URLs that may be called. */
@@ -29,13 +45,34 @@ export function allowedUrls(environment: Environment): string[] {
     .filter((url) => url !== "");
 }
 
-/** Whether all that KAFKA_OPTS says counts here. */
-export function isAllKnown(environment: Environment): boolean {
-  const known = [JAAS_FILE, ALLOWED_URLS].map((name) => `-D${name}=`);
-  return wordsOf(environment).every((word) => known.some((start) => word.startsWith(start)));
+/**
+ * The name of a variable for the warning that its Java options have no effect, with the properties
+ * that do have one. Undefined if all of its options have an effect.
+ */
+export function ignoredOptions(
+  variable: string,
+  environment: Environment,
+  jaasText: string,
+): string | undefined {
+  if (!VARIABLES.includes(variable)) return variable;
+  const words = wordsOf(environment[variable]);
+  const used = words
+    .flatMap((word) => /^-D([^=]+)=/.exec(word)?.[1] ?? [])
+    .filter((name) => [JAAS_FILE, ALLOWED_URLS].includes(name) || jaasText.includes(`\${${name}}`));
+  if (used.length === words.length) return undefined;
+  return used.length === 0 ? variable : `${variable} (except ${used.join(" and ")})`;
 }
 
-/** The shell of Kafka's script cuts at blanks, whatever quotes there are. */
-function wordsOf(environment: Environment): string[] {
-  return (environment[VARIABLE] ?? "").split(/\s+/).filter((word) => word !== "");
+/**
+ * The shell of Kafka's script splits at whitespace, whatever quotes there are. Env files and lists
+ * in compose files keep the quotes around a whole value, with which Java would not start.
+ */
+function wordsOf(options = ""): string[] {
+  const words = withoutQuotes(options.trim()).split(/\s+/);
+  return words.filter((word) => word !== "").map(withoutQuotes);
+}
+
+function withoutQuotes(text: string): string {
+  const [, double, single] = /^"([^"]*)"$|^'([^']*)'$/.exec(text) ?? [];
+  return double ?? single ?? text;
 }

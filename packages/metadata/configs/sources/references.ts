@@ -4,11 +4,13 @@
 
 import { Fault } from "@odradek/base";
 import {
+  credentialsReader,
   type Places,
   type Reference,
   referenceReader,
   referencesIn,
   resourcesIn,
+  shownReference,
   withoutReferences,
   VALUE_LENGTH_MAX,
 } from "@odradek/base/texts/references.mjs";
@@ -44,9 +46,10 @@ function textsOf(settings: ReadonlyMap<string, Setting>): ReadonlyMap<string, st
  * value.
  */
 export function readReferences(settings: ReadonlyMap<string, Setting>, places: Places): Referenced {
-  const find = referenceReader(textsOf(settings), places);
+  const findDeclared = referenceReader(textsOf(settings), places);
   const referenced = new Map<string, string>();
   for (const setting of settings.values()) {
+    const find = setting.isPasswordFile ? credentialsReader(places) : findDeclared;
     for (const reference of ownReferences(setting)) {
       const found = find(reference);
       if ("problem" in found) refuse(setting, reference, found.problem);
@@ -89,6 +92,7 @@ function ownReferences({ name, text }: Setting): readonly Reference[] {
   return brokerDefinition(name) === undefined ? [] : referencesIn(text);
 }
 
-function refuse({ name, origin }: Setting, { text }: Reference, problem: string): never {
+function refuse({ name, origin }: Setting, reference: Reference, problem: string): never {
+  const text = shownReference(reference);
   throw new Fault("configuration", `Cannot use ${name} (${origin}): ${text}: ${problem}`);
 }

@@ -101,4 +101,17 @@ test("readNodeConfig reads passwords from the files that the container image nam
   assert.is(readNodeConfig(sources).node.config.value("ssl.key.password"), "changeit");
 });
 
+test("readNodeConfig serves no other key from the folder of those files", () => {
+  const reference = "${credentials:/etc/kafka/secrets:users}";
+  const environment = { KAFKA_SSL_KEY_CREDENTIALS: "users" };
+  const read = () => ({ bytes: new TextEncoder().encode(SECRET) });
+  for (const name of ["broker.rack", "ssl.keystore.password"]) {
+    const sources = { environment, overrides: [`${name}=${reference}`] };
+    assert.throws(
+      () => withReferenced(sources, { environment, read }),
+      /config.providers does not name credentials/,
+    );
+  }
+});
+
 test.run();

@@ -11,6 +11,8 @@ export interface Setting {
    * it in place of `text`.
    */
   readonly written?: string;
+  /** Set if the text was made from a variable such as KAFKA_SSL_KEY_CREDENTIALS. */
+  readonly isPasswordFile?: true;
   /** For people: `server.properties line 12`, `environment KAFKA_NODE_ID`, `--override`. */
   readonly origin: string;
 }
@@ -20,7 +22,9 @@ export function readOverrides(overrides: readonly string[], origin = "--override
   return overrides.map((override) => {
     const [, name = "", text = ""] = /^([^=]*)=([\s\S]*)$/.exec(override) ?? [];
     if (name.trim() === "") {
-      throw new Fault("configuration", `Cannot use ${origin} "${override}": give key=value`);
+      // What follows the key may be a password with the wrong separator.
+      const shown = override.replace(/[^\w.-][\s\S]*/, "…");
+      throw new Fault("configuration", `Cannot use ${origin} "${shown}": give key=value`);
     }
     return { name: name.trim(), text, origin };
   });

@@ -19,4 +19,8 @@ test("readOverrides refuses what has no key", () => {
   }
 });
 
+test("readOverrides does not quote what follows a wrong separator", () => {
+  assert.throws(() => readOverrides(["ssl.key.password:hunter2"]), /"ssl.key.password…": give/);
+});
+
 test.run();

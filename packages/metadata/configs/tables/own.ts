@@ -46,6 +46,16 @@ export const OWN = table({
       "`/v1/broker-state`, `/v1/ready` and `/livez`. TLS and the certificates that callers need " +
       "are those of the controllers' listener; addresses of this machine alone, such as " +
       "127.0.0.1, have neither."),
+  "odradek.dynamic.references.in.all.keys": boolean(false, {},
+    "Whether a dynamic configuration may use references in keys that are not of type password. " +
+      "Errors and logs quote such values, so principals with AlterConfigs on the cluster can " +
+      "then read whatever the config providers can."),
+  "odradek.allow.placeholder.credentials": boolean(false, {},
+    "Whether a password or a JAAS option may look like a variable that was not substituted, such " +
+      "as `${NAME}`. Commands read this key from `--command-config` too."),
+  "odradek.report.heap.enable": boolean(false, {},
+    "Whether `odradek report --heap` may take heap snapshots, which contain the node's passwords " +
+      "and private keys."),
   "odradek.fsync": string("kafka",
     { validity: form("kafka, always or group:<ms>", /^(kafka|always|group:\d{1,9})$/) },
     "When records are forced to disk: as log.flush.* says, at every write, or at an interval " +

@@ -1,0 +1,44 @@
+// The keys in which a dynamic configuration may use references. Errors and logs quote the values of
+// ordinary keys, so a reference there would let a principal with AlterConfigs read the node's
+// secrets. No message quotes the value of a password key.
+
+import { referencesIn } from "@odradek/base/texts/references.mjs";
+import { brokerDefinition } from "../catalogue.ts";
+import type { ConfigType } from "../definition.ts";
+
+export const REFERENCES_IN_ALL_KEYS = "odradek.dynamic.references.in.all.keys";
+
+/** The part of `ResolvedConfig` that has the override. */
+interface ReferencePolicy {
+  value(name: typeof REFERENCES_IN_ALL_KEYS): boolean;
+}
+
+const FREE_FORM_TYPES: readonly ConfigType[] = ["string", "list", "class"];
+
+/** Why a request may not set this value; undefined if it may. */
+export function problemOfNewReference(
+  name: string,
+  text: string,
+  config: ReferencePolicy,
+): string | undefined {
+  const type = brokerDefinition(name)?.type;
+  // The value of an unknown key is stored, but never resolved.
+  if (type === undefined || type === "password" || referencesIn(text).length === 0) return;
+  if (config.value(REFERENCES_IN_ALL_KEYS)) return undefined;
+  return (
+    "a dynamic configuration may use references only in keys of type password; " +
+    `set the value itself, or start the nodes with ${REFERENCES_IN_ALL_KEYS}=true`
+  );
+}
+
+/**
+ * Whether references that are already stored for a key are resolved. Besides password keys this
+ * holds for numbers, booleans and choices, which Kafka or an earlier release may have stored: such
+ * a value cannot disclose a string, and ignoring a retention setting would delete records.
+ */
+export function resolvesStoredReferences(name: string, config: ReferencePolicy): boolean {
+  const definition = brokerDefinition(name);
+  if (definition === undefined) return false;
+  const isFreeForm = FREE_FORM_TYPES.includes(definition.type) && !definition.validity?.isChoice;
+  return !isFreeForm || config.value(REFERENCES_IN_ALL_KEYS);
+}
