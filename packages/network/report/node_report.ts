@@ -1,6 +1,7 @@
 // NodeReport: what callers get of a node's log, directories and threads. The main thread makes it,
 // so a listener only checks the right to it and hands the request on.
 
+import { METADATA_TOPIC } from "@odradek/base";
 import {
   NodeReport,
   type NodeReportRequest,
@@ -18,6 +19,12 @@ export type TellReport = (asked: NodeReportRequest) => Promise<NodeReportRespons
 /** Sections that hold up the threads, or show their memory. */
 const INTIMATE: ReadonlySet<ReportSection> = new Set(["profile", "heap"]);
 
+/**
+ * A report shows settings, but also principals, groups, log directories and the quorum, which Kafka
+ * shows only with Describe.
+ */
+const READING: readonly Operation[] = ["DescribeConfigs", "Describe"];
+
 /** `tell`: absent where there is no main thread, as in simulations. */
 export function nodeReportEndpoint(tell: TellReport | undefined, hooks: Hooks): Endpoint {
   return endpoint(NodeReport, {
@@ -26,8 +33,8 @@ export function nodeReportEndpoint(tell: TellReport | undefined, hooks: Hooks): 
     handle(request, context) {
       const section = REPORT_SECTIONS.find((one) => one === request.section);
       const isIntimate = section !== undefined && INTIMATE.has(section);
-      const operation: Operation = isIntimate ? "Alter" : "DescribeConfigs";
-      if (!hooks.authorize(context, operation, CLUSTER)) {
+      const operations: readonly Operation[] = isIntimate ? ["Alter"] : READING;
+      if (!operations.every((operation) => hooks.authorize(context, operation, CLUSTER))) {
         throw new Refusal("CLUSTER_AUTHORIZATION_FAILED");
       }
       if (section === undefined) {
@@ -36,6 +43,7 @@ export function nodeReportEndpoint(tell: TellReport | undefined, hooks: Hooks): 
         throw new Refusal("INVALID_REQUEST", what);
       }
       if (section === "heap") checkMemory(context);
+      if (section === "partition" && !request.isEnd) checkTopic(request.partition, context, hooks);
       if (tell === undefined) throw new Refusal("UNSUPPORTED_VERSION", "This node tells no report");
       return tell(request);
     },
@@ -48,8 +56,17 @@ export function nodeReportEndpoint(tell: TellReport | undefined, hooks: Hooks): 
 }
 
 /**
- * Private keys and passwords are in there. A rule that allows everybody everything must not give
- * them away, so callers need to be on this machine as well.
+ * Batch headers show offsets, timestamps and producers, for which Kafka needs Read on the topic.
+ */
+function checkTopic(partition: string, context: RequestContext, hooks: Hooks): void {
+  const name = partition.replace(/-\d+$/, "");
+  if (name === METADATA_TOPIC || hooks.authorize(context, "Read", { type: "Topic", name })) return;
+  throw new Refusal("TOPIC_AUTHORIZATION_FAILED");
+}
+
+/**
+ * The main thread takes heap snapshots only with `odradek.report.heap.enable`. This check narrows
+ * that further, but cannot stand alone: a client behind a local proxy passes it.
  */
 function checkMemory({ connection }: RequestContext): void {
   if (connection.clientAddress === connection.localHost) return;

@@ -17,7 +17,7 @@ async function ask(section: string, clientAddress: string, hooks: Hooks): Promis
   const context = { connection } as unknown as RequestContext;
   const { api, handle } = nodeReportEndpoint(() => Promise.resolve(told), hooks);
   assert.is(api, NodeReport);
-  return await handle({ section, reportId: 0, isEnd: false }, context);
+  return await handle({ section, partition: "a-1-0", reportId: 0, isEnd: false }, context);
 }
 
 test("only the node's own machine gets its memory, whatever rights a caller has", async () => {
@@ -32,6 +32,20 @@ test("only the node's own machine gets its memory, whatever rights a caller has"
     }
     assert.unreachable("another machine gets the keys of the node");
   }
+});
+
+test("a report needs the permissions with which Kafka shows the same", async () => {
+  const granting = (...granted: string[]): Hooks => ({
+    ...allowAll,
+    authorize: (_, operation, { name }) => granted.includes(`${operation} ${name}`),
+  });
+  const outcome = (section: string, hooks: Hooks) =>
+    ask(section, HERE, hooks).catch(() => "denied");
+  const cluster = ["DescribeConfigs kafka-cluster", "Describe kafka-cluster"];
+  for (const one of cluster) assert.is(await outcome("log", granting(one)), "denied");
+  assert.is(await outcome("log", granting(...cluster)), told);
+  assert.is(await outcome("partition", granting(...cluster, "Read a")), "denied");
+  assert.is(await outcome("partition", granting(...cluster, "Read a-1")), told);
 });
 
 test.run();

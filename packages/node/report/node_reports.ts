@@ -3,6 +3,7 @@
 import type { PooledJobs } from "@odradek/broker/reactors/jobs";
 import type { NodeConfig } from "@odradek/metadata/configs/mod";
 import type { TellReport } from "@odradek/network";
+import { errors } from "@odradek/protocol/errors";
 import type { Hosts } from "../hosts.ts";
 import type { NodePorts } from "../ports.ts";
 import type { Told } from "../told.ts";
@@ -20,6 +21,8 @@ export interface NodeReportsOptions {
   readonly hosts: Pick<Hosts, "worker">;
 }
 
+const HEAP_KEY = "odradek.report.heap.enable";
+
 export function reportsOf({ node, ports, told, hosts }: NodeReportsOptions): NodeReports {
   let pool: PooledJobs | undefined;
   const reports = new Reports({
@@ -32,5 +35,12 @@ export function reportsOf({ node, ports, told, hosts }: NodeReportsOptions): Nod
       yield* sectionOf(section, { node, ...ports, ...told, jobs, worker, partition });
     },
   });
-  return { tell: reports.tell, close: async () => await pool?.close() };
+  const tell: TellReport = async (request) => {
+    if (request.section !== "heap" || node.config.value(HEAP_KEY)) return reports.tell(request);
+    const errorMessage =
+      "Heap snapshots are disabled, since they contain passwords and private keys; " +
+      `start the node with ${HEAP_KEY}=true`;
+    return { errorCode: errors.CLUSTER_AUTHORIZATION_FAILED.code, errorMessage, parts: [] };
+  };
+  return { tell, close: async () => await pool?.close() };
 }

@@ -41,12 +41,13 @@ export class Reports {
   readonly tell: TellReport = async (asked) => {
     const known = this.#underWay.get(asked.reportId);
     if (asked.isEnd) {
-      if (known !== undefined) this.#end(known);
+      if (known?.section === asked.section) this.#end(known);
       return { parts: [], isComplete: true };
     }
     if (known?.isBusy === true) return refused("INVALID_REQUEST", "This report is being told");
     const report = asked.reportId === 0 ? this.#begin(asked) : known;
-    if (report?.section !== asked.section) {
+    // The caller was authorized for the section and the partition that this request names.
+    if (report?.section !== asked.section || report.partition !== asked.partition) {
       if (asked.reportId !== 0) return refused("INVALID_REQUEST", "This report has ended");
       const busy = `${REPORTS_MAX} reports are being made at the moment; try again later`;
       return refused("THROTTLING_QUOTA_EXCEEDED", busy);
@@ -67,7 +68,7 @@ export class Reports {
     const id = ++this.#lastId;
     const made = this.#options.open(section as ReportSection, partition);
     const parts = made[Symbol.asyncIterator]();
-    const report = new Report({ id, section, parts, clock: this.#options.clock });
+    const report = new Report({ id, section, partition, parts, clock: this.#options.clock });
     report.onSilence = () => this.#end(report);
     this.#underWay.set(id, report);
     return report;
@@ -82,6 +83,7 @@ export class Reports {
 interface ReportOptions {
   readonly id: number;
   readonly section: string;
+  readonly partition: string;
   readonly parts: AsyncIterator<ReportPart>;
   readonly clock: Clock;
 }
@@ -89,6 +91,7 @@ interface ReportOptions {
 class Report {
   readonly id: number;
   readonly section: string;
+  readonly partition: string;
   isBusy = false;
   onSilence = (): void => undefined;
   readonly #parts: AsyncIterator<ReportPart>;
@@ -99,9 +102,10 @@ class Report {
   #rest: ReportPart | undefined;
   #silence: Timer | undefined;
 
-  constructor({ id, section, parts, clock }: ReportOptions) {
+  constructor({ id, section, partition, parts, clock }: ReportOptions) {
     this.id = id;
     this.section = section;
+    this.partition = partition;
     this.#parts = parts;
     this.#clock = clock;
   }

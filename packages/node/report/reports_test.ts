@@ -93,4 +93,18 @@ test("there are only so many reports at a time", async () => {
   assert.is((await ask()).parts.length, 1, "a caller that wants no more makes room");
 });
 
+test("a report cannot be continued or ended under the name of another resource", async () => {
+  const clock = new SimulatedClock();
+  const open = async function* (): AsyncGenerator<ReportPart> {
+    yield textFile("a", "x".repeat(1 << 20));
+  };
+  const reports = new Reports({ clock, open });
+  const request = { section: "partition", partition: "a-0", reportId: 0, isEnd: false };
+  const send = (more: object) => clock.runFor(reports.tell({ ...request, ...more }), 10_000);
+  const { reportId } = await send({});
+  assert.equal((await send({ reportId, partition: "b-0" })).parts, []);
+  await send({ reportId, section: "log", isEnd: true });
+  assert.is((await send({ reportId })).parts.length, 1);
+});
+
 test.run();
