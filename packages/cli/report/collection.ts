@@ -34,8 +34,8 @@ export interface CollectionOptions {
   readonly archive: Pick<ReportArchive, "add">;
   readonly lines: SectionLines;
   readonly clock: Clock;
-  /** Made of what leaves for the archive. */
-  readonly clean: (content: FileContent) => FileContent;
+  /** Redacts a file before it enters the archive. */
+  readonly clean: (content: FileContent, file: string) => FileContent;
   /** Ends all steps: what has come by then is the report. */
   readonly signal: AbortSignal;
 }
@@ -91,7 +91,7 @@ export class Collection {
     const saving: Promise<void>[] = [];
     const write: Save = async (file, content, teller = source) => {
       const { archive, clean } = this.#options;
-      const written = await archive.add(file, clean(untilAborted(content, ended)));
+      const written = await archive.add(file, clean(untilAborted(content, ended), file));
       files.push({ file, source: teller, ...written, tookMs: tookMs() });
     };
     const save: Save = (...saved) => {

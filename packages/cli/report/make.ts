@@ -19,7 +19,7 @@ import { partitionSteps } from "./live/partition_steps.ts";
 import { producerSteps } from "./live/producer_steps.ts";
 import { topicSteps } from "./live/topic_steps.ts";
 import { MANIFEST, type Manifest, type SecretsShown } from "./manifest.ts";
-import { redacted } from "./redacted.ts";
+import { redactedFile } from "./redaction/files.ts";
 import { SectionLines } from "./section_lines.ts";
 
 export interface ReportSources {
@@ -53,7 +53,7 @@ export async function makeReport(sources: ReportSources, options: ReportOptions)
   const archive = new ReportArchive(output);
   const early = new AbortController();
   signal.addEventListener("abort", () => early.abort(new Error("the report was ended early")));
-  const clean = secrets === "all" ? (content: FileContent) => content : redacted;
+  const clean = secrets === "all" ? (content: FileContent) => content : redactedFile;
   const collection = new Collection({
     archive,
     lines: new SectionLines(print),
@@ -75,7 +75,7 @@ export async function makeReport(sources: ReportSources, options: ReportOptions)
     servers: sources.live?.servers ?? null,
     files: collection.manifest,
   };
-  await archive.add(MANIFEST, clean(document(manifest)));
+  await archive.add(MANIFEST, clean(document(manifest), MANIFEST));
   await archive.close();
 }
 

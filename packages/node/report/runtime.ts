@@ -6,6 +6,7 @@ import type { Worker } from "node:worker_threads";
 import { type HeapInfo, getHeapStatistics } from "node:v8";
 import { type Clock, type Jobs, sleep } from "@odradek/base";
 import { VERSION } from "@odradek/base/version";
+import { redactArguments } from "@odradek/metadata/configs/redaction/command_line";
 import { quantileMs, type ThreadCounters } from "@odradek/network";
 import type { Health } from "../metrics/health.ts";
 import { processReport } from "./inspection/process_report.ts";
@@ -35,7 +36,7 @@ export async function* runtimeFiles(facts: RuntimeFacts): AsyncGenerator<ReportP
     node: process.version,
     versions: process.versions,
     flags: process.execArgv,
-    command: process.argv,
+    command: redactArguments(process.argv),
     pid: process.pid,
     startedMs: Math.round(performance.timeOrigin),
     memory: process.memoryUsage(),

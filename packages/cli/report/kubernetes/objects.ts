@@ -1,6 +1,7 @@
 // Resources of Kubernetes as the report keeps them. Pure.
 
 import { HIDDEN } from "@odradek/metadata/configs/security/redact";
+import { redactResource } from "../redaction/documents.ts";
 import type { KubernetesObject } from "./kubectl.ts";
 
 /** Folders are called as kubectl calls the kind: `pods`, `networkpolicies`. */
@@ -10,18 +11,16 @@ export function folderOf({ kind }: Pick<KubernetesObject, "kind">): string {
   return name.endsWith("y") ? `${name.slice(0, -1)}ies` : `${name}s`;
 }
 
-/** Holds the whole resource once more, as it was applied. */
-const APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
-
-/** A secret keeps the names of its values, and nothing else. Others are as they are. */
-export function withoutSecrets(object: KubernetesObject): KubernetesObject {
-  if (object.kind !== "Secret") return object;
-  const { data, stringData, metadata } = object;
-  const { annotations = {}, ...rest } = metadata;
-  const { [APPLIED]: _, ...others } = annotations;
+/** A resource with only the values that are known to be harmless. A secret keeps only its keys. */
+export function withoutSecrets(object: KubernetesObject): object {
+  const { kind, data, stringData, spec } = object;
+  // The spec of a definition is a schema that comes with the operator.
+  if (kind === "CustomResourceDefinition") {
+    return { ...redactResource({ ...object, spec: null }), spec };
+  }
+  if (kind !== "Secret") return redactResource(object);
   return {
-    ...object,
-    metadata: { ...rest, annotations: others },
+    ...redactResource(object),
     ...(data === undefined ? {} : { data: hidden(data) }),
     ...(stringData === undefined ? {} : { stringData: hidden(stringData) }),
   };

@@ -1,6 +1,6 @@
-// Takes secrets out of any text that leaves the machine: properties, JSON, YAML, JAAS, logs and
-// command lines, also where one lies within a string of another. It rather hides too much than too
-// little, and keeps JSON valid. Time grows with the length of the text alone.
+// Hides what looks like a secret in text without a grammar, such as logs and messages, including
+// fragments of properties, JSON, YAML, JAAS and command lines. It keeps JSON valid and takes linear
+// time. Patterns cannot be complete: configuration is parsed instead (see ../redaction/).
 
 /** What stands in place of a secret. */
 export const HIDDEN = "<hidden>";
@@ -16,8 +16,8 @@ export function isSecretName(name: string): boolean {
 }
 
 const WORDS =
-  "password|passwd|passphrase|secret|credentials?|jaas[._-]?config|hmac|authorization|" +
-  "cookie|token|salt|pass|pwd|key";
+  "passwords?|passwd|passphrase|secret|credentials?|jaas[._-]?config|hmac|authorization|" +
+  "user[._-]info|cookie|token|salt|pass|pwd|key";
 /** These also end other words: donkey, basalt. */
 const SHORT = /^(token|salt|pass|pwd|key)$/i;
 const BEFORE_SHORT = /(api|access|secret|private|master|shared|encryption|auth|session)$/i;
@@ -35,12 +35,20 @@ const PAIRED = new RegExp(
   "gi",
 );
 /** The users of a JAAS entry: `user_alice="…"`. */
-const USERS = new RegExp(`\\buser_[\\w.@-]{1,200}=(?=${QUOTE})`, "g");
+const USERS = new RegExp(`\\buser_[\\w.@-]{1,200}(?:${QUOTE})?[ \\t]*=[ \\t]*`, "g");
 const FLAGS = new RegExp(`--[\\w-]{0,60}(?:${WORDS})(?:"[ \\t]*,\\s*(?=")|[ \\t]+(?!-))`, "gi");
+/** The flags of keytool and OpenSSL: `-storepass secret`. */
+const SHORT_FLAGS = /(?<![\w-])-[a-z]{0,12}pass(?:word|in|out)?(?:"[ \t]*,\s*(?=")|[ \t]+)/g;
+/** A property with whitespace as its separator, and a YAML value on the line after its name. */
+const DETACHED = new RegExp(
+  `^[ \\t]{0,80}[\\w.-]{1,200}\\.(?:${WORDS})[ \\t]+(?=[^\\s=:])|` +
+    `(?:${WORDS}):[ \\t]*\\r?\\n[ \\t]+(?=\\S)(?!- |"?[\\w./-]{1,200}"?:(?:\\s|$))`,
+  "gim",
+);
 
 function withoutValues(text: string): string {
-  let hidden = text;
-  for (const pattern of [PAIRED, USERS, FLAGS]) {
+  let hidden = hideAfter(text, DETACHED, () => ({ isJson: false, place: "line" }));
+  for (const pattern of [PAIRED, USERS, FLAGS, SHORT_FLAGS]) {
     hidden = hideAfter(hidden, pattern, (_, { 0: all, 1: quote }) => ({
       isJson: quote?.endsWith(`"`) === true,
       place: all.includes("\n") ? "line" : "inline",
@@ -101,8 +109,9 @@ function hideAfter(
   return copied === 0 ? text : parts.join("") + text.slice(copied);
 }
 
-/** References say where a secret is, not what it is. */
-const NO_SECRET = /^\s*(null|true|false|<hidden>|\[hidden\]|\$\{[^}\s]*\}|\$\([\w.]+\))?,?\s*$/;
+/** A reference names the source of a secret. A default, as in `${NAME:-secret}`, is the secret. */
+const NO_SECRET =
+  /^\s*(null|true|false|<hidden>|\[hidden\]|\$\{[\w.]+(:[\w/][^}\s]*)?\}|\$\([\w.]+\))?,?\s*$/;
 
 function placeOf(text: string, index: number): Place {
   let at = index;

@@ -53,6 +53,21 @@ const CASES: readonly (readonly [what: string, text: string, expected: string])[
     `- DB_PASS=${HIDDEN}\n- a: { A_PASSWORD: ${HIDDEN}, B: c }\n- b: { PASSWORD: ${HIDDEN} }\n` +
       `- run --requirepass ${HIDDEN}`,
   ],
+  [
+    "a default",
+    "A_PASSWORD: ${PW:-x}\nB_SECRET=${S-y}",
+    `A_PASSWORD: ${HIDDEN}\nB_SECRET=${HIDDEN}`,
+  ],
+  ["YAML on the next line", "password:\n  x y\nb: c", `password:\n  ${HIDDEN}\nb: c`],
+  [
+    "JAAS users",
+    `user_a = "x" "user_a@b.org"="y" user_b=z`,
+    `user_a = "${HIDDEN}" "user_a@b.org"="${HIDDEN}" user_b=${HIDDEN}`,
+  ],
+  ["properties without =", "ssl.keystore.password x y", `ssl.keystore.password ${HIDDEN}`],
+  ["a list of passwords", "KAFKA_CLIENT_PASSWORDS=x,y", `KAFKA_CLIENT_PASSWORDS=${HIDDEN}`],
+  ["basic authentication", "basic.auth.user.info=bob:x", `basic.auth.user.info=${HIDDEN}`],
+  ["flags of keytool", "keytool -storepass x -list", `keytool -storepass ${HIDDEN} -list`],
   ["a URL", "http://me:p@ss@host:80/a", `http://me:${HIDDEN}@host:80/a`],
   ["a private key", `a ${PEM} b`, `a ${HIDDEN} b`],
   ["the end of a private key", `${PEM.slice(40)}\nb`, `${HIDDEN}\nb`],

@@ -2,6 +2,7 @@
 // wait for all of them. It has libraries, limits and the use of the system.
 
 import type { Job } from "@odradek/base";
+import { redactArguments } from "@odradek/metadata/configs/redaction/command_line";
 
 export const processReport: Job<undefined, string> = {
   module: import.meta.url,
@@ -12,6 +13,8 @@ export const processReport: Job<undefined, string> = {
     // Passwords are in the environment, and names of hosts would have to be looked up.
     report.excludeEnv = true;
     report.excludeNetwork = true;
-    return `${JSON.stringify(report.getReport(), null, 2)}\n`;
+    const { header, ...rest } = report.getReport() as { header: { commandLine: string[] } };
+    const commandLine = redactArguments(header.commandLine);
+    return `${JSON.stringify({ header: { ...header, commandLine }, ...rest }, null, 2)}\n`;
   },
 };
