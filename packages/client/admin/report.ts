@@ -27,8 +27,8 @@ export interface ReadReportOptions {
 const TIMEOUT_MS = 60_000;
 
 /**
- * Yields the files of a section as they arrive. Needs the right to DescribeConfigs on the cluster,
- * for profiles and heap snapshots to Alter. Throws BrokerRefused without it, and with
+ * Yields the files of a section as they arrive. Needs Describe and DescribeConfigs on the cluster,
+ * Alter for profiles and heap snapshots. Throws BrokerRefused without it, and with
  * UNSUPPORTED_VERSION for nodes that tell no report, such as Kafka's; throws Fault "network" if the
  * node does not answer, or the time is up. The connection can be used for other sections meanwhile.
  */

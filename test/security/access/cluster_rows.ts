@@ -145,7 +145,7 @@ export const CLUSTER: readonly AccessRow[] = [
   }),
   ...both(NodeReport, 0, {
     body: () => ({ section: "log", reportId: 0 }),
-    needs: [needs("DescribeConfigs Cluster")],
+    needs: [needs("DescribeConfigs Cluster"), needs("Describe Cluster")],
   }),
   ...both(NodeReport, 0, {
     // So does "heap", which only the node's own machine gets.
