@@ -10,6 +10,7 @@ import {
   routeToBrokers,
   setupLimits,
 } from "@odradek/metadata/configs/mod";
+import { storedReferenceWarnings } from "@odradek/metadata/configs/sources/dynamic_references";
 import { limitedTransport, type NodeRoute, nodeRoute } from "@odradek/network";
 import { ConnectedBrokers } from "../broker_links.ts";
 import { checkpointLines } from "../checkpoint_lines.ts";
@@ -196,6 +197,9 @@ export class Reactor {
     // All reactors have opened theirs by now.
     forgetOthers(this.#options.broker.directories, this.#feed.image, this.#owns);
     await this.#config.lookedUp();
+    const { index, diagnostics } = this.#options;
+    const warnings = index === 0 ? storedReferenceWarnings(this.#config.current) : [];
+    for (const warning of warnings) diagnostics.logger.warn(warning);
     await this.#serving.open(places);
     this.#hanging.start();
   }

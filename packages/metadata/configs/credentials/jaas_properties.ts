@@ -33,7 +33,7 @@ function missingProperty(name: string): string {
     return `refers to the Java property ${name}, which is not set; add -D${name}=… to KAFKA_OPTS`;
   }
   return (
-    "contains ${…}, which names no Java property that is set; a JAAS file can refer only to " +
+    `contains \${…}, which names no Java property that is set; a JAAS file can refer only to ` +
     "-Dname=value in KAFKA_OPTS, not to config providers or environment variables"
   );
 }

@@ -4,7 +4,7 @@
 /** The syntax for messages, which must not quote the credential, and its pattern. */
 const PLACEHOLDERS: readonly (readonly [syntax: string, pattern: RegExp])[] = [
   // Java, shells, Compose, config providers, GitHub Actions.
-  ["${…}", /\$\{[^}]{1,1024}\}/],
+  [`\${…}`, /\$\{[^}]{1,1024}\}/],
   // Kubernetes, command substitution.
   ["$(…)", /\$\([A-Za-z_][^)]{1,1024}\)/],
   // Helm, Jinja.

@@ -125,6 +125,7 @@ test("parseJaasFile names the line and the token of an error", () => {
     ],
     ["KafkaServer {\r\n /* a\r b */ a.B required\n  # b\n;};", "line 4, column 3: expected an"],
     ["KafkaServer {\n a.B required a=b\n};", `line 3, column 1: expected an option or the ;`],
+    ["A {\n a.B required\n user_a=“b”;\n};", "line 3, column 9: found a typographic quotation"],
     ["Client {}\nKafkaServer {};", `line 2, column 1: expected ; after }, found "KafkaServer"`],
     ["Client {};\nClient {};", `line 2, column 1: a second section with the same name, "Client"`],
   ];

@@ -34,13 +34,10 @@ export function misquotedProperties(properties: ReadonlyMap<string, string>): st
   });
 }
 
-/** Describes quotation marks that the parsers of properties and JAAS keep in a security value. */
+/** Describes quotation marks that the parser of properties keeps in a security value. */
 export function quotingNearMiss(key: string, text: string): string | undefined {
-  if (key === "sasl.jaas.config") {
-    // Within straight quotation marks, curly ones are deliberate.
-    if (!/=\s*[“”‘’„«]/.test(text.replaceAll(/"(?:[^"\\]|\\.)*"/g, '""'))) return undefined;
-    return `has curly quotation marks, which become part of the value; use " instead`;
-  }
+  // The JAAS parser rejects misplaced quotation marks itself.
+  if (key === "sasl.jaas.config") return undefined;
   const isQuoted = /^["'“‘„«].*["'”’“»]$/s.test(text);
   if (!isQuoted || !/^(ssl|sasl|delegation)\./.test(key)) return undefined;
   return "is in quotation marks, which become part of the value; remove them";

@@ -36,7 +36,6 @@ test("misspeltProperties is silent about what clients of Kafka know", () => {
 
 test("misquotedProperties finds quotation marks that would become part of a password", () => {
   const warningsOf = (name: string, text: string) => misquotedProperties(new Map([[name, text]]));
-  assert.match(warningsOf("sasl.jaas.config", "M required password=“a”;").join(), /curly/);
   assert.match(warningsOf("ssl.key.password", '"a"').join(), /^Property ssl\.key\.password is in/);
   assert.equal(warningsOf("sasl.jaas.config", 'M required password="a=“b”";'), []);
   assert.equal(warningsOf("client.id", '"a"'), []);

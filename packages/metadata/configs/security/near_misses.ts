@@ -41,7 +41,7 @@ export function securityNearMisses(node: NodeConfig): string[] {
     const problems = CHECKS.flatMap((check) => check(subject, node) ?? []);
     return problems.map((problem) => `${name} (${origin}) ${problem}`);
   });
-  return [...ofSettings, ...ofJaasFile(node), ...ofJaasUsers(node)];
+  return [...ofSettings, ...ofJaasUsers(node)];
 }
 
 function superUsers({ key, listener }: Subject, { config }: NodeConfig): string[] {
@@ -124,14 +124,6 @@ function lacks(listener: string, protocol: string, layer: string): string {
 /** Undefined: the listener belongs to other nodes. */
 function protocolOf({ listeners }: NodeConfig, listener: string): string | undefined {
   return listeners.find(({ name }) => name.toLowerCase() === listener)?.protocol;
-}
-
-function ofJaasFile({ loginSources: { jaasFile } }: NodeConfig): string[] {
-  if (jaasFile === undefined) return [];
-  return jaasFile.text.split("\n").flatMap((line, i) => {
-    const problem = quotingNearMiss(JAAS_KEY, line);
-    return problem === undefined ? [] : `${jaasFile.path} line ${i + 1} ${problem}`;
-  });
 }
 
 /** `user_<name>` options define the users of PLAIN, and of no other mechanism. */

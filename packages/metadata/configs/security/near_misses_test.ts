@@ -25,10 +25,9 @@ const plain = (options: string): string =>
   `${SASL}\nlistener.name.in.plain.sasl.jaas.config=${PLAIN} ${options};`;
 const USERS = plain('user_a="hush"');
 
-function read(settings: readonly string[], jaas?: string) {
-  const jaasFile = jaas === undefined ? undefined : { path: "/jaas.conf", text: jaas };
+function read(settings: readonly string[]) {
   const properties = NODE + settings.join("\n");
-  return readNodeConfig({ properties, environment: {}, overrides: [], jaasFile });
+  return readNodeConfig({ properties, environment: {}, overrides: [] });
 }
 
 const NEAR_MISSES: readonly (readonly [settings: string[], warning: RegExp])[] = [
@@ -61,7 +60,6 @@ const NEAR_MISSES: readonly (readonly [settings: string[], warning: RegExp])[] =
   [["ssl.client.auth=required"], /no listener uses SSL/],
   [["sasl.enabled.mechanisms=PLAIN"], /no listener uses SASL/],
   [['ssl.keystore.password="hush"'], /is in quotation marks/],
-  [[plain("user_a=“hush”")], /curly quotation marks/],
   [[plain('username="a" password="hush"')], /PLAIN on listener IN has no users/],
   [[plain('user_a="hush" User_b="hush"')], /looks like a user/],
   [
@@ -81,11 +79,6 @@ test("securityNearMisses warns once of each near miss, without its value", () =>
     assert.match(warnings.join(), warning);
     assert.not.match(warnings.join(), "hush");
   }
-});
-
-test("securityNearMisses names the line of a JAAS file with curly quotation marks", () => {
-  const { node } = read([SASL], `KafkaServer {\n${PLAIN}\nuser_a=“hush”;\n};`);
-  assert.match(securityNearMisses(node).join(), /^\/jaas\.conf line 3 has curly/);
 });
 
 test("securityNearMisses is silent about settings that work", () => {

@@ -13,6 +13,9 @@ interface ReferencePolicy {
   value(name: typeof REFERENCES_IN_ALL_KEYS): boolean;
 }
 
+const PASSWORD_KEYS_ONLY =
+  "a dynamic configuration may use references only in keys of type password; " +
+  `set the value itself, or start the nodes with ${REFERENCES_IN_ALL_KEYS}=true`;
 const FREE_FORM_TYPES: readonly ConfigType[] = ["string", "list", "class"];
 
 /** Why a request may not set this value; undefined if it may. */
@@ -24,11 +27,7 @@ export function problemOfNewReference(
   const type = brokerDefinition(name)?.type;
   // The value of an unknown key is stored, but never resolved.
   if (type === undefined || type === "password" || referencesIn(text).length === 0) return;
-  if (config.value(REFERENCES_IN_ALL_KEYS)) return undefined;
-  return (
-    "a dynamic configuration may use references only in keys of type password; " +
-    `set the value itself, or start the nodes with ${REFERENCES_IN_ALL_KEYS}=true`
-  );
+  return config.value(REFERENCES_IN_ALL_KEYS) ? undefined : PASSWORD_KEYS_ONLY;
 }
 
 /**
@@ -41,4 +40,16 @@ export function resolvesStoredReferences(name: string, config: ReferencePolicy):
   if (definition === undefined) return false;
   const isFreeForm = FREE_FORM_TYPES.includes(definition.type) && !definition.validity?.isChoice;
   return !isFreeForm || config.value(REFERENCES_IN_ALL_KEYS);
+}
+
+/** One warning for each stored value whose references are not resolved. */
+export function storedReferenceWarnings(
+  config: ReferencePolicy & {
+    readonly dynamic: Readonly<Record<"cluster" | "broker", ReadonlyMap<string, string>>>;
+  },
+): string[] {
+  return [...config.dynamic.cluster, ...config.dynamic.broker]
+    .filter(([name, text]) => brokerDefinition(name) !== undefined && referencesIn(text).length > 0)
+    .filter(([name]) => !resolvesStoredReferences(name, config))
+    .map(([name]) => `The dynamic value of ${name} is not used: ${PASSWORD_KEYS_ONLY}`);
 }

@@ -4,7 +4,7 @@ import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { checkNewBrokerValues } from "../altering/new_values.ts";
 import { configOf } from "../resolved_config.ts";
-import { REFERENCES_IN_ALL_KEYS } from "./dynamic_references.ts";
+import { REFERENCES_IN_ALL_KEYS, storedReferenceWarnings } from "./dynamic_references.ts";
 
 const test = suite("configs/sources/dynamic references");
 
@@ -48,6 +48,9 @@ test("a stored reference is resolved unless the key takes any string", () => {
     const { source, value } = STRICT.withDynamic(dynamic).read(name);
     assert.equal(source === "broker" ? value : undefined, expected, name);
     assert.is(LENIENT.withDynamic(dynamic).read(name).source, "broker", name);
+    const warnings = storedReferenceWarnings(STRICT.withDynamic(dynamic));
+    assert.is(warnings.join().includes(`${name} is not used`), expected === undefined, name);
+    assert.equal(storedReferenceWarnings(LENIENT.withDynamic(dynamic)), []);
   }
 });
 

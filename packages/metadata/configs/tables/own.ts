@@ -52,7 +52,7 @@ export const OWN = table({
       "then read whatever the config providers can."),
   "odradek.allow.placeholder.credentials": boolean(false, {},
     "Whether a password or a JAAS option may look like a variable that was not substituted, such " +
-      "as `${NAME}`. Commands read this key from `--command-config` too."),
+      "as `$NAME`. Commands read this key from `--command-config` too."),
   "odradek.report.heap.enable": boolean(false, {},
     "Whether `odradek report --heap` may take heap snapshots, which contain the node's passwords " +
       "and private keys."),
