@@ -53,6 +53,7 @@ export class ControllerListeners {
   readonly #admission: Admission;
   readonly #local: Listener;
   readonly #all: Listener[] = [];
+  readonly #closing = new AbortController();
 
   constructor(options: ControllerListenersOptions) {
     this.#options = options;
@@ -94,10 +95,12 @@ export class ControllerListeners {
 
   /** Takes no more connections, and answers what was asked. */
   async close(): Promise<void> {
+    this.#closing.abort();
     for (const listener of this.#all) await listener.close();
   }
 
   destroy(): void {
+    this.#closing.abort();
     for (const listener of [this.#local, ...this.#all]) listener.destroy();
   }
 
@@ -114,7 +117,7 @@ export class ControllerListeners {
     const logins = readLogins({ ...loginSources, config: config() }, place);
     if (logins === undefined) return undefined;
     const { offeredLogins } = await import("@odradek/network/security/sasl/server/offered_logins");
-    return await offeredLogins({ ...this.#options, ...logins });
+    return await offeredLogins({ ...this.#options, ...logins, signal: this.#closing.signal });
   }
 
   #common({ name, securityProtocol }: Pick<ControllerPlace, "name" | "securityProtocol">) {

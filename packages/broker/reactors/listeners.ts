@@ -61,6 +61,7 @@ export class Listeners {
   readonly #limits: ConnectionLimitsReader;
   readonly #opened = Promise.withResolvers<void>();
   readonly #tls: RenewableTls<ResolvedConfig>[] = [];
+  readonly #closing = new AbortController();
   #all: Listener[] = [];
 
   constructor(options: ListenersOptions) {
@@ -107,10 +108,12 @@ export class Listeners {
 
   /** Takes no more connections, and answers what was asked. */
   async close(): Promise<void> {
+    this.#closing.abort();
     await Promise.all(this.#all.map((listener) => listener.close()));
   }
 
   destroy(): void {
+    this.#closing.abort();
     for (const listener of this.#all) listener.destroy();
     this.#all = [];
   }
@@ -134,7 +137,7 @@ export class Listeners {
     const logins = this.#newest(read, place.name);
     if (logins === undefined) return undefined;
     const { offeredLogins } = await import("@odradek/network/security/sasl/server/offered_logins");
-    return await offeredLogins({ ...options, ...logins });
+    return await offeredLogins({ ...options, ...logins, signal: this.#closing.signal });
   }
 
   /** What was set while the cluster ran may not fit any more: then the node's own keys count. */

@@ -1,7 +1,7 @@
 // OAUTHBEARER at the server (RFC 7628): the client shows a token. One that is refused is told as a
 // challenge, which the client confirms before the login fails.
 
-import type { Clock } from "@odradek/base";
+import { type Clock, reason } from "@odradek/base";
 import { type ExchangeStep, NO_TOKEN, type ServerExchange } from "../mechanism.ts";
 import { userOf } from "../scram.ts";
 import { BadToken, type TokenCheck } from "../tokens/bearer_token.ts";
@@ -53,10 +53,12 @@ export class BearerExchange implements ServerExchange {
       const text = `${what} from the token's principal name (${user})`;
       return { kind: "failed", text: `Authentication failed: ${text}` };
     } catch (error) {
-      if (!(error instanceof BadToken)) throw error;
-      refused(error.message);
-      this.#told = error.answer;
-      return { kind: "challenge", token: Buffer.from(error.answer) };
+      // An unauthenticated client controls the token, so no exception counts as a bug of the node.
+      const { message, answer } =
+        error instanceof BadToken ? error : new BadToken(`it cannot be verified: ${reason(error)}`);
+      refused(message);
+      this.#told = answer;
+      return { kind: "challenge", token: Buffer.from(answer) };
     }
   }
 }

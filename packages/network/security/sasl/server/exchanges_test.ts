@@ -170,4 +170,15 @@ test("No message breaks an exchange", async () => {
   );
 });
 
+test("BearerExchange rejects the token whatever its check throws", async () => {
+  const reasons: string[] = [];
+  const exchange = new BearerExchange({
+    check: () => Promise.reject(new TypeError("the key is too short")),
+    clock: new SimulatedClock(),
+    refused: (why) => void reasons.push(why),
+  });
+  assert.match(await say(exchange, "n,,\x01auth=Bearer a.b.c\x01\x01"), "invalid_token");
+  assert.equal(reasons, ["it cannot be verified: the key is too short"]);
+});
+
 test.run();

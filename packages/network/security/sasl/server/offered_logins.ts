@@ -29,6 +29,8 @@ export interface LoginOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
+  /** Aborts when the listener closes, which stops the periodic refresh of a provider's keys. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 /** Throws Fault "configuration" if a file with keys cannot be read. */

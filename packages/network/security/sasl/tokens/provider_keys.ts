@@ -1,8 +1,8 @@
-// The public keys of an identity provider, by which the signatures of its tokens are checked (RFC
-// 7517). They are read anew at intervals, and when a token names a key that is not known: the
-// provider may have a new one.
+// The public keys of an identity provider, which verify the signatures of its tokens (RFC 7517).
+// They are refreshed in the background, and on demand when a token names an unknown key. Only such
+// a token ever waits for the provider.
 
-import { type Clock, reason } from "@odradek/base";
+import { type Clock, reason, type Timer } from "@odradek/base";
 
 /** A set of keys as the provider publishes it. */
 export interface PublishedKeys {
@@ -18,75 +18,89 @@ export interface ProviderKeysOptions {
   readonly retryMsMax: number;
   readonly clock: Clock;
   readonly warn: (message: string) => void;
+  /** Stops the periodic refresh. Absent: there is none, and a token triggers an overdue refresh. */
+  readonly signal?: AbortSignal | undefined;
 }
 
-/** For the same unknown key no more often. */
+/** The minimum interval between refreshes for the same unknown key. */
 const UNKNOWN_MS_MIN = 60_000;
-/** For whichever unknown key no more often: clients name them before they have logged in. */
+/** The same for any unknown key, because unauthenticated clients can name any number. */
 const SEARCH_MS_MIN = 10_000;
-/** Others make way for new ones: clients can name any number. */
+/** How many unknown key ids are remembered. */
 const UNKNOWN_KEPT = 16;
 const KEY_ID_LENGTH_MAX = 1000;
+/** Keeps a zero interval or backoff from flooding the provider. */
+const TIMER_MS_MIN = 1000;
 
 export class ProviderKeys {
   readonly #options: ProviderKeysOptions;
   #current: PublishedKeys | undefined;
-  #readAtMs = Number.NEGATIVE_INFINITY;
+  /** When the next regular refresh or retry is due. */
+  #dueAtMs = Number.NEGATIVE_INFINITY;
+  /** Consecutive failures. */
   #failures = 0;
-  #notBeforeMs = Number.NEGATIVE_INFINITY;
-  #reading: Promise<void> | undefined;
-  /** When somebody asked for a key that is not there, by its id. */
+  #inFlight: Promise<void> | undefined;
+  #timer: Timer | undefined;
+  /** By key id: when a refresh for it began that succeeded. */
   readonly #unknown = new Map<string, number>();
   #searchedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: ProviderKeysOptions) {
     this.#options = options;
+    options.signal?.addEventListener("abort", () => this.#timer?.cancel(), { once: true });
   }
 
-  /** The newest keys; undefined: none could be read so far. */
+  /** The cached keys. Waits for the provider only if there are none; undefined: it failed. */
   async current(): Promise<PublishedKeys | undefined> {
-    const { clock, refreshMs } = this.#options;
-    if (clock.monotonic() - this.#readAtMs >= refreshMs) await this.#refresh();
+    if (this.#options.clock.monotonic() >= this.#dueAtMs) void this.#refresh();
+    if (this.#current === undefined) await this.#inFlight;
     return this.#current;
   }
 
-  /** Keys that were read since a token named one that is not known; undefined: there are none. */
-  async newerFor(keyId: string): Promise<PublishedKeys | undefined> {
-    if (keyId.length > KEY_ID_LENGTH_MAX) return undefined;
+  /** Keys that are newer than `tried`, which lacks the key `keyId`; undefined: there are none. */
+  async newerFor(keyId: string, tried: PublishedKeys): Promise<PublishedKeys | undefined> {
+    if (this.#current === tried) await (this.#inFlight ?? this.#search(keyId));
+    return this.#current === tried ? undefined : this.#current;
+  }
+
+  /** Refreshes the keys, unless a rate limit or the backoff forbids it. */
+  async #search(keyId: string): Promise<void> {
     const nowMs = this.#options.clock.monotonic();
-    const askedAtMs = this.#unknown.get(keyId) ?? Number.NEGATIVE_INFINITY;
-    if (nowMs - askedAtMs < UNKNOWN_MS_MIN) return undefined;
-    if (nowMs - this.#searchedAtMs < SEARCH_MS_MIN) return undefined;
+    if (keyId.length > KEY_ID_LENGTH_MAX || (this.#failures > 0 && nowMs < this.#dueAtMs)) return;
+    if (nowMs - (this.#unknown.get(keyId) ?? Number.NEGATIVE_INFINITY) < UNKNOWN_MS_MIN) return;
+    if (nowMs - this.#searchedAtMs < SEARCH_MS_MIN) return;
     this.#searchedAtMs = nowMs;
+    await this.#refresh();
+    if (this.#failures > 0) return;
     this.#unknown.delete(keyId);
     this.#unknown.set(keyId, nowMs);
     for (const oldest of this.#unknown.keys()) {
       if (this.#unknown.size <= UNKNOWN_KEPT) break;
       this.#unknown.delete(oldest);
     }
-    const before = this.#current;
-    await this.#refresh();
-    return this.#current === before ? undefined : this.#current;
   }
 
-  /** One at a time. After a failure the keys from before go on counting. */
+  /** Starts a refresh, or joins the one in flight. After a failure the old keys stay in use. */
   #refresh(): Promise<void> {
-    this.#reading ??= this.#read().finally(() => (this.#reading = undefined));
-    return this.#reading;
+    this.#inFlight ??= this.#read().finally(() => (this.#inFlight = undefined));
+    return this.#inFlight;
   }
 
   async #read(): Promise<void> {
-    const { read, clock, retryMs, retryMsMax, warn } = this.#options;
-    if (clock.monotonic() < this.#notBeforeMs) return;
+    const { read, clock, refreshMs, retryMs, retryMsMax, warn, signal } = this.#options;
+    let waitMs = refreshMs;
     try {
       this.#current = parseKeys(await read());
-      this.#readAtMs = clock.monotonic();
       this.#failures = 0;
     } catch (error) {
-      const waitMs = Math.min(retryMsMax, retryMs * 2 ** this.#failures++);
-      this.#notBeforeMs = clock.monotonic() + waitMs;
+      // The exponent is limited because 0 * Infinity is NaN.
+      waitMs = Math.min(retryMsMax, retryMs * 2 ** Math.min(this.#failures++, 32));
       warn(`Cannot read the keys that sign tokens: ${reason(error)}`);
     }
+    this.#dueAtMs = clock.monotonic() + waitMs;
+    this.#timer?.cancel();
+    if (signal === undefined || signal.aborted) return;
+    this.#timer = clock.schedule(Math.max(waitMs, TIMER_MS_MIN), () => void this.#refresh());
   }
 }
 

@@ -2,17 +2,20 @@
 
 import { fileURLToPath } from "node:url";
 import { Fault, type Files, reason } from "@odradek/base";
+import { decodeText } from "@odradek/base/texts/decode.mjs";
 import { boundedText } from "./bounded_text.ts";
 
 const TIMEOUT_MS = 10_000;
+/** A set of keys or a token has a few kilobytes. */
+const FILE_BYTES_MAX = 1024 * 1024;
 
 /** `http:`, `https:` or `file:`. Throws Fault if there is nothing to read. */
 export async function readUrl(url: string, files: Files): Promise<string> {
   if (!url.startsWith("file:")) return await fetchText(url);
   const path = fileURLToPath(url);
-  const bytes = await files.readWhole(path);
+  const bytes = await files.readWhole(path, FILE_BYTES_MAX);
   if (bytes === undefined) throw new Fault("configuration", `${path} is not there`);
-  return new TextDecoder().decode(bytes);
+  return decodeText(bytes);
 }
 
 async function fetchText(url: string): Promise<string> {

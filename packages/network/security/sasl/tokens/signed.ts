@@ -2,7 +2,14 @@
 // algorithm it signs; what the token's header says must fit.
 
 import type { Clock } from "@odradek/base";
-import { createLocalJWKSet, errors, type JWTPayload, jwtVerify, type JWTVerifyOptions } from "jose";
+import {
+  createLocalJWKSet,
+  decodeProtectedHeader,
+  errors,
+  type JWTPayload,
+  jwtVerify,
+  type JWTVerifyOptions,
+} from "jose";
 import { BadToken, type TokenCheck } from "./bearer_token.ts";
 import type { ProviderKeys, PublishedKeys } from "./provider_keys.ts";
 
@@ -54,7 +61,7 @@ async function verified(
     return await verifiedBy(known, token, options);
   } catch (error) {
     if (!(error instanceof errors.JWKSNoMatchingKey)) throw error;
-    const newer = await keys.newerFor(keyIdOf(token));
+    const newer = await keys.newerFor(keyIdOf(token), known);
     if (newer === undefined) throw error;
     return await verifiedBy(newer, token, options);
   }
@@ -82,10 +89,11 @@ async function verifiedBy(
   }
 }
 
-/** Which key a token names. Its header was read before. */
+/** Empty: the token names no key. */
 function keyIdOf(token: string): string {
-  const header = Buffer.from(token.split(".", 1)[0] ?? "", "base64url").toString("utf8");
-  return String((JSON.parse(header) as { readonly kid?: unknown }).kid ?? "");
+  const keyId: unknown = decodeProtectedHeader(token).kid ?? "";
+  if (typeof keyId === "string") return keyId;
+  throw new BadToken("its kid header is not a string");
 }
 
 function readClaims(claims: JWTPayload, { subjectClaim, scopeClaim }: SignedRules) {

@@ -4,7 +4,7 @@ import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
 import { exportJWK, exportSPKI, generateKeyPair, type JWTPayload, SignJWT } from "jose";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { BadToken } from "./bearer_token.ts";
+import { BadToken, type TokenCheck } from "./bearer_token.ts";
 import { ProviderKeys } from "./provider_keys.ts";
 import { signedTokens } from "./signed.ts";
 
@@ -38,24 +38,28 @@ class Provider {
   readonly warnings: string[] = [];
   text = JSON.stringify(published);
   reads = 0;
-  readonly check = signedTokens(
-    rules,
-    new ProviderKeys({
-      read: () => {
-        this.reads++;
-        return this.text === "" ? Promise.reject(new Error("nobody there")) : this.#answer();
-      },
+  /** Responses wait for it. */
+  delay: Promise<void> = Promise.resolve();
+  readonly check: TokenCheck;
+
+  constructor(signal?: AbortSignal) {
+    const keys = new ProviderKeys({
+      read: () => this.#read(),
       refreshMs: 3_600_000,
       retryMs: 100,
       retryMsMax: 10_000,
       clock: this.clock,
       warn: (message) => void this.warnings.push(message),
-    }),
-    this.clock,
-  );
+      signal,
+    });
+    this.check = signedTokens(rules, keys, this.clock);
+  }
 
-  #answer(): Promise<string> {
-    return Promise.resolve(this.text);
+  async #read(): Promise<string> {
+    this.reads++;
+    await this.delay;
+    if (this.text === "") throw new Error("nobody there");
+    return this.text;
   }
 
   get now(): number {
@@ -178,6 +182,69 @@ test("Keys are read every hour; old ones count while the provider is away", asyn
   assert.is(await provider.why(await token()), "it counts");
   assert.is(provider.reads, 3);
   assert.match(provider.warnings.join(), /Cannot read the keys that sign tokens: nobody there/);
+});
+
+const rotated = JSON.stringify({
+  keys: [{ ...(await exportJWK(stranger.publicKey)), kid: "new" }],
+});
+
+test("A token with a known key does not wait for a provider that hangs", async () => {
+  const provider = new Provider();
+  await provider.check(await signed(provider.claims()));
+  const events: string[] = [];
+  const response = Promise.withResolvers<void>();
+  provider.delay = response.promise;
+  await provider.clock.runUntil(3_600_000);
+  const deadline = setTimeout(() => response.resolve(void events.push("response")), 5000);
+  const token = await signed(provider.claims(), { kid: "one" });
+  for (let i = 0; i < 2; i++) events.push(await provider.why(token));
+  clearTimeout(deadline);
+  assert.equal(events, ["it counts", "it counts"]);
+  assert.is(provider.reads, 2);
+});
+
+test("Tokens with a new key share one refresh, and all are accepted", async () => {
+  const provider = new Provider();
+  await provider.check(await signed(provider.claims()));
+  provider.text = rotated;
+  provider.delay = new Promise((resolve) => setImmediate(resolve));
+  const token = signed(provider.claims(), { key: stranger.privateKey, kid: "new" });
+  const results = await Promise.all([1, 2, 3, 4, 5].map(async () => provider.why(await token)));
+  assert.equal(results, Array(5).fill("it counts"));
+  assert.is(provider.reads, 2);
+});
+
+test("A failed refresh does not lock a new key out for a minute", async () => {
+  const provider = new Provider();
+  await provider.check(await signed(provider.claims()));
+  const token = await signed(provider.claims(), { key: stranger.privateKey, kid: "new" });
+  provider.text = "";
+  assert.is.not(await provider.why(token), "it counts");
+  provider.text = rotated;
+  await provider.clock.runUntil(10_000);
+  assert.is(await provider.why(token), "it counts");
+});
+
+test("An idle listener drops a withdrawn key, and stops refreshing when it closes", async () => {
+  const closing = new AbortController();
+  const provider = new Provider(closing.signal);
+  await provider.check(await signed(provider.claims()));
+  provider.text = rotated;
+  await provider.clock.runUntil(3_600_001);
+  assert.is(provider.reads, 2);
+  assert.is.not(await provider.why(await signed(provider.claims(), { kid: "one" })), "it counts");
+  const { reads } = provider;
+  closing.abort();
+  await provider.clock.runUntil(36_000_000);
+  assert.is(provider.reads, reads);
+});
+
+test("A token whose kid is an object is rejected without a refresh", async () => {
+  const provider = new Provider();
+  const header = { alg: "ES384", kid: { toString: 1 } };
+  const token = `${Buffer.from(JSON.stringify(header)).toString("base64url")}.e30.AAAA`;
+  assert.is(await provider.why(token), "its kid header is not a string");
+  assert.is(provider.reads, 1);
 });
 
 test.run();

@@ -1,6 +1,7 @@
 // Makes the check of tokens that a listener's configuration asks for.
 
 import { type Clock, Fault, type Files } from "@odradek/base";
+import { RareLines } from "../../../bounds/rare_lines.ts";
 import type { Logger } from "../../../logging.ts";
 import type { TokenCheck } from "./bearer_token.ts";
 import { ProviderKeys } from "./provider_keys.ts";
@@ -23,6 +24,8 @@ export interface TokenPorts {
   readonly files: Files;
   readonly clock: Clock;
   readonly logger: Logger;
+  /** Aborts when the listener closes. Absent: the keys are not refreshed without a token. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 /**
@@ -30,14 +33,17 @@ export interface TokenPorts {
  * provider that does not answer may do so later: until then all tokens are refused.
  */
 export async function tokenCheck(options: TokenOptions, ports: TokenPorts): Promise<TokenCheck> {
-  const { files, clock, logger } = ports;
+  const { files, clock, logger, signal } = ports;
   if (options.kind === "unsecured") return unsecuredTokens(options, clock);
   const { keysUrl } = options;
+  const fields = { url: keysUrl };
+  const lines = new RareLines(clock, logger);
   const keys = new ProviderKeys({
     ...options,
     read: () => readUrl(keysUrl, files),
     clock,
-    warn: (message) => logger.warn({ url: keysUrl }, message),
+    warn: (message) => lines.write("keys", { level: "warn", fields, text: message }),
+    signal,
   });
   const first = keys.current();
   if (keysUrl.startsWith("file:") && (await first) === undefined) {
