@@ -101,10 +101,11 @@ class Parser {
   }
 
   #group(flags: Flags, depth: number): PatternPart | undefined {
+    if (this.#match(/\?<?[=!]/y) !== undefined) throw new PatternError("it looks ahead or behind");
     let inner = { ...flags };
     if (this.#takes("?") && this.#match(/P?<\w+>/y) === undefined) {
       const [, on = "", off = "", end] = this.#match(/([imsU]*)(?:-([imsU]+))?([:)])/y) ?? [];
-      if (end === undefined) throw new PatternError("it looks around, or (? is not followed right");
+      if (end === undefined) throw new PatternError("(? has an invalid flag or group name");
       inner = { ...flags, ...flagsOf(on, true), ...flagsOf(off, false) };
       if (end === ")") return void Object.assign(flags, inner);
     }

@@ -20,6 +20,14 @@ test("topicPattern matches whole names, with commas for or", () => {
   ];
   for (const [pattern, topic, matches] of cases) assert.is(topicPattern(pattern)(topic), matches);
   assert.throws(() => topicPattern("a("), isFailure);
+  assert.throws(() => topicPattern("a)|(b"), isFailure);
+});
+
+test("topicPattern takes Java's syntax", () => {
+  for (const pattern of ["\\Qshop.\\E.*", "(?i)SHOP\\.eu\\-1", "[\\p{Graph}&&[^_]]++"]) {
+    assert.ok(topicPattern(pattern)("shop.eu-1"), pattern);
+    assert.not(topicPattern(pattern)("shop_eu-1"), pattern);
+  }
 });
 
 test("partitionPattern takes a topic and numbers, either absent", () => {

@@ -1,7 +1,8 @@
-// groups --validate-regex: whether brokers would take a regular expression for topics. They speak
-// RE2: as here, but without looking around and without references back.
+// groups --validate-regex: whether brokers would accept a regular expression for topics. They use
+// RE2, which has no lookarounds and no backreferences.
 
-import { reason } from "@odradek/base";
+import { parsePattern } from "@odradek/base/patterns/parser";
+import { PatternError } from "@odradek/base/patterns/pattern_error";
 import { Failure } from "../failure.ts";
 import type { GroupsContext } from "./flags.ts";
 
@@ -21,12 +22,11 @@ export function validateRegex({ flags, terminal }: GroupsContext): Promise<void>
 }
 
 function problemOf(text: string): string | undefined {
-  if (/\(\?<?[=!]/.test(text)) return "it looks ahead or behind";
-  if (/\\[1-9]/.test(text)) return "it refers back to a group";
   try {
-    new RegExp(text.replaceAll("(?P<", "(?<"), "u");
+    parsePattern(text);
     return undefined;
   } catch (error) {
-    return reason(error);
+    if (!(error instanceof PatternError)) throw error;
+    return error.message;
   }
 }

@@ -1,5 +1,6 @@
 // Which settings a subscription of client metrics may be given (KIP-714).
 
+import { isInvalidInJava } from "@odradek/base/patterns/java/java_pattern";
 import { Refusal } from "@odradek/protocol/refusal";
 import { clientMetricsDefinition } from "../catalogue.ts";
 import { parseConfig } from "../parse.ts";
@@ -41,17 +42,8 @@ function checkSelectors(selectors: readonly string[]): void {
   for (const selector of selectors) {
     const [name = "", pattern, ...more] = selector.split("=").map((part) => part.trim());
     const isGood = SELECTORS.has(name) && pattern !== undefined && more.length === 0 &&
-      isPattern(pattern);
+      !isInvalidInJava(pattern);
     if (isGood) continue;
     throw new Refusal("INVALID_CONFIG", `Illegal client matching pattern: ${selector}`);
-  }
-}
-
-function isPattern(text: string): boolean {
-  try {
-    void new RegExp(text, "u");
-    return true;
-  } catch {
-    return false;
   }
 }

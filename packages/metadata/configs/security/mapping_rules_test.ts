@@ -7,6 +7,7 @@ import { BadMappingRule, readMappingRules } from "./mapping_rules.ts";
 const test = suite("security/mapping_rules");
 
 const DUKE = "CN=Duke,OU=ServiceUsers,O=Org,C=US";
+const BILLING = "CN=billing.example.org,O=Shop";
 
 const MAPPED: readonly [rules: string, name: string, principal: string | undefined][] = [
   ["DEFAULT", DUKE, DUKE],
@@ -24,6 +25,14 @@ const MAPPED: readonly [rules: string, name: string, principal: string | undefin
   ["RULE:(?i)^cn=(\\w+).*$/$1/", DUKE, "Duke"],
   // Java finds the empty end as well.
   ["RULE:(.*)/[$1]/", "CN=a", "[CN=a][]"],
+  // Syntax that JavaScript lacks, or reads differently.
+  ["RULE:^CN=(.*)\\Q.example.org\\E,.*$/$1/", BILLING, "billing"],
+  ["RULE:\\ACN=(\\w+).*\\z/$1/", BILLING, "billing"],
+  ["RULE:^CN=([\\w&&[^_]]+).*$/$1/", BILLING, "billing"],
+  ["RULE:^CN=(\\p{Alnum}+).*$/$1/", BILLING, "billing"],
+  ["RULE:^CN=([^.]++).*,(?i:o=shop)$/$1/", BILLING, "billing"],
+  ["RULE:(?i)^CN=ä$/admin/", "CN=Ä", undefined],
+  ["RULE:^CN=a\\sb$/admin/", "CN=a\u00a0b", undefined],
   // No rule is none that fits.
   ["", DUKE, undefined],
 ];
@@ -41,6 +50,11 @@ const BAD = [
   "DEFAULT,RULE:^a$/b/X",
   "RULE:(/a/",
   "RULE:a/$/",
+  "RULE:a/$1/",
+  "RULE:(a)/${name}/",
+  "RULE:\\y/a/",
+  "RULE:\\p{InGreek}/a/",
+  "RULE:(?:CN=(\\w+)|O=\\w+|,)+/$1/",
 ];
 
 for (const rules of BAD) {
