@@ -121,6 +121,14 @@ test("LineReader.read keeps keys and values that are not text, and rejects such 
   assert.throws(() => reader.read(Buffer.concat([key, line])), /line number 2 are not valid UTF-8/);
 });
 
+test("headers.separator is a Java pattern, whose groups are not headers", () => {
+  const options = (separator: string) =>
+    lineReaderOptions(properties("parse.headers=true", `headers.separator=${separator}`));
+  const { headers } = new LineReader(options("(\\;|\\Q|\\E)")).read(Buffer.from("a:1;b:2|c:3\tv"));
+  assert.is(headers?.map(({ key }) => key).join(), "a,b,c");
+  assert.throws(() => options("("), /headers\.separator \( is an invalid regex/);
+});
+
 test("lineReaderOptions refuses separators that could not be told apart", () => {
   const cases = [
     ["headers.separator=:"],

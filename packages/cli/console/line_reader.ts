@@ -2,6 +2,8 @@
 // between them. As Kafka's console producer reads them.
 
 import { isUtf8 } from "node:buffer";
+import { JavaPattern } from "@odradek/base/patterns/java/java_pattern";
+import { PatternError } from "@odradek/base/patterns/pattern_error";
 import type { ProducerRecord } from "@odradek/client";
 import { Failure } from "../failure.ts";
 import { excerpt } from "../input/excerpt.ts";
@@ -12,7 +14,7 @@ export interface LineReaderOptions {
   readonly keySeparator: string;
   /** Between the headers and what follows. */
   readonly headersDelimiter: string;
-  /** Between headers: a regular expression. */
+  /** Between headers: a regular expression in Java's syntax. */
   readonly headersSeparator: string;
   readonly headersKeySeparator: string;
   /** What stands for null. */
@@ -35,7 +37,18 @@ export function lineReaderOptions(properties: ReadonlyMap<string, string>): Line
     ignoreError: flag("ignore.error"),
   };
   checkSeparators(options);
+  if (options.parseHeaders) headersPattern(options);
   return options;
+}
+
+function headersPattern({ headersSeparator }: LineReaderOptions): JavaPattern {
+  try {
+    return new JavaPattern(headersSeparator);
+  } catch (error) {
+    if (!(error instanceof PatternError)) throw error;
+    const problem = `headers.separator ${headersSeparator} is an invalid regex`;
+    throw new Failure(`${problem}: ${error.message}`);
+  }
 }
 
 function checkSeparators(options: LineReaderOptions): void {
@@ -63,6 +76,7 @@ const SHOWN_BYTES = 1024;
 export class LineReader {
   readonly #options: LineReaderOptions;
   readonly #nullMarker: Buffer | undefined;
+  #headersPattern: JavaPattern | undefined;
   #lineNumber = 0;
 
   constructor(options: LineReaderOptions) {
@@ -116,10 +130,8 @@ export class LineReader {
   }
 
   #splitHeaders(text: string): Header[] {
-    const parts = text.split(new RegExp(this.#options.headersSeparator, "u"));
-    // As in Java, nothing at the end counts for nothing.
-    while (parts.length > 1 && parts.at(-1) === "") parts.pop();
-    return parts.map((pair) => this.#header(pair));
+    this.#headersPattern ??= headersPattern(this.#options);
+    return this.#headersPattern.split(text).map((pair) => this.#header(pair));
   }
 
   #header(pair: string): Header {
