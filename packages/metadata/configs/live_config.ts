@@ -3,6 +3,7 @@
 
 import type { NodeId } from "@odradek/base";
 import { type ClusterImage, CONFIG_RESOURCE, configKey } from "../image.ts";
+import { withoutIgnored } from "./node/ignored_dynamic.ts";
 import type { ResolvedConfig } from "./resolved_config.ts";
 import { referring, valuesOf } from "./sources/look_up.ts";
 
@@ -12,6 +13,8 @@ const FOR_ALL = configKey(CONFIG_RESOURCE.broker, "");
 export class LiveConfig {
   readonly #forThis: string;
   #current: ResolvedConfig;
+  /** The values of the last image, including those that this node ignores. */
+  #stored = { cluster: NONE, broker: NONE };
   /** Undefined: all references are looked up. */
   #lookingUp: Promise<void> | undefined;
 
@@ -32,11 +35,15 @@ export class LiveConfig {
 
   /** Applies the values in an image. Returns whether any has changed. */
   follow({ configs }: ClusterImage): boolean {
-    const cluster = configs.get(FOR_ALL) ?? NONE;
-    const broker = configs.get(this.#forThis) ?? NONE;
-    const { dynamic } = this.#current;
+    const before = this.#stored;
+    const forAll = configs.get(FOR_ALL) ?? NONE;
+    const forThis = configs.get(this.#forThis) ?? NONE;
     // Versions of the image share what does not differ.
-    if (isEqual(dynamic.cluster, cluster) && isEqual(dynamic.broker, broker)) return false;
+    if (isEqual(before.cluster, forAll) && isEqual(before.broker, forThis)) return false;
+    this.#stored = { cluster: forAll, broker: forThis };
+    const cluster = withoutIgnored(this.#current, forAll);
+    const broker = withoutIgnored(this.#current, forThis);
+    const { dynamic } = this.#current;
     this.#current = this.#current.withDynamic({ ...dynamic, cluster, broker });
     const texts = referring([...cluster.values(), ...broker.values()]);
     this.#lookingUp = texts.length === 0 ? undefined : this.#lookUp(texts);

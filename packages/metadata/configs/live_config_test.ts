@@ -39,6 +39,20 @@ test("LiveConfig.current is the same object as long as nothing changes", () => {
   assert.is(live.current, current);
 });
 
+test("LiveConfig leaves out the keys of odradek.ignore.dynamic.configs", () => {
+  const ignoring = { "odradek.ignore.dynamic.configs": "message.max.bytes" };
+  const live = new LiveConfig(configOf({ "message.max.bytes": "1000", ...ignoring }), nodeId(1));
+  const image = imageOf([
+    set("", "message.max.bytes", "2000"),
+    set("1", "message.max.bytes", "3000"),
+    set("1", "max.connections", "7"),
+  ]);
+  assert.ok(live.follow(image));
+  assert.is(live.current.value("message.max.bytes"), 1000);
+  assert.is(live.current.value("max.connections"), 7);
+  assert.not.ok(live.follow(image));
+});
+
 /** A configuration whose references lead to what is in `values`. */
 function referring(values: Readonly<Record<string, string>>) {
   const asked: string[][] = [];

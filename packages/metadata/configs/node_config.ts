@@ -6,6 +6,7 @@ import { isConfiguration } from "@odradek/base/texts/environment.mjs";
 import { readEnvironment } from "./sources/environment.ts";
 import { checkConsistency } from "./node/consistency.ts";
 import { containerListeners } from "./node/container_listeners.ts";
+import { ignoredDynamicWarnings } from "./node/ignored_dynamic.ts";
 import { listenerPrefixWarnings } from "./node/listener_prefixes.ts";
 import { type ListenerConfig, readListeners, type SecurityProtocol } from "./node/listeners.ts";
 import {
@@ -139,6 +140,7 @@ function read(sources: NodeConfigSources, lookUp: LookUp | undefined): NodeReadi
     ...listenerPrefixWarnings(config),
     ...quorumWarnings(config),
     ...cleanerWarnings(config),
+    ...ignoredDynamicWarnings(config),
   ];
   return { node, warnings: [...all, ...more], notes };
 }

@@ -74,11 +74,18 @@ export class ConnectionLimitsReader {
   }
 
   /**
-   * Resolves when the addresses of all hosts are known that the configuration names. Fault
-   * "configuration" if one has none: such a node would not start, as Kafka would not.
+   * Resolves the hosts that the configuration names. Throws Fault "configuration" if a host of the
+   * static configuration has no address, as Kafka does. For a dynamic value it only warns, as it
+   * does at run time: the host may have been retired long after the value was stored.
    */
   async start(): Promise<void> {
-    await this.#follow(this.#options.config());
+    const config = this.#options.config();
+    try {
+      await this.#follow(config);
+    } catch (error) {
+      if (config.read(OVERRIDES).source === "static") throw error;
+      this.#options.warn(`Without effect for now: ${OVERRIDES}`, error);
+    }
   }
 
   /** The limits of a listener, by its name. */

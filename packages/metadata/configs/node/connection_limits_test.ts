@@ -69,6 +69,13 @@ test("ConnectionLimitsReader finds the addresses of hosts before it starts", asy
   );
 });
 
+test("a stored host without an address does not keep a node from starting", async () => {
+  const cluster = new Map([["max.connections.per.ip.overrides", "none.example:4"]]);
+  const { limits, warnings } = bench(configOf({}).withDynamic({ cluster, broker: new Map() }));
+  await limits.start();
+  assert.is(warnings.length, 1);
+});
+
 test("silenceMsMax is never over where the key is below zero", () => {
   const ofKey = (text: string) => silenceMsMax(configOf({ "connections.max.idle.ms": text }));
   assert.equal(["-1", "0", "7"].map(ofKey), [Number.MAX_SAFE_INTEGER, 0, 7]);

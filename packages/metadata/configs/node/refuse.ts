@@ -21,9 +21,12 @@ export function refuseKeys(
 /** Keys with their values and origins. */
 export function namedKeys(config: ResolvedConfig, keys: readonly BrokerConfigName[]): string {
   return keys.map((key) => {
+    const { text, source } = config.read(key);
+    if (source === "broker" || source === "cluster") {
+      return named({ name: key, text: text ?? "", origin: "dynamic config" });
+    }
     const setting = config.settings.get(key);
     if (setting !== undefined) return named(setting);
-    const text = config.read(key).text;
     if (text === null) return `${key} unset${misspelling(config, key)}`;
     return text.length > DEFAULT_SHOWN_MAX ? `${key} (default)` : `${key}="${text}" (default)`;
   }).join(", ");

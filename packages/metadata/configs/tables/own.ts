@@ -26,6 +26,8 @@ export const OWN = table({
     { validity: form("a release of Kafka, as 4.3 or 4.3-IV0", /^\d+\.\d+(-IV\d+)?$/) },
     "The metadata.version of a new cluster, as `odradek storage format --release-version` takes " +
       "it. If it is not set, it is 4.3-IV0."),
+  "odradek.ignore.dynamic.configs": list([], { entries: "not empty" },
+    "Keys whose dynamic values this node ignores, so that it can start although one is unusable."),
   "odradek.reactors": int(null, { min: 1, max: 256, importance: "high" },
     "The number of reactors: threads that serve clients, each with partitions and connections " +
       "of its own. If it is not set, it is 1 with fewer than " +
