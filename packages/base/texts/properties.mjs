@@ -16,15 +16,23 @@
  * @typedef {{ readonly content: string, readonly line: number }} Line
  */
 
+/** Kafka has about 400 keys, some of which can be set for each listener. */
+export const PROPERTIES_MAX = 10_000;
+export const NAME_LENGTH_MAX = 1024;
+
 /**
  * The properties in the order of the file. A name can occur twice; the last one takes precedence.
- * Throws SyntaxError, with the line, for a malformed escape.
+ * Throws SyntaxError, with the line, for a malformed escape and beyond the limits above.
  * @param {string} text
  * @returns {Property[]}
  */
 export function parseProperties(text) {
   return logicalLines(text).map(({ content, line }) => {
     const [name, value] = split(content);
+    if (name.length > NAME_LENGTH_MAX) {
+      const sizes = `${name.length} characters, and the limit is ${NAME_LENGTH_MAX}`;
+      throw new SyntaxError(`line ${line}: the key has ${sizes}; write key=value`);
+    }
     return { name: withoutEscapes(name, line), text: withoutEscapes(value, line), line };
   });
 }
@@ -38,6 +46,12 @@ function logicalLines(text) {
   const lines = [];
   let open = "";
   let begin = 0;
+  let count = 0;
+  const close = () => {
+    // One line beyond the limit is kept for the message.
+    if (count++ <= PROPERTIES_MAX) lines.push({ content: open, line: begin });
+    open = "";
+  };
   text.split(/\r\n|\r|\n/).forEach((natural, i) => {
     const trimmed = natural.replace(/^[ \t\f]+/, "");
     if (open === "") {
@@ -46,13 +60,13 @@ function logicalLines(text) {
     }
     const goesOn = endsInBackslash(trimmed);
     open += goesOn ? trimmed.slice(0, -1) : trimmed;
-    if (goesOn) return;
-    lines.push({ content: open, line: begin });
-    open = "";
+    if (!goesOn) close();
   });
   // A backslash at the very end of the file continues with nothing.
-  if (open !== "") lines.push({ content: open, line: begin });
-  return lines;
+  if (open !== "") close();
+  if (count <= PROPERTIES_MAX) return lines;
+  const sizes = `${count} properties, and the limit is ${PROPERTIES_MAX}`;
+  throw new SyntaxError(`line ${lines.at(-1)?.line}: the file has ${sizes}`);
 }
 
 /**

@@ -116,4 +116,13 @@ test("parseProperties reads any text of the format's signs", () => {
   }));
 });
 
+test("parseProperties limits the number of properties and the length of a key", () => {
+  assert.is(parseProperties("a=1\n#\n".repeat(10_000)).length, 10_000);
+  const many = /^line 10001: the file has 100000 properties, and the limit is 10000$/;
+  assert.throws(() => parseProperties("a=1\n".repeat(100_000)), many);
+  assert.is(parseProperties("a".repeat(1024)).length, 1);
+  const long = /^line 1: the key has 4194304 characters, and the limit is 1024/;
+  assert.throws(() => parseProperties("a".repeat(4 << 20)), long);
+});
+
 test.run();

@@ -22,3 +22,12 @@ export function sizeText(bytes) {
     ? `${bytes} bytes (${bytes / MIB} MiB)`
     : `${bytes} bytes`;
 }
+
+/**
+ * Why something of a known size is rejected.
+ * @param {number} bytes
+ * @param {number} bytesMax
+ */
+export function excessText(bytes, bytesMax) {
+  return `it has ${bytes} bytes, and the limit is ${sizeText(bytesMax)}`;
+}

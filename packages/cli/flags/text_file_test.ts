@@ -106,15 +106,15 @@ test("a device that never ends is rejected as properties and as a truststore", a
   assert.match(await message(connecting), limit);
 });
 
-test("the launcher leaves oversized, endless and invalid files to the node", () =>
+test("the launcher finds an oversized or invalid file, and leaves a device to the node", () =>
   inTemporaryDirectory(async (folder) => {
     const path = join(folder, "file");
-    await writeFile(path, "node.id=1\n#");
-    await truncate(path, 5e6);
-    assert.is(readSettings([path], {}).values.size, 0);
-    assert.is(readSettings(["/dev/zero"], {}).values.size, 0);
-    await writeFile(path, Buffer.from("fffe61", "hex"));
-    assert.is(readSettings([path], {}).values.size, 0);
+    for (const content of [Buffer.alloc(5e6), Buffer.from("fffe61", "hex")]) {
+      await writeFile(path, content);
+      assert.is(readSettings([path], {}).problem, await message(readPropertiesText(path)));
+    }
+    const { isFileUnread, problem } = readSettings(["/dev/zero"], {});
+    assert.equal([isFileUnread, problem], [true, undefined]);
   }));
 
 for (const path of ["-", "/dev/stdin"]) {

@@ -48,6 +48,9 @@ function main() {
   const flags = [...V8_FLAGS, ...(isSource ? ["--conditions=odradek"] : []), `--import=${IMPORTS}`];
   const ofStart = argumentsOfStart(args);
   if (ofStart !== undefined && !isCluster(ofStart)) {
+    // The node would first start its threads, and this launcher would create default directories.
+    const { problem } = readSettings(ofStart, process.env);
+    if (problem !== undefined) throw new Error(problem);
     flags.push(...permissions([...logDirs(ofStart, process.env), cache]));
   }
   const script = isSource ? source : join(here, "..", "dist", "bundle", "cli", "main.js");
@@ -84,13 +87,13 @@ function isCluster(args) {
 
 /**
  * The configured number of reactors, so that their threads need not wait until the node has read
- * its configuration: 0 without a broker; nothing if it is not set.
+ * its configuration: 0 without a broker, or if the file is unread; nothing if it is not set.
  * @param {string[]} args what follows `start`
  */
 function reactors(args) {
-  const { values } = readSettings(args, process.env);
+  const { values, isFileUnread } = readSettings(args, process.env);
   const isBroker = values.get("process.roles")?.includes("broker") ?? true;
-  return isBroker ? values.get("odradek.reactors") ?? "" : "0";
+  return isBroker && !isFileUnread ? values.get("odradek.reactors") ?? "" : "0";
 }
 
 /** Where compiled code is kept from one start to the next. */

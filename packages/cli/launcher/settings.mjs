@@ -2,7 +2,6 @@
 // the later ones counting. Nothing is judged: the node does that.
 
 import { existsSync, readFileSync, statSync } from "node:fs";
-import { resolve } from "node:path";
 import { decodeText } from "@odradek/base/texts/decode.mjs";
 import {
   isConfiguration,
@@ -11,21 +10,24 @@ import {
 } from "@odradek/base/texts/environment.mjs";
 import { parseProperties } from "@odradek/base/texts/properties.mjs";
 import { referenceReader, withoutReferences } from "@odradek/base/texts/references.mjs";
-import { CONFIG_FILE_BYTES_MAX } from "@odradek/base/texts/size_limits.mjs";
+import { CONFIG_FILE_BYTES_MAX, excessText } from "@odradek/base/texts/size_limits.mjs";
 import { readReferencedFile } from "./referenced_file.mjs";
 
 /**
- * Texts by key, and whether a file or the environment says who the node is.
+ * Values by key, and whether a file or the environment says who the node is. `isFileUnread`: the
+ * values lack those of the file. `problem`: the error, if the file is too large or malformed.
  * @param {string[]} args what follows `start`
  * @param {Record<string, string | undefined>} env
  */
 export function readSettings(args, env) {
   const file = propertiesFile(args);
   const variables = keysIn(env);
-  const all = [...(file === undefined ? [] : readFile(file)), ...variables, ...overrides(args)];
+  const { properties, problem } = file === undefined ? { properties: [] } : readFile(file);
+  const all = [...(properties ?? []), ...variables, ...overrides(args)];
   const values = new Map(all.map(({ name, text }) => [name, text.trim()]));
   dereference(values, env);
-  return { values, isConfigured: file !== undefined || isConfiguration(variables) };
+  const isConfigured = file !== undefined || isConfiguration(variables);
+  return { values, isConfigured, isFileUnread: properties === undefined, problem };
 }
 
 /** Keys that decide how a node is started, and where it is asked for its health. */
@@ -78,22 +80,29 @@ function overrides(args) {
 /** @param {string[]} args */
 function propertiesFile(args) {
   const named = args.find((arg, i) => !arg.startsWith("--") && args[i - 1] !== "--override");
-  if (named !== undefined) return resolve(named);
+  if (named !== undefined) return named;
   return existsSync(MOUNTED_PROPERTIES) ? MOUNTED_PROPERTIES : undefined;
 }
 
-/** @param {string} path */
+/**
+ * Returns neither for what only the node can read or explain: a pipe, or an error of the OS.
+ * @param {string} path
+ * @returns {{ properties?: { name: string, text: string }[], problem?: string }}
+ */
 function readFile(path) {
   try {
     // Reading a pipe here would leave nothing for the node.
     const stats = statSync(path);
-    if (!stats.isFile() || stats.size > CONFIG_FILE_BYTES_MAX) return [];
-    return parseProperties(decodeText(readFileSync(path), { otherwise: "windows-1252" }));
+    if (!stats.isFile()) return {};
+    if (stats.size > CONFIG_FILE_BYTES_MAX) {
+      return { problem: `Cannot read "${path}": ${excessText(stats.size, CONFIG_FILE_BYTES_MAX)}` };
+    }
+    const text = decodeText(readFileSync(path), { otherwise: "windows-1252" });
+    return { properties: parseProperties(text) };
   } catch (error) {
-    // The node reports what is wrong with the file.
-    const isOfFile = error instanceof SyntaxError || error instanceof TypeError ||
-      /** @type {NodeJS.ErrnoException} */ (error).code !== undefined;
-    if (!isOfFile) throw error;
-    return [];
+    if (/** @type {NodeJS.ErrnoException} */ (error).code !== undefined) return {};
+    if (error instanceof SyntaxError) return { problem: `Cannot read ${path}, ${error.message}` };
+    if (error instanceof TypeError) return { problem: `Cannot read "${path}": ${error.message}` };
+    throw error;
   }
 }

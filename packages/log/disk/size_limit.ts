@@ -4,7 +4,7 @@
 import type { Stats } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
 import { Fault } from "@odradek/base";
-import { sizeText } from "@odradek/base/texts/size_limits.mjs";
+import { excessText, sizeText } from "@odradek/base/texts/size_limits.mjs";
 
 const CHUNK_BYTES = 64 * 1024;
 
@@ -16,8 +16,7 @@ export function checkSize(
 ): void {
   if (!stats.isFile()) throw new Fault("configuration", `Cannot read "${path}": it is no file`);
   if (stats.size <= bytesMax) return;
-  const sizes = `it has ${stats.size} bytes, and the limit is ${sizeText(bytesMax)}`;
-  throw new Fault("configuration", `Cannot read "${path}": ${sizes}`);
+  throw new Fault("configuration", `Cannot read "${path}": ${excessText(stats.size, bytesMax)}`);
 }
 
 /**

@@ -2,6 +2,7 @@
 // known, ignored, or unknown. node_config.ts interprets the values.
 
 import { Fault } from "@odradek/base";
+import { excessText } from "@odradek/base/texts/size_limits.mjs";
 import { BROKER_CONFIGS, brokerDefinition, TOPIC_CONFIGS, withoutListener } from "./catalogue.ts";
 import type { ConfigDefinition } from "./definition.ts";
 import { isIgnored, REFUSED, SUCCESSORS } from "./ignored.ts";
@@ -21,6 +22,15 @@ export interface Resolution {
   readonly notes: readonly string[];
 }
 
+/** Finding the nearest key takes milliseconds, so further unknown keys are only counted. */
+const UNKNOWN_WARNINGS_MAX = 100;
+/** Values that a node sends when it registers. */
+const SENT_KEYS = new Set(["broker.rack", "cluster.id", "listeners", "advertised.listeners"]);
+/** The longest string of the protocol. */
+const SENT_BYTES_MAX = 32_767;
+/** Characters of a value in a message. */
+const SHOWN_LENGTH_MAX = 1000;
+
 /**
  * Merges the sources, which come in ascending order of precedence. Throws Fault "configuration"
  * with one line that names the key, its value, its origin and the remedy. `lookUp`: for references
@@ -34,6 +44,7 @@ export function resolveConfig(
   const warnings: string[] = [];
   const notes: string[] = [];
   const idle: Setting[] = [];
+  let unknownKeys = 0;
   for (const [name, setting] of settings) {
     if (isOfProvider(name)) continue;
     refuseWhatIsNot(setting);
@@ -48,11 +59,16 @@ export function resolveConfig(
       warnings.push(`${name} (${setting.origin}) has no effect: ${remedy}`);
     } else if (definition === undefined) {
       refuseMisspelt(setting);
-      warnings.push(unknown(setting));
+      if (++unknownKeys <= UNKNOWN_WARNINGS_MAX) warnings.push(unknown(setting));
     } else {
+      checkSentLength(setting);
       refuseBadValue(setting, definition);
       if (!definition.hasEffect && asksForSomething(setting, definition)) idle.push(setting);
     }
+  }
+  if (unknownKeys > UNKNOWN_WARNINGS_MAX) {
+    const listed = `only the first ${UNKNOWN_WARNINGS_MAX} are listed`;
+    warnings.push(`${unknownKeys} unknown keys have no effect; ${listed}`);
   }
   if (idle.length > 0) warnings.push(withoutEffect(idle));
   return { config: new ResolvedConfig(settings, undefined, lookUp), warnings, notes };
@@ -71,7 +87,8 @@ export function named(setting: Setting): string {
     definition === undefined
       ? /(password|secret|key|jaas\.config)$/.test(setting.name)
       : definition.sensitive && definition.type !== "boolean";
-  const shown = hidden ? HIDDEN : (setting.written ?? setting.text).trim();
+  const value = hidden ? HIDDEN : (setting.written ?? setting.text).trim();
+  const shown = value.length > SHOWN_LENGTH_MAX ? `${value.slice(0, SHOWN_LENGTH_MAX)}…` : value;
   return `${setting.name}="${shown}" (${setting.origin})`;
 }
 
@@ -102,8 +119,19 @@ const MISSPELT_MAX = 3;
 /** Refuses a misspelt key where a warning would leave open what its operator meant to close. */
 function refuseMisspelt(setting: Setting): void {
   const name = withoutListener(setting.name);
-  const meant = CLOSING.find((key) => distance(name, key) <= MISSPELT_MAX);
+  const meant = CLOSING.find(
+    (key) => name.length - key.length <= MISSPELT_MAX && distance(name, key) <= MISSPELT_MAX,
+  );
   if (meant !== undefined) refuse(setting, `there is no such key; write ${meant}`);
+}
+
+/** A longer value could not be encoded, and the node would never register. */
+function checkSentLength({ name, text, origin }: Setting): void {
+  if (!SENT_KEYS.has(name)) return;
+  const { length } = new TextEncoder().encode(text.trim());
+  if (length <= SENT_BYTES_MAX) return;
+  const sizes = excessText(length, SENT_BYTES_MAX);
+  throw new Fault("configuration", `Cannot use ${name} (${origin}): ${sizes}`);
 }
 
 function refuseBadValue(setting: Setting, definition: ConfigDefinition): void {

@@ -180,4 +180,24 @@ test("resolveConfig warns of unknown keys and says what was probably meant", () 
   ]);
 });
 
+test("resolveConfig rejects a rack that the protocol cannot carry", () => {
+  assert.is(refusal({ "broker.rack": "x".repeat(32_767) }), "");
+  assert.is(
+    refusal({ "broker.rack": "ü".repeat(16_384) }),
+    "Cannot use broker.rack (given): it has 32768 bytes, and the limit is 32767 bytes",
+  );
+});
+
+test("resolveConfig shortens a long value in an error", () => {
+  assert.match(refusal({ "num.partitions": "x".repeat(1e6) }), /^[^x]*x{1000}…" \(given\)/);
+});
+
+test("resolveConfig lists 100 unknown keys and counts the rest, but still checks each", () => {
+  const keys = Object.fromEntries(Array.from({ length: 150 }, (_, i) => [`k${i}`, "1"]));
+  const { warnings } = resolveConfig([given(keys)]);
+  const summary = "150 unknown keys have no effect; only the first 100 are listed";
+  assert.equal(warnings.slice(100), [summary]);
+  assert.match(refusal({ ...keys, "ssl.client.authent": "required" }), /write ssl\.client\.auth$/);
+});
+
 test.run();
