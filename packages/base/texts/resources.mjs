@@ -23,8 +23,11 @@ const PATH = /^([a-z0-9][a-z0-9-]*\/)?[a-z0-9][a-z0-9.-]*$/;
  * @property {"secrets" | "configmaps"} kind
  * @property {string} path `namespace/name`, or a name in the namespace of this process
  *
- * What a resource holds, by key, or why that is not known.
- * @typedef {{ readonly data: ReadonlyMap<string, string> } | { readonly problem: string }} Held
+ * The values of a resource by key; undefined for a value that is not text.
+ * @typedef {ReadonlyMap<string, string | undefined>} Values
+ *
+ * The values of a resource, or why they are not known.
+ * @typedef {{ readonly data: Values } | { readonly problem: string }} Held
  *
  * @typedef {(resource: Resource) => Held} ReadResource
  */
@@ -49,6 +52,10 @@ export function resourceProvider(kind, read) {
     if (found.length === 0) {
       const names = [...held.data.keys()].sort().join(", ") || "none";
       return { problem: `there is no such key in it; its keys are ${names}` };
+    }
+    const [binary] = found.find(([, value]) => value === undefined) ?? [];
+    if (binary !== undefined) {
+      return { problem: `its key ${binary} is not text; store it as UTF-8, or mount it as a file` };
     }
     const sorted = found.sort(([one], [other]) => (one < other ? -1 : 1));
     return { value: sorted.map(([, value]) => value).join("\n") };

@@ -1,11 +1,12 @@
 // Reads secrets and config maps to which a configuration refers, with the service account of the
 // pod. Variables may name another token or authority, as for Strimzi's Java provider.
 
-import { readFile } from "node:fs/promises";
 import type { IncomingMessage } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import { reason } from "@odradek/base";
+import { decodeText } from "@odradek/base/texts/decode.mjs";
 import type { Held, ReadResource, Resource } from "@odradek/base/texts/resources.mjs";
+import { readText } from "./text_file.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -81,7 +82,7 @@ async function ask({ kind, path }: Resource, environment: Environment): Promise<
 
 async function readAccount(path: string): Promise<string> {
   try {
-    return (await readFile(path, "utf8")).trim();
+    return (await readText(path)).trim();
   } catch (error) {
     throw new Final(`cannot read the pod's service account: ${reason(error)}`);
   }
@@ -119,10 +120,18 @@ async function bodyOf(answer: IncomingMessage): Promise<string> {
   return Buffer.concat(parts).toString("utf8");
 }
 
-/** Secrets come in Base64. */
-function dataOf(kind: Resource["kind"], text: string): ReadonlyMap<string, string> {
+/** Secrets come in Base64. One may have binary keys, such as a keystore, beside its passwords. */
+function dataOf(kind: Resource["kind"], text: string): ReadonlyMap<string, string | undefined> {
   const { data } = JSON.parse(text) as { readonly data?: Readonly<Record<string, string>> };
-  const decoded = (value: string) =>
-    kind === "secrets" ? Buffer.from(value, "base64").toString("utf8") : value;
+  const decoded = (value: string) => (kind === "secrets" ? secretText(value) : value);
   return new Map(Object.entries(data ?? {}).map(([key, value]) => [key, decoded(value)]));
+}
+
+function secretText(base64: string): string | undefined {
+  try {
+    return decodeText(Buffer.from(base64, "base64"));
+  } catch (error) {
+    if (!(error instanceof TypeError)) throw error;
+    return undefined;
+  }
 }

@@ -5,6 +5,7 @@ import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { resourceProvider } from "@odradek/base/texts/resources.mjs";
 import { inTemporaryDirectory } from "@odradek/log/testing/temporary";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
@@ -17,6 +18,7 @@ const PATH = "/api/v1/namespaces/here";
 
 const ANSWERS: Readonly<Record<string, readonly [status: number, body: unknown]>> = {
   [`${PATH}/secrets/full`]: [200, { data: { "a.crt": btoa("one\n"), password: btoa("pass") } }],
+  [`${PATH}/secrets/mixed`]: [200, { data: { latin1: btoa("Müller"), ascii: btoa("a") } }],
   [`${PATH}/secrets/empty`]: [200, {}],
   [`${PATH}/secrets/guarded`]: [403, {}],
   [`${PATH}/configmaps/open`]: [200, { data: { zone: "a" } }],
@@ -90,6 +92,14 @@ test("readResources says why there is nothing", async () => {
   assert.match(String(stranger), "HTTP 401");
   const outside = await readResources([{ kind: "secrets", path: "a/b" }], {});
   assert.match(JSON.stringify(outside({ kind: "secrets", path: "a/b" })), "runs in no pod");
+});
+
+test("only the keys of a secret that are not text are rejected", async () => {
+  const [values] = (await read([["secrets", "here/mixed"]])).held;
+  const data = new Map(Object.entries(values as Record<string, string | undefined>));
+  const provider = resourceProvider("secrets", () => ({ data }));
+  assert.equal(provider("here/mixed", "ascii"), { value: "a" });
+  assert.match(JSON.stringify(provider("here/mixed", "latin1")), "its key latin1 is not text");
 });
 
 test.run();

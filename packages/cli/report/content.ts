@@ -1,9 +1,11 @@
 // The files of a report that is there, as a zip or unpacked.
 
 import { openAsBlob } from "node:fs";
-import { readdir, readFile, stat } from "node:fs/promises";
+import { readdir, stat } from "node:fs/promises";
 import { join, relative, sep } from "node:path";
 import { reason } from "@odradek/base";
+import { sizeText } from "@odradek/base/texts/size_limits.mjs";
+import { readFileUpTo } from "@odradek/log/disk/size_limit";
 import {
   BlobReader,
   type FileEntry,
@@ -20,6 +22,9 @@ export interface ReportContent {
   bytes(name: string): Promise<Buffer | undefined>;
   text(name: string): Promise<string | undefined>;
 }
+
+/** The largest file that is read into memory. */
+const FILE_BYTES_MAX = 512 << 20;
 
 type ReadFile = ReportContent["bytes"];
 
@@ -43,13 +48,12 @@ async function openFolder(path: string): Promise<ReportContent> {
   const names = entries
     .filter((entry) => entry.isFile())
     .map(({ parentPath, name }) => relative(path, join(parentPath, name)).replaceAll(sep, "/"));
-  return contentOf(names, async (name) =>
-    names.includes(name) ? await readFile(join(path, name)) : undefined,
-  );
+  return contentOf(names, async (name) => {
+    if (!names.includes(name)) return undefined;
+    const { buffer, byteOffset, length } = await readFileUpTo(join(path, name), FILE_BYTES_MAX);
+    return Buffer.from(buffer, byteOffset, length);
+  });
 }
-
-/** The largest file that is read into memory. */
-const FILE_BYTES_MAX = 512 << 20;
 
 async function openZip(path: string): Promise<ReportContent> {
   const files = new Map<string, FileEntry>();
@@ -63,7 +67,8 @@ async function openZip(path: string): Promise<ReportContent> {
     const entry = files.get(name);
     if (entry === undefined) return undefined;
     if (entry.uncompressedSize > FILE_BYTES_MAX) {
-      throw new Failure(`${name} is too large to be shown: unpack ${path}`);
+      const sizes = `${entry.uncompressedSize} bytes, and the limit is ${sizeText(FILE_BYTES_MAX)}`;
+      throw new Failure(`${name} has ${sizes}; extract it from ${path} to read it`);
     }
     return Buffer.from(await entry.getData(new Uint8ArrayWriter()));
   });

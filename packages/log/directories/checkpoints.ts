@@ -85,12 +85,22 @@ function parse(
   return entries.map((match) => [match?.[1] ?? "", match?.[2] ?? ""]);
 }
 
+/** The checkpoint of a million partitions with the longest topic names has about half of it. */
+const TEXT_BYTES_MAX = 500 * 1024 * 1024;
+
+/** A text file that a node wrote; undefined if it is missing. Throws Fault "disk" if too large. */
 export async function readText(
   files: Files,
   path: string,
 ): Promise<string | undefined> {
-  const bytes = await files.readWhole(path);
-  return bytes === undefined ? undefined : new TextDecoder().decode(bytes);
+  try {
+    const bytes = await files.readWhole(path, TEXT_BYTES_MAX);
+    return bytes === undefined ? undefined : new TextDecoder().decode(bytes);
+  } catch (cause) {
+    if (!(cause instanceof Fault) || cause.kind !== "configuration") throw cause;
+    // No setting names this file, so the log directory is at fault.
+    throw new Fault("disk", cause.message, { cause });
+  }
 }
 
 /** After a crash the file holds either the old content or the new. */

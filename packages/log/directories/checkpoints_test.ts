@@ -1,10 +1,11 @@
 // Kafka's small text files: their text, what is refused, and that they are replaced as a whole.
 
-import { readFileSync } from "node:fs";
-import { Fault } from "@odradek/base";
+import { readFileSync, truncateSync, writeFileSync } from "node:fs";
+import { Fault, systemClock } from "@odradek/base";
 import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { diskFiles } from "../disk/files.ts";
 import { goldenFiles, hasGolden, unpackGolden } from "../testing/golden.ts";
 import { SimulatedLog } from "../testing/simulated_log.ts";
 import { inTemporaryDirectory } from "../testing/temporary.ts";
@@ -121,6 +122,16 @@ goldenTest("formatOffsets and formatEpochs give back Kafka's own files, byte for
     }
     assert.ok(offsetFiles.length >= 4 && epochFiles.length > 20);
     return Promise.resolve();
+  }));
+
+test("readText rejects an oversized file as a disk fault, with its size and the limit", () =>
+  inTemporaryDirectory(async (directory) => {
+    const path = `${directory}/checkpoint`;
+    writeFileSync(path, "");
+    truncateSync(path, 600e6);
+    const fault: unknown = await readText(diskFiles({ clock: systemClock }), path).catch((e) => e);
+    assert.is((fault as Fault).kind, "disk");
+    assert.match((fault as Fault).message, "600000000 bytes, and the limit is 524288000 bytes");
   }));
 
 test.run();

@@ -1,6 +1,8 @@
 // The users that exist when a cluster begins. Without one nobody could log in to make the others.
 
-import { Fault, type Files, systemRandom } from "@odradek/base";
+import { Fault, type Files, reason, systemRandom } from "@odradek/base";
+import { decodeText } from "@odradek/base/texts/decode.mjs";
+import { CONFIG_FILE_BYTES_MAX } from "@odradek/base/texts/size_limits.mjs";
 import { placeholderProblem } from "@odradek/metadata/configs/credentials/placeholder";
 import type { NodeConfig } from "@odradek/metadata/configs/mod";
 import {
@@ -27,10 +29,9 @@ export async function readFirstUsers(
 ): Promise<MetadataRecordDraft[]> {
   const path = config.value(KEY);
   if (path === null || path === "" || !roles.controller) return [];
-  const bytes = await files.readWhole(path);
+  const bytes = await files.readWhole(path, CONFIG_FILE_BYTES_MAX);
   if (bytes === undefined) throw refused(`Cannot use ${KEY}: there is no "${path}"`);
-  const lines = new TextDecoder()
-    .decode(bytes)
+  const lines = decodeUsers(bytes, path)
     .split(/\r\n?|\n/)
     .map((line) => line.trim());
   return lines
@@ -44,6 +45,14 @@ export async function readFirstUsers(
         throw refused(`Cannot use ${KEY}="${path}": user ${i + 1}: ${error.message}`, error);
       }
     });
+}
+
+function decodeUsers(bytes: Uint8Array, path: string): string {
+  try {
+    return decodeText(bytes);
+  } catch (error) {
+    throw refused(`Cannot use ${KEY}="${path}": ${reason(error)}`, error);
+  }
 }
 
 /**

@@ -18,12 +18,12 @@ test("scramCredential keeps keys, and never the password (RFC 7677, section 3)",
   assert.is(record.serverKey.toBase64(), "wfPLwcE6nTWhTAmQ7tl2KeoiWGPlZqQxSrmfPwDl2dU=");
 });
 
-async function namesIn(text: string | undefined): Promise<string> {
+async function namesIn(text: string | undefined, encoding?: BufferEncoding): Promise<string> {
   const { node } = readNodeConfig({
     environment: {},
     overrides: ["odradek.format.scram.file=/users"],
   });
-  const bytes = text === undefined ? undefined : new TextEncoder().encode(text);
+  const bytes = text === undefined ? undefined : Buffer.from(text, encoding);
   const read = readFirstUsers(node, { readWhole: () => Promise.resolve(bytes) });
   return await read.then(
     (users) => users.map((one) => ("name" in one ? one.name : "")).join(),
@@ -47,6 +47,12 @@ test("readFirstUsers takes one user from each line", async () => {
     "user 1: The 'iterations' value must be >= 4096 for add-scram using SCRAM_",
   );
   assert.not.match(problem, "secret");
+});
+
+test("readFirstUsers reads UTF-16, and rejects a password that is not Unicode", async () => {
+  const line = "SCRAM-SHA-256=[name=a,password=Müller]";
+  assert.is(await namesIn(`\uFEFF${line}`, "utf16le"), "a");
+  assert.match(await namesIn(line, "latin1"), '"/users": line 1 is not valid UTF-8');
 });
 
 test.run();

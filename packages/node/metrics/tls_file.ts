@@ -1,9 +1,11 @@
 // The key and the certificates with which metrics are served by TLS. The file is read again every
 // minute, so a renewed certificate needs no restart.
 
-import { readFile } from "node:fs/promises";
 import { createSecureContext, type Server } from "node:tls";
 import { Fault, reason } from "@odradek/base";
+import { decodeText } from "@odradek/base/texts/decode.mjs";
+import { CONFIG_FILE_BYTES_MAX } from "@odradek/base/texts/size_limits.mjs";
+import { readFileUpTo } from "@odradek/log/disk/size_limit";
 
 const KEY = "odradek.metrics.tls.file";
 const AGAIN_MS = 60_000;
@@ -61,7 +63,7 @@ export class TlsFile {
 
 /** Throws if the key and the certificate do not belong together. */
 async function read(path: string): Promise<TlsText> {
-  const text = await readFile(path, "utf8");
+  const text = decodeText(await readFileUpTo(path, CONFIG_FILE_BYTES_MAX));
   const material = { key: text, cert: text };
   createSecureContext(material);
   return material;

@@ -1,8 +1,10 @@
 // Shows metrics only to those who know the token in a file.
 
 import { createHash, timingSafeEqual } from "node:crypto";
-import { readFile } from "node:fs/promises";
 import { Fault, reason } from "@odradek/base";
+import { decodeText } from "@odradek/base/texts/decode.mjs";
+import { CONFIG_FILE_BYTES_MAX } from "@odradek/base/texts/size_limits.mjs";
+import { readFileUpTo } from "@odradek/log/disk/size_limit";
 
 const KEY = "odradek.metrics.token.file";
 
@@ -27,7 +29,7 @@ export async function admitsBearers(
 async function readToken(file: string): Promise<string> {
   let text: string;
   try {
-    text = await readFile(file, "utf8");
+    text = decodeText(await readFileUpTo(file, CONFIG_FILE_BYTES_MAX));
   } catch (error) {
     throw new Fault("configuration", `Cannot use ${KEY}: ${reason(error)}`, { cause: error });
   }

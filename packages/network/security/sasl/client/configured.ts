@@ -1,6 +1,8 @@
 // Credentials as configurations describe them: tokens for OAUTHBEARER may come from elsewhere.
 
 import { type Clock, Fault, type Files, reason } from "@odradek/base";
+import { decodeText } from "@odradek/base/texts/decode.mjs";
+import { CONFIG_FILE_BYTES_MAX } from "@odradek/base/texts/size_limits.mjs";
 import type { PasswordCredentials, SaslCredentials } from "./credentials.ts";
 import { issuedTokens, type TokenEndpoint } from "./token_endpoint.ts";
 import { type UnsecuredClaims, unsecuredToken } from "./unsecured_token.ts";
@@ -50,9 +52,11 @@ function tokensOf(
 }
 
 async function readToken(path: string, files: Pick<Files, "readWhole">): Promise<string> {
-  const bytes = await files.readWhole(path).catch((error: unknown) => {
+  try {
+    const bytes = await files.readWhole(path, CONFIG_FILE_BYTES_MAX);
+    if (bytes !== undefined) return decodeText(bytes).trim();
+  } catch (error) {
     throw new Fault("configuration", `Cannot read the token in "${path}": ${reason(error)}`);
-  });
-  if (bytes === undefined) throw new Fault("configuration", `There is no token in "${path}"`);
-  return new TextDecoder().decode(bytes).trim();
+  }
+  throw new Fault("configuration", `There is no token in "${path}"`);
 }
