@@ -52,6 +52,10 @@ const CLASSES = "org.apache.kafka.common.config.provider.";
  *
  * @typedef {(path: string, key: string) => Found} Provider
  *
+ * Compiles a regular expression in Java's syntax, or throws the reason. It is a parameter because
+ * this file cannot import TypeScript.
+ * @typedef {(pattern: string) => { matches(input: string): boolean }} CompilePattern
+ *
  * @typedef {object} Places
  * @property {Readonly<Record<string, string | undefined>>} environment
  * @property {ReadReferenced} read
@@ -97,14 +101,15 @@ export function withoutReferences(text, textOf) {
  * Looks up references with the providers that a configuration declares.
  * @param {ReadonlyMap<string, string>} texts the texts of all keys
  * @param {Places} places
+ * @param {CompilePattern} compile
  * @returns {(reference: Reference) => Found}
  */
-export function referenceReader(texts, places) {
+export function referenceReader(texts, places, compile) {
   const names = (texts.get(PROVIDERS) ?? "").split(",").map((name) => name.trim());
   /** @type {Map<string, Provider>} */
   const providers = new Map();
   for (const name of names.filter((one) => one !== "")) {
-    providers.set(name, providerOf(name, texts, places));
+    providers.set(name, providerOf(name, texts, { ...places, compile }));
   }
   return ({ text, provider: name, path, key }) => {
     const provider = providers.get(name);
@@ -164,10 +169,10 @@ function classOf(name, texts) {
 /**
  * @param {string} name
  * @param {ReadonlyMap<string, string>} texts
- * @param {Places} places
+ * @param {Places & { readonly compile: CompilePattern }} places
  * @returns {Provider}
  */
-function providerOf(name, texts, { environment, read, readResource }) {
+function providerOf(name, texts, { environment, read, readResource, compile }) {
   const own = `${PROVIDERS}.${name}`;
   const javaClass = classOf(name, texts);
   const kind = RESOURCE_KINDS.get(javaClass);
@@ -182,7 +187,7 @@ function providerOf(name, texts, { environment, read, readResource }) {
     case `${CLASSES}DirectoryConfigProvider`:
       return directoryProvider(allowed, read);
     case `${CLASSES}EnvVarConfigProvider`:
-      return environmentProvider(texts.get(`${own}.param.allowlist.pattern`), environment);
+      return environmentProvider(texts.get(`${own}.param.allowlist.pattern`), environment, compile);
     case "":
       return () => ({ problem: `${own}.class is not set` });
     default:
@@ -251,21 +256,23 @@ function directoryProvider(allowed, read) {
  * The key is the name of a variable.
  * @param {string | undefined} pattern the names that may be used; undefined: any
  * @param {Places["environment"]} environment
+ * @param {CompilePattern} compile
  * @returns {Provider}
  */
-function environmentProvider(pattern, environment) {
-  /** @type {RegExp | undefined} */
+function environmentProvider(pattern, environment, compile) {
+  const rule = `its allowlist.pattern "${pattern}"`;
+  /** @type {ReturnType<CompilePattern> | undefined} */
   let names;
   try {
-    names = new RegExp(`^(?:${pattern ?? ".*"})$`);
+    names = pattern === undefined ? undefined : compile(pattern);
   } catch (error) {
-    if (!(error instanceof SyntaxError)) throw error;
+    if (!(error instanceof Error)) throw error;
+    const problem = `${rule} cannot be read: ${error.message}`;
+    return () => ({ problem });
   }
-  const rule = `its allowlist.pattern "${pattern}"`;
   return (path, key) => {
     if (path !== "") return { problem: `variables have no path; write \${provider:VARIABLE}` };
-    if (names === undefined) return { problem: `${rule} cannot be read` };
-    if (!names.test(key)) return { problem: `${rule} does not allow it` };
+    if (names?.matches(key) === false) return { problem: `${rule} does not allow it` };
     const value = Object.hasOwn(environment, key) ? environment[key] : undefined;
     return value === undefined ? { problem: "there is no such variable" } : { value };
   };

@@ -3,7 +3,8 @@
 import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { referenceReader, referencesIn, withoutReferences } from "./references.mjs";
+import { javaPattern } from "../patterns/java/java_pattern.ts";
+import { type Places, referenceReader, referencesIn, withoutReferences } from "./references.mjs";
 
 const test = suite("texts/references");
 
@@ -81,14 +82,16 @@ function lookUp(text: string, settings: Readonly<Record<string, string>> = {}): 
     "config.providers.env.class": `${CLASSES}.EnvVarConfigProvider`,
     "config.providers.own.class": "com.example.VaultProvider",
   };
-  const reader = referenceReader(new Map(Object.entries({ ...providers, ...settings })), {
+  const places: Places = {
     environment: { NAME: "from a variable" },
     read: (path, allowed) => {
       const content = FILES[path];
       if (content === undefined) return { problem: `no ${path} in [${allowed.join(" ")}]` };
       return { bytes: new TextEncoder().encode(content) };
     },
-  });
+  };
+  const texts = new Map(Object.entries({ ...providers, ...settings }));
+  const reader = referenceReader(texts, places, javaPattern);
   const [reference] = referencesIn(text);
   assert.ok(reference);
   const found = reader(reference);
@@ -135,6 +138,8 @@ test("referenceReader keeps to what its provider allows", () => {
   assert.is(lookUp("${env:NAME}", { [pattern]: "N.*" }), "from a variable");
   assert.match(lookUp("${env:NAME}", { [pattern]: "AM" }), /allowlist.pattern "AM" does not allow/);
   assert.match(lookUp("${env:NAME}", { [pattern]: "(" }), /allowlist.pattern "\(" cannot be read/);
+  assert.is(lookUp("${env:NAME}", { [pattern]: "\\A\\p{Upper}+" }), "from a variable");
+  assert.match(lookUp("${env:NAME}", { [pattern]: "(?!\\QNA\\E).*" }), /does not allow/);
 });
 
 test("referenceReader refuses paths that no file has", () => {

@@ -1,6 +1,7 @@
 // References to files, variables and secrets in the configurations of nodes and clients.
 
 import { Fault } from "@odradek/base";
+import { javaPattern } from "@odradek/base/patterns/java/java_pattern";
 import {
   type Found,
   type Places,
@@ -39,7 +40,7 @@ export function lookUpFor(sources: NodeConfigSources): LookUp {
   const { environment } = sources;
   return async (texts) => {
     const wanted = texts.flatMap((text) => resourcesIn(text, providers));
-    const find = referenceReader(providers, await placesOf(wanted, environment));
+    const find = referenceReader(providers, await placesOf(wanted, environment), javaPattern);
     return new Map(texts.map((text) => [text, textOf(text, find)]));
   };
 }
@@ -87,7 +88,7 @@ async function withValues(
   { path, environment }: { readonly path: string; readonly environment: Environment },
 ): Promise<Map<string, string>> {
   const wanted = [...properties.values()].flatMap((value) => resourcesIn(value, properties));
-  const find = referenceReader(properties, await placesOf(wanted, environment));
+  const find = referenceReader(properties, await placesOf(wanted, environment), javaPattern);
   for (const [name, text] of properties) {
     const value = withoutReferences(text, (reference) => {
       const found = find(reference);

@@ -51,7 +51,9 @@ const OF_LAUNCHER = [
 function dereference(values, environment) {
   const names = OF_LAUNCHER.filter((name) => values.get(name)?.includes("${"));
   if (names.length === 0) return;
-  const find = referenceReader(values, { environment, read: readReferencedFile });
+  // The node enforces allowlist.pattern on the same keys, and does not start if one violates it.
+  const anyName = () => ({ matches: () => true });
+  const find = referenceReader(values, { environment, read: readReferencedFile }, anyName);
   for (const name of names) {
     let isWhole = true;
     const text = withoutReferences(values.get(name) ?? "", (reference) => {

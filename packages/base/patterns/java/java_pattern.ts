@@ -84,6 +84,11 @@ export class JavaPattern {
   }
 }
 
+/** The constructor as a function. Throws PatternError. */
+export function javaPattern(pattern: string): JavaPattern {
+  return new JavaPattern(pattern);
+}
+
 /** Whether Java certainly rejects the pattern: for settings that are stored but never matched. */
 export function isInvalidInJava(pattern: string): boolean {
   try {

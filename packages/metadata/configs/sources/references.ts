@@ -3,6 +3,7 @@
 // the text as it was written.
 
 import { Fault } from "@odradek/base";
+import { javaPattern } from "@odradek/base/patterns/java/java_pattern";
 import {
   credentialsReader,
   type Places,
@@ -46,7 +47,7 @@ function textsOf(settings: ReadonlyMap<string, Setting>): ReadonlyMap<string, st
  * value.
  */
 export function readReferences(settings: ReadonlyMap<string, Setting>, places: Places): Referenced {
-  const findDeclared = referenceReader(textsOf(settings), places);
+  const findDeclared = referenceReader(textsOf(settings), places, javaPattern);
   const referenced = new Map<string, string>();
   for (const setting of settings.values()) {
     const find = setting.isPasswordFile ? credentialsReader(places) : findDeclared;
