@@ -155,7 +155,15 @@ function withoutEffect(idle: readonly Setting[]): string {
   return idle.length === 1 ? `${names} is set and has no effect` : `Set without effect: ${names}`;
 }
 
+/** A line of Base64. Keys have dots, or at least do not mix cases. */
+const ENCODED = /^(?=.*[A-Z])(?=.*[a-z])[A-Za-z0-9+/]+$/;
+
 function unknown({ name, origin }: Setting): string {
+  // Without backslashes, each line of a private key is parsed as a key.
+  if (ENCODED.test(name)) {
+    const remedy = "if it continues a value, end the line before it with a backslash";
+    return `Unknown key ${HIDDEN} (${origin}) has no effect; ${remedy}`;
+  }
   const what = `Unknown key ${name} (${origin}) has no effect`;
   const topic = Object.entries(TOPIC_CONFIGS).find(([key]) => key === name)?.[1].broker;
   if (topic !== undefined) {

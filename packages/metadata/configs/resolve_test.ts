@@ -200,4 +200,9 @@ test("resolveConfig lists 100 unknown keys and counts the rest, but still checks
   assert.match(refusal({ ...keys, "ssl.client.authent": "required" }), /write ssl\.client\.auth$/);
 });
 
+test("resolveConfig does not quote a line of a private key that was parsed as a key", () => {
+  const { warnings } = resolveConfig([given({ "MIIEvQIBADANBg+kqhk/iG9w0": "" }, "line 5")]);
+  assert.match(warnings.join(), /^Unknown key \[hidden\] \(line 5\) has no effect; if it/);
+});
+
 test.run();
