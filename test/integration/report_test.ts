@@ -155,4 +155,17 @@ test("a node tells all sections, without the passwords that it knows", async ({ 
   await node.stop();
 });
 
+test("a node takes a heap snapshot if odradek.report.heap.enable is set", async ({ folder }) => {
+  const overrides = ["odradek.report.heap.enable=true"];
+  const node = await startProcess({ port: await freePort(), dataDir: folder, overrides });
+  try {
+    await using cluster = connect(node.address);
+    const files = readReport(await cluster.link("any"), "heap");
+    assert.is((await files.next()).value?.name, "main.heapsnapshot.gz");
+    await files.return(undefined);
+  } finally {
+    await node.kill();
+  }
+});
+
 test.run();

@@ -162,6 +162,29 @@ test("no dynamic key discloses what a reference or a path leads to", async (cont
   );
 });
 
+test("errors about a PEM store do not quote what its references lead to", async (context) => {
+  const { folder } = context;
+  const prefix = "listener.name.ssl.ssl";
+  const block = (label: string) =>
+    `-----BEGIN ${label}-----\n${MARK}Body\n-----END ${label}-----\n`;
+  await writeFile(join(folder, "key"), block("PRIVATE KEY"));
+  await writeFile(join(folder, "certificate"), block("CERTIFICATE"));
+  for (const file of ["users", "key", "certificate"]) {
+    const value = `\${dir:${folder}:${file}}`;
+    const stores = [
+      [`keystore.key=${value}`, `keystore.certificate.chain=${value}`, "keystore.location="],
+      [`truststore.certificates=${value}`, "truststore.type=PEM"],
+    ];
+    for (const settings of stores) {
+      const properties = join(folder, "store.properties");
+      await writeFile(properties, settings.map((one) => `${prefix}.${one}\n`).join(""));
+      const response = await configs(context, "--alter", "--add-config-file", properties);
+      assert.not.match(response, /^Completed/);
+      assertNoSecret(response, `the response for ${file}`);
+    }
+  }
+});
+
 test("a report has no secret, and no heap snapshot unless the node allows it", async (context) => {
   const files = await reportFiles(context, "--namespace=kafka", "--cluster=kafka");
   for (const [name, text] of files) assertNoSecret(text, name);
