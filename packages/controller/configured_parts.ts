@@ -16,6 +16,7 @@ import {
   type Loggers,
   type Lookup,
   type NodeConfig,
+  nodeTls,
   type ResolvedConfig,
   routeToBrokers,
   routeToControllers,
@@ -28,6 +29,7 @@ import {
   nodeRoute,
   type TellReport,
   type ThreadCounters,
+  ThreadTls,
 } from "@odradek/network";
 import type { MetadataRecord } from "@odradek/protocol/schemas/metadata/mod";
 import {
@@ -132,7 +134,21 @@ export function makeIdleRecords(
   return new IdleRecords({ controller, endOffset, usableBytes, config, clock, logger });
 }
 
-export function makeFencing(options: MetadataReplicaOptions, controller: Controller): Fencing {
+/** The TLS material of the quorum thread, for its listeners and its outgoing connections. */
+export function makeTls(
+  options: MetadataReplicaOptions,
+  image: () => ClusterImage,
+): ThreadTls<ResolvedConfig> {
+  const { node, files, clock, logger, counters } = options;
+  const ports = { config: liveConfig(node, image), files, clock, logger, counters };
+  return new ThreadTls({ uses: nodeTls(node), role: "controller", isQuiet: false, ...ports });
+}
+
+export function makeFencing(
+  options: MetadataReplicaOptions,
+  controller: Controller,
+  tls: ThreadTls<ResolvedConfig>,
+): Fencing {
   const { node, clusterId, transport, clock, logger } = options;
   const { config, roles, interBrokerListener: listener } = node;
   const limits = {
@@ -142,7 +158,7 @@ export function makeFencing(options: MetadataReplicaOptions, controller: Control
   const image = (): ClusterImage => controller.image;
   // A controller alone knows no listener of brokers, but shows them the same certificate.
   const settings = roles.broker ? routeToBrokers(node) : routeToControllers(node);
-  const ports = { ...options, config: liveConfig(node, image) };
+  const ports = { ...options, config: liveConfig(node, image), tls };
   const secure = settings.tls && nodeRoute(settings, ports).transport;
   const places = new BrokerPlaces({ image, clusterId, listener, transport, secure, clock });
   return new Fencing({ limits, places, controller, transport, clock, logger });
@@ -166,10 +182,12 @@ export function makeReplicas(
     endpoints,
     voters,
     image,
+    tls,
   }: {
     readonly endpoints: readonly EndpointImage[];
     readonly voters: () => VoterSet;
     readonly image: () => ClusterImage;
+    readonly tls: ThreadTls<ResolvedConfig>;
   },
 ): ReplicaLinks {
   const { node, clusterId, clock, random, logger } = options;
@@ -179,7 +197,7 @@ export function makeReplicas(
     quorum,
     controllerListenerNames: [name],
   } = node;
-  const ports = { ...options, config: liveConfig(node, image) };
+  const ports = { ...options, config: liveConfig(node, image), tls };
   const keys = routeToControllers(node);
   const route = nodeRoute(keys, ports);
   return new ReplicaLinks({

@@ -24,6 +24,7 @@ import {
   type OfferedLogins,
   type ScramUsers,
   ThreadBounds,
+  type ThreadTls,
 } from "@odradek/network";
 import type { ControllerPlace } from "./configured_parts.ts";
 
@@ -31,6 +32,7 @@ export interface ControllerListenersOptions {
   readonly node: NodeConfig;
   /** The newest. */
   readonly config: () => ResolvedConfig;
+  readonly tls: ThreadTls<ResolvedConfig>;
   /** Answers requests from the network. `localDispatch` answers those of this process. */
   readonly dispatch: Dispatch;
   readonly localDispatch: Dispatch;
@@ -105,11 +107,9 @@ export class ControllerListeners {
   }
 
   async #readTls(place: ControllerPlace): Promise<ListenerTls | undefined> {
-    const { node, config, files, logger } = this.#options;
+    const { node, tls } = this.#options;
     const read = readListenerTls(node.config, place);
-    if (read === undefined) return undefined;
-    const { listenerTls } = await import("@odradek/network/security/tls/mod");
-    return await listenerTls({ ...read, listener: place.name, config, files, logger });
+    return read && (await tls.listener(place.name, read.mapping));
   }
 
   async #login(place: ControllerPlace): Promise<OfferedLogins | undefined> {

@@ -59,6 +59,7 @@ export class MetadataReplica {
         live.follow(this.controller.image);
         return live.current;
       },
+      tls: this.#parts.tls,
       dispatch: controllerDispatch(services),
       localDispatch: localDispatch(services, this.#active()),
       bounds,
@@ -124,6 +125,7 @@ export class MetadataReplica {
   async stop(): Promise<void> {
     const { periodic, idleRecords, snapshots, quorum, replicas, fencing } = this.#parts;
     this.#stopping.abort();
+    this.#parts.tls.close();
     fencing.stop();
     periodic.stop();
     idleRecords.stop();
@@ -228,6 +230,7 @@ export class MetadataReplica {
       },
       config,
       loggers,
+      tls: this.#parts.tls,
       hooks: controllerHooks({ config, controller, quorum, logger, counters }),
       logger,
       lines: this.#lines,

@@ -3,8 +3,8 @@
 import { type Epoch, METADATA_TOPIC, offset, randomUuid, reason, type Uuid } from "@odradek/base";
 import type { PartitionLog } from "@odradek/log";
 import type { EndpointImage } from "@odradek/metadata";
-import { type NodeConfig, readLogins } from "@odradek/metadata/configs/mod";
-import { isScramMechanism } from "@odradek/network";
+import { type NodeConfig, readLogins, type ResolvedConfig } from "@odradek/metadata/configs/mod";
+import { isScramMechanism, type ThreadTls } from "@odradek/network";
 import type { MetadataRecord } from "@odradek/protocol/schemas/metadata/mod";
 import type { ElectionState, LogPrefix, VoterHistory } from "@odradek/raft";
 import { BOOTSTRAP_FILE, readCheckpoint } from "./checkpoint_file.ts";
@@ -16,6 +16,7 @@ import {
   makeFencing,
   makeIdleRecords,
   makeReplicas,
+  makeTls,
   type MetadataReplicaOptions,
   quorumOptions,
   snapshotLimits,
@@ -43,6 +44,7 @@ export interface Parts {
   readonly idleRecords: IdleRecords;
   readonly quorum: Quorum;
   readonly replicas: ReplicaLinks;
+  readonly tls: ThreadTls<ResolvedConfig>;
   readonly voterChanges: VoterChanges;
   readonly snapshots: Snapshots;
   readonly incarnationId: Uuid;
@@ -113,7 +115,9 @@ function tie(
     idleRecords.activity(isActive);
   };
   const controller = makeController(options, identity, { formatted, activity });
-  const fencing: Fencing = makeFencing(options, controller);
+  const image = () => controller.image;
+  const tls = makeTls(options, image);
+  const fencing: Fencing = makeFencing(options, controller, tls);
   const periodic = new PeriodicDecisions({ controller, config, clock, logger });
   const idleRecords = makeIdleRecords(options, controller, () => quorum.endOffset);
   const snapshots: Snapshots = new Snapshots({
@@ -126,18 +130,14 @@ function tie(
       quorum.snapshotTaken({ endOffset: offset(endOffset), epoch: epoch as Epoch }),
     warn: (message) => logger.warn(message),
   });
-  const known = {
-    endpoints: identity.endpoints,
-    voters: () => quorum.state.voters,
-    image: () => controller.image,
-  };
+  const known = { endpoints: identity.endpoints, voters: () => quorum.state.voters, image, tls };
   const replicas: ReplicaLinks = makeReplicas(options, known);
   const quorum: Quorum = new Quorum({
     ...quorumOptions(options, voters),
     persisted,
     log,
     mark,
-    image: known.image,
+    image,
     replicas,
     snapshot: prefixOf(loaded),
     appliedEndOffset: loaded?.endOffset ?? log.startOffset,
@@ -155,7 +155,8 @@ function tie(
     clock,
     timeoutMs: config.value("controller.quorum.request.timeout.ms"),
   });
-  return { controller, periodic, fencing, idleRecords, quorum, replicas, snapshots, voterChanges };
+  const deciding = { controller, periodic, fencing, idleRecords };
+  return { ...deciding, quorum, replicas, tls, snapshots, voterChanges };
 }
 
 /** Tells the controller first, since the others look at its image. */

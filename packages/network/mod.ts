@@ -44,6 +44,7 @@ export * from "./security/sasl/scram.ts";
 export type * from "./security/sasl/server/offered_logins.ts";
 export type { ScramUsers } from "./security/sasl/server/scram_exchange.ts";
 export { withTokens } from "./security/sasl/server/token_users.ts";
+export * from "./security/thread_tls.ts";
 // Nodes without TLS do not load it.
 export type * from "./security/tls/mod.ts";
 export * from "./security/access_hooks.ts";

@@ -4,7 +4,7 @@ import { Fault, type Files, randomUuid, type Uuid } from "@odradek/base";
 import { unusableDirectory } from "@odradek/broker";
 import { mayBeFromKafka, readIdentity } from "@odradek/log/directories/mod";
 import { type WatchedDirectory, watchedDirectory } from "@odradek/log/watch/directory_operations";
-import { ConnectionLimitsReader, type NodeConfig } from "@odradek/metadata/configs/mod";
+import { ConnectionLimitsReader, type NodeConfig, nodeTls } from "@odradek/metadata/configs/mod";
 import type { Logger } from "@odradek/network";
 import {
   lockDirectories,
@@ -53,9 +53,9 @@ export async function prepare(
   const usable = await usableOf(node, files, logger);
   if (locked !== undefined && await isFormattedFor(node, files)) locked();
   await checkHosts(node, ports);
-  if (node.listeners.some(({ protocol }) => protocol.endsWith("SSL"))) {
+  if (nodeTls(node).length > 0) {
     const { checkOwnCertificates } = await import("./security/own_certificates.ts");
-    await checkOwnCertificates(node, files);
+    await checkOwnCertificates(node, files, clock.now());
   }
   const places = await findPlaces(node, transport, reactors);
   const endpoints = places.controllers.map(({ name, advertised }) => ({ ...advertised, name }));

@@ -31,7 +31,7 @@ export interface ToldOptions {
 export function toldOf(
   node: NodeConfig,
   { incarnationId, places, opened }: Prepared,
-  { hosts, reactors, files }: ToldOptions,
+  { hosts, reactors }: ToldOptions,
 ): Told {
   const { roles, config } = node;
   const progress = MetadataProgress.of(reactors);
@@ -41,7 +41,6 @@ export function toldOf(
   const gauges = new QuorumGauges();
   const metrics = new NodeMetrics({
     node,
-    files,
     incarnationId,
     counters,
     bounds: new Map(Object.entries(bounds).filter(([role]) => roles[role as keyof typeof bounds])),

@@ -65,6 +65,7 @@ const DRIVERS: readonly RegExp[] = [
   /^packages\/network\/output\//,
   /^packages\/kafkajs\/(connection\/transport|types\/kafka)\.ts$/,
   /^packages\/network\/security\/tls\/(handshake|material|tls_stream)\.ts$/,
+  /^packages\/network\/security\/tls\/validation\/trial_handshake\.ts$/,
   /^packages\/broker\/reactors\/(jobs|calls)\.ts$/,
   /^packages\/(broker|controller)\/main\.ts$/,
   /^packages\/protocol\/records\/compression\.ts$/,

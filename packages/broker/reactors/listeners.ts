@@ -17,13 +17,14 @@ import {
   type ClientQuotas,
   type Dispatch,
   Listener,
+  type ListenerTls,
   type Logger,
   type OfferedLogins,
   type MovedConnection,
   type Relocation,
-  type RenewableTls,
   type ScramUsers,
   type ThreadBounds,
+  type ThreadTls,
 } from "@odradek/network";
 
 /** A listener of the broker, with the port that is to be bound. */
@@ -39,6 +40,7 @@ export interface ListenersOptions {
   readonly node: NodeConfig;
   /** The newest. */
   readonly config: () => ResolvedConfig;
+  readonly tls: ThreadTls<ResolvedConfig>;
   readonly dispatch: Dispatch;
   readonly bounds: ThreadBounds;
   readonly transport: Transport;
@@ -60,7 +62,6 @@ export class Listeners {
   readonly #admission: Admission;
   readonly #limits: ConnectionLimitsReader;
   readonly #opened = Promise.withResolvers<void>();
-  readonly #tls: RenewableTls<ResolvedConfig>[] = [];
   readonly #closing = new AbortController();
   #all: Listener[] = [];
 
@@ -85,10 +86,12 @@ export class Listeners {
     await this.#limits.start();
     const { transport, node: { config } } = this.#options;
     const isOne = places.length === 1;
+    // Unusable TLS material fails the start before any port is open.
+    const tlsByPlace = await Promise.all(places.map((place) => this.#readTls(place)));
+    await this.#options.tls.loadAll();
     for (const [index, place] of places.entries()) {
       const { address, shared } = place;
-      const tls = await this.#readTls(place);
-      if (tls !== undefined) this.#tls.push(tls);
+      const tls = tlsByPlace[index];
       const login = await this.#login(place);
       const listener = this.#listener(place, { index, isOne, tls, login });
       await listener.listen(transport, address, { shared, backlog: listenBacklog(config) });
@@ -118,17 +121,10 @@ export class Listeners {
     this.#all = [];
   }
 
-  /** Throws Fault "configuration" if they could not go on with another configuration. */
-  async check(config: ResolvedConfig): Promise<void> {
-    for (const tls of this.#tls) await tls.check(config);
-  }
-
-  async #readTls({ name, securityProtocol }: ListenerPlace) {
-    const { config, files, logger } = this.#options;
-    const read = readListenerTls(config(), { name, securityProtocol });
-    if (read === undefined) return undefined;
-    const { listenerTls } = await import("@odradek/network/security/tls/mod");
-    return await listenerTls({ ...read, listener: name, config, files, logger });
+  async #readTls(place: ListenerPlace): Promise<ListenerTls | undefined> {
+    const { node, tls } = this.#options;
+    const read = readListenerTls(node.config, place);
+    return read && (await tls.listener(place.name, read.mapping));
   }
 
   async #login(place: ListenerPlace): Promise<OfferedLogins | undefined> {
@@ -157,7 +153,7 @@ export class Listeners {
     { index, isOne, ...security }: {
       readonly index: number;
       readonly isOne: boolean;
-      readonly tls: RenewableTls<ResolvedConfig> | undefined;
+      readonly tls: ListenerTls | undefined;
       readonly login: OfferedLogins | undefined;
     },
   ): Listener {

@@ -6,12 +6,13 @@ import type { CheckpointLines } from "@odradek/log";
 import type { MetadataSnapshot } from "@odradek/metadata";
 import {
   LiveConfig,
+  nodeTls,
   type ResolvedConfig,
   routeToBrokers,
   setupLimits,
 } from "@odradek/metadata/configs/mod";
 import { storedReferenceWarnings } from "@odradek/metadata/configs/sources/dynamic_references";
-import { limitedTransport, type NodeRoute, nodeRoute } from "@odradek/network";
+import { limitedTransport, type NodeRoute, nodeRoute, ThreadTls } from "@odradek/network";
 import { ConnectedBrokers } from "../broker_links.ts";
 import { checkpointLines } from "../checkpoint_lines.ts";
 import { ControllerLink } from "../controller_link.ts";
@@ -38,6 +39,7 @@ type Warn = (message: string, error: unknown) => void;
 export class Reactor {
   readonly #options: ReactorOptions;
   readonly #config: LiveConfig;
+  readonly #tls: ThreadTls<ResolvedConfig>;
   readonly #feed: MetadataFeed;
   readonly #controller: ControllerLink;
   readonly #links: ConnectedBrokers;
@@ -61,6 +63,7 @@ export class Reactor {
     const warn: Warn = (message, error) => logger.error({ err: error }, message);
     this.#config = new LiveConfig(node.config, nodeId);
     const config = () => this.#config.current;
+    this.#tls = this.#makeTls();
     const route = this.#routeToBrokers();
     this.#links = this.#linkBrokers(route);
     const links = this.#links;
@@ -102,9 +105,8 @@ export class Reactor {
     const partitions = this.#data.service;
     const metadata = this.#followMetadata(warn);
     this.#feed = metadata;
-    const reactor = options;
     const served = { partitions, coordinators, metadata, controller };
-    this.#serving = new Serving({ reactor, config, ...served });
+    this.#serving = new Serving({ reactor: options, config, tls: this.#tls, ...served });
     this.#hanging = this.#resolveHanging();
   }
 
@@ -139,7 +141,22 @@ export class Reactor {
   #routeToBrokers(): NodeRoute {
     const { broker: { node }, ports, diagnostics: { logger } } = this.#options;
     const config = (): ResolvedConfig => this.#config.current;
-    return nodeRoute(routeToBrokers(node), { ...ports, logger, config });
+    return nodeRoute(routeToBrokers(node), { ...ports, logger, config, tls: this.#tls });
+  }
+
+  #makeTls(): ThreadTls<ResolvedConfig> {
+    const { broker, index, ports, diagnostics } = this.#options;
+    return new ThreadTls({
+      uses: nodeTls(broker.node),
+      role: "broker",
+      isQuiet: index > 0,
+      config: () => this.#config.current,
+      lookedUp: () => this.#config.lookedUp(),
+      files: ports.files,
+      clock: ports.clock,
+      logger: diagnostics.logger,
+      counters: diagnostics.counters,
+    });
   }
 
   #linkBrokers(route: NodeRoute): ConnectedBrokers {
@@ -261,6 +278,7 @@ export class Reactor {
   /** Closes the logs in order. After `stopListening`. */
   async stop(): Promise<void> {
     this.#growth.stop();
+    this.#tls.close();
     await this.#data.stop();
     this.#serving.destroy();
     this.#links.close();

@@ -13,6 +13,7 @@ import {
   type Hooks,
   NodeBounds,
   ThreadBounds,
+  type ThreadTls,
   withTokens,
 } from "@odradek/network";
 import type { ControllerLink } from "../controller_link.ts";
@@ -39,6 +40,7 @@ export interface ServingOptions {
   readonly reactor: ReactorOptions;
   /** The newest. */
   readonly config: () => ResolvedConfig;
+  readonly tls: ThreadTls<ResolvedConfig>;
   readonly metadata: MetadataFeed;
   readonly controller: ControllerLink;
   /** Those that this reactor owns. */
@@ -81,6 +83,7 @@ export class Serving {
     this.#listeners = new Listeners({
       node,
       config: options.config,
+      tls: options.tls,
       dispatch: this.#dispatch,
       bounds: this.#bounds,
       transport,
@@ -160,7 +163,7 @@ export class Serving {
       get config() {
         return config();
       },
-      checkListeners: (altered) => this.#listeners.check(altered),
+      checkListeners: (altered, keys) => this.#options.tls.check(altered, keys),
       image,
       partitions,
       sessions,

@@ -8,6 +8,7 @@ import {
   alterLoggers,
   checkBrokerSettings,
   checkNewBrokerValues,
+  ignoresDynamic,
   LOGGER_RESOURCE,
   type NamedResource,
   problemOfCordoned,
@@ -16,7 +17,7 @@ import {
   repeatedAmong,
   type ResolvedConfig,
   valuesOf,
-  withAlteredStores,
+  withAlteredTls,
   withoutSecrets,
 } from "@odradek/metadata/configs/mod";
 import { CLUSTER, type Endpoint, endpoint, type RequestContext } from "@odradek/network";
@@ -156,8 +157,9 @@ async function checkPlaces(
   const set = resource.configs.filter(({ configOperation }) => configOperation !== DELETE);
   checkNewBrokerValues(set, services.config);
   checkDirectories(resource, services.config);
+  checkNotIgnored(resource, services.config);
   const config = await withFound(services.config, { ...resource, configs: set });
-  await checkStores({ ...services, config }, resource, isReplacement);
+  await checkTls({ ...services, config }, resource, isReplacement);
 }
 
 /** Adds what references in new values stand for. Refuses those that lead to nothing. */
@@ -204,16 +206,27 @@ function checkDirectories({ configs }: AlteredResource, config: ResolvedConfig):
   if (problem !== undefined) throw new Refusal("INVALID_REQUEST", problem);
 }
 
-/** What Kafka takes back would only be seen in the log. */
-async function checkStores(
+/** Setting a key that this broker ignores would be reported as done, and have no effect. */
+function checkNotIgnored({ resourceName, configs }: AlteredResource, config: ResolvedConfig): void {
+  const ignored = configs.find(
+    ({ name, configOperation }) => configOperation !== DELETE && ignoresDynamic(config, name),
+  );
+  if (resourceName === "" || ignored === undefined) return;
+  const remedy = "delete it, and restart the broker without odradek.ignore.dynamic.configs";
+  const message = `Cannot set ${ignored.name}: this broker ignores it; ${remedy}`;
+  throw new Refusal("INVALID_REQUEST", message);
+}
+
+/** Rejects TLS settings that a listener would not apply, before they are stored. */
+async function checkTls(
   { config, checkListeners }: AlterConfigsServices,
   { resourceName, configs }: AlteredResource,
   isReplacement: boolean,
 ): Promise<void> {
   if (resourceName === "") return;
-  const altered = withAlteredStores(config, configs, isReplacement);
+  const change = withAlteredTls(config, configs, isReplacement);
   try {
-    if (altered !== undefined) await checkListeners(altered);
+    if (change !== undefined) await checkListeners(change.config, change.keys);
   } catch (error) {
     const found = config.dynamic.found ?? new Map<string, string>();
     throw new Refusal("INVALID_REQUEST", withoutSecrets(reason(error), found));

@@ -32,7 +32,7 @@ export interface Services {
   /** The newest: not to be kept. */
   readonly config: ResolvedConfig;
   /** Throws Fault "configuration" if the listeners could not go on with another configuration. */
-  readonly checkListeners: (config: ResolvedConfig) => Promise<void>;
+  readonly checkListeners: (config: ResolvedConfig, keys: readonly string[]) => Promise<void>;
   /** The newest that this reactor has folded. */
   readonly image: () => ClusterImage;
   readonly partitions: PartitionService;

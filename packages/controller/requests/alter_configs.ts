@@ -1,7 +1,6 @@
 // AlterConfigs and IncrementalAlterConfigs: from brokers that hand them on, or from tools that ask
 // the controller itself.
 
-import type { NodeId } from "@odradek/base";
 import {
   CLUSTER,
   type Endpoint,
@@ -26,16 +25,20 @@ import {
   refusedResource,
 } from "../decide/alter_configs.ts";
 import { isOwnOfNode } from "./of_nodes.ts";
+import { type TlsNode, withTlsCheck } from "./own_tls.ts";
 
-export interface LoggingNode {
-  readonly nodeId: NodeId;
+export interface LoggingNode extends TlsNode {
   readonly loggers: Loggers;
 }
 
-export function alterConfigsEndpoint(controller: Controller, hooks: Hooks): Endpoint {
+export function alterConfigsEndpoint(
+  controller: Controller,
+  hooks: Hooks,
+  node: TlsNode,
+): Endpoint {
   return endpoint(AlterConfigs, {
     handle: async ({ resources, validateOnly }, context) => ({
-      responses: await alter(controller, {
+      responses: await alter(controller, node, {
         resources,
         validateOnly,
         isReplacement: true,
@@ -63,7 +66,7 @@ export function incrementalAlterConfigsEndpoint(
       );
       const told = own.map((one) => loggersAltered(node, one, { validateOnly, refusalOf }));
       const command = { resources: rest, validateOnly, isReplacement: false, refusalOf };
-      const decided = rest.length === 0 ? [] : await alter(controller, command);
+      const decided = rest.length === 0 ? [] : await alter(controller, node, command);
       return { responses: [...told, ...decided] };
     },
     refuse: ({ resources }, refusal) => ({
@@ -91,8 +94,9 @@ function loggersAltered(
   }
 }
 
-function alter(controller: Controller, command: AlterConfigsCommand) {
-  return controller.decide((next, given) => decideAlterConfigs(next, command, given));
+async function alter(controller: Controller, node: TlsNode, requested: AlterConfigsCommand) {
+  const command = await withTlsCheck(requested, node, controller.image);
+  return await controller.decide((next, given) => decideAlterConfigs(next, command, given));
 }
 
 function unauthorized(hooks: Hooks, context: RequestContext): AlterConfigsCommand["refusalOf"] {

@@ -15,6 +15,7 @@ import {
   SASL_ENDPOINTS,
   type TellReport,
   type ThreadCounters,
+  type ThreadTls,
 } from "@odradek/network";
 import { CreateTopics } from "@odradek/protocol/messages/create_topics";
 import { Envelope } from "@odradek/protocol/messages/envelope";
@@ -68,6 +69,7 @@ export interface ControllerServices {
   readonly config: ResolvedConfig;
   /** Those of this node. */
   readonly loggers: Loggers;
+  readonly tls: Pick<ThreadTls<ResolvedConfig>, "check">;
   readonly hooks: Hooks;
   readonly logger: Logger;
   readonly lines: RareLines;
@@ -106,14 +108,14 @@ export function controllerDispatch(services: ControllerServices): Dispatch {
  * itself may do everything; a client whose request it forwards may do what its ACLs say.
  */
 export function localDispatch(services: ControllerServices, active: ActiveController): Dispatch {
-  const { controller, changes, nodeId, loggers } = services;
+  const { controller, changes } = services;
   const hooks = allowAll;
   const served = [
     ...ofBrokers(services, hooks),
     // The broker creates internal topics and gives them their replicas.
     createTopicsEndpoint(changes, hooks),
     alterPartitionReassignmentsEndpoint(controller, hooks),
-    incrementalAlterConfigsEndpoint(controller, hooks, { nodeId, loggers }),
+    incrementalAlterConfigsEndpoint(controller, hooks, services),
   ];
   const isOfClient = ({ api }: Endpoint): boolean => api === Envelope || api === CreateTopics;
   const endpoints = served.map((one) => relayed(one, active, isOfClient(one)));
@@ -136,13 +138,13 @@ function dispatchOf(services: ControllerServices, given: Endpoint[]): Dispatch {
 
 /** What clients ask of any broker, and brokers hand on. */
 function ofClients(services: ControllerServices): Endpoint[] {
-  const { controller, changes, nodeId, quorum, config, loggers, hooks } = services;
+  const { controller, changes, nodeId, quorum, config, hooks } = services;
   return [
     createTopicsEndpoint(changes, hooks),
     createPartitionsEndpoint(changes, hooks),
     deleteTopicsEndpoint(changes, hooks, config),
-    alterConfigsEndpoint(controller, hooks),
-    incrementalAlterConfigsEndpoint(controller, hooks, { nodeId, loggers }),
+    alterConfigsEndpoint(controller, hooks, services),
+    incrementalAlterConfigsEndpoint(controller, hooks, services),
     alterClientQuotasEndpoint(controller, hooks, services.lookup),
     alterUserScramCredentialsEndpoint(controller, hooks),
     ...aclEndpoints(controller, hooks, config),

@@ -46,9 +46,10 @@ export {
   resourcesOf,
   withReferenced,
 } from "./sources/node_sources.ts";
-export { type AlteredKey, withAlteredStores } from "./security/altered_tls.ts";
+export { type AlteredKey, type TlsChange, withAlteredTls } from "./security/altered_tls.ts";
 export { BadMappingRule, type PrincipalMapping } from "./security/mapping_rules.ts";
 export * from "./security/node_routes.ts";
+export * from "./security/node_tls.ts";
 export * from "./security/tls.ts";
 export { shownValue } from "./describing/shown_value.ts";
 export * from "./topic_config.ts";

@@ -29,8 +29,19 @@ export type LoginResult = (typeof LOGIN_RESULTS)[number];
 const SYNCS_AT = LOGINS_AT + LOGIN_RESULTS.length * LISTENERS_MAX;
 /** What lies in others is counted with the last. */
 const DIRECTORIES_MAX = 8;
-const REQUESTS_AT = SYNCS_AT + DIRECTORIES_MAX * DURATION_BUCKETS;
+/** Two cells per TLS listener of the broker and the controller: the state, and the expiry. */
+const TLS_AT = SYNCS_AT + DIRECTORIES_MAX * DURATION_BUCKETS;
+const [TLS_NOT_LOADED, TLS_CURRENT, TLS_RELOAD_FAILED] = [0, 1, 2];
+const REQUESTS_AT = TLS_AT + 2 * (2 * LISTENERS_MAX);
 const CELLS = REQUESTS_AT + RequestCounters.CELLS;
+
+/** The state of a listener's TLS material on one thread. */
+export interface TlsStatus {
+  /** When the first certificate in use expires: wall clock, ms. Undefined without a keystore. */
+  readonly expiryMs: number | undefined;
+  /** Whether the files or the configuration have something that is not in use. */
+  readonly hasReloadFailed: boolean;
+}
 
 export class ThreadCounters {
   /** Handed to the main thread, or by it. Pages that nothing is counted in are not there. */
@@ -102,6 +113,23 @@ export class ThreadCounters {
   /** Logins with this result since the start. */
   loginCount(listener: number, result: LoginResult): number {
     return this.#cell(loginsAt(listener, result));
+  }
+
+  /** `listener`: its index in `nodeTls`. */
+  setTls(listener: number, { expiryMs = Number.NaN, hasReloadFailed }: TlsStatus): void {
+    this.#cells[TLS_AT + 2 * listener + 1] = expiryMs;
+    this.#cells[TLS_AT + 2 * listener] = hasReloadFailed ? TLS_RELOAD_FAILED : TLS_CURRENT;
+  }
+
+  /** Undefined if this thread has not loaded the listener's material. */
+  tls(listener: number): TlsStatus | undefined {
+    const state = this.#cell(TLS_AT + 2 * listener);
+    if (state === TLS_NOT_LOADED) return undefined;
+    const expiryMs = this.#cell(TLS_AT + 2 * listener + 1);
+    return {
+      expiryMs: Number.isNaN(expiryMs) ? undefined : expiryMs,
+      hasReloadFailed: state === TLS_RELOAD_FAILED,
+    };
   }
 
   /** A file in a directory, by its number, was synced. */

@@ -1,10 +1,11 @@
-// TLS between nodes. The certificates are those of the listener that is connected to.
+// TLS between nodes. A node connects with its own settings for the listener that it connects to.
 
 import type { Clock, Files, Random, Transport } from "@odradek/base";
 import type { Logger } from "../logging.ts";
-import { LiveMaterial } from "../security/tls/live_material.ts";
+import type { ThreadTls } from "../security/thread_tls.ts";
 import {
   type ConnectingMaterial,
+  loadMaterial,
   type SuccessionRules,
   tlsConnecting,
   type TlsMaterial,
@@ -22,41 +23,35 @@ export interface RoutePorts<Config extends object> {
   readonly random: Random;
   readonly files: Pick<Files, "readWhole" | "modifiedMs">;
   readonly logger: Logger;
-  /** The newest: another object once anything has changed. */
+  /** The current configuration: a new object after each change. */
   readonly config: () => Config;
+  /** The thread's validated material. Absent: each connection reads the files as they are. */
+  readonly tls?: Pick<ThreadTls<Config>, "material"> | undefined;
 }
 
 export function tlsToNodes<Config extends object>(
   listener: string,
   settings: (config: Config) => ConnectingSettings,
-  ports: RoutePorts<Config>,
+  { transport, config, files, tls }: RoutePorts<Config>,
 ): Pick<Transport, "connect"> {
-  return tlsConnecting(ports.transport, materialOf(listener, settings, ports));
-}
-
-/** The stores are read when they are first needed. */
-function materialOf<Config extends object>(
-  listener: string,
-  settings: (config: Config) => ConnectingSettings,
-  { config, files, logger }: RoutePorts<Config>,
-): () => Promise<ConnectingMaterial> {
-  let loading: Promise<LiveMaterial<Config>> | undefined;
-  let last: TlsMaterial | undefined;
+  let source: TlsMaterial | undefined;
   let connecting: ConnectingMaterial | undefined;
-  return async () => {
-    const named = `${listener}, to other nodes,`;
-    loading ??= LiveMaterial.load({ listener: named, config, settings, files, logger });
-    const material = await loading
-      .then((live) => live.newest())
-      .catch((error: unknown) => {
-        loading = undefined;
-        throw error;
-      });
-    // The same object again: with it go the context and the sessions that may be resumed.
-    if (connecting === undefined || material !== last) {
-      last = material;
-      connecting = { ...material, checksHost: settings(config()).checksHost };
+  let checksHost = true;
+  return tlsConnecting(transport, async () => {
+    const material =
+      tls === undefined
+        ? await loadMaterial(settings(config()), files)
+        : await (await tls.material(listener)).newest();
+    try {
+      ({ checksHost } = settings(config()));
+    } catch {
+      // The reload has reported the invalid settings, and the last valid ones stay in use.
+    }
+    // Keeping the object keeps its context, which is expensive to create.
+    if (material !== source || connecting?.checksHost !== checksHost) {
+      source = material;
+      connecting = { ...material, checksHost };
     }
     return connecting;
-  };
+  });
 }

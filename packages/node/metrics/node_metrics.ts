@@ -2,17 +2,23 @@
 // threads write, so that a scrape does not disturb those.
 
 import type { Worker } from "node:worker_threads";
-import { type Files, systemClock, type Timer, type Uuid } from "@odradek/base";
+import { systemClock, type Timer, type Uuid } from "@odradek/base";
 import { VERSION } from "@odradek/base/version";
 import type { QuorumGauges } from "@odradek/controller";
 import { type ClusterImage, CONFIG_RESOURCE, configKey, type TopicImage } from "@odradek/metadata";
-import { LiveConfig, type NodeConfig, topicSetting } from "@odradek/metadata/configs/mod";
-import { type NodeBounds, startPulse, type ThreadCounters } from "@odradek/network";
+import {
+  LiveConfig,
+  type NodeConfig,
+  nodeTls,
+  type NodeTlsSources,
+  topicSetting,
+} from "@odradek/metadata/configs/mod";
+import { type NodeBounds, startPulse, type ThreadCounters, type TlsStatus } from "@odradek/network";
 import { descriptorsMax } from "../resources.ts";
 import type { StartProgress } from "../state/state_listener.ts";
 import type { Watchdog } from "../watchdog/watchdog.ts";
 import { brokerFamilies, type BrokerState } from "./families/broker.ts";
-import { CertificateTerms } from "./families/certificates.ts";
+import { certificateFamilies, type TlsStatuses } from "./families/certificates.ts";
 import { boundFamilies, connectionFamilies, type ListeningThread } from "./families/connections.ts";
 import { groupFamilies } from "./families/groups.ts";
 import {
@@ -63,9 +69,7 @@ export interface ToldParts {
 }
 
 export interface NodeMetricsOptions {
-  readonly node: Pick<NodeConfig, "nodeId" | "roles" | "config" | "listeners">;
-  /** The key stores of listeners are read with it. */
-  readonly files: Pick<Files, "readWhole">;
+  readonly node: Pick<NodeConfig, "nodeId" | "roles"> & NodeTlsSources;
   readonly incarnationId: Uuid;
   /** Counters by the name of the thread. */
   readonly counters: ReadonlyMap<string, ThreadCounters>;
@@ -91,7 +95,8 @@ export class NodeMetrics {
   readonly #utilizations = new Utilizations();
   readonly #descriptorsMax = descriptorsMax();
   readonly #metadataLag = new MetadataLag();
-  readonly #certificates: CertificateTerms;
+  readonly #tlsListeners: readonly string[];
+  #metricsTls: TlsStatus | undefined;
   readonly #pulse: Timer;
   readonly #config: LiveConfig;
   #parts: ToldParts | undefined;
@@ -102,8 +107,7 @@ export class NodeMetrics {
   constructor(options: NodeMetricsOptions) {
     this.#options = options;
     this.#config = new LiveConfig(options.node.config, options.node.nodeId);
-    const { node: { listeners }, files } = options;
-    this.#certificates = new CertificateTerms({ listeners, files });
+    this.#tlsListeners = nodeTls(options.node).map(({ listener }) => listener);
     const counters = options.counters.get("main");
     this.#pulse = counters === undefined
       ? { cancel: () => undefined }
@@ -117,6 +121,11 @@ export class NodeMetrics {
 
   watch(watchdog: Pick<Watchdog, "stalls" | "livenessFailures">): void {
     this.#watchdog = watchdog;
+  }
+
+  /** Records the state of `odradek.metrics.tls.file`. */
+  setMetricsTls(status: TlsStatus): void {
+    this.#metricsTls = status;
   }
 
   /** Sets the state of the broker. */
@@ -195,7 +204,7 @@ export class NodeMetrics {
       ...connectionFamilies(this.#listening(), { rates: this.#rates, nowMs }),
       ...boundFamilies(bounds),
       ...quotaFamilies(bounds.values(), systemClock.now()),
-      ...await this.#certificates.families(this.#config.current, nowMs),
+      ...certificateFamilies(this.#tlsStatuses()),
       ...quorumFamilies({
         gauges,
         isController: node.roles.controller,
@@ -210,6 +219,16 @@ export class NodeMetrics {
       ...processFamilies(this.#descriptorsMax),
       ...await threadFamilies(threads, read),
     ];
+  }
+
+  #tlsStatuses(): TlsStatuses {
+    const threads = [...this.#options.counters.values()];
+    const statuses = new Map(
+      this.#tlsListeners.map((name, i) => [name, threads.flatMap((one) => one.tls(i) ?? [])]),
+    );
+    const own = this.#metricsTls;
+    if (own !== undefined) statuses.set("odradek.metrics.listener", [own]);
+    return statuses;
   }
 
   /** The durations of syncs by directory, of all threads together. */

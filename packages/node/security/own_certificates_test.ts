@@ -36,11 +36,19 @@ async function check(more: Readonly<Record<string, string>>, interBroker = "INSI
     .map(([key, value]) => `${key}=${value}`)
     .join("\n");
   const { node } = readNodeConfig({ properties, environment: {}, overrides: [] });
-  await checkOwnCertificates({ ...node, interBrokerListener: interBroker }, files);
+  await checkOwnCertificates({ ...node, interBrokerListener: interBroker }, files, Date.now());
 }
 
 test("a certificate that the node itself trusts may serve between nodes", async () => {
   await check({}, "OUTSIDE");
+});
+
+test("a server-only certificate may serve between nodes without client auth", async () => {
+  const stores = {
+    "ssl.keystore.location": `${STORES}rotation/server_only.pem`,
+    "ssl.truststore.location": `${STORES}rotation/old_ca.pem`,
+  };
+  await check(stores, "OUTSIDE");
 });
 
 const REFUSED: readonly [more: Readonly<Record<string, string>>, message: RegExp][] = [
@@ -49,8 +57,8 @@ const REFUSED: readonly [more: Readonly<Record<string, string>>, message: RegExp
   [{ "ssl.keystore.location": `${STORES}trust.p12` }, /ssl\.keystore\.location=.*no private key/],
   [{ "ssl.keystore.location": "/nothing" }, /ssl\.keystore\.location="\/nothing": there is no/],
   [{ "ssl.truststore.password": "wrong" }, /ssl\.truststore\.password for ssl\.truststore\.loc/],
-  [{ "ssl.enabled.protocols": "TLSv1.1" }, /neither TLSv1\.2 nor TLSv1\.3 is left of TLSv1\.1/],
-  [{ "ssl.cipher.suites": "TLS_NOTHING" }, /none of TLS_NOTHING is known/],
+  [{ "ssl.enabled.protocols": "TLSv1.1" }, /ssl\.enabled\.protocols: .* neither TLSv1\.2 nor/],
+  [{ "ssl.cipher.suites": "TLS_NOTHING" }, /ssl\.cipher\.suites: none of TLS_NOTHING is/],
   [{ "ssl.truststore.location": `${STORES}stranger.pem` }, /does not trust its own certificate/],
 ];
 

@@ -99,7 +99,8 @@ function keyOf({ time, msg }: LogLine): string {
   return `${time} ${msg}`;
 }
 
-const OLD_CERTIFICATE = / keeps its old certificate: /;
+/** The first wording is that of release 0.1.0. */
+const OLD_CERTIFICATE = / keeps (its old certificate|old TLS material and will retry): /;
 const NEW_CERTIFICATE =
-  "the node goes on with the old one until it restarts: make the new one again with all hosts " +
-  "that clients and nodes use, before anything restarts";
+  "the node keeps the old one until it restarts: correct what the error names before anything " +
+  "restarts; a new certificate needs all hosts that clients and nodes use";

@@ -53,7 +53,7 @@ const denied = (operation: string, agoMs: number) =>
 const oldCertificate = {
   level: "error",
   time: at(6e5),
-  msg: "Listener SSL keeps its old certificate: the new certificate does not name DNS:a any more",
+  msg: "Listener SSL keeps old TLS material and will retry: the certificate does not name DNS:a",
 };
 
 const inPod = ({ node, visit }: NodeVisit, deadEnd: DeadEnd): NodeVisit => {
@@ -168,7 +168,7 @@ const CASES: readonly (readonly [rule: string, Partial<ReportFacts>, expected: R
     {
       platformRuns: new Map(run(true, started, oldCertificate).map((one) => ["pod orders-0", one])),
     },
-    /^pod orders-0: an error .* Listener SSL keeps its old certificate: .* make the new one again/,
+    /^pod orders-0: an error .* Listener SSL keeps old TLS material .* correct what the error/,
   ],
   [
     "loggedErrors",

@@ -5,6 +5,7 @@ import { Refusal } from "@odradek/protocol/refusal";
 import { brokerDefinition, withoutListener } from "../catalogue.ts";
 import { isStoreKey } from "../security/altered_tls.ts";
 import { problemOfLogin } from "../security/sasl.ts";
+import { problemOfTlsValue } from "../security/tls.ts";
 import { parseConfig } from "../parse.ts";
 
 export interface BrokerSettingsOptions {
@@ -49,7 +50,7 @@ function checkValue(name: string, text: string): void {
   if (definition === undefined || referencesIn(text).length > 0) return;
   const parsed = parseConfig(definition, text);
   if (!parsed.ok) throw new Refusal("INVALID_REQUEST", parsed.problem);
-  const problem = problemOfLogin(name, text);
+  const problem = problemOfLogin(name, text) ?? problemOfTlsValue(withoutListener(name), text);
   if (problem !== undefined) {
     throw new Refusal("INVALID_REQUEST", `Cannot use ${name}: ${problem}`);
   }

@@ -1,7 +1,8 @@
-// The configuration that a broker would have after its key stores are altered, so that it can try
-// them before anything is decided.
+// The configuration that a node would have after its TLS settings are altered, so that the node can
+// validate them before they are stored.
 
-import { withoutListener } from "../catalogue.ts";
+import { altered, readAlterations, readReplacement } from "../altering/alterations.ts";
+import { brokerDefinition, withoutListener } from "../catalogue.ts";
 import type { ResolvedConfig } from "../resolved_config.ts";
 
 /** The stores of a listener, which may be replaced while a node runs (KIP-226). */
@@ -22,28 +23,43 @@ export function isStoreKey(name: string): boolean {
   return STORE_KEYS.has(withoutListener(name));
 }
 
+export function isTlsKey(name: string): boolean {
+  return withoutListener(name).startsWith("ssl.") && brokerDefinition(name)?.scope === "per-broker";
+}
+
 export interface AlteredKey {
   readonly name: string;
-  /** Null: the key goes. */
+  /** Null: the key is deleted. */
   readonly value: string | null;
-  /** 1: the key goes. */
+  /** As in IncrementalAlterConfigs; absent in AlterConfigs. */
   readonly configOperation?: number;
 }
 
-/** Undefined: no store is concerned. `isReplacement`: whatever is not named goes. */
-export function withAlteredStores(
+export interface TlsChange {
+  readonly config: ResolvedConfig;
+  /** The TLS keys that are set or deleted, even if their values stay the same. */
+  readonly keys: readonly string[];
+}
+
+/**
+ * Undefined if no TLS key is affected. `isReplacement`: keys that are not named are deleted. Throws
+ * the Refusal that the controller would return for a malformed alteration.
+ */
+export function withAlteredTls(
   config: ResolvedConfig,
-  altered: readonly AlteredKey[],
+  requested: readonly AlteredKey[],
   isReplacement: boolean,
-): ResolvedConfig | undefined {
-  const { broker: before } = config.dynamic;
-  const stores = altered.filter(({ name }) => isStoreKey(name));
-  if (stores.length === 0 && !isReplacement) return undefined;
-  const broker = new Map(before);
-  for (const name of isReplacement ? before.keys() : []) if (isStoreKey(name)) broker.delete(name);
-  for (const { name, value, configOperation } of stores) {
-    if (value === null || configOperation === 1) broker.delete(name);
-    else broker.set(name, value);
-  }
-  return config.withDynamic({ ...config.dynamic, broker });
+): TlsChange | undefined {
+  const present = config.dynamic.broker;
+  const names = [...requested.map(({ name }) => name), ...(isReplacement ? present.keys() : [])];
+  const keys = names.filter(isTlsKey);
+  if (keys.length === 0) return undefined;
+  const broker = isReplacement
+    ? readReplacement(requested)
+    : altered(readAlterations(requested.map((one) => ({ configOperation: 0, ...one }))), {
+        present,
+        definitionOf: brokerDefinition,
+        inherited: (name) => config.read(name).text,
+      });
+  return { config: config.withDynamic({ ...config.dynamic, broker }), keys };
 }

@@ -34,6 +34,10 @@ export interface TlsKeys {
   /** Whether a certificate may follow that names another subject, or fewer hosts. */
   readonly allowsOtherName: boolean;
   readonly allowsFewerHosts: boolean;
+  /** `odradek.ssl.strict.reload` */
+  readonly isStrictReload: boolean;
+  /** The names under which `protocols` and `ciphers` were set. */
+  readonly keys: { readonly protocols: string; readonly ciphers: string };
 }
 
 /** What a listener needs that speaks TLS, in the form of `listenerTls` in the network package. */
@@ -128,7 +132,11 @@ export function tlsWarnings(config: ResolvedConfig, listeners: readonly TlsListe
  */
 export function readTls(config: ResolvedConfig, listener: string): TlsKeys {
   const value = <N extends BrokerConfigName>(name: N) => config.valueFor(listener, name);
-  const algorithm = value("ssl.endpoint.identification.algorithm");
+  const algorithm = value(HOST_CHECK_KEY);
+  const problem = problemOfTlsValue(HOST_CHECK_KEY, algorithm);
+  if (problem !== undefined) {
+    refuseKeys(config, [nameFor(config, listener, HOST_CHECK_KEY)], problem);
+  }
   return {
     keyStore: readKeyStore(config, listener),
     trustStore: readTrustStore(config, listener),
@@ -138,7 +146,25 @@ export function readTls(config: ResolvedConfig, listener: string): TlsKeys {
     checksHost: algorithm.toLowerCase() === "https",
     allowsOtherName: value("ssl.allow.dn.changes"),
     allowsFewerHosts: value("ssl.allow.san.changes"),
+    isStrictReload: config.value("odradek.ssl.strict.reload"),
+    keys: {
+      protocols: nameFor(config, listener, "ssl.enabled.protocols"),
+      ciphers: nameFor(config, listener, "ssl.cipher.suites"),
+    },
   };
+}
+
+const HOST_CHECK_KEY = "ssl.endpoint.identification.algorithm";
+
+/** Why no node could use a value of a TLS key, given without a listener prefix. */
+export function problemOfTlsValue(name: string, text: string): string | undefined {
+  if (name === HOST_CHECK_KEY && !/^(https)?$/i.test(text.trim())) {
+    return "expected https, or an empty value to disable host name verification";
+  }
+  if (name === "ssl.enabled.protocols" && !/(^|,)\s*TLSv1\.[23]\s*(,|$)/.test(text)) {
+    return "it includes neither TLSv1.2 nor TLSv1.3; enable one of them";
+  }
+  return undefined;
 }
 
 /** The formats that are read. Which one a file has is seen from its first bytes. */

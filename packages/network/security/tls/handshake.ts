@@ -6,10 +6,12 @@ import { checkServerIdentity, connect, type TLSSocket } from "node:tls";
 import {
   type Address,
   addressText,
+  type Clock,
   Fault,
   type FaultKind,
   reason,
   type Socket,
+  systemClock,
 } from "@odradek/base";
 import { HAS_HANDLES, TcpSocket } from "../../sockets/tcp_socket.ts";
 import { ALERTS } from "./alert.ts";
@@ -22,21 +24,32 @@ import { TlsStream, type TlsStreamOptions } from "./tls_stream.ts";
  */
 export class HandshakeFailed extends Fault {}
 
-/** Answers a client. Rejects with HandshakeFailed; then the connection has ended. */
-export function acceptTls(socket: Socket, material: TlsMaterial): Promise<Socket> {
-  const { clientAuth } = material;
-  const options = {
+/** The options of the server side of a handshake. */
+export function serverOptions(material: TlsMaterial): Omit<TlsStreamOptions, "onread"> {
+  return {
     isServer: true,
     secureContext: contextOf(material),
-    requestCert: clientAuth !== "none",
-    rejectUnauthorized: clientAuth === "required",
+    requestCert: material.clientAuth !== "none",
+    rejectUnauthorized: material.clientAuth === "required",
   };
+}
+
+/** Accepts a client. Rejects with HandshakeFailed, after which the connection is closed. */
+export function acceptTls(
+  socket: Socket,
+  material: TlsMaterial,
+  clock: Pick<Clock, "now"> = systemClock,
+): Promise<Socket> {
+  const options = serverOptions(material);
   const make = (tcp: TcpSocket) => coverOf(tcp, options);
   return shakeHands(socket, { make, done: "secure" }, (stream) => {
-    if (stream.getPeerX509Certificate() === undefined) {
-      return clientAuth === "required" ? "the client shows no certificate" : undefined;
+    const certificate = stream.getPeerX509Certificate();
+    if (certificate === undefined) {
+      return material.clientAuth === "required" ? "the client shows no certificate" : undefined;
     }
-    const problem = stream.certificateProblem;
+    // A resumed session carries the verification result of its first handshake.
+    const hasExpired = stream.isSessionReused() && certificate.validToDate.getTime() < clock.now();
+    const problem = hasExpired ? "CERT_HAS_EXPIRED" : stream.certificateProblem;
     if (problem === undefined) return undefined;
     const { certificateExpired, certificateUnknown } = ALERTS;
     stream.sendAlert(problem === "CERT_HAS_EXPIRED" ? certificateExpired : certificateUnknown);
@@ -112,7 +125,7 @@ function shakeHands<Stream extends TLSSocket>(
     const stream = make(socket);
     if (stream === undefined) return fail("the connection has ended", "network");
     stream.once("error", (error: NodeJS.ErrnoException) => {
-      fail(plain(error), isOfTls(error) ? "configuration" : "network", error);
+      fail(handshakeErrorText(error), isOfTls(error) ? "configuration" : "network", error);
     });
     stream.once("close", () => fail("the other end has closed the connection", "network"));
     stream.once(done, () => {
@@ -136,7 +149,9 @@ function isOfTls({ code = "" }: NodeJS.ErrnoException): boolean {
   return code.startsWith("ERR_SSL_");
 }
 
-/** `reason` of an error of OpenSSL: a few words, where its message names files of sources. */
-function plain(error: NodeJS.ErrnoException & { readonly reason?: string }): string {
+/** A short text for an OpenSSL error, whose own message is full of source file names. */
+export function handshakeErrorText(
+  error: NodeJS.ErrnoException & { readonly reason?: string },
+): string {
   return WORDS[error.code ?? ""] ?? error.reason ?? reason(error);
 }

@@ -21,21 +21,20 @@ export interface ListenerTlsOptions<Config extends object> extends LiveMaterialO
   readonly mapping?: ((subject: string) => string | undefined) | undefined;
 }
 
-/** One whose certificates may be replaced while it listens. */
-export interface RenewableTls<Config> extends ListenerTls {
-  /** Throws Fault "configuration" if the listener could not go on with another configuration. */
-  check(config: Config): Promise<void>;
-}
-
-/** Throws Fault "configuration" if the stores cannot be used. */
+/** Throws Fault "configuration" if the material cannot be used. */
 export async function listenerTls<Config extends object>(
   options: ListenerTlsOptions<Config>,
-): Promise<RenewableTls<Config>> {
-  const { mapping } = options;
-  const material = await LiveMaterial.load(options);
+): Promise<ListenerTls> {
+  return listenerTlsOf(await LiveMaterial.load(options), options);
+}
+
+/** Like `listenerTls`, for material that is already loaded. */
+export function listenerTlsOf<Config extends object>(
+  material: LiveMaterial<Config>,
+  { mapping, clock }: Pick<ListenerTlsOptions<Config>, "mapping" | "clock">,
+): ListenerTls {
   return {
-    accept: async (socket) => await acceptTls(socket, await material.newest()),
-    check: (config) => material.check(config),
+    accept: async (socket) => await acceptTls(socket, await material.newest(), clock),
     principalOf({ certificate }) {
       if (mapping === undefined || certificate === undefined) return ANONYMOUS;
       const name = mapping(subjectOf(certificate));

@@ -93,6 +93,7 @@ async function serve({ server, clock, shared, ...options }: Served = {}): Promis
     mapping: (subject) => subject,
     files,
     logger,
+    clock: clock ?? systemClock,
     ...options,
   });
   const listener = new Listener({
@@ -193,6 +194,28 @@ test("strange and expired certificates are turned away by an alert that says so"
   const protocols = ["TLSv1.2"];
   assert.match(await problemOf(principalOf(open, "expired.pem", { protocols })), /closed|ended/);
   assert.match(open.lines.join("\n"), /certificate is not trusted/);
+});
+
+test("a session cannot be resumed after its client certificate has expired", async () => {
+  let nowMs = Date.now();
+  const clock = { ...systemClock, now: () => nowMs };
+  await using open = await serve({ server: { clientAuth: "required" }, clock });
+  const [ca, own] = await Promise.all(
+    ["ca.pem", "client.pem"].map((name) => readFile(join(FOLDER, name))),
+  );
+  const options = { ...open.address, ca, key: own, cert: own };
+  const first = tls.connect(options);
+  const [session] = (await once(first, "session")) as [Buffer];
+  first.destroy();
+  nowMs = Date.UTC(2121, 0);
+  const resumed = tls.connect({ ...options, session });
+  await once(resumed, "secureConnect");
+  assert.ok(resumed.isSessionReused());
+  // The response to this request arrives only if the listener has accepted the client.
+  resumed.write(Buffer.from("000000140003000000000007ffff000477686f3f00000000", "hex"));
+  const outcome = await problemOf(once(resumed, "data"));
+  resumed.destroy();
+  assert.match(outcome, /alert certificate expired/);
 });
 
 test("a client without a certificate is turned away if one is required", async () => {
@@ -301,7 +324,7 @@ test("the next client sees a new certificate, and open connections stay", async 
     const first = await dial(open);
     await put("server_next.pem", 2000);
     await principalOf(open);
-    assert.match(open.lines.join("\n"), /new key store/);
+    assert.match(open.lines.join("\n"), /new keystore/);
     assert.is(await ask(first), "ANONYMOUS");
     first.close();
     await put("server_renamed.pem", 3000);

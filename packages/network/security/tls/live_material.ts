@@ -1,127 +1,264 @@
-// What a listener shows and whom it trusts, as its configuration and the files say now. Both are
-// looked at before each handshake, which costs much more: so a node at rest does nothing for it,
-// and a new certificate serves the next client. What cannot be used leaves the old one in place.
+// The TLS material of a listener, kept current. The configuration and the modification times of the
+// files are checked before each handshake, so a new certificate serves the next client. Material
+// that fails validation leaves the old one in place, and `poll` retries it.
 
-import { type Files, reason } from "@odradek/base";
+import { type Clock, type Files, reason, systemClock } from "@odradek/base";
+import type { TlsStatus } from "../../counters/thread_counters.ts";
 import type { Logger } from "../../logging.ts";
-import { loadMaterial, type TlsSettings } from "./load_material.ts";
+import {
+  checkContext,
+  loadKeystore,
+  loadMaterial,
+  loadTruststore,
+  type TlsSettings,
+} from "./load_material.ts";
 import type { TlsMaterial } from "./material.ts";
-import { checkSuccessor, type SuccessionRules } from "./succession.ts";
+import type { SuccessionRules } from "./validation/succession.ts";
+import {
+  materialWarnings,
+  type TlsPurpose,
+  type ValidationContext,
+  validateMaterial,
+  validateReplacement,
+} from "./validation/validate.ts";
+import { expiryMs } from "./validation/validity_period.ts";
 
-export interface LiveMaterialOptions<Config extends object> {
+/** The backoff after a failed reload starts here, and doubles. */
+const RETRY_MS_MIN = 1000;
+const RETRY_MS_MAX = 60_000;
+/** How often lasting problems are logged again. */
+const REMINDER_MS = 86_400_000;
+
+type Settings = TlsSettings & SuccessionRules;
+
+/** By default the material is for a listener that only clients connect to. */
+export interface LiveMaterialOptions<Config extends object> extends Partial<TlsPurpose> {
   readonly listener: string;
-  /** The newest: another object once anything has changed. */
+  /** The current configuration: a new object after each change. */
   readonly config: () => Config;
-  readonly settings: (config: Config) => TlsSettings & SuccessionRules;
+  readonly settings: (config: Config) => Settings;
   readonly files: Pick<Files, "readWhole" | "modifiedMs">;
-  readonly logger: Logger;
+  readonly logger: Pick<Logger, "info" | "warn" | "error">;
+  readonly clock?: Pick<Clock, "now" | "monotonic">;
+  /** Called after the first load and after each reload. */
+  readonly report?: (status: TlsStatus) => void;
 }
 
-/** Which configuration and which files something was made of. */
+/** The inputs of the last attempt to load. */
 interface Sources<Config> {
   readonly config: Config;
+  readonly paths: readonly string[];
   readonly modifiedMs: readonly (number | undefined)[];
+}
+
+interface Failure {
+  readonly message: string;
+  readonly backoffMs: number;
+  /** Monotonic. */
+  readonly retryAtMs: number;
 }
 
 export class LiveMaterial<Config extends object> {
   readonly #options: LiveMaterialOptions<Config>;
+  readonly #clock: Pick<Clock, "now" | "monotonic">;
   #sources: Sources<Config>;
-  #settings: TlsSettings;
+  /** The last settings that were applied completely. */
+  #settings: Settings;
   #material: TlsMaterial;
-  #renewing: Promise<void> | undefined;
+  #failure: Failure | undefined;
+  /** The last reload. Each waits for the one before. */
+  #reloading: Promise<void> = Promise.resolve();
+  /** The last reload that a change has caused. Handshakes wait for it, but not for retries. */
+  #applying: Promise<void> = Promise.resolve();
+  /** Monotonic. */
+  #remindAtMs = Number.NEGATIVE_INFINITY;
 
   private constructor(
     options: LiveMaterialOptions<Config>,
     sources: Sources<Config>,
-    { settings, material }: { readonly settings: TlsSettings; readonly material: TlsMaterial },
+    { settings, material }: { readonly settings: Settings; readonly material: TlsMaterial },
   ) {
     this.#options = options;
+    this.#clock = options.clock ?? systemClock;
     this.#sources = sources;
     this.#settings = settings;
     this.#material = material;
   }
 
-  /** Throws Fault "configuration" if the stores cannot be used. */
+  /** Throws Fault "configuration" if the material cannot be read or fails validation. */
   static async load<Config extends object>(
     options: LiveMaterialOptions<Config>,
   ): Promise<LiveMaterial<Config>> {
-    const config = options.config();
-    const settings = options.settings(config);
-    const sources = { config, modifiedMs: timesOf(settings, options.files) };
+    const sources = sourcesOf(options);
+    const settings = options.settings(sources.config);
     const material = await loadMaterial(settings, options.files);
-    return new LiveMaterial(options, sources, { settings, material });
+    const live = new LiveMaterial(options, sources, { settings, material });
+    await validateMaterial(material, live.#context(settings));
+    live.#report();
+    return live;
   }
 
-  /** The newest that can be used. */
+  /** The newest material that has passed validation. */
   async newest(): Promise<TlsMaterial> {
-    if (this.#renewing === undefined && this.#isOld()) {
-      this.#renewing = this.#renew().finally(() => (this.#renewing = undefined));
+    if (this.#isOutdated()) {
+      this.#sources = sourcesOf(this.#options);
+      this.#applying = this.#queueReload();
     }
-    await this.#renewing;
+    await this.#applying;
     return this.#material;
   }
 
-  /**
-   * Throws Fault "configuration" if another configuration names stores with which the listener
-   * could not go on.
-   */
-  async check(config: Config): Promise<void> {
-    const settings = this.#options.settings(config);
-    if (JSON.stringify(settings) === JSON.stringify(this.#settings)) return;
-    const next = await loadMaterial(settings, this.#options.files);
-    checkSuccessor(this.#material, next, settings);
+  /** Applies changes, retries a failed reload, and logs warnings. The owner calls it regularly. */
+  async poll(): Promise<void> {
+    await this.newest();
+    const nowMs = this.#clock.monotonic();
+    if (this.#failure !== undefined && nowMs >= this.#failure.retryAtMs) await this.#queueReload();
+    if (nowMs < this.#remindAtMs) return;
+    this.#remindAtMs = nowMs + REMINDER_MS;
+    const warnings = await materialWarnings(this.#material, this.#context(this.#settings));
+    for (const warning of warnings) this.#options.logger.warn(warning);
   }
 
-  #isOld(): boolean {
+  /**
+   * Throws Fault "configuration" unless a reload with `config` would succeed completely. The files
+   * are read even if no setting differs: setting a location again is a request to reload.
+   */
+  async check(config: Config): Promise<void> {
+    const current = await this.newest();
+    const settings = this.#options.settings(config);
+    const next = await loadMaterial(settings, this.#options.files);
+    if (isEqual(current, next)) return;
+    await validateReplacement(current, next, { ...this.#context(settings), checksPeers: true });
+  }
+
+  #isOutdated(): boolean {
     const { config, files } = this.#options;
-    const { modifiedMs } = this.#sources;
+    const { paths, modifiedMs } = this.#sources;
     return (
       config() !== this.#sources.config ||
-      timesOf(this.#settings, files).some((time, i) => time !== modifiedMs[i])
+      paths.some((path, i) => modifiedMsOf(path, files) !== modifiedMs[i])
     );
   }
 
-  async #renew(): Promise<void> {
-    const { config: newest, settings: read, files, listener, logger } = this.#options;
-    const before = this.#sources;
-    const config = newest();
-    // Whatever comes of it, the same sources are not tried again.
-    this.#sources = { config, modifiedMs: timesOf(this.#settings, files) };
+  #queueReload(): Promise<void> {
+    this.#reloading = this.#reloading.then(() => this.#reload());
+    return this.#reloading;
+  }
+
+  /** Never rejects. */
+  async #reload(): Promise<void> {
+    const { config, settings: read, listener, logger } = this.#options;
     try {
-      const settings = read(config);
-      const modifiedMs = timesOf(settings, files);
-      const isKnown = JSON.stringify(settings) === JSON.stringify(this.#settings);
+      const settings = read(config());
+      await this.#apply(settings);
       this.#settings = settings;
-      this.#sources = { config, modifiedMs };
-      // Most changes of a configuration have nothing to do with it.
-      if (isKnown && modifiedMs.every((time, i) => time === before.modifiedMs[i])) return;
-      const material = await loadMaterial(settings, files);
-      checkSuccessor(this.#material, material, settings);
-      if (isSame(this.#material, material)) return;
-      this.#material = material;
-      logger.info(`Listener ${listener} goes on with the new key store and trust store`);
+      if (this.#failure !== undefined) logger.info(`Listener ${listener}: the reload succeeded`);
+      this.#failure = undefined;
     } catch (error) {
-      const what = `Listener ${listener} keeps its old certificate`;
-      logger.error({ err: error }, `${what}: ${reason(error)}`);
+      this.#fail(reason(error));
     }
+    this.#report();
+  }
+
+  /**
+   * Applies everything at once if possible, and otherwise each part that is valid by itself: a
+   * rejected keystore must not hold back a truststore from which a CA was removed.
+   */
+  async #apply(settings: Settings): Promise<void> {
+    const { files } = this.#options;
+    const { clientAuth, protocols, ciphers } = settings;
+    const parts = await Promise.allSettled<Partial<TlsMaterial>>([
+      // Requesting client certificates is only safe with the truststore that was meant for them.
+      loadTruststore(settings, files).then((truststore) => ({ ...truststore, clientAuth })),
+      loadKeystore(settings, files),
+      { protocols, ciphers },
+    ]);
+    const loaded = parts.flatMap((part) => (part.status === "fulfilled" ? [part.value] : []));
+    const unreadable = parts.find((part) => part.status === "rejected");
+    try {
+      if (unreadable !== undefined) throw unreadable.reason;
+      await this.#replace(Object.assign({}, ...loaded), settings);
+    } catch (error) {
+      let applied = 0;
+      for (const part of loaded) {
+        // `error` already describes the failure.
+        applied += await this.#replace(part, settings).then(
+          () => 1,
+          () => 0,
+        );
+      }
+      if (applied < parts.length) throw error;
+    }
+  }
+
+  /** Throws Fault "configuration" if the result fails validation. */
+  async #replace(change: Partial<TlsMaterial>, settings: Settings): Promise<void> {
+    const current = this.#material;
+    const next = { ...current, ...change };
+    // Keeping the object keeps its context, so that clients can resume their sessions.
+    if (isEqual(current, next)) return;
+    checkContext(next, settings);
+    // Each dynamic change was checked against the peers before it was stored. This thread may skip
+    // some of them, as after a restart, and must then still arrive at the last one.
+    const checksPeers = isEqual(settings, this.#settings);
+    await validateReplacement(current, next, { ...this.#context(settings), checksPeers });
+    this.#material = next;
+    if (next.certificates !== current.certificates) this.#remindAtMs = Number.NEGATIVE_INFINITY;
+    const { listener, logger } = this.#options;
+    logger.info(`Listener ${listener} uses the new ${changedParts(current, next).join(" and ")}`);
+  }
+
+  #fail(message: string): void {
+    const { listener, logger } = this.#options;
+    const last = this.#failure;
+    const isRepeated = last?.message === message;
+    const backoffMs = isRepeated ? Math.min(2 * last.backoffMs, RETRY_MS_MAX) : RETRY_MS_MIN;
+    this.#failure = { message, backoffMs, retryAtMs: this.#clock.monotonic() + backoffMs };
+    if (isRepeated) return;
+    logger.error(`Listener ${listener} keeps old TLS material and will retry: ${message}`);
+  }
+
+  #report(): void {
+    const hasReloadFailed = this.#failure !== undefined;
+    this.#options.report?.({ expiryMs: expiryMs(this.#material), hasReloadFailed });
+  }
+
+  #context(settings: Settings): ValidationContext {
+    const { listener, peers = "clients", listens = true } = this.#options;
+    return { listener, peers, listens, settings, nowMs: this.#clock.now() };
   }
 }
 
-function timesOf(
-  { keyStore, trustStore }: TlsSettings,
-  files: Pick<Files, "modifiedMs">,
-): readonly (number | undefined)[] {
-  return [keyStore, trustStore].map((store) => {
-    try {
-      return store?.location === undefined ? undefined : files.modifiedMs(store.location);
-    } catch {
-      // Reading the file will tell why.
-      return undefined;
-    }
-  });
+function sourcesOf<Config extends object>(options: LiveMaterialOptions<Config>): Sources<Config> {
+  const config = options.config();
+  try {
+    const { keyStore, trustStore } = options.settings(config);
+    const paths = [keyStore, trustStore].flatMap((store) => store?.location ?? []);
+    return { config, paths, modifiedMs: paths.map((path) => modifiedMsOf(path, options.files)) };
+  } catch {
+    // Loading reads the settings again, and reports the error.
+    return { config, paths: [], modifiedMs: [] };
+  }
 }
 
-/** Whether there is nothing new: sessions of clients can then be resumed. */
-function isSame(one: TlsMaterial, other: TlsMaterial): boolean {
+function modifiedMsOf(path: string, files: Pick<Files, "modifiedMs">): number | undefined {
+  try {
+    return files.modifiedMs(path);
+  } catch {
+    // Reading the file reports the error.
+    return undefined;
+  }
+}
+
+function changedParts(old: TlsMaterial, next: TlsMaterial): string[] {
+  const optionsOf = (one: TlsMaterial): unknown => [one.clientAuth, one.protocols, one.ciphers];
+  return [
+    ...(old.key === next.key && old.certificates === next.certificates ? [] : ["keystore"]),
+    ...(old.trusted === next.trusted ? [] : ["truststore"]),
+    ...(isEqual(optionsOf(old), optionsOf(next)) ? [] : ["TLS settings"]),
+  ];
+}
+
+function isEqual(one: unknown, other: unknown): boolean {
   return JSON.stringify(one) === JSON.stringify(other);
 }

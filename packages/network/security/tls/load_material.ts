@@ -1,7 +1,14 @@
 // Reads the stores that a configuration names. Errors name the key to change.
 
+import { createPrivateKey, X509Certificate } from "node:crypto";
 import { Fault, type Files, reason } from "@odradek/base";
-import { type ClientAuth, contextOf, type TlsMaterial } from "./material.ts";
+import {
+  type ClientAuth,
+  contextOf,
+  KEY_MISMATCH,
+  type TlsMaterial,
+  UnusableSetting,
+} from "./material.ts";
 import { readStore } from "./stores/read_store.ts";
 import { type Store, type StoreSuspect, UnusableStore } from "./stores/store.ts";
 
@@ -30,38 +37,82 @@ export interface TlsSettings {
   readonly protocols: readonly string[];
   readonly ciphers: readonly string[];
   readonly clientAuth: ClientAuth;
+  /** The names under which `protocols` and `ciphers` were set, for error messages. */
+  readonly keys?: { readonly protocols: string; readonly ciphers: string };
 }
 
-/** Throws Fault "configuration" if a store cannot be used. */
+const DEFAULT_KEYS = { protocols: "ssl.enabled.protocols", ciphers: "ssl.cipher.suites" };
+
+/** Throws Fault "configuration" if a store or a setting cannot be used. */
 export async function loadMaterial(
   settings: TlsSettings,
   files: Pick<Files, "readWhole">,
 ): Promise<TlsMaterial> {
-  const { keyStore, trustStore, protocols, ciphers, clientAuth } = settings;
-  const own = keyStore && (await load(keyStore, files));
-  if (keyStore !== undefined && (own?.key === undefined || own.chain === "")) {
-    const missing = own?.key === undefined ? "no private key" : "no certificate for its key";
-    refuse(keyStore, "file", `it has ${missing}; give a store with both`);
-  }
-  const others = trustStore && (await load(trustStore, files));
-  if (trustStore !== undefined && others?.trusted === "") {
-    refuse(trustStore, "file", "it has no trusted certificate; give one that has");
-  }
+  const { protocols, ciphers, clientAuth } = settings;
   const material: TlsMaterial = {
-    key: own?.key,
-    certificates: own?.chain,
-    trusted: others?.trusted,
+    ...(await loadKeystore(settings, files)),
+    ...(await loadTruststore(settings, files)),
     protocols,
     ciphers,
     clientAuth,
   };
+  checkContext(material, settings);
+  return material;
+}
+
+/** Throws Fault "configuration" unless the keystore has a private key and its certificate. */
+export async function loadKeystore(
+  { keyStore }: TlsSettings,
+  files: Pick<Files, "readWhole">,
+): Promise<Pick<TlsMaterial, "key" | "certificates">> {
+  if (keyStore === undefined) return { key: undefined, certificates: undefined };
+  const { key, chain } = await load(keyStore, files);
+  if (key === undefined || chain === "") {
+    const missing = key === undefined ? "no private key" : "no certificate for its key";
+    refuse(keyStore, "file", `it has ${missing}; give a store with both`);
+  }
+  const problem = keyPairProblem(key, chain);
+  if (problem !== undefined) refuse(keyStore, "file", problem);
+  return { key, certificates: chain };
+}
+
+/** Throws Fault "configuration" unless the truststore has a certificate. */
+export async function loadTruststore(
+  { trustStore }: TlsSettings,
+  files: Pick<Files, "readWhole">,
+): Promise<Pick<TlsMaterial, "trusted">> {
+  if (trustStore === undefined) return { trusted: undefined };
+  const { trusted } = await load(trustStore, files);
+  if (trusted === "")
+    refuse(trustStore, "file", "it has no trusted certificate; give one that has");
+  return { trusted };
+}
+
+/** Throws Fault "configuration", with the key to change, if OpenSSL rejects the material. */
+export function checkContext(material: TlsMaterial, settings: TlsSettings): void {
   try {
     contextOf(material);
   } catch (error) {
-    const keys = keyStore === undefined ? "ssl.* keys" : keyStore.keys.store;
-    throw new Fault("configuration", `Cannot use ${keys}: ${reason(error)}`, { cause: error });
+    const { keyStore, keys = DEFAULT_KEYS } = settings;
+    const store = keyStore === undefined ? "ssl.* keys" : storeName(keyStore);
+    const name = error instanceof UnusableSetting ? keys[error.setting] : store;
+    throw new Fault("configuration", `Cannot use ${name}: ${reason(error)}`, { cause: error });
   }
-  return material;
+}
+
+/** A store in messages: its key, and the path if it is a file. */
+export function storeName({ location, keys }: StoreSettings): string {
+  return location === undefined ? keys.store : `${keys.store}="${location}"`;
+}
+
+/** OpenSSL has one slot per key type, so it accepts an RSA key beside an EC certificate. */
+function keyPairProblem(key: string, chain: string): string | undefined {
+  try {
+    if (new X509Certificate(chain).checkPrivateKey(createPrivateKey(key))) return undefined;
+    return KEY_MISMATCH;
+  } catch (error) {
+    return `its key or certificate cannot be parsed (${reason(error)}); export it again`;
+  }
 }
 
 async function load(settings: StoreSettings, files: Pick<Files, "readWhole">): Promise<Store> {
@@ -94,8 +145,9 @@ async function readFile(
   return bytes ?? refuse(settings, "file", "there is no such file; correct the path");
 }
 
-function refuse({ location, keys }: StoreSettings, suspect: StoreSuspect, why: string): never {
-  const file = location === undefined ? keys.store : `${keys.store}="${location}"`;
+function refuse(settings: StoreSettings, suspect: StoreSuspect, why: string): never {
+  const { keys } = settings;
+  const file = storeName(settings);
   const names = {
     "file": file,
     "password": `${keys.password} for ${file}`,

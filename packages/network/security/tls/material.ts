@@ -2,6 +2,7 @@
 // is made once for each material: it takes a millisecond, and knows the sessions that may be
 // resumed.
 
+import { X509Certificate } from "node:crypto";
 import {
   createSecureContext,
   getCiphers,
@@ -27,6 +28,19 @@ export interface TlsMaterial {
   readonly clientAuth: ClientAuth;
 }
 
+/** The protocols or the cipher suites leave nothing to negotiate. */
+export class UnusableSetting extends Fault {
+  readonly setting: "protocols" | "ciphers";
+
+  constructor(setting: "protocols" | "ciphers", message: string) {
+    super("configuration", message);
+    this.setting = setting;
+  }
+}
+
+export const KEY_MISMATCH =
+  "the private key is not that of the first certificate; give a key with its own certificate";
+
 const contexts = new WeakMap<TlsMaterial, SecureContext>();
 
 /** Throws Fault "configuration" if the parts do not fit together. */
@@ -43,32 +57,70 @@ function makeContext(material: TlsMaterial): SecureContext {
   try {
     return createSecureContext(options);
   } catch (cause) {
-    const isOther = /key values mismatch/i.test(reason(cause));
-    const why = isOther ? "the private key is not that of the first certificate" : reason(cause);
-    throw new Fault("configuration", `${why}; give a key with its own certificate`, { cause });
+    if (/no cipher match/i.test(reason(cause))) throw noSupportedSuite(material.ciphers);
+    throw new Fault("configuration", contextProblem(reason(cause), material), { cause });
   }
 }
 
-/** What servers of Node take. Throws Fault "configuration" if nothing is left to speak. */
+/** Adds the cause and the remedy to the errors of OpenSSL that are known. */
+function contextProblem(message: string, { certificates = "" }: TlsMaterial): string {
+  if (/key values mismatch/i.test(message)) return KEY_MISMATCH;
+  const sizes = "RSA keys need at least 2048 bits, EC keys 224";
+  if (/ee key too small/i.test(message)) {
+    const bits = new X509Certificate(certificates).publicKey.asymmetricKeyDetails?.modulusLength;
+    const size = bits === undefined ? "" : ` (${bits} bits)`;
+    return `the key is too small${size}: ${sizes}; create a larger key and a certificate for it`;
+  }
+  if (/ca key too small/i.test(message)) {
+    return `the key of a CA in the chain is too small: ${sizes}; use another CA`;
+  }
+  if (/md too weak/i.test(message)) {
+    return "a certificate is signed with SHA-1 or MD5; issue it again with SHA-256";
+  }
+  return message;
+}
+
+/** The names in a list of cipher suites that OpenSSL does not support. */
+export function unsupportedSuites(ciphers: readonly string[]): string[] {
+  return ciphers.filter((name) => !isSupported(openSslName(name)));
+}
+
+function isSupported(suite: string): boolean {
+  return SUITES.has(suite.toLowerCase());
+}
+
+function noSupportedSuite(ciphers: readonly string[]): UnusableSetting {
+  const remedy = "use IANA names such as TLS_AES_256_GCM_SHA384, or remove the key";
+  return new UnusableSetting("ciphers", `none of ${ciphers.join(", ")} is supported; ${remedy}`);
+}
+
+/** The options for Node's TLS servers. Throws UnusableSetting. */
 export function contextOptions(material: TlsMaterial): SecureContextOptions {
   const { key, certificates, trusted, protocols, ciphers } = material;
-  const suites = ciphers.map(openSslName).filter((name) => SUITES.has(name.toLowerCase()));
-  if (ciphers.length > 0 && suites.length === 0) {
-    const why = `none of ${ciphers.join(", ")} is known; take TLS_AES_256_GCM_SHA384, or no list`;
-    throw new Fault("configuration", why);
+  const suites = ciphers.map(openSslName).filter(isSupported);
+  if (ciphers.length > 0 && suites.length === 0) throw noSupportedSuite(ciphers);
+  const enabled = VERSIONS.filter((version) => protocols.includes(version));
+  if (enabled.length === 0) {
+    const why = `"${protocols.join(",")}" includes neither TLSv1.2 nor TLSv1.3; enable one of them`;
+    throw new UnusableSetting("protocols", why);
   }
-  const versions = VERSIONS.filter((version) => protocols.includes(version))
-    // Without a suite of its own, a version would go on with all that there are.
-    .filter((version) => suites.length === 0 || suites.some((name) => versionOf(name) === version));
-  const [minVersion, maxVersion = minVersion] = versions;
+  // A version without a suite of its own in the list would use OpenSSL's default suites.
+  const [minVersion, maxVersion = minVersion] = enabled.filter(
+    (version) => suites.length === 0 || suites.some((name) => versionOf(name) === version),
+  );
   if (minVersion === undefined) {
-    const why = `neither TLSv1.2 nor TLSv1.3 is left of ${protocols.join(", ")}; allow one of them`;
-    throw new Fault("configuration", why);
+    const why = `none of ${ciphers.join(", ")} works with ${enabled.join(", ")}`;
+    throw new UnusableSetting(
+      "ciphers",
+      `${why}; add a suite of that version, or enable the other`,
+    );
   }
   return {
     ...(key !== undefined && { key, cert: certificates ?? "" }),
     ...(trusted !== undefined && { ca: trusted }),
     ...(suites.length > 0 && { ciphers: suites.join(":") }),
+    // Without parameters a server silently leaves out the DHE suites.
+    ...(suites.some((name) => name.startsWith("DHE-")) && { dhparam: "auto" }),
     minVersion,
     maxVersion,
     // Java trusts what it is told to, also where that is no root.
@@ -78,7 +130,15 @@ export function contextOptions(material: TlsMaterial): SecureContextOptions {
 }
 
 const VERSIONS = ["TLSv1.2", "TLSv1.3"] as const;
-const SUITES: ReadonlySet<string> = new Set(getCiphers());
+/** `getCiphers` leaves out the DHE suites, which OpenSSL supports. */
+const DHE_CIPHERS = [
+  ...["aes128-gcm-sha256", "aes256-gcm-sha384", "chacha20-poly1305"],
+  ...["aes128-sha256", "aes256-sha256", "aes128-sha", "aes256-sha"],
+];
+const SUITES: ReadonlySet<string> = new Set([
+  ...getCiphers(),
+  ...DHE_CIPHERS.map((cipher) => `dhe-rsa-${cipher}`),
+]);
 
 function versionOf(suite: string): string {
   return suite.startsWith("TLS_") ? "TLSv1.3" : "TLSv1.2";

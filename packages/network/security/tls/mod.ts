@@ -9,15 +9,16 @@ export { acceptTls, connectTls, type ConnectTlsOptions, HandshakeFailed } from "
 export {
   type ListenerTls,
   listenerTls,
+  listenerTlsOf,
   type ListenerTlsOptions,
-  type RenewableTls,
 } from "./listener_tls.ts";
 export { LiveMaterial, type LiveMaterialOptions } from "./live_material.ts";
 export { loadMaterial, type StoreSettings, type TlsSettings } from "./load_material.ts";
 export { type ClientAuth, contextOf, contextOptions, type TlsMaterial } from "./material.ts";
 export { readStore, type StorePasswords } from "./stores/read_store.ts";
-export type { SuccessionRules } from "./succession.ts";
 export { type Store, UnusableStore } from "./stores/store.ts";
+export type { SuccessionRules } from "./validation/succession.ts";
+export { validateMaterial } from "./validation/validate.ts";
 
 export interface ConnectingMaterial extends TlsMaterial {
   /** Whether the server's certificate must name the host that is connected to. */

@@ -3,14 +3,16 @@
 
 import { X509Certificate } from "node:crypto";
 import { Fault } from "@odradek/base";
-import { subjectOf } from "./distinguished_name.ts";
-import type { TlsMaterial } from "./material.ts";
+import { subjectOf } from "../distinguished_name.ts";
+import type { TlsMaterial } from "../material.ts";
 
 export interface SuccessionRules {
   /** `ssl.allow.dn.changes` */
   readonly allowsOtherName: boolean;
   /** `ssl.allow.san.changes` */
   readonly allowsFewerHosts: boolean;
+  /** `odradek.ssl.strict.reload`; true if absent. */
+  readonly isStrictReload?: boolean;
 }
 
 /** Throws Fault "configuration" if `next` must not follow `before`. */
@@ -21,6 +23,9 @@ export function checkSuccessor(
 ): void {
   if ((before.trusted === undefined) !== (next.trusted === undefined)) {
     refuse("a trust store can neither be added nor removed while the node runs; restart it");
+  }
+  if (before.certificates !== undefined && next.certificates === undefined) {
+    refuse("a keystore cannot be removed while the node runs; restart it");
   }
   if (before.certificates === undefined || next.certificates === undefined) return;
   const old = new X509Certificate(before.certificates);

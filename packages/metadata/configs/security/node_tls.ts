@@ -1,0 +1,56 @@
+// The listeners whose TLS settings a node uses, as a server or to connect to other nodes.
+
+import { withoutListener } from "../catalogue.ts";
+import { dynamicConfigRemedy } from "../node/ignored_dynamic.ts";
+import type { NodeConfig } from "../node_config.ts";
+import type { ResolvedConfig } from "../resolved_config.ts";
+import { isTlsKey } from "./altered_tls.ts";
+import { readListenerTls, type TlsKeys } from "./tls.ts";
+
+/** In the form of `TlsUse` in the network package, which describes the fields. */
+export interface NodeTlsUse {
+  readonly listener: string;
+  readonly peers: "clients" | "brokers" | "controllers";
+  readonly listens: boolean;
+  readonly settings: (config: ResolvedConfig) => TlsKeys;
+  readonly usesKey: (name: string) => boolean;
+  readonly remedy: (config: ResolvedConfig) => string | undefined;
+}
+
+export type NodeTlsSources = Pick<
+  NodeConfig,
+  "config" | "controllerListenerNames" | "controllerProtocol" | "interBrokerListener" | "listeners"
+>;
+
+/** The node's own TLS listeners, and the controller listener if the node only connects to it. */
+export function nodeTls(node: NodeTlsSources): NodeTlsUse[] {
+  const { config, listeners, controllerListenerNames, controllerProtocol } = node;
+  const isOwn = (name: string): boolean => listeners.some((one) => one.name === name);
+  const remote = controllerListenerNames
+    .slice(0, 1)
+    .filter((name) => !isOwn(name))
+    .map((name) => ({ name, protocol: controllerProtocol }));
+  return [...listeners, ...remote].flatMap(({ name, protocol }) => {
+    const keys = readListenerTls(config, { name, securityProtocol: protocol });
+    if (keys === undefined) return [];
+    const prefix = `listener.name.${name.toLowerCase()}.`;
+    const usesKey = (key: string): boolean =>
+      isTlsKey(key) && (key === withoutListener(key) || key.startsWith(prefix));
+    return {
+      listener: name,
+      peers: peersOf(node, name),
+      listens: isOwn(name),
+      settings: keys.settings,
+      usesKey,
+      remedy: (current) => {
+        const names = [...current.dynamic.broker.keys()].filter(usesKey).sort();
+        return names.length === 0 ? undefined : dynamicConfigRemedy(current, names);
+      },
+    };
+  });
+}
+
+function peersOf(node: NodeTlsSources, listener: string): NodeTlsUse["peers"] {
+  if (node.controllerListenerNames.includes(listener)) return "controllers";
+  return listener === node.interBrokerListener ? "brokers" : "clients";
+}

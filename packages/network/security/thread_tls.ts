@@ -1,0 +1,127 @@
+// The TLS material of one thread. A listener and the outgoing connections that use its settings
+// share one `LiveMaterial`, which is polled so that it sees each step of a CA rotation even while
+// no connection is opened. A node without TLS never loads the TLS modules and sets no timer.
+
+import { assert, type Clock, Fault, type Files, type Timer } from "@odradek/base";
+import type { ThreadCounters } from "../counters/thread_counters.ts";
+import type { Logger } from "../logging.ts";
+import type { ListenerTls, ListenerTlsOptions } from "./tls/listener_tls.ts";
+import type { LiveMaterial, LiveMaterialOptions } from "./tls/live_material.ts";
+import type { TlsPurpose } from "./tls/validation/validate.ts";
+
+const POLL_MS = 5000;
+
+/** The TLS settings of one listener, in the form of `nodeTls` in the metadata package. */
+export interface TlsUse<Config extends object> extends TlsPurpose {
+  readonly settings: LiveMaterialOptions<Config>["settings"];
+  /** Whether a configuration key is a TLS setting of this listener. */
+  readonly usesKey: (name: string) => boolean;
+  /** How to start without the dynamic TLS configs of this listener; undefined if it has none. */
+  readonly remedy: (config: Config) => string | undefined;
+}
+
+export interface ThreadTlsOptions<Config extends object> {
+  /** In the same order on all threads: the counters are indexed by it. */
+  readonly uses: readonly TlsUse<Config>[];
+  /** The thread logs and counts only for the listeners of its role. */
+  readonly role: "broker" | "controller";
+  /** Whether it logs only errors, because another thread of the same role logs the rest. */
+  readonly isQuiet: boolean;
+  readonly config: () => Config;
+  /** Resolves when the references in the configuration are resolved. The first load waits. */
+  readonly lookedUp?: () => Promise<void>;
+  readonly files: Pick<Files, "readWhole" | "modifiedMs">;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly counters?: Pick<ThreadCounters, "setTls"> | undefined;
+}
+
+export class ThreadTls<Config extends object> {
+  readonly #options: ThreadTlsOptions<Config>;
+  readonly #materials = new Map<string, Promise<LiveMaterial<Config>>>();
+  readonly #timers = new Map<LiveMaterial<Config>, Timer>();
+  #isClosed = false;
+
+  constructor(options: ThreadTlsOptions<Config>) {
+    this.#options = options;
+  }
+
+  /** Loads the material on first use. Throws Fault "configuration"; the next call retries. */
+  material(listener: string): Promise<LiveMaterial<Config>> {
+    const known = this.#materials.get(listener);
+    if (known !== undefined) return known;
+    const use = this.#options.uses.find((one) => one.listener === listener);
+    assert(use !== undefined, "The listener has TLS settings", { listener });
+    const loading = this.#load(use);
+    this.#materials.set(listener, loading);
+    loading.catch(() => this.#materials.delete(listener));
+    return loading;
+  }
+
+  /** The server side of a listener. Throws Fault "configuration". */
+  async listener(
+    name: string,
+    mapping: ListenerTlsOptions<Config>["mapping"],
+  ): Promise<ListenerTls> {
+    const material = await this.material(name);
+    const { listenerTlsOf } = await import("./tls/mod.ts");
+    return listenerTlsOf(material, { mapping, clock: this.#options.clock });
+  }
+
+  /** Loads the listeners of other threads too, so that `check` knows what they have in use. */
+  async loadAll(): Promise<void> {
+    // The threads that own them report their errors.
+    await Promise.allSettled(this.#options.uses.map(({ listener }) => this.material(listener)));
+  }
+
+  /** Throws Fault "configuration" unless the change of `keys` to `config` would take effect. */
+  async check(config: Config, keys: readonly string[]): Promise<void> {
+    for (const use of this.#options.uses.filter(({ usesKey }) => keys.some(usesKey))) {
+      const live = await this.material(use.listener).catch(() => undefined);
+      // If the current settings are unusable, the change is a repair and is validated by itself.
+      if (live === undefined) await this.#validate(use, config);
+      else await live.check(config);
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const timer of this.#timers.values()) timer.cancel();
+  }
+
+  async #validate(use: TlsUse<Config>, config: Config): Promise<void> {
+    const { LiveMaterial } = await import("./tls/mod.ts");
+    await LiveMaterial.load({ ...this.#options, ...use, config: () => config });
+  }
+
+  async #load(use: TlsUse<Config>): Promise<LiveMaterial<Config>> {
+    const { LiveMaterial } = await import("./tls/mod.ts");
+    await this.#options.lookedUp?.();
+    try {
+      const live = await LiveMaterial.load({ ...this.#options, ...use, ...this.#outputs(use) });
+      await this.#poll(live);
+      return live;
+    } catch (error) {
+      const remedy = use.remedy(this.#options.config());
+      if (remedy === undefined || !(error instanceof Fault)) throw error;
+      throw new Fault(error.kind, `${error.message}. ${remedy}`, { cause: error });
+    }
+  }
+
+  #outputs(use: TlsUse<Config>): Pick<LiveMaterialOptions<Config>, "logger" | "report"> {
+    const { uses, role, isQuiet, logger, counters } = this.#options;
+    const muted = { info: () => undefined, warn: () => undefined, error: () => undefined };
+    if ((use.peers === "controllers") !== (role === "controller")) return { logger: muted };
+    return {
+      logger: isQuiet ? { ...muted, error: logger.error.bind(logger) } : logger,
+      report: (status) => counters?.setTls(uses.indexOf(use), status),
+    };
+  }
+
+  async #poll(live: LiveMaterial<Config>): Promise<void> {
+    await live.poll();
+    if (this.#isClosed) return;
+    const timer = this.#options.clock.schedule(POLL_MS, () => void this.#poll(live));
+    this.#timers.set(live, timer);
+  }
+}
