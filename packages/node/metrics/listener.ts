@@ -43,6 +43,9 @@ export async function listenForMetrics(
     refuseOwnPort({ host, port }, taken);
     const listening = await serveHttp({ host, port }, pagesOf(metrics, who), security);
     logger.debug(`Metrics are served on ${addressText(listening.address)}`);
+    if (listener.hasAuthorizer && listener.tokenFile === undefined) {
+      logger.warn(exposureWarning(listening.address));
+    }
     return listening;
   } catch (error) {
     if (!(error instanceof Fault)) throw error;
@@ -53,6 +56,11 @@ export async function listenForMetrics(
     logger.warn(`${error.message}: this node serves none; give an address of its own with ${KEY}`);
     return undefined;
   }
+}
+
+function exposureWarning(address: Address): string {
+  return `Metrics on ${addressText(address)} need no authentication and expose names of topics, ` +
+    `groups and users regardless of ACLs; set odradek.metrics.token.file`;
 }
 
 /** Throws Fault "configuration" for files that cannot be used: nothing is served openly then. */

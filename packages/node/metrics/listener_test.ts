@@ -5,6 +5,8 @@ import { connect, createServer, type Server } from "node:net";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { inTemporaryDirectory } from "@odradek/log/testing/temporary";
+import { AUTHORIZER_CLASSES } from "@odradek/metadata/access/settings";
+import { readNodeConfig } from "@odradek/metadata/configs/mod";
 import pino from "pino";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
@@ -162,6 +164,27 @@ test("listenForMetrics shows metrics only to who has the token, and health to al
     } finally {
       await listening?.close();
     }
+  }));
+
+test("listenForMetrics warns if a node with an authorizer serves metrics without a token", () =>
+  inTemporaryDirectory(async (directory) => {
+    const tokenFile = join(directory, "token");
+    await writeFile(tokenFile, "token");
+    const warningsWith = async (...settings: string[]): Promise<string[]> => {
+      const overrides = ["odradek.metrics.listener=127.0.0.1:0", ...settings];
+      const listener = readNodeConfig({ environment: {}, overrides }).node.metricsListener;
+      const before = warnings.length;
+      await (await listenForMetrics(told(), { ...place(), listener }))?.close();
+      return warnings.splice(before);
+    };
+    const authorizer = `authorizer.class.name=${AUTHORIZER_CLASSES[0]}`;
+    assert.match(
+      (await warningsWith(authorizer)).join("\n"),
+      /^Metrics on 127.0.0.1:\d+ need no authentication .*; set odradek.metrics.token.file$/,
+    );
+    assert.equal(await warningsWith(), []);
+    assert.equal(await warningsWith(authorizer, `odradek.metrics.token.file=${tokenFile}`), []);
+    assert.equal(await warningsWith(authorizer, "odradek.metrics.listener="), []);
   }));
 
 test("listenForMetrics serves nothing where it is switched off", async () => {

@@ -1,6 +1,7 @@
 // The keys that begin with "odradek." and the levels of loggers, as typed values.
 
 import { type Address, Fault } from "@odradek/base";
+import { hasAuthorizer } from "../../access/settings.ts";
 import type { EnvironmentReading } from "../sources/environment.ts";
 import { named } from "../resolve.ts";
 import type { ResolvedConfig } from "../resolved_config.ts";
@@ -21,6 +22,8 @@ export interface MetricsListener extends Address {
   readonly tokenFile?: string;
   /** The file with the key and the certificates. Without one it is plain HTTP. */
   readonly tlsFile?: string;
+  /** Set if ACLs may hide names of topics and groups, which metrics contain. */
+  readonly hasAuthorizer?: true;
 }
 
 export interface Logging {
@@ -48,7 +51,11 @@ export function readMetricsListener(
   if (text === "") return undefined;
   const tokenFile = config.value("odradek.metrics.token.file");
   const tlsFile = config.value("odradek.metrics.tls.file");
-  const security = { ...(tokenFile && { tokenFile }), ...(tlsFile && { tlsFile }) };
+  const security = {
+    ...(tokenFile && { tokenFile }),
+    ...(tlsFile && { tlsFile }),
+    ...(hasAuthorizer(config) && { hasAuthorizer: true as const }),
+  };
   if (text === null) {
     const host = isConfigured ? "" : "127.0.0.1";
     return { host, port: METRICS_PORT, isAskedFor: false, ...security };
