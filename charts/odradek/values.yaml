@@ -69,6 +69,19 @@ allowShrink: false
 config: {}
 #  log.retention.hours: 72
 
+# Keys whose values come from Secrets, since `config` is stored in a ConfigMap. A node reads a changed
+# Secret at its next restart.
+secretConfig: {}
+#  delegation.token.secret.key: { secret: delegation-tokens, key: secret-key }
+
+# Environment variables of the nodes, in the form of a container's `env`.
+extraEnv: []
+#  - name: KAFKA_OPTS
+#    value: -Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=https://id.example.org/keys
+
+# Names of Secrets that each node mounts at /etc/odradek/secrets/NAME, for example with a JAAS file.
+extraSecrets: []
+
 # RollingUpdate restarts one node of each pool at a time. With OnDelete a node takes its changes when
 # you delete its pod: needed where several pools have brokers.
 updateStrategy: RollingUpdate
@@ -129,11 +142,17 @@ outside:
 # ---- Monitoring ----
 
 monitoring:
+  # A Secret whose key `token` is the bearer token for metrics. If it is empty, a cluster with an
+  # authorizer gets the Secret NAME-metrics with a random token, which upgrades keep. Set it if a tool
+  # such as Argo CD renders the chart: `helm template` generates another token each time.
+  tokenSecret: ""
+  # Serves metrics without a token despite an authorizer. They name topics, groups and users.
+  allowUnauthenticated: false
   # For the Prometheus operator: where metrics are, and the alerts.
   serviceMonitor: false
   rules: false
   # A ConfigMap with the dashboards, which Grafana's sidecar finds by its label.
   dashboards: false
-  # Labels by which your Prometheus finds the first two.
+  # Labels by which your Prometheus finds the ServiceMonitor and the rules.
   labels: {}
   #  release: kube-prometheus-stack

@@ -25,13 +25,18 @@
 {{- if and (gt (len $withBrokers) 1) (eq $values.updateStrategy "RollingUpdate") }}
 {{- fail (printf "Pools %s have brokers, and a change would restart one of each at the same time: set updateStrategy=OnDelete, and delete the pods one after the other" (join " and " $withBrokers)) }}
 {{- end }}
+{{- $environmentKeys := include "odradek.environmentKeys" . | fromJsonArray }}
 {{- range $key := list "cluster.id" "node.id" "broker.id" "broker.rack" "process.roles" "log.dir" "log.dirs" "listeners"
   "advertised.listeners" "listener.security.protocol.map" "inter.broker.listener.name" "controller.listener.names"
   "controller.quorum.voters" "controller.quorum.bootstrap.servers" "odradek.metrics.listener" }}
 {{- if hasKey $values.config $key }}
 {{- fail (printf "config has %s, which the chart sets itself: leave it out, and look for what it comes from in values.yaml" $key) }}
 {{- end }}
+{{- if has $key $environmentKeys }}
+{{- fail (printf "secretConfig or extraEnv sets %s, which the chart sets itself: remove it, and use the corresponding value of values.yaml" $key) }}
 {{- end }}
+{{- end }}
+{{- include "odradek.checkSecrets" . }}
 {{- if and $values.users.secret (not $values.tls.secret) }}
 {{- fail "users.secret needs tls.secret: without certificates everybody could pass for a node, and needed no password" }}
 {{- end }}

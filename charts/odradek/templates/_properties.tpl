@@ -53,8 +53,14 @@ min.insync.replicas={{ sub (min 3 $brokers) 1 | max 1 }}
 {{- if $hasBrokers }}
 broker.rack={{ .pool.rack | default "${env:ZONE}" }}
 replica.selector.class=org.apache.kafka.common.replica.RackAwareReplicaSelector
+{{- end }}
+{{- $hasExtraEnv := or $values.secretConfig $values.extraEnv }}
+{{- if or $hasBrokers $hasExtraEnv }}
 config.providers=env
 config.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider
+{{- end }}
+{{- if $hasExtraEnv }}
+config.providers.env.param.allowlist.pattern={{ include "odradek.readableVariables" .root }}
 {{- end }}
 {{- range $key, $value := $values.config }}
 {{ $key }}={{ include "odradek.text" $value }}
@@ -93,6 +99,9 @@ listener.name.controllers.ssl.client.auth=required
 authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
 {{- $nodes := .Values.tls.subject | default (printf "CN=%s" (include "odradek.name" .)) }}
 super.users=User:{{ prepend .Values.users.admins $nodes | join ";User:" }}
+{{- end }}
+{{- if include "odradek.tokenSecret" . }}
+odradek.metrics.token.file=/etc/odradek/metrics/token
 {{- end }}
 {{- end }}
 

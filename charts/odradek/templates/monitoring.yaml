@@ -14,6 +14,9 @@ spec:
       odradek/metrics: "true"
   endpoints:
     - port: metrics
+      {{- with include "odradek.tokenSecret" . }}
+      authorization: { type: Bearer, credentials: { name: {{ quote . }}, key: token } }
+      {{- end }}
       # The labels by which dashboards and alerts know a node.
       relabelings:
         - { targetLabel: cluster, replacement: {{ $name }} }

@@ -1,5 +1,6 @@
 {{- $pools := include "odradek.pools" . | fromJson }}
 {{- $fullname := include "odradek.name" . }}
+{{- $tokenSecret := include "odradek.tokenSecret" . }}
 {{- range $name, $pool := $pools }}
 {{- $labels := include "odradek.selector" $ | fromYaml | merge (dict "odradek/pool" $name) }}
 {{- $first := dict "root" $ "pools" $pools "pool" $pool "node" (first $pool.nodes) }}
@@ -59,6 +60,7 @@ spec:
               valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } }
             - name: HOST_IP
               valueFrom: { fieldRef: { fieldPath: status.hostIP } }
+            {{- with include "odradek.extraEnv" $ | fromJsonArray }}{{ toYaml . | nindent 12 }}{{ end }}
           ports:
             - { name: clients, containerPort: 9092 }
             - { name: controllers, containerPort: 9093 }
@@ -93,11 +95,23 @@ spec:
             {{- if $.Values.tls.secret }}
             - { name: tls, mountPath: /etc/odradek/tls }
             {{- end }}
+            {{- if $tokenSecret }}
+            - { name: metrics-token, mountPath: /etc/odradek/metrics }
+            {{- end }}
+            {{- range $index, $secret := $.Values.extraSecrets }}
+            - { name: secret-{{ $index }}, mountPath: /etc/odradek/secrets/{{ $secret }} }
+            {{- end }}
       volumes:
         - { name: config, configMap: { name: {{ $fullname }} } }
         - { name: tmp, emptyDir: {} }
         {{- with $.Values.tls.secret }}
         - { name: tls, secret: { secretName: {{ . }} } }
+        {{- end }}
+        {{- with $tokenSecret }}
+        - { name: metrics-token, secret: { secretName: {{ quote . }}, items: [{ key: token, path: token }] } }
+        {{- end }}
+        {{- range $index, $secret := $.Values.extraSecrets }}
+        - { name: secret-{{ $index }}, secret: { secretName: {{ quote $secret }} } }
         {{- end }}
   # Kubernetes never lets this change: claims.yaml has the claims, which can grow. One that was deleted
   # is made anew by this.

@@ -1,9 +1,13 @@
 // The chart: each node gets a configuration that it can use, values that do not fit are refused in
 // words, and a change restarts only whom it concerns. Skipped where there is no Helm.
 
+import { keyOf } from "@odradek/base/texts/environment.mjs";
 import { readNodeConfig, withReferenced } from "@odradek/metadata/configs/mod";
+import { ALLOWED_URLS } from "@odradek/metadata/configs/sources/java_properties";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { parse } from "yaml";
+import { renderBeside } from "./looked_up.ts";
 import { CHART, hasHelm, helm, render, type Rendered } from "./rendered.ts";
 
 const test = suite("chart");
@@ -18,10 +22,10 @@ const POOLS = {
 const SECURE = { tls: { secret: "certificates" }, users: { secret: "passwords" } };
 
 /** The configuration of a node, read by what reads it in a node. */
-function configOf({ properties }: Rendered, pod: string) {
+function configOf({ properties }: Rendered, pod: string, variables: object = {}) {
   const text = properties.get(pod);
   assert.ok(text !== undefined, `${pod} among ${[...properties.keys()].join(", ")}`);
-  const environment = { ZONE: "b", HOST_IP: "10.0.0.7" };
+  const environment = { ZONE: "b", HOST_IP: "10.0.0.7", ...variables };
   const sources = { properties: text, environment, overrides: [] };
   const read = () => ({ problem: "there is no such file" });
   const { node, warnings } = readNodeConfig(withReferenced(sources, { environment, read }));
@@ -156,6 +160,103 @@ helmTest("dashboards and alerts are those of the repository", () => {
   assert.match(textOf(rendered, "ServiceMonitor/kafka"), "targetLabel: broker");
 });
 
+const AUTHORIZER = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
+const TOKEN_FILE = "odradek.metrics.token.file";
+
+interface PodSpec {
+  readonly containers: readonly {
+    readonly env: readonly { name: string; value?: string; valueFrom?: object }[];
+    readonly volumeMounts: readonly { name: string; mountPath: string }[];
+  }[];
+  readonly volumes: readonly { name: string; secret?: { secretName: string } }[];
+}
+
+const podOf = (rendered: Rendered, set = "kafka-node"): PodSpec =>
+  parse(textOf(rendered, `StatefulSet/${set}`)).spec.template.spec;
+
+function secretAt(rendered: Rendered, path: string): string | undefined {
+  const { containers, volumes } = podOf(rendered);
+  const mount = containers[0]?.volumeMounts.find(({ mountPath }) => mountPath === path);
+  return volumes.find(({ name }) => name === mount?.name)?.secret?.secretName;
+}
+
+helmTest("with an authorizer, metrics need a token, which the ServiceMonitor sends", () => {
+  const cases: readonly [object, object, string | undefined][] = [
+    [{}, {}, undefined],
+    [SECURE, {}, "kafka-metrics"],
+    [{ config: { "authorizer.class.name": AUTHORIZER } }, {}, "kafka-metrics"],
+    [
+      { extraEnv: [{ name: "KAFKA_AUTHORIZER_CLASS_NAME", value: AUTHORIZER }] },
+      {},
+      "kafka-metrics",
+    ],
+    [SECURE, { allowUnauthenticated: true }, undefined],
+    [SECURE, { tokenSecret: "own" }, "own"],
+    [{}, { tokenSecret: "own" }, "own"],
+  ];
+  for (const [values, monitoring, name] of cases) {
+    const rendered = render({ ...values, monitoring: { ...monitoring, serviceMonitor: true } });
+    const file = configOf(rendered, "kafka-node-0").metricsListener?.tokenFile;
+    assert.is(file, name && "/etc/odradek/metrics/token");
+    assert.is(secretAt(rendered, "/etc/odradek/metrics"), name);
+    const [{ authorization }] = parse(textOf(rendered, "ServiceMonitor/kafka")).spec.endpoints;
+    assert.equal(authorization, name && { type: "Bearer", credentials: { name, key: "token" } });
+    assert.is(rendered.resources.has("Secret/kafka-metrics"), name === "kafka-metrics");
+  }
+  const own = render({ ...SECURE, config: { [TOKEN_FILE]: "/own" } });
+  assert.is(configOf(own, "kafka-node-0").metricsListener?.tokenFile, "/own");
+  assert.not.ok(own.resources.has("Secret/kafka-metrics"));
+});
+
+const tokenOf = (rendered: Rendered): string =>
+  atob(parse(textOf(rendered, "Secret/kafka-metrics")).data.token);
+
+helmTest("a new token is random and restarts no node; an upgrade keeps the token", async () => {
+  const [first, second] = [render(SECURE), render(SECURE)];
+  assert.match(tokenOf(first), /^\w{40}$/);
+  assert.is.not(tokenOf(first), tokenOf(second));
+  assert.is(textOf(first, "StatefulSet/kafka-node"), textOf(second, "StatefulSet/kafka-node"));
+  const installed = parse(textOf(first, "Secret/kafka-metrics"));
+  Object.assign(installed.metadata.annotations, {
+    "meta.helm.sh/release-name": "kafka",
+    "meta.helm.sh/release-namespace": "shop",
+  });
+  assert.is(tokenOf(await renderBeside([installed], SECURE)), tokenOf(first));
+  assert.match(tokenOf(await renderBeside([], SECURE)), /^\w{40}$/);
+});
+
+helmTest("secrets and variables reach all nodes, and no reference can read the secrets", () => {
+  const jaas = "listener.name.clients.scram-sha-512.sasl.jaas.config";
+  const options = { name: "KAFKA_OPTS", value: `-D${ALLOWED_URLS}=https://id.example.org/keys` };
+  const values = {
+    secretConfig: {
+      "delegation.token.secret.key": { secret: "tokens", key: "key" },
+      [jaas]: { secret: "jaas", key: "clients" },
+    },
+    extraEnv: [options, { name: "PARTITIONS", value: "7" }],
+    extraSecrets: ["provider.ca"],
+    config: { "num.partitions": "${env:PARTITIONS}" },
+  };
+  const rendered = render({ ...values, ...POOLS });
+  for (const set of ["kafka-broker", "kafka-controller"]) {
+    const [tokens, entry, ...rest] = podOf(rendered, set).containers[0]?.env.slice(3) ?? [];
+    assert.equal(tokens?.valueFrom, { secretKeyRef: { name: "tokens", key: "key" } });
+    assert.is(keyOf(entry?.name ?? ""), jaas);
+    assert.equal(rest, values.extraEnv);
+    const variable = tokens?.name ?? "";
+    const environment = { [variable]: "s3cret", PARTITIONS: "7", KAFKA_OPTS: options.value };
+    const { config, loginSources } = configOf(rendered, `${set}-0`, environment);
+    assert.is(config.settings.get("delegation.token.secret.key")?.text, "s3cret");
+    assert.is(config.value("num.partitions"), 7);
+    assert.equal(loginSources.allowedUrls, ["https://id.example.org/keys"]);
+    const reading = { ...environment, KAFKA_SSL_KEY_PASSWORD: `\${env:${variable}}` };
+    assert.throws(() => configOf(rendered, `${set}-0`, reading), /allowlist.* does not allow it/);
+  }
+  assert.is(secretAt(render(values), "/etc/odradek/secrets/provider.ca"), "provider.ca");
+});
+
+const FROM_SECRET = { secret: "a", key: "b" };
+
 const REFUSED: readonly (readonly [object, RegExp])[] = [
   [{ replica: 3 }, /replica.* not allowed/],
   [{ replicas: "many" }, /replicas.*got string, want integer/],
@@ -165,6 +266,13 @@ const REFUSED: readonly (readonly [object, RegExp])[] = [
   [{ maxUnavailable: "half" }, /maxUnavailable.*want integer/],
   [{ outside: { type: "LoadBalancer" } }, /needs outside\.host with \{id\} in it/],
   [{ config: { "node.id": 7 } }, /config has node\.id, which the chart sets itself/],
+  [{ extraEnv: [{ name: "KAFKA_NODE_ID", value: "7" }] }, /sets node\.id, which the chart sets/],
+  [{ extraEnv: [{ name: "ZONE", value: "a" }] }, /extraEnv has ZONE, which the chart sets/],
+  [{ secretConfig: { "a.b": "secret" } }, /secretConfig\/a\.b.*want object/],
+  [{ secretConfig: { "a.b": FROM_SECRET }, config: { "a.b": 1 } }, /a\.b is set more than once/],
+  [{ secretConfig: { "a.b": FROM_SECRET }, extraEnv: [{ name: "KAFKA_A_B" }] }, /more than once/],
+  [{ monitoring: { tokenSecret: "a", allowUnauthenticated: true } }, /exclude each other/],
+  [{ monitoring: { tokenSecret: "a" }, config: { [TOKEN_FILE]: "/a" } }, /exclude each other/],
   [{ pools: { a: { roles: ["broker"] } } }, /No pool has controllers/],
   [
     { pools: { a: { roles: ["controller"] }, b: { roles: ["broker"] } } },

@@ -8,6 +8,9 @@ export const CHART: string = join(root, "charts", "odradek");
 
 export const hasHelm: boolean = spawnSync("helm", ["version"]).error === undefined;
 
+/** Helm's arguments; the values are on standard input. */
+export const TEMPLATE: readonly string[] = ["template", "kafka", CHART, "-n", "shop", "-f", "-"];
+
 export interface Rendered {
   readonly text: string;
   /** The resources by `Kind/name`, each as text. */
@@ -18,7 +21,10 @@ export interface Rendered {
 
 /** As the release `kafka` in the namespace `shop`. Throws what Helm says of values it refuses. */
 export function render(values: object, ...args: readonly string[]): Rendered {
-  const text = helm(["template", "kafka", CHART, "-n", "shop", "-f", "-", ...args], values);
+  return readRendered(helm([...TEMPLATE, ...args], values));
+}
+
+export function readRendered(text: string): Rendered {
   const parts = text.split(/^---$/m).filter((part) => /^kind: /m.test(part));
   const resources = new Map(
     parts.map((part) => {
