@@ -24,6 +24,11 @@ COPY docker/strimzi /opt/kafka
 ENV PATH=/opt/kafka/bin:$PATH NODE_COMPILE_CACHE=/opt/odradek/cache
 RUN mkdir -p /var/lib/kafka/data /mnt/shared/config /opt/odradek/cache /etc/kafka/secrets && \
     chown 1000:1000 /var/lib/kafka/data /opt/odradek/cache /etc/kafka/secrets
+# Mount points of docker-compose.secure.yml: a new volume takes the owner of its mount point.
+RUN for name in controller-1 controller-2 controller-3 broker-1 broker-2 broker-3 \
+        node-1 node-2 node-3 prometheus; do \
+      mkdir -p /etc/kafka/volumes/$name && chown 1000:1000 /etc/kafka/volumes/$name; \
+    done
 USER 1000:1000
 WORKDIR /var/lib/kafka
 # All later starts read the compiled code that the first one leaves, also where they may not write.

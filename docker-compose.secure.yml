@@ -1,10 +1,10 @@
-# Adds logins to the cluster of docker-compose.yml: certificates between nodes, passwords (SCRAM) and
-# access control lists for clients, all by TLS. docs/security.md shows how clients log in.
+# Secures the cluster of docker-compose.yml: mutual TLS between nodes, SCRAM over TLS and ACLs for
+# clients, and a token for metrics. docs/security.md shows how clients authenticate.
 #
-#   docker compose -f docker-compose.yml -f docker-compose.secure.yml up -d --wait
+#   docker compose -f docker-compose.yml -f docker-compose.secure.yml up -d --build --wait
 #
-# The first start makes the certificates and a password for the user admin. They are in the volume
-# `secrets` and nowhere else: a new volume has new ones.
+# The first start creates the certificates, the token and a password for the user admin in the volume
+# `secrets`, which no node mounts. Each node gets copies of the files it needs in its own volume.
 
 x-secured: &secured
   depends_on: { secrets: { condition: service_completed_successfully } }
@@ -20,7 +20,8 @@ x-settings: &settings
     User:CN=controller-1;User:CN=controller-2;User:CN=controller-3;\
     User:CN=broker-1;User:CN=broker-2;User:CN=broker-3;\
     User:CN=node-1;User:CN=node-2;User:CN=node-3"
-  # The first controller that leads creates these users.
+  KAFKA_ODRADEK_METRICS_TOKEN_FILE: /etc/kafka/secrets/metrics.token
+  # The first active controller creates these users. Brokers neither have nor read the file.
   KAFKA_ODRADEK_FORMAT_SCRAM_FILE: /etc/kafka/secrets/users
 
 x-broker-settings: &broker-settings
@@ -51,26 +52,41 @@ services:
       - node-1
       - node-2
       - node-3
+    environment:
+      VOLUMES: /etc/kafka/volumes
+      CONTROLLERS: controller-1 controller-2 controller-3 node-1 node-2 node-3
     network_mode: none
     healthcheck: { disable: true }
     read_only: true
     tmpfs: [/tmp]
     cap_drop: [ALL]
     security_opt: ["no-new-privileges:true"]
-    volumes: ["secrets:/etc/kafka/secrets"]
+    # The Dockerfile creates these mount points, so that its user can write to new volumes.
+    volumes:
+      - secrets:/etc/kafka/secrets
+      - controller-1-secrets:/etc/kafka/volumes/controller-1
+      - controller-2-secrets:/etc/kafka/volumes/controller-2
+      - controller-3-secrets:/etc/kafka/volumes/controller-3
+      - broker-1-secrets:/etc/kafka/volumes/broker-1
+      - broker-2-secrets:/etc/kafka/volumes/broker-2
+      - broker-3-secrets:/etc/kafka/volumes/broker-3
+      - node-1-secrets:/etc/kafka/volumes/node-1
+      - node-2-secrets:/etc/kafka/volumes/node-2
+      - node-3-secrets:/etc/kafka/volumes/node-3
+      - prometheus-secrets:/etc/kafka/volumes/prometheus
 
   controller-1:
     <<: *secured
     environment: { <<: *settings, KAFKA_SSL_KEYSTORE_LOCATION: /etc/kafka/secrets/controller-1.pem }
-    volumes: ["secrets:/etc/kafka/secrets:ro"]
+    volumes: ["controller-1-secrets:/etc/kafka/secrets:ro"]
   controller-2:
     <<: *secured
     environment: { <<: *settings, KAFKA_SSL_KEYSTORE_LOCATION: /etc/kafka/secrets/controller-2.pem }
-    volumes: ["secrets:/etc/kafka/secrets:ro"]
+    volumes: ["controller-2-secrets:/etc/kafka/secrets:ro"]
   controller-3:
     <<: *secured
     environment: { <<: *settings, KAFKA_SSL_KEYSTORE_LOCATION: /etc/kafka/secrets/controller-3.pem }
-    volumes: ["secrets:/etc/kafka/secrets:ro"]
+    volumes: ["controller-3-secrets:/etc/kafka/secrets:ro"]
 
   broker-1:
     <<: *secured
@@ -78,21 +94,21 @@ services:
       <<: *broker-settings
       KAFKA_ADVERTISED_LISTENERS: NODES://broker-1:19092,CLIENTS://127.0.0.1:9092
       KAFKA_SSL_KEYSTORE_LOCATION: /etc/kafka/secrets/broker-1.pem
-    volumes: ["secrets:/etc/kafka/secrets:ro"]
+    volumes: ["broker-1-secrets:/etc/kafka/secrets:ro"]
   broker-2:
     <<: *secured
     environment:
       <<: *broker-settings
       KAFKA_ADVERTISED_LISTENERS: NODES://broker-2:19092,CLIENTS://127.0.0.1:9093
       KAFKA_SSL_KEYSTORE_LOCATION: /etc/kafka/secrets/broker-2.pem
-    volumes: ["secrets:/etc/kafka/secrets:ro"]
+    volumes: ["broker-2-secrets:/etc/kafka/secrets:ro"]
   broker-3:
     <<: *secured
     environment:
       <<: *broker-settings
       KAFKA_ADVERTISED_LISTENERS: NODES://broker-3:19092,CLIENTS://127.0.0.1:9094
       KAFKA_SSL_KEYSTORE_LOCATION: /etc/kafka/secrets/broker-3.pem
-    volumes: ["secrets:/etc/kafka/secrets:ro"]
+    volumes: ["broker-3-secrets:/etc/kafka/secrets:ro"]
 
   node-1:
     <<: *secured
@@ -100,20 +116,38 @@ services:
       <<: *combined-settings
       KAFKA_ADVERTISED_LISTENERS: NODES://node-1:19092,CLIENTS://127.0.0.1:9092
       KAFKA_SSL_KEYSTORE_LOCATION: /etc/kafka/secrets/node-1.pem
-    volumes: ["secrets:/etc/kafka/secrets:ro"]
+    volumes: ["node-1-secrets:/etc/kafka/secrets:ro"]
   node-2:
     <<: *secured
     environment:
       <<: *combined-settings
       KAFKA_ADVERTISED_LISTENERS: NODES://node-2:19092,CLIENTS://127.0.0.1:9093
       KAFKA_SSL_KEYSTORE_LOCATION: /etc/kafka/secrets/node-2.pem
-    volumes: ["secrets:/etc/kafka/secrets:ro"]
+    volumes: ["node-2-secrets:/etc/kafka/secrets:ro"]
   node-3:
     <<: *secured
     environment:
       <<: *combined-settings
       KAFKA_ADVERTISED_LISTENERS: NODES://node-3:19092,CLIENTS://127.0.0.1:9094
       KAFKA_SSL_KEYSTORE_LOCATION: /etc/kafka/secrets/node-3.pem
-    volumes: ["secrets:/etc/kafka/secrets:ro"]
+    volumes: ["node-3-secrets:/etc/kafka/secrets:ro"]
 
-volumes: { secrets: }
+  prometheus:
+    <<: *secured
+    command:
+      - --config.file=/etc/prometheus/prometheus.secure.yml
+      - --storage.tsdb.path=/prometheus
+    volumes: ["prometheus-secrets:/etc/odradek:ro"]
+
+volumes:
+  secrets:
+  controller-1-secrets:
+  controller-2-secrets:
+  controller-3-secrets:
+  broker-1-secrets:
+  broker-2-secrets:
+  broker-3-secrets:
+  node-1-secrets:
+  node-2-secrets:
+  node-3-secrets:
+  prometheus-secrets:

@@ -1,49 +1,43 @@
 // Checks docker-compose.secure.yml on a machine without a Docker engine: the nodes that the compose
 // files describe run as processes, with the same commands and settings. Only hosts, ports and
-// folders are replaced. `docker compose config` merges the files, which needs no engine.
+// folders are replaced. Each node's paths lead to the volumes that it mounts.
 
 import { execFile, spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
-import { mkdir, symlink } from "node:fs/promises";
+import { readFile, symlink } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import * as assert from "uvu/assert";
 import { root } from "../../scripts/checks/sources.ts";
 import { freePorts, removeFolder, temporaryFolder } from "../integration/processes.ts";
+import {
+  type ComposeService,
+  mountVolumes,
+  readSecuredCompose,
+  runSecrets,
+} from "./secured_services.ts";
 
 const run = promisify(execFile);
 
-const FILES = ["docker-compose.yml", "docker-compose.secure.yml"];
 const SECRETS = "/etc/kafka/secrets";
 const launchers = join(root, "packages", "cli", "launcher");
 const READY_MS_MAX = 120_000;
 /** Ports of a container: clients, nodes, controllers, metrics. */
 const PORTS = [9092, 19092, 9093, 9404];
 
-interface Service {
-  readonly image: string;
-  readonly command: readonly string[] | null;
-  readonly environment?: Readonly<Record<string, string | null>>;
-  readonly ports?: readonly { readonly published: string; readonly target: number }[];
-}
-
-async function readServices(): Promise<Map<string, Service>> {
-  const args = [...FILES.flatMap((file) => ["--file", file]), "config", "--format", "json"];
-  const options = { cwd: root };
-  const { stdout } = await run("docker", ["compose", ...args], options).catch(() =>
-    run("docker-compose", args, options),
-  );
-  const { services } = JSON.parse(stdout) as { readonly services: Record<string, Service> };
-  return new Map(Object.entries(services).filter(([, { image }]) => image === "odradek"));
+/** The services of the default profile that use our image. */
+async function readServices(): Promise<Map<string, ComposeService>> {
+  const services = Object.entries((await readSecuredCompose()).services);
+  return new Map(services.filter(([, one]) => one.image === "odradek" && !one.profiles));
 }
 
 /** What stands for the containers' network and folders here. */
 class Place {
-  readonly #services: ReadonlyMap<string, Service>;
+  readonly #services: ReadonlyMap<string, ComposeService>;
   readonly #port: number;
   readonly folder: string;
 
-  constructor(services: ReadonlyMap<string, Service>, port: number, folder: string) {
+  constructor(services: ReadonlyMap<string, ComposeService>, port: number, folder: string) {
     this.#services = services;
     this.#port = port;
     this.folder = folder;
@@ -56,18 +50,18 @@ class Place {
 
   /** The settings of a service. */
   environmentOf(name: string): Record<string, string> {
-    const { environment = {} } = this.#services.get(name) as Service;
+    const { environment = {} } = this.#services.get(name) as ComposeService;
     const given = Object.entries(environment).filter(([, text]) => text !== null);
     return {
-      ...Object.fromEntries(given.map(([key, text]) => [key, this.#here(name, text as string)])),
-      KAFKA_LOG_DIRS: join(this.folder, name),
+      ...Object.fromEntries(given.map(([key, text]) => [key, this.#here(name, String(text))])),
+      KAFKA_LOG_DIRS: join(this.folder, "volumes", name),
       KAFKA_ODRADEK_METRICS_LISTENER: `127.0.0.1:${this.portOf(name, 9404)}`,
     };
   }
 
   #here(name: string, text: string): string {
     return text
-      .replaceAll(SECRETS, join(this.folder, "secrets"))
+      .replaceAll(SECRETS, join(this.folder, "containers", name, SECRETS))
       .replaceAll(
         /\/\/127\.0\.0\.1:(\d+)/g,
         (_, published: string) => `//127.0.0.1:${this.portOf(this.#publisher(published), 9092)}`,
@@ -85,7 +79,7 @@ class Place {
 
   #publisher(port: string): string {
     const found = [...this.#services].find(([, { ports = [] }]) =>
-      ports.some(({ published }) => published === port),
+      ports.some((mapping) => mapping.split(":")[1] === port),
     );
     return found?.[0] ?? "";
   }
@@ -124,19 +118,20 @@ const place = new Place(services, port, folder);
 const nodes = [...services.keys()].filter((name) => name !== "secrets");
 const odradek = join(folder, "odradek");
 await symlink(join(launchers, "odradek.mjs"), odradek);
-await mkdir(join(folder, "secrets"));
+for (const [name, service] of services) await mountVolumes(name, service, folder);
+const secrets = join(folder, "volumes", "secrets");
 
-async function makeSecrets(): Promise<void> {
-  const [script = "", ...args] = services.get("secrets")?.command ?? [];
-  const path = `${folder}:${process.env["PATH"]}`;
-  await run(script.replace("/etc/kafka/docker", join(root, "docker")), args, {
-    env: { PATH: path, SECRETS: join(folder, "secrets") },
-  });
+async function checkMetrics(name: string): Promise<void> {
+  const url = `http://127.0.0.1:${place.portOf(name, 9404)}/metrics`;
+  const token = await readFile(join(folder, "volumes/prometheus-secrets/metrics.token"), "utf8");
+  const headers = { authorization: `Bearer ${token.trim()}` };
+  assert.is((await fetch(url)).status, 401, `${name} without the token`);
+  assert.is((await fetch(url, { headers })).status, 200, `${name} with the token of Prometheus`);
 }
 
 async function checkClients(isFirst: boolean): Promise<void> {
   const at = ["--bootstrap-server", `127.0.0.1:${place.portOf("broker-1", 9092)}`];
-  const admin = ["--command-config", join(folder, "secrets", "admin.properties")];
+  const admin = ["--command-config", join(secrets, "admin.properties")];
   const said = async (args: readonly string[]): Promise<string> =>
     (await run(odradek, [...args, ...at])).stdout;
   const topic = ["--topic", "letters"];
@@ -154,15 +149,16 @@ async function checkClients(isFirst: boolean): Promise<void> {
 let running: ChildProcess[] = [];
 try {
   for (const round of ["first start", "second start"]) {
-    await makeSecrets();
+    await runSecrets(services.get("secrets") ?? {}, join(folder, "containers", "secrets"));
     running = nodes.map((name) => startNode(name, place));
     await Promise.all(nodes.map((name) => ready(name, place)));
     console.log(`${round}: ${nodes.length} nodes are ready`);
     await checkClients(round === "first start");
+    for (const name of nodes) await checkMetrics(name);
     for (const child of running) child.kill("SIGTERM");
     await Promise.all(running.map((child) => child.exitCode ?? once(child, "exit")));
   }
-  console.log("clients with a login can work, others cannot");
+  console.log("clients and metrics require authentication");
 } finally {
   for (const child of running) child.kill("SIGKILL");
   await removeFolder(folder);
