@@ -64,7 +64,7 @@ export async function odradek(...args: string[]): Promise<string> {
 
 export async function report(nodes: ThreeNodes, args: readonly string[]): Promise<Reported> {
   const began = performance.now();
-  const said = await odradek("report", "--out-dir", nodes.folder, ...args);
+  const said = await odradek("report", "--no-docker", "--out-dir", nodes.folder, ...args);
   const tookMs = performance.now() - began;
   const [, name = ""] = /^Report file (report-[\d_-]+\.zip) created$/m.exec(said) ?? [];
   const path = join(nodes.folder, name);

@@ -93,7 +93,7 @@ test("a report is made in the pod, as the node that is there", async ({ pod }) =
   const home = join(pod.folder, "opt/kafka");
   // As `odradek report --namespace` calls it from outside.
   const args = [`--as-node=${home}/custom-config/server.config`, `--out-dir=${pod.folder}`];
-  const said = await runCommand(join(home, "bin/odradek"), ["report", ...args], {
+  const said = await runCommand(join(home, "bin/odradek"), ["report", "--no-docker", ...args], {
     env: pod.environment,
   });
   const [, name = ""] = /^Report file (.*) created$/m.exec(said) ?? [];

@@ -33,6 +33,7 @@ export const report: CliCommand = {
           .choices(["off", "hidden", "all"])
           .default("hidden"),
       )
+      .option("--no-docker", "do not query Docker for the cluster's containers and their logs")
       .option("--acls", "also say who may do what")
       .option("--producers", "also who has written to each partition")
       .option("--profile", "also what the threads of each node do, for 10 s")

@@ -28,6 +28,8 @@ export interface ReportFlags {
   readonly connect?: string;
   readonly mm2?: string;
   readonly secrets: SecretsShown;
+  /** False with --no-docker. */
+  readonly docker: boolean;
   readonly acls?: boolean;
   readonly producers?: boolean;
   readonly profile?: boolean;
@@ -67,6 +69,8 @@ export async function orderedReport(flags: ReportFlags, terminal: Terminal): Pro
         environment: terminal.environment,
       }),
       docker: {
+        isEnabled: flags.docker,
+        announce: (line) => terminal.remark(line),
         directories: offline.map((path) => resolve(path)),
         environment: terminal.environment,
       },

@@ -23,7 +23,14 @@ export interface DockerSources {
   readonly directories: readonly string[];
   /** In which docker is found, and its configuration. */
   readonly environment: Environment;
+  /** False with --no-docker: `docker` is not run. */
+  readonly isEnabled: boolean;
+  /** Prints a line for the user before the first query. */
+  readonly announce: (line: string) => void;
 }
+
+const ANNOUNCEMENT =
+  "Querying Docker for the cluster's containers (docker ps, inspect, logs); --no-docker skips this";
 
 /** A hanging engine holds up nobody. */
 const LIMIT_MS = 10_000;
@@ -39,8 +46,10 @@ export function dockerSteps(sources: DockerSources): ReportStep[] {
       source: "docker",
       limitMs: LIMIT_MS,
       async collect(save, signal, miss) {
+        if (!sources.isEnabled) throw new NothingToTell("skipped because of --no-docker");
         const path = await programPath(["docker"], environment);
         if (path === undefined) throw new NothingToTell("there is no docker in PATH");
+        sources.announce(ANNOUNCEMENT);
         const docker = new Docker(path, environment, signal);
         const all = await docker.containers().catch((error: unknown) => {
           signal.throwIfAborted();

@@ -2,6 +2,7 @@
 // of the cluster and no others, how they ended, and no secret.
 
 import { once } from "node:events";
+import { existsSync } from "node:fs";
 import { chmod, writeFile } from "node:fs/promises";
 import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
@@ -87,17 +88,25 @@ async function silentPort(): Promise<number> {
   return port;
 }
 
-async function report(folder: string, port: number) {
+async function report(folder: string, port: number, ...flags: string[]) {
   const terminal = new MemoryTerminal();
   Object.assign(terminal.environment, { PATH: folder, FAKE: join(folder, "containers") });
   const server = `127.0.0.1:${port}`;
-  const code = await run(["report", "--out-dir", folder, "--bootstrap-server", server], terminal);
+  const args = ["report", "--out-dir", folder, "--bootstrap-server", server, ...flags];
+  const code = await run(args, terminal);
   assert.is(code, 0, terminal.remarks.join("\n"));
   const [, name = ""] = /^Report file (.*) created$/m.exec(terminal.output) ?? [];
   const path = join(folder, name);
   const { names, text } = await openReport(path);
   const manifest = JSON.parse((await text(MANIFEST)) ?? "") as Manifest;
-  return { path, names, text, manifest, said: terminal.output };
+  return {
+    path,
+    names,
+    text,
+    manifest,
+    said: terminal.output,
+    remarks: terminal.remarks.join("\n"),
+  };
 }
 
 test("it tells how the containers of the cluster ended, and no secret", () =>
@@ -118,7 +127,8 @@ test("it tells how the containers of the cluster ended, and no secret", () =>
       container({ project: "other", service: "web", port: port + 1, file: "/none.yml" }),
     ];
     await writeFile(join(folder, "containers"), JSON.stringify(containers));
-    const { path, names, text, manifest } = await report(folder, port);
+    const { path, names, text, manifest, remarks } = await report(folder, port);
+    assert.match(remarks, /^Querying Docker .*; --no-docker skips this$/m);
     assert.equal(names.filter((name) => name.startsWith("docker/")).sort(), [
       "docker/containers.json",
       "docker/docker-compose.yml",
@@ -151,6 +161,17 @@ test("who has no docker is told so in a line, and misses nothing", () =>
       [{ file: "docker/", error: null, note: "there is no docker in PATH" }],
     );
     assert.match(said, /^docker\n {4}containers: there is no docker in PATH$/m);
+  }));
+
+test("--no-docker does not run docker, and the manifest says so", () =>
+  inTemporaryDirectory(async (folder) => {
+    const marker = join(folder, "called");
+    await writeFile(join(folder, "docker"), `#!/bin/sh\n: > "${marker}"\n`, { mode: 0o755 });
+    const { manifest, remarks } = await report(folder, await silentPort(), "--no-docker");
+    assert.not.ok(existsSync(marker));
+    assert.not.match(remarks, "Querying Docker");
+    const { error, note } = manifest.files.find(({ source }) => source === "docker") ?? {};
+    assert.equal({ error, note }, { error: null, note: "skipped because of --no-docker" });
   }));
 
 test.run();
