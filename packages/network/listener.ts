@@ -23,6 +23,7 @@ import { Connection } from "./connection.ts";
 import { ANONYMOUS, type ConnectionFacts, type Principal } from "./context.ts";
 import type { Dispatch } from "./dispatch.ts";
 import { SpareBuffers } from "./frames.ts";
+import { withListenerRemedy } from "./sockets/listen_failure.ts";
 import { Affinity } from "./moving/affinity.ts";
 import type { MovedConnection, MovingState, Relocation } from "./moving/relocation.ts";
 import { LoginState, type MovedLogin, type OfferedLogins } from "./security/login_state.ts";
@@ -120,11 +121,11 @@ export class Listener implements Entrance {
     address: Address,
     options: ListenOptions = {},
   ): Promise<Address> {
-    this.#listening = await transport.listen(
-      address,
-      (socket) => this.accept(socket),
-      options,
-    );
+    this.#listening = await transport
+      .listen(address, (socket) => this.accept(socket), options)
+      .catch((error: unknown): never => {
+        throw withListenerRemedy(error, this.#options.name);
+      });
     this.#unwatch = this.#bounds.bytes.watch((isRoom) => {
       if (isRoom) return this.#resumeSome(this.#connections.values(), this.#bounds.bytes.level);
       for (const connection of this.#connections) connection.pace();

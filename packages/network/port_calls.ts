@@ -1,7 +1,7 @@
 // Requests between the threads of a node that are no requests of the protocol: start listening,
 // stop, tell your checkpoints. Few and small; arguments and results are cloned.
 
-import { reason } from "@odradek/base";
+import { Fault, type FaultKind, reason } from "@odradek/base";
 
 /** A MessagePort or a worker. */
 interface Port {
@@ -22,12 +22,14 @@ interface Answering {
   readonly answer: number;
   readonly result?: unknown;
   readonly error?: string;
+  /** Set if the error is a Fault, whose class does not survive cloning. */
+  readonly faultKind?: FaultKind | undefined;
 }
 
 type Message = Asking | Answering;
 
 export interface PortCalls {
-  /** Rejects with the message of what the other side threw. */
+  /** Rejects with the message of what the other side threw; a Fault remains a Fault. */
   ask<Result>(name: string, argument?: unknown): Promise<Result>;
 }
 
@@ -40,7 +42,8 @@ export function portCalls(port: Port, handlers: PortHandlers = {}): PortCalls {
       const result = await handlers[name]?.(argument as never);
       port.postMessage({ answer: ask, result } satisfies Answering);
     } catch (error) {
-      port.postMessage({ answer: ask, error: reason(error) } satisfies Answering);
+      const faultKind = error instanceof Fault ? error.kind : undefined;
+      port.postMessage({ answer: ask, error: reason(error), faultKind } satisfies Answering);
     }
   };
   port.on("message", (message: Message) => {
@@ -49,7 +52,8 @@ export function portCalls(port: Port, handlers: PortHandlers = {}): PortCalls {
     const waiting = asked.get(message.answer);
     asked.delete(message.answer);
     if (message.error === undefined) waiting?.resolve(message.result);
-    else waiting?.reject(new Error(message.error));
+    else if (message.faultKind === undefined) waiting?.reject(new Error(message.error));
+    else waiting?.reject(new Fault(message.faultKind, message.error));
   });
   return {
     ask<Result>(name: string, argument?: unknown): Promise<Result> {

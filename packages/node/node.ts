@@ -29,6 +29,7 @@ import {
 import { tuneCollector } from "./collector.ts";
 import { composeNode } from "./compose.ts";
 import { type Hosts, reactorCount } from "./hosts.ts";
+import { reserveSharedPorts } from "./listeners/shared_ports.ts";
 import { followLevelsFile } from "./logging/levels_file.ts";
 import { LogWriters } from "./logging/log_writers.ts";
 import { standstills } from "./metrics/health.ts";
@@ -133,6 +134,7 @@ async function startConfigured(
   const locked = (): void => KeptLog.of(logging.kept).begin();
   const prepared = await prepare(node, { ports, reactors, logger, locked });
   const { brokers, controllers } = prepared.places;
+  const reservation = await reserveSharedPorts(brokers);
   const told = toldOf(node, prepared, { hosts: options.hosts, reactors, files });
   const taken = [...brokers, ...controllers].map(({ address }) => address.port);
   const served = node.roles.broker ? brokers : controllers;
@@ -161,6 +163,7 @@ async function startConfigured(
       await http?.close();
       for (const state of states) await state.close();
       levels?.[Symbol.dispose]();
+      reservation[Symbol.dispose]();
     },
   };
 }

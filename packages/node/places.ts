@@ -1,10 +1,11 @@
 // Tries the addresses of a node before anything else is started. So a port in use causes a clear
 // error, and no part of the node has to be stopped again.
 
-import { type Address, Fault, type Transport } from "@odradek/base";
+import type { Address, Transport } from "@odradek/base";
 import type { ListenerPlace } from "@odradek/broker";
 import type { ControllerPlace } from "@odradek/controller";
 import type { ListenerConfig, NodeConfig } from "@odradek/metadata/configs/mod";
+import { withListenerRemedy } from "@odradek/network/sockets/listen_failure";
 
 export interface Places {
   readonly brokers: readonly ListenerPlace[];
@@ -55,9 +56,6 @@ async function tryAddress(
     await listening.close();
     return listening.address;
   } catch (error) {
-    if (!(error instanceof Fault)) throw error;
-    const free = error.kind === "in use" ? "stop what listens there, or " : "";
-    const what = `${error.message} (listener ${name}); ${free}give another one with listeners`;
-    throw new Fault(error.kind, what, { cause: error });
+    throw withListenerRemedy(error, name);
   }
 }

@@ -188,6 +188,22 @@ for (const reactors of [1, 3]) {
     }));
 }
 
+test("odradek start prints one line if another node takes its ports while it starts", () =>
+  inFolder(async (folder) => {
+    const port = await freePort();
+    const starts = ["first", "second"].map((name) =>
+      startProcess({ port, dataDir: join(folder, name), overrides: ["odradek.reactors=2"] })
+    );
+    const outcomes = await Promise.allSettled(starts);
+    for (const one of outcomes) if (one.status === "fulfilled") await one.value.stop();
+    const failures = outcomes.flatMap((one) => one.status === "rejected" ? String(one.reason) : []);
+    assert.ok(failures.length > 0, "both nodes serve the same port");
+    for (const output of failures) {
+      assert.match(output, /^odradek: Cannot listen on .*: the port is in use \(listener /m);
+      assert.not.match(output, /^ +at /m);
+    }
+  }));
+
 test("odradek start names an address that is not this machine's", () =>
   inFolder(async (folder) => {
     // Of the block that is kept for documentation.
