@@ -6,6 +6,8 @@ import type { ReassignContext } from "./flags.ts";
 import { ANY, placementsJson, readTopics } from "./placement.ts";
 import { type Host, type PlacedPartition, spread } from "./spread.ts";
 
+const NAMES_MAX = 10;
+
 export async function generate({ admin, flags, terminal }: ReassignContext): Promise<void> {
   const { topicsToMoveJsonFile: file, brokerList = "", disableRackAware = false } = flags;
   const ids = brokersIn(brokerList);
@@ -14,10 +16,7 @@ export async function generate({ admin, flags, terminal }: ReassignContext): Pro
     : await readTopics(file);
   const hosts = await hostsOf(admin, ids, disableRackAware);
   const partitions = await partitionsOf(admin, topics);
-  const largest = Math.max(0, ...partitions.map(({ replicas }) => replicas.length));
-  if (largest > hosts.length) {
-    throw failed(`Replication factor: ${largest} larger than available brokers: ${hosts.length}.`);
-  }
+  checkReplicationFactors(partitions, hosts.length);
   const current = placementsJson(await withLogDirs(admin, partitions));
   const spreadOut = spread(await withoutLeaving(admin, partitions), hosts)
     .map((one) => ({ ...one, logDirs: one.replicas.map(() => ANY) }));
@@ -27,6 +26,28 @@ export async function generate({ admin, flags, terminal }: ReassignContext): Pro
   terminal.print(`${JSON.stringify(current)}\n`);
   terminal.print(terminal.paint("title", "Proposed partition reassignment configuration"));
   terminal.print(JSON.stringify(proposed));
+}
+
+/** Throws Failure, naming the topics, if a partition has more replicas than there are brokers. */
+export function checkReplicationFactors(
+  partitions: readonly PlacedPartition[],
+  brokers: number,
+): void {
+  const factors = new Map<string, number>();
+  let largest = 0;
+  for (const { topic, replicas } of partitions) {
+    if (replicas.length <= brokers) continue;
+    factors.set(topic, Math.max(replicas.length, factors.get(topic) ?? 0));
+    largest = Math.max(largest, replicas.length);
+  }
+  if (factors.size === 0) return;
+  const named = [...factors].slice(0, NAMES_MAX).map(([topic, factor]) => `${topic} (${factor})`);
+  const more = factors.size > NAMES_MAX ? ` and ${factors.size - NAMES_MAX} more` : "";
+  throw failed(
+    `Replication factor: ${largest} larger than available brokers: ${brokers}. Topics with too ` +
+      `many replicas: ${named.join(", ")}${more}; add brokers to --broker-list, or select other ` +
+      "topics with --topics-to-move-json-file",
+  );
 }
 
 function brokersIn(list: string): number[] {
