@@ -8,6 +8,7 @@ import { addConnectionFlags, connection } from "../flags/connection.ts";
 import { integer } from "../flags/values.ts";
 import { type Cell, printTable, type TableRow } from "../groups/table.ts";
 import type { Terminal } from "../terminal.ts";
+import { soleReplicaWarning, uncheckedWarning } from "./cluster/sole_replicas.ts";
 
 interface ClusterFlags {
   readonly json?: boolean;
@@ -51,10 +52,14 @@ const showId: Verb = async (admin, { json }, terminal) => {
   terminal.print(clusterId === null ? none : `Cluster ID: ${clusterId}`);
 };
 
-const unregister: Verb = async (admin, { id = -1, json }, terminal) => {
+const unregister: Verb = async (admin, { id = -1, json, bootstrapController }, terminal) => {
   await admin.unregisterBroker(id);
-  if (json === true) return terminal.print(JSON.stringify({ unregistered: id }));
-  terminal.print(`Broker ${id} is no longer registered.`);
+  if (json === true) terminal.print(JSON.stringify({ unregistered: id }));
+  else terminal.print(`Broker ${id} is no longer registered.`);
+  const warning = bootstrapController === undefined
+    ? await soleReplicaWarning(admin, id)
+    : uncheckedWarning(id, "controllers do not list topics");
+  if (warning !== undefined) terminal.remark(warning, "warning");
 };
 
 const listEndpoints: Verb = async (admin, flags, terminal) => {

@@ -31,6 +31,13 @@ export const DIFFERENCES: readonly Difference[] = [
     to: "versions 7-33",
   },
   {
+    because: "we warn of partitions whose only replica is on the broker",
+    of: /^3 is unregistered$/,
+    from: /--- stderr\n/g,
+    to: "$&Warning: broker 3 has the only replica of single-0. These partitions are offline " +
+      "until it starts again with its data; if that is lost, delete and recreate their topics.\n",
+  },
+  {
     because: "our words say the same",
     of: /^unclean, without a replica$/,
     from: /Eligible topic partition leaders are not available\./g,
