@@ -102,6 +102,13 @@ groups:
         annotations:
           summary: A certificate of {{ $labels.broker }} ends in {{ $value | humanize }} days
           description: Renew it, for example with `odradek certificates renew`, and put the new file in the place of the old; a restart is not needed.
+      - alert: TlsReloadFailed
+        expr: odradek_tls_reload_failed > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Listener {{ $labels.listener }} of {{ $labels.broker }} cannot use its new TLS material
+          description: It keeps the old keystore or truststore, and its log says why. Fix that before the node restarts, or it may not start.
 
   - name: odradek-disks
     rules:

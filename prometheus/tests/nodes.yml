@@ -36,6 +36,8 @@ tests:
       - { series: 'nodejs_eventloop_lag_p99_seconds{cluster="c",broker="2",thread="main"}', values: "0.1x70" }
       - { series: 'odradek_certificate_expiry_timestamp_seconds{cluster="c",broker="1"}', values: "864000x70" }
       - { series: 'odradek_certificate_expiry_timestamp_seconds{cluster="c",broker="2"}', values: "7776000x70" }
+      - { series: 'odradek_tls_reload_failed{cluster="c",broker="1",listener="SSL"}', values: "1x70" }
+      - { series: 'odradek_tls_reload_failed{cluster="c",broker="2",listener="SSL"}', values: "0x70" }
       - { series: 'kafka_log_logmanager_offlinelogdirectorycount{cluster="c",broker="1"}', values: "1x70" }
       - { series: 'kafka_log_logmanager_offlinelogdirectorycount{cluster="c",broker="2"}', values: "0x70" }
       - { series: 'odradek_stall_seconds{cluster="c",broker="1",kind="disk"}', values: "0x60 10+10x10" }
@@ -60,6 +62,7 @@ tests:
           - { labels: '{alertname="RaftLeaderFlapping",broker="1"}', value: 1 }
           - { labels: '{alertname="EventLoopLag",broker="1"}', value: 1 }
           - { labels: '{alertname="CertificateExpiration",broker="1"}', value: 1 }
+          - { labels: '{alertname="TlsReloadFailed",broker="1"}', value: 1 }
           - { labels: '{alertname="OfflineLogDirectoryCount",broker="1"}', value: 1 }
           - { labels: '{alertname="NodeStalled",broker="1"}', value: 1 }
           - { labels: '{alertname="RunningOutOfSpace",broker="1"}', value: 1 }

@@ -177,7 +177,7 @@ test("docs/metrics.md has each metric and its type", async ({ base }) => {
   const small = await typesIn("/public_metrics");
   const all = (await typesIn("/metrics")).map((one) => small.includes(one) ? one : `${one} *`);
   // This node has no listener with TLS.
-  all.push("odradek_certificate_expiry_timestamp_seconds gauge");
+  all.push("odradek_certificate_expiry_timestamp_seconds gauge", "odradek_tls_reload_failed gauge");
   assert.equal(all.toSorted(), documented.toSorted());
 });
 
