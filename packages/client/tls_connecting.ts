@@ -1,8 +1,10 @@
 // Connects by TLS with the certificates that a program gives.
 
 import { Fault, reason, type Transport } from "@odradek/base";
+import { decodeText } from "@odradek/base/texts/decode.mjs";
 import {
   readStore,
+  readTrustStore,
   type Store,
   tlsConnecting,
   UnusableStore,
@@ -50,7 +52,7 @@ function readOwn({ cert, key, passphrase }: Pick<ClientTls, "cert" | "key" | "pa
 function read(name: string, file: TlsContent, passphrase: string | undefined): Store {
   const bytes = typeof file === "string" ? new TextEncoder().encode(file) : file;
   try {
-    return readStore(bytes, { store: passphrase });
+    return (name === "ca" ? readTrustStore : readStore)(bytes, { store: passphrase });
   } catch (error) {
     if (!(error instanceof UnusableStore)) throw error;
     throw unusable(error.suspect === "file" ? name : "passphrase", reason(error));
@@ -58,11 +60,16 @@ function read(name: string, file: TlsContent, passphrase: string | undefined): S
 }
 
 function isPem(bytes: Uint8Array): boolean {
-  return textOf(bytes).includes("-----BEGIN ");
+  // A binary keystore can look like the start of UTF-16, and then cannot be decoded.
+  try {
+    return textOf(bytes).includes("-----BEGIN ");
+  } catch {
+    return false;
+  }
 }
 
 function textOf(file: TlsContent): string {
-  return typeof file === "string" ? file : new TextDecoder().decode(file);
+  return typeof file === "string" ? file : decodeText(file, { otherwise: "windows-1252" });
 }
 
 function unusable(name: string, why: string): Fault {

@@ -105,6 +105,8 @@ test("connect shows the client's certificate, and says if one is wanted", async 
   const [listener, address] = await listen("required");
   const ca = await pem("ca.pem");
   assert.is(await attempt(address, { ca, cert: await pem("alice.pem") }), "ok");
+  const utf16 = Buffer.from(`\uFEFF${await pem("alice.pem")}`, "utf16le");
+  assert.is(await attempt(address, { ca, cert: utf16 }), "ok");
   assert.match(await attempt(address, { ca }), /^configuration: .*certificate/i);
   const stranger = await pem("mallory.pem");
   assert.match(await attempt(address, { ca, cert: stranger }), /^configuration: /);

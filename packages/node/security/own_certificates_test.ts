@@ -51,9 +51,16 @@ test("a server-only certificate may serve between nodes without client auth", as
   await check(stores, "OUTSIDE");
 });
 
+test("a keystore may use RC2, and its type may be any format that is read", async () => {
+  await check({ "ssl.keystore.location": `${STORES}server_rc2.p12`, "ssl.keystore.type": "JCEKS" });
+});
+
+test("a truststore may hold a private key whose password is not given", async () => {
+  await check({ "ssl.truststore.location": `${STORES}server_encrypted.pem` });
+});
+
 const REFUSED: readonly [more: Readonly<Record<string, string>>, message: RegExp][] = [
   [{ "ssl.keystore.password": "wrong" }, /ssl\.keystore\.password for .*server\.p12": it does not/],
-  [{ "ssl.keystore.location": `${STORES}server_rc2.p12` }, /ssl\.keystore\.location=.* an old way/],
   [{ "ssl.keystore.location": `${STORES}trust.p12` }, /ssl\.keystore\.location=.*no private key/],
   [{ "ssl.keystore.location": "/nothing" }, /ssl\.keystore\.location="\/nothing": there is no/],
   [{ "ssl.truststore.password": "wrong" }, /ssl\.truststore\.password for ssl\.truststore\.loc/],

@@ -168,7 +168,7 @@ export function problemOfTlsValue(name: string, text: string): string | undefine
 }
 
 /** The formats that are read. Which one a file has is seen from its first bytes. */
-const TYPES: readonly string[] = ["JKS", "PKCS12", "PEM"];
+const TYPES: readonly string[] = ["JKS", "PKCS12", "PEM", "JCEKS"];
 
 function checkType(
   config: ResolvedConfig,

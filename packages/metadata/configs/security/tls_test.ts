@@ -78,7 +78,7 @@ const REFUSED: readonly [more: Readonly<Record<string, string>>, message: RegExp
   [{ "ssl.keystore.location": "" }, /ssl\.keystore\.location.* OUTSIDE is SSL and has no cert/],
   [{ "ssl.keystore.key": "x" }, /a file and a key as text exclude each other/],
   [{ "ssl.truststore.location": "/a", "ssl.truststore.certificates": "x" }, /remove one/],
-  [{ "ssl.keystore.type": "BCFKS" }, /ssl\.keystore\.type="BCFKS".*only JKS, PKCS12, PEM/],
+  [{ "ssl.keystore.type": "BCFKS" }, /ssl\.keystore\.type="BCFKS".*only JKS, PKCS12, PEM, JCEKS/],
   [{ "ssl.endpoint.identification.algorithm": "htps" }, /algorithm="htps".*expected https/],
   [{ "ssl.principal.mapping.rules": "default" }, /rules="default".*neither DEFAULT nor RULE/],
 ];

@@ -9,11 +9,8 @@ import {
   type TlsMaterial,
   UnusableSetting,
 } from "./material.ts";
-import { readStore } from "./stores/read_store.ts";
+import { readStore, readTrustStore, STORE_BYTES_MAX } from "./stores/read_store.ts";
 import { type Store, type StoreSuspect, UnusableStore } from "./stores/store.ts";
-
-/** All authorities that browsers trust fit into a tenth of it. */
-const STORE_BYTES_MAX = 4 * 1024 * 1024;
 
 /** Where a store is, and the names of the configuration keys that say so. */
 export interface StoreSettings {
@@ -66,7 +63,7 @@ export async function loadKeystore(
   files: Pick<Files, "readWhole">,
 ): Promise<Pick<TlsMaterial, "key" | "certificates">> {
   if (keyStore === undefined) return { key: undefined, certificates: undefined };
-  const { key, chain } = await load(keyStore, files);
+  const { key, chain } = await load(keyStore, files, readStore);
   if (key === undefined || chain === "") {
     const missing = key === undefined ? "no private key" : "no certificate for its key";
     refuse(keyStore, "file", `it has ${missing}; give a store with both`);
@@ -82,7 +79,7 @@ export async function loadTruststore(
   files: Pick<Files, "readWhole">,
 ): Promise<Pick<TlsMaterial, "trusted">> {
   if (trustStore === undefined) return { trusted: undefined };
-  const { trusted } = await load(trustStore, files);
+  const { trusted } = await load(trustStore, files, readTrustStore);
   if (trusted === "")
     refuse(trustStore, "file", "it has no trusted certificate; give one that has");
   return { trusted };
@@ -115,14 +112,18 @@ function keyPairProblem(key: string, chain: string): string | undefined {
   }
 }
 
-async function load(settings: StoreSettings, files: Pick<Files, "readWhole">): Promise<Store> {
+async function load(
+  settings: StoreSettings,
+  files: Pick<Files, "readWhole">,
+  read: typeof readStore,
+): Promise<Store> {
   const { location, text = "", password: store, keyPassword: key } = settings;
   const bytes =
     location === undefined
       ? new TextEncoder().encode(text)
       : await readFile(settings, location, files);
   try {
-    return readStore(bytes, { store, key });
+    return read(bytes, { store, key });
   } catch (error) {
     if (!(error instanceof UnusableStore)) throw error;
     return refuse(settings, error.suspect, error.message);

@@ -15,7 +15,7 @@ export {
 export { LiveMaterial, type LiveMaterialOptions } from "./live_material.ts";
 export { loadMaterial, type StoreSettings, type TlsSettings } from "./load_material.ts";
 export { type ClientAuth, contextOf, contextOptions, type TlsMaterial } from "./material.ts";
-export { readStore, type StorePasswords } from "./stores/read_store.ts";
+export { readStore, readTrustStore, type StorePasswords } from "./stores/read_store.ts";
 export { type Store, UnusableStore } from "./stores/store.ts";
 export type { SuccessionRules } from "./validation/succession.ts";
 export { validateMaterial } from "./validation/validate.ts";

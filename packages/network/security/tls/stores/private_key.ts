@@ -1,32 +1,87 @@
-// Private keys, encrypted or not, as PEM that needs no password.
+// Decrypts and parses private keys. Each function returns unencrypted PKCS#8 in PEM, or throws
+// UnusableStore with the cause that it has established.
 
-import { createPrivateKey } from "node:crypto";
-import { reason } from "@odradek/base";
-import { UnusableStore } from "./store.ts";
+import { createPrivateKey, getCiphers, type PrivateKeyInput } from "node:crypto";
+import { DER, derChildren, expected } from "../der.ts";
+import { readBerSequence } from "./ber.ts";
+import { decrypt } from "./encryption/decrypt.ts";
+import type { IterationBudget } from "./encryption/iteration_budget.ts";
+import { pemOf, UnsupportedAlgorithm, UnusableStore } from "./store.ts";
 
-/** Decrypts a key if it is encrypted. `key`: PEM, or DER of PKCS#8. Throws errors of Node. */
-export function openKey(key: string | Uint8Array, password: string | undefined): string {
-  const passphrase = password === undefined ? {} : { passphrase: password };
-  const opened =
-    typeof key === "string"
-      ? createPrivateKey({ key, ...passphrase })
-      : createPrivateKey({ key: Buffer.from(key), format: "der", type: "pkcs8", ...passphrase });
-  return opened.export({ format: "pem", type: "pkcs8" }) as string;
+/** `key`: unencrypted PEM, or DER of PKCS#8. */
+export function readPlainKey(key: string | Uint8Array): string {
+  try {
+    return exported(typeof key === "string" ? { key } : pkcs8(key));
+  } catch (cause) {
+    const why = "its private key is damaged or of an unknown type";
+    throw new UnusableStore("file", `${why}; export the key again`, { cause });
+  }
 }
 
-/** What an error of `openKey` means to the user. */
-export function keyProblem(error: unknown, password: string | undefined): UnusableStore {
-  const { code = "" } = error as { readonly code?: string };
-  const text = reason(error);
-  if (password === undefined && /MISSING_PASSPHRASE|INTERRUPTED_OR_CANCELLED/.test(code + text)) {
-    return new UnusableStore("key password", "its private key is encrypted; give the password");
+/** `der`: an EncryptedPrivateKeyInfo (RFC 5958). Without a password, the empty one is tried. */
+export function readEncryptedKey(
+  der: Uint8Array,
+  password: string | undefined,
+  budget: IterationBudget,
+): string {
+  const [algorithm, content] = derChildren(readBerSequence(der), DER.sequence);
+  const encrypted = { algorithm, bytes: expected(content, DER.octetString).content };
+  let plain: Uint8Array | undefined;
+  try {
+    plain = decrypt(encrypted, { password: password ?? "", budget }, wholeSequence);
+  } catch (error) {
+    if (!(error instanceof UnsupportedAlgorithm)) throw error;
+    return readWithOpenSsl(pemOf("ENCRYPTED PRIVATE KEY", der), password, error);
   }
-  if (/unsupported/i.test(text)) {
-    const remedy = "encrypt it anew with today's ciphers, say by openssl pkcs8 -topk8 -v2 aes256";
-    return new UnusableStore("file", `its private key is encrypted in an old way; ${remedy}`);
+  if (plain === undefined) throw wrongKeyPassword(password);
+  return readPlainKey(plain);
+}
+
+/** `pem`: a key in OpenSSL's traditional format, whose DEK-Info header names `cipher`. */
+export function readTraditionalKey(
+  pem: string,
+  cipher: string,
+  password: string | undefined,
+): string {
+  if (!getCiphers().includes(cipher.toLowerCase())) throw new UnsupportedAlgorithm(cipher);
+  try {
+    return exported({ key: pem, passphrase: password ?? "" });
+  } catch {
+    throw wrongKeyPassword(password);
   }
-  if (password !== undefined) {
-    return new UnusableStore("key password", "it does not open the private key; correct it");
+}
+
+/** OpenSSL knows some algorithms that Java does not, such as scrypt and Camellia. */
+function readWithOpenSsl(pem: string, password: string | undefined, unknown: Error): string {
+  try {
+    return exported({ key: pem, passphrase: password ?? "" });
+  } catch (error) {
+    const { code } = error as { readonly code?: string };
+    throw code === "ERR_OSSL_BAD_DECRYPT" ? wrongKeyPassword(password) : unknown;
   }
-  return new UnusableStore("file", `its private key cannot be read (${text}); give another file`);
+}
+
+/** Throws for the garbage that a wrong password yields. */
+function wholeSequence(plain: Uint8Array): Uint8Array {
+  const sequence = readBerSequence(plain);
+  const [version, algorithm] = derChildren(sequence, DER.sequence);
+  expected(version, DER.integer);
+  expected(algorithm, DER.sequence);
+  return sequence.whole;
+}
+
+function wrongKeyPassword(password: string | undefined): UnusableStore {
+  const why =
+    password === undefined
+      ? "its private key is encrypted; give the password"
+      : "it does not open the private key; correct it";
+  return new UnusableStore("key password", why);
+}
+
+function pkcs8(der: Uint8Array): PrivateKeyInput {
+  return { key: Buffer.from(der), format: "der", type: "pkcs8" };
+}
+
+function exported(input: PrivateKeyInput): string {
+  return createPrivateKey(input).export({ format: "pem", type: "pkcs8" }) as string;
 }

@@ -19,6 +19,7 @@ const KEY_STORES = [
   "server_encrypted.pem",
   "server.p12",
   "server_keytool.p12",
+  "server_rc2.p12",
   "server.jks",
 ];
 
@@ -66,7 +67,7 @@ const PROBLEMS: readonly [name: string, password: string | undefined, suspect: s
   ["server.jks", undefined, "password"],
   ["server_encrypted.pem", "wrong", "key password"],
   ["server_encrypted.pem", undefined, "key password"],
-  ["server_rc2.p12", "changeit", "file"],
+  ["server_rc2.p12", "wrong", "password"],
   ["make.sh", "changeit", "file"],
 ];
 

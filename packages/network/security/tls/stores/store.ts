@@ -10,6 +10,44 @@ export interface Store {
   readonly trusted: string;
 }
 
+/** A parsed file whose private keys are still encrypted. A truststore never needs them. */
+export interface StoreEntries {
+  /** As in `Store`. */
+  readonly trusted: string;
+  /** `password` is that of the key. Undefined: there is no key. Throws UnusableStore. */
+  openKey(password: string | undefined): KeyEntry | undefined;
+}
+
+/** As in `Store`. */
+export interface KeyEntry {
+  readonly key: string;
+  readonly chain: string;
+}
+
+/** Real keystores have one or two keys, and each attempt costs a key derivation. */
+const KEYS_TRIED_MAX = 16;
+
+/** The first key that the password decrypts and that has a certificate, else the best failure. */
+export function firstUsableKey<T>(
+  keys: readonly T[],
+  open: (key: T) => KeyEntry,
+): KeyEntry | undefined {
+  let withoutChain: KeyEntry | undefined;
+  let failure: UnusableStore | undefined;
+  for (const key of keys.slice(0, KEYS_TRIED_MAX)) {
+    try {
+      const entry = open(key);
+      if (entry.chain !== "") return entry;
+      withoutChain ??= entry;
+    } catch (error) {
+      if (!(error instanceof UnusableStore) || error.suspect !== "key password") throw error;
+      failure ??= error;
+    }
+  }
+  if (failure !== undefined) throw failure;
+  return withoutChain;
+}
+
 /** What the user has to change: the file, its password, or that of the key in it. */
 export type StoreSuspect = "file" | "password" | "key password";
 
@@ -23,6 +61,19 @@ export class UnusableStore extends Error {
     super(message, options);
     this.suspect = suspect;
   }
+}
+
+export class UnsupportedAlgorithm extends UnusableStore {
+  /** `name`: an object identifier, or the cipher in a PEM header. */
+  constructor(name: string) {
+    const remedy = "export it again with AES, using keytool -importkeystore or openssl";
+    super("file", `it is protected with the unsupported algorithm ${name}; ${remedy}`);
+  }
+}
+
+/** The error for a failed integrity check, which cannot distinguish the two causes. */
+export function wrongStorePassword(): UnusableStore {
+  return new UnusableStore("password", "it does not open the store, or the file is damaged");
 }
 
 const LINE = /.{1,64}/g;
