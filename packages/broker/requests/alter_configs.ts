@@ -228,7 +228,10 @@ async function checkTls(
   try {
     if (change !== undefined) await checkListeners(change.config, change.keys);
   } catch (error) {
-    const found = config.dynamic.found ?? new Map<string, string>();
+    // Without this setting no message quotes a referenced value, and masking would only confirm
+    // a client's guess of one.
+    const mayQuote = config.value("odradek.dynamic.references.in.all.keys");
+    const found = (mayQuote && config.dynamic.found) || new Map<string, string>();
     throw new Refusal("INVALID_REQUEST", withoutSecrets(reason(error), found));
   }
 }

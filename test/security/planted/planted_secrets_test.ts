@@ -162,6 +162,14 @@ test("no dynamic key discloses what a reference or a path leads to", async (cont
   );
 });
 
+test("an error does not confirm a guess of a referenced value", async (context) => {
+  const guess = `listener.name.ssl.ssl.cipher.suites=${MARK}Variable`;
+  const settings = `${guess},listener.name.ssl.ssl.truststore.password=\${env:PIN}`;
+  const response = await configs(context, "--alter", "--add-config", settings);
+  assert.match(response, `${MARK}Variable`);
+  assert.not.match(response, "env:PIN");
+});
+
 test("errors about a PEM store do not quote what its references lead to", async (context) => {
   const { folder } = context;
   const prefix = "listener.name.ssl.ssl";
