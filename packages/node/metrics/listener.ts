@@ -64,11 +64,12 @@ function exposureWarning(address: Address): string {
 }
 
 /** Throws Fault "configuration" for files that cannot be used: nothing is served openly then. */
-async function securityOf({ tokenFile, tlsFile }: MetricsListener): Promise<HttpSecurity> {
+async function securityOf(listener: MetricsListener): Promise<HttpSecurity> {
+  const { tokenFile, tlsFile, allowsPlaceholder } = listener;
   // Most nodes have neither, and start without these modules.
   const admits = tokenFile === undefined
     ? undefined
-    : await (await import("./token_file.ts")).admitsBearers(tokenFile);
+    : await (await import("./token_file.ts")).admitsBearers(tokenFile, allowsPlaceholder);
   const tls = tlsFile === undefined
     ? undefined
     : await (await import("./tls_file.ts")).TlsFile.open(tlsFile);

@@ -5,6 +5,8 @@ import { Fault, reason } from "@odradek/base";
 import { decodeText } from "@odradek/base/texts/decode.mjs";
 import { CONFIG_FILE_BYTES_MAX } from "@odradek/base/texts/size_limits.mjs";
 import { readFileUpTo } from "@odradek/log/disk/size_limit";
+import { ALLOW_PLACEHOLDERS } from "@odradek/metadata/configs/credentials/checks";
+import { placeholderProblem } from "@odradek/metadata/configs/credentials/placeholder";
 
 const KEY = "odradek.metrics.token.file";
 
@@ -17,21 +19,27 @@ const OPEN: ReadonlySet<string> = new Set(["/livez", "/readyz"]);
  */
 export async function admitsBearers(
   file: string,
+  allowsPlaceholder = false,
 ): Promise<(path: string, authorization: string | undefined) => Promise<boolean>> {
-  await readToken(file);
+  await readToken(file, allowsPlaceholder);
   return async (path, authorization = "") => {
     if (OPEN.has(path)) return true;
     const [, given] = /^Bearer +(\S+)$/i.exec(authorization.trim()) ?? [];
-    return given !== undefined && isSame(given, await readToken(file));
+    return given !== undefined && isSame(given, await readToken(file, allowsPlaceholder));
   };
 }
 
-async function readToken(file: string): Promise<string> {
+async function readToken(file: string, allowsPlaceholder: boolean): Promise<string> {
   let text: string;
   try {
     text = decodeText(await readFileUpTo(file, CONFIG_FILE_BYTES_MAX));
   } catch (error) {
     throw new Fault("configuration", `Cannot use ${KEY}: ${reason(error)}`, { cause: error });
+  }
+  const [line = ""] = text.trim().split(/[\r\n]/, 1);
+  const problem = placeholderProblem(line, `${ALLOW_PLACEHOLDERS}=true`);
+  if (problem !== undefined && !allowsPlaceholder) {
+    throw new Fault("configuration", `Cannot use ${KEY}: the token in "${file}" ${problem}`);
   }
   const [token = ""] = text.trim().split(/\s/);
   if (token !== "") return token;

@@ -28,4 +28,14 @@ test("the token file and the TLS file have a size limit", async () => {
   assert.match(await TlsFile.open("/dev/zero").then(String, reason), "limit of 4194304 bytes");
 });
 
+test("a placeholder is no token, unless the node allows that", () =>
+  inTemporaryDirectory(async (folder) => {
+    const path = join(folder, "file");
+    for (const text of ["{{ .Values.token }}\n", "$TOKEN\n"]) {
+      await writeFile(path, text);
+      assert.match(await admitsBearers(path).then(String, reason), "contains a placeholder");
+    }
+    assert.ok(await (await admitsBearers(path, true))("/metrics", "Bearer $TOKEN"));
+  }));
+
 test.run();

@@ -20,6 +20,8 @@ export interface MetricsListener extends Address {
   readonly isAskedFor: boolean;
   /** The file with the token that readers must send. Without one they need none. */
   readonly tokenFile?: string;
+  /** Set if the token may look like a variable that was not substituted. */
+  readonly allowsPlaceholder?: true;
   /** The file with the key and the certificates. Without one it is plain HTTP. */
   readonly tlsFile?: string;
   /** Set if ACLs may hide names of topics and groups, which metrics contain. */
@@ -53,6 +55,9 @@ export function readMetricsListener(
   const tlsFile = config.value("odradek.metrics.tls.file");
   const security = {
     ...(tokenFile && { tokenFile }),
+    ...(config.value("odradek.allow.placeholder.credentials") && {
+      allowsPlaceholder: true as const,
+    }),
     ...(tlsFile && { tlsFile }),
     ...(hasAuthorizer(config) && { hasAuthorizer: true as const }),
   };
