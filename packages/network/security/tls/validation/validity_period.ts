@@ -8,8 +8,15 @@ import type { TlsMaterial } from "../material.ts";
 const EXPIRY_WARNING_MS = 30 * 86_400_000;
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 
+/** Skips damaged entries, which OpenSSL tolerates in a truststore. */
 export function certificatesIn(pem = ""): X509Certificate[] {
-  return (pem.match(CERTIFICATE) ?? []).map((block) => new X509Certificate(block));
+  return (pem.match(CERTIFICATE) ?? []).flatMap((block) => {
+    try {
+      return new X509Certificate(block);
+    } catch {
+      return [];
+    }
+  });
 }
 
 /** When the first certificate of the keystore's chain expires. Undefined without a keystore. */
@@ -43,7 +50,7 @@ export function periodWarnings(material: TlsMaterial, nowMs: number): string[] {
 export function chainWithIssuer({ certificates, trusted }: TlsMaterial): X509Certificate[] {
   const chain = certificatesIn(certificates);
   const last = chain.at(-1);
-  if (last === undefined || last.checkIssued(last)) return chain;
+  if (last === undefined || last.issuer === last.subject) return chain;
   const issuers = certificatesIn(trusted)
     .filter((ca) => last.checkIssued(ca))
     .sort((a, b) => b.validToDate.getTime() - a.validToDate.getTime());
