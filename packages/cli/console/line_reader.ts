@@ -77,23 +77,27 @@ export class LineReader {
   readonly #options: LineReaderOptions;
   readonly #nullMarker: Buffer | undefined;
   #headersPattern: JavaPattern | undefined;
+  readonly #headersDelimiter: Buffer;
+  readonly #keySeparator: Buffer;
   #lineNumber = 0;
 
   constructor(options: LineReaderOptions) {
     this.#options = options;
     const { nullMarker } = options;
     this.#nullMarker = nullMarker === undefined ? undefined : Buffer.from(nullMarker);
+    this.#headersDelimiter = Buffer.from(options.headersDelimiter);
+    this.#keySeparator = Buffer.from(options.keySeparator);
   }
 
   /** Throws Failure, with the line number, for a missing separator or headers that are not text. */
   read(line: Buffer): Omit<ProducerRecord, "topic"> {
     this.#lineNumber++;
-    const { parseKey, parseHeaders, headersDelimiter, keySeparator } = this.#options;
+    const { parseKey, parseHeaders } = this.#options;
     const [headers, afterHeaders] = parseHeaders
-      ? this.#cut(line, headersDelimiter, { name: "headers delimiter", line })
+      ? this.#cut(line, this.#headersDelimiter, { name: "headers delimiter", line })
       : [null, line];
     const [key, value] = parseKey
-      ? this.#cut(afterHeaders, keySeparator, { name: "key separator", line })
+      ? this.#cut(afterHeaders, this.#keySeparator, { name: "key separator", line })
       : [null, afterHeaders];
     return {
       key,
@@ -104,12 +108,12 @@ export class LineReader {
 
   #cut(
     bytes: Buffer,
-    separator: string,
+    separator: Buffer,
     what: { readonly name: string; readonly line: Buffer },
   ): [Buffer | null, Buffer] {
     const at = bytes.indexOf(separator);
     if (at >= 0) {
-      const rest = bytes.subarray(at + Buffer.byteLength(separator));
+      const rest = bytes.subarray(at + separator.length);
       return [this.#orNull(bytes.subarray(0, at)), rest];
     }
     if (this.#options.ignoreError) return [null, bytes];

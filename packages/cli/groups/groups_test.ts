@@ -300,6 +300,19 @@ test("resetOffsets from a file that has no line for the group changes nothing", 
     assert.is(fake.group("old").offsets.get("t 0"), 3);
   }));
 
+test("resetOffsets warns about a title that it skips, and about a file without offsets", () =>
+  inTemporaryDirectory(async (directory) => {
+    const fake = await bench();
+    const fromFile = join(directory, "offsets.csv");
+    const flags = { allGroups: true, fromFile, execute: true };
+    await writeFile(fromFile, "Offsets;;;\r\nold;t;0;3;\r\n");
+    const skipped = `Skipped line 1 of "${fromFile}" as a title: "Offsets;;;"`;
+    assert.equal((await ran(fake, resetOffsets, flags)).remarks, skipped);
+    assert.is(fake.group("old").offsets.get("t 0"), 3);
+    await writeFile(fromFile, "");
+    assert.match((await ran(fake, resetOffsets, flags)).remarks, "has no offsets");
+  }));
+
 test("resetOffsets says that a group has committed nothing that could be reset", async () => {
   const flags = { group: ["odl"], allTopics: true, toEarliest: true, execute: true };
   const { remarks } = await ran(await bench(), resetOffsets, flags);

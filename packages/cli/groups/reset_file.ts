@@ -42,6 +42,9 @@ export async function readOffsets(
   for (const { line, text } of titles) {
     terminal.remark(`Skipped line ${line} of "${path}" as a title: "${excerpt(text)}"`, "warning");
   }
+  if (rows.length === 0 && named === undefined) {
+    terminal.remark(`"${path}" has no offsets: nothing is reset`, "warning");
+  }
   const byGroup = Map.groupBy(rows, ({ groupId }) => groupId);
   if (byGroup.has(undefined) && named !== undefined && named.length > 1) {
     const remedy = "with several groups, each row must be group,topic,partition,offset";

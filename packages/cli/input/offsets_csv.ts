@@ -103,7 +103,9 @@ function headerColumns(row: CsvRow): Columns | undefined {
 
 /** From the first row of data. The table may start in a later column of the sheet. */
 function defaultColumns(row: CsvRow): Columns {
-  const indent = row.cells.findIndex((cell) => cell !== "");
+  const first = row.cells.findIndex((cell) => cell !== "");
+  // An empty cell before the topic may be a lost group, so it is read as one and rejected.
+  const indent = first > 0 && row.cells.length - first === 3 ? first - 1 : first;
   const width = row.cells.length - indent;
   if (width !== 3 && width !== 4) failShape(row, "[group,]topic,partition,offset");
   return [...Array.from({ length: indent }, () => undefined), ...DEFAULT_ORDER.slice(-width)];
