@@ -9,7 +9,7 @@ import {
   type Lookup,
   type NodeConfig,
   readListenerTls,
-  readLogins,
+  readUsableLogins,
   requestLimits,
   silenceMsMax,
   type ResolvedConfig,
@@ -113,9 +113,13 @@ export class ControllerListeners {
   }
 
   async #login(place: ControllerPlace): Promise<OfferedLogins | undefined> {
-    const { node: { loginSources }, config } = this.#options;
-    const logins = readLogins({ ...loginSources, config: config() }, place);
+    const { node: { loginSources }, config, logger, dispatch } = this.#options;
+    const logins = readUsableLogins({ ...loginSources, config: config() }, place);
     if (logins === undefined) return undefined;
+    for (const error of logins.errors) {
+      logger.error(error);
+      dispatch.counters.disabledMechanism();
+    }
     const { offeredLogins } = await import("@odradek/network/security/sasl/server/offered_logins");
     return await offeredLogins({ ...this.#options, ...logins, signal: this.#closing.signal });
   }

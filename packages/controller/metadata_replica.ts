@@ -34,6 +34,7 @@ export class MetadataReplica {
   readonly controller: Controller;
   readonly #parts: Parts;
   readonly #lines: RareLines;
+  readonly #config: LiveConfig;
   readonly #listeners: ControllerListeners;
   readonly #stopping = new AbortController();
   #registered: Promise<void> = Promise.resolve();
@@ -45,13 +46,14 @@ export class MetadataReplica {
     this.controller = parts.controller;
     this.#parts = parts;
     this.#lines = new RareLines(options.clock, options.logger);
+    this.#config = new LiveConfig(options.node.config, options.node.nodeId);
     this.#listeners = this.#makeListeners();
   }
 
   #makeListeners(): ControllerListeners {
     const { node, clusterId, bounds, transport, lookup } = this.#options;
     const { files, clock, random, logger } = this.#options;
-    const live = new LiveConfig(node.config, node.nodeId);
+    const live = this.#config;
     const services = this.#services();
     return new ControllerListeners({
       node,
@@ -94,6 +96,9 @@ export class MetadataReplica {
   async start(places: readonly ControllerPlace[]): Promise<void> {
     const { quorum } = this.#parts;
     const { node: { nodeId: id, roles }, directoryId } = this.#options;
+    // Listeners read their SASL settings once, so stored references have to be resolved by then.
+    this.#config.follow(this.controller.image);
+    await this.#config.lookedUp();
     await this.#listeners.open(places);
     await quorum.start();
     this.#waiting = this.#tellWaits();

@@ -108,7 +108,14 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Listener {{ $labels.listener }} of {{ $labels.broker }} cannot use its new TLS material
-          description: It keeps the old keystore or truststore, and its log says why. Fix that before the node restarts, or it may not start.
+          description: It keeps the old keystore or truststore, or rejects connections if it has none, and its log says why. Fix that before the node restarts, or it may not start.
+      - alert: SaslMechanismDisabled
+        expr: odradek_sasl_mechanism_disabled > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: A listener of {{ $labels.broker }} has disabled a SASL mechanism
+          description: A dynamic config is unusable, so clients of that mechanism cannot authenticate. The log names the key; correct or delete it, and restart the node.
 
   - name: odradek-disks
     rules:

@@ -38,6 +38,8 @@ tests:
       - { series: 'odradek_certificate_expiry_timestamp_seconds{cluster="c",broker="2"}', values: "7776000x70" }
       - { series: 'odradek_tls_reload_failed{cluster="c",broker="1",listener="SSL"}', values: "1x70" }
       - { series: 'odradek_tls_reload_failed{cluster="c",broker="2",listener="SSL"}', values: "0x70" }
+      - { series: 'odradek_sasl_mechanism_disabled{cluster="c",broker="1"}', values: "1x70" }
+      - { series: 'odradek_sasl_mechanism_disabled{cluster="c",broker="2"}', values: "0x70" }
       - { series: 'kafka_log_logmanager_offlinelogdirectorycount{cluster="c",broker="1"}', values: "1x70" }
       - { series: 'kafka_log_logmanager_offlinelogdirectorycount{cluster="c",broker="2"}', values: "0x70" }
       - { series: 'odradek_stall_seconds{cluster="c",broker="1",kind="disk"}', values: "0x60 10+10x10" }
@@ -63,6 +65,7 @@ tests:
           - { labels: '{alertname="EventLoopLag",broker="1"}', value: 1 }
           - { labels: '{alertname="CertificateExpiration",broker="1"}', value: 1 }
           - { labels: '{alertname="TlsReloadFailed",broker="1"}', value: 1 }
+          - { labels: '{alertname="SaslMechanismDisabled",broker="1"}', value: 1 }
           - { labels: '{alertname="OfflineLogDirectoryCount",broker="1"}', value: 1 }
           - { labels: '{alertname="NodeStalled",broker="1"}', value: 1 }
           - { labels: '{alertname="RunningOutOfSpace",broker="1"}', value: 1 }

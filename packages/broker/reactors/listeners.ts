@@ -7,7 +7,7 @@ import {
   type Lookup,
   type NodeConfig,
   readListenerTls,
-  readLogins,
+  readUsableLogins,
   requestLimits,
   silenceMsMax,
   type ResolvedConfig,
@@ -129,23 +129,14 @@ export class Listeners {
 
   async #login(place: ListenerPlace): Promise<OfferedLogins | undefined> {
     const { node, ...options } = this.#options;
-    const read = (config: ResolvedConfig) => readLogins({ ...node.loginSources, config }, place);
-    const logins = this.#newest(read, place.name);
+    const logins = readUsableLogins({ ...node.loginSources, config: options.config() }, place);
     if (logins === undefined) return undefined;
+    for (const error of logins.errors) {
+      options.logger.error(error);
+      options.dispatch.counters.disabledMechanism();
+    }
     const { offeredLogins } = await import("@odradek/network/security/sasl/server/offered_logins");
     return await offeredLogins({ ...options, ...logins, signal: this.#closing.signal });
-  }
-
-  /** What was set while the cluster ran may not fit any more: then the node's own keys count. */
-  #newest<T>(read: (config: ResolvedConfig) => T, listener: string): T {
-    const { node, config, logger } = this.#options;
-    try {
-      return read(config());
-    } catch (error) {
-      const own = read(node.config);
-      logger.error({ err: error }, `Logins of ${listener} are as the node's own keys say`);
-      return own;
-    }
   }
 
   #listener(

@@ -3,9 +3,10 @@
 
 import type { NodeId } from "@odradek/base";
 import { type ClusterImage, CONFIG_RESOURCE, configKey } from "../image.ts";
+import { withoutListener } from "./catalogue.ts";
 import { withoutIgnored } from "./node/ignored_dynamic.ts";
-import type { ResolvedConfig } from "./resolved_config.ts";
-import { referring, valuesOf } from "./sources/look_up.ts";
+import type { DynamicValues, ResolvedConfig } from "./resolved_config.ts";
+import { type LookUp, referring, valuesOf } from "./sources/look_up.ts";
 
 const NONE: ReadonlyMap<string, string> = new Map();
 const FOR_ALL = configKey(CONFIG_RESOURCE.broker, "");
@@ -43,24 +44,48 @@ export class LiveConfig {
     this.#stored = { cluster: forAll, broker: forThis };
     const cluster = withoutIgnored(this.#current, forAll);
     const broker = withoutIgnored(this.#current, forThis);
-    const { dynamic } = this.#current;
-    this.#current = this.#current.withDynamic({ ...dynamic, cluster, broker });
+    const { dynamic, lookUp } = this.#current;
     const texts = referring([...cluster.values(), ...broker.values()]);
-    this.#lookingUp = texts.length === 0 ? undefined : this.#lookUp(texts);
+    if (texts.length === 0 || lookUp === undefined) {
+      this.#current = this.#current.withDynamic({ ...dynamic, cluster, broker });
+      this.#lookingUp = undefined;
+      return true;
+    }
+    const interim = whileLookingUp(broker, dynamic);
+    this.#current = this.#current.withDynamic({ ...dynamic, cluster, broker: interim });
+    this.#lookingUp = this.#finish(lookUp(texts), broker);
     return true;
   }
 
-  async #lookUp(texts: readonly string[]): Promise<void> {
-    const { lookUp, dynamic: asked } = this.#current;
-    if (lookUp === undefined) return;
+  async #finish(lookingUp: ReturnType<LookUp>, broker: ReadonlyMap<string, string>): Promise<void> {
+    const stored = this.#stored;
     // The thread that looks them up may have ended, with the node.
-    const values = await lookUp(texts).then(valuesOf, () => NONE);
-    const { dynamic } = this.#current;
+    const values = await lookingUp.then(valuesOf, () => NONE);
     // Others have been set since, and are being looked up.
-    if (dynamic.cluster !== asked.cluster || dynamic.broker !== asked.broker) return;
+    if (this.#stored !== stored) return;
+    const { dynamic } = this.#current;
     const found = new Map([...(dynamic.found ?? NONE), ...values]);
-    this.#current = this.#current.withDynamic({ ...dynamic, found });
+    this.#current = this.#current.withDynamic({ ...dynamic, broker, found });
   }
+}
+
+/**
+ * The per-broker values to use until new references are resolved. A security key keeps its previous
+ * value meanwhile: with an unresolved one it would count as unreadable, and fail closed.
+ */
+function whileLookingUp(
+  broker: ReadonlyMap<string, string>,
+  before: DynamicValues,
+): ReadonlyMap<string, string> {
+  const interim = new Map(broker);
+  for (const [name, text] of broker) {
+    const isPending = referring([text]).length > 0 && before.found?.has(text) !== true;
+    if (!isPending || !/^(ssl|sasl)\./.test(withoutListener(name))) continue;
+    const previous = before.broker.get(name);
+    if (previous === undefined) interim.delete(name);
+    else interim.set(name, previous);
+  }
+  return interim;
 }
 
 function isEqual(one: ReadonlyMap<string, string>, other: ReadonlyMap<string, string>): boolean {

@@ -97,4 +97,15 @@ test("LiveConfig passes over references that lead nowhere", async () => {
   assert.is(live.current.value("message.max.bytes"), 1000);
 });
 
+test("LiveConfig keeps the previous value of a security key during a lookup", async () => {
+  const key = "listener.name.a.ssl.truststore.certificates";
+  const { live } = referring({ "${file:/a:b}": "new" });
+  const value = () => live.current.read(key).value;
+  live.follow(imageOf([set("1", key, "old")]));
+  live.follow(imageOf([set("1", key, "${file:/a:b}")]));
+  assert.is(value(), "old");
+  await live.lookedUp();
+  assert.is(value(), "new");
+});
+
 test.run();

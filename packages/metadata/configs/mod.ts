@@ -50,6 +50,7 @@ export { type AlteredKey, type TlsChange, withAlteredTls } from "./security/alte
 export { BadMappingRule, type PrincipalMapping } from "./security/mapping_rules.ts";
 export * from "./security/node_routes.ts";
 export * from "./security/node_tls.ts";
+export { readUsableLogins } from "./security/stored_settings.ts";
 export * from "./security/tls.ts";
 export { shownValue } from "./describing/shown_value.ts";
 export * from "./topic_config.ts";

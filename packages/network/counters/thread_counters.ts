@@ -8,7 +8,8 @@ import { RequestCounters } from "./request_counters.ts";
 /** As many as `NodeBounds` has. */
 const LISTENERS_MAX = 60;
 
-const [BEAT_MS, BUGS, IS_WATCHED, DENIALS, LOGS_TO_OPEN, COLLECTIONS_AT] = [0, 1, 2, 3, 4, 5];
+const [BEAT_MS, BUGS, IS_WATCHED, DENIALS, LOGS_TO_OPEN] = [0, 1, 2, 3, 4];
+const [DISABLED_MECHANISMS, COLLECTIONS_AT] = [5, 6];
 /** Kinds of collections of garbage, as Prometheus' client names them. */
 export const COLLECTIONS = ["minor", "major", "incremental", "weakcb"] as const;
 /** Of each how many there were, and how many ms they took. */
@@ -113,6 +114,15 @@ export class ThreadCounters {
   /** Logins with this result since the start. */
   loginCount(listener: number, result: LoginResult): number {
     return this.#cell(loginsAt(listener, result));
+  }
+
+  /** A listener of this thread does not offer a SASL mechanism because of a dynamic config. */
+  disabledMechanism(): void {
+    this.#add(DISABLED_MECHANISMS);
+  }
+
+  get disabledMechanisms(): number {
+    return this.#cell(DISABLED_MECHANISMS);
   }
 
   /** `listener`: its index in `nodeTls`. */

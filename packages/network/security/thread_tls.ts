@@ -7,6 +7,7 @@ import type { ThreadCounters } from "../counters/thread_counters.ts";
 import type { Logger } from "../logging.ts";
 import type { ListenerTls, ListenerTlsOptions } from "./tls/listener_tls.ts";
 import type { LiveMaterial, LiveMaterialOptions } from "./tls/live_material.ts";
+import type { TlsMaterial } from "./tls/material.ts";
 import type { TlsPurpose } from "./tls/validation/validate.ts";
 
 const POLL_MS = 5000;
@@ -14,6 +15,8 @@ const POLL_MS = 5000;
 /** The TLS settings of one listener, in the form of `nodeTls` in the metadata package. */
 export interface TlsUse<Config extends object> extends TlsPurpose {
   readonly settings: LiveMaterialOptions<Config>["settings"];
+  /** Describes stored settings that cannot be read, if any. `settings` then throws. */
+  readonly unreadable?: (config: Config) => string | undefined;
   /** Whether a configuration key is a TLS setting of this listener. */
   readonly usesKey: (name: string) => boolean;
   /** How to start without the dynamic TLS configs of this listener; undefined if it has none. */
@@ -39,7 +42,7 @@ export interface ThreadTlsOptions<Config extends object> {
 export class ThreadTls<Config extends object> {
   readonly #options: ThreadTlsOptions<Config>;
   readonly #materials = new Map<string, Promise<LiveMaterial<Config>>>();
-  readonly #timers = new Map<LiveMaterial<Config>, Timer>();
+  readonly #timers = new Map<LiveMaterial<Config> | TlsUse<Config>, Timer>();
   #isClosed = false;
 
   constructor(options: ThreadTlsOptions<Config>) {
@@ -50,22 +53,35 @@ export class ThreadTls<Config extends object> {
   material(listener: string): Promise<LiveMaterial<Config>> {
     const known = this.#materials.get(listener);
     if (known !== undefined) return known;
-    const use = this.#options.uses.find((one) => one.listener === listener);
-    assert(use !== undefined, "The listener has TLS settings", { listener });
+    const use = this.#use(listener);
     const loading = this.#load(use);
     this.#materials.set(listener, loading);
     loading.catch(() => this.#materials.delete(listener));
     return loading;
   }
 
-  /** The server side of a listener. Throws Fault "configuration". */
+  /**
+   * The server side of a listener. Throws Fault "configuration", except for stored settings that
+   * cannot be read: then the listener rejects all connections until they are repaired.
+   */
   async listener(
     name: string,
     mapping: ListenerTlsOptions<Config>["mapping"],
   ): Promise<ListenerTls> {
-    const material = await this.material(name);
+    const { config, clock } = this.#options;
+    const use = this.#use(name);
     const { listenerTlsOf } = await import("./tls/mod.ts");
-    return listenerTlsOf(material, { mapping, clock: this.#options.clock });
+    const problem = use.unreadable?.(config());
+    if (problem === undefined) await this.material(name);
+    else this.#failClosed(use, problem);
+    const newest = async (): Promise<TlsMaterial> => {
+      // A controller listens before it has read the metadata log, so the material that it would
+      // keep may be the static one that the stored settings replace.
+      const later = use.peers === "controllers" ? use.unreadable?.(config()) : undefined;
+      if (later !== undefined) throw new Fault("configuration", later);
+      return await (await this.material(name)).newest();
+    };
+    return listenerTlsOf({ newest }, { mapping, clock });
   }
 
   /** Loads the listeners of other threads too, so that `check` knows what they have in use. */
@@ -87,6 +103,27 @@ export class ThreadTls<Config extends object> {
   close(): void {
     this.#isClosed = true;
     for (const timer of this.#timers.values()) timer.cancel();
+  }
+
+  #use(listener: string): TlsUse<Config> {
+    const use = this.#options.uses.find((one) => one.listener === listener);
+    assert(use !== undefined, "The listener has TLS settings", { listener });
+    return use;
+  }
+
+  #failClosed(use: TlsUse<Config>, problem: string): void {
+    const { logger, report } = this.#outputs(use);
+    const remedy = "set it again or delete it, or list it in odradek.ignore.dynamic.configs";
+    logger.error(`Listener ${use.listener} rejects all connections. ${problem}; ${remedy}`);
+    report?.({ expiryMs: undefined, hasReloadFailed: true });
+    this.#awaitRepair(use);
+  }
+
+  /** Loads the material once it can be, so that the metric recovers without a connection. */
+  #awaitRepair(use: TlsUse<Config>): void {
+    if (this.#isClosed) return;
+    const retry = (): void => void this.material(use.listener).catch(() => this.#awaitRepair(use));
+    this.#timers.set(use, this.#options.clock.schedule(POLL_MS, retry));
   }
 
   async #validate(use: TlsUse<Config>, config: Config): Promise<void> {

@@ -1,6 +1,6 @@
 // The TLS material of a thread follows its files without any connection, and serves its routes.
 
-import { type Clock, systemClock, systemRandom } from "@odradek/base";
+import { type Clock, type Socket, systemClock, systemRandom } from "@odradek/base";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { ThreadCounters } from "../counters/thread_counters.ts";
@@ -8,11 +8,11 @@ import type { Logger } from "../logging.ts";
 import { nodeRoute } from "../outgoing/node_route.ts";
 import { TlsFiles, tlsSettings } from "../testing/tls_files.ts";
 import { tcpTransport } from "../transport.ts";
-import { ThreadTls } from "./thread_tls.ts";
+import { ThreadTls, type TlsUse } from "./thread_tls.ts";
 
 const test = suite("ThreadTls");
 
-function threadOf(files: TlsFiles) {
+function threadOf(files: TlsFiles, more: Partial<TlsUse<object>> = {}) {
   const state = { config: { ...tlsSettings(), checksHost: true } };
   let next = Promise.withResolvers<() => void>();
   const schedule: Clock["schedule"] = (_, task) => {
@@ -33,6 +33,7 @@ function threadOf(files: TlsFiles) {
     settings: (config: typeof state.config) => config,
     usesKey: (name: string) => name === "ssl.keystore.location",
     remedy: () => "Ignore it",
+    ...more,
   };
   const tls = new ThreadTls({ uses: [use], role: "broker", isQuiet: false, counters, ...ports });
   /** Runs the timer, and waits until it is set again. */
@@ -72,6 +73,17 @@ test("ThreadTls adds the remedy to a startup error, and accepts a repair", async
   assert.ok(await errorOf(tls.check(state.config, ["ssl.keystore.location"])));
   await tls.check(state.config, ["another.key"]);
   await tls.check(good, ["ssl.keystore.location"]);
+});
+
+test("a controller listener does not keep material that unreadable settings replace", async () => {
+  let problem: string | undefined;
+  const { tls } = threadOf(new TlsFiles("old"), {
+    peers: "controllers",
+    unreadable: () => problem,
+  });
+  const server = await tls.listener("NODES", undefined);
+  problem = "Cannot read the truststore";
+  assert.is(await server.accept({} as Socket).catch((error: Error) => error.message), problem);
 });
 
 test("a route keeps the listener's material, and follows the host name setting", async () => {

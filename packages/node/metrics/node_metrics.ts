@@ -18,7 +18,11 @@ import { descriptorsMax } from "../resources.ts";
 import type { StartProgress } from "../state/state_listener.ts";
 import type { Watchdog } from "../watchdog/watchdog.ts";
 import { brokerFamilies, type BrokerState } from "./families/broker.ts";
-import { certificateFamilies, type TlsStatuses } from "./families/certificates.ts";
+import {
+  certificateFamilies,
+  disabledMechanismsFamily,
+  type TlsStatuses,
+} from "./families/certificates.ts";
 import { boundFamilies, connectionFamilies, type ListeningThread } from "./families/connections.ts";
 import { groupFamilies } from "./families/groups.ts";
 import {
@@ -205,6 +209,7 @@ export class NodeMetrics {
       ...boundFamilies(bounds),
       ...quotaFamilies(bounds.values(), systemClock.now()),
       ...certificateFamilies(this.#tlsStatuses()),
+      disabledMechanismsFamily(this.#options.counters.values()),
       ...quorumFamilies({
         gauges,
         isController: node.roles.controller,

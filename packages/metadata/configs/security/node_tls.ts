@@ -1,10 +1,12 @@
 // The listeners whose TLS settings a node uses, as a server or to connect to other nodes.
 
+import { Fault } from "@odradek/base";
 import { withoutListener } from "../catalogue.ts";
 import { dynamicConfigRemedy } from "../node/ignored_dynamic.ts";
 import type { NodeConfig } from "../node_config.ts";
 import type { ResolvedConfig } from "../resolved_config.ts";
 import { isTlsKey } from "./altered_tls.ts";
+import { unreadableTls } from "./stored_settings.ts";
 import { readListenerTls, type TlsKeys } from "./tls.ts";
 
 /** In the form of `TlsUse` in the network package, which describes the fields. */
@@ -13,6 +15,7 @@ export interface NodeTlsUse {
   readonly peers: "clients" | "brokers" | "controllers";
   readonly listens: boolean;
   readonly settings: (config: ResolvedConfig) => TlsKeys;
+  readonly unreadable: (config: ResolvedConfig) => string | undefined;
   readonly usesKey: (name: string) => boolean;
   readonly remedy: (config: ResolvedConfig) => string | undefined;
 }
@@ -40,7 +43,12 @@ export function nodeTls(node: NodeTlsSources): NodeTlsUse[] {
       listener: name,
       peers: peersOf(node, name),
       listens: isOwn(name),
-      settings: keys.settings,
+      settings: (current) => {
+        const problem = unreadableTls(current, name);
+        if (problem !== undefined) throw new Fault("configuration", problem);
+        return keys.settings(current);
+      },
+      unreadable: (current) => unreadableTls(current, name),
       usesKey,
       remedy: (current) => {
         const names = [...current.dynamic.broker.keys()].filter(usesKey).sort();

@@ -30,7 +30,7 @@ export async function listenerTls<Config extends object>(
 
 /** Like `listenerTls`, for material that is already loaded. */
 export function listenerTlsOf<Config extends object>(
-  material: LiveMaterial<Config>,
+  material: Pick<LiveMaterial<Config>, "newest">,
   { mapping, clock }: Pick<ListenerTlsOptions<Config>, "mapping" | "clock">,
 ): ListenerTls {
   return {

@@ -1,6 +1,7 @@
-// The TLS material that listeners have in use, which differs from the files after a failed reload.
+// The TLS material and SASL mechanisms that listeners have in use, which differ from the settings
+// if those cannot be applied.
 
-import type { TlsStatus } from "@odradek/network";
+import type { ThreadCounters, TlsStatus } from "@odradek/network";
 import type { Family } from "../family.ts";
 
 /** By listener, the status of each thread that has loaded its material. */
@@ -20,7 +21,7 @@ export function certificateFamilies(statuses: TlsStatuses): Family[] {
     },
     {
       name: "odradek_tls_reload_failed",
-      help: "1 while a listener keeps old TLS material because the new one cannot be used.",
+      help: "1 while a listener cannot apply its TLS settings, and has old material or none.",
       type: "gauge",
       samples: loaded.map(([listener, threads]) => ({
         labels: { listener },
@@ -28,4 +29,14 @@ export function certificateFamilies(statuses: TlsStatuses): Family[] {
       })),
     },
   ];
+}
+
+export function disabledMechanismsFamily(threads: Iterable<ThreadCounters>): Family {
+  const isDisabled = [...threads].some(({ disabledMechanisms }) => disabledMechanisms > 0);
+  return {
+    name: "odradek_sasl_mechanism_disabled",
+    help: "1 if a listener has disabled a SASL mechanism because a dynamic config is unusable.",
+    type: "gauge",
+    samples: [{ labels: {}, value: Number(isDisabled) }],
+  };
 }

@@ -1,0 +1,108 @@
+// A real node restarts after the secrets that its dynamic configs refer to have disappeared.
+
+import { copyFile, rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { connect as connectTls } from "node:tls";
+import { fileURLToPath } from "node:url";
+import { sleep, systemClock } from "@odradek/base";
+import { Admin, connect } from "@odradek/client";
+import { suite } from "uvu";
+import * as assert from "uvu/assert";
+import {
+  freePorts,
+  type NodeProcess,
+  removeFolder,
+  startProcess,
+  temporaryFolder,
+} from "../integration/processes.ts";
+
+const test = suite("stored references");
+
+const STORES = fileURLToPath(
+  new URL("../../packages/network/testdata/tls/rotation", import.meta.url),
+);
+const TRUSTSTORE = "listener.name.tls.ssl.truststore.certificates";
+const JAAS = "listener.name.sasl.plain.sasl.jaas.config";
+const PLAIN = "org.apache.kafka.common.security.plain.PlainLoginModule required";
+
+function start(folder: string, port: number): Promise<NodeProcess> {
+  const at = (offset: number): string => `127.0.0.1:${port + offset}`;
+  return startProcess({
+    port,
+    dataDir: join(folder, "data"),
+    overrides: [
+      "node.id=1",
+      "process.roles=broker,controller",
+      `controller.quorum.voters=1@${at(1)}`,
+      "controller.listener.names=CONTROLLER",
+      `listeners=PLAINTEXT://${at(0)},CONTROLLER://${at(1)},TLS://${at(2)},SASL://${at(3)}`,
+      "listener.security.protocol.map=" +
+        "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,TLS:SSL,SASL:SASL_PLAINTEXT",
+      `odradek.metrics.listener=${at(4)}`,
+      "config.providers=dir",
+      "config.providers.dir.class=org.apache.kafka.common.config.provider.DirectoryConfigProvider",
+      `ssl.keystore.location=${STORES}/old.pem`,
+      `ssl.truststore.certificates=$\{dir:${STORES}:both_cas.pem}`,
+      "sasl.enabled.mechanisms=PLAIN",
+      `${JAAS}=${PLAIN} user_removed="removed";`,
+    ],
+  });
+}
+
+async function alter(node: NodeProcess, set: Record<string, string>): Promise<void> {
+  await using cluster = await connect([node.address]);
+  const outcomes = await new Admin(cluster).alterConfigs([{ type: "broker", name: "1", set }]);
+  assert.equal([...outcomes.values()], [true]);
+}
+
+function completesHandshake(port: number): Promise<boolean> {
+  return new Promise((resolve) => {
+    const socket = connectTls({ host: "127.0.0.1", port, rejectUnauthorized: false }, () => {
+      resolve(true);
+      socket.destroy();
+    });
+    socket.on("error", () => resolve(false));
+  });
+}
+
+async function until(holds: () => boolean | Promise<boolean>): Promise<void> {
+  const deadline = AbortSignal.timeout(30_000);
+  while (!(await holds())) await sleep(systemClock, 50, deadline);
+}
+
+test("their listeners fail closed, the node starts, and TLS recovers when set again", async () => {
+  const folder = await temporaryFolder("stored_references");
+  const port = await freePorts(5);
+  const metrics = async () => await (await fetch(`http://127.0.0.1:${port + 4}/metrics`)).text();
+  const restoreCa = () => copyFile(`${STORES}/old_ca.pem`, join(folder, "ca"));
+  const truststore = { [TRUSTSTORE]: `$\{dir:${folder}:ca}` };
+  await restoreCa();
+  await writeFile(join(folder, "jaas"), `${PLAIN} user_kept="kept";`);
+  let node = await start(folder, port);
+  try {
+    await alter(node, { ...truststore, [JAAS]: `$\{dir:${folder}:jaas}` });
+    assert.ok(await completesHandshake(port + 2));
+    assert.match(await metrics(), "odradek_sasl_mechanism_disabled 0");
+    await node.stop();
+    await Promise.all(["ca", "jaas"].map((name) => rm(join(folder, name))));
+
+    node = await start(folder, port);
+    assert.not(await completesHandshake(port + 2));
+    assert.match(await metrics(), 'odradek_tls_reload_failed{listener="TLS"} 1');
+    assert.match(await metrics(), "odradek_sasl_mechanism_disabled 1");
+    const errors = [
+      `Listener TLS rejects all connections. Cannot read the dynamic config ${TRUSTSTORE}`,
+      `PLAIN is disabled on listener SASL. Cannot read the dynamic config ${JAAS}`,
+    ];
+    await until(() => errors.every((error) => node.output().includes(error)));
+
+    await restoreCa();
+    await alter(node, truststore);
+    await until(() => completesHandshake(port + 2));
+  } finally {
+    await node.kill();
+    await removeFolder(folder);
+  }
+});
+
+test.run();
