@@ -287,6 +287,16 @@ test("features and quorum tell what the cluster has agreed on", async (house) =>
   assert.match(replication, /^1 +\t[\w-]{22}\t\d+ +\t0 +\t\d+ +\t\d+ +\tLeader\t$/m);
 });
 
+test("cluster and features take the newer verbs and flags of Kafka's tools", async (house) => {
+  assert.is(await ran(house, "cluster", "api-versions"), await ran(house, "api-versions"));
+  assert.match(await ran(house, "cluster", "cluster-id", "--config", "/none"), /"\/none".*exit 1/s);
+  assert.match(await ran(house, "features", "describe", "--node-id", "1"), /^Feature: metadata/m);
+  assert.match(await ran(house, "features", "describe", "--node-id", "9"), /^Unknown --node-id 9/);
+  const upgrade = await ran(house, "features", "upgrade", "--release-version", "4.3", "--dry-run");
+  assert.match(upgrade, /^metadata.version can be upgraded to 30\.$/m);
+  assert.not.match(upgrade, "exit 1");
+});
+
 test("cluster, features and quorum may be asked of a controller", async ({ node }) => {
   const ask = async (...args: string[]): Promise<string> => {
     const terminal = new MemoryTerminal();
@@ -301,6 +311,7 @@ test("cluster, features and quorum may be asked of a controller", async ({ node 
     "Broker ID 9 is not currently registered",
   );
   assert.match(await ask("features", "describe"), /^Feature: metadata.version /m);
+  assert.match(await ask("cluster", "api-versions"), /^\tVote\(52\): 0 to /m);
   assert.match(await ask("quorum", "describe", "--status"), /^LeaderId: +1$/m);
   assert.match(await ask("cluster", "cluster-id", "--bootstrap-server", "x:1"), /^Only one of/);
 });

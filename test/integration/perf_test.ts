@@ -83,4 +83,25 @@ test("perf produce writes in transactions", () =>
     assert.ok(Number(end.split(":")[2]) > 301, end);
   }));
 
+test("perf takes Kafka's flags for properties, keys, headers and times", () =>
+  withNode(async (ask) => {
+    const perf = (line: string) => ask("perf", ...line.split(" "), "--topic", "t");
+    const sent = await perf(
+      "produce --num-records 3 --payload-monotonic --producer-props acks=1 linger.ms=0 " +
+        "--key-distribution range --record-key-range 2",
+    );
+    assert.equal([sent.code, sent.remarks], [0, []]);
+    const got = await perf("consume --num-records 3 --hide-header --date-format HH.mm");
+    assert.match(got.lines[0] ?? "", /^\d\d\.\d\d, \d\d\.\d\d, /);
+    const e2e = "e2e --num-records 1 --record-size 1 --record-key-size 3 --num-headers";
+    assert.is((await perf(`${e2e} 2 --record-header-key-size 4 --record-header-size -1`)).code, 0);
+    assert.match((await perf(`${e2e} 999999999`)).remarks[0] ?? "", /the limit is 4194304$/);
+    const { lines } = await ask(
+      ...["consume", "--topic", "t", "--from-beginning", "--timeout-ms", "1000"],
+      ...["--property", "print.key=true", "--property", "print.headers=true"],
+    );
+    assert.equal(lines.slice(0, 3).map((line) => line.split("\t")[1]), ["0", "1", "0"]);
+    assert.match(lines.at(-1) ?? "", /^[A-Z]{4}:null,[A-Z]{4}:null\t[A-Z]{3}\t[A-Z]$/);
+  }));
+
 test.run();

@@ -21,10 +21,17 @@ export const apiVersions: CliCommand = {
 async function run(flags: Record<string, unknown>, terminal: Terminal): Promise<void> {
   const { cluster } = await connection(flags, { terminal });
   await using _ = cluster;
-  const admin = new Admin(cluster);
+  await showApiVersions(new Admin(cluster), { json: flags["json"] === true }, terminal);
+}
+
+export async function showApiVersions(
+  admin: Admin,
+  { json }: { readonly json?: boolean },
+  terminal: Terminal,
+): Promise<void> {
   const { nodes } = await admin.describeCluster();
   const sorted = [...nodes].sort((a, b) => a.id - b.id);
-  if (flags["json"] === true) {
+  if (json === true) {
     const brokers = await Promise.all(sorted.map(async (node) => ({
       ...node,
       apis: apisOf(await admin.apiVersions(node.id)),

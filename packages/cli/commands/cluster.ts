@@ -2,16 +2,21 @@
 // (kafka-cluster).
 
 import { Admin } from "@odradek/client";
+import { Option } from "commander";
 import type { CliCommand } from "../command.ts";
 import { Failure } from "../failure.ts";
 import { addConnectionFlags, connection } from "../flags/connection.ts";
+import { NO_CONTROLLER_UNREGISTRATION, rejectVerb } from "../flags/unsupported.ts";
 import { integer } from "../flags/values.ts";
 import { type Cell, printTable, type TableRow } from "../groups/table.ts";
 import type { Terminal } from "../terminal.ts";
+import { showApiVersions } from "./api_versions.ts";
 import { soleReplicaWarning, uncheckedWarning } from "./cluster/sole_replicas.ts";
 
 interface ClusterFlags {
   readonly json?: boolean;
+  /** The old spelling of --command-config. */
+  readonly config?: string;
   readonly id?: number;
   readonly includeFencedBrokers?: boolean;
   readonly bootstrapController?: string;
@@ -24,23 +29,30 @@ export const cluster: CliCommand = {
   describe(program, terminal) {
     const verb = (name: string, summary: string, carryOut: Verb) => {
       const command = program.command(name).description(summary);
-      addConnectionFlags(command, { withController: true });
+      addConnectionFlags(command, { withController: true, withShortFlags: true });
+      command.addOption(new Option("--config <file>").conflicts("commandConfig").hideHelp());
       command.action((flags: ClusterFlags) => run(flags, terminal, carryOut));
       return command;
     };
     verb("cluster-id", "show the id of the cluster", showId)
       .option("--json", "as one JSON document");
     verb("unregister", "forget a broker that will not come back", unregister)
-      .requiredOption("--id <node>", "the id of the broker", integer)
+      .requiredOption("-i, --id <node>", "the id of the broker", integer)
       .option("--json", "as one JSON document");
     verb("list-endpoints", "list the brokers and where they are reached", listEndpoints)
       .option("--include-fenced-brokers", "fenced brokers as well")
       .option("--json", "as one JSON document");
+    verb("api-versions", "show the API versions that each node supports", showApiVersions)
+      .option("--json", "as one JSON document");
+    rejectVerb(program, "unregister-controller", NO_CONTROLLER_UNREGISTRATION);
   },
 };
 
 async function run(flags: ClusterFlags, terminal: Terminal, carryOut: Verb): Promise<void> {
-  const { cluster: reached } = await connection({ ...flags }, { terminal });
+  const { cluster: reached } = await connection(
+    { commandConfig: flags.config, ...flags },
+    { terminal },
+  );
   await using _ = reached;
   await carryOut(new Admin(reached), flags, terminal);
 }

@@ -3,18 +3,22 @@
 
 import { Admin, BrokerRefused, type FeatureChange, type NodeVersions } from "@odradek/client";
 import { METADATA_VERSION, metadataVersionName } from "@odradek/metadata/features";
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
 import type { CliCommand } from "../command.ts";
 import { Failure } from "../failure.ts";
 import { addConnectionFlags, connection } from "../flags/connection.ts";
-import { gather } from "../flags/values.ts";
+import { gather, integer } from "../flags/values.ts";
 import type { Terminal } from "../terminal.ts";
+import { releaseChanges } from "./features/release_changes.ts";
+import { featureDependencies } from "./storage/feature_dependencies.ts";
 import { releaseNamed } from "./storage/releases.ts";
+import { versionMapping } from "./storage/version_mapping.ts";
 
 interface FeaturesFlags {
   readonly feature?: string[];
   readonly metadata?: string;
   readonly releaseVersion?: string;
+  readonly nodeId?: number;
   readonly unsafe?: boolean;
   readonly dryRun?: boolean;
   readonly json?: boolean;
@@ -34,6 +38,7 @@ export const features: CliCommand = {
       return command;
     };
     verb("describe", "show what is supported and what is finalized", describe)
+      .option("--node-id <id>", "the node to query, instead of an arbitrary one", integer)
       .option("--json", "as one JSON document");
     const change = (name: string, summary: string, carryOut: Verb, value: string) =>
       verb(name, summary, carryOut)
@@ -41,14 +46,24 @@ export const features: CliCommand = {
         .option("--dry-run", "only check whether it is possible")
         .option("--json", "as one JSON document");
     change("upgrade", "raise levels", upgrade, "name=level")
+      .addOption(releaseVersionOption())
       .option("--metadata <version>", "as --feature metadata.version=<level of the version>");
     change("downgrade", "lower levels", downgrade, "name=level")
+      .addOption(releaseVersionOption())
       .option("--metadata <version>", "as --feature metadata.version=<level of the version>")
       .option("--unsafe", "even if metadata would be lost");
     change("disable", "lower levels to 0", disable, "name")
       .option("--unsafe", "even if something would be lost");
+    for (const offline of [versionMapping, featureDependencies]) {
+      offline.describe(program.command(offline.name), terminal);
+    }
   },
 };
+
+function releaseVersionOption(): Option {
+  return new Option("--release-version <version>", "all features to the levels of a release")
+    .conflicts(["feature", "metadata"]);
+}
 
 async function run(flags: FeaturesFlags, terminal: Terminal, carryOut: Verb): Promise<void> {
   const { cluster } = await connection({ ...flags }, { terminal });
@@ -56,8 +71,14 @@ async function run(flags: FeaturesFlags, terminal: Terminal, carryOut: Verb): Pr
   await carryOut(new Admin(cluster), flags, terminal);
 }
 
-const describe: Verb = async (admin, { json }, terminal) => {
-  const offer = await admin.apiVersions();
+const describe: Verb = async (admin, { json, nodeId }, terminal) => {
+  if (nodeId !== undefined) {
+    const ids = (await admin.describeCluster()).nodes.map(({ id }) => id);
+    if (!ids.includes(nodeId)) {
+      throw new Failure(`Unknown --node-id ${nodeId}: the available nodes are ${ids.join(", ")}`);
+    }
+  }
+  const offer = await admin.apiVersions(nodeId);
   if (json === true) return terminal.print(jsonOf(offer));
   for (const line of featureLines(offer)) terminal.print(line);
 };
@@ -122,7 +143,14 @@ interface Change {
 
 /** All in one request: it is for all or for none. */
 async function change({ admin, flags, terminal, verb, way }: Change): Promise<void> {
-  const changes = changesOf(flags);
+  const { changes, skipped } = flags.releaseVersion === undefined
+    ? { changes: changesOf(flags), skipped: [] }
+    : releaseChanges(
+      flags.releaseVersion,
+      (await admin.apiVersions()).finalizedFeatures,
+      verb === "upgrade" ? "up" : "down",
+    );
+  for (const line of skipped) terminal.remark(line, "warning");
   const isDry = flags.dryRun === true;
   try {
     const wanted = changes.map((one) => ({ ...one, way }));

@@ -2,6 +2,7 @@
 // ends them (kafka-transactions).
 
 import { systemClock } from "@odradek/base";
+import { VERSION } from "@odradek/base/version";
 import { Admin } from "@odradek/client";
 import { type Command, Option } from "commander";
 import type { CliCommand } from "../command.ts";
@@ -27,6 +28,7 @@ export const transactions: CliCommand = {
   describe(program, terminal) {
     // Kafka's tool has them before the verb, people have them behind it as well.
     addConnectionFlags(program);
+    program.version(`odradek ${VERSION}`, "-v, --version", "show the version");
     const verb = (name: string, summary: string, carryOut: TransactionsVerb): Command => {
       const command = program.command(name).description(summary);
       addConnectionFlags(command);

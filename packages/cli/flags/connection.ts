@@ -24,6 +24,10 @@ export interface ConnectionFlagsOptions {
   readonly withController?: boolean;
   /** False: --broker-list is something else to the command. */
   readonly withBrokerList?: boolean;
+  /** Adds -b, -C and -c, as kafka-cluster has them. */
+  readonly withShortFlags?: boolean;
+  /** --command-property takes several values, as in kafka-producer-perf-test. */
+  readonly withPropertyList?: boolean;
 }
 
 const DEFAULT_SERVER = "localhost:9092";
@@ -36,15 +40,21 @@ export function addConnectionFlags(
   options: ConnectionFlagsOptions = {},
 ): void {
   const { oldConfig = "--admin.config", oldProperty, withBrokerList = true } = options;
+  const short = (flag: string): string => (options.withShortFlags === true ? `${flag}, ` : "");
   command.option(
-    "--bootstrap-server <host:port,…>",
+    `${short("-b")}--bootstrap-server <host:port,…>`,
     `brokers to connect to first (default: $${SERVER_VARIABLE}, or ${DEFAULT_SERVER})`,
   );
   if (options.withController === true) {
-    command.option("--bootstrap-controller <host:port,…>", "controllers to ask instead");
+    const flag = `${short("-C")}--bootstrap-controller <host:port,…>`;
+    command.option(flag, "controllers to ask instead");
   }
-  command.option("--command-config <file>", "file with client properties");
-  command.option("--command-property <key=value>", "one client property", gatherProperty);
+  command.option(`${short("-c")}--command-config <file>`, "file with client properties");
+  if (options.withPropertyList === true) {
+    command.option("--command-property <key=value...>", "client properties", gatherProperty);
+  } else {
+    command.option("--command-property <key=value>", "one client property", gatherProperty);
+  }
   const old = (flag: string) => command.addOption(new Option(flag).hideHelp());
   if (withBrokerList) old("--broker-list <host:port,…>");
   old("--zookeeper <address>");

@@ -10,11 +10,13 @@ import { readable } from "../console/readable.ts";
 import { Failure } from "../failure.ts";
 import { addConnectionFlags, connection, reach } from "../flags/connection.ts";
 import { topicPattern } from "../flags/topic_pattern.ts";
+import { NO_CLIENT_METRICS, rejectFlag } from "../flags/unsupported.ts";
 import { integer } from "../flags/values.ts";
 import { paintHead } from "../looks.ts";
 import { ProgressLine } from "../progress.ts";
 import { Silence } from "../silence.ts";
 import type { Terminal } from "../terminal.ts";
+import { DEFAULT_DATE_FORMAT, dateFormat } from "./date_format.ts";
 import { Received } from "./received.ts";
 
 interface PerfConsumeFlags {
@@ -28,6 +30,7 @@ interface PerfConsumeFlags {
   readonly timeout: number;
   readonly showDetailedStats?: boolean;
   readonly reportingInterval: number;
+  readonly dateFormat: string;
   readonly hideHeader?: boolean;
   readonly json?: boolean;
 }
@@ -47,10 +50,12 @@ export const perfConsume: CliCommand = {
       .option("--timeout <ms>", "end when no record has come for this long", integer, 10_000)
       .option("--show-detailed-stats", "print a line for each interval instead of one at the end")
       .option("--reporting-interval <ms>", "time between two lines", integer, 5000)
+      .option("--date-format <pattern>", "format of the times", DEFAULT_DATE_FORMAT)
       .option("--hide-header", "leave out the names of the columns")
       .option("--json", "print only the totals, as one JSON document");
     program.addOption(new Option("--messages <n>").argParser(integer).hideHelp());
     program.addOption(new Option("--socket-buffer-size <bytes>").hideHelp());
+    rejectFlag(program, "--print-metrics", NO_CLIENT_METRICS);
     program.action((flags: PerfConsumeFlags) => run(flags, terminal));
   },
 };
@@ -61,6 +66,7 @@ async function run(flags: PerfConsumeFlags, terminal: Terminal): Promise<void> {
   if ((flags.topic === undefined) === (flags.include === undefined)) {
     throw new Failure("Give one of --topic and --include");
   }
+  const timeText = dateFormat(flags.dateFormat);
   const clientId = "perf-consumer-client";
   const { cluster, properties } = await connection({ ...flags }, { terminal, clientId });
   await using _ = cluster;
@@ -68,6 +74,7 @@ async function run(flags: PerfConsumeFlags, terminal: Terminal): Promise<void> {
   const isJson = flags.json === true;
   const received = new Received((line) => terminal.print(line), {
     intervalMs: flags.showDetailedStats === true && !isJson ? flags.reportingInterval : undefined,
+    timeText,
   });
   if (flags.hideHeader !== true && !isJson) {
     terminal.print(terminal.paint("title", received.header));

@@ -2,7 +2,13 @@
 // (kafka-e2e-latency).
 
 import { setTimeout as pause } from "node:timers/promises";
-import { type Cluster, Consumer, type ConsumerRecord, Producer } from "@odradek/client";
+import {
+  type Cluster,
+  Consumer,
+  type ConsumerRecord,
+  Producer,
+  type ProducerRecord,
+} from "@odradek/client";
 import type { CliCommand } from "../command.ts";
 import { Failure } from "../failure.ts";
 import { addConnectionFlags, connection, reach } from "../flags/connection.ts";
@@ -18,6 +24,10 @@ interface EndToEndFlags {
   readonly numRecords: number;
   readonly producerAcks: string;
   readonly recordSize: number;
+  readonly recordKeySize: number;
+  readonly numHeaders: number;
+  readonly recordHeaderKeySize: number;
+  readonly recordHeaderSize: number;
   readonly json?: boolean;
 }
 
@@ -27,6 +37,7 @@ const TELL_RECORDS = 1000;
 const TIMEOUT_MS = 60_000;
 /** Between the records by which both ends find each other. */
 const GREETING_MS = 500;
+const ENVELOPE_BYTES_MAX = 4 * 1024 * 1024;
 
 export const perfEndToEnd: CliCommand = {
   name: "e2e",
@@ -38,6 +49,10 @@ export const perfEndToEnd: CliCommand = {
       .requiredOption("--num-records <n>", "how many records, one after the other", integer)
       .option("--producer-acks <acks>", "1 or all", "all")
       .requiredOption("--record-size <bytes>", "size of the values, random letters", integer)
+      .option("--record-key-size <bytes>", "size of the keys", integer, 0)
+      .option("--num-headers <n>", "headers in each record", integer, 0)
+      .option("--record-header-key-size <bytes>", "size of each header's key", integer, 0)
+      .option("--record-header-size <bytes>", "size of each header's value; -1: null", integer, 0)
       .option("--json", "print only the totals, as one JSON document");
     program.action((flags: EndToEndFlags) => run(flags, terminal));
   },
@@ -48,6 +63,7 @@ async function run(flags: EndToEndFlags, terminal: Terminal): Promise<void> {
     throw new Failure(`--producer-acks must be 1 or all, not "${flags.producerAcks}"`);
   }
   if (flags.recordSize <= 0) throw new Failure("--record-size must be larger than 0");
+  const envelope = envelopeOf(flags);
   const clientId = "e2e-latency";
   const defaults = { terminal, clientId, autoCreateTopics: true };
   const { cluster, properties } = await connection({ ...flags }, defaults);
@@ -62,7 +78,7 @@ async function run(flags: EndToEndFlags, terminal: Terminal): Promise<void> {
     const latencies = new Latencies();
     using progress = new ProgressLine(terminal, { unit: "records", total: flags.numRecords });
     for (let i = 0; i < flags.numRecords; i++) {
-      const ms = await line.pass(letters(flags.recordSize));
+      const ms = await line.pass(letters(flags.recordSize), envelope);
       const isTold = i % TELL_RECORDS === 0 && flags.json !== true;
       if (isTold) terminal.print(`${i}\t${Number(ms.toFixed(6))}`);
       latencies.add(ms);
@@ -72,6 +88,32 @@ async function run(flags: EndToEndFlags, terminal: Terminal): Promise<void> {
   } finally {
     stop.abort();
   }
+}
+
+/** What all measured records have in common. */
+type Envelope = Required<Pick<ProducerRecord, "key" | "headers">>;
+
+function envelopeOf(flags: EndToEndFlags): Envelope {
+  const { recordKeySize, numHeaders, recordHeaderKeySize, recordHeaderSize } = flags;
+  for (const [flag, value, min] of [
+    ["--record-key-size", recordKeySize, 0],
+    ["--num-headers", numHeaders, 0],
+    ["--record-header-key-size", recordHeaderKeySize, 0],
+    ["--record-header-size", recordHeaderSize, -1],
+  ] as const) {
+    if (value < min) throw new Failure(`${flag} must be at least ${min}, not ${value}`);
+  }
+  // A header also has two lengths of at least a byte each.
+  const headerBytes = 2 + recordHeaderKeySize + Math.max(0, recordHeaderSize);
+  const bytes = recordKeySize + numHeaders * headerBytes;
+  if (bytes > ENVELOPE_BYTES_MAX) {
+    throw new Failure(`Key and headers have ${bytes} bytes; the limit is ${ENVELOPE_BYTES_MAX}`);
+  }
+  const headers = Array.from({ length: numHeaders }, () => ({
+    key: new TextDecoder().decode(letters(recordHeaderKeySize)),
+    value: recordHeaderSize < 0 ? null : letters(recordHeaderSize),
+  }));
+  return { key: letters(recordKeySize), headers };
 }
 
 function tell(latencies: Latencies, { json }: EndToEndFlags, terminal: Terminal): void {
@@ -129,11 +171,11 @@ class Line {
   }
 
   /** How long it took, ms. */
-  async pass(value: Uint8Array): Promise<number> {
+  async pass(value: Uint8Array, envelope: Envelope): Promise<number> {
     const beganMs = performance.now();
     const next = this.#records.next();
     next.catch(() => undefined);
-    await this.#producer.send({ topic: this.#topic, key: KEY, value });
+    await this.#producer.send({ topic: this.#topic, ...envelope, value });
     const timeout = new AbortController();
     const { signal } = timeout;
     const late = pause(TIMEOUT_MS, undefined, { signal }).catch(() => undefined);

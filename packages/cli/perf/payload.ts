@@ -1,6 +1,7 @@
 // The values that `perf produce` sends.
 
-import { reason } from "@odradek/base";
+import { type Random, reason } from "@odradek/base";
+import { seededRandom } from "@odradek/base/random";
 import { Failure } from "../failure.ts";
 import { readBytes } from "../flags/text_file.ts";
 import { transcode, withoutMark } from "../input/transcode.ts";
@@ -13,6 +14,7 @@ export interface PayloadFlags {
   readonly payloadFile?: string;
   readonly payloadDelimiter: string;
   readonly payloadMonotonic?: boolean;
+  readonly randomSeed?: number;
 }
 
 /** The value of the n-th record. */
@@ -25,21 +27,24 @@ export async function payloadOf(flags: PayloadFlags): Promise<PayloadSource> {
   if (given.length !== 1) {
     throw new Failure("Give one of --record-size, --payload-file and --payload-monotonic");
   }
-  if (payloadFile !== undefined) return await fromFile(payloadFile, flags.payloadDelimiter);
+  const random = seededRandom(flags.randomSeed ?? 0);
+  if (payloadFile !== undefined) return await fromFile(payloadFile, flags.payloadDelimiter, random);
   if (payloadMonotonic === true) return (index) => new TextEncoder().encode(String(index));
   if (recordSize === undefined || recordSize <= 0) {
     throw new Failure(`--record-size must be larger than 0, not ${recordSize}`);
   }
-  const value = letters(recordSize);
+  const value = letters(recordSize, random);
   return () => value;
 }
 
-/** Capital letters by chance. */
-export function letters(length: number): Uint8Array {
-  return Uint8Array.from({ length }, () => 65 + Math.floor(Math.random() * 26));
+const UNSEEDED = { below: (limit: number): number => Math.floor(Math.random() * limit) };
+
+/** Random capital letters. */
+export function letters(length: number, random: Pick<Random, "below"> = UNSEEDED): Uint8Array {
+  return Uint8Array.from({ length }, () => 65 + random.below(26));
 }
 
-async function fromFile(path: string, delimiter: string): Promise<PayloadSource> {
+async function fromFile(path: string, delimiter: string, random: Random): Promise<PayloadSource> {
   const separator = Buffer.from(delimiter.replaceAll("\\n", "\n"));
   if (separator.length === 0) throw new Failure("--payload-delimiter must not be empty");
   const content = await readPayloads(path);
@@ -55,7 +60,7 @@ async function fromFile(path: string, delimiter: string): Promise<PayloadSource>
   }
   if (ends.length === 0) throw new Failure(`"${path}" has no payloads`);
   return () => {
-    const index = Math.floor(Math.random() * ends.length);
+    const index = random.below(ends.length);
     const previousEnd = ends[index - 1];
     const start = previousEnd === undefined ? 0 : previousEnd + separator.length;
     return content.subarray(start, ends[index]);

@@ -14,14 +14,17 @@ import type { CliCommand } from "../command.ts";
 import { Failure } from "../failure.ts";
 import { addConnectionFlags, connection, milliseconds, reach } from "../flags/connection.ts";
 import { producerSettings } from "../flags/producer_settings.ts";
+import { NO_CLIENT_METRICS, rejectFlag } from "../flags/unsupported.ts";
 import { gatherProperty, integer } from "../flags/values.ts";
 import { ProgressLine } from "../progress.ts";
 import type { Terminal } from "../terminal.ts";
+import { KEY_DISTRIBUTIONS, type KeyFlags, keysOf } from "./keys.ts";
 import { type PayloadFlags, payloadOf } from "./payload.ts";
 import { Sending } from "./sending.ts";
 import { Sent } from "./sent.ts";
 
-interface PerfProduceFlags extends PayloadFlags {
+interface PerfProduceFlags extends PayloadFlags, KeyFlags {
+  readonly randomSeed: number;
   readonly topic: string;
   readonly numRecords: number;
   readonly throughput: number;
@@ -42,7 +45,7 @@ export const perfProduce: CliCommand = {
   name: "produce",
   describe(program, terminal) {
     program.summary("measure how fast records are written");
-    addConnectionFlags(program, { oldConfig: "--producer.config" });
+    addConnectionFlags(program, { oldConfig: "--producer.config", withPropertyList: true });
     program
       .requiredOption("--topic <name>", "the topic to write to")
       .requiredOption("--num-records <n>", "how many records", integer)
@@ -50,6 +53,13 @@ export const perfProduce: CliCommand = {
       .option("--payload-file <file>", "values to choose from, one a line")
       .option("--payload-delimiter <text>", "what separates them", "\\n")
       .option("--payload-monotonic", "values that count up")
+      .addOption(
+        new Option("--key-distribution <kind>", "no keys, keys in turn, or random keys")
+          .choices(KEY_DISTRIBUTIONS)
+          .default("none"),
+      )
+      .option("--record-key-range <n>", "keys are numbers below this one", integer)
+      .option("--random-seed <n>", "seed of the random keys and values", integer, 0)
       .option("--throughput <n>", "records per second; -1: no limit", integer, -1)
       .option("--warmup-records <n>", "records that are left out of a second summary", integer, 0)
       .option("--reporting-interval <ms>", "time between two lines", integer, 5000)
@@ -57,8 +67,9 @@ export const perfProduce: CliCommand = {
       .option("--transaction-duration-ms <ms>", "time after which each one commits", integer)
       .option("--json", "print only the totals, as one JSON document");
     program.addOption(
-      new Option("--producer-props <key=value…>").argParser(gatherProperty).hideHelp(),
+      new Option("--producer-props <key=value...>").argParser(gatherProperty).hideHelp(),
     );
+    rejectFlag(program, "--print-metrics", NO_CLIENT_METRICS);
     program.action((flags: PerfProduceFlags) => run(flags, terminal));
   },
 };
@@ -66,6 +77,7 @@ export const perfProduce: CliCommand = {
 async function run(flags: PerfProduceFlags, terminal: Terminal): Promise<void> {
   check(flags);
   const payload = await payloadOf(flags);
+  const keyOf = keysOf(flags);
   const defaults = { terminal, clientId: "perf-producer-client", autoCreateTopics: true };
   const given = { ...flags, commandProperty: propertiesOf(flags) };
   const { cluster, properties } = await connection(given, defaults);
@@ -94,7 +106,7 @@ async function run(flags: PerfProduceFlags, terminal: Terminal): Promise<void> {
       steady = new Sent(() => undefined, { intervalMs, what: " steady state" });
     }
     const value = payload(index);
-    return timed(write({ topic: flags.topic, value }), (latencyMs) => {
+    return timed(write({ topic: flags.topic, key: keyOf(index), value }), (latencyMs) => {
       progress.add(1);
       all.answered(value.length, latencyMs);
       if (index >= warmupRecords) steady?.answered(value.length, latencyMs);

@@ -1,5 +1,7 @@
 // What `perf consume` tells of the records that came: columns as Kafka's tool has them.
 
+import type { DateFormat } from "./date_format.ts";
+
 const MEGABYTE = 1024 * 1024;
 
 interface Count {
@@ -9,10 +11,16 @@ interface Count {
   readonly joiningMs: number;
 }
 
+interface ReceivedOptions {
+  readonly intervalMs: number | undefined;
+  readonly timeText: DateFormat;
+}
+
 export class Received {
   readonly #print: (line: string) => void;
   /** Undefined: one line in the end. */
   readonly #intervalMs: number | undefined;
+  readonly #timeText: DateFormat;
   readonly #began = new Date();
   readonly #first: Count;
   #told: Count;
@@ -24,9 +32,10 @@ export class Received {
 
   constructor(
     print: (line: string) => void,
-    { intervalMs }: { readonly intervalMs: number | undefined },
+    { intervalMs, timeText }: ReceivedOptions,
   ) {
     this.#print = print;
+    this.#timeText = timeText;
     this.#intervalMs = intervalMs;
     this.#leftMs = performance.now();
     this.#first = { atMs: this.#leftMs, records: 0, bytes: 0, joiningMs: 0 };
@@ -56,7 +65,7 @@ export class Received {
     if (this.#intervalMs === undefined) return;
     const now = this.#count();
     if (now.atMs - this.#told.atMs < this.#intervalMs) return;
-    this.#print(`${timeText(new Date())}, 0, ${this.#columns(this.#told, now)}`);
+    this.#print(`${this.#timeText(new Date())}, 0, ${this.#columns(this.#told, now)}`);
     this.#told = now;
   }
 
@@ -77,7 +86,7 @@ export class Received {
 
   end(): void {
     if (this.#intervalMs !== undefined) return;
-    const times = `${timeText(this.#began)}, ${timeText(new Date())}`;
+    const times = `${this.#timeText(this.#began)}, ${this.#timeText(new Date())}`;
     this.#print(`${times}, ${this.#columns(this.#first, this.#count())}`);
   }
 
@@ -105,12 +114,4 @@ export class Received {
       (1000 * records / fetchMs).toFixed(4),
     ].join(", ");
   }
-}
-
-/** `2026-11-22 10:06:28:499`, here and now. */
-function timeText(time: Date): string {
-  const two = (value: number): string => String(value).padStart(2, "0");
-  const day = `${time.getFullYear()}-${two(time.getMonth() + 1)}-${two(time.getDate())}`;
-  const clock = [time.getHours(), time.getMinutes(), time.getSeconds()].map(two).join(":");
-  return `${day} ${clock}:${String(time.getMilliseconds()).padStart(3, "0")}`;
 }

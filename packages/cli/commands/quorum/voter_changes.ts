@@ -10,6 +10,7 @@ import { Failure } from "../../failure.ts";
 import { connection } from "../../flags/connection.ts";
 import { readNodeProperties } from "../../flags/references.ts";
 import { readProperties } from "../../flags/text_file.ts";
+import { NO_CONTROLLER_UNREGISTRATION, rejectFlag } from "../../flags/unsupported.ts";
 import type { Terminal } from "../../terminal.ts";
 
 type Properties = ReadonlyMap<string, string>;
@@ -40,6 +41,7 @@ export function describeRemoveController(command: Command, terminal: Terminal): 
     .requiredOption("-d, --controller-directory-id <id>", "the directory id of its metadata log")
     .option("--dry-run", "show what would be removed")
     .action((_, own: Command) => remove(own.optsWithGlobals(), terminal));
+  rejectFlag(command, "--unregister", NO_CONTROLLER_UNREGISTRATION);
 }
 
 async function add(flags: AddFlags, terminal: Terminal): Promise<void> {
