@@ -110,8 +110,7 @@ async function handshake(port: number): Promise<void> {
 
 async function reportFiles(context: Context, ...args: string[]): Promise<Map<string, string>> {
   const { folder, port } = context;
-  const flags = ["--no-docker", "--out-dir", folder, ...args];
-  const output = await odradek(context, port, "report", ...flags);
+  const output = await odradek(context, port, "report", "--out-dir", folder, ...args);
   const [, name = ""] = /^Report file (.*) created$/m.exec(output) ?? [];
   const { names, text } = await openReport(join(folder, name));
   const files = new Map([["output", output]]);
