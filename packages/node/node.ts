@@ -135,7 +135,7 @@ async function startConfigured(
   const prepared = await prepare(node, { ports, reactors, logger, locked });
   const { brokers, controllers } = prepared.places;
   const reservation = await reserveSharedPorts(brokers);
-  const told = toldOf(node, prepared, { hosts: options.hosts, reactors, files });
+  const told = toldOf(node, prepared, { hosts: options.hosts, reactors });
   const taken = [...brokers, ...controllers].map(({ address }) => address.port);
   const served = node.roles.broker ? brokers : controllers;
   const addresses = served.map(({ address }) => addressText(address));

@@ -1,7 +1,6 @@
 // The memory in which the threads of a node share counters and bounds, and the metrics that are
 // made of it.
 
-import type { Files } from "@odradek/base";
 import { MetadataProgress } from "@odradek/broker";
 import { QuorumGauges } from "@odradek/controller";
 import type { NodeConfig } from "@odradek/metadata/configs/mod";
@@ -25,7 +24,6 @@ export interface Told {
 export interface ToldOptions {
   readonly hosts: Hosts;
   readonly reactors: number;
-  readonly files: Pick<Files, "readWhole">;
 }
 
 export function toldOf(

@@ -15,12 +15,14 @@ import {
 import { type Family, withoutDetails } from "./family.ts";
 import type { MetricsText } from "./metrics.ts";
 import type { NodeMetrics } from "./node_metrics.ts";
+import type { TlsFileOutputs } from "./tls_file.ts";
 
 /** The greatest age of an answer. */
 const KEPT_MS = 1000;
 const KEY = "odradek.metrics.listener";
 
-type Told = Pick<NodeMetrics, "families" | "liveness" | "readiness" | "partitions">;
+type Told = Pick<NodeMetrics, "families" | "liveness" | "readiness" | "partitions"> &
+  Partial<Pick<NodeMetrics, "setMetricsTls">>;
 
 export interface MetricsPlace {
   /** Undefined: metrics are switched off. */
@@ -38,7 +40,10 @@ export async function listenForMetrics(
 ): Promise<HttpListening | undefined> {
   if (listener === undefined) return undefined;
   const { host, port, isAskedFor } = listener;
-  const security = await securityOf(listener);
+  const security = await securityOf(listener, {
+    logger,
+    report: (status) => metrics.setMetricsTls?.(status),
+  });
   try {
     refuseOwnPort({ host, port }, taken);
     const listening = await serveHttp({ host, port }, pagesOf(metrics, who), security);
@@ -64,7 +69,10 @@ function exposureWarning(address: Address): string {
 }
 
 /** Throws Fault "configuration" for files that cannot be used: nothing is served openly then. */
-async function securityOf(listener: MetricsListener): Promise<HttpSecurity> {
+async function securityOf(
+  listener: MetricsListener,
+  outputs: TlsFileOutputs,
+): Promise<HttpSecurity> {
   const { tokenFile, tlsFile, allowsPlaceholder } = listener;
   // Most nodes have neither, and start without these modules.
   const admits = tokenFile === undefined
@@ -72,7 +80,7 @@ async function securityOf(listener: MetricsListener): Promise<HttpSecurity> {
     : await (await import("./token_file.ts")).admitsBearers(tokenFile, allowsPlaceholder);
   const tls = tlsFile === undefined
     ? undefined
-    : await (await import("./tls_file.ts")).TlsFile.open(tlsFile);
+    : await (await import("./tls_file.ts")).openTlsFile(tlsFile, outputs);
   return { ...(admits && { admits }), ...(tls && { tls }) };
 }
 
