@@ -101,6 +101,17 @@ export class LogView implements LogBounds {
     const first = this.epochs.findLastIndex((start) => start.startOffset < startOffset);
     return new LogView({ startOffset, endOffset, epochs: this.epochs.slice(Math.max(first, 0)) });
   }
+
+  /**
+   * Adds the epoch of a snapshot that ends at the log start offset. A log that is read from disk
+   * lacks it if its first record has a later epoch.
+   */
+  withEpochOf({ endOffset: startOffset, epoch }: LogPrefix): LogView {
+    const isKnown = (this.epochs[0]?.epoch ?? Infinity) <= epoch;
+    if (startOffset !== this.startOffset || startOffset === 0 || isKnown) return this;
+    const epochs = [{ epoch, startOffset }, ...this.epochs];
+    return new LogView({ startOffset, endOffset: this.endOffset, epochs });
+  }
 }
 
 /** The empty log behind a snapshot. */

@@ -42,7 +42,9 @@ export interface Beginning {
  * the log's start is in a snapshot, hence committed and durable; of the rest nothing is known
  * until the driver has synced what it found and says `written`.
  */
-export function initialState({ self, voters, snapshot, persisted, log }: Beginning): State {
+export function initialState(beginning: Beginning): State {
+  const { self, voters, snapshot, persisted } = beginning;
+  const log = snapshot === undefined ? beginning.log : beginning.log.withEpochOf(snapshot);
   const voterHistory = voters instanceof VoterHistory ? voters : VoterHistory.of(voters);
   return {
     ...recall(self, persisted, log.lastEpoch),

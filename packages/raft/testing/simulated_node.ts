@@ -261,7 +261,10 @@ function votersAmong(records: readonly SimulatedRecord[]): VoterSet | undefined 
 
 function epochStarts({ startOffset, snapshotEpoch, records }: Disk): EpochStart[] {
   const starts: EpochStart[] = [];
-  if (snapshotEpoch !== undefined) starts.push({ epoch: snapshotEpoch, startOffset });
+  // A log on disk knows only the epochs of its records, unless it has none.
+  if (snapshotEpoch !== undefined && records.length === 0) {
+    starts.push({ epoch: snapshotEpoch, startOffset });
+  }
   for (const [i, { epoch }] of records.entries()) {
     const known = starts.at(-1)?.epoch === epoch;
     if (!known) starts.push({ epoch, startOffset: offset(startOffset + i) });
