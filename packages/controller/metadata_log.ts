@@ -37,8 +37,7 @@ export async function openMetadataLog(
 ): Promise<PartitionLog> {
   const { directory, snapshot } = request;
   const log = await open(request, context);
-  if (snapshot !== undefined && log.endOffset < snapshot.endOffset) {
-    // What the log has lost, the snapshot holds: the log begins anew behind it.
+  if (snapshot !== undefined && isReplacedBy(snapshot, log)) {
     await log.truncateFully(snapshot.endOffset);
   }
   if (snapshot !== undefined && log.endOffset === snapshot.endOffset) {
@@ -61,6 +60,16 @@ export async function openMetadataLog(
   }
   await writeTopicId(context.files, directory, METADATA_TOPIC_ID);
   return log;
+}
+
+/**
+ * Whether the log ends before the snapshot or diverges from it. The latter happens if the node
+ * crashed after it stored the leader's snapshot and before it truncated its log.
+ */
+function isReplacedBy({ endOffset, epoch }: SnapshotId, log: PartitionLog): boolean {
+  if (log.endOffset < endOffset) return true;
+  const epochInLog = endOffset > log.startOffset ? log.epochs.epochAt(endOffset - 1) : -1;
+  return epochInLog !== -1 && epochInLog !== epoch;
 }
 
 function open(

@@ -60,6 +60,16 @@ test("openMetadataLog begins anew behind a snapshot that the log does not reach"
   assert.equal(again.epochs.entries, [{ epoch: 4, startOffset: 9 }]);
 });
 
+test("openMetadataLog drops a log that diverges from the installed snapshot", async () => {
+  for (const endOffset of [4, 5]) {
+    const disk = new SnapshotDisk();
+    await logOf(disk, [[1, 3], [6, 2]]);
+    const again = await reopened(disk, { endOffset, epoch: 7 });
+    assert.equal([again.startOffset, again.endOffset], [endOffset, endOffset]);
+    assert.equal(again.epochs.entries, [{ epoch: 7, startOffset: endOffset }]);
+  }
+});
+
 test("openMetadataLog leaves a log as it is that holds the end of the snapshot", async () => {
   const table: [SnapshotId, string][] = [
     [{ endOffset: 5, epoch: 6 }, "ends with it"],
