@@ -140,7 +140,16 @@ export function makeTls(
   image: () => ClusterImage,
 ): ThreadTls<ResolvedConfig> {
   const { node, files, clock, logger, counters } = options;
-  const ports = { config: liveConfig(node, image), files, clock, logger, counters };
+  const live = new LiveConfig(node.config, node.nodeId);
+  const config = (): ResolvedConfig => {
+    live.follow(image());
+    return live.current;
+  };
+  const lookedUp = (): Promise<void> => {
+    live.follow(image());
+    return live.lookedUp();
+  };
+  const ports = { config, lookedUp, bootstrap: node.config, files, clock, logger, counters };
   return new ThreadTls({ uses: nodeTls(node), role: "controller", isQuiet: false, ...ports });
 }
 

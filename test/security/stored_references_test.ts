@@ -23,9 +23,10 @@ const STORES = fileURLToPath(
 );
 const TRUSTSTORE = "listener.name.tls.ssl.truststore.certificates";
 const JAAS = "listener.name.sasl.plain.sasl.jaas.config";
+const KEYSTORE_PASSWORD = "changeit";
 const PLAIN = "org.apache.kafka.common.security.plain.PlainLoginModule required";
 
-function start(folder: string, port: number): Promise<NodeProcess> {
+function start(folder: string, port: number, ...overrides: string[]): Promise<NodeProcess> {
   const at = (offset: number): string => `127.0.0.1:${port + offset}`;
   return startProcess({
     port,
@@ -45,6 +46,7 @@ function start(folder: string, port: number): Promise<NodeProcess> {
       `ssl.truststore.certificates=$\{dir:${STORES}:both_cas.pem}`,
       "sasl.enabled.mechanisms=PLAIN",
       `${JAAS}=${PLAIN} user_removed="removed";`,
+      ...overrides,
     ],
   });
 }
@@ -99,6 +101,58 @@ test("their listeners fail closed, the node starts, and TLS recovers when set ag
     await restoreCa();
     await alter(node, truststore);
     await until(() => completesHandshake(port + 2));
+  } finally {
+    await node.kill();
+    await removeFolder(folder);
+  }
+});
+
+test("a controller resolves stored references before it loads its keystore", async () => {
+  const folder = await temporaryFolder("stored_references");
+  const port = await freePorts(5);
+  const secured = [
+    "listener.security.protocol.map=" +
+      "PLAINTEXT:PLAINTEXT,CONTROLLER:SSL,TLS:SSL,SASL:SASL_PLAINTEXT",
+    "metadata.log.max.record.bytes.between.snapshots=1",
+    `listener.name.controller.ssl.keystore.location=${folder}/static.pem`,
+    `listener.name.controller.ssl.truststore.certificates=$\{dir:${STORES}/..:ca.pem}`,
+  ];
+  await copyFile(`${STORES}/../server.pem`, join(folder, "static.pem"));
+  await writeFile(join(folder, "password"), KEYSTORE_PASSWORD);
+  let node = await start(folder, port, ...secured);
+  try {
+    await alter(node, {
+      "listener.name.controller.ssl.keystore.location": `${STORES}/../server.p12`,
+      "listener.name.controller.ssl.keystore.password": `$\{dir:${folder}:password}`,
+    });
+    await node.stop();
+    // The stored certificate could not replace this one, which has another subject.
+    await copyFile(`${STORES}/../server_renamed.pem`, join(folder, "static.pem"));
+    node = await start(folder, port, ...secured);
+    assert.ok(await completesHandshake(port + 1));
+    assert.not.match(node.output(), "keeps old TLS material");
+    await node.stop();
+
+    await rm(join(folder, "password"));
+    node = await start(folder, port, ...secured);
+    assert.not(await completesHandshake(port + 1));
+    await until(() => node.output().includes("Listener CONTROLLER rejects all connections"));
+  } finally {
+    await node.kill();
+    await removeFolder(folder);
+  }
+});
+
+test("a stored reference in a path does not fall back to the static keystore", async () => {
+  const folder = await temporaryFolder("stored_references");
+  const port = await freePorts(5);
+  await writeFile(join(folder, "path"), `${STORES}/renewed.pem`);
+  let node = await start(folder, port, "odradek.dynamic.references.in.all.keys=true");
+  try {
+    await alter(node, { "listener.name.tls.ssl.keystore.location": `$\{dir:${folder}:path}` });
+    await node.stop();
+    node = await start(folder, port);
+    assert.not(await completesHandshake(port + 2));
   } finally {
     await node.kill();
     await removeFolder(folder);

@@ -31,7 +31,11 @@ export class LiveConfig {
 
   /** Resolves when new references are looked up. What they stood for counts until then. */
   async lookedUp(): Promise<void> {
-    await this.#lookingUp;
+    // A change during the wait starts another lookup, and only the last one is applied.
+    for (let awaited: Promise<void> | undefined; awaited !== this.#lookingUp; ) {
+      awaited = this.#lookingUp;
+      await awaited;
+    }
   }
 
   /** Applies the values in an image. Returns whether any has changed. */
@@ -70,22 +74,19 @@ export class LiveConfig {
 }
 
 /**
- * The per-broker values to use until new references are resolved. A security key keeps its previous
- * value meanwhile: with an unresolved one it would count as unreadable, and fail closed.
+ * The per-broker values to use until new references are resolved. If a security key has one, all
+ * security keys keep their previous values: the unresolved key would fail closed, and the others
+ * may depend on it, as a keystore does on its password.
  */
 function whileLookingUp(
   broker: ReadonlyMap<string, string>,
   before: DynamicValues,
 ): ReadonlyMap<string, string> {
-  const interim = new Map(broker);
-  for (const [name, text] of broker) {
-    const isPending = referring([text]).length > 0 && before.found?.has(text) !== true;
-    if (!isPending || !/^(ssl|sasl)\./.test(withoutListener(name))) continue;
-    const previous = before.broker.get(name);
-    if (previous === undefined) interim.delete(name);
-    else interim.set(name, previous);
-  }
-  return interim;
+  const isSecurity = ([name]: [string, string]) => /^(ssl|sasl)\./.test(withoutListener(name));
+  const texts = referring([...broker].filter(isSecurity).map(([, text]) => text));
+  if (texts.every((text) => before.found?.has(text))) return broker;
+  const others = [...broker].filter((entry) => !isSecurity(entry));
+  return new Map([...others, ...[...before.broker].filter(isSecurity)]);
 }
 
 function isEqual(one: ReadonlyMap<string, string>, other: ReadonlyMap<string, string>): boolean {

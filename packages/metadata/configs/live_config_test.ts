@@ -108,4 +108,34 @@ test("LiveConfig keeps the previous value of a security key during a lookup", as
   assert.is(value(), "new");
 });
 
+test("LiveConfig applies security keys together after a lookup", async () => {
+  const prefix = "listener.name.a.ssl";
+  const { live } = referring({ "${file:/a:b}": "CA" });
+  const clientAuth = () => live.current.valueFor("a", "ssl.client.auth");
+  const truststore = set("1", `${prefix}.truststore.certificates`, "${file:/a:b}");
+  live.follow(imageOf([truststore, set("1", `${prefix}.client.auth`, "requested")]));
+  assert.is(clientAuth(), "none");
+  await live.lookedUp();
+  assert.is(clientAuth(), "requested");
+});
+
+test("LiveConfig.lookedUp also waits for a lookup that supersedes the first one", async () => {
+  const key = "listener.name.a.plain.sasl.jaas.config";
+  const pending: (() => void)[] = [];
+  const found = new Map([["${file:/a:b}", { value: "stored" }]]);
+  const config = new ResolvedConfig(new Map(), undefined, () => {
+    return new Promise((resolve) => pending.push(() => resolve(found)));
+  });
+  const live = new LiveConfig(config, nodeId(1));
+  const first = imageOf([set("1", key, "${file:/a:b}")]);
+  live.follow(first);
+  const value = live.lookedUp().then(() => live.current.read(key).value);
+  live.follow(imageOf([set("1", "message.max.bytes", "2000")], first));
+  for (const finish of pending) {
+    finish();
+    await new Promise(setImmediate);
+  }
+  assert.is(await value, "stored");
+});
+
 test.run();

@@ -33,6 +33,11 @@ export interface ThreadTlsOptions<Config extends object> {
   readonly config: () => Config;
   /** Resolves when the references in the configuration are resolved. The first load waits. */
   readonly lookedUp?: () => Promise<void>;
+  /**
+   * The static configuration, for connecting to controllers while stored settings cannot be read:
+   * their repair arrives over those connections. The listener stays closed meanwhile.
+   */
+  readonly bootstrap?: Config;
   readonly files: Pick<Files, "readWhole" | "modifiedMs">;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -71,6 +76,7 @@ export class ThreadTls<Config extends object> {
     const { config, clock } = this.#options;
     const use = this.#use(name);
     const { listenerTlsOf } = await import("./tls/mod.ts");
+    await this.#options.lookedUp?.();
     const problem = use.unreadable?.(config());
     if (problem === undefined) await this.material(name);
     else this.#failClosed(use, problem);
@@ -133,9 +139,15 @@ export class ThreadTls<Config extends object> {
 
   async #load(use: TlsUse<Config>): Promise<LiveMaterial<Config>> {
     const { LiveMaterial } = await import("./tls/mod.ts");
-    await this.#options.lookedUp?.();
+    const { config: current, lookedUp, bootstrap } = this.#options;
+    await lookedUp?.();
+    const isCutOff = use.peers === "controllers" && use.unreadable?.(current()) !== undefined;
+    let initial = isCutOff ? bootstrap : undefined;
+    const config = (): Config => initial ?? current();
     try {
-      const live = await LiveMaterial.load({ ...this.#options, ...use, ...this.#outputs(use) });
+      const options = { ...this.#options, ...use, ...this.#outputs(use), config };
+      const live = await LiveMaterial.load(options);
+      initial = undefined;
       await this.#poll(live);
       return live;
     } catch (error) {

@@ -1,6 +1,6 @@
 // The TLS material of a thread follows its files without any connection, and serves its routes.
 
-import { type Clock, type Socket, systemClock, systemRandom } from "@odradek/base";
+import { type Clock, Fault, type Socket, systemClock, systemRandom } from "@odradek/base";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { ThreadCounters } from "../counters/thread_counters.ts";
@@ -43,7 +43,7 @@ function threadOf(files: TlsFiles, more: Partial<TlsUse<object>> = {}) {
     task();
     await next.promise;
   };
-  return { tls, state, counters, poll, ports };
+  return { tls, state, counters, poll, ports, use };
 }
 
 test("ThreadTls follows a CA rotation without any connection, and counts failures", async () => {
@@ -84,6 +84,21 @@ test("a controller listener does not keep material that unreadable settings repl
   const server = await tls.listener("NODES", undefined);
   problem = "Cannot read the truststore";
   assert.is(await server.accept({} as Socket).catch((error: Error) => error.message), problem);
+});
+
+test("a node can still connect to controllers while stored settings are unreadable", async () => {
+  const { state, ports, use } = threadOf(new TlsFiles("old"), { peers: "controllers" });
+  const bootstrap = { ...state.config };
+  const unreadable = (config: object) => (config === bootstrap ? undefined : "Unreadable");
+  const settings = (config: typeof bootstrap) => {
+    if (config !== bootstrap) throw new Fault("configuration", "Unreadable");
+    return config;
+  };
+  const uses = [{ ...use, unreadable, settings }];
+  const tls = new ThreadTls({ uses, role: "controller", isQuiet: false, bootstrap, ...ports });
+  const server = await tls.listener("NODES", undefined);
+  assert.ok(await (await tls.material("NODES")).newest());
+  assert.is(await server.accept({} as Socket).catch((error: Error) => error.message), "Unreadable");
 });
 
 test("a route keeps the listener's material, and follows the host name setting", async () => {
