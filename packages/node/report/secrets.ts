@@ -1,12 +1,15 @@
-// Takes out of a report what the node knows to be secret: the passwords in its configuration,
-// wherever they stand, as in a command line or a message.
+// Masks the long passwords of the node's configuration wherever they occur in a report. This is a
+// last resort: command lines and configs are redacted by their keys, whatever their values are.
 
 import { HIDDEN, type NodeConfig } from "@odradek/metadata/configs/mod";
 import { brokerDefinition } from "@odradek/metadata/configs/catalogue";
 import type { ReportPart } from "./report_file.ts";
 
-/** Shorter ones would take away half of the text. */
-const LENGTH_MIN = 3;
+/**
+ * Masking discloses a password that can be guessed: a client can get its guesses into the log, and
+ * a password such as `kafka` leaves gaps in known text.
+ */
+const LENGTH_MIN = 20;
 /** Passwords within an entry of JAAS. */
 const QUOTED =
   /(?:password|secret|user_[^=\s]*)\s*=\s*(?:"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)')/gi;
@@ -17,9 +20,12 @@ export function secretsOf({
   loginSources,
 }: Pick<NodeConfig, "config" | "loginSources">): string[] {
   const { jaasFile } = loginSources;
-  const texts = [...config.settings.values()]
-    .filter(({ name }) => brokerDefinition(name)?.sensitive ?? /password|secret|jaas/i.test(name))
-    .map(({ text }) => text);
+  const sensitive = [...config.settings.values()].filter(
+    ({ name }) => brokerDefinition(name)?.sensitive ?? /password|secret|jaas/i.test(name),
+  );
+  const texts = sensitive.map(({ text }) => text);
+  // A JAAS entry is long, but only its passwords are unknown.
+  const whole = sensitive.filter(({ name }) => !/jaas/i.test(name)).map(({ text }) => text);
   const quoted = [...texts, ...(jaasFile === undefined ? [] : [jaasFile.text])].flatMap((text) =>
     [...text.matchAll(QUOTED)].map(([, one, other]) => one ?? other ?? ""),
   );
@@ -27,7 +33,7 @@ export function secretsOf({
   const substituted = [...(jaasFile?.properties ?? [])]
     .filter(([name]) => quoted.some((password) => password.includes(`\${${name}}`)))
     .map(([, value]) => value);
-  return [...new Set([...texts, ...quoted, ...substituted])]
+  return [...new Set([...whole, ...quoted, ...substituted])]
     .filter(({ length }) => length >= LENGTH_MIN)
     .sort((a, b) => b.length - a.length);
 }

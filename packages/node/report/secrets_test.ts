@@ -1,4 +1,4 @@
-// Passwords of the configuration are in no file of a report, wherever they turn up.
+// Long passwords of the configuration are masked in a report, and guesses of short ones are not.
 
 import { readNodeConfig } from "@odradek/metadata/configs/mod";
 import { suite } from "uvu";
@@ -8,12 +8,15 @@ import { secretsOf, withoutSecrets } from "./secrets.ts";
 
 const test = suite("report/secrets");
 
-const jaas =
-  'org.apache.kafka.common.security.plain.PlainLoginModule required user_eve="apple-pie";';
+const PLAIN = "org.apache.kafka.common.security.plain.PlainLoginModule required";
+const jaas = `${PLAIN} user_eve="apple-pie-with-ice-cream";`;
+const weakJaas = `${PLAIN} user_bob="admin";`;
 const overrides = [
-  'ssl.keystore.password=hunter"2',
+  'ssl.keystore.password=hunter"2-and-then-some',
   `listener.name.plaintext.plain.sasl.jaas.config=${jaas}`,
-  "delegation.token.secret.key=long and secret",
+  "delegation.token.secret.key=long enough and secret",
+  "ssl.key.password=kafka",
+  `listener.name.other.plain.sasl.jaas.config=${weakJaas}`,
   "log.retention.hours=240",
 ];
 
@@ -33,9 +36,9 @@ test("withoutSecrets hides passwords, also within entries of JAAS and in JSON", 
   const command = ["odradek", "start", "--override", overrides[0]];
   assert.equal(
     await texts(
-      textFile("a.log", "eve has apple-pie, for 240 hours\n"),
+      textFile("a.log", "eve has apple-pie-with-ice-cream, for 240 hours\n"),
       jsonFile("b.json", command),
-      textFile("c.txt", "long and secret"),
+      textFile("c.txt", "long enough and secret"),
     ),
     [
       "eve has [hidden], for 240 hours\n",
@@ -43,6 +46,11 @@ test("withoutSecrets hides passwords, also within entries of JAAS and in JSON", 
       "[hidden]",
     ],
   );
+});
+
+test("withoutSecrets does not confirm a guess of a short password", async () => {
+  const guesses = `kafka_server_metric admin ${weakJaas}`;
+  assert.equal(await texts(textFile("a.log", guesses)), [guesses]);
 });
 
 test.run();
