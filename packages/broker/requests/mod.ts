@@ -7,6 +7,7 @@ import {
   SASL_ENDPOINTS,
 } from "@odradek/network";
 import { finalizedFeatures, SUPPORTED_FEATURES } from "@odradek/metadata";
+import { configuredResources } from "@odradek/metadata/access/configured_resources";
 import type { TopicCreation } from "../topic_creation.ts";
 import { addOffsetsToTxnEndpoint } from "./add_offsets_to_txn.ts";
 import { addPartitionsToTxnEndpoint } from "./add_partitions_to_txn.ts";
@@ -98,7 +99,8 @@ export function brokerEndpoints(
     endTxnEndpoint(services),
     describeTransactionsEndpoint(services),
     listTransactionsEndpoint(services),
-    nodeReportEndpoint(services.tellReport, services.hooks),
+    nodeReportEndpoint(services.tellReport, services.hooks, () =>
+      configuredResources(services.image())),
   ];
   const apiVersions = apiVersionsEndpoint(() => endpoints, () => {
     const image = services.image();

@@ -2,6 +2,7 @@
 
 import type { Bug, NodeId } from "@odradek/base";
 import { finalizedFeatures, SUPPORTED_FEATURES } from "@odradek/metadata";
+import { configuredResources } from "@odradek/metadata/access/configured_resources";
 import type { Loggers, Lookup, ResolvedConfig } from "@odradek/metadata/configs/mod";
 import {
   allowAll,
@@ -98,7 +99,7 @@ export function controllerDispatch(services: ControllerServices): Dispatch {
     describeClusterEndpoint(quorum, hooks),
     describeAclsEndpoint(config, quorum, hooks),
     describeConfigsEndpoint({ nodeId, config, loggers, image: quorum.image }, hooks),
-    nodeReportEndpoint(services.tellReport, hooks),
+    nodeReportEndpoint(services.tellReport, hooks, () => configuredResources(quorum.image())),
     ...SASL_ENDPOINTS,
   ]);
 }

@@ -10,7 +10,13 @@ import {
   type ReportSection,
 } from "@odradek/protocol/messages/odradek/node_report";
 import { Refusal } from "@odradek/protocol/refusal";
-import { CLUSTER, type Hooks, type Operation, type RequestContext } from "../context.ts";
+import {
+  CLUSTER,
+  type Hooks,
+  type Operation,
+  type RequestContext,
+  type Resource,
+} from "../context.ts";
 import { type Endpoint, endpoint } from "../endpoint.ts";
 
 /** Asks the main thread. It answers with an error code instead of throwing. */
@@ -25,8 +31,15 @@ const INTIMATE: ReadonlySet<ReportSection> = new Set(["profile", "heap"]);
  */
 const READING: readonly Operation[] = ["DescribeConfigs", "Describe"];
 
-/** `tell`: absent where there is no main thread, as in simulations. */
-export function nodeReportEndpoint(tell: TellReport | undefined, hooks: Hooks): Endpoint {
+/**
+ * `tell`: absent where there is no main thread, as in simulations. `configured`: the topics and
+ * groups that have dynamic configs.
+ */
+export function nodeReportEndpoint(
+  tell: TellReport | undefined,
+  hooks: Hooks,
+  configured: () => Iterable<Resource>,
+): Endpoint {
   return endpoint(NodeReport, {
     // Several sections may be read on one connection.
     overlaps: true,
@@ -44,6 +57,7 @@ export function nodeReportEndpoint(tell: TellReport | undefined, hooks: Hooks): 
       }
       if (section === "heap") checkMemory(context);
       if (section === "partition" && !request.isEnd) checkTopic(request.partition, context, hooks);
+      if (section === "metadata" && !request.isEnd) checkConfigs(configured(), context, hooks);
       if (tell === undefined) throw new Refusal("UNSUPPORTED_VERSION", "This node tells no report");
       return tell(request);
     },
@@ -62,6 +76,22 @@ function checkTopic(partition: string, context: RequestContext, hooks: Hooks): v
   const name = partition.replace(/-\d+$/, "");
   if (name === METADATA_TOPIC || hooks.authorize(context, "Read", { type: "Topic", name })) return;
   throw new Refusal("TOPIC_AUTHORIZATION_FAILED");
+}
+
+/**
+ * The metadata section shows the configs of topics and groups. Kafka needs DescribeConfigs on each
+ * of them, or ClusterAction, with which a client can fetch the whole metadata log.
+ */
+function checkConfigs(resources: Iterable<Resource>, context: RequestContext, hooks: Hooks): void {
+  if (hooks.allows(context, "ClusterAction", CLUSTER)) return;
+  for (const resource of resources) {
+    if (hooks.authorize(context, "DescribeConfigs", resource)) continue;
+    const isTopic = resource.type === "Topic";
+    throw new Refusal(
+      isTopic ? "TOPIC_AUTHORIZATION_FAILED" : "GROUP_AUTHORIZATION_FAILED",
+      `The metadata section needs DescribeConfigs on all ${isTopic ? "topics" : "groups"}`,
+    );
+  }
 }
 
 /**

@@ -9,13 +9,18 @@ import { nodeReportEndpoint } from "./node_report.ts";
 const test = suite("report/node report");
 
 const told = { parts: [], isComplete: true };
+const tell = () => Promise.resolve(told);
 const HERE = "10.0.0.1";
+const CONFIGURED = [
+  { type: "Topic", name: "orders" },
+  { type: "Group", name: "shop" },
+] as const;
 
 /** What a client at an address gets of a node at `HERE`. */
 async function ask(section: string, clientAddress: string, hooks: Hooks): Promise<unknown> {
   const connection = { clientAddress, localHost: HERE };
   const context = { connection } as unknown as RequestContext;
-  const { api, handle } = nodeReportEndpoint(() => Promise.resolve(told), hooks);
+  const { api, handle } = nodeReportEndpoint(tell, hooks, () => CONFIGURED);
   assert.is(api, NodeReport);
   return await handle({ section, partition: "a-1-0", reportId: 0, isEnd: false }, context);
 }
@@ -38,6 +43,7 @@ test("a report needs the permissions with which Kafka shows the same", async () 
   const granting = (...granted: string[]): Hooks => ({
     ...allowAll,
     authorize: (_, operation, { name }) => granted.includes(`${operation} ${name}`),
+    allows: (_, operation, { name }) => granted.includes(`${operation} ${name}`),
   });
   const outcome = (section: string, hooks: Hooks) =>
     ask(section, HERE, hooks).catch(() => "denied");
@@ -46,6 +52,11 @@ test("a report needs the permissions with which Kafka shows the same", async () 
   assert.is(await outcome("log", granting(...cluster)), told);
   assert.is(await outcome("partition", granting(...cluster, "Read a")), "denied");
   assert.is(await outcome("partition", granting(...cluster, "Read a-1")), told);
+  const metadata = (...granted: string[]) => outcome("metadata", granting(...cluster, ...granted));
+  const configs = ["DescribeConfigs orders", "DescribeConfigs shop"];
+  for (const one of configs) assert.is(await metadata(one), "denied");
+  assert.is(await metadata(...configs), told);
+  assert.is(await metadata("ClusterAction kafka-cluster"), told);
 });
 
 test.run();
