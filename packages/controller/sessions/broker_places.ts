@@ -19,6 +19,7 @@ import {
   type EndpointImage,
 } from "@odradek/metadata";
 import { dial, type Peer } from "@odradek/network";
+import { errors } from "@odradek/protocol/errors";
 import { ApiVersions } from "@odradek/protocol/messages/api_versions";
 import { DescribeCluster } from "@odradek/protocol/messages/describe_cluster";
 import { DescribeConfigs } from "@odradek/protocol/messages/describe_configs";
@@ -150,7 +151,9 @@ export class BrokerPlaces {
     const resource = { resourceType: CONFIG_RESOURCE.broker, resourceName: `${id}` };
     const body = { resources: [{ ...resource, configurationKeys: ["node.id"] }] };
     const { results } = await peer.ask(DescribeConfigs, { version: 1, body }, terms);
-    return results[0]?.errorCode === 0;
+    // With an authorizer this anonymous connection may lack DescribeConfigs.
+    const isDenied = results[0]?.errorCode === errors.CLUSTER_AUTHORIZATION_FAILED.code;
+    return isDenied ? await this.#callsItself(peer, id) : results[0]?.errorCode === 0;
   }
 
   /** Needs no login: a broker says before it whether it is the one that is meant (KIP-1242). */

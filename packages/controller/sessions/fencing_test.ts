@@ -6,7 +6,15 @@ import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
 import type { ClusterImage } from "@odradek/metadata";
 import { configOf } from "@odradek/metadata/configs/mod";
 import { brokerRecord, imageOf } from "@odradek/metadata/testing/image_of";
-import { allowAll, Dispatch, endpoint, Listener, type Logger, LogLevels } from "@odradek/network";
+import {
+  allowAll,
+  apiVersionsEndpoint,
+  Dispatch,
+  endpoint,
+  Listener,
+  type Logger,
+  LogLevels,
+} from "@odradek/network";
 import { SimulatedNetwork } from "@odradek/network/testing/simulated_network";
 import { DescribeCluster } from "@odradek/protocol/messages/describe_cluster";
 import { suite } from "uvu";
@@ -21,6 +29,7 @@ const test = suite("fencing");
 
 const SESSION_MS = 9000;
 const PORT = 9092;
+const NO_FEATURES = { supported: new Map(), finalized: new Map(), epoch: -1 };
 
 /** Brokers 1 to 3, each on a host with an address of its own, and a controller apart from them. */
 class Bench {
@@ -32,6 +41,8 @@ class Bench {
   readonly #image: ClusterImage;
   /** Numbers of the brokers that were fenced. */
   readonly fenced: number[] = [];
+  /** Decides who may describe the configs of a broker. */
+  hooks = allowAll;
   readonly #places: BrokerPlaces;
   readonly #fencing: Fencing;
 
@@ -68,7 +79,8 @@ class Bench {
     const configured = { nodeId: nodeId(id), config: configOf({}), loggers };
     const dispatch = new Dispatch({
       endpoints: [
-        describeConfigsEndpoint({ ...configured, image: () => this.#image }, allowAll),
+        describeConfigsEndpoint({ ...configured, image: () => this.#image }, this.hooks),
+        apiVersionsEndpoint(() => [], () => NO_FEATURES, { clusterId: CLUSTER_ID, nodeId: id }),
         endpoint(DescribeCluster, {
           handle: () => ({ errorCode: 0, clusterId: CLUSTER_ID, brokers: [] }),
           refuse: () => ({ errorCode: -1, clusterId: "", brokers: [] }),
@@ -161,6 +173,18 @@ test("Fencing reaches a broker that opens its port later", async () => {
   bench.takeOver();
   await bench.pass(900);
   assert.equal(bench.fenced, [2]);
+});
+
+test("Fencing identifies brokers that deny it DescribeConfigs", async () => {
+  // Each broker first advertises the address of broker 1.
+  const bench = new Bench({ host: "10.0.0.1", port: PORT });
+  bench.hooks = { ...allowAll, authorize: () => false };
+  for (const id of [1, 2, 3]) await bench.serve(id);
+  await bench.meet();
+  bench.network.drop("broker 3");
+  bench.takeOver();
+  await bench.pass(900);
+  assert.equal(bench.fenced, [3]);
 });
 
 test("Fencing leaves a broker alone that has lost its name, or the way to it", async () => {
