@@ -8,6 +8,7 @@ import { PatternError } from "../pattern_error.ts";
 import { divergentGroups } from "./divergence.ts";
 import { parseJavaPattern } from "./parser.ts";
 import { parseReplacement, type ReplacementOptions } from "./replacement.ts";
+import type { ScanOptions } from "./scanner.ts";
 import { type ParsedPattern, UnsupportedPattern } from "./syntax.ts";
 import { groupName, translate } from "./translate.ts";
 
@@ -89,10 +90,13 @@ export function javaPattern(pattern: string): JavaPattern {
   return new JavaPattern(pattern);
 }
 
-/** Whether Java certainly rejects the pattern: for settings that are stored but never matched. */
+/**
+ * Whether Java certainly rejects the pattern: for settings that are stored but never matched.
+ * Clients send these patterns, so the check must be cheap.
+ */
 export function isInvalidInJava(pattern: string): boolean {
   try {
-    parse(pattern);
+    parse(pattern, { isSyntaxCheck: true });
     return false;
   } catch (error) {
     if (!(error instanceof PatternError)) throw error;
@@ -100,13 +104,13 @@ export function isInvalidInJava(pattern: string): boolean {
   }
 }
 
-function parse(pattern: string): ParsedPattern {
+function parse(pattern: string, options: ScanOptions = {}): ParsedPattern {
   if (pattern.length > LENGTH_MAX) {
     const remedy = `the limit is ${LENGTH_MAX}`;
     throw new UnsupportedPattern(`a pattern of ${pattern.length} characters`, remedy);
   }
   if (/\p{Cs}/u.test(pattern)) throw new UnsupportedPattern("a lone surrogate");
-  return parseJavaPattern(pattern);
+  return parseJavaPattern(pattern, options);
 }
 
 function compile(source: string, flags: string): RegExp {

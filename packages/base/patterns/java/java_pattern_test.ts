@@ -115,4 +115,10 @@ for (const [pattern, replacement, message] of REJECTED) {
   });
 }
 
+test("isInvalidInJava is cheap for a long case-insensitive pattern", () => {
+  const start = process.cpuUsage();
+  assert.not(isInvalidInJava(`(?iu)${"é[a-я]".repeat(20_000)}`));
+  assert.ok(process.cpuUsage(start).user < 1_000_000);
+});
+
 test.run();

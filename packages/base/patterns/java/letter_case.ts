@@ -4,7 +4,7 @@
 import { characterSource } from "../characters.ts";
 import type { Scanner } from "./scanner.ts";
 
-type Flags = Pick<Scanner, "has">;
+type Flags = Pick<Scanner, "has" | "isSyntaxCheck">;
 
 /** A character with the results of Java's `toUpperCase`, and of `toLowerCase` on that. */
 type Cased = readonly [code: number, upper: number, folded: number];
@@ -32,7 +32,7 @@ export function rangeMembers(first: number, last: number, flags: Flags): string 
 }
 
 function casedFor(flags: Flags): readonly Cased[] {
-  if (!flags.has("i")) return [];
+  if (!flags.has("i") || flags.isSyntaxCheck) return [];
   if (!flags.has("u")) return ASCII;
   unicode ??= casedUpTo(CASED_MAX);
   return unicode;

@@ -5,7 +5,7 @@ import { dot, lastLineEnd, lineEnd, lineStart, wordBoundary } from "./anchors.ts
 import { DEPTH_MAX, readClass } from "./character_class.ts";
 import { characterMembers } from "./letter_case.ts";
 import { readEscapedClass } from "./properties.ts";
-import { Scanner } from "./scanner.ts";
+import { Scanner, type ScanOptions } from "./scanner.ts";
 import { contains, type Node, type ParsedPattern, UnsupportedPattern } from "./syntax.ts";
 
 /** Java's `int`. */
@@ -14,8 +14,8 @@ const QUANTIFIER = /([?*+])|\{(\d+)(,(\d*))?\}/y;
 const NAME = /<([A-Za-z][A-Za-z\d]*)>/y;
 
 /** Throws PatternError. */
-export function parseJavaPattern(pattern: string): ParsedPattern {
-  return new Parser(pattern).parse();
+export function parseJavaPattern(pattern: string, options: ScanOptions = {}): ParsedPattern {
+  return new Parser(new Scanner(pattern, options)).parse();
 }
 
 class Parser {
@@ -23,8 +23,8 @@ class Parser {
   readonly #names = new Map<string, number>();
   #groupCount = 0;
 
-  constructor(pattern: string) {
-    this.#scanner = new Scanner(pattern);
+  constructor(scanner: Scanner) {
+    this.#scanner = scanner;
   }
 
   parse(): ParsedPattern {

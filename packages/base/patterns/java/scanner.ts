@@ -5,13 +5,20 @@ import { UnsupportedPattern } from "./syntax.ts";
 
 const CONTROLS: Readonly<Record<string, number>> = { a: 7, t: 9, n: 10, f: 12, r: 13, e: 27 };
 
+export interface ScanOptions {
+  /** Only the errors matter, so the other cases of letters are not spelled out. */
+  readonly isSyntaxCheck?: boolean;
+}
+
 export class Scanner {
+  readonly isSyntaxCheck: boolean;
   readonly #text: string;
   #at = 0;
   /** The letters of the inline flags in effect. */
   flags = "";
 
-  constructor(pattern: string) {
+  constructor(pattern: string, { isSyntaxCheck = false }: ScanOptions = {}) {
+    this.isSyntaxCheck = isSyntaxCheck;
     this.#text = unquoted(pattern);
   }
 
