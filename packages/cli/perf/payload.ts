@@ -1,12 +1,12 @@
 // The values that `perf produce` sends.
 
 import { type Random, reason } from "@odradek/base";
-import { seededRandom } from "@odradek/base/random";
+import { seededRandom, systemRandom } from "@odradek/base/random";
 import { Failure } from "../failure.ts";
 import { readBytes } from "../flags/text_file.ts";
 import { transcode, withoutMark } from "../input/transcode.ts";
 
-const FILE_BYTES_MAX = 256 * 1024 * 1024;
+const FILE_BYTES_MAX = 512 * 1024 * 1024;
 const PAYLOADS_MAX = 10_000_000;
 
 export interface PayloadFlags {
@@ -27,7 +27,7 @@ export async function payloadOf(flags: PayloadFlags): Promise<PayloadSource> {
   if (given.length !== 1) {
     throw new Failure("Give one of --record-size, --payload-file and --payload-monotonic");
   }
-  const random = seededRandom(flags.randomSeed ?? 0);
+  const random = seededRandom(flags.randomSeed ?? randomSeed());
   if (payloadFile !== undefined) return await fromFile(payloadFile, flags.payloadDelimiter, random);
   if (payloadMonotonic === true) return (index) => new TextEncoder().encode(String(index));
   if (recordSize === undefined || recordSize <= 0) {
@@ -35,6 +35,11 @@ export async function payloadOf(flags: PayloadFlags): Promise<PayloadSource> {
   }
   const value = letters(recordSize, random);
   return () => value;
+}
+
+/** Without --random-seed, producers that run in parallel must not send the same sequence. */
+export function randomSeed(): number {
+  return systemRandom.below(2 ** 32);
 }
 
 const UNSEEDED = { below: (limit: number): number => Math.floor(Math.random() * limit) };

@@ -21,7 +21,14 @@ test("payloadOf converts UTF-16, keeps other bytes, and limits the file", () =>
     assert.equal(await payloads(Buffer.from("ü--a--", "latin1")), ["61", "fc"]);
     assert.equal(await payloads(Buffer.from("\uFEFFü--a", "utf16le")), ["61", "c3bc"]);
     await truncate(flags.payloadFile, 3e9);
-    assert.match(await payloadOf(flags).then(String, reason), "the limit is 268435456 bytes");
+    assert.match(await payloadOf(flags).then(String, reason), "the limit is 536870912 bytes");
   }));
+
+test("payloadOf repeats its values only with a seed", async () => {
+  const value = async (seed: { randomSeed?: number }): Promise<string> =>
+    (await payloadOf({ recordSize: 32, payloadDelimiter: "\n", ...seed }))(0).toHex();
+  assert.is.not(await value({}), await value({}));
+  assert.is(await value({ randomSeed: 0 }), await value({ randomSeed: 0 }));
+});
 
 test.run();

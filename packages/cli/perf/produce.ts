@@ -24,7 +24,6 @@ import { Sending } from "./sending.ts";
 import { Sent } from "./sent.ts";
 
 interface PerfProduceFlags extends PayloadFlags, KeyFlags {
-  readonly randomSeed: number;
   readonly topic: string;
   readonly numRecords: number;
   readonly throughput: number;
@@ -59,7 +58,7 @@ export const perfProduce: CliCommand = {
           .default("none"),
       )
       .option("--record-key-range <n>", "keys are numbers below this one", integer)
-      .option("--random-seed <n>", "seed of the random keys and values", integer, 0)
+      .option("--random-seed <n>", "repeat the same random keys and values", integer)
       .option("--throughput <n>", "records per second; -1: no limit", integer, -1)
       .option("--warmup-records <n>", "records that are left out of a second summary", integer, 0)
       .option("--reporting-interval <ms>", "time between two lines", integer, 5000)
