@@ -19,7 +19,7 @@ export interface Planned extends Which {
 /** The offsets that a file has for a group. */
 export type OffsetsOfGroup = (groupId: string) => readonly OffsetRow[];
 
-/** Groups that a message lists. */
+/** Groups or lines that a message lists. */
 const LISTED_MAX = 5;
 
 export function exportText(planned: readonly Planned[], hasSeveral: boolean): string {
@@ -38,7 +38,8 @@ export async function readOffsets(
   named: readonly string[] | undefined,
   terminal: Pick<Terminal, "remark">,
 ): Promise<OffsetsOfGroup> {
-  const { rows, titles } = parse(await readText(path, PARTITION_FILE_BYTES_MAX), path);
+  const { rows, titles, overridden } = parse(await readText(path, PARTITION_FILE_BYTES_MAX), path);
+  if (overridden.length > 0) terminal.remark(overriddenText(overridden, path), "warning");
   for (const { line, text } of titles) {
     terminal.remark(`Skipped line ${line} of "${path}" as a title: "${excerpt(text)}"`, "warning");
   }
@@ -59,6 +60,15 @@ export async function readOffsets(
     const only = others.length === 0 ? "" : `, only for ${listed}`;
     throw new Failure(`"${path}" has no line for group ${groupId}${only}: nothing was reset`);
   };
+}
+
+function overriddenText(rows: readonly OffsetRow[], path: string): string {
+  const listed = rows
+    .slice(0, LISTED_MAX)
+    .map(({ line, topic, partition }) => `line ${line} (${topic}-${partition})`);
+  const more = rows.length > LISTED_MAX ? ` and ${rows.length - LISTED_MAX} more` : "";
+  const reason = "a later line has another offset for the same partition";
+  return `Skipped ${listed.join(", ")}${more} of "${path}": ${reason}`;
 }
 
 function parse(text: string, path: string) {

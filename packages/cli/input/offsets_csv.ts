@@ -19,6 +19,8 @@ export interface OffsetsTable {
   readonly rows: readonly OffsetRow[];
   /** Rows above the data that are not a known header. The caller reports them. */
   readonly titles: readonly CsvRow[];
+  /** Rows whose partition has another offset further down, which wins. The caller reports them. */
+  readonly overridden: readonly OffsetRow[];
 }
 
 type Column = "group" | "topic" | "partition" | "offset";
@@ -41,12 +43,14 @@ export function parseOffsetsCsv(text: string): OffsetsTable {
   const declared = declaredSeparator(text);
   const titles: CsvRow[] = [];
   const rows = new Map<string, OffsetRow>();
+  const overridden: OffsetRow[] = [];
   let columns: Columns | undefined;
   for (const row of csvRows(text, declared ?? detectSeparator(text))) {
     if (declared !== undefined && row.line === 1) continue;
     if (columns !== undefined || isData(row) || titles.length === HEAD_ROWS) {
       columns ??= defaultColumns(row);
-      addRow(rows, readRow(row, columns));
+      const earlier = addRow(rows, readRow(row, columns));
+      if (earlier !== undefined) overridden.push(earlier);
       continue;
     }
     columns = headerColumns(row);
@@ -55,7 +59,7 @@ export function parseOffsetsCsv(text: string): OffsetsTable {
   const [title] = titles;
   if (title !== undefined && columns === undefined)
     failShape(title, "[group,]topic,partition,offset");
-  return { rows: [...rows.values()], titles };
+  return { rows: [...rows.values()], titles, overridden };
 }
 
 /** The separator with which most of the first rows have enough cells. */
@@ -130,18 +134,16 @@ function readRow(row: CsvRow, columns: Columns): OffsetRow {
   const groupId = columns.includes("group") ? cell("group") : undefined;
   if (groupId === "") fail(row, "the group is empty; name it in every row");
   const partition = integer("partition", PARTITION_MAX);
-  return { groupId, topic, partition, offset: integer("offset", Number.MAX_SAFE_INTEGER), line };
+  // An offset beyond the log, such as Java's Long.MAX_VALUE, is reset to the end of the log.
+  return { groupId, topic, partition, offset: integer("offset", Infinity), line };
 }
 
-function addRow(rows: Map<string, OffsetRow>, row: OffsetRow): void {
-  const name = `${row.topic}-${row.partition}`;
-  const key = `${name} ${row.groupId ?? ""}`;
-  const first = rows.get(key);
-  if (first === undefined) rows.set(key, row);
-  else if (first.offset !== row.offset) {
-    const other = `${first.offset} on line ${first.line}`;
-    fail(row, `${name} has offset ${row.offset} here and ${other}; remove one of the rows`);
-  }
+/** Returns the row that it replaces, if that has another offset. */
+function addRow(rows: Map<string, OffsetRow>, row: OffsetRow): OffsetRow | undefined {
+  const key = `${row.topic}-${row.partition} ${row.groupId ?? ""}`;
+  const earlier = rows.get(key);
+  rows.set(key, row);
+  return earlier?.offset === row.offset ? undefined : earlier;
 }
 
 function isTopicName(cell: string): boolean {

@@ -67,9 +67,22 @@ test("parseOffsetsCsv returns the titles that it skips, but not a known header",
   );
 });
 
+test("parseOffsetsCsv takes the last offset of a partition, and returns the other rows", () => {
+  const text = "t,0,4\nt,1,7\nt,0,5\nt,1,7";
+  assert.is(read(text), "t 0 5 / t 1 7");
+  assert.equal(
+    parseOffsetsCsv(text).overridden.map(({ line }) => line),
+    [1],
+  );
+});
+
+test("parseOffsetsCsv accepts Long.MAX_VALUE, which scripts use for the end of the log", () => {
+  assert.is(parseOffsetsCsv("t,0,9223372036854775807").rows[0]?.offset, 2 ** 63);
+});
+
 const ERRORS: readonly (readonly [string, string])[] = [
   ["t;0;1,23457E+11", 'line 1: offset "1,23457E+11" may have lost digits'],
-  ["t,0,9007199254740993", 'line 1: offset "9007199254740993" is larger than the limit'],
+  ["t,2147483648,5", 'line 1: partition "2147483648" is larger than the limit'],
   ["t;0;1.000", 'line 1: offset "1.000" is ambiguous'],
   ['t,0,"12,345"', 'line 1: offset "12,345" is ambiguous'],
   ["t,0,5.5", 'line 1: offset "5.5" is not an integer'],
@@ -82,7 +95,6 @@ const ERRORS: readonly (readonly [string, string])[] = [
   [",t,0,5", "line 1: the group is empty"],
   ["g,t,0,5\n,t,1,7", "line 2: the group is empty"],
   ["t,0,5\nt u,1,7", 'line 2: topic "t u" is not a topic name'],
-  ["t,0,5\nt,0,6", "line 2: t-0 has offset 6 here and 5 on line 1"],
   ["topic,offset,part\nt,5,0", "line 1: expected a header with the columns"],
   ["topic,partition,offset,team\nt,0,5,a", "line 1: expected a header with the columns"],
   ['"a\nb",t,0,5\n"g,t,1,7', "line 3: cell 1 starts with a quote but does not end with one"],
