@@ -49,6 +49,20 @@ test("produce keeps the bytes of Windows-1252, and warns once", async (context) 
   assert.match(errors, /^Line 2 is not valid UTF-8: such lines are sent byte for byte[^\n]*$/);
 });
 
+test("produce keeps small binary integers, which resemble UTF-16", async (context) => {
+  const result = await produce(context, [Buffer.from("010002000a030004000a", "hex")]);
+  assert.equal(result, { code: 0, errors: "", values: ["01000200", "03000400"] });
+});
+
+test("produce warns if it guesses UTF-16, and --binary keeps the bytes", async (context) => {
+  const input = [Buffer.from("a\0b\0c\n")];
+  assert.match((await produce(context, input)).errors, /looks like UTF-16LE.*use --binary/);
+  for (const hex of ["6100620063", "fffe61", "efbbbf61"]) {
+    const result = await produce(context, [Buffer.from(`${hex}0a`, "hex")], "--binary");
+    assert.equal(result, { code: 0, errors: "", values: [hex] });
+  }
+});
+
 test("produce reports what it wrote before a blank line among keys", async (context) => {
   const input = [Buffer.from("k\ta\nk\tb\n\nk\tc\n")];
   assert.equal(await produce(context, input, "--reader-property", "parse.key=true"), {

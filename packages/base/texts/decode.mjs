@@ -42,7 +42,7 @@ export function decodeText(bytes, { otherwise } = {}) {
 
 /**
  * The encoding of a text, from its first four bytes. Throws TypeError for UTF-32. `mayBeBinary`:
- * the input need not be text, so one zero byte is too little evidence for UTF-16.
+ * the input need not be text, so UTF-16 without a mark must start with two characters of text.
  * @param {Uint8Array} bytes
  * @param {{ readonly mayBeBinary?: boolean }} [options]
  * @returns {DetectedEncoding}
@@ -52,7 +52,9 @@ export function detectEncoding(bytes, { mayBeBinary = false } = {}) {
   if (encoding === "utf-32") throw new TypeError("UTF-32 is not supported; save the file as UTF-8");
   if (encoding !== undefined) return { encoding, markBytes: mark.length };
   const first = encodingOfAscii(bytes[0], bytes[1]);
-  const isConfirmed = !mayBeBinary || first === encodingOfAscii(bytes[2], bytes[3]);
+  const isConfirmed =
+    !mayBeBinary ||
+    (first === encodingOfAscii(bytes[2], bytes[3]) && !bytes.subarray(0, 4).some(isControl));
   return { encoding: isConfirmed ? first : "utf-8", markBytes: 0 };
 }
 
@@ -66,6 +68,14 @@ function encodingOfAscii(first, second) {
   if (first === undefined || second === undefined) return "utf-8";
   if ((first === 0) === (second === 0)) return "utf-8";
   return first === 0 ? "utf-16be" : "utf-16le";
+}
+
+/**
+ * Whether a byte is a control character other than NUL, tab and the line endings.
+ * @param {number} byte
+ */
+function isControl(byte) {
+  return byte < 0x20 && ![0x00, 0x09, LINE_FEED, 0x0d].includes(byte);
 }
 
 /** @param {Uint8Array} bytes invalid UTF-8 */

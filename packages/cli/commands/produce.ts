@@ -7,7 +7,7 @@ import type { CliCommand } from "../command.ts";
 import { checkFixedParts, type FixedParts, gatherHeader } from "../console/fixed_parts.ts";
 import { LineReader, lineReaderOptions } from "../console/line_reader.ts";
 import { LineSender } from "../console/line_sender.ts";
-import { type LineLimit, readByteLines } from "../console/lines.ts";
+import { type LineEncoding, type LineLimit, readByteLines } from "../console/lines.ts";
 import { Failure } from "../failure.ts";
 import { failureText } from "../failure_text.ts";
 import { addConnectionFlags, connection, reach } from "../flags/connection.ts";
@@ -25,6 +25,7 @@ interface ProduceFlags {
   readonly value?: string;
   readonly header?: FixedParts["header"];
   readonly sync?: boolean;
+  readonly binary?: boolean;
   readonly compressionCodec?: string | true;
   readonly batchSize?: number;
   readonly maxPartitionMemoryBytes?: number;
@@ -38,6 +39,8 @@ interface ProduceFlags {
   readonly readerProperty?: ReadonlyMap<string, string>;
   readonly property?: ReadonlyMap<string, string>;
 }
+
+type ReadLines = (input: AsyncIterable<Uint8Array>) => AsyncIterable<Buffer>;
 
 /** Long enough to gather what comes at once, and too short to be noticed. */
 const LINGER_MS = 5;
@@ -61,6 +64,7 @@ export const produce: CliCommand = {
       .option("--key <text>", "the key of every record")
       .option("--value <text>", "write this one record, and read no input")
       .option("--header <name=value>", "a header of every record; repeatable", gatherHeader)
+      .option("--binary", "send lines byte for byte, even if the input looks like UTF-16")
       .option("--sync", "wait for each record before the next")
       .option("--compression-codec [codec]", `${CODECS.join(", ")}; gzip without a value`)
       .option("--batch-size <bytes>", "largest batch, before compression", integer)
@@ -102,8 +106,10 @@ async function run(flags: ProduceFlags, terminal: Terminal): Promise<void> {
   await tellOfNewTopic(cluster, flags.topic, terminal);
   await using producer = new Producer(cluster, settings);
   const sender = new LineSender({ producer, reader, terminal, flags });
+  const [limit, encoding] = [lineLimit(settings), lineEncoding(flags, terminal)];
+  const linesOf: ReadLines = (input) => readByteLines(input, limit, encoding);
   try {
-    if (flags.value === undefined) await sendLines(terminal, sender, lineLimit(settings));
+    if (flags.value === undefined) await sendLines(terminal, sender, linesOf);
     else await sender.send(Buffer.from(flags.value));
   } catch (cause) {
     if (flags.value !== undefined) throw cause;
@@ -113,6 +119,14 @@ async function run(flags: ProduceFlags, terminal: Terminal): Promise<void> {
   }
   await producer.flush();
   if (sender.failures > 0) throw new Failure("");
+}
+
+function lineEncoding({ binary }: ProduceFlags, terminal: Terminal): LineEncoding {
+  const onGuess = (encoding: string): void => {
+    const guess = `The input looks like ${encoding} and is converted to UTF-8`;
+    terminal.remark(`${guess}; use --binary to send it unchanged`, "warning");
+  };
+  return { isBinary: binary === true, onGuess };
 }
 
 function lineLimit({ bufferBytesMax = 0 }: ProducerSettings): LineLimit {
@@ -127,11 +141,11 @@ async function tellOfNewTopic(cluster: Cluster, topic: string, terminal: Termina
   terminal.notice(`Topic ${topic} does not exist yet: a record creates it, if brokers allow that`);
 }
 
-async function sendLines(terminal: Terminal, sender: LineSender, limit: LineLimit): Promise<void> {
+async function sendLines(terminal: Terminal, sender: LineSender, lines: ReadLines): Promise<void> {
   const { input, inputBytes, isInputTyped } = terminal;
   if (isInputTyped) {
     terminal.write(PROMPT);
-    for await (const line of readByteLines(input, limit)) {
+    for await (const line of lines(input)) {
       await sender.send(line);
       terminal.write(PROMPT);
     }
@@ -143,7 +157,7 @@ async function sendLines(terminal: Terminal, sender: LineSender, limit: LineLimi
   let hasRead = false;
   const notice = "Waiting for lines on standard input; --value writes a record without it";
   using _ = new Silence(terminal, () => hasRead ? undefined : notice);
-  for await (const line of readByteLines(given, limit)) {
+  for await (const line of lines(given)) {
     hasRead = true;
     await sender.send(line);
     if (unit === "records") progress.add(1);

@@ -15,7 +15,11 @@ export interface LineSenderOptions {
   readonly producer: Pick<Producer, "send">;
   readonly reader: LineReader;
   readonly terminal: Pick<Terminal, "remark">;
-  readonly flags: FixedParts & { readonly topic: string; readonly sync?: boolean };
+  readonly flags: FixedParts & {
+    readonly topic: string;
+    readonly sync?: boolean;
+    readonly binary?: boolean;
+  };
 }
 
 export class LineSender {
@@ -40,7 +44,7 @@ export class LineSender {
   async send(line: Buffer): Promise<void> {
     const { producer, reader, flags } = this.#options;
     const record = withFixedParts(reader.read(line), flags);
-    this.#checkEncoding(line);
+    if (flags.binary !== true) this.#checkEncoding(line);
     const sent = producer.send({ topic: flags.topic, ...record });
     if (flags.sync === true) await sent;
     this.#lines++;

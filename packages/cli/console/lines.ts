@@ -13,6 +13,13 @@ export interface LineLimit {
   readonly remedy?: string;
 }
 
+export interface LineEncoding {
+  /** Nothing is converted, and byte-order marks are kept. */
+  readonly isBinary?: boolean;
+  /** Called if input without a byte-order mark is taken for UTF-16. */
+  readonly onGuess?: (encoding: string) => void;
+}
+
 /** For responses to prompts, and for commands of the metadata shell. */
 const TEXT_LINE_LIMIT: LineLimit = { bytesMax: 64 * 1024 };
 const LINE_FEED = 0x0a;
@@ -35,10 +42,12 @@ export async function* readLines(input: AsyncIterable<Uint8Array>): AsyncGenerat
 export async function* readByteLines(
   input: AsyncIterable<Uint8Array>,
   limit: LineLimit,
+  { isBinary = false, onGuess }: LineEncoding = {},
 ): AsyncGenerator<Buffer> {
-  const splitter = new LineSplitter(limit);
+  const splitter = new LineSplitter(limit, { dropsMarks: !isBinary });
+  const chunks = isBinary ? input : transcode(input, onGuess);
   try {
-    for await (const { buffer, byteOffset, length } of transcode(input)) {
+    for await (const { buffer, byteOffset, length } of chunks) {
       if (length > 0) yield* splitter.split(Buffer.from(buffer, byteOffset, length));
     }
   } catch (error) {
@@ -57,9 +66,10 @@ class LineSplitter {
   /** A "\n" at the start of the next chunk completes a "\r\n". */
   #endedWithReturn = false;
   /** If the input starts with a mark, one at the start of a later line is from a joined file. */
-  #dropsMarks = true;
+  #dropsMarks: boolean;
 
-  constructor(limit: LineLimit) {
+  constructor(limit: LineLimit, { dropsMarks }: { readonly dropsMarks: boolean }) {
+    this.#dropsMarks = dropsMarks;
     this.#limit = limit;
   }
 

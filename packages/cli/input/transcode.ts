@@ -7,9 +7,13 @@ import { type DetectedEncoding, detectEncoding } from "@odradek/base/texts/decod
 const HEAD_BYTES = 4;
 const LINE_FEED = 0x0a;
 
-/** Keeps a byte-order mark, as that of UTF-8. Throws TypeError for UTF-32 and invalid UTF-16. */
+/**
+ * Keeps a byte-order mark, as that of UTF-8. Throws TypeError for UTF-32 and invalid UTF-16.
+ * `onGuess` is called if input without a mark is taken for UTF-16.
+ */
 export async function* transcode(
   input: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+  onGuess?: (encoding: string) => void,
 ): AsyncGenerator<Uint8Array> {
   let head: Uint8Array = new Uint8Array(0);
   let convert: Convert | undefined;
@@ -21,7 +25,10 @@ export async function* transcode(
     head = head.length === 0 ? chunk : Buffer.concat([head, chunk]);
     // A short first line must not wait for more input.
     if (head.length < HEAD_BYTES && !isShortLine(head)) continue;
-    convert = converter(detectEncoding(head, { mayBeBinary: true }));
+    const detected = detectEncoding(head, { mayBeBinary: true });
+    const { encoding, markBytes } = detected;
+    if (encoding !== "utf-8" && markBytes === 0) onGuess?.(encoding.toUpperCase());
+    convert = converter(detected);
     yield convert(head, false);
   }
   if (convert !== undefined) yield convert(new Uint8Array(0), true);
