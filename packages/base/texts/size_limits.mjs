@@ -9,6 +9,17 @@ export const CONFIG_FILE_BYTES_MAX = 4 * MIB;
 /** JSON and CSV files that list partitions: enough for an indented plan of 250,000. */
 export const PARTITION_FILE_BYTES_MAX = 64 * MIB;
 
+/** Keys whose values a node sends when it registers. */
+export const SENT_KEYS = new Set([
+  "broker.rack",
+  "cluster.id",
+  "listeners",
+  "advertised.listeners",
+]);
+
+/** The limit of those values: the longest string of the protocol. */
+export const SENT_BYTES_MAX = 32_767;
+
 /**
  * A size in a message.
  *

@@ -25,6 +25,7 @@ import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { availableParallelism, homedir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { checkArguments } from "./arguments.mjs";
 import { logDirs } from "./log_dirs.mjs";
 import { become, findRuntime, V8_FLAGS } from "./runtime.mjs";
 import { readSettings } from "./settings.mjs";
@@ -43,6 +44,7 @@ const THREAD_POOL = Math.max(48, 3 * availableParallelism() + 12);
 
 function main() {
   const args = process.argv.slice(2);
+  checkArguments(args);
   const cache = process.env["NODE_COMPILE_CACHE"] ?? compileCache();
   const threads = Math.max(THREAD_POOL, Number(process.env["UV_THREADPOOL_SIZE"] ?? 0));
   const flags = [...V8_FLAGS, ...(isSource ? ["--conditions=odradek"] : []), `--import=${IMPORTS}`];

@@ -10,12 +10,17 @@ import {
 } from "@odradek/base/texts/environment.mjs";
 import { parseProperties } from "@odradek/base/texts/properties.mjs";
 import { referenceReader, withoutReferences } from "@odradek/base/texts/references.mjs";
-import { CONFIG_FILE_BYTES_MAX, excessText } from "@odradek/base/texts/size_limits.mjs";
+import {
+  CONFIG_FILE_BYTES_MAX,
+  excessText,
+  SENT_BYTES_MAX,
+  SENT_KEYS,
+} from "@odradek/base/texts/size_limits.mjs";
 import { readReferencedFile } from "./referenced_file.mjs";
 
 /**
  * Values by key, and whether a file or the environment says who the node is. `isFileUnread`: the
- * values lack those of the file. `problem`: the error, if the file is too large or malformed.
+ * values lack those of the file. `problem`: the error, if the file is malformed or too large.
  * @param {string[]} args what follows `start`
  * @param {Record<string, string | undefined>} env
  */
@@ -27,7 +32,23 @@ export function readSettings(args, env) {
   const values = new Map(all.map(({ name, text }) => [name, text.trim()]));
   dereference(values, env);
   const isConfigured = file !== undefined || isConfiguration(variables);
-  return { values, isConfigured, isFileUnread: properties === undefined, problem };
+  const isFileUnread = properties === undefined;
+  return { values, isConfigured, isFileUnread, problem: problem ?? oversizedValue(all, file) };
+}
+
+/**
+ * The error for a value of the file that the node could not send. The node checks the others.
+ * @param {readonly { name: string, text: string, line?: number }[]} settings in order of precedence
+ * @param {string | undefined} file
+ */
+function oversizedValue(settings, file) {
+  for (const key of SENT_KEYS) {
+    const { text = "", line } = settings.findLast(({ name }) => name === key) ?? {};
+    const bytes = Buffer.byteLength(text.trim());
+    if (line === undefined || bytes <= SENT_BYTES_MAX || text.includes("${")) continue;
+    return `Cannot use ${key} (${file} line ${line}): ${excessText(bytes, SENT_BYTES_MAX)}`;
+  }
+  return undefined;
 }
 
 /** Keys that decide how a node is started, and where it is asked for its health. */

@@ -2,7 +2,7 @@
 // known, ignored, or unknown. node_config.ts interprets the values.
 
 import { Fault } from "@odradek/base";
-import { excessText } from "@odradek/base/texts/size_limits.mjs";
+import { excessText, SENT_BYTES_MAX, SENT_KEYS } from "@odradek/base/texts/size_limits.mjs";
 import { BROKER_CONFIGS, brokerDefinition, TOPIC_CONFIGS, withoutListener } from "./catalogue.ts";
 import type { ConfigDefinition } from "./definition.ts";
 import { isIgnored, REFUSED, SUCCESSORS } from "./ignored.ts";
@@ -24,10 +24,6 @@ export interface Resolution {
 
 /** Finding the nearest key takes milliseconds, so further unknown keys are only counted. */
 const UNKNOWN_WARNINGS_MAX = 100;
-/** Values that a node sends when it registers. */
-const SENT_KEYS = new Set(["broker.rack", "cluster.id", "listeners", "advertised.listeners"]);
-/** The longest string of the protocol. */
-const SENT_BYTES_MAX = 32_767;
 /** Characters of a value in a message. */
 const SHOWN_LENGTH_MAX = 1000;
 
