@@ -121,7 +121,8 @@ export class ControllerListeners {
       dispatch.counters.disabledMechanism();
     }
     const { offeredLogins } = await import("@odradek/network/security/sasl/server/offered_logins");
-    return await offeredLogins({ ...this.#options, ...logins, signal: this.#closing.signal });
+    const ports = { counters: dispatch.counters, signal: this.#closing.signal };
+    return await offeredLogins({ ...this.#options, ...logins, ...ports });
   }
 
   #common({ name, securityProtocol }: Pick<ControllerPlace, "name" | "securityProtocol">) {

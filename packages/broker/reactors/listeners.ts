@@ -136,7 +136,8 @@ export class Listeners {
       options.dispatch.counters.disabledMechanism();
     }
     const { offeredLogins } = await import("@odradek/network/security/sasl/server/offered_logins");
-    return await offeredLogins({ ...options, ...logins, signal: this.#closing.signal });
+    const { counters } = options.dispatch;
+    return await offeredLogins({ ...options, ...logins, counters, signal: this.#closing.signal });
   }
 
   #listener(

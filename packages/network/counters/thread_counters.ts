@@ -9,7 +9,7 @@ import { RequestCounters } from "./request_counters.ts";
 const LISTENERS_MAX = 60;
 
 const [BEAT_MS, BUGS, IS_WATCHED, DENIALS, LOGS_TO_OPEN] = [0, 1, 2, 3, 4];
-const [DISABLED_MECHANISMS, COLLECTIONS_AT] = [5, 6];
+const [DISABLED_MECHANISMS, FAILED_KEY_REFRESHES, COLLECTIONS_AT] = [5, 6, 7];
 /** Kinds of collections of garbage, as Prometheus' client names them. */
 export const COLLECTIONS = ["minor", "major", "incremental", "weakcb"] as const;
 /** Of each how many there were, and how many ms they took. */
@@ -123,6 +123,15 @@ export class ThreadCounters {
 
   get disabledMechanisms(): number {
     return this.#cell(DISABLED_MECHANISMS);
+  }
+
+  /** A listener of this thread could not read the keys of its OAuth provider. */
+  failedKeyRefresh(): void {
+    this.#add(FAILED_KEY_REFRESHES);
+  }
+
+  get failedKeyRefreshes(): number {
+    return this.#cell(FAILED_KEY_REFRESHES);
   }
 
   /** `listener`: its index in `nodeTls`. */

@@ -21,6 +21,7 @@ import { brokerFamilies, type BrokerState } from "./families/broker.ts";
 import {
   certificateFamilies,
   disabledMechanismsFamily,
+  failedKeyRefreshesFamily,
   type TlsStatuses,
 } from "./families/certificates.ts";
 import { boundFamilies, connectionFamilies, type ListeningThread } from "./families/connections.ts";
@@ -210,6 +211,7 @@ export class NodeMetrics {
       ...quotaFamilies(bounds.values(), systemClock.now()),
       ...certificateFamilies(this.#tlsStatuses()),
       disabledMechanismsFamily(this.#options.counters.values()),
+      failedKeyRefreshesFamily(this.#options.counters.values()),
       ...quorumFamilies({
         gauges,
         isController: node.roles.controller,

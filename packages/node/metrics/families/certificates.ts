@@ -40,3 +40,13 @@ export function disabledMechanismsFamily(threads: Iterable<ThreadCounters>): Fam
     samples: [{ labels: {}, value: Number(isDisabled) }],
   };
 }
+
+export function failedKeyRefreshesFamily(threads: Iterable<ThreadCounters>): Family {
+  const value = [...threads].reduce((sum, thread) => sum + thread.failedKeyRefreshes, 0);
+  return {
+    name: "odradek_jwks_refresh_failures_total",
+    help: "Failed attempts to read the keys of an OAuth provider.",
+    type: "counter",
+    samples: [{ labels: {}, value }],
+  };
+}

@@ -6,7 +6,7 @@ import type { Logger } from "../../../logging.ts";
 import type { OfferedLogins, OfferedMechanism } from "../../login_state.ts";
 import type { ServerExchange } from "../mechanism.ts";
 import { isScramMechanism } from "../scram.ts";
-import { type TokenOptions, tokenCheck } from "../tokens/token_check.ts";
+import { type TokenOptions, type TokenPorts, tokenCheck } from "../tokens/token_check.ts";
 import { BearerExchange } from "./bearer_exchange.ts";
 import { plainExchange } from "./plain.ts";
 import { ScramExchange, type ScramUsers } from "./scram_exchange.ts";
@@ -29,6 +29,7 @@ export interface LoginOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
+  readonly counters?: TokenPorts["counters"];
   /** Aborts when the listener closes, which stops the periodic refresh of a provider's keys. */
   readonly signal?: AbortSignal | undefined;
 }

@@ -2,6 +2,7 @@
 
 import { type Clock, Fault, type Files } from "@odradek/base";
 import { RareLines } from "../../../bounds/rare_lines.ts";
+import type { ThreadCounters } from "../../../counters/thread_counters.ts";
 import type { Logger } from "../../../logging.ts";
 import type { TokenCheck } from "./bearer_token.ts";
 import { ProviderKeys } from "./provider_keys.ts";
@@ -24,6 +25,7 @@ export interface TokenPorts {
   readonly files: Files;
   readonly clock: Clock;
   readonly logger: Logger;
+  readonly counters?: Pick<ThreadCounters, "failedKeyRefresh"> | undefined;
   /** Aborts when the listener closes. Absent: the keys are not refreshed without a token. */
   readonly signal?: AbortSignal | undefined;
 }
@@ -33,7 +35,7 @@ export interface TokenPorts {
  * provider that does not answer may do so later: until then all tokens are refused.
  */
 export async function tokenCheck(options: TokenOptions, ports: TokenPorts): Promise<TokenCheck> {
-  const { files, clock, logger, signal } = ports;
+  const { files, clock, logger, counters, signal } = ports;
   if (options.kind === "unsecured") return unsecuredTokens(options, clock);
   const { keysUrl } = options;
   const fields = { url: keysUrl };
@@ -42,7 +44,10 @@ export async function tokenCheck(options: TokenOptions, ports: TokenPorts): Prom
     ...options,
     read: () => readUrl(keysUrl, files),
     clock,
-    warn: (message) => lines.write("keys", { level: "warn", fields, text: message }),
+    warn: (message) => {
+      counters?.failedKeyRefresh();
+      lines.write("keys", { level: "warn", fields, text: message });
+    },
     signal,
   });
   const first = keys.current();
