@@ -11,6 +11,7 @@ import {
 } from "./material.ts";
 import { readStore, readTrustStore, STORE_BYTES_MAX } from "./stores/read_store.ts";
 import { type Store, type StoreSuspect, UnusableStore } from "./stores/store.ts";
+import { cachedReader } from "./stores/store_cache.ts";
 
 /** Where a store is, and the names of the configuration keys that say so. */
 export interface StoreSettings {
@@ -38,6 +39,9 @@ export interface TlsSettings {
   readonly keys?: { readonly protocols: string; readonly ciphers: string };
 }
 
+const readCachedKeystore = cachedReader(readStore);
+const readCachedTruststore = cachedReader(readTrustStore);
+
 const DEFAULT_KEYS = { protocols: "ssl.enabled.protocols", ciphers: "ssl.cipher.suites" };
 
 /** Throws Fault "configuration" if a store or a setting cannot be used. */
@@ -61,16 +65,16 @@ export async function loadMaterial(
 export async function loadKeystore(
   { keyStore }: TlsSettings,
   files: Pick<Files, "readWhole">,
-): Promise<Pick<TlsMaterial, "key" | "certificates">> {
+): Promise<Pick<TlsMaterial, "key" | "certificates" | "unusedKeys">> {
   if (keyStore === undefined) return { key: undefined, certificates: undefined };
-  const { key, chain } = await load(keyStore, files, readStore);
+  const { key, chain, unusedKeys } = await load(keyStore, files, readCachedKeystore);
   if (key === undefined || chain === "") {
     const missing = key === undefined ? "no private key" : "no certificate for its key";
     refuse(keyStore, "file", `it has ${missing}; give a store with both`);
   }
   const problem = keyPairProblem(key, chain);
   if (problem !== undefined) refuse(keyStore, "file", problem);
-  return { key, certificates: chain };
+  return { key, certificates: chain, unusedKeys };
 }
 
 /** Throws Fault "configuration" unless the truststore has a certificate. */
@@ -79,7 +83,7 @@ export async function loadTruststore(
   files: Pick<Files, "readWhole">,
 ): Promise<Pick<TlsMaterial, "trusted">> {
   if (trustStore === undefined) return { trusted: undefined };
-  const { trusted } = await load(trustStore, files, readTrustStore);
+  const { trusted } = await load(trustStore, files, readCachedTruststore);
   if (trusted === "")
     refuse(trustStore, "file", "it has no trusted certificate; give one that has");
   return { trusted };

@@ -18,6 +18,8 @@ export interface TlsMaterial {
   readonly key?: string | undefined;
   /** PEM: the key's certificate, then those that lead to its root. */
   readonly certificates?: string | undefined;
+  /** How many other private keys the keystore has. */
+  readonly unusedKeys?: number | undefined;
   /** PEM: whoever signed the other end's certificate. Absent: those whom browsers trust. */
   readonly trusted?: string | undefined;
   /** TLSv1.2, TLSv1.3. */

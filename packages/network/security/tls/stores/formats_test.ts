@@ -5,7 +5,10 @@ import { readFileSync } from "node:fs";
 import fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { tlsSettings } from "../../../testing/tls_files.ts";
 import { DER } from "../der.ts";
+import { loadMaterial } from "../load_material.ts";
+import { materialWarnings } from "../validation/validate.ts";
 import { encodeDer } from "./ber.ts";
 import { IterationBudget } from "./encryption/iteration_budget.ts";
 import { readStore, readTrustStore, STORE_BYTES_MAX } from "./read_store.ts";
@@ -62,6 +65,21 @@ for (const { name, password, keyPassword, chains, trusted } of VECTORS) {
     assert.ok(new X509Certificate(store.chain).checkPrivateKey(createPrivateKey(store.key ?? "")));
   });
 }
+
+test("a keystore with several keys causes a warning", async () => {
+  const several = VECTORS.filter(({ chains }) => chains.length > 1);
+  assert.ok(several.length > 0);
+  for (const { name, password, keyPassword } of several) {
+    const passwords = { password: password ?? undefined, keyPassword: keyPassword ?? undefined };
+    const keys = { store: "ssl.keystore.location", password: "", keyPassword: "" };
+    const keyStore = { location: name, keys, ...passwords };
+    const settings = tlsSettings({ keyStore, trustStore: undefined });
+    const material = await loadMaterial(settings, { readWhole: async (path) => fileOf(path) });
+    const purpose = { listener: "A", peers: "clients", listens: true } as const;
+    const warnings = await materialWarnings(material, { ...purpose, settings, nowMs: Date.now() });
+    assert.match(warnings.join(), /has \d private keys, but only the (RSA|EC) key of "CN=/, name);
+  }
+});
 
 test("readStore names the password that is wrong", () => {
   const names = ["JKS", "JCEKS", "PKCS12", "openssl -legacy", "openssl PBE-SHA1-RC4-128"];

@@ -6,6 +6,8 @@ export interface Store {
   readonly key: string | undefined;
   /** The key's own certificate and those that lead to its root. Empty without a key. */
   readonly chain: string;
+  /** How many other private keys the file has; absent if it has none. */
+  readonly unusedKeys?: number;
   /** The certificates that the file declares trusted. */
   readonly trusted: string;
 }
@@ -22,6 +24,7 @@ export interface StoreEntries {
 export interface KeyEntry {
   readonly key: string;
   readonly chain: string;
+  readonly unusedKeys?: number;
 }
 
 /** Real keystores have one or two keys, and each attempt costs a key derivation. */
@@ -37,7 +40,9 @@ export function firstUsableKey<T>(
   for (const key of keys.slice(0, KEYS_TRIED_MAX)) {
     try {
       const entry = open(key);
-      if (entry.chain !== "") return entry;
+      if (entry.chain !== "") {
+        return keys.length === 1 ? entry : { ...entry, unusedKeys: keys.length - 1 };
+      }
       withoutChain ??= entry;
     } catch (error) {
       if (!(error instanceof UnusableStore) || error.suspect !== "key password") throw error;

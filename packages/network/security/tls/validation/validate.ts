@@ -2,6 +2,7 @@
 // file changes. Whatever passes as a replacement also passes at the next startup.
 
 import { Fault } from "@odradek/base";
+import { subjectOf } from "../distinguished_name.ts";
 import { storeName, type TlsSettings } from "../load_material.ts";
 import { type TlsMaterial, unsupportedSuites } from "../material.ts";
 import { checkSuccessor, type SuccessionRules } from "./succession.ts";
@@ -91,6 +92,13 @@ export async function materialWarnings(
   const unsupported = unsupportedSuites(material.ciphers);
   if (unsupported.length > 0) {
     warnings.push(`${prefix}unsupported cipher suites are ignored: ${unsupported.join(", ")}`);
+  }
+  const [leaf] = certificatesIn(material.certificates);
+  if (material.unusedKeys !== undefined && leaf !== undefined) {
+    const count = `${keystoreName(settings)} has ${material.unusedKeys + 1} private keys`;
+    const type = leaf.publicKey.asymmetricKeyType?.toUpperCase();
+    const used = `the ${type} key of "${subjectOf(leaf.raw)}"`;
+    warnings.push(`${prefix}${count}, but only ${used} is used; keep one key in each keystore`);
   }
   const isUnchecked = peers === "controllers" && listens;
   const failure = isUnchecked ? await trialHandshake(material, material) : undefined;
