@@ -9,9 +9,10 @@ import type { HttpTls } from "../metrics/http.ts";
 
 const POLL_MS = 60_000;
 
-/** Throws Fault "configuration" if the material cannot be used. */
+/** Throws Fault "configuration" if the material cannot be used. `pollMs`: the reload interval. */
 export async function httpTls<Config extends object>(
   options: LiveMaterialOptions<Config>,
+  pollMs = POLL_MS,
 ): Promise<HttpTls> {
   const live = await LiveMaterial.load(options);
   await live.poll();
@@ -31,7 +32,7 @@ export async function httpTls<Config extends object>(
         server.setSecureContext(contextOptions(newest));
         used = newest;
       };
-      timer = setInterval(() => void renew(), POLL_MS).unref();
+      timer = setInterval(() => void renew(), pollMs).unref();
     },
     close: () => clearInterval(timer),
   };
