@@ -85,7 +85,8 @@ export class ThreadTls<Config extends object> {
       // keep may be the static one that the stored settings replace.
       const later = use.peers === "controllers" ? use.unreadable?.(config()) : undefined;
       if (later !== undefined) throw new Fault("configuration", later);
-      return await (await this.material(name)).newest();
+      const live = await this.material(name);
+      return await (use.peers === "controllers" ? live.newestWithConfiguredTrust() : live.newest());
     };
     return listenerTlsOf({ newest }, { mapping, clock });
   }

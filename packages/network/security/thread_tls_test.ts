@@ -6,7 +6,7 @@ import * as assert from "uvu/assert";
 import { ThreadCounters } from "../counters/thread_counters.ts";
 import type { Logger } from "../logging.ts";
 import { nodeRoute } from "../outgoing/node_route.ts";
-import { TlsFiles, tlsSettings } from "../testing/tls_files.ts";
+import { pemOf, TlsFiles, tlsSettings } from "../testing/tls_files.ts";
 import { tcpTransport } from "../transport.ts";
 import { ThreadTls, type TlsUse } from "./thread_tls.ts";
 
@@ -99,6 +99,19 @@ test("a node can still connect to controllers while stored settings are unreadab
   const server = await tls.listener("NODES", undefined);
   assert.ok(await (await tls.material("NODES")).newest());
   assert.is(await server.accept({} as Socket).catch((error: Error) => error.message), "Unreadable");
+});
+
+test("a controller listener rejects connections while a new truststore is missing", async () => {
+  const files = new TlsFiles("old", "both_cas");
+  const { tls, state } = threadOf(files, { peers: "controllers" });
+  const server = await tls.listener("NODES", undefined);
+  const accept = () => server.accept({} as Socket).then(String, String);
+  const { trustStore } = state.config;
+  state.config = { ...state.config, trustStore: trustStore && { ...trustStore, location: "cas" } };
+  assert.match(await accept(), "there is no such file");
+  files.write({ cas: "old_ca", keystore: "mixed" });
+  const live = await tls.material("NODES");
+  assert.is((await live.newestWithConfiguredTrust()).trusted, pemOf("old_ca"));
 });
 
 test("a route keeps the listener's material, and follows the host name setting", async () => {

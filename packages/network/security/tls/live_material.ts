@@ -2,7 +2,7 @@
 // files are checked before each handshake, so a new certificate serves the next client. Material
 // that fails validation leaves the old one in place, and `poll` retries it.
 
-import { type Clock, type Files, reason, systemClock } from "@odradek/base";
+import { type Clock, Fault, type Files, reason, systemClock } from "@odradek/base";
 import type { TlsStatus } from "../../counters/thread_counters.ts";
 import type { Logger } from "../../logging.ts";
 import {
@@ -53,6 +53,8 @@ interface Sources<Config> {
 
 interface Failure {
   readonly message: string;
+  /** Whether a truststore or `clientAuth` setting that clients are subject to is not applied. */
+  readonly isTrustStale: boolean;
   readonly backoffMs: number;
   /** Monotonic. */
   readonly retryAtMs: number;
@@ -64,6 +66,8 @@ export class LiveMaterial<Config extends object> {
   #sources: Sources<Config>;
   /** The last settings that were applied completely. */
   #settings: Settings;
+  /** The last settings whose truststore and `clientAuth` were applied. */
+  #trustSettings: Settings;
   #material: TlsMaterial;
   #failure: Failure | undefined;
   /** The last reload. Each waits for the one before. */
@@ -82,6 +86,7 @@ export class LiveMaterial<Config extends object> {
     this.#clock = options.clock ?? systemClock;
     this.#sources = sources;
     this.#settings = settings;
+    this.#trustSettings = settings;
     this.#material = material;
   }
 
@@ -106,6 +111,16 @@ export class LiveMaterial<Config extends object> {
     }
     await this.#applying;
     return this.#material;
+  }
+
+  /**
+   * Like `newest`, but throws Fault "configuration" while the settings authenticate clients with
+   * another truststore than the one in use, which may have a CA that was removed.
+   */
+  async newestWithConfiguredTrust(): Promise<TlsMaterial> {
+    const material = await this.newest();
+    if (this.#failure?.isTrustStale) throw new Fault("configuration", this.#failure.message);
+    return material;
   }
 
   /** Applies changes, retries a failed reload, and logs warnings. The owner calls it regularly. */
@@ -148,14 +163,16 @@ export class LiveMaterial<Config extends object> {
   /** Never rejects. */
   async #reload(): Promise<void> {
     const { config, settings: read, listener, logger } = this.#options;
+    let settings: Settings | undefined;
     try {
-      const settings = read(config());
+      settings = read(config());
       await this.#apply(settings);
       this.#settings = settings;
+      this.#trustSettings = settings;
       if (this.#failure !== undefined) logger.info(`Listener ${listener}: the reload succeeded`);
       this.#failure = undefined;
     } catch (error) {
-      this.#fail(reason(error));
+      this.#fail(reason(error), settings);
     }
     this.#report();
   }
@@ -182,10 +199,12 @@ export class LiveMaterial<Config extends object> {
       let applied = 0;
       for (const part of loaded) {
         // `error` already describes the failure.
-        applied += await this.#replace(part, settings).then(
-          () => 1,
-          () => 0,
+        const isApplied = await this.#replace(part, settings).then(
+          () => true,
+          () => false,
         );
+        if (isApplied) applied++;
+        if (isApplied && "trusted" in part) this.#trustSettings = settings;
       }
       if (applied < parts.length) throw error;
     }
@@ -208,14 +227,22 @@ export class LiveMaterial<Config extends object> {
     logger.info(`Listener ${listener} uses the new ${changedParts(current, next).join(" and ")}`);
   }
 
-  #fail(message: string): void {
-    const { listener, logger } = this.#options;
+  /** `settings`: undefined if they cannot be read. */
+  #fail(message: string, settings: Settings | undefined): void {
+    const { listener, logger, peers } = this.#options;
+    const isTrustStale =
+      settings !== undefined &&
+      settings.clientAuth !== "none" &&
+      !isEqual(trustOf(settings), trustOf(this.#trustSettings));
     const last = this.#failure;
     const isRepeated = last?.message === message;
     const backoffMs = isRepeated ? Math.min(2 * last.backoffMs, RETRY_MS_MAX) : RETRY_MS_MIN;
-    this.#failure = { message, backoffMs, retryAtMs: this.#clock.monotonic() + backoffMs };
+    const retryAtMs = this.#clock.monotonic() + backoffMs;
+    this.#failure = { message, isTrustStale, backoffMs, retryAtMs };
     if (isRepeated) return;
-    logger.error(`Listener ${listener} keeps old TLS material and will retry: ${message}`);
+    const isClosed = isTrustStale && peers === "controllers" && this.#options.listens !== false;
+    const effect = isClosed ? "rejects all connections" : "keeps old TLS material";
+    logger.error(`Listener ${listener} ${effect} and will retry: ${message}`);
   }
 
   #report(): void {
@@ -248,6 +275,10 @@ function modifiedMsOf(path: string, files: Pick<Files, "modifiedMs">): number | 
     // Reading the file reports the error.
     return undefined;
   }
+}
+
+function trustOf({ trustStore, clientAuth }: Settings): unknown {
+  return [trustStore?.location, trustStore?.text, clientAuth];
 }
 
 function changedParts(old: TlsMaterial, next: TlsMaterial): string[] {
