@@ -4,7 +4,7 @@
 
 import { type Bug, METADATA_TOPIC, type Socket } from "@odradek/base";
 import { scramLogins, tokenLogins } from "@odradek/metadata";
-import { LiveConfig } from "@odradek/metadata/configs/mod";
+import { checkTlsKeysUsed, LiveConfig, type ResolvedConfig } from "@odradek/metadata/configs/mod";
 import { ClientQuotas, NodeBounds, RareLines, withTokens } from "@odradek/network";
 import { ControllerRegistration } from "@odradek/protocol/messages/controller_registration";
 import { controllerHooks } from "./requests/access.ts";
@@ -53,14 +53,10 @@ export class MetadataReplica {
   #makeListeners(): ControllerListeners {
     const { node, clusterId, bounds, transport, lookup } = this.#options;
     const { files, clock, random, logger } = this.#options;
-    const live = this.#config;
     const services = this.#services();
     return new ControllerListeners({
       node,
-      config: () => {
-        live.follow(this.controller.image);
-        return live.current;
-      },
+      config: () => this.#currentConfig(),
       tls: this.#parts.tls,
       dispatch: controllerDispatch(services),
       localDispatch: localDispatch(services, this.#active()),
@@ -81,6 +77,11 @@ export class MetadataReplica {
     });
   }
 
+  #currentConfig(): ResolvedConfig {
+    this.#config.follow(this.#parts.configImage());
+    return this.#config.current;
+  }
+
   /** Opens the files of the replica, which takes part only after `start`. */
   static async open(
     options: MetadataReplicaOptions,
@@ -97,7 +98,7 @@ export class MetadataReplica {
     const { quorum } = this.#parts;
     const { node: { nodeId: id, roles }, directoryId } = this.#options;
     // Listeners read their SASL settings once, so stored references have to be resolved by then.
-    this.#config.follow(this.controller.image);
+    this.#config.follow(this.#parts.configImage());
     await this.#config.lookedUp();
     await this.#listeners.open(places);
     await quorum.start();
@@ -235,7 +236,13 @@ export class MetadataReplica {
       },
       config,
       loggers,
-      tls: this.#parts.tls,
+      tls: {
+        check: async (altered, keys) => {
+          checkTlsKeysUsed(this.#options.node, this.#currentConfig(), altered);
+          await this.#parts.tls.check(altered, keys);
+        },
+      },
+      replicas,
       hooks: controllerHooks({ config, controller, quorum, logger, counters }),
       logger,
       lines: this.#lines,

@@ -2,7 +2,7 @@
 
 import { type Epoch, METADATA_TOPIC, offset, randomUuid, reason, type Uuid } from "@odradek/base";
 import type { PartitionLog } from "@odradek/log";
-import type { EndpointImage } from "@odradek/metadata";
+import type { ClusterImage, EndpointImage } from "@odradek/metadata";
 import { type NodeConfig, readLogins, type ResolvedConfig } from "@odradek/metadata/configs/mod";
 import { isScramMechanism, type ThreadTls } from "@odradek/network";
 import type { MetadataRecord } from "@odradek/protocol/schemas/metadata/mod";
@@ -30,6 +30,11 @@ import { CommitMark } from "./quorum/history/commit_mark.ts";
 import { Quorum } from "./quorum/quorum.ts";
 import { readQuorumState } from "./quorum/quorum_state_file.ts";
 import type { ReplicaLinks } from "./quorum/replicas.ts";
+import {
+  type StoredConfigs,
+  storedConfigs,
+  withStoredConfigs,
+} from "./snapshots/stored_configs.ts";
 import { type StoredUsers, storedUsers } from "./snapshots/stored_users.ts";
 import { VoterChanges } from "./quorum/voter_changes.ts";
 import type { Fencing } from "./sessions/fencing.ts";
@@ -45,6 +50,8 @@ export interface Parts {
   readonly quorum: Quorum;
   readonly replicas: ReplicaLinks;
   readonly tls: ThreadTls<ResolvedConfig>;
+  /** The image whose dynamic configs the listeners and the outgoing connections use. */
+  readonly configImage: () => ClusterImage;
   readonly voterChanges: VoterChanges;
   readonly snapshots: Snapshots;
   readonly incarnationId: Uuid;
@@ -82,7 +89,10 @@ export async function openParts(
   const users = places.some((place) => takesScram(node, place))
     ? await storedUsers(found)
     : undefined;
-  return { ...tie(options, identity, found), ...identity, users };
+  const protocols = [node.controllerProtocol, ...places.map((place) => place.securityProtocol)];
+  const isSecured = protocols.some((protocol) => protocol !== "PLAINTEXT");
+  const configs = isSecured ? await storedConfigs(found) : undefined;
+  return { ...tie(options, identity, { ...found, configs }), ...identity, users };
 }
 
 /** Whether clients of a listener may log in by SCRAM. Throws Fault "configuration". */
@@ -99,13 +109,15 @@ interface StoredMetadata {
   readonly persisted: ElectionState;
   /** The records that the cluster was formatted with. */
   readonly formatted: readonly MetadataRecord[];
+  /** Undefined: no controller listener has TLS or SASL. */
+  readonly configs: StoredConfigs | undefined;
 }
 
 /** Makes parts that call each other: none does before all are there. */
 function tie(
   options: MetadataReplicaOptions,
   identity: ControllerIdentity,
-  { loaded, log, mark, voters, persisted, formatted }: StoredMetadata,
+  { loaded, log, mark, voters, persisted, formatted, configs }: StoredMetadata,
 ): Omit<Parts, keyof ControllerIdentity | "users"> {
   const { files, clock, logger } = options;
   const { config } = options.node;
@@ -116,7 +128,8 @@ function tie(
   };
   const controller = makeController(options, identity, { formatted, activity });
   const image = () => controller.image;
-  const tls = makeTls(options, image);
+  const configImage = () => withStoredConfigs(controller.image, configs);
+  const tls = makeTls(options, configImage);
   const fencing: Fencing = makeFencing(options, controller, tls);
   const periodic = new PeriodicDecisions({ controller, config, clock, logger });
   const idleRecords = makeIdleRecords(options, controller, () => quorum.endOffset);
@@ -130,8 +143,8 @@ function tie(
       quorum.snapshotTaken({ endOffset: offset(endOffset), epoch: epoch as Epoch }),
     warn: (message) => logger.warn(message),
   });
-  const known = { endpoints: identity.endpoints, voters: () => quorum.state.voters, image, tls };
-  const replicas: ReplicaLinks = makeReplicas(options, known);
+  const known = { endpoints: identity.endpoints, voters: () => quorum.state.voters, tls };
+  const replicas: ReplicaLinks = makeReplicas(options, { ...known, image: configImage });
   const quorum: Quorum = new Quorum({
     ...quorumOptions(options, voters),
     persisted,
@@ -156,7 +169,7 @@ function tie(
     timeoutMs: config.value("controller.quorum.request.timeout.ms"),
   });
   const deciding = { controller, periodic, fencing, idleRecords };
-  return { ...deciding, quorum, replicas, tls, snapshots, voterChanges };
+  return { ...deciding, quorum, replicas, tls, configImage, snapshots, voterChanges };
 }
 
 /** Tells the controller first, since the others look at its image. */

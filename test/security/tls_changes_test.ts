@@ -96,6 +96,7 @@ const REJECTED: readonly [key: string, value: string, error: RegExp][] = [
   ["listener.name.nodes.ssl.enabled.protocols", "TLS1.3", /nodes\.ssl\.enabled\.protocols/],
   ["ssl.cipher.suites", "TLS_NOTHING", /^Cannot use ssl\.cipher\.suites: none of/],
   ["ssl.endpoint.identification.algorithm", "htps", /expected https/],
+  ["listener.name.node.ssl.keystore.location", `${STORES}old.pem`, /no such TLS listener/],
   [KEYSTORE, `${STORES}new.pem`, /does not trust its own certificate/],
   ["listener.name.nodes.ssl.truststore.location", `${STORES}new_ca.pem`, /does not trust its own/],
   ["listener.name.controller.ssl.keystore.location", `${STORES}new.pem`, /does not trust its own/],

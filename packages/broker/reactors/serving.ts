@@ -3,7 +3,7 @@
 
 import type { Socket } from "@odradek/base";
 import { hasAuthorizer, LiveAuthorizer } from "@odradek/metadata/access/live_authorizer";
-import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
+import { checkTlsKeysUsed, type ResolvedConfig } from "@odradek/metadata/configs/mod";
 import { type ClusterImage, scramLogins, tokenLogins } from "@odradek/metadata";
 import {
   accessHooks,
@@ -163,7 +163,10 @@ export class Serving {
       get config() {
         return config();
       },
-      checkListeners: (altered, keys) => this.#options.tls.check(altered, keys),
+      checkListeners: async (altered, keys) => {
+        checkTlsKeysUsed(broker.node, config(), altered);
+        await this.#options.tls.check(altered, keys);
+      },
       image,
       partitions,
       sessions,

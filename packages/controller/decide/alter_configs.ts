@@ -234,7 +234,8 @@ function checkBroker(name: string, image: ClusterImage): void {
   if (!/^-?\d+$/.test(name)) {
     throw new Refusal("INVALID_REQUEST", "Unable to parse broker name as a base 10 number.");
   }
-  if (image.brokers.has(Number(name) as NodeId)) return;
+  const id = Number(name) as NodeId;
+  if (image.brokers.has(id) || image.controllers.has(id)) return;
   throw new Refusal("BROKER_ID_NOT_REGISTERED", `No broker with id ${name} found.`);
 }
 

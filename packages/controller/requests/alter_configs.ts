@@ -25,20 +25,26 @@ import {
   refusedResource,
 } from "../decide/alter_configs.ts";
 import { isOwnOfNode } from "./of_nodes.ts";
+import { type ActiveNode, withOthersTlsCheck } from "./others_tls.ts";
 import { type TlsNode, withTlsCheck } from "./own_tls.ts";
 
-export interface LoggingNode extends TlsNode {
+export interface AlteringNode extends TlsNode, ActiveNode {
+  /** Whether the requests come from brokers, which have validated their own TLS settings. */
+  readonly isForwarded?: boolean;
+}
+
+export interface LoggingNode extends AlteringNode {
   readonly loggers: Loggers;
 }
 
 export function alterConfigsEndpoint(
   controller: Controller,
   hooks: Hooks,
-  node: TlsNode,
+  node: AlteringNode,
 ): Endpoint {
   return endpoint(AlterConfigs, {
     handle: async ({ resources, validateOnly }, context) => ({
-      responses: await alter(controller, node, {
+      responses: await alter({ controller, hooks, context }, node, {
         resources,
         validateOnly,
         isReplacement: true,
@@ -66,7 +72,8 @@ export function incrementalAlterConfigsEndpoint(
       );
       const told = own.map((one) => loggersAltered(node, one, { validateOnly, refusalOf }));
       const command = { resources: rest, validateOnly, isReplacement: false, refusalOf };
-      const decided = rest.length === 0 ? [] : await alter(controller, node, command);
+      const served = { controller, hooks, context };
+      const decided = rest.length === 0 ? [] : await alter(served, node, command);
       return { responses: [...told, ...decided] };
     },
     refuse: ({ resources }, refusal) => ({
@@ -94,8 +101,26 @@ function loggersAltered(
   }
 }
 
-async function alter(controller: Controller, node: TlsNode, requested: AlterConfigsCommand) {
-  const command = await withTlsCheck(requested, node, controller.image);
+interface Served {
+  readonly controller: Controller;
+  readonly hooks: Hooks;
+  readonly context: RequestContext;
+}
+
+async function alter(
+  { controller, hooks, context }: Served,
+  node: AlteringNode,
+  requested: AlterConfigsCommand,
+): Promise<readonly AlterConfigsReply[]> {
+  const { isActive, image } = controller;
+  if (!isActive && requested.validateOnly && hooks.allows(context, "ClusterAction", CLUSTER)) {
+    // The active controller has authorized the client, and needs this node's validation.
+    const checked = await withTlsCheck({ ...requested, refusalOf: () => undefined }, node, image);
+    const [refusal] = checked.resources.flatMap((one) => checked.refusalOf(one) ?? []);
+    throw refusal ?? new Refusal("NOT_CONTROLLER");
+  }
+  const own = await withTlsCheck(requested, node, image);
+  const command = isActive && !node.isForwarded ? await withOthersTlsCheck(own, node, image) : own;
   return await controller.decide((next, given) => decideAlterConfigs(next, command, given));
 }
 

@@ -23,6 +23,7 @@ import { Envelope } from "@odradek/protocol/messages/envelope";
 import type { Fencing } from "../sessions/fencing.ts";
 import type { Controller } from "../controller.ts";
 import type { PartitionChanges } from "../partition_changes.ts";
+import type { ReplicaLinks } from "../quorum/replicas.ts";
 import { aclEndpoints } from "./acls.ts";
 import { addRaftVoterEndpoint } from "./add_raft_voter.ts";
 import { allocateProducerIdsEndpoint } from "./allocate_producer_ids.ts";
@@ -71,6 +72,7 @@ export interface ControllerServices {
   /** Those of this node. */
   readonly loggers: Loggers;
   readonly tls: Pick<ThreadTls<ResolvedConfig>, "check">;
+  readonly replicas: Pick<ReplicaLinks, "relay">;
   readonly hooks: Hooks;
   readonly logger: Logger;
   readonly lines: RareLines;
@@ -138,14 +140,14 @@ function dispatchOf(services: ControllerServices, given: Endpoint[]): Dispatch {
 }
 
 /** What clients ask of any broker, and brokers hand on. */
-function ofClients(services: ControllerServices): Endpoint[] {
+function ofClients(services: ControllerServices, isForwarded = false): Endpoint[] {
   const { controller, changes, nodeId, quorum, config, hooks } = services;
   return [
     createTopicsEndpoint(changes, hooks),
     createPartitionsEndpoint(changes, hooks),
     deleteTopicsEndpoint(changes, hooks, config),
-    alterConfigsEndpoint(controller, hooks, services),
-    incrementalAlterConfigsEndpoint(controller, hooks, services),
+    alterConfigsEndpoint(controller, hooks, { ...services, isForwarded }),
+    incrementalAlterConfigsEndpoint(controller, hooks, { ...services, isForwarded }),
     alterClientQuotasEndpoint(controller, hooks, services.lookup),
     alterUserScramCredentialsEndpoint(controller, hooks),
     ...aclEndpoints(controller, hooks, config),
@@ -164,7 +166,7 @@ function ofClients(services: ControllerServices): Endpoint[] {
 function ofBrokers(services: ControllerServices, hooks: Hooks): Endpoint[] {
   const { controller, sessions, logger, fatal, counters } = services;
   const tokens = delegationTokenEndpoints({ ...services, isForwarded: true });
-  const endpoints = [...ofClients(services), ...tokens].map(handedOn);
+  const endpoints = [...ofClients(services, true), ...tokens].map(handedOn);
   const handed = new Dispatch({ endpoints, hooks: services.hooks, logger, fatal, counters });
   return [
     envelopeEndpoint(handed, hooks),

@@ -4,14 +4,19 @@
 import { type NodeId, reason } from "@odradek/base";
 import { type ClusterImage, CONFIG_RESOURCE } from "@odradek/metadata";
 import {
+  checkNewBrokerValues,
   LiveConfig,
   type ResolvedConfig,
   referring,
+  valuesOf,
   withAlteredTls,
+  withoutSecrets,
 } from "@odradek/metadata/configs/mod";
 import type { ThreadTls } from "@odradek/network";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { AlterConfigsCommand, AlteredResource } from "../decide/alter_configs.ts";
+
+const DELETE = 1;
 
 export interface TlsNode {
   readonly nodeId: NodeId;
@@ -41,9 +46,17 @@ export async function withTlsCheck(
       const live = new LiveConfig(config, nodeId);
       live.follow(image);
       const change = withAlteredTls(live.current, configs, isReplacement);
-      // Only brokers resolve the references of a request.
-      if (change === undefined || hasReferences(change.config)) return undefined;
-      await tls.check(change.config, change.keys);
+      if (change === undefined) return undefined;
+      // A forbidden reference must not be resolved: an error could quote its value.
+      const set = configs.filter(({ configOperation }) => configOperation !== DELETE);
+      checkNewBrokerValues(set, config);
+      const altered = await withReferences(change.config);
+      await tls.check(altered, change.keys).catch((error: unknown) => {
+        // Only keys that are not passwords are ever quoted.
+        const mayQuote = config.value("odradek.dynamic.references.in.all.keys");
+        const found = (mayQuote && altered.dynamic.found) || new Map<string, string>();
+        throw new Refusal("INVALID_REQUEST", withoutSecrets(reason(error), found));
+      });
       return undefined;
     } catch (error) {
       return error instanceof Refusal ? error : new Refusal("INVALID_REQUEST", reason(error));
@@ -51,6 +64,9 @@ export async function withTlsCheck(
   }
 }
 
-function hasReferences({ dynamic }: ResolvedConfig): boolean {
-  return referring(dynamic.broker.values()).length > 0;
+/** A reference that cannot be resolved makes its key unreadable, which the validation rejects. */
+async function withReferences(config: ResolvedConfig): Promise<ResolvedConfig> {
+  const texts = referring(config.dynamic.broker.values());
+  if (texts.length === 0 || config.lookUp === undefined) return config;
+  return config.withDynamic({ ...config.dynamic, found: valuesOf(await config.lookUp(texts)) });
 }

@@ -35,4 +35,22 @@ test("withTlsCheck validates nothing for a client that is not authorized", async
   assert.is(await errorFor("1", new Refusal("CLUSTER_AUTHORIZATION_FAILED", "denied")), "denied");
 });
 
+test("withTlsCheck validates what a reference stands for", async () => {
+  const [name, value] = ["listener.name.a.ssl.truststore.certificates", "${file:/a:b}"];
+  const lookUp = () => Promise.resolve(new Map([[value, { value: "damaged" }]]));
+  const config = configOf({ "config.providers": "file" });
+  Object.defineProperty(config, "lookUp", { value: lookUp });
+  const configs = [{ name, value, configOperation: 0 }];
+  const resource = { resourceType: CONFIG_RESOURCE.broker, resourceName: "1", configs };
+  const check = (altered: ResolvedConfig): Promise<void> =>
+    Promise.reject(new Fault("configuration", `It is ${altered.read(name).value}`));
+  const command = { resources: [resource], isReplacement: false, validateOnly: false };
+  const { refusalOf } = await withTlsCheck(
+    { ...command, refusalOf: () => undefined },
+    { nodeId: nodeId(1), config, tls: { check } },
+    EMPTY_IMAGE,
+  );
+  assert.is(refusalOf(resource)?.message, "It is damaged");
+});
+
 test.run();

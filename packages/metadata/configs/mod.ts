@@ -46,7 +46,12 @@ export {
   resourcesOf,
   withReferenced,
 } from "./sources/node_sources.ts";
-export { type AlteredKey, type TlsChange, withAlteredTls } from "./security/altered_tls.ts";
+export {
+  type AlteredKey,
+  isTlsKey,
+  type TlsChange,
+  withAlteredTls,
+} from "./security/altered_tls.ts";
 export { BadMappingRule, type PrincipalMapping } from "./security/mapping_rules.ts";
 export * from "./security/node_routes.ts";
 export * from "./security/node_tls.ts";

@@ -58,6 +58,25 @@ export function nodeTls(node: NodeTlsSources): NodeTlsUse[] {
   });
 }
 
+/** Throws Fault "configuration" if `next` sets a TLS key of a listener that has no TLS here. */
+export function checkTlsKeysUsed(
+  node: NodeTlsSources,
+  current: ResolvedConfig,
+  next: ResolvedConfig,
+): void {
+  if (!current.value("odradek.ssl.strict.reload")) return;
+  const uses = nodeTls(node);
+  for (const [name, value] of next.dynamic.broker) {
+    if (!isTlsKey(name) || name === withoutListener(name)) continue;
+    if (current.dynamic.broker.get(name) === value || uses.some((use) => use.usesKey(name)))
+      continue;
+    const names = uses.map(({ listener }) => listener.toLowerCase()).join(", ") || "none";
+    const why = `this node has no such TLS listener (it has: ${names})`;
+    const remedy = "correct the prefix, or set odradek.ssl.strict.reload=false";
+    throw new Fault("configuration", `Cannot set ${name}: ${why}; ${remedy}`);
+  }
+}
+
 function peersOf(node: NodeTlsSources, listener: string): NodeTlsUse["peers"] {
   if (node.controllerListenerNames.includes(listener)) return "controllers";
   return listener === node.interBrokerListener ? "brokers" : "clients";

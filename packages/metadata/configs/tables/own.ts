@@ -59,8 +59,9 @@ export const OWN = table({
     "Whether `odradek report --heap` may take heap snapshots, which contain the node's passwords " +
       "and private keys."),
   "odradek.ssl.strict.reload": boolean(true, {},
-    "Whether a running node rejects a new certificate that is expired or not yet valid, and new " +
-      "TLS material with which it could not connect to nodes that still have the old one."),
+    "Whether a running node rejects a new certificate that is expired or not yet valid, new " +
+      "TLS material with which it could not connect to nodes that still have the old one, and " +
+      "dynamic TLS configs for a missing listener or that their node cannot validate."),
   "odradek.fsync": string("kafka",
     { validity: form("kafka, always or group:<ms>", /^(kafka|always|group:\d{1,9})$/) },
     "When records are forced to disk: as log.flush.* says, at every write, or at an interval " +
