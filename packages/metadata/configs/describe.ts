@@ -14,6 +14,7 @@ import {
 } from "./catalogue.ts";
 import type { ConfigDefinition, ConfigType } from "./definition.ts";
 import { parseConfig, textOf } from "./parse.ts";
+import { mayBeSecretName } from "./redaction/stray_lines.ts";
 import type { Effective, Entry, ResolvedConfig } from "./resolved_config.ts";
 
 /** The sources of values, with their numbers in DescribeConfigs (from version 1 on). */
@@ -63,9 +64,10 @@ export interface DescribedConfig {
   readonly documentation: string | null;
 }
 
-/** All keys of a broker, sorted by name, with unknown ones that are set. */
+/** All keys of a broker, sorted by name, with unknown ones unless their names may be secrets. */
 export function describeBroker(config: ResolvedConfig): DescribedConfig[] {
-  const set = [config.settings, config.dynamic.cluster, config.dynamic.broker];
+  const shown = [...config.settings].filter(([name, { text }]) => !mayBeSecretName(name, text));
+  const set = [new Map(shown), config.dynamic.cluster, config.dynamic.broker];
   const listed = Object.values(BROKER_CONFIGS).filter(({ internal }) => !internal)
     .map(({ name }) => name);
   const names = new Set<string>([...listed, ...set.flatMap((values) => [...values.keys()])]);

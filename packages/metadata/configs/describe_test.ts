@@ -251,4 +251,12 @@ test("describeGroup shows the broker's key behind the group's", () => {
   ]]);
 });
 
+test("describeBroker omits names that are stray lines of a secret", () => {
+  const file = "my.key=x\nMIGHAgEAMBMGByqGSM49+/\nab12==\nhunter2\nmy.pass.word\ncorrect horse";
+  const lines = parseProperties(file, "file").map((one) => ({ ...one, origin: "file" }));
+  const settings = new Map(lines.map((one) => [one.name, one]));
+  const unknown = describeBroker(new ResolvedConfig(settings)).filter(({ type }) => type === 0);
+  assert.equal(unknown.map(({ name }) => name), ["my.key"]);
+});
+
 test.run();

@@ -8,6 +8,7 @@ import type { ConfigDefinition } from "./definition.ts";
 import { isIgnored, REFUSED, SUCCESSORS } from "./ignored.ts";
 import { distance, nearest } from "./nearest.ts";
 import { allowed, HIDDEN, parseConfig, textOf } from "./parse.ts";
+import { mayBeSecretName } from "./redaction/stray_lines.ts";
 import { ResolvedConfig } from "./resolved_config.ts";
 import type { LookUp } from "./sources/look_up.ts";
 import { merged } from "./sources/merged.ts";
@@ -151,22 +152,17 @@ function withoutEffect(idle: readonly Setting[]): string {
   return idle.length === 1 ? `${names} is set and has no effect` : `Set without effect: ${names}`;
 }
 
-/** A line of Base64. Keys have dots, or at least do not mix cases. */
-const ENCODED = /^(?=.*[A-Z])(?=.*[a-z])[A-Za-z0-9+/]+$/;
-
-function unknown({ name, origin }: Setting): string {
-  // Without backslashes, each line of a private key is parsed as a key.
-  if (ENCODED.test(name)) {
-    const remedy = "if it continues a value, end the line before it with a backslash";
-    return `Unknown key ${HIDDEN} (${origin}) has no effect; ${remedy}`;
-  }
+function unknown({ name, text, origin }: Setting): string {
   const what = `Unknown key ${name} (${origin}) has no effect`;
   const topic = Object.entries(TOPIC_CONFIGS).find(([key]) => key === name)?.[1].broker;
   if (topic !== undefined) {
     return `${what}: it is a key of topics, whose default for all topics is ${topic}`;
   }
   const meant = meantBy(name);
-  return meant === undefined ? what : `${what}; did you mean ${meant}?`;
+  if (meant !== undefined) return `${what}; did you mean ${meant}?`;
+  if (!mayBeSecretName(name, text)) return what;
+  const remedy = "if it continues a value, end the line before it with a backslash";
+  return `Unknown key ${HIDDEN} (${origin}) has no effect; ${remedy}`;
 }
 
 const LISTENER_PREFIX = /^listener\.name\.[^.]+\.((plain|scram-sha-\d+|oauthbearer)\.)?/;
