@@ -17,15 +17,31 @@ export function readMappingRules(text: string): PrincipalMapping {
   const rules = readRules(text.trim());
   return (name) => {
     for (const rule of rules) {
-      const mapped = rule(name);
+      const mapped = rule.map(name);
       if (mapped !== undefined) return mapped;
     }
     return undefined;
   };
 }
 
-function readRules(text: string): PrincipalMapping[] {
-  const rules: PrincipalMapping[] = [];
+/** The numbers, from 1, of the rules that keep a `$n` literally because the group is missing. */
+export function rulesWithMissingGroups(text: string): number[] {
+  try {
+    return readRules(text.trim()).flatMap((rule, i) => (rule.hasMissingGroup ? i + 1 : []));
+  } catch (error) {
+    // An invalid rule is an error wherever the rules are used.
+    if (error instanceof BadMappingRule) return [];
+    throw error;
+  }
+}
+
+interface Rule {
+  readonly map: PrincipalMapping;
+  readonly hasMissingGroup: boolean;
+}
+
+function readRules(text: string): Rule[] {
+  const rules: Rule[] = [];
   for (let at = 0; at < text.length; ) {
     RULE.lastIndex = at;
     const found = RULE.exec(text);
@@ -34,19 +50,24 @@ function readRules(text: string): PrincipalMapping[] {
       throw new BadMappingRule(`"${rest}" is neither DEFAULT nor RULE:pattern/replacement/`);
     }
     const [whole, isDefault, pattern, replacement = "", toCase = ""] = found;
-    if (isDefault !== undefined) rules.push((name) => name);
+    if (isDefault !== undefined) rules.push({ map: (name) => name, hasMissingGroup: false });
     else if (pattern !== undefined) rules.push(readRule(pattern, replacement, toCase));
     at += Math.max(1, whole.length);
   }
   return rules;
 }
 
-function readRule(source: string, replacement: string, toCase: string): PrincipalMapping {
+function readRule(source: string, replacement: string, toCase: string): Rule {
   try {
     const pattern = new JavaPattern(source);
     // Kafka takes $4 literally if the pattern has fewer groups, but fails if it has none.
     const replace = pattern.replacer(replacement, { keepsUnknownGroups: pattern.groupCount > 0 });
-    return (name) => (pattern.matches(name) ? inCase(replace(name), toCase) : undefined);
+    // A number is read as its longest prefix that is a group, so the first digit decides.
+    const digits = [...replacement.matchAll(/\\.|\$(\d)/gs)].flatMap(([, digit]) => digit ?? []);
+    return {
+      map: (name) => (pattern.matches(name) ? inCase(replace(name), toCase) : undefined),
+      hasMissingGroup: digits.some((digit) => Number(digit) > pattern.groupCount),
+    };
   } catch (cause) {
     if (!(cause instanceof PatternError)) throw cause;
     const rule = `RULE:${source}/${replacement}/`;

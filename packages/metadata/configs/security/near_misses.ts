@@ -5,6 +5,7 @@ import { principalNearMiss } from "../../access/near_misses.ts";
 import { hasAuthorizer, superUsersOf } from "../../access/settings.ts";
 import { brokerDefinition, withoutListener } from "../catalogue.ts";
 import type { NodeConfig } from "../node_config.ts";
+import { rulesWithMissingGroups } from "./mapping_rules.ts";
 import { quotingNearMiss } from "./misspelt_properties.ts";
 import { isSaslMechanism, readJaas } from "./sasl.ts";
 
@@ -28,6 +29,7 @@ const CHECKS: readonly Check[] = [
   misplacedPrefix,
   unusedMechanism,
   unusedByProtocol,
+  missingGroups,
   ({ key, text }) => quotingNearMiss(key, text),
 ];
 
@@ -114,6 +116,15 @@ function unusedByProtocol(subject: Subject, node: NodeConfig): string | undefine
   if (!node.roles.broker || protocols.some((protocol) => protocol.includes(layer)))
     return undefined;
   return `has no effect: no listener uses ${layer}; see listener.security.protocol.map`;
+}
+
+function missingGroups({ key, text }: Subject): string[] {
+  if (key !== "ssl.principal.mapping.rules") return [];
+  return rulesWithMissingGroups(text).map(
+    (rule) =>
+      `may give different clients the same principal: the replacement of rule ${rule} names a ` +
+      "group that its pattern lacks, so that $n stays literal text; correct the number",
+  );
 }
 
 function lacks(listener: string, protocol: string, layer: string): string {

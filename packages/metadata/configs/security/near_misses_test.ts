@@ -106,4 +106,17 @@ test("a warning shows a boolean that DescribeConfigs hides", () => {
   assert.match(read([ACLS, OPEN]).warnings.join(), 'allow.everyone.if.no.acl.found="true"');
 });
 
+test("a mapping rule that names a missing group gets a warning", () => {
+  const warningsOf = (replacement: string): string[] =>
+    securityNearMisses(read([`ssl.principal.mapping.rules=DEFAULT,RULE:(a)/${replacement}/`]).node);
+  assert.match(warningsOf("$2").join(), "the replacement of rule 2 names a group");
+  for (const fine of ["$1", "$12", "$0", "\\\\$2"]) assert.equal(warningsOf(fine), []);
+});
+
+test("the log hides a password that is alone on a line", () => {
+  const { warnings } = read(["hunter2", "my.pass.word", "s3cr3t!Pw"]);
+  assert.not.match(warnings.join(), /hunter2|my\.pass|s3cr3t/);
+  assert.match(warnings.join(), "end the line before it with a backslash");
+});
+
 test.run();
