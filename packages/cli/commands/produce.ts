@@ -118,7 +118,7 @@ async function run(flags: ProduceFlags, terminal: Terminal): Promise<void> {
     throw new Failure(`${problem}. ${sender.summary()}`, { cause });
   }
   await producer.flush();
-  if (sender.failures > 0) throw new Failure("");
+  if (sender.failures > 0) throw new Failure(sender.partialSummary());
 }
 
 function lineEncoding({ binary }: ProduceFlags, terminal: Terminal): LineEncoding {

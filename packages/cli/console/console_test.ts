@@ -1,6 +1,6 @@
 // Lines in and lines out, as Kafka's console clients read and write them.
 
-import type { ConsumerRecord } from "@odradek/client";
+import type { ConsumerRecord, Producer } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { Failure } from "../failure.ts";
@@ -9,6 +9,7 @@ import { contentText } from "./content_text.ts";
 import { checkFixedParts, gatherHeader, withFixedParts } from "./fixed_parts.ts";
 import { formatterNamed } from "./formatters.ts";
 import { LineReader, lineReaderOptions } from "./line_reader.ts";
+import { LineSender } from "./line_sender.ts";
 import { readLines } from "./lines.ts";
 
 const test = suite("console");
@@ -265,6 +266,21 @@ test("positionOf begins at the end unless told otherwise", () => {
   assert.is(at({ offset: "42" }).offset, 42);
   assert.throws(() => at({ offset: "-1" }), /'-1' is incorrect/);
   assert.throws(() => at({ isolationLevel: "dirty" }), /isolation-level/);
+});
+
+test("LineSender names the lines that failed among those that were written", async () => {
+  const send = ({ value }: { readonly value: Uint8Array }): Promise<void> =>
+    value.length > 1 ? Promise.reject(new Error("too large")) : Promise.resolve();
+  const sender = new LineSender({
+    producer: { send } as unknown as Producer,
+    reader: new LineReader(lineReaderOptions(properties())),
+    terminal: { remark: () => undefined },
+    flags: { topic: "t" },
+  });
+  for (const line of ["a", "big", "b", "big", "big", "c"]) await sender.send(Buffer.from(line));
+  const rest = "The other 3 lines were written, so retry only what failed";
+  assert.is(sender.partialSummary(), `Lines 2, 4-5 failed. ${rest}`);
+  assert.match(sender.summary(), "Lines 2, 4-5 failed");
 });
 
 test.run();

@@ -10,6 +10,9 @@ import type { LineReader } from "./line_reader.ts";
 /** Reading pauses at either limit, so that fast input does not accumulate in memory. */
 const IN_FLIGHT_RECORDS_MAX = 20_000;
 const IN_FLIGHT_BYTES_MAX = 32 * 1024 * 1024;
+/** Failed lines whose numbers are kept, and the ranges of them that a message lists. */
+const FAILED_LINES_MAX = 100_000;
+const LISTED_RANGES_MAX = 100;
 
 export interface LineSenderOptions {
   readonly producer: Pick<Producer, "send">;
@@ -27,6 +30,7 @@ export class LineSender {
   /** An error that affects one record usually affects all, so each is printed once. */
   readonly #reported = new Set<string>();
   readonly #inFlight = { records: 0, bytes: 0 };
+  readonly #failedLines: number[] = [];
   #lines = 0;
   #failures = 0;
   #hasWarnedOfEncoding = false;
@@ -47,7 +51,7 @@ export class LineSender {
     if (flags.binary !== true) this.#checkEncoding(line);
     const sent = producer.send({ topic: flags.topic, ...record });
     if (flags.sync === true) await sent;
-    this.#lines++;
+    const number = ++this.#lines;
     const inFlight = this.#inFlight;
     const { length } = line;
     inFlight.records++;
@@ -58,7 +62,7 @@ export class LineSender {
     };
     const settled = sent.then(settle, (error: unknown) => {
       settle();
-      this.#report(error);
+      this.#report(error, number);
     });
     const isFull =
       inFlight.records >= IN_FLIGHT_RECORDS_MAX || inFlight.bytes > IN_FLIGHT_BYTES_MAX;
@@ -71,8 +75,34 @@ export class LineSender {
     if (written === 0) return "Nothing was written";
     const rest = `; line ${lines + 1} and later lines were not`;
     const outcome = `${written === 1 ? "was" : "were"} written${rest}`;
-    if (written < lines) return `Of lines 1 to ${lines}, only ${written} ${outcome}`;
+    if (written < lines) {
+      return `Of lines 1 to ${lines}, only ${written} ${outcome}. ${this.#failedText()}`;
+    }
     return `${lines === 1 ? "Line 1" : `Lines 1 to ${lines}`} ${outcome}`;
+  }
+
+  /** The lines to send again after all input was read; empty if all or none were written. */
+  partialSummary(): string {
+    const written = this.#lines - this.#failures;
+    if (written === 0 || this.#failures === 0) return "";
+    const others = written === 1 ? "line was" : `${written} lines were`;
+    return `${this.#failedText()}. The other ${others} written, so retry only what failed`;
+  }
+
+  #failedText(): string {
+    const ranges: { readonly first: number; last: number }[] = [];
+    for (const line of this.#failedLines.toSorted((a, b) => a - b)) {
+      const range = ranges.at(-1);
+      if (range?.last === line - 1) range.last = line;
+      else if (ranges.length < LISTED_RANGES_MAX) ranges.push({ first: line, last: line });
+    }
+    const listed = ranges.map(({ first, last }) => (first === last ? first : `${first}-${last}`));
+    const more = ranges.reduce(
+      (rest, { first, last }) => rest - (last - first + 1),
+      this.#failures,
+    );
+    const noun = this.#failures === 1 ? "Line" : "Lines";
+    return `${noun} ${listed.join(", ")}${more === 0 ? "" : ` and ${more} more`} failed`;
   }
 
   #checkEncoding(line: Buffer): void {
@@ -85,8 +115,8 @@ export class LineSender {
     );
   }
 
-  #report(error: unknown): void {
-    this.#failures++;
+  #report(error: unknown, line: number): void {
+    if (++this.#failures <= FAILED_LINES_MAX) this.#failedLines.push(line);
     const problem = `Cannot send to topic ${this.#options.flags.topic}: ${reason(error)}`;
     if (!this.#reported.has(problem)) this.#options.terminal.remark(problem, "bad");
     this.#reported.add(problem);
