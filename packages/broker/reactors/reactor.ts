@@ -4,6 +4,8 @@
 import type { Uuid } from "@odradek/base";
 import type { CheckpointLines } from "@odradek/log";
 import type { MetadataSnapshot } from "@odradek/metadata";
+import type { ClusterImage } from "@odradek/metadata";
+import { dynamicConfigWarnings } from "@odradek/metadata/configs/altering/dynamic_warnings";
 import {
   LiveConfig,
   nodeTls,
@@ -50,6 +52,7 @@ export class Reactor {
   readonly #hanging: HangingTransactionResolver;
   readonly #sheet = new FigureSheet();
   readonly #counts = new TransactionCounts();
+  #hasFollowedConfig = false;
   readonly #owns = (topicId: Uuid, partition: number): boolean => {
     const { index, neighbours } = this.#options;
     return ownerOf(topicId, partition, neighbours.length) === index;
@@ -180,7 +183,7 @@ export class Reactor {
         // Read from its beginning, the log tells of topics that were deleted long ago: the replicas
         // of those that have their names today must not make way for them.
         if (image.brokers.get(node.nodeId)?.incarnationId !== incarnationId) return;
-        this.#config.follow(image);
+        this.#followConfig(image);
         this.#links.follow(image);
         this.#serving.follow(image);
         this.#coordinators.see(image);
@@ -191,6 +194,15 @@ export class Reactor {
       applied,
       warn,
     });
+  }
+
+  #followConfig(image: ClusterImage): void {
+    const before = this.#hasFollowedConfig ? this.#config.stored : undefined;
+    this.#hasFollowedConfig = true;
+    // All reactors see the same changes, so only the first one logs them.
+    if (!this.#config.follow(image) || this.#options.index !== 0) return;
+    const { logger } = this.#options.diagnostics;
+    for (const line of dynamicConfigWarnings(before, this.#config.stored)) logger.warn(line);
   }
 
   /** Whoever was told of a change finds it on every connection, whichever reactor takes it. */

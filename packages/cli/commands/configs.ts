@@ -45,6 +45,12 @@ const SHORT: Readonly<Record<string, EntityType>> = {
 /** Those of which there is a default. */
 const WITH_DEFAULT = ["client", "user", "broker", "ip"] as const;
 
+const SCRAM_HELP = `
+SCRAM credentials of a user: --add-config 'SCRAM-SHA-512=[password-file=FILE]'
+  password=TEXT   the password itself, instead of a file
+  iterations=N    the iteration count
+  verbatim=true   accept a password that resembles a placeholder, or has whitespace around it`;
+
 export const configs: CliCommand = {
   name: "configs",
   examples: [
@@ -63,7 +69,8 @@ export const configs: CliCommand = {
       .option("--add-config <k=v,k=[v,v]>", "settings to add; [] around values with commas")
       .option("--add-config-file <file>", "settings to add, as properties")
       .option("--delete-config <k,k>", "settings to remove")
-      .option("--json", "as one JSON document");
+      .option("--json", "as one JSON document")
+      .addHelpText("after", SCRAM_HELP);
     const flags = entityFlags(program);
     program.action((given: ConfigsFlags) => run(given, flags, terminal));
   },

@@ -34,9 +34,8 @@ export async function alter(context: ConfigsContext, changes: Alterations): Prom
   else await alterQuotas(context, changes);
   terminal.print(flags.json === true ? JSON.stringify({ altered: entities }) : doneLine(first));
   if (resource === undefined) return;
-  await warnWithoutEffect(context, { type: resource, name: first.name ?? "" }, [
-    ...changes.additions.keys(),
-  ]);
+  const keys = { set: [...changes.additions.keys()], deleted: changes.deletions };
+  await warnWithoutEffect(context, { type: resource, name: first.name ?? "" }, keys);
 }
 
 function doneLine({ type, name }: Entity): string {

@@ -41,5 +41,5 @@ export async function createTopic(context: TopicsContext): Promise<void> {
     ? JSON.stringify({ created: [name] })
     : `Created topic ${name}.`;
   terminal.print(created);
-  await warnWithoutEffect(context, { type: "topic", name }, Object.keys(configs));
+  await warnWithoutEffect(context, { type: "topic", name }, { set: Object.keys(configs) });
 }

@@ -30,6 +30,15 @@ export type { ConfigValue };
  */
 export type Scope = "read-only" | "per-broker" | "both";
 
+/** For a key that can be stored as a dynamic config, but that a running node does not apply. */
+export type DelayedEffect = "restart" | "never";
+
+/** Sentences in the documentation of such keys. Clients find them in DescribeConfigs responses. */
+export const DELAYED_EFFECTS: Readonly<Record<DelayedEffect, string>> = {
+  restart: "A dynamic change applies at the next restart.",
+  never: "A dynamic value is stored but ignored.",
+};
+
 export type Importance = "high" | "medium" | "low";
 
 /** A key whose value, times `factor`, another key takes if it is not set itself. */
@@ -55,6 +64,8 @@ export interface Row<T extends ConfigValue | null | undefined> {
   readonly substitutes: readonly Substitute[];
   /** False: the key is accepted, so that files for Kafka can be used, but nothing reads it. */
   readonly hasEffect: boolean;
+  /** When a dynamic value applies; undefined: at once. */
+  readonly applies: DelayedEffect | undefined;
   /** The meaning of the key, in one sentence. */
   readonly documentation: string;
 }
@@ -81,6 +92,7 @@ interface Options {
   readonly substitutes?: readonly Substitute[];
   /** Marks a key that nothing reads. The reference page and a warning at the start say so. */
   readonly noEffect?: true;
+  readonly applies?: DelayedEffect;
   /** A rule that the other options cannot express. */
   readonly validity?: Validity;
 }
@@ -111,9 +123,12 @@ function row<T extends ConfigValue | null | undefined>(
   validity?: Validity,
 ): Row<T> {
   const hasEffect = options.noEffect !== true;
+  const { applies } = options;
+  const meaning = head.documentation + (applies ? ` ${DELAYED_EFFECTS[applies]}` : "");
   return {
     ...head,
-    documentation: hasEffect ? head.documentation : `No effect. ${head.documentation}`,
+    documentation: hasEffect ? meaning : `No effect. ${meaning}`,
+    applies,
     validity: options.validity ?? validity,
     importance: options.importance ?? "medium",
     scope: options.scope ?? "read-only",

@@ -29,6 +29,11 @@ export class LiveConfig {
     return this.#current;
   }
 
+  /** With the values of the last image, even if they are ignored or not yet resolved. */
+  get stored(): ResolvedConfig {
+    return this.#current.withDynamic(this.#stored);
+  }
+
   /** Resolves when new references are looked up. What they stood for counts until then. */
   async lookedUp(): Promise<void> {
     // A change during the wait starts another lookup, and only the last one is applied.

@@ -153,10 +153,15 @@ function brokerTable(keys: Keys): string {
     key.type,
     defaultOf(key),
     limits(key),
-    CHANGES[key.scope],
+    changes(key),
     key.documentation,
   ]);
   return markdownTable(["key", "type", "default", "allowed", "changes", "meaning"], rows);
+}
+
+function changes({ scope, applies }: ConfigDefinition): string {
+  if (applies === undefined) return CHANGES[scope];
+  return applies === "restart" ? `${CHANGES[scope]}, at restart` : CHANGES["read-only"];
 }
 
 function childTable(keys: Keys): string {

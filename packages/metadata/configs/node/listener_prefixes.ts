@@ -6,22 +6,34 @@ import type { ResolvedConfig } from "../resolved_config.ts";
 
 const PREFIXED = /^listener\.name\.([^.]+)\./;
 
-/** One line for each such key. Names in the map of protocols count, for files that nodes share. */
+/** The keys that name listeners. The map of protocols counts, for files that nodes share. */
+export const LISTENER_KEYS = [
+  "listeners",
+  "controller.listener.names",
+  "listener.security.protocol.map",
+] as const;
+
+/** The listener names, in lower case, in values of {@link LISTENER_KEYS}. */
+export function listenerNames(values: readonly (string | null | undefined)[]): string[] {
+  const entries = values.flatMap((value) => value?.split(",") ?? []);
+  return entries.map((entry) => (entry.split(":", 1)[0] ?? "").trim().toLowerCase());
+}
+
+/** Why a key applies to none of the listeners; undefined if it has no prefix or a valid one. */
+export function listenerPrefixProblem(key: string, names: readonly string[]): string | undefined {
+  const listener = PREFIXED.exec(key)?.[1];
+  if (listener === undefined || names.includes(listener)) return undefined;
+  const meant = nearest(listener.toLowerCase(), names);
+  return `there is no listener ${listener}${meant === undefined ? "" : `; did you mean ${meant}?`}`;
+}
+
+/** One line for each such key in the static configuration. */
 export function listenerPrefixWarnings(config: ResolvedConfig): string[] {
-  const names = [
-    ...config.value("listeners").map((one) => one.split("://", 1)[0] ?? ""),
-    ...(config.value("controller.listener.names") ?? []),
-    ...config
-      .value("listener.security.protocol.map")
-      .split(",")
-      .map((one) => one.split(":", 1)[0] ?? ""),
-  ].map((name) => name.trim().toLowerCase());
+  const names = listenerNames(LISTENER_KEYS.map((key) => config.read(key).text));
   return [...config.settings.values()].flatMap(({ name, origin }) => {
-    const listener = PREFIXED.exec(name)?.[1];
     // Capital letters have a warning of their own.
-    if (listener === undefined || /[A-Z]/.test(listener) || names.includes(listener)) return [];
-    const meant = nearest(listener, names);
-    const hint = meant === undefined ? "" : `; did you mean ${meant}?`;
-    return [`${name} (${origin}) has no effect: there is no listener ${listener}${hint}`];
+    if (/^listener\.name\.[^.]*[A-Z]/.test(name)) return [];
+    const problem = listenerPrefixProblem(name, names);
+    return problem === undefined ? [] : `${name} (${origin}) has no effect: ${problem}`;
   });
 }

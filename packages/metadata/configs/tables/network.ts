@@ -4,13 +4,14 @@ import { INT_MAX, int, list, long, string, table } from "../definition.ts";
 
 export const NETWORK = table({
   // Listeners.
-  "listeners": list(["PLAINTEXT://:9092"], { importance: "high", scope: "per-broker" },
+  "listeners": list(["PLAINTEXT://:9092"],
+    { importance: "high", scope: "per-broker", applies: "never" },
     "The addresses to listen on, as NAME://host:port; an empty host is every interface."),
   "advertised.listeners": list(null, { importance: "high" },
     "The addresses that clients and nodes are told to connect to; unset, those of listeners."),
   "listener.security.protocol.map": string(
     "SASL_SSL:SASL_SSL,PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT",
-    { importance: "low", scope: "per-broker" },
+    { importance: "low", scope: "per-broker", applies: "never" },
     "The security protocol of each listener, as NAME:PROTOCOL."),
   "inter.broker.listener.name": string(null, {},
     "The listener that brokers speak to each other on."),

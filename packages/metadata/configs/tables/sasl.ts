@@ -14,13 +14,14 @@ import {
 } from "../definition.ts";
 
 export const SASL = table({
-  "sasl.enabled.mechanisms": list([], { scope: "per-broker" },
+  "sasl.enabled.mechanisms": list([], { scope: "per-broker", applies: "restart" },
     "The ways to log in that are offered."),
-  "sasl.mechanism.inter.broker.protocol": string("GSSAPI", { scope: "per-broker" },
+  "sasl.mechanism.inter.broker.protocol": string("GSSAPI",
+    { scope: "per-broker", applies: "never" },
     "How brokers log in to each other."),
   "sasl.mechanism.controller.protocol": string("GSSAPI", { importance: "high" },
     "How nodes log in to controllers."),
-  "sasl.jaas.config": password(null, { scope: "per-broker" },
+  "sasl.jaas.config": password(null, { scope: "per-broker", applies: "restart" },
     "Users and credentials of a mechanism in the form of JAAS; with the prefix of listener and " +
       "mechanism."),
   "connections.max.reauth.ms": long(0, {},

@@ -14,7 +14,7 @@ export const SECURITY = table({
     "Whether a resource without any access control list is open to all."),
   "principal.builder.class": javaClass(
     "org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder",
-    { scope: "per-broker" },
+    { scope: "per-broker", applies: "never" },
     "The Java class that would name the principal of a connection; any other is refused."),
 
   // TLS.
@@ -57,7 +57,7 @@ export const SECURITY = table({
   "ssl.allow.san.changes": boolean(false, { importance: "low" },
     "Whether a certificate that is replaced at run time may name other hosts."),
   "ssl.engine.factory.class": javaClass(null,
-    { importance: "low", scope: "per-broker" },
+    { importance: "low", scope: "per-broker", applies: "never" },
     "The Java class that would speak TLS; refused, since Java classes cannot be loaded."),
   "ssl.keymanager.algorithm": string("SunX509", { scope: "per-broker", noEffect: true },
     "How Java would choose its key."),
