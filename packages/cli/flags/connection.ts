@@ -103,7 +103,7 @@ export async function connection(
     ...settings,
     ...settingsOf(properties),
     ofControllers: flags["bootstrapController"] !== undefined,
-    ...await securityOf(await withTypedPassword(properties, terminal), terminal.environment),
+    ...await securityOf(await withTypedPassword(properties, terminal), terminal),
     bootstrap: parseAddresses(servers),
     clock: systemClock,
     random: systemRandom,

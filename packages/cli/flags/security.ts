@@ -6,6 +6,7 @@ import type { ClusterOptions } from "@odradek/client";
 import { readFileUpTo } from "@odradek/log/disk/size_limit";
 import { readClientSecurity } from "@odradek/metadata/configs/security/client_properties";
 import { tcpTransport } from "@odradek/network/transport";
+import type { Terminal } from "../terminal.ts";
 import { readPropertiesText } from "./text_file.ts";
 
 const FILES: Pick<Files, "readWhole"> = {
@@ -22,8 +23,9 @@ const FILES: Pick<Files, "readWhole"> = {
 /** Throws Fault "configuration", with the property, for what is wrong or cannot be honoured. */
 export async function securityOf(
   properties: ReadonlyMap<string, string>,
-  environment: Readonly<Record<string, string | undefined>>,
+  terminal: Pick<Terminal, "environment" | "remark">,
 ): Promise<Pick<ClusterOptions, "transport" | "sasl">> {
+  const { environment } = terminal;
   const transport = tcpTransport();
   const readJaasFile = readPropertiesText;
   const { tls, sasl } = await readClientSecurity({ properties, environment, readJaasFile });
@@ -33,5 +35,12 @@ export async function securityOf(
   // Most commands need none of it.
   const { loadMaterial, tlsConnecting } = await import("@odradek/network/security/tls/mod");
   const material = { ...(await loadMaterial(tls, FILES)), checksHost: tls.checksHost };
+  const { clientCertificateProblems } = await import(
+    "@odradek/network/security/tls/validation/client_certificate"
+  );
+  for (const problem of clientCertificateProblems(material, systemClock.now())) {
+    const effect = "Brokers that check client certificates will reject this keystore";
+    terminal.remark(`${effect}: ${problem}`, "warning");
+  }
   return { transport: { ...transport, ...tlsConnecting(transport, () => material) }, ...login };
 }

@@ -73,6 +73,10 @@ export function connectTls(
   // An address is no name that a server could choose its certificate by (RFC 6066).
   const servername = isIP(host) === 0 ? host : undefined;
   const judge = (stream: TLSSocket, problem: string | undefined): string | undefined => {
+    if (problem === "INVALID_PURPOSE") {
+      const remedy = "the server needs one with the extended key usage serverAuth";
+      return `the server's certificate does not allow server authentication; ${remedy}`;
+    }
     if (problem !== undefined) return `the server's certificate is not trusted (${problem})`;
     const other = checksHost && checkServerIdentity(host, stream.getPeerCertificate());
     return other ? other.message : undefined;

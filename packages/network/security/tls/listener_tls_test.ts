@@ -344,4 +344,12 @@ test("tlsConnecting wants a trusted certificate with the host's name", async () 
   assert.match(await problemOf(dial(elsewhere)), /127\.0\.0\.2/);
 });
 
+test("a client names the missing usage of a server's certificate", async () => {
+  const name = "rotation/client_only.pem";
+  await using open = await serve({ server: { keyStore: store(name) } });
+  const trusted = await readFile(join(FOLDER, name), "utf8");
+  const problem = await problemOf(dial(open, undefined, { trusted }));
+  assert.match(problem, "does not allow server authentication");
+});
+
 test.run();

@@ -71,6 +71,7 @@ for (const [keystore, setup, error] of STARTS) {
 const REJECTED: readonly [write: Record<string, string>, setup: Setup, error: RegExp][] = [
   [{ keystore: "mixed" }, {}, /private key is not that of/],
   [{ keystore: "expired" }, {}, /expired on 2021-01-01/],
+  [{ keystore: "client_only" }, {}, /lacks the extended key usage serverAuth/],
   [{ keystore: "future" }, {}, /is not valid until 2110-01-01/],
   ...(["brokers", "controllers"] as const).flatMap((peers): typeof REJECTED => [
     [{ keystore: "new" }, { peers }, /does not trust its own certificate/],
@@ -178,6 +179,7 @@ test("a failed reload is retried although the file has not changed, and logged o
 const WARNINGS: readonly [keystore: string, setup: Setup, warning: RegExp][] = [
   ["old", {}, /^$/],
   ["expired", {}, /^warn Listener SSL: the certificate "CN=node" expired on 2021-01-01T00:00:00Z/],
+  ["client_only", {}, /lacks the extended key usage serverAuth, so clients reject it/],
   ["future", {}, /"CN=node" is not valid until 2110-01-01T00:00:00Z/],
   ["renewed", { nowMs: Date.UTC(2110, 0) - 31 * DAY_MS }, /^$/],
   ["renewed", { nowMs: Date.UTC(2110, 0) - 29 * DAY_MS }, /"CN=node" expires on 2110-01-01/],

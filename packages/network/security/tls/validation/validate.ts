@@ -5,6 +5,7 @@ import { Fault } from "@odradek/base";
 import { subjectOf } from "../distinguished_name.ts";
 import { storeName, type TlsSettings } from "../load_material.ts";
 import { type TlsMaterial, unsupportedSuites } from "../material.ts";
+import { usageProblem } from "./key_usage.ts";
 import { checkSuccessor, type SuccessionRules } from "./succession.ts";
 import { type TrialFailure, trialHandshake } from "./trial_handshake.ts";
 import {
@@ -64,6 +65,10 @@ export async function validateReplacement(
   if (invalid !== undefined && leafProblem(current, nowMs) === undefined) {
     reject(`Cannot use ${keystoreName(settings)}: ${invalid}; ${PERIOD_REMEDY}`);
   }
+  const unusable = serverUsageText(next, context);
+  if (unusable !== undefined && serverUsageText(current, context) === undefined) {
+    reject(`Cannot use ${keystoreName(settings)}: ${unusable}`);
+  }
   // Material that does not work with itself, such as an expired certificate, is no yardstick.
   if (peers === "clients" || (await trialHandshake(current, current)) !== undefined) return;
   const own = await trialHandshake(next, next);
@@ -89,6 +94,8 @@ export async function materialWarnings(
   const warnings = periodWarnings(material, nowMs).map(
     (warning) => `${prefix}${warning}; see ${keystoreName(settings)}`,
   );
+  const unusable = serverUsageText(material, context);
+  if (unusable !== undefined) warnings.push(`${prefix}${unusable}; see ${keystoreName(settings)}`);
   const unsupported = unsupportedSuites(material.ciphers);
   if (unsupported.length > 0) {
     warnings.push(`${prefix}unsupported cipher suites are ignored: ${unsupported.join(", ")}`);
@@ -110,6 +117,12 @@ export async function materialWarnings(
 }
 
 const PERIOD_REMEDY = "renew it, or correct the clock of this machine";
+
+/** Only a warning at startup: as in Kafka, clients that skip verification can still connect. */
+function serverUsageText(material: TlsMaterial, { listens }: TlsPurpose): string | undefined {
+  const problem = listens ? usageProblem(material, "server") : undefined;
+  return problem && `${problem}, so clients reject it; issue it again with that usage`;
+}
 
 /** Explains a failed handshake of `material` with itself. */
 function selfTestText(

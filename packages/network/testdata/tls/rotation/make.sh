@@ -51,6 +51,9 @@ node new new_ca "$ec" $start $end
 node expired old_ca "$ec" $start 20210101000000Z
 node future old_ca "$ec" 21100101000000Z $end
 node server_only old_ca "$ec" $start $end extendedKeyUsage=serverAuth
+openssl req -newkey $ec -nodes -subj /CN=node -keyout client_only.pem -out request
+printf '%s\n' "$hosts" extendedKeyUsage=clientAuth > extension
+sign client_only $start $end -selfsign -keyfile client_only.pem
 node rsa old_ca rsa:2048 $start $end
 node rsa_1024 old_ca rsa:1024 $start $end
 { openssl pkey -in rsa.pem && openssl x509 -in old.pem; } > mixed.pem
