@@ -2,6 +2,7 @@
 
 import { mkdir } from "node:fs/promises";
 import { join, resolve } from "node:path";
+import { Fault } from "@odradek/base";
 import { parsePartitionDirectory } from "@odradek/log/directories/mod";
 import { systemPorts } from "@odradek/node/ports";
 import { connection } from "../flags/connection.ts";
@@ -10,6 +11,7 @@ import { Failure } from "../failure.ts";
 import type { Terminal } from "../terminal.ts";
 import { newFile } from "./archive.ts";
 import type { NodeLogin } from "./as_node.ts";
+import type { ReportStep } from "./collection.ts";
 import { kubernetesSteps } from "./kubernetes/steps.ts";
 import { makeReport, type ReportSources } from "./make.ts";
 import type { SecretsShown } from "./manifest.ts";
@@ -50,11 +52,14 @@ export async function orderedReport(flags: ReportFlags, terminal: Terminal): Pro
   const names = namespace === undefined ? undefined : { ...flags, namespace, cluster };
   const isPiped = outDir === STANDARD_OUTPUT;
   const name = `report-${timeInName(new Date())}.zip`;
-  const live = await liveCluster(flags, terminal);
+  const { live, failed } = await liveOrFailure(flags, terminal);
   try {
     const sources: ReportSources = {
       live,
-      offline: await offlineSteps(offline, { files: systemPorts().files, partitions: partition }),
+      offline: [
+        ...failed,
+        ...(await offlineSteps(offline, { files: systemPorts().files, partitions: partition })),
+      ],
       kubernetes: await kubernetesSteps(names, {
         secrets,
         flags: [
@@ -109,6 +114,21 @@ function timeInName(date: Date): string {
   const day = [date.getFullYear(), date.getMonth() + 1, date.getDate()].map(two);
   const time = [date.getHours(), date.getMinutes(), date.getSeconds()].map(two);
   return `${day.join("-")}_${time.join("-")}`;
+}
+
+/** An invalid configuration may be why the node is down, so --offline only records the error. */
+async function liveOrFailure(
+  flags: ReportFlags,
+  terminal: Terminal,
+): Promise<{ readonly live?: NodeLogin | undefined; readonly failed: readonly ReportStep[] }> {
+  try {
+    return { live: await liveCluster(flags, terminal), failed: [] };
+  } catch (error) {
+    const isExpected = error instanceof Fault || error instanceof Failure;
+    if (!isExpected || flags.asNode === undefined || flags.offline === undefined) throw error;
+    const step = { section: "config", name: "--as-node", folder: "config/", source: "--as-node" };
+    return { failed: [{ ...step, limitMs: CALL_MS_MAX, collect: () => Promise.reject(error) }] };
+  }
 }
 
 /** Undefined: other sources were named, and this one was not. */

@@ -53,8 +53,8 @@ export interface SystemFacts {
 export async function* systemFiles(facts: SystemFacts): AsyncGenerator<ReportPart> {
   const { directories, isNode, names } = facts;
   yield jsonFile("system.json", {
-    /** For the difference between the clocks of nodes. */
-    timeMs: Date.now(),
+    // For the difference between the clocks of nodes, so only a node may report it.
+    ...(isNode && { timeMs: Date.now() }),
     host: hostname(),
     system: `${type()} ${release()} ${arch()}`,
     upSeconds: Math.round(uptime()),

@@ -81,12 +81,12 @@ const CLOCK_MS = 1000;
 /** Against the clocks of most nodes, since that of who asked may be wrong as well. */
 export const clocks: Rule = ({ nodes }) => {
   const told = [...nodes.values()].flatMap(({ id, clock }) => (clock ? [{ id, ...clock }] : []));
-  const sorted = told.map(({ aheadMs }) => aheadMs).sort((a, b) => a - b);
+  const sorted = told.toSorted((a, b) => a.aheadMs - b.aheadMs);
   // Between two clocks this machine's decides: nobody else can say which is right.
-  const middle = told.length > 2 ? (sorted[Math.floor(sorted.length / 2)] ?? 0) : 0;
+  const middle = told.length > 2 ? sorted[Math.floor(sorted.length / 2)] : undefined;
   return told.flatMap(({ id, aheadMs, errorMs }): ReportFinding[] => {
-    const off = aheadMs - middle;
-    if (Math.abs(off) - errorMs < CLOCK_MS) return [];
+    const off = aheadMs - (middle?.aheadMs ?? 0);
+    if (Math.abs(off) - errorMs - (middle?.errorMs ?? 0) < CLOCK_MS) return [];
     return [
       {
         severity: "warning",

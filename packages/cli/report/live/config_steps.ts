@@ -5,6 +5,8 @@ import { type Admin, BrokerRefused, type ConfigEntry, unwrap } from "@odradek/cl
 import { RESOURCE_TYPES } from "@odradek/client/admin/configs";
 import type { Link } from "@odradek/client/cluster/link";
 import { throwIfRefused } from "@odradek/client/refused";
+import { HIDDEN } from "@odradek/metadata/configs/parse";
+import { mayBeSecretName } from "@odradek/metadata/configs/redaction/stray_lines";
 import { DescribeConfigs } from "@odradek/protocol/messages/describe_configs";
 import type { ReportStep } from "../collection.ts";
 import { chunks, document, jsonLines } from "./lines.ts";
@@ -167,8 +169,10 @@ async function* topicConfigs(admin: Admin, names: readonly string[]) {
 type ToldEntry = Pick<ConfigEntry, "name" | "value" | "source" | "isSensitive">;
 
 function setting({ name, value, source, isSensitive }: ToldEntry) {
+  // Kafka and 0.1.0 list stray lines of a secret as unknown keys, whose values they hide.
+  const isStray = isSensitive && mayBeSecretName(name, HIDDEN);
   return {
-    name,
+    name: isStray ? HIDDEN : name,
     value,
     source: SOURCES[source] ?? `${source}`,
     ...(isSensitive ? { isSensitive } : {}),

@@ -54,7 +54,7 @@ export async function nodeFacts(content: ReportContent): Promise<ReadonlyMap<str
         ({ file, source, error }) =>
           error === null && file.startsWith(`${folder}/`) && /^(broker|controller) /.test(source),
       ) === true;
-    const system = parsed<System>(await content.text(`${folder}/system/system.json`));
+    const system = await systemOf(content, names);
     const limits = (await content.text(`${folder}/system/limits`)) ?? "";
     const [, openFiles] = /^Max open files\s+(\d+)/m.exec(limits) ?? [];
     const asked = parsed<Asked>(await content.text(`${folder}/asked.json`));
@@ -71,8 +71,7 @@ export async function nodeFacts(content: ReportContent): Promise<ReadonlyMap<str
       openFilesMax: openFiles === undefined ? undefined : Number(openFiles),
       refusedLogins: refusedLogins === undefined ? undefined : Number(refusedLogins),
       voters: voters === undefined ? undefined : Number(voters),
-      clock:
-        system?.timeMs === undefined || asked === undefined ? undefined : clockOf(system, asked),
+      clock: system?.timeMs === undefined ? undefined : asked && clockOf(system.timeMs, asked),
       certificates: [...metrics.matchAll(CERTIFICATE)].map(([, listener = "", seconds]) => ({
         listener,
         notAfterMs: 1000 * Number(seconds),
@@ -88,9 +87,19 @@ const VOTERS = /^kafka_server_raftmetrics_number_of_voters (\d+)$/m;
 const CERTIFICATE = /^odradek_certificate_expiry_timestamp_seconds\{listener="(.*?)"\} (\S+)$/gm;
 
 interface System {
-  /** By the node's clock, when it was asked. */
-  readonly timeMs: number;
+  /** By the node's clock, when it responded. Absent in a file that --offline has written. */
+  readonly timeMs?: number;
   readonly disks?: readonly Volume[];
+}
+
+/** A running node that is also read with --offline has two files; its own one is preferred. */
+async function systemOf(
+  content: ReportContent,
+  names: readonly string[],
+): Promise<System | undefined> {
+  const files = names.filter((name) => /\/system\/system(-\d+)?\.json$/.test(name));
+  const all = await Promise.all(files.map(async (one) => parsed<System>(await content.text(one))));
+  return all.find((one) => one?.timeMs !== undefined) ?? all[0];
 }
 
 async function damagedIn(content: ReportContent, names: readonly string[]): Promise<DamagedLog[]> {
@@ -120,7 +129,7 @@ export interface Asked {
   readonly answeredMs: number;
 }
 
-function clockOf({ timeMs }: System, { askedMs, answeredMs }: Asked) {
+function clockOf(timeMs: number, { askedMs, answeredMs }: Asked) {
   const errorMs = (answeredMs - askedMs) / 2;
   return { aheadMs: timeMs - askedMs - errorMs, errorMs };
 }
