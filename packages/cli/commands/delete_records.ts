@@ -29,7 +29,7 @@ export const deleteRecords: CliCommand = {
 };
 
 async function run(flags: DeleteRecordsFlags, terminal: Terminal): Promise<void> {
-  const cuts = await readCuts(flags.offsetJsonFile);
+  const cuts = await readCuts(flags.offsetJsonFile, terminal);
   const { cluster } = await connection({ ...flags }, { terminal });
   await using _ = cluster;
   const admin = new Admin(cluster);
@@ -71,13 +71,14 @@ async function checkPartitions(admin: Admin, cuts: readonly RecordsToDelete[]): 
   throw new Failure(`There is no partition ${names.join(", ")}: nothing was deleted`);
 }
 
-async function readCuts(path: string): Promise<RecordsToDelete[]> {
+async function readCuts(path: string, terminal: Terminal): Promise<RecordsToDelete[]> {
   const document = await readJson(path);
   checkVersion(document);
   const cuts = document.field("partitions").map((entry) => ({
     ...readTopicPartition(entry),
     offset: entry.field("offset").integer(),
   }));
+  document.warnOfIgnoredFields(terminal);
   const byName = Map.groupBy(cuts, ({ topic, partition }) => `${topic}-${partition}`);
   const duplicates = [...byName].filter(([, all]) => all.length > 1).map(([name]) => name);
   if (duplicates.length === 0) return cuts;

@@ -53,14 +53,17 @@ function electionType(text: string): ElectionType {
 }
 
 async function run(flags: ElectionFlags, terminal: Terminal): Promise<void> {
-  const partitions = await partitionsOf(flags);
+  const partitions = await partitionsOf(flags, terminal);
   const { cluster } = await connection({ ...flags }, { terminal });
   await using _ = cluster;
   tell(await new Admin(cluster).electLeaders(flags.electionType, partitions), flags, terminal);
 }
 
 /** Failure unless exactly one of the ways to name them is used. */
-export async function partitionsOf(flags: ElectionFlags): Promise<TopicPartition[] | "all"> {
+export async function partitionsOf(
+  flags: ElectionFlags,
+  terminal: Terminal,
+): Promise<TopicPartition[] | "all"> {
   const { topic, partition, allTopicPartitions, pathToJsonFile } = flags;
   const ways = [topic, allTopicPartitions, pathToJsonFile].filter((one) => one !== undefined);
   if (ways.length !== 1) throw new Failure(`Exactly one of these must be given: ${WHICH}`);
@@ -68,7 +71,10 @@ export async function partitionsOf(flags: ElectionFlags): Promise<TopicPartition
     throw new Failure("--topic and --partition go together");
   }
   if (pathToJsonFile !== undefined) {
-    return readPartitionList(await readJson(pathToJsonFile), readTopicPartition);
+    const document = await readJson(pathToJsonFile);
+    const partitions = readPartitionList(document, readTopicPartition);
+    document.warnOfIgnoredFields(terminal);
+    return partitions;
   }
   return topic === undefined || partition === undefined ? "all" : [{ topic, partition }];
 }

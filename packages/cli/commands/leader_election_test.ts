@@ -22,7 +22,7 @@ async function told(fake: FakeCluster, draft: Partial<ElectionFlags>): Promise<T
   const flags: ElectionFlags = { electionType: "preferred", ...draft };
   const terminal = new MemoryTerminal();
   const admin = new Admin(fake.cluster());
-  const partitions = await partitionsOf(flags);
+  const partitions = await partitionsOf(flags, new MemoryTerminal());
   const elected = await fake.clock.runFor(admin.electLeaders(flags.electionType, partitions));
   try {
     tell(elected, flags, terminal);
@@ -93,7 +93,7 @@ test("partitionsOf reads a file, and refuses what it cannot use", () =>
     const read = async (content: unknown) => {
       await writeFile(file, typeof content === "string" ? content : JSON.stringify(content));
       const flags: ElectionFlags = { electionType: "preferred", pathToJsonFile: file };
-      return await partitionsOf(flags).catch((error: Error) => error.message);
+      return await partitionsOf(flags, new MemoryTerminal()).catch((error: Error) => error.message);
     };
     const one = { topic: "t", partition: 0 };
     assert.equal(await read({ partitions: [one] }), [one]);

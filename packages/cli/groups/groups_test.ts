@@ -298,6 +298,8 @@ test("resetOffsets from a file that has no line for the group changes nothing", 
     assert.is(fake.group("old").offsets.get("t 0"), 1);
     assert.is((await reset("old")).failure, undefined);
     assert.is(fake.group("old").offsets.get("t 0"), 3);
+    await writeFile(file, "t,0,1,234\n");
+    assert.match((await reset("old")).failure ?? "", /Line 1 has four columns.*thousands/);
   }));
 
 test("resetOffsets warns about a title that it skips, and about a file without offsets", () =>

@@ -58,8 +58,17 @@ export async function readOffsets(
     const more = others.length > LISTED_MAX ? ", …" : "";
     const listed = others.slice(0, LISTED_MAX).join(", ") + more;
     const only = others.length === 0 ? "" : `, only for ${listed}`;
-    throw new Failure(`"${path}" has no line for group ${groupId}${only}: nothing was reset`);
+    const problem = `"${path}" has no line for group ${groupId}${only}: nothing was reset`;
+    throw new Failure(problem + splitOffsetHint(rows));
   };
+}
+
+/** An unquoted thousands separator makes `topic,0,1,234` a valid row of four columns. */
+function splitOffsetHint(rows: readonly OffsetRow[]): string {
+  const row = rows.find(({ topic }) => /^\d+$/.test(topic));
+  if (row === undefined) return "";
+  const read = `Line ${row.line} has four columns, so it means group ${row.groupId}`;
+  return `. ${read} and topic ${row.topic}; if its offset has a thousands separator, remove that`;
 }
 
 function overriddenText(rows: readonly OffsetRow[], path: string): string {

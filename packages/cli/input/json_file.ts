@@ -3,15 +3,21 @@
 
 import { Fault } from "@odradek/base";
 import { PARTITION_FILE_BYTES_MAX } from "@odradek/base/texts/size_limits.mjs";
+import { nearest } from "@odradek/metadata/configs/nearest";
 import { problemOfTopicName } from "@odradek/metadata/topic_names";
 import { readText } from "../flags/text_file.ts";
+import type { Terminal } from "../terminal.ts";
 import { excerpt } from "./excerpt.ts";
 import { type JsonPath, lineAndColumn, scanJson } from "./json_syntax.ts";
 
 interface JsonSource {
   readonly file: string;
   readonly text: string;
+  /** The names of the fields that the command has looked for, at any depth. */
+  readonly known: Set<string>;
 }
+
+const WARNINGS_MAX = 5;
 
 /** Matches wherever a number might have a fraction or an exponent. */
 const MAY_HAVE_FRACTION = /\d[.eE][\d+-]+\s*[,\]}]/;
@@ -27,13 +33,18 @@ export async function readJson(file: string): Promise<JsonValue> {
   }
   // A reviver makes parsing several times slower, and hardly any file needs it.
   const value: unknown = JSON.parse(text, MAY_HAVE_FRACTION.test(text) ? onlyExact : undefined);
-  return new JsonValue({ file, text }, [], value);
+  return new JsonValue({ file, text, known: new Set(["version"]) }, [], value);
 }
 
 /** 1.23457E+11 is an integer to `JSON.parse`, but whatever wrote it has dropped digits. */
 function onlyExact(_key: string, value: unknown, context?: { readonly source?: string }): unknown {
   const isExact = typeof value !== "number" || /^-?\d+(\.0+)?$/.test(context?.source ?? "");
   return isExact ? value : Number.NaN;
+}
+
+function nameOf(path: JsonPath): string {
+  const parts = path.map((key) => (typeof key === "number" ? `[${key}]` : `.${key}`));
+  return parts.join("").replace(/^\./, "") || "the document";
 }
 
 /** A value in a file, or a missing field. Accessors throw Fault "configuration" for other types. */
@@ -55,8 +66,7 @@ export class JsonValue {
 
   /** Such as `partitions[2].topic`. */
   get name(): string {
-    const parts = this.#path.map((key) => (typeof key === "number" ? `[${key}]` : `.${key}`));
-    return parts.join("").replace(/^\./, "") || "the document";
+    return nameOf(this.#path);
   }
 
   field(key: string): JsonValue {
@@ -64,6 +74,7 @@ export class JsonValue {
     if (typeof value !== "object" || value === null || Array.isArray(value)) {
       this.reject(`an object with the field "${key}"`);
     }
+    this.#source.known.add(key);
     const found = Object.hasOwn(value, key) ? (value as Record<string, unknown>)[key] : undefined;
     return new JsonValue(this.#source, [...this.#path, key], found);
   }
@@ -92,6 +103,34 @@ export class JsonValue {
     if (value < min) this.reject(`an integer of at least ${min}`);
     if (value > Number.MAX_SAFE_INTEGER) this.reject(`at most ${Number.MAX_SAFE_INTEGER}`);
     return value;
+  }
+
+  /** Warns about unknown and repeated fields within this value. Call it after reading them all. */
+  warnOfIgnoredFields(terminal: Pick<Terminal, "remark">): void {
+    const { file, text, known } = this.#source;
+    const own = this.#path;
+    const isKnown = (key: string | number): boolean => typeof key === "number" || known.has(key);
+    // By depth, the fields of the object that is being scanned. A parent follows its children.
+    const seen: Set<string>[] = [];
+    let count = 0;
+    scanJson(text, (path, start) => {
+      seen[path.length + 1]?.clear();
+      const key = path.at(-1);
+      if (typeof key !== "string" || !own.every((one, i) => one === path[i])) return;
+      const siblings = seen[path.length] ?? new Set();
+      seen[path.length] = siblings;
+      const isRepeated = siblings.has(key);
+      if (isKnown(key)) siblings.add(key);
+      if (isKnown(key) && !isRepeated) return;
+      if (!path.slice(0, -1).every(isKnown) || ++count > WARNINGS_MAX) return;
+      const meant = isRepeated ? undefined : nearest(key, known);
+      const hint = meant === undefined ? "" : `; did you mean ${meant}?`;
+      const problem = isRepeated ? "is repeated; the last value is used" : "is unknown and ignored";
+      const where = `In "${file}", line ${lineAndColumn(text, start)[0]}`;
+      terminal.remark(`${where}: ${excerpt(nameOf(path))} ${problem}${hint}`, "warning");
+    });
+    if (count <= WARNINGS_MAX) return;
+    terminal.remark(`In "${file}", ${count - WARNINGS_MAX} more fields are ignored`, "warning");
   }
 
   /** Throws, with the value as the file has it. `expected` follows the word "expected". */

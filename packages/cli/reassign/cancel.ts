@@ -8,7 +8,7 @@ import { clearThrottles } from "./throttles.ts";
 
 export async function cancel(context: ReassignContext): Promise<void> {
   const { admin, flags, terminal } = context;
-  const placements = await readPlacements(flags.reassignmentJsonFile ?? "");
+  const placements = await readPlacements(flags.reassignmentJsonFile ?? "", terminal);
   const active = (await admin.listReassignments(placements)).sort(byName)
     .map(({ topic, partition }) => ({ topic, partition, replicas: null }));
   const isOne = active.length === 1;

@@ -19,7 +19,8 @@ const IS_MOVING =
 
 export async function execute(context: ReassignContext): Promise<void> {
   const { admin, flags, terminal } = context;
-  const placements = (await readPlacements(flags.reassignmentJsonFile ?? "")).sort(byName);
+  const placements = await readPlacements(flags.reassignmentJsonFile ?? "", terminal);
+  placements.sort(byName);
   const moving = await admin.listReassignments("all");
   if (flags.additional !== true && moving.length > 0) {
     throw new Failure(IS_MOVING, { to: "stdout" });

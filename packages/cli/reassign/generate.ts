@@ -13,7 +13,7 @@ export async function generate({ admin, flags, terminal }: ReassignContext): Pro
   const ids = brokersIn(brokerList);
   const topics = file === undefined
     ? (await admin.listTopics()).map(({ name }) => name)
-    : await readTopics(file);
+    : await readTopics(file, terminal);
   const hosts = await hostsOf(admin, ids, disableRackAware);
   const partitions = await partitionsOf(admin, topics);
   checkReplicationFactors(partitions, hosts.length);

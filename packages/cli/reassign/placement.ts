@@ -3,6 +3,7 @@
 
 import { type JsonValue, readJson } from "../input/json_file.ts";
 import { checkVersion, readPartitionList, readTopicPartition } from "../input/partition_list.ts";
+import type { Terminal } from "../terminal.ts";
 import type { PlacedPartition } from "./spread.ts";
 
 export interface Placement extends PlacedPartition {
@@ -37,11 +38,16 @@ export function placementsJson(placements: readonly Placement[]) {
  * Reads a plan, or the proposal in the output of `--generate --json`. Throws Fault "configuration"
  * for an invalid file.
  */
-export async function readPlacements(path: string): Promise<Placement[]> {
+export async function readPlacements(
+  path: string,
+  terminal: Pick<Terminal, "remark">,
+): Promise<Placement[]> {
   const document = await readJson(path);
   const plan = document.field("proposed").optional ?? document;
   checkVersion(plan);
-  return readPartitionList(plan, readPlacement);
+  const placements = readPartitionList(plan, readPlacement);
+  plan.warnOfIgnoredFields(terminal);
+  return placements;
 }
 
 function readPlacement(entry: JsonValue): Placement {
@@ -57,8 +63,13 @@ function readPlacement(entry: JsonValue): Placement {
 }
 
 /** The topics of `--topics-to-move-json-file`. */
-export async function readTopics(path: string): Promise<string[]> {
-  const topics = (await readJson(path)).field("topics");
+export async function readTopics(
+  path: string,
+  terminal: Pick<Terminal, "remark">,
+): Promise<string[]> {
+  const document = await readJson(path);
+  const topics = document.field("topics");
   const names = topics.map((entry) => entry.field("topic").topicName());
+  document.warnOfIgnoredFields(terminal);
   return names.length > 0 ? [...new Set(names)] : topics.reject("at least one topic");
 }

@@ -14,6 +14,8 @@ import { copyingOf } from "./throttles.ts";
 
 const test = suite("reassign");
 
+const quiet = new MemoryTerminal();
+
 test("actionOf wants one action, and the flags that go with it", () => {
   const file = { reassignmentJsonFile: "f" };
   assert.is(actionOf({ execute: true, ...file, throttle: 1, wait: true, json: true }), "execute");
@@ -33,7 +35,7 @@ test("readPlacements takes a reassignment or a proposal, and says what is wrong 
     const path = join(directory, "plan.json");
     const read = async (content: unknown) => {
       await writeFile(path, JSON.stringify(content));
-      return await readPlacements(path).catch((error: Error) => error.message);
+      return await readPlacements(path, quiet).catch((error: Error) => error.message);
     };
     const one = { topic: "t", partition: 0, replicas: [2, 1] };
     const placed = [{ ...one, logDirs: ["any", "any"] }];
@@ -57,9 +59,10 @@ test("readTopics takes a list of topics", () =>
   inTemporaryDirectory(async (directory) => {
     const path = join(directory, "topics.json");
     await writeFile(path, '{"version":1,"topics":[{"topic":"a"},{"topic":"b"},{"topic":"a"}]}');
-    assert.equal(await readTopics(path), ["a", "b"]);
+    assert.equal(await readTopics(path, quiet), ["a", "b"]);
     await writeFile(path, '{"topics":["a"]}');
-    assert.match(String(await readTopics(path).catch(String)), /topics\[0\] is "a"; expected an/);
+    const error = await readTopics(path, quiet).catch(String);
+    assert.match(String(error), /topics\[0\] is "a"; expected an/);
   }));
 
 test("copyingOf has what moves already, from where it came", () => {
@@ -126,5 +129,23 @@ test("moveDirectories takes a replica that comes as it lies, and no other", asyn
   const thrown = await moveDirectories(context, [move]).catch((error: Error) => error.message);
   assert.is(thrown, "Error: Failed to alter dir for t-0-1: it stays");
 });
+
+test("readPlacements warns about unknown and repeated fields", () =>
+  inTemporaryDirectory(async (directory) => {
+    const path = join(directory, "plan.json");
+    const warningsOf = async (text: string): Promise<string[]> => {
+      await writeFile(path, text);
+      const terminal = new MemoryTerminal();
+      await readPlacements(path, terminal);
+      return terminal.remarks.map((line) => line.replace(`In "${path}", `, ""));
+    };
+    const first = '{"topic":"a","partition":0,"replicas":[1]}';
+    const second = '{"topic":"a","partition":1,"replicas":[1],"replicas":[2],"logdirs":["/a"]}';
+    assert.equal(await warningsOf(`{"version":1,"partitions":[${first},\n${second}]}`), [
+      "line 2: partitions[1].replicas is repeated; the last value is used",
+      "line 2: partitions[1].logdirs is unknown and ignored; did you mean log_dirs?",
+    ]);
+    assert.equal(await warningsOf(`{"current":{},"proposed":{"partitions":[${first}]}}`), []);
+  }));
 
 test.run();

@@ -25,7 +25,7 @@ export interface MoveState {
 
 export async function verify(context: ReassignContext): Promise<void> {
   const { flags } = context;
-  const placements = await readPlacements(flags.reassignmentJsonFile ?? "");
+  const placements = await readPlacements(flags.reassignmentJsonFile ?? "", context.terminal);
   if (flags.wait === true) await untilMoved(context, placements);
   const verdict = await verdictOn(context, placements);
   if (flags.json === true) context.terminal.print(JSON.stringify(verdict));
