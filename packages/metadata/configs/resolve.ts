@@ -160,7 +160,8 @@ function unknown({ name, text, origin }: Setting): string {
   }
   const meant = meantBy(name);
   if (meant !== undefined) return `${what}; did you mean ${meant}?`;
-  if (!mayBeSecretName(name, text)) return what;
+  // A variable has the prefix KAFKA_, so it is not a stray line.
+  if (origin.startsWith("environment ") || !mayBeSecretName(name, text)) return what;
   const remedy = "if it continues a value, end the line before it with a backslash";
   return `Unknown key ${HIDDEN} (${origin}) has no effect; ${remedy}`;
 }
