@@ -122,7 +122,7 @@ export class ControllerLink {
         if (answer.errorCode === 0 && answer.responseData !== null) return answer.responseData;
         const error = errorName(answer.errorCode);
         if (error !== "NOT_CONTROLLER" || heldMs === 0) throw new Refusal(error);
-        why = "No controller leads at the moment";
+        why = "There is no active controller";
       }
     } catch (error) {
       if (!(error instanceof Fault)) throw error;

@@ -80,7 +80,7 @@ test("ControllerLink.forward holds a request until a controller leads", async ()
 });
 
 test("ControllerLink.forward answers in the time that the client gives it", async () => {
-  const why = ["REQUEST_TIMED_OUT", "No controller leads at the moment"];
+  const why = ["REQUEST_TIMED_OUT", "There is no active controller"];
   for (const [timeoutMs, heldMs] of [[10_000, 9000], [600_000, 60_000], [0, 60_000]] as const) {
     const b = bench(Infinity);
     assert.equal(await b.clock.runFor(create(b, timeoutMs), 70_000), why);

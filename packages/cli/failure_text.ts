@@ -33,8 +33,8 @@ function hintOf(error: Fault | BrokerRefused): string {
   if (/^(TOPIC|GROUP|CLUSTER|TRANSACTIONAL_ID)_AUTHORIZATION_FAILED$/.test(error.error)) {
     return "; the node's log names the missing right, and `odradek acls --add` gives it";
   }
-  if (error.error === "NOT_CONTROLLER" && !error.message.startsWith("No controller leads")) {
-    return ": no controller leads at the moment, look whether most of them run";
+  if (error.error === "NOT_CONTROLLER" && !error.message.includes("no active controller")) {
+    return ": there is no active controller; check that a majority of the controllers is running";
   }
   if (error.error !== "MISMATCHED_ENDPOINT_TYPE") return "";
   const isBroker = error.message.endsWith("not a controller");

@@ -12,10 +12,10 @@ const DEFAULT_PORT = 9092;
 export function parseAddresses(given: string | readonly string[]): Address[] {
   const texts: readonly unknown[] = [given].flat();
   if (!texts.every((text) => typeof text === "string")) {
-    throw wrongArgument("bootstrap", given, 'addresses: "host:port,…", or a list of them');
+    throw wrongArgument("bootstrap", given, 'a "host:port,…" string or an array of addresses');
   }
   const parts = texts.join(",").split(",").map((part) => part.trim()).filter((part) => part !== "");
-  if (parts.length === 0) throw new Fault("configuration", "No bootstrap server is given");
+  if (parts.length === 0) throw new Fault("configuration", "No bootstrap servers were specified");
   return parts.map(parseAddress);
 }
 
@@ -23,7 +23,7 @@ function parseAddress(text: string): Address {
   const match = /^(?:[A-Z_]+:\/\/)?(?:\[([0-9a-fA-F:.%]+)\]|([^\s:[\]]*))(?::(\d+))?$/.exec(text);
   const port = Number(match?.[3] ?? DEFAULT_PORT);
   if (match === null || port < 1 || port > 65535) {
-    throw new Fault("configuration", `Cannot use "${text}": an address is host:port`);
+    throw new Fault("configuration", `Invalid address "${text}": expected host:port`);
   }
   const host = match[1] ?? match[2] ?? "";
   return { host: host === "" ? "localhost" : host, port };

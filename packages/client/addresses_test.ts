@@ -23,7 +23,7 @@ test("parseAddresses takes a list as well, and names what is neither", () => {
   const both = [{ host: "a", port: 1 }, { host: "b", port: 9092 }];
   assert.equal(parseAddresses(["a:1", "b"]), both);
   for (const wrong of [undefined, 9092, { brokers: ["a:1"] }, [9092]]) {
-    assert.throws(() => parseAddresses(wrong as never), /^Cannot use bootstrap .*: it takes addr/);
+    assert.throws(() => parseAddresses(wrong as never), /^Invalid bootstrap .*: expected a "host/);
   }
 });
 

@@ -41,7 +41,7 @@ test("Cluster.ask refuses by itself what the broker does not offer", async () =>
   const asked = fake.cluster().ask("any", DescribeConfigs, { resources: [] });
   const thrown = await fake.clock.runFor(asked.catch((error: unknown) => error));
   assert.ok(thrown instanceof BrokerRefused && thrown.error === "UNSUPPORTED_VERSION");
-  assert.match(thrown.message, /does not offer DescribeConfigs/);
+  assert.match(thrown.message, /does not support DescribeConfigs/);
 });
 
 test("Cluster.topic asks once, for whoever wants it, and again when it was wrong", async () => {

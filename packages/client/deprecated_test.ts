@@ -27,7 +27,7 @@ test("Admin takes LargerTopic and RecordsBefore, and returns Offer", async () =>
   assert.is((await fake.clock.runFor(admin.createPartitions(larger))).size, 0);
   const cut: RecordsBefore = { topic: "t", partition: 0, offset: 0 };
   const cuts = await fake.clock.runFor(admin.deleteRecords([cut]));
-  assert.throws(() => done(cuts.get(cut)), /does not offer DeleteRecords/);
+  assert.throws(() => done(cuts.get(cut)), /does not support DeleteRecords/);
   const offer: Offer = await fake.clock.runFor(admin.apiVersions());
   assert.ok(offer.versions.size > 0);
 });

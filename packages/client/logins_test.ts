@@ -151,7 +151,7 @@ test("Cluster without a login says that the broker may want one", async () => {
   const fake = nodes();
   const cluster = fake.cluster({ callTimeoutMs: 500 });
   const asking = new Admin(cluster).listTopics().catch((error: unknown) => error);
-  assert.match(String(await fake.clock.runFor(asking)), /the broker may want a login$/);
+  assert.match(String(await fake.clock.runFor(asking)), /the broker may require SASL$/);
   cluster.close();
 });
 

@@ -46,7 +46,7 @@ export function throwIfRefused(errorCode: number, detail: string | null = null):
 
 /** The refusal of an item that the broker's answer leaves out. */
 export function noAnswer(): BrokerRefused {
-  return new BrokerRefused("UNKNOWN_SERVER_ERROR", "The broker's answer leaves this out");
+  return new BrokerRefused("UNKNOWN_SERVER_ERROR", "The broker's response is missing this item");
 }
 
 /** Whether a broker does not let this client in. The others would not, either. */

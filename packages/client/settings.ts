@@ -8,13 +8,13 @@ export const DURATION_MS_MAX = 0x7fff_ffff;
 
 /** Fault "configuration" for an invalid argument; `takes` names the valid values. */
 export function wrongArgument(name: string, value: unknown, takes: string): Fault {
-  return new Fault("configuration", `Cannot use ${name} ${shown(value)}: it takes ${takes}`);
+  return new Fault("configuration", `Invalid ${name} ${shown(value)}: expected ${takes}`);
 }
 
 /** Throws Fault "configuration" unless the argument selects topics. */
 export function checkTopics(topic: unknown): void {
   if (typeof topic === "function") return;
-  const takes = "a name, a list of names, or a function that says which names";
+  const takes = "a topic name, an array of names, or a function that selects names";
   const names = [topic].flat();
   const areNames = names.length > 0 && names.every((one) => typeof one === "string" && one !== "");
   if (!areNames) throw wrongArgument("topic", topic, takes);
@@ -51,9 +51,9 @@ interface Known {
 const TAKES: Readonly<Record<string, string>> = {
   boolean: "true or false",
   function: "a function",
-  number: "a number from 0 on",
+  number: "a number >= 0",
   object: "an object",
-  string: "a text",
+  string: "a string",
 };
 
 function check(name: string, value: unknown, { usual, some = [] }: Known): void {
@@ -62,7 +62,7 @@ function check(name: string, value: unknown, { usual, some = [] }: Known): void 
   if (isOneOfSome) throw wrongArgument(name, value, `one of ${others}`);
   const isFit = typeof value === typeof usual && (typeof value !== "number" || value >= 0);
   if (usual === undefined || isFit) return;
-  const takes = TAKES[typeof usual] ?? "something else";
+  const takes = TAKES[typeof usual] ?? "another type";
   throw wrongArgument(name, value, others === "" ? takes : `${takes}, or ${others}`);
 }
 

@@ -23,13 +23,13 @@ test("withDefaults cuts durations to the longest there is, and nothing else", ()
 
 test("withDefaults refuses what makes no sense, by name", () => {
   const cases: [object, string][] = [
-    [{ waitMs: "5" }, 'Cannot use waitMs "5": it takes a number from 0 on'],
-    [{ bytesMax: -1 }, "Cannot use bytesMax -1: it takes a number from 0 on"],
-    [{ waitMs: NaN }, "Cannot use waitMs NaN: it takes a number from 0 on"],
-    [{ isOn: 1 }, "Cannot use isOn 1: it takes true or false"],
-    [{ name: null }, "Cannot use name null: it takes a text"],
-    [{ level: "HIGH" }, 'Cannot use level "HIGH": it takes one of "low", "high"'],
-    [{ pauseMs: true }, "Cannot use pauseMs true: it takes a number from 0 on, or false"],
+    [{ waitMs: "5" }, 'Invalid waitMs "5": expected a number >= 0'],
+    [{ bytesMax: -1 }, "Invalid bytesMax -1: expected a number >= 0"],
+    [{ waitMs: NaN }, "Invalid waitMs NaN: expected a number >= 0"],
+    [{ isOn: 1 }, "Invalid isOn 1: expected true or false"],
+    [{ name: null }, "Invalid name null: expected a string"],
+    [{ level: "HIGH" }, 'Invalid level "HIGH": expected one of "low", "high"'],
+    [{ pauseMs: true }, "Invalid pauseMs true: expected a number >= 0, or false"],
   ];
   for (const [given, message] of cases) {
     const isRight = (thrown: unknown): boolean =>

@@ -21,11 +21,11 @@ export function tlsTransport(
 ): Pick<Transport, "connect"> {
   const unknown = Object.keys(tls).find((name) => !NAMES.includes(name));
   if (unknown !== undefined) {
-    throw new Fault("configuration", `There is no tls.${unknown}: it takes ${NAMES.join(", ")}`);
+    throw new Fault("configuration", `Unknown option tls.${unknown}: expected ${NAMES.join(", ")}`);
   }
   const { ca, cert, key, passphrase, checksHost = true } = tls;
   const own = cert === undefined ? undefined : readOwn({ cert, key, passphrase });
-  if (cert === undefined && key !== undefined) throw unusable("key", "it needs tls.cert beside it");
+  if (cert === undefined && key !== undefined) throw unusable("key", "it requires tls.cert");
   const trusted = ca === undefined ? undefined : read("ca", ca, passphrase).trusted;
   if (trusted === "") throw unusable("ca", "it has no trusted certificate");
   const material = {

@@ -129,7 +129,7 @@ test("connect refuses certificates and keys that cannot be used", async () => {
   assert.match(await attempt(nobody, { ca: "no certificate" }), cannot);
   assert.match(await attempt(nobody, { key: "x" }), /tls\.key: it needs tls\.cert beside it$/);
   const tls = { rejectUnauthorized: false } as ClientTls;
-  assert.match(await attempt(nobody, tls), /There is no tls\.rejectUnauthorized: it takes ca, /);
+  assert.match(await attempt(nobody, tls), /Unknown option tls\.rejectUnauthorized: expected ca, /);
 });
 
 test.run();

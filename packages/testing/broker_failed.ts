@@ -6,7 +6,7 @@ export class BrokerFailed extends Error {
 
   constructor(cause: unknown) {
     const why = cause instanceof Error ? cause.message : String(cause);
-    super(`The broker of this test has failed: ${why}`, { cause });
+    super(`The test broker failed: ${why}`, { cause });
   }
 }
 

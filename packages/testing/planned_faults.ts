@@ -38,11 +38,11 @@ export class PlannedFaults {
     const plans = this.#plans.get(api);
     if (plans === undefined) {
       const known = [...this.#plans.keys()].sort().join(", ");
-      throw new RangeError(`Cannot ${fault.kind} ${api}: the broker serves ${known}`);
+      throw new RangeError(`Cannot ${fault.kind} ${api}: the broker supports ${known}`);
     }
     if (fault.kind === "refuse" && !Object.hasOwn(errors, fault.error)) {
-      const remedy = 'it takes a name of Kafka\'s protocol, such as "NOT_ENOUGH_REPLICAS"';
-      throw new RangeError(`Cannot refuse ${api} with ${fault.error}: ${remedy}`);
+      const remedy = 'expected a Kafka error name, such as "NOT_ENOUGH_REPLICAS"';
+      throw new RangeError(`Cannot reject ${api} with ${fault.error}: ${remedy}`);
     }
     if (fault.kind === "delay" && !(fault.ms >= 0)) {
       throw new RangeError(`Cannot delay ${api} by ${fault.ms} ms`);

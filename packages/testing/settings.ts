@@ -31,7 +31,7 @@ const OWN = /^(process\.roles|(node|broker)\.id|(advertised\.)?listeners|(metada
 export function readSettings(port: number, config: BrokerConfig): NodeConfig {
   const own = Object.keys(config).find((key) => OWN.test(key));
   if (own !== undefined) {
-    throw new Fault("configuration", `Cannot set ${own}: a broker in a test chooses it itself`);
+    throw new Fault("configuration", `Cannot set ${own}: the test broker manages this key`);
   }
   const all: BrokerConfig = {
     ...DEFAULTS,

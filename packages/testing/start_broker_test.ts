@@ -171,10 +171,10 @@ test("what cannot be done is refused in words that name it", async () => {
   const broker = await startBroker();
   const port = Number(broker.address.split(":")[1]);
   const cases = [
-    [{ port }, /^Cannot listen on port \d+: it is in use; stop what listens there, or leave/],
+    [{ port }, /^Cannot listen on port \d+: it is in use; stop the process that listens on/],
     [{ config: { "num.partitons": 3 } }, /num\.partitons/],
     [{ config: { "num.partitions": 0 } }, /num\.partitions="0" \(config\)/],
-    [{ config: { "log.dirs": "/tmp" } }, /^Cannot set log\.dirs: a broker in a test chooses/],
+    [{ config: { "log.dirs": "/tmp" } }, /^Cannot set log\.dirs: the test broker manages/],
     [{ topics: ["a b"] }, /^Cannot create topic "a b": /],
     [{ topics: [{ name: "a", configs: { "retention": 1 } }] }, /^Cannot create topic "a": /],
   ] as const;
@@ -184,9 +184,12 @@ test("what cannot be done is refused in words that name it", async () => {
     assert.match(error.message, message);
   }
   const misspelt = "NOT_ENOUGH" as "NOT_ENOUGH_REPLICAS";
-  assert.throws(() => broker.refuse("Produce", misspelt), /^Cannot refuse Produce with NOT_EN/);
+  assert.throws(() => broker.refuse("Produce", misspelt), /^Cannot reject Produce with NOT_EN/);
   assert.throws(() => broker.delay("Produce", Number.NaN), /^Cannot delay Produce by NaN ms/);
-  assert.throws(() => broker.refuse("Vote", "NONE"), /^Cannot refuse Vote: the broker serves Add/);
+  assert.throws(
+    () => broker.refuse("Vote", "NONE"),
+    /^Cannot reject Vote: the broker supports Add/,
+  );
   assert.throws(() => broker.cut("Fetch", 0), /^Cannot cut Fetch 0 times/);
   await broker.close();
 });
@@ -210,7 +213,7 @@ test("a mistake of the broker fails the test that closes it", async () => {
   kafka.close();
   const error = await failureOf(broker.close());
   assert.instance(error, BrokerFailed);
-  assert.is(error.message, "The broker of this test has failed: The clock is broken");
+  assert.is(error.message, "The test broker failed: The clock is broken");
 });
 
 test("an idle broker sets at most three timers a second, so that time skips quickly", async () => {

@@ -52,7 +52,7 @@ export class TestTransport implements Transport {
     } catch (cause) {
       const { code } = cause as NodeJS.ErrnoException;
       if (code !== "EADDRINUSE") throw cause;
-      const why = "it is in use; stop what listens there, or leave the port to the system";
+      const why = "it is in use; stop the process that listens on it, or omit the port option";
       throw new Fault("in use", `Cannot listen on port ${port}: ${why}`, { cause });
     }
   }
@@ -78,7 +78,7 @@ export class TestTransport implements Transport {
 
   /** Connects to the broker without the system. Throws Fault "network" if it does not listen. */
   connectInProcess(): Socket {
-    if (this.#accept === undefined) throw new Fault("network", "The broker does not listen");
+    if (this.#accept === undefined) throw new Fault("network", "The broker is not listening");
     const [near, far] = localSockets();
     this.#accept(far);
     return near;

@@ -112,8 +112,8 @@ test("configs that only brokers know are refused in one line", async ({ controll
   for (
     const [entity, why] of [
       ["--entity-type topics", "Controllers do not list topics"],
-      ["--entity-type users", `${controller} does not offer DescribeClientQuotas`],
-      ["--entity-type groups", `${controller} does not offer ListConfigResources`],
+      ["--entity-type users", `${controller} does not support DescribeClientQuotas`],
+      ["--entity-type groups", `${controller} does not support ListConfigResources`],
     ] as const
   ) {
     assert.is(

@@ -19,12 +19,12 @@ test("commands say that no controller leads, and the node stops in order", async
   const deadline = Date.now() + UNTIL_MS_MAX;
   for (;;) {
     const text = await textOf("quorum", ...at, ...limit, "describe", "--status");
-    if (/[Nn]o controller leads at the moment/.test(text)) break;
+    if (/no active controller/.test(text)) break;
     assert.ok(Date.now() < deadline, text);
   }
   assert.match(
     await textOf("topics", ...at, ...limit, "--create", "--topic", "nobody-makes-it"),
-    /^Error while executing topic command : .*[Nn]o controller leads at the moment/,
+    /^Error while executing topic command : .*no active controller/,
   );
   const { code, output } = await nodes.stopped(first);
   assert.is(code, 0);

@@ -76,7 +76,7 @@ export function alterReassignments<R extends NewReassignment>(
         return { topics, timeoutMs, allowReplicationFactorChange: mayChangeCount };
       }
       if (mayChangeCount) return { topics, timeoutMs };
-      const why = "The brokers cannot keep the number of replicas from changing";
+      const why = "The brokers do not support mayChangeCount: false (KIP-860)";
       throw new BrokerRefused("UNSUPPORTED_VERSION", why);
     });
     throwIfRefused(answer.errorCode, answer.errorMessage);

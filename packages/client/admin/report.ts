@@ -39,7 +39,7 @@ export async function* readReport(
 ): AsyncGenerator<ReportFile> {
   const time = new TimeLimit(link.clock, timeoutMs, () => {
     const seconds = Math.round(timeoutMs / 100) / 10;
-    return `${addressText(link.address)} has not told its ${section} within ${seconds} s`;
+    return `${addressText(link.address)} did not return its ${section} within ${seconds} s`;
   });
   let reportId = 0;
   let isComplete = false;
@@ -105,7 +105,7 @@ async function ask(
       throw error;
     }
     const where = addressText(link.address);
-    const what = `${where} tells no report: it is a node of Kafka, or of an older Odradek`;
+    const what = `${where} does not support reports: it runs Kafka or an older Odradek`;
     throw new BrokerRefused("UNSUPPORTED_VERSION", what);
   }
 }

@@ -122,7 +122,7 @@ async function askedFor(bootstrap: () => Promise<readonly Address[]>): Promise<r
   try {
     return await bootstrap();
   } catch (cause) {
-    throw new Fault("network", `Cannot learn where the brokers are: ${reason(cause)}`, { cause });
+    throw new Fault("network", `Cannot get the bootstrap servers: ${reason(cause)}`, { cause });
   }
 }
 

@@ -337,13 +337,13 @@ export class Connections implements AsyncDisposable {
   async #activeLink(): Promise<Link> {
     await this.#metadata.refresh();
     const address = this.view.nodes.get(this.view.controllerId);
-    const none = "No controller leads at the moment";
+    const none = "There is no active controller";
     if (address === undefined) throw new BrokerRefused("NOT_CONTROLLER", none);
     try {
       return await this.#links.open(address);
     } catch (error) {
       if (!(error instanceof Fault)) throw error;
-      const last = `${none}, the last one does not answer: ${error.message}`;
+      const last = `${none}; the last one is not responding: ${error.message}`;
       throw new BrokerRefused("NOT_CONTROLLER", last);
     }
   }

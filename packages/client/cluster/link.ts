@@ -180,7 +180,7 @@ export class Link {
   ): VersionedRequest<A> {
     if (version === undefined) {
       const where = addressText(this.address);
-      throw new BrokerRefused("UNSUPPORTED_VERSION", `${where} does not offer ${api.name}`);
+      throw new BrokerRefused("UNSUPPORTED_VERSION", `${where} does not support ${api.name}`);
     }
     return { version, body: typeof draft === "function" ? draft(version) : draft };
   }
@@ -189,6 +189,6 @@ export class Link {
 /** A broker that wants a login answers nothing else: it hangs up, as one does that stops. */
 function withDoubt(error: unknown): unknown {
   if (!(error instanceof Fault && error.message.endsWith(" has ended"))) return error;
-  const message = `${error.message} before its first answer: the broker may want a login`;
+  const message = `${error.message} before the first response: the broker may require SASL`;
   return new Fault("network", message, { cause: error });
 }

@@ -41,7 +41,7 @@ export class Outages {
     const leftMs = outage.sinceMs + PATIENCE_MS - clock.monotonic();
     // A node that accepts the connection and stays silent fails much later.
     const timer = clock.schedule(Math.max(0, leftMs), () => {
-      this.#tell(outage, to, `No answer from ${addressText(to)} so far`);
+      this.#tell(outage, to, `No response from ${addressText(to)} so far`);
     });
     try {
       const reached = await reach();

@@ -39,7 +39,7 @@ test("Outages.watch tells of an address that says nothing while it is waited for
   const { clock, told, outages } = bench();
   const reached = outages.watch(BROKER, () => sleep(clock, 30_000));
   await clock.runUntil(2100);
-  assert.equal(told, ["No answer from a:1 so far. Still trying."]);
+  assert.equal(told, ["No response from a:1 so far. Still trying."]);
   await clock.runFor(reached);
 });
 

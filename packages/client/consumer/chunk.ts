@@ -86,7 +86,7 @@ export class Chunk {
 function checkBatch(batch: Batch, { topic, partition }: TopicPartition): void {
   const where = `${topic}-${partition} at offset ${batch.headerOffset}`;
   if (batch.magic > MAGIC) {
-    throw new Fault("corrupt", `Cannot read ${where}: message format ${batch.magic}`);
+    throw new Fault("corrupt", `Cannot read ${where}: unsupported message format ${batch.magic}`);
   }
-  if (!batch.isCrcValid()) throw new Fault("corrupt", `Cannot read ${where}: wrong CRC`);
+  if (!batch.isCrcValid()) throw new Fault("corrupt", `Cannot read ${where}: CRC mismatch`);
 }

@@ -137,7 +137,7 @@ export class Consumer {
 function checkPlaces({ topic, partition, offset }: ConsumeOptions): void {
   checkTopics(topic);
   if (partition !== undefined && ![partition].flat().every(isCount)) {
-    throw wrongArgument("partition", partition, "a number from 0 on, or a list of them");
+    throw wrongArgument("partition", partition, "a number >= 0, or an array of them");
   }
   if (offset !== undefined) checkStart(offset);
 }
@@ -150,5 +150,5 @@ function isCount(one: unknown): boolean {
 export function checkStart(offset: StartOffset): void {
   const isTime = offset instanceof Date && !Number.isNaN(offset.getTime());
   if (offset === "earliest" || offset === "latest" || isTime || isCount(offset)) return;
-  throw wrongArgument("offset", offset, 'a number from 0 on, "earliest", "latest" or a Date');
+  throw wrongArgument("offset", offset, 'a number >= 0, "earliest", "latest" or a Date');
 }

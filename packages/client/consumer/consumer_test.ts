@@ -89,11 +89,11 @@ test("Consumer.consume finds topics and partitions that are made while it reads"
 test("Consumer.consume refuses by name what cannot be read", async () => {
   const { fake } = fakeWith(1);
   const cases: [object, RegExp][] = [
-    [{ topic: undefined }, /^Cannot use topic undefined: it takes a name, a list of names, or a/],
-    [{ topic: [] }, /^Cannot use topic \[\]/],
-    [{ partition: "0" }, /^Cannot use partition "0"/],
-    [{ offset: "first" }, /^Cannot use offset "first"/],
-    [{ isolationLevel: "READ_COMMITTED" }, /^Cannot use isolationLevel .*"read_committed"$/],
+    [{ topic: undefined }, /^Invalid topic undefined: expected a topic name, an array of names/],
+    [{ topic: [] }, /^Invalid topic \[\]/],
+    [{ partition: "0" }, /^Invalid partition "0"/],
+    [{ offset: "first" }, /^Invalid offset "first"/],
+    [{ isolationLevel: "READ_COMMITTED" }, /^Invalid isolationLevel .*"read_committed"$/],
   ];
   for (const [options, message] of cases) {
     const thrown = await read(fake, 1, options).catch((error: Error) => error.message);
@@ -202,7 +202,7 @@ test("Consumer.consume does not take damaged batches for records", async () => {
   const bytes = fake.log("t").batches[0]?.bytes as Uint8Array;
   bytes[bytes.length - 2] = (bytes[bytes.length - 2] as number) ^ 1;
   const failed = await read(fake, 1).catch((error) => error);
-  assert.match(String(failed), /t-0 at offset 0: wrong CRC/);
+  assert.match(String(failed), /t-0 at offset 0: CRC mismatch/);
 });
 
 test("Consumer.consume goes by name where brokers have no topic ids", async () => {
@@ -235,7 +235,7 @@ test("Consumer.consume ends with what the broker finds damaged, and says where",
   fake.plan("Fetch", "CORRUPT_MESSAGE");
   const thrown = await read(fake, 1, { offset: 1 }).catch((error: unknown) => error);
   assert.ok(thrown instanceof BrokerRefused && thrown.error === "CORRUPT_MESSAGE");
-  assert.match(thrown.message, /^Cannot read t-0 at offset 1: .*\. To go on behind it, consume/);
+  assert.match(thrown.message, /^Cannot read t-0 at offset 1: .*\. To skip it, consume/);
 });
 
 test("Consumer.consume goes on after an error that nobody knows, and tells once", async () => {

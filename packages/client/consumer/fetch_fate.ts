@@ -56,4 +56,4 @@ function textOf(position: StartOffset): string {
   return position instanceof Date ? position.toISOString() : String(position);
 }
 
-const GO_ON_BEHIND = "To go on behind it, consume from a later offset, or commit one for the group";
+const GO_ON_BEHIND = "To skip it, consume from a later offset, or commit one for the group";

@@ -344,7 +344,7 @@ export class Fetcher {
 
   #took(one: PartitionCursor, offset: number, told: FetchedPartition | undefined): void {
     if (told === undefined) {
-      return this.#failed(one, new Fault("network", "The answer leaves out a partition"));
+      return this.#failed(one, new Fault("network", "The response is missing a partition"));
     }
     const refusal = refusalOf(told.errorCode);
     if (refusal !== undefined) return this.#failed(one, refusal);

@@ -106,7 +106,7 @@ export class Commits {
  * come without a member, and be set back by it.
  */
 export function notOurs(groupId: string): BrokerRefused {
-  const what = `Cannot commit for group "${groupId}": its partitions are other members' now`;
+  const what = `Cannot commit for group "${groupId}": the partitions were reassigned`;
   return new BrokerRefused("UNKNOWN_MEMBER_ID", what);
 }
 

@@ -279,7 +279,7 @@ export class GroupConsumer implements AsyncDisposable {
       },
       offsets: () => {
         if (this.#run === undefined) return held.uncommitted();
-        const why = "run() may work on several records at the same time";
+        const why = "run() may process several records concurrently";
         throw new Fault("configuration", `Cannot commit in a transaction: ${why}. Use batches()`);
       },
       withEpoch: (offset) => held.withEpoch(offset),

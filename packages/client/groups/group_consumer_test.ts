@@ -303,7 +303,10 @@ test("GroupConsumer begins where it is told if nothing is committed", async () =
   await b.write("d");
   await b.pass(1000);
   assert.is(latest.values.join(""), "d");
-  assert.match(String(failing.failure), /Cannot begin with t-0: group "other" has committed/);
+  assert.match(
+    String(failing.failure),
+    /Cannot start consuming t-0: group "other" has no committed/,
+  );
 });
 
 test("GroupConsumer shares new partitions and topics as they come", async () => {
@@ -335,9 +338,9 @@ test("GroupConsumer that joins ends at once when it is closed", async () => {
 test("new GroupConsumer refuses by name what makes no member", () => {
   const cluster = new FakeCluster().cluster();
   const cases: [object, RegExp][] = [
-    [{}, /^Cannot use groupId undefined: it takes a name$/],
-    [{ groupId: "g", assignors: ["RangeAssigner"] }, /^Cannot use assignors .*: it takes a/],
-    [{ groupId: "g", autoCommitMs: "never" }, /^Cannot use autoCommitMs "never": .*, or false$/],
+    [{}, /^Invalid groupId undefined: expected a non-empty string$/],
+    [{ groupId: "g", assignors: ["RangeAssigner"] }, /^Invalid assignors .*: expected a/],
+    [{ groupId: "g", autoCommitMs: "never" }, /^Invalid autoCommitMs "never": .*, or false$/],
   ];
   for (const [options, message] of cases) {
     assert.throws(() => new GroupConsumer(cluster, options as GroupConsumerOptions), message);
@@ -348,7 +351,7 @@ test("GroupConsumer.consume refuses to read twice", async () => {
   const b = bench(1);
   const { consumer } = b.read();
   const again = consumer.consume({ topic: "t" }).next().catch((error: Error) => error.message);
-  assert.match(String(await again), /can consume only once at a time/);
+  assert.match(String(await again), /is already consuming/);
 });
 
 test.run();

@@ -84,8 +84,8 @@ test("GroupConsumer gives way when its program hangs, and others go on where it 
   await b.pass(12_000);
   assert.equal([hanging.done, other.done], [["a", "b"], ["c", "d", "e", "f"]]);
   assert.equal(b.told, [
-    'Gives up its partitions of group "g": the program has asked for nothing within ' +
-    "rebalanceTimeoutMs (5000 ms) after the record of t-0 at offset 2",
+    'Giving up the partitions of group "g": the application did not poll within ' +
+    "rebalanceTimeoutMs (5000 ms) after the record in t-0 at offset 2",
   ]);
   await b.write("g");
   await b.pass(1000);
@@ -100,7 +100,7 @@ test("GroupConsumer joins again when its program is back, and goes on behind it"
   assert.is([...reader.done].sort().join(""), "abcdefgh", "each once");
   assert.equal(reader.rebalances, ["assigned", "lost", "assigned"]);
   assert.is(b.told.length, 2);
-  assert.match(b.told[1] ?? "", /^Joins group "g" again, after 90\d\d ms$/);
+  assert.match(b.told[1] ?? "", /^Rejoining group "g" after 90\d\d ms$/);
   await b.fake.clock.runFor(reader.consumer.close());
   assert.equal([...b.fake.group("g").offsets.values()], [4, 4]);
 });
@@ -116,8 +116,8 @@ test("GroupConsumer joins again when its program has taken long over a rebalance
   const reader = b.read(() => 1, { onRebalance });
   await b.pass(20_000);
   assert.equal(reader.done, ["a"]);
-  assert.match(b.told[0] ?? "", /asked for nothing within rebalanceTimeoutMs \(5000 ms\)$/);
-  assert.match(b.told[1] ?? "", /^Joins group "g" again, after 90\d\d ms$/);
+  assert.match(b.told[0] ?? "", /did not poll within rebalanceTimeoutMs \(5000 ms\)$/);
+  assert.match(b.told[1] ?? "", /^Rejoining group "g" after 90\d\d ms$/);
 });
 
 test("GroupConsumer does not go on behind its work where others have read since", async () => {
@@ -154,7 +154,7 @@ test("GroupConsumer that commits by hand is refused what it has lost", async () 
   await b.pass(6500);
   const thrown = await reader.consumer.commit().catch((error: unknown) => error);
   assert.ok(thrown instanceof BrokerRefused && thrown.error === "UNKNOWN_MEMBER_ID");
-  assert.match(thrown.message, /^Cannot commit for group "g": its partitions are other members'/);
+  assert.match(thrown.message, /^Cannot commit for group "g": the partitions were reassigned/);
   await b.pass(9000);
   assert.equal(reader.done, ["a", "a", "b"], "nothing was committed");
 });

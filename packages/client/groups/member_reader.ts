@@ -40,7 +40,7 @@ export class MemberReader {
   /** Throws Fault "configuration" for an invalid topic, and before `end` has followed the last. */
   begin(topic: TopicSelection): void {
     if (this.#isReading) {
-      const why = "A GroupConsumer can consume only once at a time: make another one";
+      const why = "This GroupConsumer is already consuming: create another one for a second loop";
       throw new Fault("configuration", why);
     }
     checkTopics(topic);

@@ -24,8 +24,8 @@ export class MissingTopics {
       if (this.#told.has(topic) || !(await this.#isMissing(topic))) continue;
       this.#told.add(topic);
       const message =
-        `Group "${groupId}" waits for topic "${topic}", which does not exist: ` +
-        "it is read once somebody creates it";
+        `Group "${groupId}" is waiting for topic "${topic}", which does not exist: ` +
+        "it will be consumed once it is created";
       cluster.settings.onWarning({ code: "ODRADEK_REFUSED", message });
     }
   }

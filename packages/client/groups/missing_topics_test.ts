@@ -26,8 +26,8 @@ test("a member warns once of a topic that does not exist, and reads it when it d
   const reading = consumer.consume({ topic: ["there", "typo"] }).next();
   await fake.clock.runUntil(10_000);
   assert.equal(told, [
-    'ODRADEK_REFUSED Group "g" waits for topic "typo", which does not exist: ' +
-      "it is read once somebody creates it",
+    'ODRADEK_REFUSED Group "g" is waiting for topic "typo", which does not exist: ' +
+      "it will be consumed once it is created",
   ]);
   fake.addTopic("typo", 1);
   await fake.clock.runUntil(20_000);

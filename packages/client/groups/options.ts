@@ -60,11 +60,11 @@ export function consumerSettings(options: GroupConsumerOptions): GroupConsumerSe
 
 function checkMember({ groupId, assignors }: GroupConsumerOptions): void {
   if (typeof groupId !== "string" || groupId === "") {
-    throw wrongArgument("groupId", groupId, "a name");
+    throw wrongArgument("groupId", groupId, "a non-empty string");
   }
   const areKnown = Array.isArray(assignors) && assignors.every(isAssignor);
   if (areKnown && assignors.length > 0) return;
-  const takes = `a list of ${ASSIGNOR_NAMES.join(", ")}, or of { name, isCooperative, assign }`;
+  const takes = `an array of ${ASSIGNOR_NAMES.join(", ")}, or of { name, isCooperative, assign }`;
   throw wrongArgument("assignors", assignors, takes);
 }
 

@@ -18,7 +18,7 @@ import { fetchOffsets } from "./offsets.ts";
 /** How long leaving may take. */
 export const LEAVE_MS_MAX = 5000;
 
-const TAKEN_AWAY = new DOMException("The partition goes to another member", "AbortError");
+const TAKEN_AWAY = new DOMException("The partition was revoked", "AbortError");
 
 /** A change of the partitions that are assigned to a member. */
 export interface Rebalance {
@@ -170,9 +170,9 @@ export class Rebalancing {
     const { place } = handling;
     const last = place && `${place.topic}-${place.partition} at offset ${place.offset}`;
     const why =
-      `the program has asked for nothing within rebalanceTimeoutMs (${ms} ms)` +
-      (last === undefined ? "" : ` after the record of ${last}`);
-    this.#warn(`Gives up its partitions of group "${groupId}": ${why}`);
+      `the application did not poll within rebalanceTimeoutMs (${ms} ms)` +
+      (last === undefined ? "" : ` after the record in ${last}`);
+    this.#warn(`Giving up the partitions of group "${groupId}": ${why}`);
     await commits.inPassing(handling.place);
     await passing(() => membership.leave(LEAVE_MS_MAX));
     membership.lose();
@@ -183,7 +183,7 @@ export class Rebalancing {
     const silentMs = Math.round(cluster.clock.monotonic() - this.#silentSinceMs);
     await this.#givingWay;
     this.#givingWay = undefined;
-    this.#warn(`Joins group "${groupId}" again, after ${silentMs} ms`);
+    this.#warn(`Rejoining group "${groupId}" after ${silentMs} ms`);
   }
 
   #warn(message: string): void {
@@ -275,8 +275,8 @@ export class Rebalancing {
   #startOf({ topic, partition }: TopicPartition): StartOffset {
     const { reset, groupId } = this.#options;
     if (reset !== "fail") return reset;
-    const what = `Cannot begin with ${topic}-${partition}`;
-    throw new Fault("configuration", `${what}: group "${groupId}" has committed no offset of it`);
+    const what = `Cannot start consuming ${topic}-${partition}`;
+    throw new Fault("configuration", `${what}: group "${groupId}" has no committed offset for it`);
   }
 
   /** Calls `onRebalance`. The time limit for a record applies to it, too. */

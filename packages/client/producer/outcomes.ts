@@ -36,7 +36,7 @@ export class BatchOutcomes {
   /** Takes the answer for a batch; undefined: the broker has left it out. */
   answered(sent: SentBatch, answer: ProducedPartition | undefined): void {
     if (answer === undefined) {
-      return this.failed(sent, new Fault("network", "The answer leaves out a partition"));
+      return this.failed(sent, new Fault("network", "The response is missing a partition"));
     }
     const refusal = refusalOf(answer.errorCode, answer.errorMessage);
     if (refusal !== undefined) return this.failed(sent, refusal, recordRefusals(answer));

@@ -141,7 +141,7 @@ export class PartitionQueue {
   /** Takes the first batch to send it. `identity`: of the producer, if it has sequences. */
   take(link: Link, identity: ProducerIdentity | undefined): PendingBatch {
     const batch = this.#waiting.shift();
-    assert(batch !== undefined, "A batch is taken where one waits");
+    assert(batch !== undefined, "The queue has a waiting batch");
     batch.isSealed = true;
     this.#sentBytes = batch.sizeBytes;
     if (identity !== undefined && batch.sequence === undefined) this.#number(batch, identity);
@@ -244,7 +244,7 @@ export class PartitionQueue {
     const lost = this.#waiting.filter(({ isUncertain }) => isUncertain);
     this.#waiting = this.#waiting.filter(({ isUncertain }) => !isUncertain);
     for (const batch of this.#waiting) batch.setSequence(undefined);
-    const why = "A record before it was given up, and it may be in the log or not";
+    const why = "An earlier record failed, and this one may or may not have been written";
     for (const batch of lost) batch.reject(new BrokerRefused("OUT_OF_ORDER_SEQUENCE_NUMBER", why));
   }
 }

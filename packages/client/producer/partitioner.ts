@@ -113,6 +113,6 @@ function partitionOfHash(hash: number, partitionCount: number): number {
 
 function checkedChoice(partition: number, { name, partitions }: TopicView): number {
   if (partitions[partition] !== undefined) return partition;
-  const takes = `a number below ${partitions.length}, as topic ${name} has so many`;
-  throw wrongArgument("the partitioner's choice", partition, takes);
+  const takes = `a number below ${partitions.length}, the partition count of topic ${name}`;
+  throw wrongArgument("partitioner result", partition, takes);
 }

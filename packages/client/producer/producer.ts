@@ -218,17 +218,17 @@ function checkSettings(
   isIdempotent: boolean,
 ): void {
   if (isIdempotent && acks !== -1) {
-    throw new Fault("configuration", "An idempotent producer needs acks -1");
+    throw new Fault("configuration", "An idempotent producer requires acks -1");
   }
   if (partitioner !== undefined && typeof partitioner !== "function") {
     throw wrongArgument("partitioner", partitioner, "a function that chooses a partition");
   }
   if (transactionalId === undefined) return;
   if (typeof transactionalId !== "string" || transactionalId === "") {
-    throw wrongArgument("transactionalId", transactionalId, "a name");
+    throw wrongArgument("transactionalId", transactionalId, "a non-empty string");
   }
   if (isIdempotent) return;
-  throw new Fault("configuration", "A producer with a transactionalId has to be idempotent");
+  throw new Fault("configuration", "A producer with a transactionalId must be idempotent");
 }
 
 function onlyInTransactions(): Fault {

@@ -293,18 +293,18 @@ test("Producer.send refuses what is no record by name, and goes on", async () =>
   fake.addTopic("t", 1);
   const producer = new Producer(fake.cluster());
   const cases: [unknown, RegExp][] = [
-    [undefined, /^Cannot use record undefined: it takes \{ topic, key, value/],
-    [{ value: "a" }, /^Cannot use topic undefined: it takes a name$/],
-    [{ topic: "t", value: 5 }, /^Cannot use value 5: it takes a string, a Uint8Array or null$/],
-    [{ topic: "t", value: { a: 1 } }, /^Cannot use value \{"a":1\}: it takes a string/],
-    [{ topic: "t", value: new Float64Array(1) }, /^Cannot use value .*: it takes a string/],
-    [{ topic: "t", key: 5n }, /^Cannot use key 5: it takes a string/],
-    [{ topic: "t", headers: { a: "b" } }, /^Cannot use headers \{"a":"b"\}: it takes a list of/],
-    [{ topic: "t", headers: ["a"] }, /^Cannot use headers \["a"\]: it takes a list of/],
-    [{ topic: "t", headers: [{ key: "a", value: 1 }] }, /^Cannot use value of header a 1: it/],
-    [{ topic: "t", partition: "0" }, /^Cannot use partition "0": it takes a number from 0 on$/],
-    [{ topic: "t", timestamp: new Date(0) }, /^Cannot use timestamp .*: it takes whole ms/],
-    [{ topic: "t", messages: [{ value: "a" }] }, /^Cannot use messages .*: it takes one call of/],
+    [undefined, /^Invalid record undefined: expected \{ topic, key, value/],
+    [{ value: "a" }, /^Invalid topic undefined: expected a non-empty string$/],
+    [{ topic: "t", value: 5 }, /^Invalid value 5: expected a string, a Uint8Array or null$/],
+    [{ topic: "t", value: { a: 1 } }, /^Invalid value \{"a":1\}: expected a string/],
+    [{ topic: "t", value: new Float64Array(1) }, /^Invalid value .*: expected a string/],
+    [{ topic: "t", key: 5n }, /^Invalid key 5: expected a string/],
+    [{ topic: "t", headers: { a: "b" } }, /^Invalid headers \{"a":"b"\}: expected an array of/],
+    [{ topic: "t", headers: ["a"] }, /^Invalid headers \["a"\]: expected an array of/],
+    [{ topic: "t", headers: [{ key: "a", value: 1 }] }, /^Invalid value of header a 1: expected/],
+    [{ topic: "t", partition: "0" }, /^Invalid partition "0": expected a number >= 0$/],
+    [{ topic: "t", timestamp: new Date(0) }, /^Invalid timestamp .*: expected an integer/],
+    [{ topic: "t", messages: [{ value: "a" }] }, /^Invalid messages .*: expected one send/],
   ];
   for (const [record, message] of cases) {
     const sent = producer.send(record as never);

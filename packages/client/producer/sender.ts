@@ -310,5 +310,5 @@ export class Sender {
 }
 
 function late({ topic, partition }: PendingBatch, ms: number): Fault {
-  return new Fault("network", `Cannot send to ${topic}-${partition}: no answer within ${ms} ms`);
+  return new Fault("network", `Cannot send to ${topic}-${partition}: no response within ${ms} ms`);
 }

@@ -64,6 +64,6 @@ export function json<T>(schema?: StandardSchema<T>): Serde<T> {
 
 function textOf(value: unknown): string {
   const content = JSON.stringify(value) as string | undefined;
-  if (content === undefined) throw new TypeError(`JSON cannot express a ${typeof value}`);
+  if (content === undefined) throw new TypeError(`Cannot serialize type ${typeof value} as JSON`);
   return content;
 }

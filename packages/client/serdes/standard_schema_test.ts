@@ -45,7 +45,10 @@ test("json writes and reads nothing that its schema refuses, and says why", () =
     error instanceof SchemaMismatch && error.message === "placed: no date; total: no number";
   assert.throws(() => serde.decode(bytesOf("{}"), about), isMismatch);
   assert.throws(() => serde.encode({} as Order, about), isMismatch);
-  assert.throws(() => serde.encode((() => 5) as never, about), /^JSON cannot express a function$/);
+  assert.throws(
+    () => serde.encode((() => 5) as never, about),
+    /^Cannot serialize type function as JSON$/,
+  );
 });
 
 test("json waits for schemas that take time", async () => {
@@ -57,7 +60,7 @@ test("json waits for schemas that take time", async () => {
 });
 
 test("json refuses what is no schema", () => {
-  assert.throws(() => json({ type: "object" } as never), /it takes a Standard Schema, such as/);
+  assert.throws(() => json({ type: "object" } as never), /expected a Standard Schema, such as/);
 });
 
 test.run();

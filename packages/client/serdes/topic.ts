@@ -28,7 +28,9 @@ export function topic<K = string, V = Uint8Array>(
   name: string,
   serdes: TopicSerdes<K, V> = {},
 ): Topic<K, V> {
-  if (typeof name !== "string" || name === "") throw wrongArgument("topic", name, "a name");
+  if (typeof name !== "string" || name === "") {
+    throw wrongArgument("topic", name, "a non-empty string");
+  }
   // Without a serde, the type parameters have their defaults.
   const { key = text as Serde<unknown> as Serde<K>, value = bytes as Serde<unknown> as Serde<V> } =
     serdes;
@@ -46,9 +48,9 @@ export function isTopic(value: unknown): value is AnyTopic {
 export function topicsByName<T extends AnyTopic>(topics: T | readonly T[]): Map<string, T> {
   const all = [topics].flat() as T[];
   const areTopics = all.length > 0 && all.every((one) => typeof one?.key?.decode === "function");
-  if (!areTopics) throw wrongArgument("topics", topics, "topic(name), or a list of them");
+  if (!areTopics) throw wrongArgument("topics", topics, "topic(name), or an array of them");
   const byName = new Map(all.map((one) => [one.name, one]));
-  if (byName.size < all.length) throw wrongArgument("topics", topics, "each topic once");
+  if (byName.size < all.length) throw wrongArgument("topics", topics, "no duplicate topics");
   return byName;
 }
 

@@ -23,11 +23,11 @@ test("json and text read what they write", () => {
 
 test("topic refuses by name what is no topic", () => {
   const half = { value: { encode: String } } as unknown as TopicSerdes<string, string>;
-  assert.throws(() => topic(""), /^Cannot use topic "": it takes a name$/);
-  assert.throws(() => topic("t", half), /^Cannot use value .*: it takes a serde, such as text/);
+  assert.throws(() => topic(""), /^Invalid topic "": expected a non-empty string$/);
+  assert.throws(() => topic("t", half), /^Invalid value .*: expected a serde, such as text/);
   const twice = [topic("t"), topic("t")];
-  assert.throws(() => topicsByName(twice), /it takes each topic once$/);
-  assert.throws(() => topicsByName("t" as never), /it takes topic\(name\), or a list of them$/);
+  assert.throws(() => topicsByName(twice), /expected no duplicate topics$/);
+  assert.throws(() => topicsByName("t" as never), /expected topic\(name\), or an array of them$/);
 });
 
 test.run();

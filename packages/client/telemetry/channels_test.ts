@@ -41,7 +41,7 @@ test("a call of send is told of, and its subscribers add headers", async () => {
   const many = new Set([{ value: "a lamp" }, { value: "a chair" }]);
   await fake.clock.runFor(producer.sendAll(orders, many));
   const refused = producer.send({ topic: "" }).catch((error: Error) => error.message);
-  assert.match(String(await fake.clock.runFor(refused)), 'Cannot use topic ""');
+  assert.match(String(await fake.clock.runFor(refused)), 'Invalid topic ""');
   start.unsubscribe(onStart);
   asyncEnd.unsubscribe(onEnd);
   await fake.clock.runFor(producer.send(orders, { value: "a bed" }));
@@ -134,7 +134,7 @@ test("a propagator hands a trace on to the handler, and to what the handler writ
   const invoice = await fake.clock.runFor(first());
   assert.equal(headersOf(invoice?.headers ?? []), [["traceparent", PARENT]]);
   await fake.clock.runFor(consumer.close());
-  assert.throws(() => fake.cluster({ propagator: {} as never }), /Cannot use propagator \{\}/);
+  assert.throws(() => fake.cluster({ propagator: {} as never }), /Invalid propagator \{\}/);
 });
 
 test("handlers, rebalances, requests and connections are told of", async () => {

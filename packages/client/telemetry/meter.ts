@@ -89,16 +89,16 @@ export class Meter {
     const gauge = (name: string, help: string, values: MeteredValue[]): ClientMetric =>
       figure("gauge", { name, help, values });
     return [
-      counter("requests", "Requests to brokers that have ended", this.#requests.values("api")),
+      counter("requests", "Requests completed or failed", this.#requests.values("api")),
       counter(
         "request_seconds",
-        "Time from requests to their answers",
+        "Total request latency",
         this.#requestSeconds.values("api"),
       ),
-      counter("failed_requests", "Requests without an answer", this.#failedRequests.values("api")),
+      counter("failed_requests", "Requests with no response", this.#failedRequests.values("api")),
       gauge("connections", "Open connections to brokers", [{ value: connections, labels: {} }]),
-      counter("sent_records", "Records that brokers have taken", this.#sentRecords.values("topic")),
-      counter("sent_bytes", "Size of their batches", this.#sentBytes.values("topic")),
+      counter("sent_records", "Records acknowledged by brokers", this.#sentRecords.values("topic")),
+      counter("sent_bytes", "Bytes in acknowledged batches", this.#sentBytes.values("topic")),
       counter(
         "given_up_records",
         "Records that could not be written",
@@ -106,10 +106,10 @@ export class Meter {
       ),
       counter(
         "fetched_bytes",
-        "Size of the batches that were read",
+        "Bytes in fetched batches",
         this.#fetchedBytes.values("topic"),
       ),
-      gauge("lag_records", "Offsets that a group has still to read", this.#lags()),
+      gauge("lag_records", "Consumer lag in offsets", this.#lags()),
     ];
   }
 

@@ -71,7 +71,7 @@ export interface OpenTelemetryTracing extends TracePropagator, Disposable {}
  */
 export function openTelemetry(api: OpenTelemetryApi): OpenTelemetryTracing {
   if (typeof api?.trace?.getTracer !== "function") {
-    throw wrongArgument("api", api, "all that @opentelemetry/api exports");
+    throw wrongArgument("api", api, "the @opentelemetry/api module");
   }
   const { context, propagation, trace } = api;
   const before = tracings.get(trace);

@@ -137,7 +137,7 @@ test("a dead letter belongs to the trace of its record", async () => {
 });
 
 test("openTelemetry says what it takes", () => {
-  assert.throws(() => openTelemetry({} as never), /^Cannot use api {}/);
+  assert.throws(() => openTelemetry({} as never), /^Invalid api {}/);
 });
 
 test.run();

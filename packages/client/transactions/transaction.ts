@@ -134,7 +134,7 @@ export class OpenTransaction {
 
   #late(cause?: BrokerRefused): TransactionError {
     const { transactionalId, timeoutMs } = this.#options;
-    const what = `The transaction of "${transactionalId}" is aborted`;
+    const what = `Transaction "${transactionalId}" was aborted`;
     const why = `it took longer than transactionTimeoutMs (${timeoutMs} ms)`;
     return new TransactionError("aborted", `${what}: ${why}`, cause === undefined ? {} : { cause });
   }
@@ -188,10 +188,10 @@ export class OpenTransaction {
     if (reading === undefined) {
       const remedy =
         "Pass a GroupConsumer. The transaction itself commits when its function returns";
-      throw this.fail(new Fault("configuration", `Cannot commit offsets of no group. ${remedy}`));
+      throw this.fail(new Fault("configuration", `Cannot commit without a group. ${remedy}`));
     }
     if (reading.commitsItself) {
-      const why = "it also commits by itself. Make it with autoCommitMs: false";
+      const why = "auto-commit is enabled. Create it with autoCommitMs: false";
       throw this.fail(new Fault("configuration", `Cannot commit for this consumer: ${why}`));
     }
     const known = this.offsets.get(reading) ?? new Map<string, GroupOffset>();
@@ -207,7 +207,7 @@ export class OpenTransaction {
 
   #refusal(): Error | undefined {
     if (this.#failure !== undefined) return this.#failure;
-    const why = "The transaction has ended: await all that uses it within its function";
+    const why = "The transaction has ended: await every use of it inside its callback";
     return this.#isOver ? new Fault("configuration", why) : undefined;
   }
 }

@@ -49,7 +49,7 @@ for (const version of [0, 2]) {
     fake.plan("EndTxn", "lose", 1000);
     const thrown = await run(p.transaction((tx) => tx.send(record("b"))));
     assert.is(kindOf(thrown), "fatal");
-    assert.match((thrown as Error).message, /may be committed or not.*go on with a new one/);
+    assert.match((thrown as Error).message, /may or may not be committed.*create a new one/);
     assert.is(await run(p.transaction(() => 1)), thrown);
   });
 

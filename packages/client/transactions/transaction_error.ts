@@ -36,21 +36,21 @@ export function aborted(transactionalId: string, cause: unknown): Error {
   // The program has passed something that no transaction can send.
   if (cause instanceof Fault && cause.kind === "configuration") return cause;
   if (cause instanceof TransactionError) return cause;
-  const what = `The transaction of "${transactionalId}" is aborted`;
+  const what = `Transaction "${transactionalId}" was aborted`;
   return new TransactionError("aborted", `${what}: ${reason(cause)}`, { cause });
 }
 
 export function fenced(transactionalId: string, cause: unknown): TransactionError {
-  const what = `The producer of "${transactionalId}" is fenced`;
+  const what = `Producer "${transactionalId}" is fenced`;
   const why =
-    "another one has begun with the same transactionalId, or its transaction was ended by an " +
+    "another producer uses the same transactionalId, or the transaction was aborted by an " +
     "operator or after transactionTimeoutMs";
-  const remedy = "Close it, and give each running producer a transactionalId of its own";
+  const remedy = "Close it, and give each running producer its own transactionalId";
   return new TransactionError("fenced", `${what}: ${why}. ${remedy}`, { cause });
 }
 
 /** `what` is not known or possible any more because of an error. */
 export function fatal(transactionalId: string, what: string, cause: unknown): TransactionError {
-  const remedy = `Close this producer of "${transactionalId}", and go on with a new one`;
+  const remedy = `Close producer "${transactionalId}" and create a new one`;
   return new TransactionError("fatal", `${what}: ${reason(cause)}. ${remedy}`, { cause });
 }

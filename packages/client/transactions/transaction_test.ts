@@ -46,7 +46,7 @@ test("OpenTransaction.commit says what it takes, also to those who want to end i
     Reflect.apply(scope.commit, scope, passed);
   };
   const message =
-    "Cannot commit offsets of no group. Pass a GroupConsumer. " +
+    "Cannot commit without a group. Pass a GroupConsumer. " +
     "The transaction itself commits when its function returns";
   for (const passed of [[], [null], [{}]]) {
     assert.throws(

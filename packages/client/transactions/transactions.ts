@@ -155,7 +155,7 @@ export class Transactions {
       if (ABORTABLE.includes(error.error)) return transaction.fail(error);
     }
     const what = mayRetry(error)
-      ? "The transaction may be committed or not, since its coordinator does not answer"
+      ? "The transaction may or may not be committed: its coordinator is not responding"
       : "The transaction cannot be committed";
     return this.#endBy(fatal(transactionalId, what, error));
   }
@@ -185,8 +185,8 @@ export class Transactions {
   }
 
   #notBegun({ error, message }: BrokerRefused): BrokerRefused {
-    const what = `Cannot begin a transaction of "${this.#settings.transactionalId}": ${message}`;
-    const remedy = "Lower transactionTimeoutMs, or raise transaction.max.timeout.ms of the brokers";
+    const what = `Cannot begin transaction "${this.#settings.transactionalId}": ${message}`;
+    const remedy = "Lower transactionTimeoutMs, or raise transaction.max.timeout.ms on the brokers";
     return new BrokerRefused(
       error,
       error === "INVALID_TRANSACTION_TIMEOUT" ? `${what}. ${remedy}` : what,

@@ -62,7 +62,10 @@ for (const version of [0, 2]) {
     );
     assert.is(kindOf(thrown), "aborted");
     assert.is(((thrown as Error).cause as BrokerRefused).error, "MESSAGE_TOO_LARGE");
-    assert.match((thrown as Error).message, /of "id" is aborted: .*t-1.*max\.message\.bytes/);
+    assert.match(
+      (thrown as Error).message,
+      /^Transaction "id" was aborted: .*t-1.*max\.message\.bytes/,
+    );
     // A function that notices it cannot commit the rest.
     const caught = await run(
       p.transaction(async (tx) => {

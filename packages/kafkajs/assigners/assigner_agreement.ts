@@ -117,7 +117,7 @@ function decoded(bytes: Uint8Array): Assignment {
   try {
     return AssignerProtocol.MemberAssignment.decode(asBuffer(bytes))?.assignment ?? {};
   } catch (error) {
-    const what = `Cannot read the assignment of the group's leader: ${reason(error)}`;
+    const what = `Cannot read the assignment from the group leader: ${reason(error)}`;
     throw new KafkaJSNonRetriableError(what, { cause: error });
   }
 }

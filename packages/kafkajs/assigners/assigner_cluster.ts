@@ -82,7 +82,7 @@ export class AssignerCluster implements Cluster {
   }
 
   findBroker(): Promise<never> {
-    const what = "Assigners get no brokers: the functions of the cluster itself ask them";
+    const what = "Assigners cannot access brokers directly: use the methods of the cluster";
     return Promise.reject(new KafkaJSNotImplemented(what));
   }
 

@@ -60,7 +60,7 @@ function beginnerOf(
       const name = BY_PASSWORD.find((one) => one === sasl.mechanism.toUpperCase());
       if (name === undefined) {
         const what = `SASL ${sasl.mechanism.toUpperCase()} mechanism is not supported`;
-        throw failed(`${what}. Give an authenticationProvider for it`);
+        throw failed(`${what}. Pass an authenticationProvider for it`);
       }
       const { username, password } = options;
       if (username == null || password == null) {

@@ -174,7 +174,7 @@ test("connect says what is wrong with the brokers", async () => {
   const url = "kafka://a:1";
   assert.is(
     await message([url]),
-    `Failed to connect: Cannot use "${url}": an address is host:port`,
+    `Failed to connect: Invalid address "${url}": expected host:port`,
   );
 });
 

@@ -34,7 +34,7 @@ export function consumerTerms(config: ConsumerConfig): ConsumerTerms {
   const { partitionAssigners = [roundRobin] } = config;
   for (const assigner of partitionAssigners) {
     if (typeof assigner === "function") continue;
-    const remedy = "Give a function, such as PartitionAssigners.roundRobin";
+    const remedy = "Pass a function, such as PartitionAssigners.roundRobin";
     throw new KafkaJSNonRetriableError(`Invalid partition assigner ${assigner}. ${remedy}`);
   }
   return {

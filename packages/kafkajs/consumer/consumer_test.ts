@@ -163,7 +163,7 @@ test("a damaged partition ends a consumer, also while others are read", async ()
     await b.write("b");
     await b.pass(100);
   }
-  assert.match(`${crashes[0]}`, /orders-1 at offset 0: wrong CRC/);
+  assert.match(`${crashes[0]}`, /orders-1 at offset 0: CRC mismatch/);
   await b.run(consumer.disconnect());
 });
 

@@ -166,11 +166,11 @@ export class GroupRun {
     const { member, commits, reader } = reading;
     const { summons, place } = member;
     if (isForgotten(summons)) {
-      logger.error("The group no longer knows this member, which joins again", place);
+      logger.error("The coordinator no longer knows this member; rejoining the group", place);
     } else {
       await commits.beforeLeaving().catch(nothing);
       if (isRebalancing(summons)) {
-        logger.warn("The group rebalances, and the member joins again", place);
+        logger.warn("The group is rebalancing; rejoining", place);
         session.events.emit(CONSUMER_EVENTS.REBALANCING, place);
       }
     }

@@ -124,7 +124,7 @@ export class Runner {
       return await restartOnFailure(error);
     } catch (failure) {
       const why = errorOf(failure).message;
-      logger.error(`restartOnFailure has failed, so the consumer restarts: ${why}`, { groupId });
+      logger.error(`restartOnFailure threw; restarting the consumer: ${why}`, { groupId });
       return true;
     }
   }

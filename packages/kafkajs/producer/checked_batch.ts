@@ -46,7 +46,7 @@ function checkMessages({ topic, messages }: TopicMessages): void {
     if (headers) checkHeaders(headers, topic);
     if (timestamp && !Number.isSafeInteger(Number(timestamp))) {
       const where = `Invalid timestamp ${timestamp} of a message for topic "${topic}"`;
-      throw invalid(`${where}, expected ms since 1970`);
+      throw invalid(`${where}, expected ms since the Unix epoch`);
     }
   }
 }
@@ -71,7 +71,7 @@ function isContent(content: unknown): boolean {
 /** kafkajs throws a TypeError, too. */
 function unwritable(what: string, content: unknown, topic: string): TypeError {
   const where = `The ${what} of a message for topic "${topic}"`;
-  const remedy = "Pass a string or a Buffer, for example by JSON.stringify";
+  const remedy = "Pass a string or a Buffer, for example from JSON.stringify";
   return new TypeError(`${where} has the type ${typeof content}. ${remedy}`);
 }
 

@@ -113,7 +113,7 @@ export class MessageWriter {
     await cluster.persist(() => cluster.topic(one.topic)).catch(notPlaced);
     const placed = this.#place(one);
     if (placed !== undefined) return placed;
-    const what = `Topic "${one.topic}" does not have all the partitions that messages are for`;
+    const what = `Topic "${one.topic}" lacks a partition that a message specifies`;
     throw new KafkaJSNonRetriableError(what, { cause: missing(one.topic) });
   }
 

@@ -130,7 +130,7 @@ test("send refuses a timestamp that is none, such as a date as text", async () =
   const message = { value: "v", timestamp: "2026-12-24T00:00:00Z" };
   const { message: why } = await failure(producer.send({ topic: "t", messages: [message] }));
   const what = `Invalid timestamp ${message.timestamp} of a message for topic "t"`;
-  assert.is(why, `${what}, expected ms since 1970`);
+  assert.is(why, `${what}, expected ms since the Unix epoch`);
 });
 
 test("send refuses what is neither text nor bytes, before it writes anything", async () => {

@@ -56,7 +56,7 @@ export class TestClock implements Clock {
    */
   pass(ms: number): Promise<void> {
     if (!(ms >= 0 && ms < Number.POSITIVE_INFINITY)) {
-      throw new RangeError(`Cannot let ${ms} ms pass: give a number of ms from 0 on`);
+      throw new RangeError(`Cannot advance the clock by ${ms} ms: expected a number >= 0`);
     }
     this.#passing = this.#passing.then(() => this.#pass(ms));
     return this.#passing;

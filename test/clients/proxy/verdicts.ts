@@ -97,7 +97,7 @@ const KNOWN: readonly string[] = [...LOST, ...TWICE, "commit regression", "reord
 
 export function hastyVerdict(report: HastyReport): Verdict {
   const { sent, written, refused, refusal = "nothing", heapBytesMost, heapBytesMax } = report;
-  const isInWords = refusal.startsWith("Cannot take more records");
+  const isInWords = refusal.startsWith("The producer queue is full");
   return verdict(
     "a caller that never waits is refused in words",
     `${sent} records sent, ${written} written, ${refused} refused with "${refusal}"; ` +

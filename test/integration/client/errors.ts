@@ -51,7 +51,10 @@ test("a record that cannot be decoded is named", async ({ kafka }) => {
   };
   const error = await errorOf(read());
   assert.instance(error, RecordError);
-  assert.match((error as RecordError).message, `Cannot read the value of ${name}-0 at offset 1`);
+  assert.match(
+    (error as RecordError).message,
+    `Cannot deserialize the value of ${name}-0 at offset 1`,
+  );
 });
 
 test("calls end when their signal aborts, and loops without an error", async ({ kafka }) => {

@@ -77,7 +77,10 @@ export async function listTransactions(
 
 function checkVersion(version: number, since: number, filter: unknown): void {
   if (filter === undefined || version >= since) return;
-  throw new BrokerRefused("UNSUPPORTED_VERSION", "The brokers cannot filter transactions by this");
+  throw new BrokerRefused(
+    "UNSUPPORTED_VERSION",
+    "The brokers do not support this transaction filter",
+  );
 }
 
 /** An id that does not exist is refused with TRANSACTIONAL_ID_NOT_FOUND. */

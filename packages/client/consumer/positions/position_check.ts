@@ -68,7 +68,7 @@ export async function checkPositions(
       if (isLost) {
         const isFound = end.endOffset >= 0 && end.leaderEpoch >= 0;
         const what = isFound ? `the records from ${end.endOffset} on` : "records that were read";
-        const why = `the log has lost ${what} with a change of its leader`;
+        const why = `log truncation after a leader change removed ${what}`;
         if (reset === "fail") {
           failed(one, new BrokerRefused("OFFSET_OUT_OF_RANGE", why));
           continue;
@@ -77,7 +77,7 @@ export async function checkPositions(
         one.leaderEpoch = isFound ? end.leaderEpoch : -1;
         const place = `${one.topic}-${one.partition}`;
         const message =
-          `Read ${place} up to offset ${position}, and ${why}. Reads on from ` +
+          `Read ${place} up to offset ${position}, but ${why}. Resuming from ` +
           (isFound ? `${end.endOffset}` : `its ${reset} offset`);
         cluster.settings.onWarning({ code: "ODRADEK_TRUNCATED", message });
       }

@@ -54,8 +54,8 @@ export function decodedNow<T>(
   if (!isPromise(value)) return value;
   // Nobody is left to be told if it fails.
   value.catch(() => undefined);
-  const why = `a serde of topic ${record.topic} answers with promises`;
-  throw new Fault("configuration", `Cannot walk the batch by "for": ${why}. Use "for await"`);
+  const why = `a serde of topic ${record.topic} is asynchronous`;
+  throw new Fault("configuration", `Cannot iterate the batch with "for": ${why}. Use "for await"`);
 }
 
 /** A promise only if a serde answers with one. Throws, or rejects with, RecordError. */
@@ -74,5 +74,5 @@ export function decodedRecord<K, V>(
 }
 
 function unreadable(record: ConsumerRecord, part: DecodedPart, cause: unknown): never {
-  throw new RecordError(`Cannot read the ${part} of`, record, cause);
+  throw new RecordError(`Cannot deserialize the ${part} of`, record, cause);
 }

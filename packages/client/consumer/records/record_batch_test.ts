@@ -91,7 +91,7 @@ test("RecordBatch decodes with serdes that answer at once, or later", async () =
   assert.equal(values, [{ n: 1 }, null]);
   assert.throws(
     () => [...(slow ?? [])],
-    /a serde of topic t answers with promises. Use "for await"/,
+    /a serde of topic t is asynchronous. Use "for await"/,
   );
 });
 
@@ -104,7 +104,7 @@ test("RecordBatch names the record that it cannot decode", async () => {
     assert.unreachable();
   } catch (error) {
     assert.ok(error instanceof RecordError && error.cause instanceof SyntaxError);
-    assert.match(error.message, /^Cannot read the value of t-1 at offset 11: /);
+    assert.match(error.message, /^Cannot deserialize the value of t-1 at offset 11: /);
     assert.equal([read, error.topic, error.partition, error.offset], [[1], "t", 1, 11]);
   }
 });

@@ -28,7 +28,7 @@ export class Leading {
   async assign({ members, protocolName }: JoinedGroup): Promise<EncodedAssignment[]> {
     const assignor = this.#assignors.find(({ name }) => name === protocolName);
     if (assignor === undefined) {
-      throw new BrokerRefused("INCONSISTENT_GROUP_PROTOCOL", `No assignor "${protocolName}"`);
+      throw new BrokerRefused("INCONSISTENT_GROUP_PROTOCOL", `Unknown assignor "${protocolName}"`);
     }
     const all = members.map(
       ({ memberId, groupInstanceId, metadata }): GroupMember => ({

@@ -259,7 +259,7 @@ export class Dispatcher {
     const beforeMs = cluster.clock.monotonic() - timeoutMs;
     for (const task of [...this.#running]) {
       if (task.sinceMs > beforeMs) continue;
-      const what = `The handler has not ended within ${timeoutMs} ms`;
+      const what = `The handler timed out after ${timeoutMs} ms`;
       const late = new DOMException(what, "TimeoutError");
       task.abort(late);
       this.#fail(task, late);

@@ -178,7 +178,7 @@ export class RecordRun {
     const deadLetters = this.#deadLetters;
     if (deadLetters === undefined) {
       if (error instanceof RecordError) throw error;
-      throw new RecordError(`The handler has failed ${deliveryCount} times with`, record, error);
+      throw new RecordError(`The handler failed ${deliveryCount} times on`, record, error);
     }
     const { clock, random } = this.#options.cluster;
     let letter: DeadLetter = { record, failure };

@@ -76,9 +76,9 @@ export function runSettings(
   }
   const { tries, firstMs, mostMs, isWorthwhile } = withDefaults(RETRY_DEFAULTS, retry);
   if (!(all.concurrency >= 1)) {
-    throw wrongArgument("concurrency", all.concurrency, "a number from 1 on");
+    throw wrongArgument("concurrency", all.concurrency, "a number >= 1");
   }
-  if (!(tries >= 1)) throw wrongArgument("tries", tries, "a number from 1 on");
+  if (!(tries >= 1)) throw wrongArgument("tries", tries, "a number >= 1");
   checkDeadLetters(deadLetters, topics);
   return { ...all, tries, isWorthwhile, deadLetters, backoff: { firstMs, mostMs } };
 }
@@ -86,8 +86,10 @@ export function runSettings(
 function checkDeadLetters(name: unknown, topics: RunContext["topics"]): void {
   if (name === undefined) return;
   if (typeof name !== "string" || name === "") {
-    throw wrongArgument("deadLetters", name, "the name of a topic");
+    throw wrongArgument("deadLetters", name, "a topic name");
   }
   // Each letter would be handled, fail and be written again, for ever.
-  if (topics.has(name)) throw wrongArgument("deadLetters", name, "a topic that is not read here");
+  if (topics.has(name)) {
+    throw wrongArgument("deadLetters", name, "a topic other than those consumed");
+  }
 }

@@ -257,7 +257,7 @@ test("GroupConsumer.run throws for a record that fails for good without dead let
   assert.ok(b.failure instanceof RecordError);
   assert.is(
     b.failure.message,
-    "The handler has failed 2 times with t-0 at offset 1: no such customer",
+    "The handler failed 2 times on t-0 at offset 1: no such customer",
   );
   assert.is(b.consumer.health, "ended");
   await b.fake.clock.runFor(b.consumer.close());
@@ -364,12 +364,12 @@ test("GroupConsumer.run keeps records back while it is paused", async () => {
 
 test("GroupConsumer.run refuses options by name", async () => {
   const cases: [object, RegExp][] = [
-    [{ concurrency: 0 }, /^Cannot use concurrency 0: it takes a number from 1 on$/],
-    [{ order: "time" }, /^Cannot use order "time": it takes one of "partition", "key"$/],
-    [{ retry: { tries: 0 } }, /^Cannot use tries 0: it takes a number from 1 on$/],
-    [{ retry: 3 }, /^Cannot use retry 3: it takes \{ tries, /],
-    [{ deadLetters: letters }, /^Cannot use deadLetters .*: it takes the name of a topic$/],
-    [{ deadLetters: "t" }, /^Cannot use deadLetters "t": it takes a topic that is not read here$/],
+    [{ concurrency: 0 }, /^Invalid concurrency 0: expected a number >= 1$/],
+    [{ order: "time" }, /^Invalid order "time": expected one of "partition", "key"$/],
+    [{ retry: { tries: 0 } }, /^Invalid tries 0: expected a number >= 1$/],
+    [{ retry: 3 }, /^Invalid retry 3: expected \{ tries, /],
+    [{ deadLetters: letters }, /^Invalid deadLetters .*: expected a topic name$/],
+    [{ deadLetters: "t" }, /^Invalid deadLetters "t": expected a topic other than those consumed$/],
   ];
   for (const [options, message] of cases) {
     const b = new Bench();
@@ -378,7 +378,7 @@ test("GroupConsumer.run refuses options by name", async () => {
   }
   const missing = new Bench().consumer.run(letters, undefined as never);
   const refused = await missing.catch((error: Error) => error.message);
-  assert.is(refused, "Cannot use handler undefined: it takes a function");
+  assert.is(refused, "Invalid handler undefined: expected a function");
 });
 
 test.run();

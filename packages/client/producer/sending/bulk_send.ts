@@ -50,7 +50,7 @@ export class BulkSend implements EndableCall {
   constructor(options: BulkSendOptions) {
     const { records } = options;
     const isIterable = typeof records === "object" && Symbol.iterator in (records ?? {});
-    if (!isIterable) throw wrongArgument("records", records, "a list of { key, value }");
+    if (!isIterable) throw wrongArgument("records", records, "an iterable of { key, value }");
     this.#options = options;
     this.#iterator = records[Symbol.iterator]();
     this.promise = new Promise((resolve, reject) => {

@@ -24,10 +24,12 @@ export function topicOf(record: ProducerRecord): Topic<Content, Content> {
     throw wrongArgument("record", record, "{ topic, key, value, headers, partition, timestamp }");
   }
   if ("messages" in record) {
-    throw wrongArgument("messages", record.messages, "one call of send for each: { topic, value }");
+    throw wrongArgument("messages", record.messages, "one send({ topic, value }) call per record");
   }
   const { topic: name } = record;
-  if (typeof name !== "string" || name === "") throw wrongArgument("topic", name, "a name");
+  if (typeof name !== "string" || name === "") {
+    throw wrongArgument("topic", name, "a non-empty string");
+  }
   return { name, key: asIs, value: asIs };
 }
 
@@ -50,7 +52,7 @@ export class OutgoingRecord {
     checkRecord(record);
     const { key, value, headers = NO_HEADERS, timestamp = now } = record;
     if (value === undefined && topic.value !== asIs) {
-      throw wrongArgument("value", value, "what the topic's serde takes, or null as a tombstone");
+      throw wrongArgument("value", value, "a value for the topic's serde, or null for a tombstone");
     }
     this.source = record;
     this.partition = record.partition;
@@ -118,7 +120,7 @@ class EncodingContext implements SerdeContext {
 function unwritable({ name }: AnyTopic, { isKey, key }: Part, cause: unknown): never {
   const record = typeof key === "string" ? `the record with key ${shown(key)}` : "a record";
   const what = `Cannot write to topic ${name}: the ${isKey ? "key" : "value"} of ${record}`;
-  throw new Fault("configuration", `${what} cannot be converted: ${reason(cause)}`, { cause });
+  throw new Fault("configuration", `${what} cannot be serialized: ${reason(cause)}`, { cause });
 }
 
 /** JavaScript programs may pass anything, such as the `messages` that other clients take. */
@@ -128,17 +130,17 @@ function checkRecord(record: AnyRecord): void {
   }
   const { partition, headers, timestamp } = record;
   if (partition !== undefined && !(Number.isInteger(partition) && partition >= 0)) {
-    throw wrongArgument("partition", partition, "a number from 0 on");
+    throw wrongArgument("partition", partition, "a number >= 0");
   }
   if (timestamp !== undefined && !Number.isSafeInteger(timestamp)) {
-    throw wrongArgument("timestamp", timestamp, "whole ms since 1970");
+    throw wrongArgument("timestamp", timestamp, "an integer in ms since the Unix epoch");
   }
   if (headers !== undefined) checkHeaders(headers);
 }
 
 function checkHeaders(headers: readonly HeaderContent[]): void {
   const areHeaders = Array.isArray(headers) && headers.every((one) => typeof one?.key === "string");
-  if (!areHeaders) throw wrongArgument("headers", headers, 'a list of { key: "…", value }');
+  if (!areHeaders) throw wrongArgument("headers", headers, 'an array of { key: "…", value }');
   for (const { key, value } of headers) {
     if (typeof value !== "string") checkedContent(`value of header ${key}`, value);
   }

@@ -86,9 +86,9 @@ export class SendBuffer {
 }
 
 function tooMany(waitingBytes: number): Fault {
-  const waiting = `records of about ${Math.round(waitingBytes / 1e6)} MB wait already`;
+  const waiting = `about ${Math.round(waitingBytes / 1e6)} MB are already waiting`;
   const remedy = "Await the promises of earlier calls, or raise waitingBytesMax";
-  return new Fault("process", `Cannot take more records: ${waiting}. ${remedy}`);
+  return new Fault("process", `The producer queue is full: ${waiting}. ${remedy}`);
 }
 
 /** What a call of `send` takes until it is answered: promises, and the objects behind them. */

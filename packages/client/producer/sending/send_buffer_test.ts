@@ -29,9 +29,9 @@ test("SendBuffers share what may wait, and each may have a little", () => {
     () => new SendBuffer({ bytesMax: limit, waitingBytesMax: limit, waitingBytes }),
   ) as [SendBuffer, SendBuffer];
   for (let i = 0; i < 10; i++) greedy.hold(100);
-  assert.throws(() => greedy.hold(100), /^Cannot take more records/);
+  assert.throws(() => greedy.hold(100), /^The producer queue is full/);
   for (let i = 0; i < 5; i++) modest.hold(10);
-  assert.throws(() => modest.hold(10), /^Cannot take more records/);
+  assert.throws(() => modest.hold(10), /^The producer queue is full/);
   for (let i = 0; i < 2; i++) greedy.release(100);
   modest.hold(100);
 });

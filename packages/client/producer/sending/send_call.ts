@@ -139,8 +139,8 @@ export function limit(
   const stop = (): void => call.end(signal?.reason);
   if (signal?.aborted === true) return stop();
   const late = (): void => {
-    const what = `Cannot tell whether all is written to topic ${topic}`;
-    call.end(new Fault("network", `${what}: no answer within ${timeoutMs} ms`));
+    const what = `Cannot confirm that all records were written to topic ${topic}`;
+    call.end(new Fault("network", `${what}: no response within ${timeoutMs} ms`));
   };
   const timer = timeoutMs === undefined ? undefined : clock.schedule(timeoutMs, late);
   signal?.addEventListener("abort", stop, { once: true });

@@ -118,7 +118,7 @@ test("Producer.sendAll says which records are not written, and writes the others
   const { message, failures, written } = error as SendAllError;
   assert.equal([...failures.keys()], [2, 3]);
   assert.equal(written, [{ topic: "t", partition: 0, offset: 0, count: 4 }]);
-  const why = "Cannot write to topic t: the value of a record cannot be converted: no twos";
+  const why = "Cannot write to topic t: the value of a record cannot be serialized: no twos";
   assert.is(message, `Cannot write 2 of 6 records to topic t: record 2: ${why}`);
   assert.equal(fake.log("t").values(), ["0", "1", "4", "5"]);
 });
@@ -142,7 +142,7 @@ test("Producer.send ends with its signal or its time, and what follows is writte
   leaving.abort(new Error("enough"));
   assert.is(((await aborted) as Error).message, "enough");
   const error = (await fake.clock.runFor(late)) as Fault;
-  assert.match(error.message, /no answer within 500 ms$/);
+  assert.match(error.message, /no response within 500 ms$/);
   fake.addTopic("t", 1);
   await fake.clock.runFor(sent);
   assert.equal(fake.log("t").values(), ["b"]);
@@ -179,7 +179,7 @@ test("Producer shows no more than the beginning of a key", async () => {
   const failing = topic("t", { value: json() });
   const sent = errorOf(producer.send(failing, { key: "k".repeat(1000), value: 5n }));
   const { message } = (await fake.clock.runFor(sent)) as Fault;
-  assert.match(message, /the record with key "k{60}…" cannot be converted/);
+  assert.match(message, /the record with key "k{60}…" cannot be serialized/);
   await fake.clock.runFor(producer.close());
 });
 
@@ -198,7 +198,7 @@ test("Producer.send refuses in words what would take too much memory", async () 
   const outcomes = numbers(1000).map((record) => errorOf(producer.send(texts, record)));
   const errors = (await fake.clock.runFor(Promise.all(outcomes))).filter((one) => one);
   assert.ok(errors.length > 500 && errors.length < 650, `${errors.length}`);
-  assert.match((errors[0] as Fault).message, /^Cannot take more records: .* Await the promises/);
+  assert.match((errors[0] as Fault).message, /^The producer queue is full: .* Await the promises/);
   // There is room again.
   await fake.clock.runFor(producer.sendAll(texts, numbers(1000)));
 });
@@ -230,7 +230,7 @@ test("Producer.stream fails with the first record that cannot be written", async
   );
   const [first, second, third] = await fake.clock.runFor(Promise.all(outcomes));
   assert.is(first, undefined);
-  assert.match((second as Fault).message, /^Cannot use value 5/);
+  assert.match((second as Fault).message, /^Invalid value 5/);
   assert.ok(third instanceof Fault);
 });
 
@@ -288,7 +288,7 @@ test("Producer.stream leaves nothing behind when it fails", async () => {
       errorOf(writer.write(one)),
     );
     const [first] = await fake.clock.runFor(Promise.all(outcomes));
-    assert.match((first as Fault).message, /^Cannot use value 5/);
+    assert.match((first as Fault).message, /^Invalid value 5/);
   }
 });
 
@@ -327,7 +327,7 @@ test("Producer.stream refuses writers that never wait", async () => {
   writer.closed.catch(() => undefined);
   const outcomes = numbers(500).map((record) => errorOf(writer.write(record)));
   const errors = (await fake.clock.runFor(Promise.all(outcomes))).filter((one) => one);
-  assert.match((errors.at(-1) as Fault).message, /^Cannot take more records/);
+  assert.match((errors.at(-1) as Fault).message, /^The producer queue is full/);
 });
 
 test("A program's own partitioner chooses, or leaves the choice", async () => {
@@ -347,7 +347,8 @@ test("A program's own partitioner chooses, or leaves the choice", async () => {
   const usual = await fake.clock.runFor(producer.send(texts, { key: "21", value: "a" }));
   assert.is(usual.partition, (-973932308 & 0x7fffffff) % 4);
   const wrong = errorOf(producer.send(texts, { value: "elsewhere" }));
-  const message = /partitioner's choice 4: it takes a number below 4, as topic t has so many$/;
+  const message =
+    /partitioner result 4: expected a number below 4, the partition count of topic t$/;
   assert.match(((await fake.clock.runFor(wrong)) as Fault).message, message);
 });
 
@@ -362,7 +363,7 @@ test("Transactions take typed records, and give up with the first that fails", a
   assert.equal(places, [{ topic: "t", partition: 0, offset: 1, count: 20 }]);
   const failing = producer.transaction((tx) => void tx.sendAll(texts, [{ value: 5 as never }]));
   const error = (await fake.clock.runFor(errorOf(failing))) as Error;
-  assert.match(error.message, /Cannot use value 5/);
+  assert.match(error.message, /Invalid value 5/);
   const outside = (await errorOf(producer.sendAll(texts, numbers(1)))) as Error;
   assert.match(outside.message, /only writes in transactions/);
 });

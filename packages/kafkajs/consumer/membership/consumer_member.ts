@@ -66,8 +66,8 @@ export class ConsumerMember {
       send: () => this.#beat(),
       late: (silentMs) => {
         const ms = Math.round(silentMs);
-        const what = `A handler has worked for ${ms} ms without calling heartbeat()`;
-        options.logger.warn(`${what}: its partitions go to other members`, this.place);
+        const what = `A handler ran for ${ms} ms without calling heartbeat()`;
+        options.logger.warn(`${what}: its partitions will be reassigned`, this.place);
       },
     });
   }
@@ -256,7 +256,7 @@ export class ConsumerMember {
       };
       session.events.emit(CONSUMER_EVENTS.RECEIVED_UNSUBSCRIBED_TOPICS, payload);
       const what = "The group has assigned topics that this consumer has not subscribed to";
-      logger.warn(`${what}. All its members should subscribe to the same ones`, payload);
+      logger.warn(`${what}. All members should subscribe to the same topics`, payload);
     }
     const own = Object.entries(assignment).filter(([topic]) => topics.includes(topic));
     const payload = {
