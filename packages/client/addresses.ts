@@ -6,8 +6,9 @@ import { wrongArgument } from "./settings.ts";
 const DEFAULT_PORT = 9092;
 
 /**
- * Reads `host:port,…` or a list. `:9092` means localhost, a host alone means port 9092, and an IPv6
- * host stands in brackets. Throws Fault "configuration" if there is no address or a malformed one.
+ * Parses `host:port,…` or an array of addresses. `:9092` means localhost, the default port is 9092,
+ * and an IPv6 host goes in brackets. Throws Fault "configuration" if an address is malformed or
+ * there is none.
  */
 export function parseAddresses(given: string | readonly string[]): Address[] {
   const texts: readonly unknown[] = [given].flat();

@@ -10,8 +10,8 @@ import { Producer, type ProducerSettings } from "./producer/producer.ts";
 import type { AnyTopic } from "./serdes/topic.ts";
 
 /**
- * The connections to a cluster. All that a program makes of one share them; most programs get
- * theirs from `connect`.
+ * The connections to a cluster, shared by its producers, consumers and admin client. Most
+ * applications create one with `connect`.
  */
 export class Cluster extends Connections {
   #admin: Admin | undefined;
@@ -21,9 +21,9 @@ export class Cluster extends Connections {
   }
 
   /**
-   * Reads topics without a group, many records at a time, until the signal aborts or the loop ends.
-   * Throws BrokerRefused if a broker refuses to let the client read, Fault "corrupt" for damaged
-   * records, and Fault "configuration" for invalid options. Network failures are retried.
+   * Consumes batches without a group until the signal aborts or the loop exits. Throws
+   * BrokerRefused if a broker rejects the fetch, Fault "corrupt" for corrupt records, and Fault
+   * "configuration" for invalid options. Network failures are retried.
    */
   read<T extends AnyTopic>(
     topics: T | readonly T[],
@@ -32,12 +32,12 @@ export class Cluster extends Connections {
     return new Consumer(this).batches(topics, options);
   }
 
-  /** Writes records. Close it before the cluster: it sends what is left. */
+  /** Creates a producer. Close it before the cluster, so that it flushes pending records. */
   producer(settings?: ProducerSettings): Producer {
     return new Producer(this, settings);
   }
 
-  /** A member of a group, which joins when it is first asked for records. */
+  /** Creates a group consumer, which joins its group when it starts consuming. */
   consumer(groupId: string, options: Omit<GroupConsumerOptions, "groupId"> = {}): GroupConsumer {
     return new GroupConsumer(this, { ...options, groupId });
   }

@@ -10,9 +10,9 @@ import { requireNode } from "./node_version.ts";
 import type { Warning } from "./warning.ts";
 
 /**
- * Makes a cluster from the addresses of some of its brokers: `host:port,…`, or a list of them. It
- * connects with the first request. Throws Fault "configuration" for a malformed address, an invalid
- * setting, or a version of Node that is too old.
+ * Creates a cluster client from bootstrap servers: `host:port,…`, or an array. It connects on the
+ * first request. Throws Fault "configuration" for a malformed address, an invalid setting, or an
+ * unsupported Node.js version.
  */
 export function connect(
   bootstrap: string | readonly string[],

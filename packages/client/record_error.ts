@@ -6,7 +6,7 @@ export interface RecordPlace extends TopicPartition {
   readonly offset: number;
 }
 
-/** A record cannot be decoded, or its handler has failed with it. `cause` is what was thrown. */
+/** A record cannot be deserialized, or its handler failed. `cause` is the original error. */
 export class RecordError extends Error {
   override readonly name = "RecordError";
   readonly topic: string;

@@ -3,19 +3,19 @@
 import { Fault } from "@odradek/base";
 import { type ErrorName, errorName, errors } from "@odradek/protocol/errors";
 
-/** A broker has answered a request, or a part of one, with an error code. */
+/** A broker returned an error code for a request, or for a part of one. */
 export class BrokerRefused extends Error {
   override readonly name = "BrokerRefused";
-  /** Kafka's name of the error, such as UNKNOWN_TOPIC_OR_PARTITION. */
+  /** Kafka's error name, such as UNKNOWN_TOPIC_OR_PARTITION. */
   readonly error: ErrorName;
 
-  /** `detail`: the broker's message; null: it sent only the code. */
+  /** `detail` is the broker's message, or null if it sent only the code. */
   constructor(error: ErrorName, detail: string | null = null) {
     super(detail ?? errors[error].message);
     this.error = error;
   }
 
-  /** Kafka's number of the error. */
+  /** Kafka's numeric error code. */
   get code(): number {
     return errors[this.error].code;
   }

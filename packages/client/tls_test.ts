@@ -127,7 +127,7 @@ test("connect refuses certificates and keys that cannot be used", async () => {
   const nobody = { host: "127.0.0.1", port: 1 };
   const cannot = /^configuration: Cannot use tls/;
   assert.match(await attempt(nobody, { ca: "no certificate" }), cannot);
-  assert.match(await attempt(nobody, { key: "x" }), /tls\.key: it needs tls\.cert beside it$/);
+  assert.match(await attempt(nobody, { key: "x" }), /tls\.key: it requires tls\.cert$/);
   const tls = { rejectUnauthorized: false } as ClientTls;
   assert.match(await attempt(nobody, tls), /Unknown option tls\.rejectUnauthorized: expected ca, /);
 });

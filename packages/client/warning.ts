@@ -1,15 +1,17 @@
 // Warnings tell a program that waits what it waits for. The client goes on trying by itself.
 
 export type WarningCode =
-  /** A broker or a bootstrap address cannot be reached. */
+  /** A broker or a bootstrap server is unreachable. */
   | "ODRADEK_UNREACHABLE"
-  /** A request has been refused for seconds: its topic may not exist, or have no leader. */
+  /** A request has been rejected for seconds: its topic may not exist, or have no leader. */
   | "ODRADEK_REFUSED"
-  /** The program works on a record for too long: the consumer has left its group. */
+  /** Processing a record is taking too long, so the consumer has left its group. */
   | "ODRADEK_LATE_HANDLER"
   /** A broker cannot read a partition. */
   | "ODRADEK_FETCH_FAILED"
-  /** A new leader lacks records that were read. The consumer goes back to where it differs. */
+  /**
+   * Log truncation: a new leader lacks consumed records. The consumer rewinds to the divergence.
+   */
   | "ODRADEK_TRUNCATED";
 
 export interface Warning {

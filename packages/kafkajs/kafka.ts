@@ -27,7 +27,7 @@ interface KafkaParts {
  */
 const PARTS = Symbol("parts");
 
-/** Agents and tests replace its methods, so that they are plain ones of the prototype. */
+/** The client. Its methods are on the prototype, so that APM agents and tests can patch them. */
 export class Kafka {
   constructor(config: KafkaConfig) {
     const { logLevel: level = logLevel.INFO, logCreator = consoleLogCreator } = config;

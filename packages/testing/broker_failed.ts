@@ -1,6 +1,6 @@
 // What a test is told when its broker has failed: a broker must not end the process of a test.
 
-/** The broker in the test has met a mistake of its own: the test says nothing about its client. */
+/** The test broker hit an internal error, so the test says nothing about the client. */
 export class BrokerFailed extends Error {
   override readonly name = "BrokerFailed";
 

@@ -5,23 +5,23 @@ import type { TestClock } from "./time/test_clock.ts";
 export interface TestBrokerOptions {
   /** The port of 127.0.0.1 on which clients reach the broker. Default: a free one. */
   readonly port?: number;
-  /** Topics that are there when the broker has started. */
+  /** Topics to create at startup. */
   readonly topics?: readonly (string | TestTopic)[];
-  /** Kafka's configuration of brokers, such as `{ "auto.create.topics.enable": false }`. */
+  /** Kafka broker configuration, such as `{ "auto.create.topics.enable": false }`. */
   readonly config?: BrokerConfig;
-  /** Brokers that share a clock let time pass together. Default: a clock of its own. */
+  /** Brokers that share a clock advance together. Default: a new clock. */
   readonly clock?: TestClock;
-  /** Told each line of the broker's log. Default: nobody is. */
+  /** Called with each line of the broker's log. Default: the log is discarded. */
   readonly log?: (line: string) => void;
 }
 
 export interface TestTopic {
   readonly name: string;
-  /** Default: 1, or what `num.partitions` says. */
+  /** Default: `num.partitions`, which defaults to 1. */
   readonly partitions?: number;
-  /** Kafka's configuration of topics, such as `{ "cleanup.policy": "compact" }`. */
+  /** Kafka topic configuration, such as `{ "cleanup.policy": "compact" }`. */
   readonly configs?: BrokerConfig;
 }
 
-/** Values by Kafka's keys. */
+/** Values by Kafka configuration key. */
 export type BrokerConfig = Readonly<Record<string, string | number | boolean>>;

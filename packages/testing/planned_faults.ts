@@ -42,7 +42,7 @@ export class PlannedFaults {
     }
     if (fault.kind === "refuse" && !Object.hasOwn(errors, fault.error)) {
       const remedy = 'expected a Kafka error name, such as "NOT_ENOUGH_REPLICAS"';
-      throw new RangeError(`Cannot reject ${api} with ${fault.error}: ${remedy}`);
+      throw new RangeError(`Cannot refuse ${api} with ${fault.error}: ${remedy}`);
     }
     if (fault.kind === "delay" && !(fault.ms >= 0)) {
       throw new RangeError(`Cannot delay ${api} by ${fault.ms} ms`);

@@ -24,8 +24,8 @@ import { TestClock } from "./time/test_clock.ts";
 import { TestTransport } from "./test_transport.ts";
 
 /**
- * Starts a broker, and resolves when it serves clients. Throws Fault "configuration", with the
- * remedy, for options that it cannot use, and Fault "in use" if the port is taken.
+ * Starts a broker, and resolves when it is ready for clients. Throws Fault "configuration" for
+ * invalid options, and Fault "in use" if the port is taken.
  */
 export async function startBroker(options: TestBrokerOptions = {}): Promise<TestBroker> {
   const { port = 0, topics = [], config = {}, clock = new TestClock(), log } = options;

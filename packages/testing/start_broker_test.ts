@@ -184,11 +184,11 @@ test("what cannot be done is refused in words that name it", async () => {
     assert.match(error.message, message);
   }
   const misspelt = "NOT_ENOUGH" as "NOT_ENOUGH_REPLICAS";
-  assert.throws(() => broker.refuse("Produce", misspelt), /^Cannot reject Produce with NOT_EN/);
+  assert.throws(() => broker.refuse("Produce", misspelt), /^Cannot refuse Produce with NOT_EN/);
   assert.throws(() => broker.delay("Produce", Number.NaN), /^Cannot delay Produce by NaN ms/);
   assert.throws(
     () => broker.refuse("Vote", "NONE"),
-    /^Cannot reject Vote: the broker supports Add/,
+    /^Cannot refuse Vote: the broker supports Add/,
   );
   assert.throws(() => broker.cut("Fetch", 0), /^Cannot cut Fetch 0 times/);
   await broker.close();

@@ -7,34 +7,33 @@ import type { TestClock } from "./time/test_clock.ts";
 import type { TestRecord } from "./topic_records.ts";
 
 export interface TestBroker {
-  /** `host:port`, for the list of brokers that every client wants. */
+  /** `host:port`, for a client's `bootstrap.servers`. */
   readonly address: string;
-  /** Lets time pass for the broker. */
+  /** The broker's clock, which the test can advance. */
   readonly clock: TestClock;
   /**
-   * Returns what clients have written to a topic: its committed records, one partition after the
-   * other. Throws Fault "configuration" if there is no such topic.
+   * Returns a topic's committed records, partition by partition. Throws Fault "configuration" if
+   * the topic does not exist.
    */
   records(topic: string): Promise<TestRecord[]>;
   /**
-   * Returns a client of this project, to prepare a test and to look at what came of it. Code that
-   * imports `@odradek/client` needs that package's own `connect(address)`: this one has other
-   * classes.
+   * Returns a client for test setup and assertions. It is a bundled copy with its own classes, so
+   * code that imports `@odradek/client` must use that package's `connect(address)`.
    */
   connect(settings?: ClusterSettings): Cluster;
   /**
-   * Refuses the next requests of an API with an error of the protocol, and does nothing of what
-   * they want. `times`: how many; default: 1. What is planned for an API comes one after the other.
+   * Rejects the next `times` (default 1) requests of an API with a protocol error, without
+   * executing them. Faults for one API apply in call order, one per request.
    */
   refuse(api: ApiName, error: ErrorName, times?: number): void;
-  /** Carries out the next requests of an API, and answers each of them `ms` late. */
+  /** Executes the next requests of an API, and delays each response by `ms`. */
   delay(api: ApiName, ms: number, times?: number): void;
   /**
-   * Ends all connections at once; clients may connect again. With an API: carries out its next
-   * requests, and ends the connection of each instead of answering.
+   * Closes all connections; clients may reconnect. With an API: executes its next requests, and
+   * closes the connection of each instead of responding.
    */
   cut(api?: ApiName, times?: number): void;
-  /** Ends the broker with all that it has. Throws BrokerFailed if that has met a mistake. */
+  /** Stops the broker and discards its data. Throws BrokerFailed after an internal error. */
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 }

@@ -9,14 +9,14 @@ import { Metadata } from "@odradek/protocol/messages/metadata";
 import { readBatches } from "@odradek/protocol/records/batch";
 import { readRecords } from "@odradek/protocol/records/record";
 
-/** A record with its key, value and headers as text. */
+/** A record with its key, value and headers as strings. */
 export interface TestRecord {
   readonly partition: number;
   readonly offset: number;
-  /** ms since 1970. */
+  /** Epoch ms. */
   readonly timestamp: number;
   readonly key: string | null;
-  /** Null: a tombstone. */
+  /** Null for a tombstone. */
   readonly value: string | null;
   readonly headers: Readonly<Record<string, string | null>>;
 }

@@ -122,9 +122,9 @@ import {
 } from "./transactions/transactions.ts";
 
 /**
- * Describes and changes a cluster. Every method rejects with Fault "network" if no broker can be
- * reached, and with BrokerRefused if a broker refuses the whole request. Where a method returns a
- * map, its keys are the items that were passed in, and `unwrap` reads its values.
+ * The admin client. Every method rejects with Fault "network" if no broker is reachable, and with
+ * BrokerRefused if a broker rejects the whole request. A returned map is keyed by the items that
+ * were passed in; read its values with `unwrap`.
  */
 export class Admin {
   readonly #cluster: Connections;
@@ -164,7 +164,7 @@ export class Admin {
     return describeTopics(this.#cluster, names, options);
   }
 
-  /** The offsets of partitions at a time, or at one of `OFFSET_TIMES`. */
+  /** Looks up partition offsets by timestamp, or by one of `OFFSET_TIMES`. */
   listOffsets<Q extends OffsetQuery>(
     queries: readonly Q[],
     options?: OffsetOptions,
@@ -173,7 +173,7 @@ export class Admin {
     return settle(this.#cluster, { items: queries, ask });
   }
 
-  /** Deletes records from the beginning of partitions. Returns their new first offsets. */
+  /** Deletes records from the start of partitions. Returns the new log start offsets. */
   deleteRecords(cuts: readonly RecordsToDelete[]): Promise<Map<RecordsToDelete, Outcome<number>>> {
     return deleteRecords(this.#cluster, cuts);
   }
@@ -185,7 +185,7 @@ export class Admin {
     return describeConfigs(this.#cluster, resources, options);
   }
 
-  /** Changes configurations key by key. Each change is made as a whole or not at all. */
+  /** Alters configurations incrementally. Each resource's change is atomic. */
   alterConfigs(
     changes: readonly ConfigChange[],
     options?: AlterOptions,
@@ -193,7 +193,7 @@ export class Admin {
     return alterConfigs(this.#cluster, changes, options);
   }
 
-  /** The resources of these types that have a configuration. */
+  /** Lists the resources of these types that have a configuration. */
   listConfigResources(types: readonly ConfigResource["type"][]): Promise<ConfigResource[]> {
     return listConfigResources(this.#cluster, types);
   }
@@ -229,17 +229,17 @@ export class Admin {
     return describeQuorum(this.#cluster);
   }
 
-  /** Adds a controller to the quorum, and resolves when that is committed (KIP-853). */
+  /** Adds a controller to the quorum, and resolves when the change is committed (KIP-853). */
   addVoter(voter: NewVoter): Promise<void> {
     return addVoter(this.#cluster, voter);
   }
 
-  /** Removes a controller from the quorum, as `addVoter`. */
+  /** Removes a controller from the quorum, and resolves when the change is committed. */
   removeVoter(voter: VoterKey): Promise<void> {
     return removeVoter(this.#cluster, voter);
   }
 
-  /** Elects the leaders of these partitions, or of all that need it (KIP-460). */
+  /** Runs a leader election for these partitions, or for all that need one (KIP-460). */
   electLeaders(
     type: ElectionType,
     partitions: readonly TopicPartition[] | "all",
@@ -247,12 +247,12 @@ export class Admin {
     return electLeaders(this.#cluster, type, partitions);
   }
 
-  /** The moves under way, of these partitions or of all. */
+  /** Lists the reassignments in progress, for these partitions or for all. */
   listReassignments(partitions: readonly TopicPartition[] | "all"): Promise<Reassignment[]> {
     return listReassignments(this.#cluster, partitions);
   }
 
-  /** Starts to move partitions to other brokers, or cancels moves (KIP-455). */
+  /** Starts or cancels partition reassignments (KIP-455). */
   alterReassignments<R extends NewReassignment>(
     reassignments: readonly R[],
     options?: ReassignOptions,
@@ -260,19 +260,19 @@ export class Admin {
     return alterReassignments(this.#cluster, reassignments, options);
   }
 
-  /** Starts to move replicas to other log directories of their brokers (KIP-113). */
+  /** Starts moving replicas between the log directories of their brokers (KIP-113). */
   alterReplicaLogDirs<M extends ReplicaMove>(
     moves: readonly M[],
   ): Promise<Map<M, Outcome<true>>> {
     return alterReplicaLogDirs(this.#cluster, moves);
   }
 
-  /** Removes a broker that is gone for good from the cluster's metadata. */
+  /** Removes a decommissioned broker from the cluster metadata. */
   unregisterBroker(id: number): Promise<void> {
     return unregisterBroker(this.#cluster, id);
   }
 
-  /** Changes finalized features such as `metadata.version`: all of them or none. */
+  /** Atomically updates finalized features such as `metadata.version`. */
   updateFeatures(
     changes: readonly FeatureChange[],
     options?: { readonly validateOnly?: boolean },
@@ -280,44 +280,44 @@ export class Admin {
     return updateFeatures(this.#cluster, changes, options);
   }
 
-  /** The API versions and features of a node. Default: of any. */
+  /** The API versions and features that a node supports. Default: any node. */
   apiVersions(node?: number): Promise<NodeVersions> {
     return describeOffer(this.#cluster, node);
   }
 
-  /** The rules that a filter selects; all without one. */
+  /** Lists the ACLs that match the filter. Default: all ACLs. */
   describeAcls(filter?: AclFilter): Promise<Required<Acl>[]> {
     return describeAcls(this.#cluster, filter);
   }
 
-  /** Creates rules. One that exists already is left as it is. */
+  /** Creates ACLs. An existing ACL is left unchanged. */
   createAcls<A extends Acl>(acls: readonly A[]): Promise<Map<A, Outcome<true>>> {
     return createAcls(this.#cluster, acls);
   }
 
-  /** Deletes the rules that each filter selects, and returns them. */
+  /** Deletes the ACLs that match each filter, and returns them. */
   deleteAcls<F extends AclFilter>(
     filters: readonly F[],
   ): Promise<Map<F, Outcome<Required<Acl>[]>>> {
     return deleteAcls(this.#cluster, filters);
   }
 
-  /** Creates a token with which clients log in as its owner (KIP-48). */
+  /** Creates a delegation token, with which clients authenticate as its owner (KIP-48). */
   createDelegationToken(token?: NewDelegationToken): Promise<DelegationToken> {
     return createDelegationToken(this.#cluster, token);
   }
 
-  /** Puts off the end of a token. Returns its new end, wall clock, ms. */
+  /** Renews a delegation token. Returns the new expiry time in epoch ms. */
   renewDelegationToken(hmac: Uint8Array, periodMs?: number): Promise<number> {
     return renewDelegationToken(this.#cluster, hmac, periodMs);
   }
 
-  /** Ends a token after a time, or at once if it is negative. Returns its new end. */
+  /** Expires a token after `periodMs`, or immediately if negative. Returns the new expiry time. */
   expireDelegationToken(hmac: Uint8Array, periodMs?: number): Promise<number> {
     return expireDelegationToken(this.#cluster, hmac, periodMs);
   }
 
-  /** The tokens of some owners, or all that the sender may see. */
+  /** Lists the tokens of these owners, or all tokens that the caller may describe. */
   describeDelegationTokens(owners?: readonly string[]): Promise<DelegationToken[]> {
     return describeDelegationTokens(this.#cluster, owners);
   }
@@ -339,7 +339,7 @@ export class Admin {
     return listGroupOffsets(this.#cluster, groupId);
   }
 
-  /** Sets offsets of a group that has no members. */
+  /** Sets the committed offsets of a group that has no active members. */
   alterGroupOffsets<O extends GroupOffset>(
     groupId: string,
     offsets: readonly O[],
@@ -376,7 +376,7 @@ export class Admin {
     return describeProducers(this.#cluster, partitions, options);
   }
 
-  /** Aborts, in one partition, a transaction that its coordinator does not know any more. */
+  /** Aborts a hanging transaction, one that its coordinator no longer tracks, in one partition. */
   abortTransaction(hanging: HangingTransaction): Promise<void> {
     return abortTransaction(this.#cluster, hanging);
   }

@@ -10,16 +10,16 @@ import { isNotYetDone, type Outcome, settle } from "./outcome.ts";
 /** Changes to the configuration of one resource, by key. */
 export interface ConfigChange extends ConfigResource {
   readonly set?: Readonly<Record<string, string>>;
-  /** Keys that return to their defaults. */
+  /** Keys to reset to their defaults. */
   readonly unset?: readonly string[];
-  /** Entries to add to keys that are lists, separated by commas. */
+  /** Comma-separated entries to add to list-valued keys. */
   readonly append?: Readonly<Record<string, string>>;
-  /** Entries to remove from keys that are lists, separated by commas. */
+  /** Comma-separated entries to remove from list-valued keys. */
   readonly subtract?: Readonly<Record<string, string>>;
 }
 
 export interface AlterOptions {
-  /** Only checks the request: nothing is changed. Default: false. */
+  /** Validates the request without changing anything. Default: false. */
   readonly validateOnly?: boolean;
 }
 

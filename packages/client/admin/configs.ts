@@ -18,37 +18,37 @@ export const RESOURCE_TYPES = {
 
 export interface ConfigResource {
   readonly type: keyof typeof RESOURCE_TYPES;
-  /** A broker's name is its id; the empty name means the default of all brokers. */
+  /** For a broker, its id; the empty string means the cluster-wide default. */
   readonly name: string;
 }
 
 export interface ConfigEntry {
   readonly name: string;
-  /** null: the value is secret, or not set. */
+  /** Null if the value is sensitive or not set. */
   readonly value: string | null;
   readonly isReadOnly: boolean;
   readonly isSensitive: boolean;
   /** Whether the value is the key's built-in default. */
   readonly isDefault: boolean;
-  /** Kafka's number: 1 topic, 2 broker, 3 all brokers, 4 the broker's file, 5 default. */
+  /** Kafka's config source: 1 topic, 2 broker, 3 cluster default, 4 static broker, 5 default. */
   readonly source: number;
-  /** All places where the value may be set, the one that takes precedence first. */
+  /** Every source of the value, in order of precedence. */
   readonly synonyms: readonly ConfigSynonym[];
-  /** The key's meaning, if `withDocumentation` asked for it and the broker has it. */
+  /** The key's description, if `withDocumentation` is set and the broker has one. */
   readonly documentation?: string;
 }
 
 export interface DescribeConfigsOptions {
   /** The keys to describe. Default: all. */
   readonly keys?: readonly string[];
-  /** Asks for the meaning of each key. Default: false. */
+  /** Includes the description of each key. Default: false. */
   readonly withDocumentation?: boolean;
 }
 
 export interface ConfigSynonym {
   readonly name: string;
   readonly value: string | null;
-  /** Kafka's number, as in `ConfigEntry`. */
+  /** Kafka's config source; see `ConfigEntry.source`. */
   readonly source: number;
 }
 

@@ -23,7 +23,7 @@ export interface DescribedNode extends NodeView {
 }
 
 export interface DescribedCluster {
-  /** null: unknown. */
+  /** Null if unknown. */
   readonly clusterId: string | null;
   readonly nodes: readonly DescribedNode[];
 }

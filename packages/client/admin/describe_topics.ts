@@ -9,9 +9,9 @@ import { BrokerRefused, refusalOf } from "../refused.ts";
 import type { Outcome } from "./outcome.ts";
 
 export interface DescribedPartition extends PartitionView {
-  /** Not in sync, but have all committed records (KIP-966); undefined: not reported. */
+  /** Replicas outside the ISR that have all committed records (KIP-966), if reported. */
   readonly eligibleLeaderReplicas?: readonly number[] | undefined;
-  /** The last in-sync replica, if there is none now; undefined: not reported. */
+  /** The last in-sync replica when the ISR is empty; undefined if not reported. */
   readonly lastKnownEligible?: readonly number[] | undefined;
 }
 

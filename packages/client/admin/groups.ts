@@ -51,7 +51,7 @@ export interface DescribedGroup {
   readonly groupId: string;
   readonly state: string;
   readonly protocolType: string;
-  /** The assignor that all members support and the group uses. */
+  /** The partition assignor that the group uses. */
   readonly protocol: string;
   /** The broker that coordinates the group. */
   readonly coordinator: NodeView;

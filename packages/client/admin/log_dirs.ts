@@ -11,7 +11,7 @@ export interface DescribedReplica {
   readonly topic: string;
   readonly partition: number;
   readonly sizeBytes: number;
-  /** Records that it still has to copy. */
+  /** The number of records that the replica has yet to copy. */
   readonly lag: number;
   /** Whether it is being moved here from another directory. */
   readonly isFuture: boolean;
@@ -19,7 +19,7 @@ export interface DescribedReplica {
 
 export interface DescribedLogDir {
   readonly path: string;
-  /** The error of a directory that is offline; undefined: it is in use. */
+  /** The error of an offline directory; undefined if it is online. */
   readonly refusal: BrokerRefused | undefined;
   readonly replicas: readonly DescribedReplica[];
   /** Size of the volume; undefined: not reported (KIP-827). */

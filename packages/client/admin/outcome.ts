@@ -4,7 +4,7 @@
 import type { CallOptions, Connections } from "../cluster/connections.ts";
 import { BrokerRefused, noAnswer } from "../refused.ts";
 
-/** The result for one item of a request, or the error with which a broker refused it. */
+/** The result for one item of a request, or the error with which a broker rejected it. */
 export type Outcome<Done> = Done | BrokerRefused;
 
 /** Returns the result of an outcome, or throws its BrokerRefused. Throws for undefined, too. */

@@ -13,12 +13,12 @@ import { noAnswer, throwIfRefused } from "../refused.ts";
 
 export interface QuorumReplica {
   readonly id: number;
-  /** All zeros: unknown. */
+  /** All zeros if unknown. */
   readonly directoryId: Uuid;
   readonly endOffset: number;
-  /** Time of its last fetch, in ms since 1970; undefined: unknown. */
+  /** Time of the replica's last fetch, in epoch ms; undefined if unknown. */
   readonly fetchedAtMs: number | undefined;
-  /** Time when it last had the whole log, in ms since 1970; undefined: unknown. */
+  /** Time when the replica was last caught up, in epoch ms; undefined if unknown. */
   readonly caughtUpAtMs: number | undefined;
 }
 
@@ -85,7 +85,7 @@ export interface VoterEndpoint {
   readonly port: number;
 }
 
-/** Identifies a voter: the controller's id, and that of its metadata log directory (KIP-853). */
+/** Identifies a voter by controller id and metadata log directory id (KIP-853). */
 export interface VoterKey {
   readonly id: number;
   readonly directoryId: Uuid;

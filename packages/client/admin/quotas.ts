@@ -8,10 +8,10 @@ import { isNotYetDone, type Outcome, settle } from "./outcome.ts";
 
 export type QuotaEntityType = "user" | "client-id" | "ip";
 
-/** Names by type; null: the default entity of the type. */
+/** Entity names by type; null means the default entity of that type. */
 export type QuotaEntity = Readonly<Partial<Record<QuotaEntityType, string | null>>>;
 
-/** Names by type; null: the default entity of the type; undefined: every name. */
+/** Entity names by type; null matches the default entity, and undefined matches every name. */
 export type QuotaFilter = Readonly<Partial<Record<QuotaEntityType, string | null | undefined>>>;
 
 export interface DescribedQuota {

@@ -11,7 +11,7 @@ import type { Connections } from "../cluster/connections.ts";
 import { BrokerRefused, noAnswer, refusalOf, throwIfRefused } from "../refused.ts";
 import { isNotYetDone, type Outcome, settle } from "./outcome.ts";
 
-/** A partition that is moving to other brokers. */
+/** A partition reassignment in progress. */
 export interface Reassignment extends TopicPartition {
   /** Node ids, those in `adding` and `removing` included. */
   readonly replicas: readonly number[];
@@ -47,12 +47,12 @@ export function listReassignments(
 }
 
 export interface NewReassignment extends TopicPartition {
-  /** Node ids, the preferred leader first; null cancels the move under way. */
+  /** Node ids, the preferred leader first; null cancels the reassignment in progress. */
   readonly replicas: readonly number[] | null;
 }
 
 export interface ReassignOptions {
-  /** Whether the number of replicas may change (KIP-860). Default: true. */
+  /** Whether the replication factor may change (KIP-860). Default: true. */
   readonly mayChangeCount?: boolean;
 }
 

@@ -19,7 +19,7 @@ test("readReport says that a node tells no report", async () => {
   assert.instance(error, BrokerRefused);
   const { error: name, message } = error as BrokerRefused;
   assert.is(name, "UNSUPPORTED_VERSION");
-  assert.match(message, /^broker:\d+ tells no report: /, message);
+  assert.match(message, /^broker:\d+ does not support reports: /, message);
   cluster.close();
 });
 

@@ -11,11 +11,13 @@ import { isNotYetDone, type Outcome, settle } from "./outcome.ts";
 
 export interface NewTopic {
   readonly name: string;
-  /** Number of partitions. Default: `num.partitions` of the brokers. */
+  /** Number of partitions. Default: the brokers' `num.partitions`. */
   readonly partitions?: number | undefined;
-  /** Default: `default.replication.factor` of the brokers. */
+  /** Default: the brokers' `default.replication.factor`. */
   readonly replicationFactor?: number | undefined;
-  /** Node ids of each partition, the preferred leader first; takes the place of both numbers. */
+  /**
+   * Node ids per partition, preferred leader first. Replaces `partitions` and `replicationFactor`.
+   */
   readonly replicas?: readonly (readonly number[])[] | undefined;
   /** Values by topic configuration key, such as `retention.ms`. */
   readonly configs?: Readonly<Record<string, string>>;
@@ -23,15 +25,15 @@ export interface NewTopic {
 
 export interface CreatedTopic {
   readonly name: string;
-  /** All zeros: the broker does not report it. */
+  /** All zeros if the broker does not report it. */
   readonly topicId: Uuid;
-  /** -1: the broker does not report it; the same goes for the replication factor. */
+  /** -1, like `replicationFactor`, if the broker does not report it. */
   readonly partitions: number;
   readonly replicationFactor: number;
 }
 
 export interface CreateOptions {
-  /** Only checks the request: nothing is created. Default: false. */
+  /** Validates the request without creating anything. Default: false. */
   readonly validateOnly?: boolean;
 }
 
@@ -86,9 +88,9 @@ export function deleteTopics(
   return settle(cluster, { items: names, ask, passes: isNotYetDone });
 }
 
-/** More partitions for a topic. */
+/** An increase of a topic's partition count. */
 export interface NewPartitions {
-  /** The topic's. */
+  /** The topic name. */
   readonly name: string;
   /** The new total, not the number to add. */
   readonly partitions: number;
@@ -120,7 +122,7 @@ export function createPartitions(
 
 /** All records of a partition before an offset. */
 export interface RecordsToDelete extends TopicPartition {
-  /** The first offset that is kept; -1: delete all records that are committed. */
+  /** The first offset to keep; -1 deletes up to the high watermark. */
   readonly offset: number;
 }
 

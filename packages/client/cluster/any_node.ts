@@ -11,7 +11,7 @@ import type { Link } from "./link.ts";
 import type { Links } from "./links.ts";
 import type { MetadataAnswer, NodeView } from "./view.ts";
 
-/** Addresses, or a function that is asked for them whenever no connection is open. */
+/** Bootstrap servers, or a function that returns them, called whenever no connection is open. */
 export type Bootstrap = readonly Address[] | (() => Promise<readonly Address[]>);
 
 export interface AnyNodeOptions {

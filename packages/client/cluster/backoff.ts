@@ -4,7 +4,7 @@
 import type { Random } from "@odradek/base";
 import { BrokerRefused } from "../refused.ts";
 
-/** Pauses between tries: the first, doubled with each failure up to the longest, each ±20 %. */
+/** Exponential backoff: doubles with each failure up to the maximum, with ±20 % jitter. */
 export interface Backoff {
   readonly firstMs: number;
   readonly mostMs: number;

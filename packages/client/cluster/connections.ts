@@ -46,7 +46,7 @@ export interface ClusterSettings {
   readonly connectTimeoutMs?: number;
   /** Upper limit of the doubled `connectTimeoutMs`. Default: 30 s. */
   readonly connectTimeoutMsMax?: number;
-  /** Timeout of one request, from sending it to its answer. Default: 30 s. */
+  /** Timeout of one request, from sending it to its response. Default: 30 s. */
   readonly requestTimeoutMs?: number;
   /** Timeout of a call, all its retries included. Default: 60 s. */
   readonly callTimeoutMs?: number;
@@ -55,40 +55,40 @@ export interface ClusterSettings {
   /** Time after which a topic that is no longer used is forgotten. Default: 5 minutes. */
   readonly metadataIdleMsMax?: number;
   /**
-   * Time without an answer about the cluster after which the client begins again at the bootstrap
-   * addresses, whose names it looks up anew (KIP-1102). Default: 5 minutes.
+   * Time without a metadata response after which the client resolves the bootstrap servers again
+   * and reconnects through them (KIP-1102). Default: 5 minutes.
    */
   readonly rebootstrapMs?: number;
-  /** Pause between two tries of a call. Default: 100 ms, doubled up to 1 s. */
+  /** Backoff between retries of a call. Default: 100 ms, doubled up to 1 s. */
   readonly retryBackoff?: Backoff;
-  /** Pause between two attempts to connect to a node. Default: 50 ms, doubled up to 1 s. */
+  /** Backoff between attempts to connect to a node. Default: 50 ms, doubled up to 1 s. */
   readonly reconnectBackoff?: Backoff;
-  /** Creates topics at their first use, if the brokers allow that. Default: false. */
+  /** Creates topics on first use, if the brokers allow it. Default: false. */
   readonly autoCreateTopics?: boolean;
   /**
-   * The bootstrap addresses are those of controllers (KIP-919). Requests go to the active one,
-   * which does not know topics. Default: false.
+   * The bootstrap servers are controllers (KIP-919). Requests go to the active controller, which
+   * does not serve topic metadata. Default: false.
    */
   readonly ofControllers?: boolean;
-  /** Called for problems that the client retries. `connect` emits them as warnings of Node. */
+  /** Called for problems that the client retries. By default `connect` emits process warnings. */
   readonly onWarning?: WarningListener;
-  /** Whether, and how, to connect by TLS. Default: false. */
+  /** Enables and configures TLS. Default: false. */
   readonly tls?: boolean | ClientTls | undefined;
-  /** How to log in to the brokers. Default: without a login. */
+  /** SASL authentication credentials. Default: no SASL. */
   readonly sasl?: SaslCredentials | undefined;
-  /** Hands traces on in the headers of records. Default: only subscribers of channels do. */
+  /** Propagates trace context in record headers. Default: only channel subscribers do. */
   readonly propagator?: TracePropagator | undefined;
 }
 
-/** Secrets are left out: programs may print these. */
+/** The effective settings. They omit secrets, so they are safe to log. */
 export type ClusterTerms = Required<Omit<ClusterSettings, "propagator" | "sasl" | "tls">>;
 
 export interface ClusterOptions extends ClusterPorts, ClusterSettings {
-  /** Takes the place of `sasl`: credentials that do not come from a program. */
+  /** Replaces `sasl` with a prepared authenticator, such as one from a configuration file. */
   readonly login?: SaslLogin | undefined;
-  /** As `NodeRoute.makePeer`. */
+  /** Creates the connection to a node; see `NodeRoute.makePeer`. */
   readonly makePeer?: NodeRoute["makePeer"];
-  /** Addresses of some nodes; the client learns the others from them. */
+  /** The bootstrap servers, from which the client discovers the other nodes. */
   readonly bootstrap: Bootstrap;
 }
 
@@ -112,15 +112,15 @@ const QUIET_MS = 15_000;
 
 /** The node that a request goes to. */
 export type Target =
-  /** Any broker; among controllers, the active one. */
+  /** Any broker; with `ofControllers`, the active controller. */
   | "any"
   | { readonly node: number; readonly lane?: Lane }
   | { readonly leaderOf: TopicPartition; readonly lane?: Lane };
 
 export interface CallOptions {
-  /** Time for the call with all its retries. Default: `callTimeoutMs` of the cluster. */
+  /** Timeout of the call, including retries. Default: the cluster's `callTimeoutMs`. */
   readonly timeoutMs?: number;
-  /** Ends the call: it rejects with the signal's reason. */
+  /** Cancels the call, which rejects with the signal's reason. */
   readonly signal?: AbortSignal | undefined;
 }
 

@@ -17,8 +17,8 @@ import { Link, type LinkOptions } from "./link.ts";
 import { type Destination, Outages } from "./outages.ts";
 
 /**
- * A set of connections for some requests. Answers on one connection come in the order of requests,
- * so that a fetch or a join, which may take long, needs a lane of its own.
+ * A set of connections for one class of requests. Responses on a connection arrive in request
+ * order, so a slow request such as Fetch or JoinGroup needs its own lane.
  */
 export type Lane = "requests" | "fetches" | `${LaneKind} ${number}`;
 export type LaneKind = "fetches" | "member";

@@ -9,7 +9,7 @@ export interface PartitionView {
   readonly partition: number;
   /** Node id; undefined: the partition has no leader. */
   readonly leader: number | undefined;
-  /** -1: unknown. */
+  /** -1 if unknown. */
   readonly leaderEpoch: number;
   /** Node ids, the preferred leader first. */
   readonly replicas: readonly number[];
@@ -19,7 +19,7 @@ export interface PartitionView {
 
 export interface TopicView {
   readonly name: string;
-  /** All zeros: the broker does not report topic ids. */
+  /** All zeros if the broker does not report topic ids. */
   readonly topicId: Uuid;
   readonly isInternal: boolean;
   /** All partitions; the index is the partition's number. */
@@ -33,13 +33,13 @@ export interface NodeView extends Address {
 }
 
 export interface ClusterView {
-  /** null: unknown. */
+  /** Null if unknown. */
   readonly clusterId: string | null;
-  /** Node id; -1: unknown. */
+  /** Node id; -1 if unknown. */
   readonly controllerId: number;
   readonly nodes: ReadonlyMap<number, NodeView>;
   readonly topics: ReadonlyMap<string, TopicView>;
-  /** Errors by topic, where a broker refused to describe it. */
+  /** Errors by topic, for topics whose metadata a broker did not return. */
   readonly refusals: ReadonlyMap<string, BrokerRefused>;
 }
 

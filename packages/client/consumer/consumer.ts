@@ -15,11 +15,11 @@ import { SubscribedTopics, type TopicSelection } from "./subscribed_topics.ts";
 export interface ConsumeOptions extends Partial<FetcherOptions> {
   /** A topic, a list of topics, or a function that selects topics by name. */
   readonly topic: TopicSelection;
-  /** A partition or a list. Default: all partitions, also those added while it reads. */
+  /** One partition or several. Default: all, including partitions that are added later. */
   readonly partition?: number | readonly number[] | undefined;
   /**
-   * The offset at which each partition begins. Default: "latest", which reads only new records.
-   * Partitions that are added while it reads begin at their first record.
+   * The start offset in each partition. Default: "latest", which reads only new records. Partitions
+   * that are added later start at their first record.
    */
   readonly offset?: StartOffset | undefined;
   /** Ends the iteration, without an error. */
@@ -27,11 +27,11 @@ export interface ConsumeOptions extends Partial<FetcherOptions> {
 }
 
 export interface ReadOptions extends Omit<ConsumeOptions, "topic" | "offset"> {
-  /** Where each partition begins. Default: "earliest". */
+  /** The start position in each partition. Default: "earliest". */
   readonly from?: StartOffset;
 }
 
-/** The defaults of all consumers, with a group and without. */
+/** The default fetch settings of all consumers. */
 export const FETCH_DEFAULTS: FetcherOptions = {
   maxWaitMs: 500,
   minBytes: 1,
@@ -46,7 +46,7 @@ export const FETCH_CHOICES: Choices = {
   reset: ["earliest", "latest", "fail"],
 };
 
-/** Reads partitions without a group. One consumer can read any number of times, also at once. */
+/** Consumes partitions without a group. One consumer supports any number of concurrent loops. */
 export class Consumer {
   readonly #cluster: Connections;
   readonly #defaults: FetcherOptions;
@@ -57,9 +57,9 @@ export class Consumer {
   }
 
   /**
-   * Reads records until the signal aborts or the loop ends, in order within each partition. Throws
-   * BrokerRefused if a broker refuses to let the client read, Fault "corrupt" for damaged records,
-   * and Fault "configuration" for invalid options. Network failures are retried.
+   * Consumes records, in order within each partition, until the signal aborts or the loop exits.
+   * Throws BrokerRefused if a broker rejects the fetch, Fault "corrupt" for corrupt records, and
+   * Fault "configuration" for invalid options. Network failures are retried.
    */
   async *consume(options: ConsumeOptions): AsyncGenerator<ConsumerRecord, void, undefined> {
     const { signal } = options;
@@ -79,8 +79,8 @@ export class Consumer {
   }
 
   /**
-   * Reads as `consume`, but many records at a time, which takes a fraction of the processor time.
-   * By default from the first record on.
+   * Like `consume`, but yields batches, which takes a fraction of the CPU time. Starts at the
+   * earliest offset by default.
    */
   async *batches<T extends AnyTopic>(
     topics: T | readonly T[],
@@ -146,7 +146,7 @@ function isCount(one: unknown): boolean {
   return Number.isSafeInteger(one) && (one as number) >= 0;
 }
 
-/** Throws Fault "configuration" for what is no offset to begin with. */
+/** Throws Fault "configuration" for an invalid start offset. */
 export function checkStart(offset: StartOffset): void {
   const isTime = offset instanceof Date && !Number.isNaN(offset.getTime());
   if (offset === "earliest" || offset === "latest" || isTime || isCount(offset)) return;

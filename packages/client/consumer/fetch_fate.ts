@@ -30,7 +30,7 @@ export function fetchFateOf(error: Error): FetchFate {
   }
 }
 
-/** An error that ends reading, and where that was. */
+/** An error that stops consumption, with the partition and fetch that caused it. */
 export interface FetchFailure extends Readonly<Pick<PartitionCursor, "key" | "fetchCount">> {
   readonly error: Error;
 }

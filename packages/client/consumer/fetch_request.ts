@@ -12,33 +12,35 @@ import type { IsolationLevel } from "./record.ts";
 const FIRST_BY_ID = 13;
 
 export interface FetchSettings {
-  /** The longest that a leader waits for `minBytes`. Default: 500 ms. */
+  /** How long a broker waits for `minBytes` (`fetch.max.wait.ms`). Default: 500 ms. */
   readonly maxWaitMs: number;
-  /** Bytes that an answer should have at least. Default: 1. */
+  /** Minimum size of a fetch response (`fetch.min.bytes`). Default: 1. */
   readonly minBytes: number;
-  /** Upper limit of an answer; a first batch that is larger still comes. Default: 50 MiB. */
+  /** Maximum size of a fetch response; a larger first batch is still returned. Default: 50 MiB. */
   readonly maxBytes: number;
-  /** Upper limit for each partition in an answer, as `maxBytes`. Default: 1 MiB. */
+  /** Like `maxBytes`, but per partition (`max.partition.fetch.bytes`). Default: 1 MiB. */
   readonly partitionBytesMax: number;
   /** Default: "read_uncommitted". */
   readonly isolationLevel: IsolationLevel;
-  /** The consumer's rack: it reads from a replica there, if the brokers allow that (KIP-392). */
+  /**
+   * The consumer's rack (`client.rack`), for follower fetching if the brokers allow it (KIP-392).
+   */
   readonly rack?: string | undefined;
 }
 
 export interface FetcherOptions extends FetchSettings {
   /**
-   * Where to continue if the log no longer has the offset, as Kafka's `auto.offset.reset`. "fail"
-   * throws BrokerRefused. Default: "earliest".
+   * Where to resume if the offset is out of range, like Kafka's `auto.offset.reset`. "fail" throws
+   * BrokerRefused. Default: "earliest".
    */
   readonly reset: "earliest" | "latest" | "fail";
 }
 
-/** What a reader wants to decide, or to know, itself. */
+/** Callbacks with which the caller controls or observes fetching. */
 export interface FetcherHooks {
-  /** Takes the place of `reset`. */
+  /** Overrides `reset` per topic. */
   readonly resetOf?: (topic: string) => FetcherOptions["reset"];
-  /** A request to this node begins. Returns what to call when it has ended. */
+  /** Called when a fetch from this node starts. Returns a callback for its completion. */
   readonly fetching?: (node: number) => () => void;
 }
 

@@ -7,7 +7,7 @@ import { NearReplica } from "./near_replica.ts";
 import type { StartOffset } from "./record.ts";
 
 export interface PartitionCursor extends TopicPartition {
-  /** As `keyOf` gives it. */
+  /** The partition's key, as returned by `keyOf`. */
   readonly key: string;
   /** Of the topic that was fetched last; undefined: none was. */
   topicId: Uuid | undefined;

@@ -37,7 +37,7 @@ import { findStarts } from "./positions/start_search.ts";
 import { type FetchWay, FetchWays } from "./sessions/fetch_ways.ts";
 import { SESSIONS_SINCE } from "./sessions/reading_session.ts";
 
-/** The lowest level of reading: chunks of assigned partitions. `Consumer` iterates over records. */
+/** The low-level consumer API: fetches chunks of assigned partitions. See also `Consumer`. */
 export class Fetcher {
   readonly #cluster: Connections;
   readonly #options: FetcherOptions;
@@ -74,14 +74,14 @@ export class Fetcher {
   }
 
   /**
-   * Starts to fetch a partition, or continues it at another position. `leaderEpoch`: that of the
-   * record before the position, if it is known.
+   * Starts fetching a partition, or seeks to another position. `leaderEpoch` is the epoch of the
+   * record before the position, if known.
    */
   assign(which: TopicPartition, position: StartOffset, leaderEpoch = -1): void {
     this.#begin(newFetched(which, position, leaderEpoch));
   }
 
-  /** As `assign`, behind records that were read: `startOf` stays what it was. */
+  /** Like `assign`, but resumes after records already consumed, so `startOf` is unchanged. */
   readOn(which: TopicPartition, offset: number, leaderEpoch: number): void {
     const one = newFetched(which, offset, leaderEpoch);
     one.start = this.startOf(which) ?? offset;
@@ -94,17 +94,17 @@ export class Fetcher {
     this.#wake();
   }
 
-  /** The offset at which a partition began; undefined: it is not known yet. */
+  /** The offset at which fetching of a partition started; undefined if not known yet. */
   startOf(which: TopicPartition): number | undefined {
     return this.#partitions.get(keyOf(which))?.start;
   }
 
-  /** The offset behind the last record that may be read, as of the last fetch, if it is known. */
+  /** The offset after the last readable record as of the last fetch, if known. */
   endOf(which: TopicPartition): number | undefined {
     return this.#partitions.get(keyOf(which))?.end;
   }
 
-  /** Hands out no chunk of a partition until `letGo`. One is fetched meanwhile. */
+  /** Withholds a partition's chunks until `letGo`. One chunk is prefetched meanwhile. */
   hold(which: TopicPartition): void {
     const one = this.#partitions.get(keyOf(which));
     if (one !== undefined) one.isHeld = true;
@@ -118,7 +118,7 @@ export class Fetcher {
     this.#wake();
   }
 
-  /** As `hold` for all partitions that match, also later ones, until it is disposed. */
+  /** Like `hold` for all matching partitions, even later ones, until the result is disposed. */
   pause(matches: PauseRule): Disposable {
     const rule: PauseRule = (which) => matches(which);
     this.#ready.pause(rule);
@@ -135,7 +135,7 @@ export class Fetcher {
     return this.#ready.isPaused(which);
   }
 
-  /** Whether the chunk's partition was assigned anew or unassigned after the fetch. */
+  /** Whether the chunk's partition was reassigned or unassigned after the fetch. */
   isStale(chunk: Chunk): boolean {
     return this.#partitions.get(keyOf(chunk)) !== chunk.of;
   }
@@ -146,9 +146,9 @@ export class Fetcher {
   }
 
   /**
-   * Waits for the next chunk, of any partition. Throws BrokerRefused for errors that are not
-   * retriable, Fault "corrupt" for damaged records, and the signal's reason when it aborts. Network
-   * failures are retried.
+   * Waits for the next chunk of any partition. Throws BrokerRefused for non-retriable errors, Fault
+   * "corrupt" for corrupt records, and the signal's reason when it aborts. Network failures are
+   * retried.
    */
   async next(signal?: AbortSignal): Promise<Chunk> {
     for (;;) {
@@ -159,7 +159,7 @@ export class Fetcher {
     }
   }
 
-  /** The next chunk, if one is ready. Throws as `next`, each error once: it may be mended. */
+  /** The next chunk, if one is ready. Throws like `next`, but each error only once. */
   take(): Chunk | undefined {
     const failure = this.#failure;
     this.#failure = undefined;
@@ -174,7 +174,7 @@ export class Fetcher {
     return chunk;
   }
 
-  /** What `take` has thrown last; undefined: nothing. */
+  /** The last error that `take` threw, if any. */
   get thrown(): FetchFailure | undefined {
     return this.#thrown;
   }
@@ -200,7 +200,7 @@ export class Fetcher {
     });
   }
 
-  /** Ends `wait`. */
+  /** Makes a pending `wait` resolve. */
   interrupt(): void {
     this.#wake();
   }

@@ -23,21 +23,21 @@ export const OFFSET_TIMES = {
 const FIRST_VERSIONS: ReadonlyMap<number, number> = new Map([[-3, 7], [-4, 8], [-5, 9], [-6, 11]]);
 
 export interface OffsetQuery extends TopicPartition {
-  /** Finds the first record that is at least so new: ms since 1970, or one of `OFFSET_TIMES`. */
+  /** Finds the first record at or after this time: epoch ms, or one of `OFFSET_TIMES`. */
   readonly timestamp: number;
 }
 
 export interface FoundOffset {
-  /** -1: there is no such record. */
+  /** -1 if there is no such record. */
   readonly offset: number;
-  /** The record's, in ms since 1970; -1: unknown. */
+  /** The record's timestamp in epoch ms; -1 if unknown. */
   readonly timestamp: number;
-  /** The record's; -1: unknown. */
+  /** The record's leader epoch; -1 if unknown. */
   readonly leaderEpoch: number;
 }
 
 export interface OffsetOptions {
-  /** "read_committed" ends a partition before its first open transaction. */
+  /** With "read_committed", a partition ends at its last stable offset. */
   readonly isolationLevel?: IsolationLevel;
 }
 

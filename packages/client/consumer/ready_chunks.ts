@@ -5,7 +5,7 @@ import type { TopicPartition } from "@odradek/base";
 import type { Chunk } from "./chunk.ts";
 import type { PartitionCursor } from "./fetched.ts";
 
-/** Selects partitions that a program has paused. */
+/** Selects the partitions that the application has paused. */
 export type PauseRule = (which: TopicPartition) => boolean;
 
 export class ReadyChunks {

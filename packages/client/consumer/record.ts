@@ -3,22 +3,19 @@
 import type { TimestampType } from "@odradek/protocol/records/batch";
 import type { RecordHeader } from "@odradek/protocol/records/record";
 
-/**
- * A record that was read from a partition. Its key and value are bytes, or what a serde made of
- * them.
- */
+/** A consumed record. Its key and value are bytes, or the values that a serde deserialized. */
 export interface ConsumerRecord<K = Uint8Array, V = Uint8Array> {
   readonly topic: string;
   readonly partition: number;
   readonly offset: number;
-  /** ms since 1970; -1: the record has none. */
+  /** Epoch ms; -1 if the record has no timestamp. */
   readonly timestamp: number;
-  /** Whether the timestamp is the producer's or that of the append to the log. */
+  /** Whether the timestamp is the producer's create time or the broker's log append time. */
   readonly timestampType: TimestampType;
   /** Epoch of the leader that wrote the record; -1: unknown. */
   readonly leaderEpoch: number;
   readonly key: K | null;
-  /** Null: a tombstone, which deletes the key in a compacted topic. */
+  /** Null for a tombstone, which deletes the key in a compacted topic. */
   readonly value: V | null;
   readonly headers: readonly RecordHeader[];
 }
@@ -26,5 +23,5 @@ export interface ConsumerRecord<K = Uint8Array, V = Uint8Array> {
 /** Whether to read the records of aborted and open transactions (KIP-98). */
 export type IsolationLevel = "read_uncommitted" | "read_committed";
 
-/** The first offset of a partition, its end, any offset, or the first record from a time on. */
+/** The start of a partition, its end, an offset, or the first record at or after a time. */
 export type StartOffset = "earliest" | "latest" | number | Date;

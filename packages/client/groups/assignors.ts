@@ -18,8 +18,8 @@ const ASSIGNORS = {
 } as const satisfies Record<string, Assignor>;
 
 /**
- * "range", "roundrobin", "sticky" or "cooperative-sticky", which work as Kafka's do.
- * "RoundRobinAssigner" is "roundrobin" by the name that members with kafkajs know.
+ * "range", "roundrobin", "sticky" or "cooperative-sticky", which work like Kafka's assignors.
+ * "RoundRobinAssigner" is "roundrobin" under the name that kafkajs members use.
  */
 export type AssignorName = keyof typeof ASSIGNORS;
 

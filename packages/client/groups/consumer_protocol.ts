@@ -17,7 +17,7 @@ export interface Subscription {
   readonly topics: readonly string[];
   /** The partitions that the member keeps from the last generation. */
   readonly owned: readonly TopicPartition[];
-  /** The generation that assigned them; -1: unknown. */
+  /** The generation that assigned them; -1 if unknown. */
   readonly generation: number;
   /** Data for the assignor; null: none. */
   readonly userData: Uint8Array | null;

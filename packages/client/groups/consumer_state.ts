@@ -3,28 +3,28 @@
 import type { TopicPartition } from "@odradek/base";
 import type { StartOffset } from "../consumer/record.ts";
 
-/** A partition of a member. Undefined: not known yet. */
+/** A partition assigned to this member. Its fields are undefined until they are known. */
 export interface AssignedPartition extends TopicPartition {
-  /** The next to be read: all before it count as processed. */
+  /** The next offset to consume; all earlier records count as processed. */
   readonly offset: number | undefined;
-  /** How many offsets are left to be read, as of the last answer of a broker. */
+  /** Consumer lag in offsets, as of the last fetch response. */
   readonly lag: number | undefined;
 }
 
-/** Without `topic` or `partition`, any. */
+/** A seek target. An omitted `topic` or `partition` matches all assigned ones. */
 export interface SeekPosition extends Partial<TopicPartition> {
   readonly offset: StartOffset;
 }
 
 export type ConsumerHealth =
-  /** Nobody reads from it. */
+  /** The application is not consuming. */
   | "idle"
-  /** It waits for its partitions. */
+  /** The consumer is waiting for its assignment. */
   | "joining"
   | "reading"
-  /** The program works on a record for too long. Others have its partitions until it is done. */
+  /** Processing is taking too long. Other members own the partitions until it finishes. */
   | "late"
-  /** No broker answers. The consumer goes on trying. */
+  /** No broker is responding. The consumer keeps retrying. */
   | "unreachable"
-  /** It is closed, or an error has ended it. */
+  /** The consumer is closed, or an error has stopped it. */
   | "ended";

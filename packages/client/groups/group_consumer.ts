@@ -43,10 +43,7 @@ export interface GroupConsumeOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-/**
- * A member of a consumer group. It joins when it is first asked for records, and leaves with
- * `close`.
- */
+/** A member of a consumer group. It joins when it starts consuming, and leaves on `close`. */
 export class GroupConsumer implements AsyncDisposable {
   readonly #loop: LoopParts;
   readonly #fetcher: Fetcher;
@@ -102,7 +99,7 @@ export class GroupConsumer implements AsyncDisposable {
     this.#metered = cluster.meter.watch(all.groupId, () => this.assigned);
   }
 
-  /** The partitions that the group has assigned to this member, and how far it has come. */
+  /** The partitions assigned to this member, each with its position and lag. */
   get assigned(): readonly AssignedPartition[] {
     return this.#held.positions.map(({ offset, ...which }) => {
       const end = this.#fetcher.endOf(which);
@@ -111,7 +108,7 @@ export class GroupConsumer implements AsyncDisposable {
     });
   }
 
-  /** What the consumer does now, for a check of the program's health. */
+  /** The consumer's current state, for health checks. */
   get health(): ConsumerHealth {
     const membership = this.#membership;
     if (this.#reader.hasFailed || this.#closing.signal.aborted || membership.hasFailed)
@@ -123,9 +120,9 @@ export class GroupConsumer implements AsyncDisposable {
   }
 
   /**
-   * Reads partitions on from another offset, time or end, before the next record or batch. Without
-   * `topic` and `partition`, all that are assigned; later ones are sought in `onRebalance`. Throws
-   * Fault "configuration" if none of them is assigned.
+   * Seeks to an offset, a time, or the start or end, before the next record or batch. Without
+   * `topic` and `partition` it applies to all assigned partitions; for later ones, call it in
+   * `onRebalance`. Throws Fault "configuration" if no matching partition is assigned.
    */
   seek({ topic, partition, offset }: SeekPosition): void {
     checkStart(offset);
@@ -142,8 +139,8 @@ export class GroupConsumer implements AsyncDisposable {
   }
 
   /**
-   * Hands out no records of these partitions until the result is disposed, by default of all. It
-   * also holds for partitions that are assigned later. The member stays in its group.
+   * Pauses these partitions (default: all) until the result is disposed, even if they are assigned
+   * later. The member stays in its group.
    */
   pause(partitions?: TopicPartition | readonly TopicPartition[]): Disposable {
     const keys = partitions && new Set([partitions].flat().map(keyOf));
@@ -157,11 +154,11 @@ export class GroupConsumer implements AsyncDisposable {
   }
 
   /**
-   * Reads records of the assigned partitions, in order within each, until the signal aborts, the
-   * loop ends, or the consumer is closed. A record counts as processed when the loop asks for the
-   * next one or ends, even by an error: `seek(record)` has it come again. One loop can read at a
-   * time. Throws BrokerRefused if a broker or the group refuses the client, with FENCED_INSTANCE_ID
-   * if another member has taken its `instanceId`. Throws Fault "corrupt" for damaged records, and
+   * Consumes the assigned partitions, in order within each, until the signal aborts, the loop
+   * exits, or the consumer is closed. A record counts as processed when the loop advances or exits,
+   * even with an error; `seek(record)` redelivers it. Only one loop can run at a time. Throws
+   * BrokerRefused if a broker or the coordinator rejects the client, with FENCED_INSTANCE_ID if
+   * another member has taken its `instanceId`. Throws Fault "corrupt" for corrupt records, and
    * Fault "configuration" for an invalid topic. Network failures are retried.
    */
   consume({ topic, signal }: GroupConsumeOptions): AsyncGenerator<ConsumerRecord, void, undefined> {
@@ -169,9 +166,9 @@ export class GroupConsumer implements AsyncDisposable {
   }
 
   /**
-   * Reads as `consume`, but many records at a time, which takes a fraction of the processor time. A
-   * batch counts as processed when the loop asks for the next one. If the loop ends before, the
-   * batch comes again, unless `commit` is called.
+   * Like `consume`, but yields batches, which takes a fraction of the CPU time. A batch counts as
+   * processed when the loop advances. If the loop exits first, the batch is redelivered unless
+   * `commit` is called.
    */
   async *batches<T extends AnyTopic>(
     topics: T | readonly T[],
@@ -185,13 +182,12 @@ export class GroupConsumer implements AsyncDisposable {
   }
 
   /**
-   * Calls the handler with each record, many at the same time if `concurrency` says so. Resolves
-   * when the signal aborts or the consumer is closed. A record counts as processed when its handler
-   * has ended well, or the record is among the dead letters. Offsets are committed up to the first
-   * that is not processed. The member keeps its partitions however long handlers take.
+   * Calls the handler for each record, up to `concurrency` at a time. Resolves when the signal
+   * aborts or the consumer is closed. A record counts as processed when its handler succeeds or it
+   * is dead-lettered. Offsets are committed up to the first unprocessed record. The member keeps
+   * its partitions however long handlers take.
    *
-   * Throws as `consume`, and RecordError for a record that has failed for good without
-   * `deadLetters`.
+   * Throws like `consume`. Without `deadLetters`, throws RecordError if a record fails permanently.
    */
   async run<T extends AnyTopic>(
     topics: T | readonly T[],
@@ -223,18 +219,17 @@ export class GroupConsumer implements AsyncDisposable {
   }
 
   /**
-   * Commits these offsets; by default, all records that the loop has received, the last included.
-   * Throws BrokerRefused if a partition is no longer assigned to the member, or a rebalance is
-   * under way.
+   * Commits these offsets; by default, all records that the loop has received, including the last.
+   * Throws BrokerRefused if a partition is no longer assigned or a rebalance is in progress.
    */
   async commit(offsets?: readonly GroupOffset[]): Promise<void> {
     await (offsets === undefined ? this.#commits.commitAll() : this.#commits.commit(offsets));
   }
 
   /**
-   * Commits all records that count as processed, and leaves the group. With `commit: false` or
-   * `autoCommitMs: false` it only leaves. The cluster stays open, since others may share it. The
-   * handlers of `run` end first, so none of them may wait for it.
+   * Commits all processed records and leaves the group. With `commit: false` or `autoCommitMs:
+   * false` it only leaves. The shared cluster stays open. It waits for the handlers of `run`, so a
+   * handler must not await it.
    */
   async close({ commit = true }: { readonly commit?: boolean } = {}): Promise<void> {
     if (this.#closing.signal.aborted) return;

@@ -16,11 +16,11 @@ const STABLE_SINCE = 7;
 
 /** An offset of a group in one partition. */
 export interface GroupOffset extends TopicPartition {
-  /** The next to read: one above that of the last processed record. */
+  /** The next offset to consume: that of the last processed record plus one. */
   readonly offset: number;
   /** Leader epoch of the last processed record (KIP-320). Default: -1, which means unknown. */
   readonly leaderEpoch?: number;
-  /** Any text to keep with the offset. Default: empty. */
+  /** A string to store with the offset. Default: empty. */
   readonly metadata?: string;
 }
 
@@ -69,7 +69,7 @@ export async function commitOffsets<O extends GroupOffset>(
   }));
 }
 
-/** An offset of a group, as it was committed. */
+/** A committed offset of a group. */
 export type CommittedOffset = Required<GroupOffset>;
 
 /**

@@ -10,27 +10,27 @@ import type { Rebalance } from "./rebalancing.ts";
 export interface GroupConsumerOptions extends Partial<FetcherOptions> {
   readonly groupId: string;
   /**
-   * Makes the member static (KIP-345): it keeps its partitions if it comes back under the same id
-   * within `sessionTimeoutMs`.
+   * Enables static membership (`group.instance.id`, KIP-345): the member keeps its partitions if it
+   * rejoins with the same id within `sessionTimeoutMs`.
    */
   readonly instanceId?: string | undefined;
   /**
-   * Assignors by preference, Kafka's by name or a program's own; all members of a group must have
-   * one in common. Default: "range", then "cooperative-sticky".
+   * Partition assignors in order of preference: Kafka's by name, or custom ones. All members of a
+   * group must have one in common. Default: "range", then "cooperative-sticky".
    */
   readonly assignors?: readonly (AssignorName | Assignor)[];
   /** Time without a heartbeat after which the group drops the member. Default: 45 s. */
   readonly sessionTimeoutMs?: number;
   /**
-   * The longest that the program may work on one record or batch, as Kafka's
-   * `max.poll.interval.ms`. After it the partitions go to other members. Default: 5 minutes.
+   * The maximum time to process one record or batch, like Kafka's `max.poll.interval.ms`. After
+   * that the partitions go to other members. Default: 5 minutes.
    */
   readonly rebalanceTimeoutMs?: number;
-  /** Time between two heartbeats. Default: 3 s. */
+  /** Heartbeat interval. Default: 3 s. */
   readonly heartbeatMs?: number;
-  /** Time between two automatic commits; false: only `commit` commits. Default: 5 s. */
+  /** Auto-commit interval; false disables auto-commit. Default: 5 s. */
   readonly autoCommitMs?: number | false;
-  /** Called and awaited at each rebalance. Revoked partitions can still be committed in it. */
+  /** Rebalance listener; it is awaited. It can still commit offsets of revoked partitions. */
   readonly onRebalance?: ((rebalance: Rebalance) => void | Promise<void>) | undefined;
   /** @deprecated use `onRebalance` */
   readonly rebalanced?: GroupConsumerOptions["onRebalance"];

@@ -24,7 +24,7 @@ const TAKEN_AWAY = new DOMException("The partition was revoked", "AbortError");
 export interface Rebalance {
   /**
    * `revoked`: other members will get the partitions, whose offsets can still be committed. `lost`:
-   * others may have them already, and commits are refused.
+   * other members may own them already, and commits are rejected.
    */
   readonly type: "assigned" | "revoked" | "lost";
   readonly partitions: readonly TopicPartition[];

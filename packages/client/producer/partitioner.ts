@@ -9,8 +9,8 @@ import { murmur2 } from "./murmur2.ts";
 import type { TypedRecord } from "./record.ts";
 
 /**
- * Chooses the partition of a record that names none, or leaves it to the default by undefined. The
- * record is the one that the program has passed; `key` has its key as bytes.
+ * A custom partitioner for records without a `partition`; undefined selects the default. It
+ * receives the record that the application passed, and the serialized key.
  */
 export type PartitionChoice = (
   record: TypedRecord<unknown, unknown>,

@@ -18,48 +18,49 @@ import { SendBuffer } from "./sending/send_buffer.ts";
 
 export interface ProducerSettings {
   /**
-   * The replicas that must have a record before `send` resolves. -1: all in-sync replicas; 1: the
-   * leader; 0: none, so that lost records go unnoticed. Default: -1.
+   * The acknowledgements that `send` waits for. -1: all in-sync replicas; 1: the leader; 0: none,
+   * so lost records go unnoticed. Default: -1.
    */
   readonly acks?: -1 | 0 | 1;
-  /** Writes each record once, however often it is sent (KIP-98). Default: true if `acks` is -1. */
+  /** Idempotence: retries never duplicate a record (KIP-98). Default: true if `acks` is -1. */
   readonly idempotent?: boolean;
-  /** Time that a batch waits for more records. Default: 0. */
+  /** How long a batch waits for more records (`linger.ms`). Default: 0. */
   readonly lingerMs?: number;
   /**
-   * Size of a batch before compression. A larger record gets its own batch. Default: 256 KiB, but
-   * no more than a request. With `acks: 0` it is 16 KiB, since nobody says if it is too large.
+   * Maximum batch size before compression. A larger record gets its own batch. Default: 256 KiB,
+   * capped by the request size; 16 KiB with `acks: 0`, where no response reports an oversized
+   * batch.
    */
   readonly batchBytesMax?: number;
-  /** Size of a request. Default: 1 MiB. */
+  /** Maximum request size. Default: 1 MiB. */
   readonly requestBytesMax?: number;
   /** Default: "none". */
   readonly compression?: CodecName;
-  /** Time from `send` to the answer, all retries included. Default: 2 minutes. */
+  /** Timeout from `send` to the acknowledgement, including retries. Default: 2 minutes. */
   readonly deliveryTimeoutMs?: number;
-  /** Time that a leader waits for its in-sync replicas. Default: 30 s. */
+  /** How long the leader waits for its in-sync replicas. Default: 30 s. */
   readonly replicationTimeoutMs?: number;
-  /** Time that `send` waits for metadata of the topic. Default: 60 s. */
+  /** How long `send` waits for the topic's metadata. Default: 60 s. */
   readonly topicTimeoutMs?: number;
-  /** Size of the records that wait for an answer. At the limit, `send` waits. Default: 32 MiB. */
+  /** Maximum size of unacknowledged records. At the limit, `send` waits. Default: 32 MiB. */
   readonly bufferBytesMax?: number;
   /**
-   * Size of the records that may wait for room, with about 1 KB for each call.
-   * Beyond it, calls reject with Fault "process". Only programs that do not await their calls get
-   * there. Default: half of what the heap may take, for all producers of the process together. That
-   * is 1 GB or more on most machines.
+   * Maximum size of the records that wait for buffer space, counting about 1 KB per call. Beyond
+   * it, calls reject with Fault "process". Only applications that do not await their calls reach
+   * it. Default: half the heap limit (1 GB or more on most machines), shared by all producers of
+   * the process.
    */
   readonly waitingBytesMax?: number;
-  /** Chooses partitions. Default: by the hash of the key, as Kafka's clients do. */
+  /** A custom partitioner. Default: the hash of the key, as in Kafka's Java client. */
   readonly partitioner?: PartitionChoice;
   /**
-   * Lets the producer write in transactions, and only in them (KIP-98). Of all producers with the
-   * same id, the one that has begun last can write. Default: none.
+   * Makes the producer transactional: it writes only in transactions (KIP-98). A new producer
+   * fences older ones with the same id. Default: none.
    */
   readonly transactionalId?: string;
   /**
-   * The longest that a transaction may take before it is aborted. Consumers that read committed
-   * records wait for it meanwhile. Default: 60 s.
+   * The time after which an open transaction is aborted. Until then it blocks read_committed
+   * consumers. Default: 60 s.
    */
   readonly transactionTimeoutMs?: number;
 }
@@ -89,7 +90,7 @@ const UNANSWERED_BATCH_BYTES = 16_384;
 /** Bytes after which records without a key go to another partition, unless batches have a size. */
 const STICKY_BYTES = 16_384;
 
-/** Writes records to topics. It sends them in batches; `flush` or `close` waits for all. */
+/** Writes records to topics in batches. `flush` and `close` wait for all pending records. */
 export class Producer implements RecordSender, AsyncDisposable {
   readonly #cluster: Connections;
   readonly #settings: Settings;
@@ -148,9 +149,9 @@ export class Producer implements RecordSender, AsyncDisposable {
   }
 
   /**
-   * A stream into a topic, for `pipeTo`. It takes records as long as the buffer has room for them,
-   * and closes when all are written. It fails with the first record that cannot be written; those
-   * before and after it may be written. Throws Fault "configuration" for what is no topic.
+   * A writable stream into a topic, for `pipeTo`. It applies backpressure when the buffer is full,
+   * and closes when all records are written. It fails at the first record that cannot be written;
+   * earlier and later ones may be written. Throws Fault "configuration" for an invalid topic.
    */
   stream<K, V>(topic: Topic<K, V>): WritableStream<TypedRecord<K, V>> {
     if (this.#transactions !== undefined) throw onlyInTransactions();
@@ -158,13 +159,13 @@ export class Producer implements RecordSender, AsyncDisposable {
   }
 
   /**
-   * Runs a function whose records and offsets are committed together when it returns, and returns
-   * its value. If it throws, nothing is committed, and the same error is thrown. Transactions of a
-   * producer run one after the other; one within another waits until that has timed out.
+   * Runs a callback in a transaction, commits when it returns, and returns its value. If it throws,
+   * the transaction is aborted and the error is rethrown. A producer's transactions run
+   * sequentially, so a nested one waits until the outer one times out.
    *
-   * Throws TransactionError if a record or offset could not be written, with a `kind` that says
-   * whether the producer can go on. Throws BrokerRefused and Fault "network" if the transaction
-   * cannot begin.
+   * Throws TransactionError if a record or offset could not be written; its `kind` says whether the
+   * producer is still usable. Throws BrokerRefused or Fault "network" if the transaction cannot
+   * begin.
    */
   transaction<T>(work: TransactionWork<T>): Promise<T> {
     if (this.#transactions !== undefined) return this.#transactions.run(work);
@@ -172,15 +173,15 @@ export class Producer implements RecordSender, AsyncDisposable {
     return Promise.reject(new Fault("configuration", `Cannot begin a transaction: ${why}`));
   }
 
-  /** Resolves when all earlier calls that write have settled, successfully or not. */
+  /** Resolves when all earlier sends have settled, successfully or not. */
   async flush(): Promise<void> {
     await this.#intake.passed();
     await this.#sender.flush();
   }
 
   /**
-   * Flushes, and takes no more records. A transaction that is open is aborted. The cluster stays
-   * open, since others may share it.
+   * Flushes, and accepts no more records. An open transaction is aborted. The shared cluster stays
+   * open.
    */
   async close(): Promise<void> {
     if (this.#isClosed) return;

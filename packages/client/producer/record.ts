@@ -2,13 +2,13 @@
 
 import type { Content } from "../serdes/content.ts";
 
-/** A header as it is written. */
+/** A header of a record to send. */
 export interface HeaderContent {
   readonly key: string;
   readonly value: Content;
 }
 
-/** A record for a topic whose serdes convert its key and value. */
+/** A record whose key and value are serialized by the topic's serdes. */
 export interface TypedRecord<K = Content, V = Content> {
   /** Default: chosen by the producer's partitioner. */
   readonly partition?: number;
@@ -17,7 +17,7 @@ export interface TypedRecord<K = Content, V = Content> {
   /** Null deletes the key in a compacted topic. */
   readonly value: V | null;
   readonly headers?: readonly HeaderContent[];
-  /** ms since 1970. Default: now. */
+  /** Epoch ms. Default: now. */
   readonly timestamp?: number;
 }
 
@@ -29,21 +29,21 @@ export interface ProducerRecord<K = Content, V = Content>
   readonly value?: V | null;
 }
 
-/** The place of a written record. */
+/** The partition and offset of a written record. */
 export interface Delivery {
   readonly topic: string;
   readonly partition: number;
-  /** -1: unknown, as with `acks: 0`. */
+  /** -1 if unknown, as with `acks: 0`. */
   readonly offset: number;
-  /** ms since 1970: the record's, or the broker's if `message.timestamp.type` says so. */
+  /** Epoch ms: the create time or the log append time, depending on `message.timestamp.type`. */
   readonly timestamp: number;
 }
 
-/** Neighbouring records of a partition. */
+/** Consecutive records of a partition. */
 export interface OffsetRange {
   readonly topic: string;
   readonly partition: number;
-  /** Of the first record. -1: unknown, as with `acks: 0`. */
+  /** The offset of the first record; -1 if unknown, as with `acks: 0`. */
   readonly offset: number;
   readonly count: number;
 }

@@ -6,17 +6,17 @@ import type { Content } from "./content.ts";
 import { isPromise } from "./is_promise.ts";
 import { checked, type StandardSchema } from "./standard_schema.ts";
 
-/** What a serde is told of the record whose key or value it converts. */
+/** Context for a serde: which key or value it is converting. */
 export interface SerdeContext {
   readonly topic: string;
-  /** Whether it converts a key; false: a value. */
+  /** True for a key, false for a value. */
   readonly isKey: boolean;
   readonly headers: readonly RecordHeader[];
 }
 
 /**
- * Converts keys or values of one type. Both methods may answer with a promise, as those do that ask
- * a schema registry. Neither is called for null, which is no key, or a tombstone.
+ * A serializer and deserializer for keys or values of one type. Both methods may return a promise,
+ * for example to query a schema registry. Neither is called for a null key or a tombstone.
  */
 export interface Serde<T> {
   encode(value: T, about: SerdeContext): Content | Promise<Content>;
@@ -25,24 +25,24 @@ export interface Serde<T> {
 
 const utf8 = new TextDecoder("utf-8", { ignoreBOM: true });
 
-/** UTF-8. Bytes that are none read as U+FFFD. */
+/** UTF-8 strings. Invalid bytes are decoded as U+FFFD. */
 export const text: Serde<string> = {
   encode: (value) => value,
   decode: (bytes) => utf8.decode(bytes),
 };
 
-/** Bytes as they are. */
+/** Raw bytes, unchanged. */
 export const bytes: Serde<Uint8Array> = {
   encode: (value) => value,
   decode: (value) => value,
 };
 
-/** JSON. What it reads is of type `T` only if its writers keep to that. */
+/** A JSON serde without validation: values have type `T` only if producers respect it. */
 export function json<T = unknown>(): Serde<T>;
 /**
- * JSON whose values fit a schema, such as one of Zod, Valibot or ArkType. Reading gives what the
- * schema makes of the JSON. Writing checks the same, so that nothing is written that could not be
- * read. Both fail with SchemaMismatch.
+ * A JSON serde that validates with a schema, such as one from Zod, Valibot or ArkType. Consumers
+ * get the schema's output. Producers validate too, so they write nothing that cannot be read. Both
+ * fail with SchemaMismatch.
  */
 export function json<T>(schema: StandardSchema<T>): Serde<T>;
 export function json<T>(schema?: StandardSchema<T>): Serde<T> {

@@ -3,7 +3,7 @@
 
 import { isPromise } from "./is_promise.ts";
 
-/** A schema that checks values, and makes others of them. */
+/** A schema that validates values, and may transform them. */
 export interface StandardSchema<Output = unknown> {
   readonly "~standard": {
     readonly version: 1;
@@ -18,11 +18,11 @@ export type SchemaResult<Output> =
 
 export interface SchemaIssue {
   readonly message: string;
-  /** Where it is within the value; absent: the value itself. */
+  /** The path of the issue within the value; absent for the value itself. */
   readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined;
 }
 
-/** A value does not fit its schema. The message has all issues, with their places. */
+/** A value does not match its schema. The message lists all issues with their paths. */
 export class SchemaMismatch extends Error {
   override readonly name = "SchemaMismatch";
   readonly issues: readonly SchemaIssue[];

@@ -21,8 +21,8 @@ export interface TopicSerdes<K, V> {
 export type AnyTopic = Topic<unknown, unknown>;
 
 /**
- * Names a topic and the types of its records: `topic("orders", { value: json<Order>() })`. It makes
- * nothing at the brokers. Throws Fault "configuration" for an invalid name or serde.
+ * Declares a topic and its serdes: `topic("orders", { value: json<Order>() })`. It does not create
+ * the topic. Throws Fault "configuration" for an invalid name or serde.
  */
 export function topic<K = string, V = Uint8Array>(
   name: string,

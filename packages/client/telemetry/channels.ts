@@ -7,21 +7,21 @@ import { BrokerRefused } from "../refused.ts";
 
 export type EventAttributes = Record<string, string | number | boolean>;
 
-/** All events have it. Those of operations that end get what is known only then, too. */
+/** The base of all events. Attributes of the result are added when the operation completes. */
 export interface ClientEvent {
   readonly attributes: EventAttributes;
 }
 
-/** `odradek.client.request`: a request, from sending it to its answer. */
+/** `odradek.client.request`: a request, from sending it to its response. */
 export interface RequestEvent extends ClientEvent {
-  /** Kafka's name, such as "Fetch". */
+  /** Kafka's API name, such as "Fetch". */
   readonly api: string;
   readonly version: number;
 }
 
-/** `odradek.client.connect`: a connection to a broker, until it can be used. */
+/** `odradek.client.connect`: connecting to a broker, until the connection is ready. */
 export interface ConnectEvent extends ClientEvent {
-  /** Undefined: a bootstrap address. */
+  /** The node id; undefined for a bootstrap server. */
   readonly node: number | undefined;
 }
 

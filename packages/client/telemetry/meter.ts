@@ -1,7 +1,7 @@
 // Counts what the clients of a cluster do, once somebody wants to know. The figures are plain data
 // in the form in which prom-client exchanges them, so that the client need not know it.
 
-/** A figure, as prom-client's `getMetricsAsJSON` returns it. */
+/** A metric in the format of prom-client's `getMetricsAsJSON`. */
 export interface ClientMetric {
   readonly name: string;
   readonly help: string;

@@ -31,7 +31,7 @@ interface SpanStart {
   readonly links: { readonly context: SpanPlace }[];
 }
 
-/** What `openTelemetry` needs of the module `@opentelemetry/api`. */
+/** The part of `@opentelemetry/api` that `openTelemetry` uses. */
 export interface OpenTelemetryApi {
   readonly context: {
     active(): TraceContext;
@@ -65,9 +65,9 @@ const tracings = new WeakMap<object, OpenTelemetryTracing>();
 export interface OpenTelemetryTracing extends TracePropagator, Disposable {}
 
 /**
- * Makes a span of each operation that the channels `odradek.client.send` and
- * `odradek.client.process` tell of, in all clients of the process, until the result is disposed. As
- * `propagator` of `connect`, the result hands traces on by the headers of records.
+ * Creates a span for each operation on the channels `odradek.client.send` and
+ * `odradek.client.process`, for all clients in the process, until the result is disposed. Pass the
+ * result to `connect` as `propagator` to propagate trace context in record headers.
  */
 export function openTelemetry(api: OpenTelemetryApi): OpenTelemetryTracing {
   if (typeof api?.trace?.getTracer !== "function") {

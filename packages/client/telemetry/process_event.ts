@@ -7,16 +7,16 @@ import { attributesOf, type ClientEvent, type EventAttributes } from "./channels
 import { headerTexts, type TraceHeaders } from "./trace_headers.ts";
 
 /**
- * `odradek.client.process`: a handler of `run` with a record, or a loop with the record or batch
- * that it got last.
+ * `odradek.client.process`: a `run` handler processing a record, or a loop processing its current
+ * record or batch.
  */
 export interface ProcessEvent extends ClientEvent {
   /**
-   * Those of the record, as text: `traceparent` among them, if its writer handed it on. Subscribers
-   * of `start` may put another in its place, to which the handler then belongs. Empty for a batch.
+   * The record's headers as strings, including `traceparent` if the producer set it. A `start`
+   * subscriber may replace it to change the handler's parent span. Empty for a batch.
    */
   readonly headers: TraceHeaders;
-  /** The headers of each record of a batch, read when they are walked. Undefined: it is none. */
+  /** The headers of each record of a batch, decoded lazily. Undefined for a single record. */
   readonly batch?: Iterable<Readonly<TraceHeaders>>;
 }
 

@@ -10,7 +10,7 @@ interface Change {
   readonly partitions: readonly TopicPartition[];
 }
 
-/** `odradek.client.rebalance`: a member has got partitions, or gives them up. */
+/** `odradek.client.rebalance`: partitions were assigned, revoked or lost. */
 export interface RebalanceEvent extends ClientEvent, Change {}
 
 interface Member {

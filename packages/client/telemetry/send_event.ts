@@ -4,7 +4,7 @@ import { attributesOf, type ClientEvent, type EventAttributes } from "./channels
 import type { TraceHeaders } from "./trace_headers.ts";
 
 /**
- * `odradek.client.send`: a call of `send` or `sendAll`, or neighbouring records of `stream`, until
+ * `odradek.client.send`: a call of `send` or `sendAll`, or consecutive records of a `stream`, until
  * they are written.
  */
 export interface SendEvent extends ClientEvent {

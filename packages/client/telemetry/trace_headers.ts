@@ -4,19 +4,19 @@
 import type { RecordHeader } from "@odradek/protocol/records/record";
 import type { HeaderContent } from "../producer/record.ts";
 
-/** Headers as text, by their names. */
+/** Header values as strings, by name. */
 export type TraceHeaders = Record<string, string>;
 
-/** What `connect` takes to hand traces on, such as W3C's `traceparent`. */
+/** Propagates trace context, such as W3C's `traceparent`. Pass it to `connect`. */
 export interface TracePropagator {
   /**
-   * Adds headers to records that are about to be written. They replace the records' own of these
-   * names, but for those of a stream.
+   * Adds headers to records before they are sent. They replace a record's own headers of the same
+   * name, except in a stream.
    */
   readonly inject: (headers: TraceHeaders) => void;
   /**
-   * Calls a handler of `run`, or what writes its dead letter, in the trace that its record belongs
-   * to, and returns the result.
+   * Runs a `run` handler, or the write of its dead letter, in the record's trace context, and
+   * returns the result.
    */
   readonly within?: <T>(headers: Readonly<TraceHeaders>, handle: () => T) => T;
 }

@@ -13,11 +13,11 @@ import type { BrokerRefused } from "../refused.ts";
 import { type AnyTopic, isTopic, type Topic } from "../serdes/topic.ts";
 import { aborted, TransactionError } from "./transaction_error.ts";
 
-/** Writes records and commits offsets, all or nothing. `Producer.transaction` passes it. */
+/** Writes records and commits offsets atomically. `Producer.transaction` passes it. */
 export interface TransactionScope extends RecordSender {
   /**
-   * Sends a record as `Producer.send` does. The commit waits for it, so a program has to await it
-   * only for its offset. Rejects with TransactionError if the transaction cannot commit any more.
+   * Sends a record like `Producer.send`. The commit waits for it, so await it only if you need its
+   * offset. Rejects with TransactionError if the transaction can no longer commit.
    */
   send(record: ProducerRecord): Promise<Delivery>;
   send<K, V>(
@@ -25,9 +25,9 @@ export interface TransactionScope extends RecordSender {
     record: TypedRecord<NoInfer<K>, NoInfer<V>>,
     options?: CallOptions,
   ): Promise<Delivery>;
-  /** Sends many records, and resolves with their places in the same order. */
+  /** Sends many records, and resolves with their partitions and offsets in the same order. */
   sendAll(records: Iterable<ProducerRecord>): Promise<Delivery[]>;
-  /** Sends many records as `Producer.sendAll` does. The commit waits for them as well. */
+  /** Sends many records like `Producer.sendAll`. The commit waits for them. */
   sendAll<K, V>(
     topic: Topic<K, V>,
     records: Iterable<TypedRecord<NoInfer<K>, NoInfer<V>>>,

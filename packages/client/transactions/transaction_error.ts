@@ -4,16 +4,16 @@ import { Fault, reason } from "@odradek/base";
 import type { ErrorName } from "@odradek/protocol/errors";
 import { BrokerRefused } from "../refused.ts";
 
-/** What a program can do after a transaction has failed. */
+/** How the application can continue after a failed transaction. */
 export type TransactionErrorKind =
-  /** Nothing of the transaction is committed. The producer can begin another one. */
+  /** Nothing was committed. The producer can begin another transaction. */
   | "aborted"
-  /** Another producer uses the transactional id. This one can only be closed. */
+  /** A newer producer, an operator or the timeout has fenced this producer. Close it. */
   | "fenced"
-  /** This producer can only be closed. Another one with its transactional id can go on. */
+  /** Close this producer. A new one with the same transactional id can continue. */
   | "fatal";
 
-/** A transaction has failed. `cause` is the refusal or failure that it began with. */
+/** A transaction failed. `cause` is the original error. */
 export class TransactionError extends Error {
   override readonly name = "TransactionError";
   readonly kind: TransactionErrorKind;

@@ -148,7 +148,7 @@ for (const version of [0, 2]) {
     const p = producer();
     await run(p.transaction((tx) => void ({ send } = tx)));
     const thrown = await run(send(record("a")));
-    assert.match((thrown as Error).message, /has ended: await all/);
+    assert.match((thrown as Error).message, /has ended: await every use/);
     assert.equal(await committed(), []);
   });
 
@@ -242,7 +242,7 @@ test("Producer.transaction names the remedy for a timeout that brokers refuse", 
   fake.plan("InitProducerId", "INVALID_TRANSACTION_TIMEOUT");
   const p = producer();
   const thrown = await run(p.transaction(() => 1));
-  assert.match((thrown as Error).message, /of "id".*transaction\.max\.timeout\.ms/);
+  assert.match((thrown as Error).message, /transaction "id".*transaction\.max\.timeout\.ms/);
   assert.is(await run(p.transaction(() => 1)), 1);
 });
 

@@ -67,7 +67,7 @@ export const AssignerProtocol: {
       writeUserData(writer, userData);
       return asBuffer(writer.finishWhole());
     },
-    /** null: the bytes are empty, as those of a member without partitions. */
+    /** Returns null for an empty buffer, which a member without partitions has. */
     decode(buffer) {
       if (buffer.length < 2) return null;
       const reader = new Reader(buffer);

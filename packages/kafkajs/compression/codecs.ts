@@ -4,7 +4,7 @@ import { asBuffer } from "@odradek/protocol/records/libraries";
 import { compress, decompress } from "@odradek/protocol/records/compression";
 import { CompressionTypes } from "../types/enums.ts";
 
-/** A codec as packages for kafkajs offer it. */
+/** A compression codec, as kafkajs codec packages provide it. */
 export interface CompressionCodec {
   compress(encoder: { readonly buffer: Buffer }): Buffer | Promise<Buffer>;
   decompress(buffer: Buffer): Buffer | Promise<Buffer>;
@@ -26,10 +26,10 @@ const BUILT_IN: Readonly<Record<number, () => CompressionCodec>> = {
   [ZSTD]: builtIn(ZSTD),
 };
 
-/** Read for each batch. */
+/** Codec factories by compression type, looked up for each batch. */
 export const CompressionCodecs: { [type: number]: () => CompressionCodec } = { ...BUILT_IN };
 
-/** The program's own codec; undefined: the client compresses and decompresses by itself. */
+/** The application's own codec; undefined if the built-in codec applies. */
 export function ownCodec(type: number): CompressionCodec | undefined {
   const make = CompressionCodecs[type];
   return make === BUILT_IN[type] ? undefined : make?.();

@@ -182,7 +182,7 @@ test("connect says that a mechanism is unknown", async () => {
   const sasl = { mechanism: "gssapi" } as unknown as SASLOptions;
   const thrown = await failure(new FakeCluster(), { sasl });
   assert.instance(thrown, KafkaJSSASLAuthenticationError);
-  assert.match(thrown.message, /^SASL GSSAPI mechanism is not supported\. Give an authenticationP/);
+  assert.match(thrown.message, /^SASL GSSAPI mechanism is not supported\. Pass an authenticationP/);
 });
 
 test("connect gives up after the last retry, with what the system said", async () => {

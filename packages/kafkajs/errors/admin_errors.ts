@@ -9,10 +9,10 @@ export interface KafkaJSDeleteGroupsErrorGroups {
   error: KafkaJSError;
 }
 
-/** Some groups are still there, or never were. */
+/** Some groups could not be deleted, or do not exist. */
 export class KafkaJSDeleteGroupsError extends KafkaJSError {
   override name = "KafkaJSDeleteGroupsError";
-  /** Those alone. */
+  /** Only the groups that failed. */
   groups: DeleteGroupsResult[];
 
   constructor(source: ErrorSource, groups: KafkaJSDeleteGroupsErrorGroups[] = []) {
@@ -32,7 +32,7 @@ export interface KafkaJSDeleteTopicRecordsErrorTopic {
   partitions: KafkaJSDeleteTopicRecordsErrorPartition[];
 }
 
-/** It is retriable if all refusals of its partitions are. */
+/** Retriable if the errors of all its partitions are. */
 export class KafkaJSDeleteTopicRecordsError extends KafkaJSError {
   override name = "KafkaJSDeleteTopicRecordsError";
   partitions: KafkaJSDeleteTopicRecordsErrorPartition[];

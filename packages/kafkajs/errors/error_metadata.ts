@@ -17,25 +17,25 @@ export interface KafkaJSOffsetOutOfRangeMetadata {
 
 export interface KafkaJSNumberOfRetriesExceededMetadata {
   retryCount: number;
-  /** The pause before one more try would have come, in ms. */
+  /** The backoff that would have preceded the next attempt, in ms. */
   retryTime: number;
 }
 
 export interface KafkaJSConnectionErrorMetadata {
   /** As `host:port`. */
   broker?: string;
-  /** The system's code, such as ECONNREFUSED. */
+  /** The OS error code, such as ECONNREFUSED. */
   code?: string | undefined;
 }
 
-/** When a request was made and sent, in ms since 1970. */
+/** When a request was created and sent, in epoch ms. */
 export interface KafkaJSRequestTimeoutErrorMetadata {
   broker: string;
   clientId?: string;
   correlationId: number;
   createdAt: number;
   sentAt: number;
-  /** Ms between both. */
+  /** Time from creation to sending, in ms. */
   pendingDuration: number;
 }
 

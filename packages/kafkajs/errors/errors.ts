@@ -13,7 +13,7 @@ import type {
   KafkaJSTopicMetadataNotLoadedMetadata,
 } from "./error_metadata.ts";
 
-/** What an error is made from: a text, another error, or the entry of a table. */
+/** The source of an error: a message, another error, or a protocol error entry. */
 export type ErrorSource = Error | string | ErrorParts;
 
 export interface ErrorParts {
@@ -28,10 +28,10 @@ function partsOf(source: ErrorSource): ErrorParts {
   return typeof source === "string" ? { message: source } : source;
 }
 
-/** The base of all of them but three, which are plain errors. */
+/** The base class of the kafkajs errors, except for three that extend Error directly. */
 export class KafkaJSError extends Error {
   override name = "KafkaJSError";
-  /** Whether another try may succeed. */
+  /** Whether a retry may succeed. */
   retriable: boolean;
   helpUrl: string | undefined;
   override cause: Error | undefined;
@@ -56,12 +56,12 @@ export class KafkaJSNonRetriableError extends KafkaJSError {
   }
 }
 
-/** A broker has answered with an error code. */
+/** A broker returned an error code. */
 export class KafkaJSProtocolError extends KafkaJSError {
   override name = "KafkaJSProtocolError";
-  /** Kafka's name of the error, as kafkajs spells it. */
+  /** Kafka's error name, as kafkajs spells it. */
   type: string;
-  /** Kafka's number of the error. */
+  /** Kafka's numeric error code. */
   code: number;
 
   constructor(
@@ -97,11 +97,11 @@ export class KafkaJSMemberIdRequired extends KafkaJSProtocolError {
   }
 }
 
-/** The last try has failed too. `cause` is the error of that try. */
+/** All retries failed. `cause` is the error of the last attempt. */
 export class KafkaJSNumberOfRetriesExceeded extends KafkaJSNonRetriableError {
   override name = "KafkaJSNumberOfRetriesExceeded";
   retryCount: number;
-  /** The pause before one more try would have come, in ms. */
+  /** The backoff that would have preceded the next attempt, in ms. */
   retryTime: number;
 
   constructor(
@@ -120,7 +120,7 @@ export class KafkaJSConnectionError extends KafkaJSError {
   override name = "KafkaJSConnectionError";
   /** As `host:port`. */
   broker: string;
-  /** The system's code, such as ECONNREFUSED. */
+  /** The OS error code, such as ECONNREFUSED. */
   code: string | undefined;
 
   constructor(
@@ -250,10 +250,10 @@ export class KafkaJSInvariantViolation extends KafkaJSNonRetriableError {
   }
 }
 
-/** It has the name of its base, as in kafkajs. */
+/** Its `name` is that of its base class, as in kafkajs. */
 export class KafkaJSInvalidVarIntError extends KafkaJSNonRetriableError {}
 
-/** It has the name of its base, as in kafkajs. */
+/** Its `name` is that of its base class, as in kafkajs. */
 export class KafkaJSInvalidLongError extends KafkaJSNonRetriableError {}
 
 /** Several errors of one call. */

@@ -36,9 +36,9 @@ function partitionerBy(hash: (bytes: Uint8Array) => number): ICustomPartitioner 
 const DefaultPartitioner = partitionerBy(murmur2);
 
 export const Partitioners: {
-  /** Chooses as Kafka's Java client does. */
+  /** Partitions keys like Kafka's Java client. */
   DefaultPartitioner: ICustomPartitioner;
-  /** Chooses as kafkajs did before 2.0. */
+  /** Partitions keys like kafkajs before 2.0. */
   LegacyPartitioner: ICustomPartitioner;
   /** @deprecated use DefaultPartitioner */
   JavaCompatiblePartitioner: ICustomPartitioner;

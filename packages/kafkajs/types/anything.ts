@@ -1,4 +1,4 @@
 // What kafkajs leaves open: programs read from it what they know to be there.
 
-/** Takes and gives any type. */
+/** Equivalent to `any`. */
 export type Anything = ReturnType<typeof JSON.parse>;

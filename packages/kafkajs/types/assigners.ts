@@ -10,14 +10,14 @@ export type GroupMember = { memberId: string; memberMetadata: Buffer };
 
 export type GroupMemberAssignment = { memberId: string; memberAssignment: Buffer };
 
-/** What a member offers to its group: the name of an assigner, and what that needs to know. */
+/** A group protocol that a member supports: an assigner's name and its metadata. */
 export type GroupState = { name: string; metadata: Buffer };
 
 export type Assigner = {
   /** The members of a group agree on an assigner by its name. */
   name: string;
   version: number;
-  /** `topics`: those that the leader has subscribed to. */
+  /** `topics` are those that the group leader has subscribed to. */
   assign(group: { members: GroupMember[]; topics: string[] }): Promise<GroupMemberAssignment[]>;
   protocol(subscription: { topics: string[] }): GroupState;
 };
@@ -33,7 +33,7 @@ export interface ISerializer<T> {
   decode(buffer: Buffer): T | null;
 }
 
-/** What a member tells the assigner of the leader. */
+/** The subscription that a member sends to the group leader's assigner. */
 export type MemberMetadata = {
   version: number;
   topics: string[];

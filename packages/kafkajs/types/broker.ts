@@ -7,7 +7,7 @@ import type { CompressionTypes } from "./enums.ts";
 import type { TopicOffsets, TopicPartitions } from "./offsets.ts";
 import type { Message } from "./producer.ts";
 
-/** By the keys of the APIs. */
+/** Supported versions by API key. */
 export interface ApiVersions {
   [apiKey: number]: { minVersion: number; maxVersion: number };
 }

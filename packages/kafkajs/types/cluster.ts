@@ -6,10 +6,10 @@ import type { TopicOffsets } from "./offsets.ts";
 export type PartitionMetadata = {
   partitionErrorCode: number;
   partitionId: number;
-  /** Node id; -1: none leads. */
+  /** Node id; -1 if the partition has no leader. */
   leader: number;
   replicas: number[];
-  /** Those in sync. */
+  /** The in-sync replicas. */
   isr: number[];
   offlineReplicas?: number[];
 };
@@ -28,7 +28,7 @@ export interface CoordinatorMetadata {
   coordinator: { nodeId: number; host: string; port: number };
 }
 
-/** The cluster as assigners get it. */
+/** The cluster object that assigners receive. */
 export type Cluster = {
   getNodeIds(): number[];
   metadata(): Promise<BrokerMetadata>;

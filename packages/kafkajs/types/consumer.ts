@@ -39,13 +39,13 @@ import type {
 /** All times in ms. */
 export interface ConsumerConfig {
   groupId: string;
-  /** By preference. Default: round robin. */
+  /** In order of preference. Default: round robin. */
   partitionAssigners?: PartitionAssigner[];
   /** Default: 5 minutes. */
   metadataMaxAge?: number;
   /** Time without a heartbeat after which the group drops the member. Default: 30 s. */
   sessionTimeout?: number;
-  /** How long members may take to join again. Default: 60 s. */
+  /** How long members may take to rejoin in a rebalance. Default: 60 s. */
   rebalanceTimeout?: number;
   /** Default: 3 s. */
   heartbeatInterval?: number;
@@ -64,7 +64,7 @@ export interface ConsumerConfig {
   maxInFlightRequests?: number;
   /** Default: false. */
   readUncommitted?: boolean;
-  /** The consumer's rack: it reads from a replica there, if the brokers allow that (KIP-392). */
+  /** The consumer's rack, for follower fetching if the brokers allow it (KIP-392). */
   rackId?: string;
 }
 
@@ -78,7 +78,7 @@ export interface EachMessagePayload {
   message: KafkaMessage;
   /** Rejects when the group rebalances. Long handlers need not call it to stay in the group. */
   heartbeat(): Promise<void>;
-  /** Pauses the partition. Returns what resumes it. */
+  /** Pauses the partition. Returns a function that resumes it. */
   pause(): () => void;
 }
 
@@ -86,14 +86,14 @@ export interface EachBatchPayload {
   batch: Batch;
   /** Marks all messages up to this one as processed. */
   resolveOffset(offset: string): void;
-  /** As that of `EachMessagePayload`. */
+  /** See `EachMessagePayload.heartbeat`. */
   heartbeat(): Promise<void>;
   pause(): () => void;
-  /** Without offsets it commits as `autoCommitInterval` and `autoCommitThreshold` say. */
+  /** Without offsets, commits according to `autoCommitInterval` and `autoCommitThreshold`. */
   commitOffsetsIfNecessary(offsets?: Offsets): Promise<void>;
   uncommittedOffsets(): OffsetsByTopicPartition;
   isRunning(): boolean;
-  /** Whether the program has sought another position: the rest of the batch is not wanted. */
+  /** True after a seek: the application should skip the rest of the batch. */
   isStale(): boolean;
 }
 
@@ -107,11 +107,11 @@ export type EachMessageHandler = (payload: EachMessagePayload) => Promise<void>;
 export type ConsumerRunConfig = {
   /** Default: true. */
   autoCommit?: boolean;
-  /** Commits within a batch after so many ms, too. */
+  /** Also commits within a batch, after this many ms. */
   autoCommitInterval?: number | null;
-  /** Commits within a batch after so many messages, too. */
+  /** Also commits within a batch, after this many messages. */
   autoCommitThreshold?: number | null;
-  /** Whether all of a batch counts as processed when `eachBatch` has ended well. Default: true. */
+  /** Whether the whole batch counts as processed when `eachBatch` succeeds. Default: true. */
   eachBatchAutoResolve?: boolean;
   /** Default: 1. */
   partitionsConsumedConcurrently?: number;
@@ -122,10 +122,10 @@ export type ConsumerRunConfig = {
 /** @deprecated use `topics` */
 export type ConsumerSubscribeTopic = { topic: string | RegExp; fromBeginning?: boolean };
 
-/** `fromBeginning`: where to begin if the group has committed no offset. Default: with new ones. */
+/** `fromBeginning` applies if the group has no committed offset. Default: start at the end. */
 export type ConsumerSubscribeTopics = { topics: (string | RegExp)[]; fromBeginning?: boolean };
 
-/** What `on` gives its listeners. */
+/** The event types that `on` passes to listeners. */
 interface EventByName {
   "consumer.heartbeat": ConsumerHeartbeatEvent;
   "consumer.commit_offsets": ConsumerCommitOffsetsEvent;
@@ -151,16 +151,16 @@ export type Consumer = {
   disconnect(): Promise<void>;
   /** Regular expressions match the topics that exist at the moment. */
   subscribe(subscription: ConsumerSubscribeTopics | ConsumerSubscribeTopic): Promise<void>;
-  /** Ends the handlers' work, and leaves the group. `run` can follow. */
+  /** Stops processing and leaves the group. `run` can be called again. */
   stop(): Promise<void>;
   /** Resolves when the consumer has joined its group. */
   run(config?: ConsumerRunConfig): Promise<void>;
-  /** `offset`: that of the next message to be read. */
+  /** `offset` is that of the next message to consume. */
   commitOffsets(topicPartitions: Array<TopicPartitionOffsetAndMetadata>): Promise<void>;
   /** The offset may be -1, the end of the partition, or -2, its beginning. */
   seek(topicPartitionOffset: TopicPartitionOffset): void;
   describeGroup(): Promise<GroupDescription>;
-  /** Without partitions, all of the topic. */
+  /** Without `partitions`, pauses the whole topic. */
   pause(topics: Array<{ topic: string; partitions?: number[] }>): void;
   paused(): TopicPartitions[];
   resume(topics: Array<{ topic: string; partitions?: number[] }>): void;

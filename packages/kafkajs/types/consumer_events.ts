@@ -64,9 +64,9 @@ export interface IBatchProcessEvent {
   topic: string;
   partition: number;
   highWatermark: string;
-  /** Offsets behind the last message. */
+  /** The number of offsets after the last message. */
   offsetLag: string;
-  /** Offsets behind the first message. */
+  /** The number of offsets after the first message. */
   offsetLagLow: string;
   /** Number of messages. */
   batchSize: number;
@@ -83,7 +83,7 @@ export type ConsumerEndBatchProcessEvent = InstrumentationEvent<
 export type ConsumerCrashEvent = InstrumentationEvent<{
   error: Error;
   groupId: string;
-  /** Whether the consumer starts again by itself. */
+  /** Whether the consumer restarts automatically. */
   restart: boolean;
 }>;
 
@@ -92,7 +92,7 @@ export type ConsumerRebalancingEvent = InstrumentationEvent<{
   memberId: string;
 }>;
 
-/** Members with other topics lead the group. Nobody reads what this one gets and does not want. */
+/** The member was assigned topics that it has not subscribed to. They stay unconsumed. */
 export type ConsumerReceivedUnsubcribedTopicsEvent = InstrumentationEvent<{
   groupId: string;
   generationId: number;

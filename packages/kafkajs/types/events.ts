@@ -1,10 +1,10 @@
 // Events that producers, consumers and admin clients have in common.
 
 export interface InstrumentationEvent<T> {
-  /** Counts the events of the process. */
+  /** A counter across all events of the process. */
   id: string;
   type: string;
-  /** ms since 1970. */
+  /** Epoch ms. */
   timestamp: number;
   payload: T;
 }
@@ -14,7 +14,7 @@ export type RemoveInstrumentationEventListener<_Name> = () => void;
 export type ConnectEvent = InstrumentationEvent<null>;
 export type DisconnectEvent = InstrumentationEvent<null>;
 
-/** A request that is answered. All times in ms, those that end in `At` since 1970. */
+/** A completed request. Durations are in ms; fields that end in `At` are epoch ms. */
 export type RequestEvent = InstrumentationEvent<{
   apiKey: number;
   apiName: string;
@@ -24,16 +24,16 @@ export type RequestEvent = InstrumentationEvent<{
   clientId: string;
   correlationId: number;
   createdAt: number;
-  /** From sending it to its answer. */
+  /** Time from sending the request to its response. */
   duration: number;
-  /** From making it to sending it. */
+  /** Time from creating the request to sending it. */
   pendingDuration: number;
   sentAt: number;
-  /** Bytes of the answer. */
+  /** Response size in bytes. */
   size: number;
 }>;
 
-/** A request that had no answer within `requestTimeout`. */
+/** A request that got no response within `requestTimeout`. */
 export type RequestTimeoutEvent = InstrumentationEvent<{
   apiKey: number;
   apiName: string;
@@ -46,7 +46,7 @@ export type RequestTimeoutEvent = InstrumentationEvent<{
   sentAt: number;
 }>;
 
-/** Requests wait, or wait no longer, since `maxInFlightRequests` are under way. */
+/** The queue of requests held back by `maxInFlightRequests` has changed in size. */
 export type RequestQueueSizeEvent = InstrumentationEvent<{
   broker: string;
   clientId: string;

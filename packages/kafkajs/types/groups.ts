@@ -31,6 +31,6 @@ export type GroupOverview = { groupId: string; protocolType: string };
 export type DeleteGroupsResult = {
   groupId: string;
   errorCode?: number;
-  /** Why the group is still there. */
+  /** Why the group could not be deleted. */
   error?: KafkaJSProtocolError;
 };

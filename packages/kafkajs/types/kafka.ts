@@ -12,25 +12,25 @@ export interface ISocketFactoryArgs {
   host: string;
   port: number;
   ssl: ConnectionOptions;
-  /** To be called when the socket can be written to. */
+  /** Call it when the socket is writable. */
   onConnect: () => void;
 }
 
 export type ISocketFactory = (args: ISocketFactoryArgs) => Socket;
 
-/** When, and how often, something is tried again. */
+/** The retry policy: exponential backoff with jitter. */
 export interface RetryOptions {
-  /** The longest pause, in ms. Default: 30 s. */
+  /** Maximum backoff, in ms. Default: 30 s. */
   maxRetryTime?: number;
-  /** The first pause, in ms. Default: 300. */
+  /** Initial backoff, in ms. Default: 300. */
   initialRetryTime?: number;
-  /** By which part pauses differ by chance. Default: 0.2. */
+  /** Jitter, as a fraction of the backoff. Default: 0.2. */
   factor?: number;
-  /** How much longer each pause is than the one before. Default: 2. */
+  /** Growth factor of the backoff. Default: 2. */
   multiplier?: number;
   /** Default: 5. */
   retries?: number;
-  /** Whether a consumer starts again after an error for which nothing is tried again. */
+  /** Whether a consumer restarts after its retries are exhausted. */
   restartOnFailure?: (error: Error) => Promise<boolean>;
 }
 
@@ -44,9 +44,9 @@ export interface KafkaConfig {
   clientId?: string;
   /** Default: 1 s. */
   connectionTimeout?: number;
-  /** Of each request of a login. Default: 10 s, or `requestTimeout` if that is shorter. */
+  /** Timeout of each authentication request. Default: 10 s, or `requestTimeout` if shorter. */
   authenticationTimeout?: number;
-  /** How long before the end of a login it is repeated. */
+  /** How long before the session expires the client re-authenticates. */
   reauthenticationThreshold?: number;
   /** Default: 30 s. */
   requestTimeout?: number;
@@ -54,7 +54,7 @@ export interface KafkaConfig {
   enforceRequestTimeout?: boolean;
   retry?: RetryOptions;
   socketFactory?: ISocketFactory;
-  /** Default: INFO. The environment variable KAFKAJS_LOG_LEVEL goes first. */
+  /** Default: INFO. The environment variable KAFKAJS_LOG_LEVEL takes precedence. */
   logLevel?: logLevel;
   logCreator?: logCreator;
 }

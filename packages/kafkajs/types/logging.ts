@@ -11,7 +11,7 @@ export interface LoggerEntryContent {
 }
 
 export interface LogEntry {
-  /** The part that writes, such as "Producer"; empty for the whole. */
+  /** The logging component, such as "Producer"; empty for the root logger. */
   namespace: string;
   level: logLevel;
   /** The level's name. */
@@ -19,7 +19,7 @@ export interface LogEntry {
   log: LoggerEntryContent;
 }
 
-/** Makes what writes the entries. It is called once, with the configured level. */
+/** Creates the function that writes log entries. Called once, with the configured level. */
 export type logCreator = (level: logLevel) => (entry: LogEntry) => void;
 
 export type Logger = {
@@ -27,8 +27,8 @@ export type Logger = {
   error: (message: string, extra?: object) => void;
   warn: (message: string, extra?: object) => void;
   debug: (message: string, extra?: object) => void;
-  /** A logger for one part. Without a level it follows that of the whole. */
+  /** A logger for one component. Without a level it inherits that of the root logger. */
   namespace: (namespace: string, level?: logLevel) => Logger;
-  /** Sets the level of the whole. */
+  /** Sets the level of the root logger. */
   setLogLevel: (level: logLevel) => void;
 };

@@ -15,14 +15,14 @@ export interface MessageSetEntry {
 
 export interface RecordBatchEntry {
   key: Buffer | null;
-  /** null: a tombstone, which deletes the key in a compacted topic. */
+  /** Null for a tombstone, which deletes the key in a compacted topic. */
   value: Buffer | null;
-  /** ms since 1970. */
+  /** Epoch ms. */
   timestamp: string;
   /** Always 0. */
   attributes: number;
   offset: string;
-  /** By key. The values of a key that comes more than once are a list. */
+  /** Headers by key. A repeated key has an array of values. */
   headers: IHeaders;
   size?: never;
 }
@@ -33,16 +33,16 @@ export type KafkaMessage = MessageSetEntry | RecordBatchEntry;
 export type Batch = {
   topic: string;
   partition: number;
-  /** Where the partition ended when it was fetched. */
+  /** The partition's high watermark at the time of the fetch. */
   highWatermark: string;
   messages: KafkaMessage[];
   isEmpty(): boolean;
-  /** null: there is none. */
+  /** Null if the batch is empty. */
   firstOffset(): string | null;
-  /** Messages that are not shown count as well, such as the markers of transactions. */
+  /** Also counts records that are filtered out, such as transaction markers. */
   lastOffset(): string;
-  /** How many offsets were behind the last message. */
+  /** The number of offsets after the last message. */
   offsetLag(): string;
-  /** How many offsets were behind the first message. */
+  /** The number of offsets after the first message. */
   offsetLagLow(): string;
 };

@@ -23,13 +23,13 @@ export interface ProducerConfig {
   metadataMaxAge?: number;
   /** Default: true. */
   allowAutoTopicCreation?: boolean;
-  /** Writes each message once, also when it is sent again. */
+  /** Idempotence: retries never duplicate a message. */
   idempotent?: boolean;
-  /** For `transaction()`. */
+  /** Required for `transaction()`. */
   transactionalId?: string;
   /** In ms. Default: 60 s. */
   transactionTimeout?: number;
-  /** For each connection. Default: no limit. */
+  /** Per connection. Default: no limit. */
   maxInFlightRequests?: number;
 }
 
@@ -43,7 +43,7 @@ export interface Message {
   value: Buffer | string | null;
   partition?: number;
   headers?: IHeaders;
-  /** ms since 1970. Default: now. */
+  /** Epoch ms. Default: now. */
   timestamp?: string;
 }
 
@@ -60,7 +60,7 @@ export type LegacyPartitioner = ICustomPartitioner;
 export interface ProducerRecord {
   topic: string;
   messages: Message[];
-  /** -1: all replicas in sync; 1: the leader; 0: none, and there is no answer. Default: -1. */
+  /** -1: all in-sync replicas; 1: the leader; 0: none, and there is no response. Default: -1. */
   acks?: number;
   /** How long the leader waits for the other replicas, in ms. Default: 30 s. */
   timeout?: number;
@@ -79,16 +79,16 @@ export interface ProducerBatch {
   topicMessages?: TopicMessages[];
 }
 
-/** What became of the messages for one partition. */
+/** The result of a send for one partition. */
 export type RecordMetadata = {
   topicName: string;
   partition: number;
   errorCode: number;
   offset?: string;
   timestamp?: string;
-  /** Of the first message. */
+  /** The offset of the first message. */
   baseOffset?: string;
-  /** ms since 1970; "-1": the messages keep their own timestamps. */
+  /** Epoch ms; "-1" if the messages keep their create time. */
   logAppendTime?: string;
   logStartOffset?: string;
 };

@@ -17,7 +17,7 @@ type SASLMechanismOptionsMap = {
     secretAccessKey: string;
     sessionToken?: string;
   };
-  /** Called for each login. */
+  /** Called for each authentication. */
   oauthbearer: { oauthBearerProvider: () => Promise<OauthbearerProviderResponse> };
 };
 
@@ -27,9 +27,9 @@ type SASLMechanismOptions<T> = T extends SASLMechanism
   : never;
 export type SASLOptions = SASLMechanismOptions<SASLMechanism>;
 
-/** The bytes begin with their count, a signed integer of 32 bits. */
+/** The bytes start with their length, a signed 32-bit integer. */
 type SaslAuthenticationRequest = { encode: () => Buffer | Promise<Buffer> };
-/** `decode` gets the bytes with their count before them. */
+/** `decode` receives the bytes with their length prefix. */
 type SaslAuthenticationResponse<ParseResult> = {
   decode: (rawResponse: Buffer) => Buffer | Promise<Buffer>;
   parse: (data: Buffer) => ParseResult;
@@ -43,17 +43,17 @@ export type SaslAuthenticateArgs<ParseResult> = {
 export type Authenticator = { authenticate: () => Promise<void> };
 
 export type AuthenticationProviderArgs = {
-  /** The broker's, as the cluster names it. */
+  /** The broker's advertised host. */
   host: string;
   port: number;
   logger: Logger;
-  /** Sends bytes to the broker, and returns what it answers. */
+  /** Sends bytes to the broker, and returns its response. */
   saslAuthenticate: <ParseResult>(
     args: SaslAuthenticateArgs<ParseResult>,
   ) => Promise<ParseResult | undefined>;
 };
 
-/** A mechanism of the program's own. */
+/** A custom SASL mechanism. */
 export type Mechanism = {
   mechanism: string;
   authenticationProvider: (args: AuthenticationProviderArgs) => Authenticator;

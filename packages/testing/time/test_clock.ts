@@ -11,7 +11,7 @@ interface Task {
   timer: Timer | undefined;
 }
 
-/** One clock may be that of several brokers. */
+/** A clock that a test can advance. Several brokers can share one. */
 export class TestClock implements Clock {
   /** How far it is ahead of the machine's clock. */
   #aheadMs = 0;
@@ -51,8 +51,8 @@ export class TestClock implements Clock {
   }
 
   /**
-   * Lets time pass at once, and resolves when everything has happened that was due by then. The
-   * clients of a broker have clocks of their own: members of a group miss their heartbeats.
+   * Advances the clock, and resolves when all timers due by then have run. Clients keep their own
+   * clocks, so group members miss their heartbeats.
    */
   pass(ms: number): Promise<void> {
     if (!(ms >= 0 && ms < Number.POSITIVE_INFINITY)) {

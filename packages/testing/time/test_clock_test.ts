@@ -58,7 +58,7 @@ test("without pass a task waits for the machine's clock, and no longer than is l
 
 test("pass refuses what is no time", () => {
   for (const ms of [-1, Number.NaN, Number.POSITIVE_INFINITY]) {
-    assert.throws(() => new TestClock().pass(ms), /^Cannot let .* ms pass: give/);
+    assert.throws(() => new TestClock().pass(ms), /^Cannot advance the clock by .* ms: expected/);
   }
 });
 

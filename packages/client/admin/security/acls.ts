@@ -57,26 +57,26 @@ export type AclResourceType = keyof typeof RESOURCE_TYPES;
 export type AclOperation = keyof typeof OPERATIONS;
 export type AclPermission = keyof typeof PERMISSIONS;
 
-/** One rule: whether a principal may do an operation with resources. */
+/** An ACL: allows or denies a principal an operation on resources. */
 export interface Acl {
   readonly resourceType: AclResourceType;
-  /** `*` stands for all resources of the type; a cluster is named `kafka-cluster`. */
+  /** `*` matches all resources of the type; the cluster resource is named `kafka-cluster`. */
   readonly resourceName: string;
-  /** `prefixed`: the rule is for all names that begin with the name. Default: `literal`. */
+  /** `prefixed` applies to all names that start with `resourceName`. Default: `literal`. */
   readonly patternType?: "literal" | "prefixed";
-  /** `User:name`; `User:*` stands for everybody. */
+  /** `User:name`; `User:*` matches all users. */
   readonly principal: string;
-  /** The address of clients, a network such as `10.0.0.0/8`, or `*`, which is the default. */
+  /** A client IP address, a network such as `10.0.0.0/8`, or `*` (the default). */
   readonly host?: string;
   readonly operation: AclOperation;
   readonly permission: AclPermission;
 }
 
-/** Selects the rules that have all of these values. A value that is left out matches all. */
+/** Matches the ACLs that have all of these values. An omitted value matches everything. */
 export interface AclFilter extends Partial<Omit<Acl, "patternType">> {
   /**
-   * `match` selects every rule that is about the resource: those with its name, with a prefix of
-   * it, and with `*`. `any`, the default, selects this name alone, as literal and as prefix.
+   * `match` selects every ACL that applies to the resource: literal, prefixed and wildcard. `any`,
+   * the default, selects literal and prefixed ACLs with exactly this name.
    */
   readonly patternType?: keyof typeof PATTERN_TYPES;
 }

@@ -8,28 +8,28 @@ import type { Connections } from "../../cluster/connections.ts";
 import { throwIfRefused } from "../../refused.ts";
 import { wrongArgument } from "../../settings.ts";
 
-/** A token with which a client logs in as the token's owner. Principals are `User:name`. */
+/** A token with which a client authenticates as the token's owner. Principals are `User:name`. */
 export interface DelegationToken {
   readonly tokenId: string;
-  /** The secret: whoever has it can log in. */
+  /** The secret. Any client that has it can authenticate. */
   readonly hmac: Uint8Array;
   readonly owner: string;
   readonly requester: string;
-  /** Those who may renew and expire it, besides the owner. */
+  /** The principals, besides the owner, that may renew or expire the token. */
   readonly renewers: readonly string[];
-  /** Wall clock, ms, as the next two. */
+  /** Issue time in epoch ms. */
   readonly issuedMs: number;
-  /** It ends then, unless it is renewed. */
+  /** Expiry time in epoch ms, unless the token is renewed. */
   readonly expiresMs: number;
-  /** It cannot be renewed beyond this time. */
+  /** The time, in epoch ms, beyond which the token cannot be renewed. */
   readonly endsMs: number;
 }
 
 export interface NewDelegationToken {
-  /** Default: who asks. */
+  /** Default: the caller's principal. */
   readonly owner?: string;
   readonly renewers?: readonly string[];
-  /** Default: `delegation.token.max.lifetime.ms` of the brokers. */
+  /** Default: the brokers' `delegation.token.max.lifetime.ms`. */
   readonly lifetimeMsMax?: number;
 }
 

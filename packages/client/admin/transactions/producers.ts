@@ -15,18 +15,18 @@ import { type Outcome, settle, unwrap } from "../outcome.ts";
 export interface DescribedProducer {
   readonly producerId: number;
   readonly producerEpoch: number;
-  /** The sequence number of its last record; -1: it is not known. */
+  /** The sequence number of its last record; -1 if unknown. */
   readonly lastSequence: number;
-  /** The time of its last record, in ms since 1970; -1: it is not known. */
+  /** The timestamp of its last record, in epoch ms; -1 if unknown. */
   readonly lastTimestamp: number;
-  /** The epoch of the coordinator that has ended its last transaction; -1: none has. */
+  /** The coordinator epoch of its last commit or abort marker; -1 if there is none. */
   readonly coordinatorEpoch: number;
   /** The first offset of its open transaction; undefined: it has none. */
   readonly transactionStart: number | undefined;
 }
 
 export interface DescribeProducersOptions {
-  /** The replica to ask. Default: the leaders. */
+  /** The broker to query. Default: each partition's leader. */
   readonly node?: number | undefined;
 }
 
@@ -84,7 +84,7 @@ function producerOf(told: ActiveProducer): DescribedProducer {
   };
 }
 
-/** A transaction that is open in a partition, as `describeProducers` tells it. */
+/** A transaction that is open in a partition, as `describeProducers` reports it. */
 export interface HangingTransaction extends TopicPartition {
   readonly producerId: number;
   readonly producerEpoch: number;

@@ -22,20 +22,22 @@ export interface ListedTransaction {
 export interface TransactionFilter {
   readonly states?: readonly string[] | undefined;
   readonly producerIds?: readonly number[] | undefined;
-  /** Only those whose newest transaction, open or ended, began longer ago, or that have none. */
+  /**
+   * Only ids whose latest transaction, open or completed, is older than this, or that have none.
+   */
   readonly openForMs?: number | undefined;
   /** A regular expression (RE2) that the whole id matches. */
   readonly pattern?: string | undefined;
 }
 
-/** A transactional id with its newest transaction. */
+/** A transactional id with its latest transaction. */
 export interface DescribedTransaction extends ListedTransaction {
   readonly producerEpoch: number;
   /** The transaction is aborted if it is open for longer. */
   readonly timeoutMs: number;
-  /** In ms since 1970; undefined: none has begun. */
+  /** Start time in epoch ms; undefined if no transaction has started. */
   readonly startedMs: number | undefined;
-  /** The partitions in which its end is still to be written. */
+  /** The partitions that still need a commit or abort marker. */
   readonly partitions: readonly TopicPartition[];
 }
 

@@ -71,7 +71,10 @@ test("a consumer that must not be reset fails instead", async () => {
   elect(3);
   await write("DEFGHI");
   const thrown = await read(1).catch((error: Error) => error.message);
-  assert.match(String(thrown), /^Cannot read orders-0 at offset 6: .* lost the records from 3 on/);
+  assert.match(
+    String(thrown),
+    /^Cannot read orders-0 at offset 6: .* removed the records from 3 on/,
+  );
 });
 
 test("a leader with all records is asked once", async () => {

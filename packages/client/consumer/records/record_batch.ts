@@ -6,30 +6,30 @@ import type { RawRecords } from "./raw_records.ts";
 import type { ConsumerRecord } from "../record.ts";
 
 /**
- * Records of one partition, in order. They are decoded when the batch is walked, each time anew.
- * Walk it by `for await` if a serde answers with promises, else by `for`, which is faster. Both
- * throw RecordError at a record that cannot be decoded.
+ * Records of one partition, in order. Each iteration deserializes them again. Use `for await` if a
+ * serde is asynchronous; otherwise `for` is faster. Both throw RecordError at a record that cannot
+ * be deserialized.
  */
 export interface RecordBatch<K = string, V = Uint8Array>
   extends Iterable<ConsumerRecord<K, V>>,
     AsyncIterable<ConsumerRecord<K, V>> {
   readonly topic: string;
   readonly partition: number;
-  /** The offset that was asked for. The first record has it, or a later one. */
+  /** The requested offset. The first record is at this offset or a later one. */
   readonly firstOffset: number;
-  /** The offset behind the last record, where the next batch begins. */
+  /** The offset after the last record, where the next batch starts. */
   readonly nextOffset: number;
-  /** How many offsets were behind the batch when it was fetched. */
+  /** Consumer lag: the number of offsets after this batch when it was fetched. */
   readonly lag: number;
   /** The number of records. */
   readonly size: number;
 }
 
-/** The batches of a topic. Of several topics, any of them. */
+/** The batch type of a topic, or the union for several topics. */
 export type BatchOf<T extends AnyTopic> =
   T extends Topic<infer K, infer V> ? RecordBatch<K, V> : never;
 
-/** The records of a topic. Of several topics, any of them. */
+/** The record type of a topic, or the union for several topics. */
 export type RecordOf<T extends AnyTopic> =
   T extends Topic<infer K, infer V> ? ConsumerRecord<K, V> : never;
 

@@ -11,15 +11,15 @@ export interface GroupMember {
   readonly subscription: Subscription;
 }
 
-/** The partitions of each member, by its id. */
+/** The assigned partitions, by member id. */
 export type Assignment = ReadonlyMap<string, readonly TopicPartition[]>;
 
 export interface Assignor {
   /** The members of a group agree on an assignor by its name. */
   readonly name: string;
-  /** Members keep what stays theirs while they join. */
+  /** Whether rebalances are cooperative: members keep the partitions that do not move. */
   readonly isCooperative: boolean;
-  /** What a member tells the leader beside its subscription. Default: null, which is nothing. */
+  /** User data that a member sends to the group leader with its subscription. Default: null. */
   userData?(given: LastAssignment): Uint8Array | null;
   /** Topics that are absent from `partitionCounts` do not exist. */
   assign(

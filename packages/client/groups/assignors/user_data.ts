@@ -11,7 +11,7 @@ import { Writer } from "@odradek/protocol/wire/writer";
 /** The last assignment of a member. */
 export interface LastAssignment {
   readonly partitions: readonly TopicPartition[];
-  /** -1: not told. */
+  /** -1 if unknown. */
   readonly generation: number;
 }
 

@@ -8,17 +8,17 @@ import type { Delivery, ProducerRecord } from "../../producer/record.ts";
 import { headerTexts } from "../../telemetry/trace_headers.ts";
 
 /**
- * The headers that a dead letter has beside the record's own. Their values are texts. Kafka's share
- * groups write them, too, but for the timestamp (KIP-1191).
+ * The headers added to a dead letter; their values are strings. Kafka's share groups write the same
+ * headers, except for the timestamp (KIP-1191).
  */
 export const DEAD_LETTER_HEADERS = {
   topic: "__dlq.errors.topic",
   partition: "__dlq.errors.partition",
   offset: "__dlq.errors.offset",
-  /** The record's own, in ms since 1970: a dead letter has the time at which it was written. */
+  /** The original timestamp in epoch ms. The dead letter's own is the time it was written. */
   timestamp: "__dlq.errors.timestamp",
   group: "__dlq.errors.group",
-  /** How often a handler was given the record; 0: it could not be decoded. */
+  /** The number of handler attempts; 0 if the record could not be deserialized. */
   deliveryCount: "__dlq.errors.delivery.count",
   message: "__dlq.errors.message",
 } as const;

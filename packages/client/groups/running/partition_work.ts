@@ -8,7 +8,7 @@ import type { Held, Progressed } from "../held_partitions.ts";
 import { type DoneAhead, decodeDoneAhead, encodeDoneAhead } from "./done_ahead.ts";
 import { RecordTask } from "./record_task.ts";
 
-/** Which records are handled one after the other: those of a partition, or of a key within it. */
+/** Which records are processed sequentially: those of a partition, or of a key within it. */
 export type RecordOrder = "partition" | "key";
 
 /** Records that may be under way or wait: as many as the metadata of a commit can name. */

@@ -3,14 +3,14 @@
 import type { Timer } from "@odradek/base";
 import type { ConsumerRecord } from "../../consumer/record.ts";
 
-/** What a handler is given beside the record. */
+/** The second argument of a handler. */
 export interface HandlerContext {
   /**
    * Aborts when the partition goes to another member, which will handle the record again, and when
    * the handler takes longer than `timeoutMs`.
    */
   readonly signal: AbortSignal;
-  /** How often the handler has failed with the record before. */
+  /** The number of earlier failed attempts for this record. */
   readonly failures: number;
 }
 

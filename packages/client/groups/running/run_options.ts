@@ -5,37 +5,36 @@ import { withDefaults, wrongArgument } from "../../settings.ts";
 import type { RecordOrder } from "./partition_work.ts";
 
 export interface RetryOptions extends Partial<Backoff> {
-  /** How often a record is given to the handler, at most. Default: 10. */
+  /** Maximum number of attempts per record, including the first. Default: 10. */
   readonly tries?: number;
-  /** Whether another try can help after an error. Default: always. */
+  /** Whether to retry after this error. Default: always. */
   readonly isWorthwhile?: (error: unknown) => boolean;
 }
 
 export interface RunOptions {
-  /** The number of handlers that work at the same time. Default: 1. */
+  /** Maximum number of concurrent handlers. Default: 1. */
   readonly concurrency?: number;
   /**
-   * Which records are handled in their order, one after the other: those of a partition, or only
-   * those with the same key. Records without a key then have no order. Default: "partition".
+   * Which records are processed sequentially: those of a partition, or only those with the same
+   * key, in which case records without a key are unordered. Default: "partition".
    */
   readonly order?: RecordOrder;
   /**
-   * When a record is tried again with which the handler has failed. Others go on meanwhile, as far
-   * as `order` allows. Default: up to 10 times, after 100 ms, 200 ms … 30 s.
+   * The retry policy for a failed handler. Other records proceed meanwhile, as far as `order`
+   * allows. Default: 10 attempts, with a backoff of 100 ms, 200 ms … 30 s.
    */
   readonly retry?: RetryOptions;
   /**
-   * The topic that takes records which have failed for good. Their headers say why, as those of
-   * Kafka's share groups do (KIP-1191). It is created if it is missing. Default: none, so that
-   * `run` throws RecordError instead.
+   * The dead letter topic for records that fail permanently; it is created if missing. Headers give
+   * the reason, as in Kafka's share groups (KIP-1191). Default: none, so `run` throws RecordError.
    *
-   * A record and the commit of its offset are one transaction, whose id begins with the group's.
-   * Where ACLs do not allow it, or with `autoCommitMs: false`, a crash may write a record twice.
+   * The dead letter and the offset commit are one transaction, whose id starts with the group id.
+   * If ACLs deny that, or with `autoCommitMs: false`, a crash may duplicate a dead letter.
    */
   readonly deadLetters?: string;
-  /** Time for one try, after which it counts as failed. Default: `rebalanceTimeoutMs`. */
+  /** Timeout of one attempt, after which it counts as failed. Default: `rebalanceTimeoutMs`. */
   readonly timeoutMs?: number;
-  /** Ends the run, without an error, when the handlers at work have ended. */
+  /** Stops the run, without an error, once the running handlers have finished. */
   readonly signal?: AbortSignal | undefined;
 }
 

@@ -6,15 +6,15 @@ import type { Delivery, OffsetRange, ProducerRecord, TypedRecord } from "../reco
 
 export interface RecordSender {
   /**
-   * Sends a record, and resolves when it is written. Records of a partition are written in the
-   * order of the calls. Rejects with BrokerRefused if a broker refuses the record, with Fault
-   * "network" if it may or may not be written, with Fault "configuration" if it is invalid, and
-   * with Fault "process" if too many records wait already.
+   * Sends a record, and resolves when it is written. Records of a partition are written in call
+   * order. Rejects with BrokerRefused if a broker rejects the record, with Fault "network" if it
+   * may or may not have been written, with Fault "configuration" if it is invalid, and with Fault
+   * "process" if too many records are already waiting.
    */
   send(record: ProducerRecord): Promise<Delivery>;
   /**
-   * Sends a record whose key and value the serdes of its topic convert. If the signal aborts or the
-   * time is up, the call rejects, but a record that is on its way may be written nevertheless.
+   * Sends a record, serialized by the topic's serdes. On abort or timeout the call rejects, but a
+   * record in flight may still be written.
    */
   send<K, V>(
     topic: Topic<K, V>,
@@ -22,9 +22,9 @@ export interface RecordSender {
     options?: CallOptions,
   ): Promise<Delivery>;
   /**
-   * Sends many records, and resolves when all are written, with their places by partition. It takes
-   * them one after the other as there is room, so that they may come from a generator; until then,
-   * a list must not change. Rejects with SendAllError if some cannot be written.
+   * Sends many records, and resolves with their offset ranges when all are written. It reads the
+   * iterable as buffer space becomes free, so a generator works, and an array must not change
+   * meanwhile. Rejects with SendAllError if some records cannot be written.
    */
   sendAll<K, V>(
     topic: Topic<K, V>,

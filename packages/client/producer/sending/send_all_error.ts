@@ -3,13 +3,13 @@
 import { reason } from "@odradek/base";
 import type { OffsetRange } from "../record.ts";
 
-/** Some records of `sendAll` could not be written. `cause` is why the first of them could not. */
+/** Some records of `sendAll` could not be written. `cause` is the error of the first one. */
 export class SendAllError extends Error {
   override readonly name = "SendAllError";
   readonly topic: string;
-  /** The others, by partition. */
+  /** The offset ranges of the records that were written. */
   readonly written: readonly OffsetRange[];
-  /** Why each could not be written, by its number in the call, from 0 on. */
+  /** The error of each failed record, by its zero-based index in the call. */
   readonly failures: ReadonlyMap<number, unknown>;
 
   constructor(

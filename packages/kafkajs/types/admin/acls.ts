@@ -10,7 +10,7 @@ import type {
 export interface Acl {
   /** As `User:name`. */
   principal: string;
-  /** An address; `*`: all. */
+  /** An IP address, or `*` for all hosts. */
   host: string;
   operation: AclOperationTypes;
   permissionType: AclPermissionTypes;
@@ -24,7 +24,7 @@ export interface AclResource {
 
 export type AclEntry = Acl & AclResource;
 
-/** What is left out matches all. */
+/** An omitted field matches everything. */
 export interface AclFilter {
   resourceType: AclResourceTypes;
   resourceName?: string;

@@ -35,10 +35,10 @@ export interface ReplicaAssignment {
 
 export interface ITopicConfig {
   topic: string;
-  /** Default: as the brokers are configured; the same goes for the replication factor. */
+  /** Default: the broker configuration, which also applies to `replicationFactor`. */
   numPartitions?: number;
   replicationFactor?: number;
-  /** Takes the place of both numbers. */
+  /** Replaces `numPartitions` and `replicationFactor`. */
   replicaAssignment?: ReplicaAssignment[];
   configEntries?: IResourceConfigEntry[];
 }
@@ -58,7 +58,7 @@ export interface ITopicMetadata {
 
 export type SeekEntry = PartitionOffset;
 
-/** `offset`: -1 if the group has none in the partition. */
+/** `offset` is -1 if the group has no committed offset for the partition. */
 export type FetchOffsetsPartition = PartitionOffset & { metadata: string | null };
 
 export interface PartitionReassignment {
@@ -68,7 +68,7 @@ export interface PartitionReassignment {
 
 export interface OngoingPartitionReassignment {
   partitionIndex: number;
-  /** With those that are added and removed. */
+  /** Includes the replicas being added and removed. */
   replicas: number[];
   addingReplicas?: number[];
   removingReplicas?: number[];
@@ -95,12 +95,12 @@ type Removal<Name extends keyof AdminEvents> = RemoveInstrumentationEventListene
   AdminEvents[Name]
 >;
 
-/** All `timeout`s are in ms: how long a broker may take. Default: 5 s. */
+/** The admin client. Each `timeout` is the time that a broker may take, in ms. Default: 5 s. */
 export type Admin = {
   connect(): Promise<void>;
   disconnect(): Promise<void>;
   listTopics(): Promise<string[]>;
-  /** Resolves with false if all of the topics existed before. */
+  /** Resolves with false if all of the topics already exist. */
   createTopics(options: {
     validateOnly?: boolean;
     /** Default: true. */
@@ -116,30 +116,30 @@ export type Admin = {
   }): Promise<boolean>;
   /** Default: all topics. */
   fetchTopicMetadata(options?: { topics: string[] }): Promise<{ topics: Array<ITopicMetadata> }>;
-  /** Without topics, those of which the group has an offset. */
+  /** Without `topics`, returns all topics for which the group has a committed offset. */
   fetchOffsets(options: {
     groupId: string;
     topics?: string[];
-    /** Commits the present offsets where `resetOffsets` has left only "begin" or "end". */
+    /** Resolves the earliest or latest placeholders of `resetOffsets`, and commits the result. */
     resolveOffsets?: boolean;
   }): Promise<Array<{ topic: string; partitions: FetchOffsetsPartition[] }>>;
-  /** `offset` is `high`, the end of the partition; `low` is its first offset. */
+  /** `offset` and `high` are the end offset of the partition; `low` is its start offset. */
   fetchTopicOffsets(topic: string): Promise<Array<SeekEntry & { high: string; low: string }>>;
-  /** Those of the first messages that are at least so new; the end where there is none. */
+  /** The offset of the first message at or after the timestamp, or the end offset if none. */
   fetchTopicOffsetsByTimestamp(topic: string, timestamp?: number): Promise<Array<SeekEntry>>;
   describeCluster(): Promise<{
     brokers: Array<{ nodeId: number; host: string; port: number }>;
     controller: number | null;
     clusterId: string;
   }>;
-  /** The group must have no running members. The same goes for `resetOffsets`. */
+  /** The group must have no active members, as for `resetOffsets`. */
   setOffsets(options: { groupId: string; topic: string; partitions: SeekEntry[] }): Promise<void>;
   resetOffsets(options: { groupId: string; topic: string; earliest: boolean }): Promise<void>;
   describeConfigs(configs: {
     resources: ResourceConfigQuery[];
     includeSynonyms: boolean;
   }): Promise<DescribeConfigResponse>;
-  /** Replaces all of a resource: what is not named goes back to its default. */
+  /** Replaces a resource's whole configuration: omitted keys revert to their defaults. */
   alterConfigs(configs: { validateOnly: boolean; resources: IResourceConfig[] }): Promise<Anything>;
   listGroups(): Promise<{ groups: GroupOverview[] }>;
   deleteGroups(groupIds: string[]): Promise<DeleteGroupsResult[]>;
@@ -147,13 +147,13 @@ export type Admin = {
   describeAcls(options: AclFilter): Promise<DescribeAclResponse>;
   deleteAcls(options: { filters: AclFilter[] }): Promise<DeleteAclResponse>;
   createAcls(options: { acl: AclEntry[] }): Promise<boolean>;
-  /** Deletes what is before the offsets; -1 deletes all messages. */
+  /** Deletes the messages before the offsets; -1 deletes all messages. */
   deleteTopicRecords(options: { topic: string; partitions: SeekEntry[] }): Promise<void>;
   alterPartitionReassignments(request: {
     topics: PartitionReassignment[];
     timeout?: number;
   }): Promise<void>;
-  /** Default: those of all topics. */
+  /** Without `topics`, lists the reassignments of all topics. */
   listPartitionReassignments(request: {
     topics?: TopicPartitions[];
     timeout?: number;

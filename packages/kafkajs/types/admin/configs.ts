@@ -18,13 +18,13 @@ export interface ConfigSynonyms {
 
 export interface ConfigEntries {
   configName: string;
-  /** null: it is secret, or not set. */
+  /** Null if the value is sensitive or not set. */
   configValue: string;
   isDefault: boolean;
   configSource: ConfigSource;
   isSensitive: boolean;
   readOnly: boolean;
-  /** All places where the value may be set, the one that takes precedence first. */
+  /** Every source of the value, in order of precedence. */
   configSynonyms: ConfigSynonyms[];
 }
 
