@@ -280,7 +280,7 @@ export class Admin {
     return updateFeatures(this.#cluster, changes, options);
   }
 
-  /** The API versions and features that a node supports. Default: any node. */
+  /** The API versions and features that a node supports; by default, an arbitrary node. */
   apiVersions(node?: number): Promise<NodeVersions> {
     return describeOffer(this.#cluster, node);
   }
