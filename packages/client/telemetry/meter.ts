@@ -90,11 +90,7 @@ export class Meter {
       figure("gauge", { name, help, values });
     return [
       counter("requests", "Requests completed or failed", this.#requests.values("api")),
-      counter(
-        "request_seconds",
-        "Total request latency",
-        this.#requestSeconds.values("api"),
-      ),
+      counter("request_seconds", "Total request latency", this.#requestSeconds.values("api")),
       counter("failed_requests", "Requests with no response", this.#failedRequests.values("api")),
       gauge("connections", "Open connections to brokers", [{ value: connections, labels: {} }]),
       counter("sent_records", "Records acknowledged by brokers", this.#sentRecords.values("topic")),
@@ -104,11 +100,7 @@ export class Meter {
         "Records that could not be written",
         this.#givenUpRecords.values("topic"),
       ),
-      counter(
-        "fetched_bytes",
-        "Bytes in fetched batches",
-        this.#fetchedBytes.values("topic"),
-      ),
+      counter("fetched_bytes", "Bytes in fetched batches", this.#fetchedBytes.values("topic")),
       gauge("lag_records", "Consumer lag in offsets", this.#lags()),
     ];
   }

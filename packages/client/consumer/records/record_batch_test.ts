@@ -89,10 +89,7 @@ test("RecordBatch decodes with serdes that answer at once, or later", async () =
   const values: unknown[] = [];
   for await (const { value } of slow ?? []) values.push(value);
   assert.equal(values, [{ n: 1 }, null]);
-  assert.throws(
-    () => [...(slow ?? [])],
-    /a serde of topic t is asynchronous. Use "for await"/,
-  );
+  assert.throws(() => [...(slow ?? [])], /a serde of topic t is asynchronous. Use "for await"/);
 });
 
 test("RecordBatch names the record that it cannot decode", async () => {

@@ -255,10 +255,7 @@ test("GroupConsumer.run throws for a record that fails for good without dead let
   void b.run(handle, { retry: { tries: 2 } });
   await b.pass(4000);
   assert.ok(b.failure instanceof RecordError);
-  assert.is(
-    b.failure.message,
-    "The handler failed 2 times on t-0 at offset 1: no such customer",
-  );
+  assert.is(b.failure.message, "The handler failed 2 times on t-0 at offset 1: no such customer");
   assert.is(b.consumer.health, "ended");
   await b.fake.clock.runFor(b.consumer.close());
   assert.is(b.committed, 1);
