@@ -1,7 +1,7 @@
 // Metrics of this node's replica of the quorum, and of the metadata that it has applied.
 
 import type { QuorumGauges } from "@odradek/controller";
-import type { RequestCounts } from "@odradek/network";
+import { FETCH_OF_FOLLOWER, type RequestCounts } from "@odradek/network";
 import { BeginQuorumEpoch } from "@odradek/protocol/messages/begin_quorum_epoch";
 import { EndQuorumEpoch } from "@odradek/protocol/messages/end_quorum_epoch";
 import { Fetch } from "@odradek/protocol/messages/fetch";
@@ -13,13 +13,17 @@ import type { Rates } from "../rates.ts";
 const RAFT = "kafka_server_raftmetrics";
 const CHANNEL = "kafka_server_raftchannelmetrics";
 const CONTROLLER = "kafka_controller_kafkacontroller";
-const OF_QUORUM = [Vote, BeginQuorumEpoch, EndQuorumEpoch, Fetch, FetchSnapshot];
+/** Rows of the request counters. Fetches of followers have a row of their own. */
+const QUORUM_ROWS = [
+  ...[Vote, BeginQuorumEpoch, EndQuorumEpoch, Fetch, FetchSnapshot].map(({ key }) => key),
+  FETCH_OF_FOLLOWER,
+];
 
 export interface QuorumView {
   readonly gauges: QuorumGauges;
   readonly isController: boolean;
-  /** Counts of requests from other replicas, by the key of the API. */
-  readonly asked: (key: number) => RequestCounts | undefined;
+  /** Counts of requests from other replicas, by counter row. */
+  readonly asked: (row: number) => RequestCounts | undefined;
   readonly rates: Rates;
   /** Monotonic ms. */
   readonly nowMs: number;
@@ -87,7 +91,7 @@ function rateFamilies({ gauges, rates, nowMs }: QuorumView): Family[] {
 }
 
 function channelFamilies({ asked }: QuorumView): Family[] {
-  const counts = OF_QUORUM.map(({ key }) => asked(key)).filter((one) => one !== undefined);
+  const counts = QUORUM_ROWS.map((row) => asked(row)).filter((one) => one !== undefined);
   const sum = (of: (one: RequestCounts) => number): number =>
     counts.reduce((so, one) => so + of(one), 0);
   const requests = sum(({ versions }) => versions.reduce((all, one) => all + one, 0));
