@@ -1,12 +1,11 @@
-# A node in a container, by the scheme of the apache/kafka image: KAFKA_* variables, CLUSTER_ID,
+# An Odradek node, with the conventions of the apache/kafka image: KAFKA_* variables, CLUSTER_ID,
 # /mnt/shared/config/server.properties, the tools in /opt/kafka/bin, the data in /var/lib/kafka/data.
 
 FROM node:26-bookworm-slim AS build
 WORKDIR /build
 COPY . .
 RUN npm ci --ignore-scripts --no-audit --no-fund && node scripts/packaging/build.ts
-# The packages as they are published, beside the dependencies that the lock file names. The image has
-# a Node of its own.
+# Keeps the published packages and their locked dependencies. The base image provides Node.js.
 RUN npm prune --ignore-scripts --no-audit --no-fund --omit=dev && \
     rm -rf node_modules/@odradek node_modules/.[a-z]* node_modules/node-linux-* && \
     mv dist/package/node_modules/@odradek node_modules/
@@ -19,7 +18,7 @@ FROM node:26-bookworm-slim
 COPY --from=build /build/node_modules /opt/odradek/node_modules
 COPY --from=build /opt/kafka/bin /opt/kafka/bin
 COPY docker /etc/kafka/docker
-# What Strimzi's operator starts and asks.
+# The start script and probes that the Strimzi operator runs.
 COPY docker/strimzi /opt/kafka
 ENV PATH=/opt/kafka/bin:$PATH NODE_COMPILE_CACHE=/opt/odradek/cache
 RUN mkdir -p /var/lib/kafka/data /mnt/shared/config /opt/odradek/cache /etc/kafka/secrets && \
@@ -31,7 +30,7 @@ RUN for name in controller-1 controller-2 controller-3 broker-1 broker-2 broker-
     done
 USER 1000:1000
 WORKDIR /var/lib/kafka
-# All later starts read the compiled code that the first one leaves, also where they may not write.
+# Fills the compile cache, so that starts are fast even on a read-only file system.
 RUN /etc/kafka/docker/warm
 VOLUME /var/lib/kafka/data
 EXPOSE 9092 9404

@@ -1,8 +1,8 @@
-# A cluster as one runs it: three controllers, three brokers in three racks, Prometheus.
+# A production-like cluster: three controllers, three brokers in three racks, and Prometheus.
 #
 #   docker compose up -d --wait                             clients: localhost:9092, 9093, 9094
 #   docker compose --profile dashboards up -d --wait        Grafana too, on http://localhost:3000
-#   docker compose up -d --wait node-1 node-2 node-3        instead: three nodes that are both
+#   docker compose up -d --wait node-1 node-2 node-3        instead: three nodes in combined mode
 #
 # Clients in containers of the same network use broker-1:19092 (or node-1:19092).
 
@@ -10,22 +10,22 @@ name: odradek
 
 x-node: &node
   image: odradek
-  # Built once, by the first service: several that write one tag at a time get in each other's way.
+  # Only the first service builds the image: concurrent builds of one tag conflict.
   pull_policy: never
   read_only: true
   tmpfs: [/tmp]
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
   stop_grace_period: 45s
-  # `up --wait` waits for nodes that serve; the image's own check is whether they live. Until it first
-  # serves a node may take as long as it recovers.
+  # A readiness check for `up --wait`; the image's own health check tests liveness. The start period
+  # allows for log recovery.
   healthcheck: { test: [CMD, odradek, health], interval: 5s, timeout: 10s, start_period: 30m }
 
 x-cluster: &cluster
   CLUSTER_ID: b2RyYWRlay1jbHVzdGVyLQ
   KAFKA_CONTROLLER_LISTENER_NAMES: CONTROLLER
   KAFKA_CONTROLLER_QUORUM_VOTERS: 101@controller-1:9093,102@controller-2:9093,103@controller-3:9093
-  # The controllers decide by these.
+  # The controllers apply these defaults.
   KAFKA_DEFAULT_REPLICATION_FACTOR: 3
   KAFKA_MIN_INSYNC_REPLICAS: 2
 
@@ -49,7 +49,7 @@ x-broker-settings: &broker-settings
   KAFKA_LISTENERS: PLAINTEXT://:19092,HOST://:9092
   KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: PLAINTEXT:PLAINTEXT,HOST:PLAINTEXT,CONTROLLER:PLAINTEXT
   KAFKA_REPLICA_SELECTOR_CLASS: org.apache.kafka.common.replica.RackAwareReplicaSelector
-  KAFKA_ODRADEK_REACTORS: # as in the shell that runs compose; not set there, it is not set here
+  KAFKA_ODRADEK_REACTORS: # passed through from the shell, if it is set there
 
 x-combined: &combined
   <<: *node

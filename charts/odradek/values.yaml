@@ -1,49 +1,48 @@
-# A cluster of Odradek. docs/kubernetes.md shows how to run, change and enlarge it.
+# Values of the Odradek chart. docs/kubernetes.md shows how to install, upgrade and scale a cluster.
 
 image:
   repository: odradek
   # The chart's appVersion if empty.
   tag: ""
   pullPolicy: IfNotPresent
-  # Names of secrets with logins to the registry.
+  # Names of image pull Secrets.
   pullSecrets: []
 
-# The name of all resources; that of the release if empty.
+# The name of all resources; the release name if empty.
 fullnameOverride: ""
-# The id of a new cluster, as `odradek storage random-uuid` makes it. If it is empty, `helm install`
-# draws one at random and keeps it, while `helm template` derives it from the names of the namespace
-# and the release. It must not change later.
+# The id of a new cluster, from `odradek storage random-uuid`. If empty, `helm install` generates a
+# random one and upgrades keep it, while `helm template` derives it from the namespace and release
+# names. It cannot change later.
 clusterId: ""
 
-# ---- Pools of nodes ----
-# Everything from here to `pools` applies to every pool that does not set it itself.
+# ---- Node pools ----
+# Everything from here to `pools` is the default for every pool.
 
-# The number of nodes. It can grow at any time. The chart refuses fewer than there are, unless
-# allowShrink is set.
+# The number of nodes. It can grow at any time. Scaling down requires allowShrink.
 replicas: 3
-# What the nodes are: brokers, controllers, or both.
+# process.roles: broker, controller, or both.
 roles: [broker, controller]
-# In a pool with both roles only so many nodes, the first ones, are controllers: more brokers do not
-# need more of them. Three survive the loss of one, five the loss of two.
+# In a pool with both roles, only this many nodes (the first ones) are controllers. A quorum of three
+# tolerates one failure, a quorum of five tolerates two.
 controllers: 3
-# The number of the first node (node.id); the others count on from it. It must not change later.
+# The node.id of the first node; the others follow in sequence. It cannot change later.
 firstId: 0
 
 storage:
-  # Of each node. It can grow if the storage class allows that.
+  # The volume size per node. It can grow if the storage class allows volume expansion.
   size: 10Gi
-  # The storage class; the default one if empty. It must not change later.
+  # The storage class; the default class if empty. It cannot change later.
   class: ""
 
 resources:
   requests: { cpu: 500m, memory: 1Gi }
   limits: { memory: 1Gi }
 
-# The rack of the brokers. If it is empty, each broker takes the zone of its Kubernetes node. From
-# Kubernetes 1.35 on pods learn that without any rights; before, such a broker has no rack.
+# broker.rack. If empty, each broker uses the zone of its Kubernetes node. That needs Kubernetes 1.35
+# or newer; on older versions the broker then has no rack.
 rack: ""
-# Nodes are spread evenly over zones and Kubernetes nodes. Where that is impossible, a node starts
-# elsewhere (ScheduleAnyway) or waits (DoNotSchedule).
+# Pods are spread evenly over zones and Kubernetes nodes. If that is impossible, a pod starts
+# elsewhere (ScheduleAnyway) or stays pending (DoNotSchedule).
 whenUnsatisfiable: ScheduleAnyway
 nodeSelector: {}
 tolerations: []
@@ -51,8 +50,8 @@ affinity: {}
 podAnnotations: {}
 podLabels: {}
 
-# Pools by name, each with the settings from above that it changes. If there is none, there is one
-# with the name `node`. Controllers and brokers of their own:
+# Pools by name, each with the values above that it overrides. If empty, there is one pool, `node`.
+# For dedicated controllers and brokers:
 #
 #   pools:
 #     controller: { roles: [controller], storage: { size: 5Gi } }
@@ -61,11 +60,10 @@ pools: {}
 
 # ---- The cluster ----
 
-# Lets an upgrade remove nodes and controllers. docs/kubernetes.md says what to do before and after.
+# Allows an upgrade to remove nodes and controllers. Decommission them first: docs/kubernetes.md#shrink.
 allowShrink: false
 
-# Kafka's configuration, by its keys (docs/configuration.md). A change restarts the nodes, one after
-# the other.
+# Broker configuration (docs/configuration.md). A change triggers a rolling restart.
 config: {}
 #  log.retention.hours: 72
 
@@ -82,36 +80,36 @@ extraEnv: []
 # Names of Secrets that each node mounts at /etc/odradek/secrets/NAME, for example with a JAAS file.
 extraSecrets: []
 
-# RollingUpdate restarts one node of each pool at a time. With OnDelete a node takes its changes when
-# you delete its pod: needed where several pools have brokers.
+# RollingUpdate restarts one node of each pool at a time. With OnDelete, a change applies when you
+# delete the pod; it is required if several pools have brokers.
 updateStrategy: RollingUpdate
-# How long a node goes on serving after it was told to stop, in s. Some clients need ten to come back to
-# the node that restarted before it.
+# Seconds that a terminating pod keeps serving (preStop). Some clients need 10 s to reconnect to the
+# node that restarted before it.
 stopDelaySeconds: 10
-# How long a node may take to stop, in s: it hands over what it leads and closes its logs.
+# Seconds allowed for a controlled shutdown, which transfers leadership and closes the logs.
 terminationGracePeriodSeconds: 60
-# How many nodes may be missing when Kubernetes nodes are emptied.
+# The PodDisruptionBudget: how many pods may be unavailable while Kubernetes nodes are drained.
 maxUnavailable: 1
 
 # ---- Security ----
 
 tls:
-  # A secret with `tls-combined.pem` (a private key and its certificates) and `ca.crt`. With it all
-  # listeners speak TLS, and nodes log in to each other by this certificate. A renewed one is used
-  # without a restart. It cannot be switched on or off while the cluster runs.
+  # A Secret with `tls-combined.pem` (a private key and its certificate chain) and `ca.crt`. It enables
+  # TLS on all listeners and mTLS between nodes. A renewed certificate is reloaded without a restart.
+  # TLS cannot be enabled or disabled on a running cluster.
   secret: ""
-  # The subject of the certificate; CN= and the name of all resources if empty.
+  # The certificate's subject. If empty, CN= followed by fullnameOverride or the release name.
   subject: ""
 
 users:
-  # A secret with a password for each user, whose name is the key. With it clients log in by
-  # SCRAM-SHA-512 and need rights. Needs tls.secret. Each install and upgrade sets the passwords.
+  # A Secret with user names as keys and passwords as values. It enables SCRAM-SHA-512 authentication
+  # and ACLs, and requires tls.secret. Each install and upgrade sets the passwords.
   secret: ""
-  # Users that may do anything.
+  # Super users (super.users).
   admins: [admin]
 
-# Lets only nodes of this release reach the ports on which they talk to each other, where the network
-# of your Kubernetes knows policies.
+# Creates a NetworkPolicy that limits the inter-broker and controller ports to the nodes of this
+# release. Your network plugin must enforce it.
 networkPolicy: true
 
 podSecurityContext:
@@ -122,20 +120,20 @@ podSecurityContext:
   fsGroupChangePolicy: OnRootMismatch
   seccompProfile: { type: RuntimeDefault }
 
-# ---- Clients outside of Kubernetes ----
+# ---- External access ----
 
 outside:
-  # Makes a service for each broker: NodePort, LoadBalancer, or ClusterIP if something of yours leads
-  # to it, such as a gateway. Nothing if empty.
+  # Creates a Service for each broker: NodePort, LoadBalancer, or ClusterIP behind your own gateway.
+  # If empty, there is no external access.
   type: ""
-  # The name by which clients reach a broker; {id} stands for its number. With NodePort it may be empty:
-  # then it is the address of the broker's Kubernetes node.
+  # The advertised host name; {id} is replaced by the broker id. With NodePort it may be empty, to
+  # advertise the address of the broker's Kubernetes node.
   host: ""
-  # The port at that name, with LoadBalancer and ClusterIP.
+  # The advertised port, with LoadBalancer and ClusterIP.
   port: 9095
-  # With NodePort: the port of broker 0. Each other broker has its number added.
+  # With NodePort: the port of broker 0. Each broker uses this port plus its id.
   nodePort: 30900
-  # Of the services; {id} stands for the number of the broker here, too.
+  # Annotations of the Services; {id} is replaced by the broker id.
   annotations: {}
   #  external-dns.alpha.kubernetes.io/hostname: kafka-{id}.example.org
 
@@ -148,11 +146,11 @@ monitoring:
   tokenSecret: ""
   # Serves metrics without a token despite an authorizer. They name topics, groups and users.
   allowUnauthenticated: false
-  # For the Prometheus operator: where metrics are, and the alerts.
+  # For the Prometheus operator: a ServiceMonitor, and a PrometheusRule with the alerts.
   serviceMonitor: false
   rules: false
   # A ConfigMap with the dashboards, which Grafana's sidecar finds by its label.
   dashboards: false
-  # Labels by which your Prometheus finds the ServiceMonitor and the rules.
+  # Labels by which your Prometheus selects the ServiceMonitor and the PrometheusRule.
   labels: {}
   #  release: kube-prometheus-stack

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Whether no thread of the node hangs. Without an answer it has just begun, and is not to be killed.
+# Liveness probe: fails if the node hangs. A node that does not listen yet is starting, and passes.
 exec 3<>"/dev/tcp/127.0.0.1/${1:-8080}" && printf 'GET /livez HTTP/1.0\r\n\r\n' >&3 || exit 0
 mapfile -t answer <&3
 echo "${answer[-1]}"

@@ -1,5 +1,5 @@
 #!/bin/sh
-# What Strimzi's operator starts in a pod: a node with the settings that it has mounted beside this.
+# The Strimzi operator's entry point: starts a node with the configuration that the operator mounts.
 home=$(dirname "$0")
 config=$home/custom-config
 exec "$home/bin/odradek" start "$config/server.config" \

@@ -1,5 +1,5 @@
-# Alerts of Odradek. Thresholds that depend on what a cluster is for are marked "Yours:".
-# The labels cluster and broker come from the configuration of the scrape.
+# Odradek's alerting rules. Thresholds that depend on your workload are marked "Tune:".
+# The labels cluster and broker come from the scrape configuration.
 groups:
   - name: odradek-partitions
     rules:
@@ -9,27 +9,27 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $value }} partitions of {{ $labels.cluster }} have no leader"
-          description: Start the brokers that hold them; `odradek topics --describe --unavailable-partitions` names them.
+          description: Start the brokers that host them. `odradek topics --describe --unavailable-partitions` lists the partitions.
       - alert: UnderMinIsrPartitionCount
         expr: kafka_server_replicamanager_underminisrpartitioncount > 0
         for: 10s
         labels: { severity: critical }
         annotations:
-          summary: "{{ $value }} partitions led by {{ $labels.broker }} refuse records of acks=all"
-          description: Bring back the brokers that are missing; `odradek topics --describe --under-min-isr-partitions` says which.
+          summary: "{{ $value }} partitions led by {{ $labels.broker }} are below min.insync.replicas"
+          description: They reject writes with acks=all. Restore the missing brokers; `odradek topics --describe --under-min-isr-partitions` lists the partitions.
       - alert: UnderReplicatedPartitions
         expr: kafka_server_replicamanager_underreplicatedpartitions > 0
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $value }} partitions led by {{ $labels.broker }} lack replicas"
-          description: Look for a broker that is down, slow or full; no other broker should be stopped until this has ended.
+          summary: "{{ $value }} partitions led by {{ $labels.broker }} are under-replicated"
+          description: Check for a broker that is down, slow or out of disk space. Do not stop another broker until the ISR has recovered.
       - alert: UncleanLeaderElection
         expr: increase(kafka_controller_controllerstats_uncleanleaderelections_total[5m]) > 0
         labels: { severity: critical }
         annotations:
-          summary: A replica that was not in sync leads a partition of {{ $labels.cluster }}
-          description: Acknowledged records may be lost. Find the partition in the controller's log and ask its producers to send again.
+          summary: An out-of-sync replica was elected leader in {{ $labels.cluster }}
+          description: Acknowledged records may be lost. Find the partition in the controller's log, and have its producers resend them.
       # The second part covers a counter that is already above zero at its first scrape.
       - alert: CommittedRecordsTruncated
         expr: increase(odradek_committed_truncations_total[15m]) > 0 or (odradek_committed_truncations_total > 0 unless odradek_committed_truncations_total offset 15m)
@@ -49,14 +49,14 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $value }} replicas of {{ $labels.broker }} cannot be elected"
-          description: The broker's log says why. If a partition has no leader, start its other replicas and run an unclean leader election.
+          description: The broker's log has the cause. If a partition has no leader, start its other replicas and run an unclean leader election.
       - alert: IsrFlapping
         expr: rate(kafka_server_replicamanager_isrshrinks_total[5m]) > 0
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: Followers of {{ $labels.broker }} keep falling out of sync
-          description: Look at the disks and the network of the followers, then at `replica.lag.time.max.ms`.
+          summary: Followers of {{ $labels.broker }} keep dropping out of the ISR
+          description: Check the followers' disks and network, then `replica.lag.time.max.ms`.
 
   - name: odradek-nodes
     rules:
@@ -65,50 +65,50 @@ groups:
         for: 3m
         labels: { severity: critical }
         annotations:
-          summary: Prometheus cannot read {{ $labels.instance }}
-          description: Start the node if it is down; if it runs, see whether `odradek.metrics.listener` can be reached from Prometheus.
-      # Yours: how many brokers the cluster has.
+          summary: Prometheus cannot scrape {{ $labels.instance }}
+          description: Start the node if it is down. Otherwise check that Prometheus can reach `odradek.metrics.listener` and sends the bearer token, if one is required.
+      # Tune: the number of brokers in the cluster.
       - alert: BrokerCount
         expr: count by (cluster) (kafka_server_replicamanager_leadercount) < 3
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: Only {{ $value }} brokers of {{ $labels.cluster }} are there
-          description: Start the missing broker; if the cluster is meant to be smaller, change the number in this rule.
+          summary: Only {{ $value }} brokers of {{ $labels.cluster }} are online
+          description: Start the missing broker. If the cluster is meant to be smaller, change the threshold of this rule.
       - alert: AbnormalControllerState
         expr: sum by (cluster) (kafka_controller_kafkacontroller_activecontrollercount) != 1
         for: 10s
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.cluster }} has {{ $value }} active controllers instead of one"
-          description: With none, start controllers until most of them run; with several, see whether the network is cut in parts.
+          description: If there is none, start a majority of the controllers. If there are several, check for a network partition.
       - alert: RaftLeaderFlapping
         expr: increase(odradek_raft_elections_total[15m]) > 3
         labels: { severity: warning }
         annotations:
-          summary: The controllers of {{ $labels.cluster }} keep electing
-          description: Look for a controller that is overloaded, or a slow disk or network between them.
+          summary: The KRaft quorum of {{ $labels.cluster }} has frequent leader elections
+          description: Check for an overloaded controller, a slow disk, or a slow network between the controllers.
       - alert: EventLoopLag
         expr: nodejs_eventloop_lag_p99_seconds > 0.2
         for: 2m
         labels: { severity: warning }
         annotations:
-          summary: Thread {{ $labels.thread }} of {{ $labels.broker }} is {{ $value | humanizeDuration }} late
-          description: Give the node more processors, or move partitions that it leads to other brokers.
+          summary: Thread {{ $labels.thread }} of {{ $labels.broker }} has an event loop lag of {{ $value | humanizeDuration }}
+          description: Give the node more CPU, or move partition leadership to other brokers.
       - alert: CertificateExpiration
         expr: (odradek_certificate_expiry_timestamp_seconds - time()) / 86400 < 30
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: A certificate of {{ $labels.broker }} ends in {{ $value | humanize }} days
-          description: Renew it, for example with `odradek certificates renew`, and put the new file in the place of the old; a restart is not needed.
+          summary: A certificate of {{ $labels.broker }} expires in {{ $value | humanize }} days
+          description: Renew it, for example with `odradek certificates renew`, and replace the file. No restart is needed.
       - alert: TlsReloadFailed
         expr: odradek_tls_reload_failed > 0
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: Listener {{ $labels.listener }} of {{ $labels.broker }} cannot use its new TLS material
-          description: It keeps the old keystore or truststore, or rejects connections if it has none, and its log says why. Fix that before the node restarts, or it may not start.
+          summary: Listener {{ $labels.listener }} of {{ $labels.broker }} cannot load its new keystore or truststore
+          description: It keeps the old one, or rejects connections if it has none. The node's log has the cause. Fix it before a restart, or the node may not start.
       - alert: SaslMechanismDisabled
         expr: odradek_sasl_mechanism_disabled > 0
         for: 1m
@@ -124,8 +124,8 @@ groups:
         for: 10s
         labels: { severity: critical }
         annotations:
-          summary: "{{ $value }} log directories of {{ $labels.broker }} have failed"
-          description: Repair or replace the disk, then restart the broker; the broker's log says what went wrong.
+          summary: "{{ $value }} log directories of {{ $labels.broker }} are offline"
+          description: The broker's log has the cause. Repair or replace the disk, then restart the broker.
       - alert: NodeStalled
         expr: odradek_stall_seconds > 10
         labels: { severity: critical }
@@ -137,22 +137,22 @@ groups:
         for: 10s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.dir }} of {{ $labels.broker }} has {{ $value | humanizePercentage }} left"
-          description: Shorten the retention of large topics, move partitions away, or enlarge the disk.
+          summary: "{{ $labels.dir }} of {{ $labels.broker }} has {{ $value | humanizePercentage }} free disk space"
+          description: Lower the retention of large topics, reassign partitions, or expand the volume.
       - alert: VolumeFull
         expr: odradek_disk_full > 0
         for: 10s
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.dir }} of {{ $labels.broker }} has reached its reserve and rejects records"
-          description: Lower retention.ms, delete records or topics, or enlarge the volume; the broker resumes without a restart.
+          summary: "{{ $labels.dir }} of {{ $labels.broker }} is full and rejects produced records"
+          description: Free space is below the reserve. Lower retention.ms, delete records or topics, or expand the volume; the broker resumes without a restart.
       - alert: UnusableReplicas
         expr: odradek_unusable_replicas > 0
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: "{{ $value }} replicas of {{ $labels.broker }} cannot be opened or written"
-          description: The broker's log names each replica and the cause; it retries them by itself.
+          description: The broker's log names each replica and the cause. The broker retries automatically.
       - alert: DamagedSegments
         expr: odradek_scrub_unrepaired_segments > 0
         for: 15m
@@ -165,8 +165,8 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: Syncs of {{ $labels.dir }} on {{ $labels.broker }} take {{ $value | humanizeDuration }}
-          description: See who else uses the disk, and whether it is about to fail.
+          summary: The p99 fsync latency of {{ $labels.dir }} on {{ $labels.broker }} is {{ $value | humanizeDuration }}
+          description: Check whether other processes use the disk, and whether it is failing.
 
   - name: odradek-clients
     rules:
@@ -175,50 +175,50 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: Produce requests to {{ $labels.broker }} take {{ $value | humanizeDuration }}
-          description: The dashboard Latency says where the time goes; for acks=all it is often a slow follower.
-      # Yours: how many records a group may be behind in one partition.
+          summary: The p99 produce latency of {{ $labels.broker }} is {{ $value | humanizeDuration }}
+          description: The Latency dashboard shows where the time is spent. With acks=all, the cause is often a slow follower.
+      # Tune: the acceptable lag per partition, in records.
       - alert: TooLargeConsumerGroupLag
         expr: kafka_consumergroup_lag > 1000
         for: 10s
         labels: { severity: warning }
         annotations:
-          summary: Group {{ $labels.consumergroup }} is {{ $value }} records behind in {{ $labels.topic }}-{{ $labels.partition }}
-          description: See whether its members run, and whether there are enough of them.
+          summary: Consumer group {{ $labels.consumergroup }} has a lag of {{ $value }} records on {{ $labels.topic }}-{{ $labels.partition }}
+          description: Check that its consumers are running, and that there are enough of them.
       - alert: LagKeepsIncreasing
         expr: sum by (cluster, consumergroup, topic) (delta(kafka_consumergroup_lag[5m])) > 0
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: Group {{ $labels.consumergroup }} falls further behind in {{ $labels.topic }}
-          description: Add members, up to the number of partitions, or make what they do with a record faster.
-      # Yours: how many refused logins a minute are usual.
+          summary: The lag of consumer group {{ $labels.consumergroup }} on {{ $labels.topic }} keeps growing
+          description: Add consumers, up to the number of partitions, or process records faster.
+      # Tune: the normal number of authentication failures per minute.
       - alert: FailedLogins
         expr: sum by (cluster, broker, listener) (rate(kafka_server_socket_server_metrics_failed_authentication_total[5m])) * 60 > 10
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: Listener {{ $labels.listener }} of {{ $labels.broker }} refuses {{ $value | humanize }} logins a minute
-          description: The node's log names the addresses. It is a client with an old password or certificate, or somebody who guesses.
+          summary: Listener {{ $labels.listener }} of {{ $labels.broker }} has {{ $value | humanize }} authentication failures per minute
+          description: The node's log names the client addresses. The cause is an outdated password or certificate, or a brute-force attack.
       # By topic, not by partition: records with few keys leave partitions idle.
       - alert: NoMessageForTooLong
         expr: sum by (cluster, topic) (changes(kafka_topic_partition_current_offset{topic!~"__.*"}[10m])) == 0
         for: 10s
         labels: { severity: info }
         annotations:
-          summary: Nothing was written to {{ $labels.topic }} for ten minutes
-          description: See whether its producers run; silence this alert for topics that are often idle.
+          summary: No records were produced to {{ $labels.topic }} for ten minutes
+          description: Check that its producers are running. Silence this alert for topics that are often idle.
       - alert: HangingTransaction
         expr: kafka_server_replicamanager_partitionswithlatetransactionscount > 0
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: Transactions hold back readers of {{ $value }} partitions led by {{ $labels.broker }}
-          description: Find them with `odradek transactions find-hanging --broker-id` and the node.id of this broker, and end them with `odradek transactions abort`.
+          summary: Hanging transactions block read_committed consumers of {{ $value }} partitions led by {{ $labels.broker }}
+          description: Find them with `odradek transactions find-hanging --broker-id` and the node.id of this broker, then run `odradek transactions abort`.
       - alert: ThrottledClient
         expr: kafka_server_produce_throttle_time > 0 or kafka_server_fetch_throttle_time > 0 or kafka_server_request_throttle_time > 0 or kafka_server_controllermutation_throttle_time > 0
         for: 10m
         labels: { severity: info }
         annotations:
-          summary: A quota makes client {{ $labels.client_id }} of user {{ $labels.user }} wait {{ $value | humanize }} ms a request at {{ $labels.broker }}
-          description: See what it does with `odradek configs describe`, and raise its quota if it may do so.
+          summary: Client {{ $labels.client_id }} of user {{ $labels.user }} is throttled by {{ $value | humanize }} ms per request on {{ $labels.broker }}
+          description: Show its quota with `odradek configs --describe`, and raise it if the usage is legitimate.

@@ -1,4 +1,4 @@
-# What the dashboards and alerts of Odradek ask for again and again, computed once.
+# Recording rules that Odradek's dashboards and alerts depend on.
 groups:
   - name: odradek-recording
     rules:
@@ -9,7 +9,7 @@ groups:
       # -1 is "no offset committed" and would hide the lag of another partition.
       - record: cluster_consumergroup_topic:kafka_consumergroup_lag:sum
         expr: sum by (cluster, consumergroup, topic) (clamp_min(kafka_consumergroup_lag, 0))
-      # Prometheus 3 stores the quantile "0.50" of a summary as "0.5". Dashboards made for Kafka's exporters ask for "0.50".
+      # Prometheus 3 stores the quantile "0.50" of a summary as "0.5". Dashboards made for Kafka's exporters query "0.50".
       - record: kafka_network_requestmetrics_totaltimems
         expr: kafka_network_requestmetrics_totaltimems{quantile="0.5"}
         labels: { quantile: "0.50" }

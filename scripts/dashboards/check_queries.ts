@@ -36,15 +36,15 @@ export async function checkQuery(asked: Asked, ask: Ask): Promise<Finding | unde
   if (missing.length === 0 && by.startsWith("alert ")) return undefined;
   // Why a panel may be empty does not excuse a metric that is not there at all.
   const reasons = (missing.length === 0 ? [by] : missing).map((name) => MAY_BE_EMPTY[name]);
-  const allowed = reasons.includes(undefined) ? undefined : reasons.join("; ");
+  const allowed = reasons.includes(undefined) ? undefined : [...new Set(reasons)].join("; ");
   const problem = missing.length === 0
-    ? `no answer, though its metrics are there: ${expr}`
+    ? `no data, although its metrics exist: ${expr}`
     : `no series of ${missing.join(", ")}`;
   return { by, problem, ...(allowed === undefined ? {} : { allowed }) };
 }
 
 /** What Grafana makes of a query when everything is chosen. */
-function chosen(expr: string): string {
+export function chosen(expr: string): string {
   return expr
     .replaceAll(`cluster="$cluster"`, `cluster=~".*"`)
     .replaceAll(`"$broker"`, `".*"`)
@@ -75,7 +75,7 @@ async function main(): Promise<number> {
     options: { prometheus: { type: "string", default: "http://127.0.0.1:9090" } },
   });
   const ask = prometheusAt(values.prometheus);
-  if (await ask("up") === 0) throw new Error(`${values.prometheus} watches nobody`);
+  if (await ask("up") === 0) throw new Error(`${values.prometheus} has no scrape targets`);
   const texts = await Promise.all(
     Object.keys(DASHBOARDS).map((name) => readFile(join(root, FOLDER, name), "utf8")),
   );
@@ -91,7 +91,7 @@ async function main(): Promise<number> {
     if (allowed === undefined) wrong++;
     console.log(allowed === undefined ? `${by}: ${problem}` : `(${by}: ${problem}; ${allowed})`);
   }
-  console.log(`${all.length} queries, ${wrong} without the answer they should have`);
+  console.log(`${all.length} queries, ${wrong} failed or unexpectedly empty`);
   return wrong === 0 ? 0 : 1;
 }
 

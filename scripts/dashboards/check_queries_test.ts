@@ -15,7 +15,7 @@ const ask: Ask = async (expr) => {
 const CASES: [string, string, string | undefined][] = [
   ["panel", `sum(there{cluster="$cluster"})`, undefined],
   ["panel", "sum(gone)", "no series of gone"],
-  ["panel", "there > 9", "no answer, though its metrics are there: there > 9"],
+  ["panel", "there > 9", "no data, although its metrics exist: there > 9"],
   ["panel", "sum((there)", "parse error: sum((there)"],
   ["alert Quiet", "there > 9", undefined],
   ["alert Blind", "gone > 9", "no series of gone"],

@@ -1,16 +1,22 @@
-// Metrics that dashboards and rules may ask for although docs/metrics.md does not name them, and
-// why some queries have no answer on a cluster that is well.
+// Metrics that dashboards and rules may query although docs/metrics.md does not list them, and the
+// reasons why some queries return no data on a healthy cluster.
 
-/** Nodes are going to tell them; once docs/metrics.md names one, it has no place here. */
+/** Planned metrics. Remove an entry once docs/metrics.md lists it. */
 export const COMING: readonly string[] = [];
 
-/** Panels that may get no answer though their metrics are there, and metrics without series. */
+const NO_QUOTA = "only clients with a quota have these series";
+
+/** Panels that may have no data although their metrics exist, and metrics without series. */
 export const MAY_BE_EMPTY: Readonly<Record<string, string>> = {
   "odradek_certificate_expiry_timestamp_seconds": "only listeners with TLS have certificates",
   "odradek_tls_reload_failed": "only listeners with TLS have certificates",
-  "Odradek / Latency: JoinGroup": "nobody has joined a group in the last minute",
-  "Odradek / Latency: OffsetCommit": "nobody has committed in the last minute",
-  "Odradek / Latency: FetchFollower, Split": "a single node has no followers",
+  "kafka_server_produce_throttle_time": NO_QUOTA,
+  "kafka_server_fetch_throttle_time": NO_QUOTA,
+  "kafka_server_request_throttle_time": NO_QUOTA,
+  "kafka_server_controllermutation_throttle_time": NO_QUOTA,
+  "Odradek / Latency: JoinGroup": "no consumer has joined a group in the last minute",
+  "Odradek / Latency: OffsetCommit": "no consumer has committed in the last minute",
+  "Odradek / Latency: FetchFollower Breakdown": "a single node has no followers",
   "Odradek / Latency: Fsync": "nothing was synced in the last minute",
   "Odradek / Latency: Fsync p99 by Directory": "nothing was synced in the last five minutes",
 };

@@ -29,7 +29,7 @@ export const exporter: Dashboard = {
         stat(
           "Partitions not on preferred node",
           `sum(${of("kafka_topic_partition_leader_is_preferred", PARTITION)} == bool 0)`,
-          { about: "odradek leader-election --election-type preferred moves them back" },
+          { about: "To fix, run odradek leader-election --election-type preferred" },
         ),
       ],
     ],

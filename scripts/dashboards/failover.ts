@@ -9,7 +9,7 @@ const CONTROLLER = "kafka_controller_kafkacontroller";
 export const failover: Dashboard = {
   uid: "odradek-failover",
   title: "Odradek / Failover",
-  description: "Leader changes, elections, and partitions that nobody served",
+  description: "Leader changes, elections and offline partitions",
   variables: ["broker"],
   annotations: [
     {
@@ -21,7 +21,7 @@ export const failover: Dashboard = {
       target: { type: "tags", tags: ["chaos"], matchAny: true, limit: 100 },
     },
     {
-      name: "Starts of nodes",
+      name: "Node starts",
       datasource: SOURCE,
       enable: true,
       hide: false,
@@ -35,7 +35,7 @@ export const failover: Dashboard = {
     "Now": [[
       stat("Failover Seconds", `max(${of("odradek_failover_seconds")})`, {
         unit: "s",
-        about: "From the last sign of life of a broker until others had its partitions",
+        about: "From the last contact with a broker until its partitions had new leaders",
       }),
       stat("Fenced Brokers", `max(${of(`${CONTROLLER}_fencedbrokercount`)})`, { good: "none" }),
       stat("Unavailable Partitions", `max(${of(`${CONTROLLER}_offlinepartitionscount`)})`, {
@@ -51,8 +51,8 @@ export const failover: Dashboard = {
     "Leaders": [
       [
         graph("Leader Changes", [changes("odradek_leadership_changes_total")]),
-        graph("Elections of the Quorum", [changes("odradek_raft_elections_total")]),
-        graph("Partitions Led", [byBroker(of(`${MANAGER}_leadercount`))]),
+        graph("Quorum Elections", [changes("odradek_raft_elections_total")]),
+        graph("Leader Count", [byBroker(of(`${MANAGER}_leadercount`))]),
       ],
       [
         graph("ISR Shrinks and Expands", [
@@ -75,7 +75,7 @@ export const failover: Dashboard = {
         ]),
       ],
     ],
-    "What clients notice": [[
+    "Client impact": [[
       graph("Failover Seconds", [{
         expr: `max by (broker) (${of("odradek_failover_seconds")})`,
         legend: "{{broker}}",

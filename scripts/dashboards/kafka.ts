@@ -1,4 +1,4 @@
-// Kafka: are the brokers well, and how much passes through them.
+// Kafka: broker health, throughput and resource usage.
 
 import type { Dashboard } from "./dashboard.ts";
 import { byBroker, graph, of, type Panel, type Query, rate, stat, table } from "./panels.ts";
@@ -14,7 +14,7 @@ const CHOSEN = `topic!="",topic=~"$topic"`;
 export const kafka: Dashboard = {
   uid: "odradek-kafka",
   title: "Odradek / Kafka",
-  description: "Brokers: replicas, traffic, and what they cost",
+  description: "Brokers: replication, throughput and resource usage",
   variables: ["broker", "topic", "partition"],
   sections: {
     "Health": [
@@ -35,15 +35,15 @@ export const kafka: Dashboard = {
           good: "none",
         }),
         stat("Partitions at minimum ISR", `sum(${of(`${MANAGER}_atminisrpartitioncount`)})`, {
-          about: "They take records, until one more replica is gone",
+          about: "They reject writes with acks=all if one more replica leaves the ISR",
         }),
         stat("Partitions under minimum ISR", `sum(${of(`${MANAGER}_underminisrpartitioncount`)})`, {
           good: "none",
-          about: "They refuse records of acks=all",
+          about: "They reject writes with acks=all",
         }),
         stat("Offline Partitions Count", `max(${of(`${CONTROLLER}_offlinepartitionscount`)})`, {
           good: "none",
-          about: "Nobody leads them",
+          about: "Partitions without a leader",
         }),
       ],
     ],
@@ -65,9 +65,9 @@ export const kafka: Dashboard = {
     ],
     "Transactions": [
       [
-        stat("Partitions Held Back", `sum(${of(LATE)})`, {
+        stat("Partitions with Late Transactions", `sum(${of(LATE)})`, {
           good: "none",
-          about: "Readers of committed records wait there for a transaction that hangs",
+          about: "A hanging transaction blocks their read_committed consumers",
         }),
         stat("Open Transactions", `sum(${of("odradek_transactional_ids", `state="open"`)})`),
         stat("Oldest Transaction", `max(${of("odradek_oldest_transaction_seconds")})`, {
@@ -75,15 +75,15 @@ export const kafka: Dashboard = {
         }),
       ],
       [
-        graph("Ended Transactions", [
+        graph("Completed Transactions", [
           {
             expr: `sum by (result) (${rate("odradek_transactions_ended_total")})`,
             legend: "{{result}}",
           },
         ], { unit: "ops" }),
-        graph("Transactions Not Confirmed", [
+        graph("Transaction Verification Failures", [
           byBroker(rate("odradek_transaction_verification_failures_total")),
-        ], { unit: "ops", about: "Leaders refuse records that come after their transaction" }),
+        ], { unit: "ops", about: "Writes rejected because their transaction was not open" }),
       ],
     ],
     "Threads and connections": [[
@@ -99,16 +99,18 @@ export const kafka: Dashboard = {
         legend: "{{broker}} {{listener}}",
       }]),
     ]],
-    "Logins": [[
-      graph("Refused Logins", [byListener("failed_authentication_total")], {
+    "Authentication": [[
+      graph("Failed Authentications", [byListener("failed_authentication_total")], {
         unit: "ops",
-        about: "Wrong passwords and certificates; the log of the node names the addresses",
+        about: "Invalid passwords and certificates; the node's log names the client addresses",
       }),
-      graph("Logins", [byListener("successful_authentication_total")], { unit: "ops" }),
-      graph("Certificates End In", [{
+      graph("Successful Authentications", [byListener("successful_authentication_total")], {
+        unit: "ops",
+      }),
+      graph("Time to Certificate Expiry", [{
         expr: `min by (broker) (${of("odradek_certificate_expiry_timestamp_seconds")}) - time()`,
         legend: "{{broker}}",
-      }], { unit: "s", about: "The first one of each broker" }),
+      }], { unit: "s", about: "The certificate that expires first on each broker" }),
     ]],
     "Process": [
       ...PROCESS,
@@ -116,7 +118,7 @@ export const kafka: Dashboard = {
         graph("Heap", [byBroker(of("nodejs_heap_size_used_bytes"))], { unit: "bytes" }),
         graph("GC Time", [byBroker(rate("nodejs_gc_duration_seconds_sum"))], {
           unit: "percentunit",
-          about: "Part of the time; over 1 when several threads collect at once",
+          about: "Share of time; above 100% when several threads collect at once",
         }),
         graph("GC Count", [byBroker(rate("nodejs_gc_duration_seconds_count"))], { unit: "ops" }),
         graph("Threads", [{
@@ -174,5 +176,5 @@ function idle(title: string, name: string): Panel {
   return graph(title, [{
     expr: `min by (broker) (${of(`${name}_percent`)})`,
     legend: "{{broker}}",
-  }], { unit: "percentunit", about: "1: nothing to do; near 0: this broker is the bottleneck" });
+  }], { unit: "percentunit", about: "Near 0%, this broker is the bottleneck" });
 }

@@ -10,17 +10,17 @@ const CHANNEL = "kafka_server_raftchannelmetrics";
 export const kraft: Dashboard = {
   uid: "odradek-kraft",
   title: "Odradek / KRaft",
-  description: "The metadata quorum: who leads, and how far everybody is",
+  description: "The metadata quorum: leader, epoch and replication progress",
   variables: ["broker"],
   sections: {
     "Quorum": [
       [
         table("Current Raft State", { broker: "Node", current_state: "State" }, [{
-          name: "Is",
+          name: "Current",
           expr: `max by (broker, current_state) (${of(`${RAFT}_current_state`)}) == 1`,
         }]),
-        state("Current Quorum Leader", "current_leader", "The node that each takes for the leader"),
-        state("Current Voted Leader", "current_vote", "Whom each voted for; below 0: nobody"),
+        state("Current Quorum Leader", "current_leader", "The leader as each node sees it"),
+        state("Current Voted Leader", "current_vote", "Each node's vote; negative if none"),
       ],
       [
         stat("Current Quorum Epoch", `max(${of(`${RAFT}_current_epoch`)})`, {

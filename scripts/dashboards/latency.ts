@@ -9,20 +9,20 @@ const RECORDED = "cluster_broker_request:odradek_request_duration_seconds:p99";
 
 /** Where a request spends its time, by the names that Kafka gives them. Here it has no queues. */
 const PARTS = {
-  localtimems: "is worked on",
-  remotetimems: "waits for replicas or data",
+  localtimems: "local: processing",
+  remotetimems: "remote: waiting for replicas or data",
 };
 
 export const latency: Dashboard = {
   uid: "odradek-latency",
   title: "Odradek / Latency",
-  description: "How long requests take, and where the time goes",
+  description: "Request latency and its components",
   variables: ["broker"],
   sections: {
-    "Requests, from the first byte to the answer": [
+    "Request latency, from the first byte to the response": [
       [
         duration("Produce"),
-        duration("Fetch", "A fetch waits for data, up to fetch.max.wait.ms: idle topics are slow"),
+        duration("Fetch", "Includes waiting for data on idle topics, up to fetch.max.wait.ms"),
       ],
       [
         duration("JoinGroup", "Waits for all members of a group"),
@@ -30,10 +30,10 @@ export const latency: Dashboard = {
       ],
       [slowest()],
     ],
-    "Where the time goes (p99)": [
+    "Latency breakdown (p99)": [
       [parts("Produce"), parts("FetchConsumer"), parts("FetchFollower")],
     ],
-    "What they wait for": [
+    "Causes of latency": [
       [
         graph("Fsync", quantiles("odradek_fsync_duration_seconds_bucket"), { unit: "s" }),
         graph("Fsync p99 by Directory", [{
@@ -45,7 +45,7 @@ export const latency: Dashboard = {
         graph("Event Loop Lag p99", [{
           expr: `max by (broker, thread) (${of("nodejs_eventloop_lag_p99_seconds")})`,
           legend: "{{broker}} {{thread}}",
-        }], { unit: "s", about: "How late a thread is for what it has to do" }),
+        }], { unit: "s", about: "The delay of each thread's timers" }),
         graph("Purgatory", [{
           expr: `sum by (delayedOperation) (${
             of("kafka_server_delayedoperationpurgatory_purgatorysize")
@@ -82,13 +82,13 @@ function slowest(): Panel {
 
 function parts(request: string): Panel {
   return graph(
-    `${request}, Split`,
+    `${request} Breakdown`,
     Object.entries(PARTS).map(([name, legend]) => ({
       expr: `max(${
         of(`kafka_network_requestmetrics_${name}`, `request="${request}",quantile="0.99"`)
       }) >= 0`,
       legend,
     })),
-    { unit: "ms", about: "Of the slowest broker" },
+    { unit: "ms", about: "The slowest broker" },
   );
 }

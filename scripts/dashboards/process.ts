@@ -6,7 +6,7 @@ export const PROCESS: readonly (readonly Panel[])[] = [
   [
     graph("Memory", [byBroker(of("process_resident_memory_bytes"))], { unit: "bytes" }),
     graph("CPU", [byBroker(rate("process_cpu_seconds_total"))], {
-      about: "Processors at work: 1 is one of them, all the time",
+      about: "CPU cores in use",
     }),
     graph("Available Disk Space", [{
       expr: `min by (broker, dir) (${of("odradek_disk_free_bytes")})`,

@@ -1,4 +1,4 @@
-{{/* Refuses in words what the schema cannot tell: values that do not go together, or may not change. */}}
+{{/* Rejects what the schema cannot: conflicting values, and changes to immutable ones. */}}
 {{- define "odradek.check" -}}
 {{- $values := .Values }}
 {{- $pools := include "odradek.pools" . | fromJson }}
@@ -8,29 +8,29 @@
 {{- range $name, $pool := $pools }}
 {{- $set := printf "%s-%s" (include "odradek.name" $) $name }}
 {{- if gt (len $set) 52 }}
-{{- fail (printf "The name %s has %d characters, and Kubernetes takes 52: set fullnameOverride, or name the pool otherwise" $set (len $set)) }}
+{{- fail (printf "The name %s has %d characters, but Kubernetes allows 52: set a shorter fullnameOverride or pool name" $set (len $set)) }}
 {{- end }}
 {{- if $pool.hasBrokers }}{{ $withBrokers = append $withBrokers $name }}{{ end }}
 {{- range $pool.nodes }}
 {{- if .isController }}{{ $controllers = add $controllers 1 }}{{ end }}
 {{- $id := toString .id }}
 {{- if hasKey $ids $id }}
-{{- fail (printf "Pools %s and %s both have a node with the number %s: set pools.%s.firstId higher, and leave room for growth" (get $ids $id) $name $id $name) }}
+{{- fail (printf "Pools %s and %s both have a node with id %s: raise pools.%s.firstId, and leave a gap for scaling up" (get $ids $id) $name $id $name) }}
 {{- end }}
 {{- $_ := set $ids $id $name }}
 {{- end }}
 {{- end }}
-{{- if not $withBrokers }}{{ fail "No pool has brokers: one needs the role broker" }}{{ end }}
-{{- if eq (int $controllers) 0 }}{{ fail "No pool has controllers: one needs the role controller" }}{{ end }}
+{{- if not $withBrokers }}{{ fail "No pool has brokers: add broker to the roles of a pool" }}{{ end }}
+{{- if eq (int $controllers) 0 }}{{ fail "No pool has controllers: add controller to the roles of a pool" }}{{ end }}
 {{- if and (gt (len $withBrokers) 1) (eq $values.updateStrategy "RollingUpdate") }}
-{{- fail (printf "Pools %s have brokers, and a change would restart one of each at the same time: set updateStrategy=OnDelete, and delete the pods one after the other" (join " and " $withBrokers)) }}
+{{- fail (printf "Pools %s have brokers, and a change would restart one of each at the same time: set updateStrategy=OnDelete, and delete one pod at a time" (join " and " $withBrokers)) }}
 {{- end }}
 {{- $environmentKeys := include "odradek.environmentKeys" . | fromJsonArray }}
 {{- range $key := list "cluster.id" "node.id" "broker.id" "broker.rack" "process.roles" "log.dir" "log.dirs" "listeners"
   "advertised.listeners" "listener.security.protocol.map" "inter.broker.listener.name" "controller.listener.names"
   "controller.quorum.voters" "controller.quorum.bootstrap.servers" "odradek.metrics.listener" }}
 {{- if hasKey $values.config $key }}
-{{- fail (printf "config has %s, which the chart sets itself: leave it out, and look for what it comes from in values.yaml" $key) }}
+{{- fail (printf "config has %s, which the chart sets itself: remove it, and use the corresponding value of values.yaml" $key) }}
 {{- end }}
 {{- if has $key $environmentKeys }}
 {{- fail (printf "secretConfig or extraEnv sets %s, which the chart sets itself: remove it, and use the corresponding value of values.yaml" $key) }}
@@ -38,11 +38,11 @@
 {{- end }}
 {{- include "odradek.checkSecrets" . }}
 {{- if and $values.users.secret (not $values.tls.secret) }}
-{{- fail "users.secret needs tls.secret: without certificates everybody could pass for a node, and needed no password" }}
+{{- fail "users.secret needs tls.secret: without mTLS, any client could impersonate a node and bypass authentication" }}
 {{- end }}
 {{- with $values.outside }}
 {{- if and (has .type (list "LoadBalancer" "ClusterIP")) (not (contains "{id}" .host)) }}
-{{- fail (printf "outside.type=%s needs outside.host with {id} in it, such as kafka-{id}.example.org: clients have to reach each broker" .type) }}
+{{- fail (printf "outside.type=%s needs outside.host with {id} in it, such as kafka-{id}.example.org: each broker needs its own address" .type) }}
 {{- end }}
 {{- end }}
 {{- include "odradek.checkFixed" . }}

@@ -14,10 +14,10 @@ the values from before it, and would delete the nodes that it had added.
 {{- $before := int .spec.replicas }}
 {{- $after := dig .metadata.name "replicas" 0 $pools | int }}
 {{- if and (lt $after $before) (not $.Values.allowShrink) }}
-{{- fail (printf "%s has %d nodes, and these values leave %d (replicas): the others would be deleted. If the last upgrade failed or timed out, give its values again, such as replicas=%d. To remove nodes, empty them first, then set allowShrink=true (docs/kubernetes.md#shrink)" .metadata.name $before $after $before) }}
+{{- fail (printf "%s has %d nodes, and these values leave %d (replicas): the others would be deleted. If the last upgrade failed or timed out, pass its values again, such as replicas=%d. To remove nodes, decommission them first, then set allowShrink=true (docs/kubernetes.md#shrink)" .metadata.name $before $after $before) }}
 {{- end }}
 {{- if and (gt $after $before) (gt $before 0) $.Values.allowShrink }}
-{{- fail (printf "allowShrink=true, but %s grows from %d to %d nodes: first set allowShrink=false by an upgrade of its own, or a failure of this one could remove the new nodes again" .metadata.name $before $after) }}
+{{- fail (printf "allowShrink=true, but %s grows from %d to %d nodes: first set allowShrink=false in a separate upgrade, because a failure of this one could remove the new nodes" .metadata.name $before $after) }}
 {{- end }}
 {{- end }}
 {{- end }}
@@ -26,7 +26,7 @@ the values from before it, and would delete the nodes that it had added.
 {{- range .nodes }}
 {{- $before := get $configured (printf "%s.properties" .pod) | toString }}
 {{- if and (regexMatch "(?m)^process.roles=.*controller" $before) (not .isController) (not $.Values.allowShrink) }}
-{{- fail (printf "%s is a controller, and these values make it a broker only (controllers, roles). If the last upgrade failed or timed out, give its values again. Else let it leave the quorum first, then set allowShrink=true (docs/kubernetes.md#shrink)" .pod) }}
+{{- fail (printf "%s is a controller, and these values make it a broker only (controllers, roles). If the last upgrade failed or timed out, pass its values again. Otherwise remove it from the quorum first, then set allowShrink=true (docs/kubernetes.md#shrink)" .pod) }}
 {{- end }}
 {{- end }}
 {{- end }}
@@ -42,7 +42,7 @@ the values from before it, and would delete the nodes that it had added.
 {{- $bytes := include "odradek.bytes" $size | float64 }}
 {{- /* Kubernetes takes back a growth that has not succeeded, down to what the volume has. */}}
 {{- if and (lt $bytes (include "odradek.bytes" $requested | float64)) (le $bytes (include "odradek.bytes" $capacity | float64)) }}
-{{- fail (printf "The claim %s has %s, and a volume cannot shrink to storage.size=%s: set storage.size=%s" $claim $requested $size $requested) }}
+{{- fail (printf "The PersistentVolumeClaim %s has %s, and a volume cannot shrink to storage.size=%s: set storage.size=%s" $claim $requested $size $requested) }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -73,10 +73,10 @@ alter broker configurations could refer to a variable that holds a secret.
 {{- end }}
 {{- if $values.monitoring.tokenSecret }}
 {{- if $values.monitoring.allowUnauthenticated }}
-{{- fail "monitoring.tokenSecret and monitoring.allowUnauthenticated exclude each other: keep one" }}
+{{- fail "monitoring.tokenSecret and monitoring.allowUnauthenticated are mutually exclusive: keep one" }}
 {{- end }}
 {{- if has "odradek.metrics.token.file" (include "odradek.givenKeys" . | fromJsonArray) }}
-{{- fail "monitoring.tokenSecret and odradek.metrics.token.file exclude each other: keep one" }}
+{{- fail "monitoring.tokenSecret and odradek.metrics.token.file are mutually exclusive: keep one" }}
 {{- end }}
 {{- end }}
 {{- end }}

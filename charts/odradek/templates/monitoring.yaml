@@ -17,7 +17,7 @@ spec:
       {{- with include "odradek.tokenSecret" . }}
       authorization: { type: Bearer, credentials: { name: {{ quote . }}, key: token } }
       {{- end }}
-      # The labels by which dashboards and alerts know a node.
+      # Dashboards and alerts identify a node by these labels.
       relabelings:
         - { targetLabel: cluster, replacement: {{ $name }} }
         - { targetLabel: broker, sourceLabels: [__meta_kubernetes_pod_name] }

@@ -9,9 +9,9 @@ spec:
     matchLabels: {{- include "odradek.selector" . | nindent 6 }}
   policyTypes: [Ingress]
   ingress:
-    # Clients, and whoever reads metrics.
+    # Client and metrics ports are open to all.
     - ports: [{ port: 9092 }, { port: 9095 }, { port: 9404 }]
-    # The ports of nodes, too.
+    # Nodes of this release can also reach the inter-broker and controller ports.
     - from:
         - podSelector: { matchLabels: { odradek/node-of: {{ .Release.Name }} } }
 {{- end }}

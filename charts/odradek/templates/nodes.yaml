@@ -25,7 +25,7 @@ spec:
         odradek/node-of: {{ $.Release.Name }}
         {{- with $pool.podLabels }}{{ toYaml . | nindent 8 }}{{ end }}
       annotations:
-        # Of the first node, which has what concerns all: a new node restarts no other.
+        # Hashes only the first node's configuration, so that adding a node restarts no other.
         odradek/configuration: {{ include "odradek.properties" $first | sha256sum }}
         {{- with $pool.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:
@@ -67,13 +67,13 @@ spec:
             - { name: nodes, containerPort: 9094 }
             - { name: outside, containerPort: 9095 }
             - { name: metrics, containerPort: 9404 }
-          # An hour, since the first controller waits until it has heard the others.
+          # Allows an hour, because the first controller waits for the others.
           startupProbe:
             httpGet: { path: /livez, port: metrics }
             periodSeconds: 1
             timeoutSeconds: 5
             failureThreshold: 3600
-          # Fails only for a node that hangs. One that recovers its logs lives.
+          # Fails only if the node hangs, not during log recovery.
           livenessProbe:
             httpGet: { path: /livez, port: metrics }
             periodSeconds: 10
@@ -113,8 +113,8 @@ spec:
         {{- range $index, $secret := $.Values.extraSecrets }}
         - { name: secret-{{ $index }}, secret: { secretName: {{ quote $secret }} } }
         {{- end }}
-  # Kubernetes never lets this change: claims.yaml has the claims, which can grow. One that was deleted
-  # is made anew by this.
+  # This template is immutable, so claims.yaml defines the PVCs, which can grow. It only recreates a
+  # deleted PVC.
   volumeClaimTemplates:
     - metadata: { name: data }
       spec: {{- include "odradek.claim" (dict "storage" $pool.storage "size" (include "odradek.firstSize" $first)) | nindent 8 }}

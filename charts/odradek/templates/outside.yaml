@@ -15,7 +15,7 @@ metadata:
   {{- end }}
 spec:
   type: {{ $outside.type }}
-  # Clients outside find a broker also before it is ready: it may be the only one that has their data.
+  # External clients can reach a broker before it is ready: it may have the only replica of their data.
   publishNotReadyAddresses: true
   selector: { statefulset.kubernetes.io/pod-name: {{ .pod }} }
   ports:

@@ -1,5 +1,5 @@
 {{- $name := include "odradek.name" . }}
-# For clients in Kubernetes: leads to any broker that is ready.
+# The bootstrap Service for clients inside Kubernetes: routes to any ready broker.
 apiVersion: v1
 kind: Service
 metadata:
@@ -12,7 +12,7 @@ spec:
   ports:
     - { name: clients, port: 9092, targetPort: clients }
 ---
-# Gives the pods their names. They find each other before they are ready.
+# Gives the pods DNS names, which resolve before the pods are ready.
 apiVersion: v1
 kind: Service
 metadata:

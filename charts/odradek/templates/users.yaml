@@ -4,7 +4,7 @@
 {{- range include "odradek.pools" . | fromJson }}
 {{- if .hasBrokers }}{{ range .nodes }}{{ $brokers = append $brokers (printf "%s:9094" .host) }}{{ end }}{{ end }}
 {{- end }}
-# Sets the users' passwords. It logs in as a node does, since there may be no user yet. It is not a hook:
+# Sets the users' passwords. It authenticates as a node, since no user may exist yet. It is not a hook:
 # Helm runs none after an installation that timed out. A Job cannot change, so each revision has its own.
 apiVersion: batch/v1
 kind: Job
@@ -12,7 +12,7 @@ metadata:
   name: {{ $name }}-users-{{ .Release.Revision }}
   labels: {{- include "odradek.labels" . | nindent 4 }}
   annotations:
-    # Argo CD takes each revision for the first, and makes the Job anew by these.
+    # Argo CD always renders revision 1; these annotations make it recreate the Job.
     argocd.argoproj.io/hook: Sync
     argocd.argoproj.io/hook-delete-policy: BeforeHookCreation
 spec:

@@ -1,4 +1,4 @@
-# The Prometheus that stands beside Grafana.
+# The Prometheus of docker-compose.yml.
 apiVersion: 1
 datasources:
   - name: Prometheus
@@ -9,5 +9,5 @@ datasources:
     isDefault: true
     jsonData:
       httpMethod: POST
-      # As often as Prometheus asks the nodes; rates over time need to know.
+      # Must equal the scrape interval: Grafana derives $__rate_interval from it.
       timeInterval: 10s

@@ -271,15 +271,15 @@ const REFUSED: readonly (readonly [object, RegExp])[] = [
   [{ secretConfig: { "a.b": "secret" } }, /secretConfig\/a\.b.*want object/],
   [{ secretConfig: { "a.b": FROM_SECRET }, config: { "a.b": 1 } }, /a\.b is set more than once/],
   [{ secretConfig: { "a.b": FROM_SECRET }, extraEnv: [{ name: "KAFKA_A_B" }] }, /more than once/],
-  [{ monitoring: { tokenSecret: "a", allowUnauthenticated: true } }, /exclude each other/],
-  [{ monitoring: { tokenSecret: "a" }, config: { [TOKEN_FILE]: "/a" } }, /exclude each other/],
+  [{ monitoring: { tokenSecret: "a", allowUnauthenticated: true } }, /mutually exclusive/],
+  [{ monitoring: { tokenSecret: "a" }, config: { [TOKEN_FILE]: "/a" } }, /mutually exclusive/],
   [{ pools: { a: { roles: ["broker"] } } }, /No pool has controllers/],
   [
     { pools: { a: { roles: ["controller"] }, b: { roles: ["broker"] } } },
-    /both have a node with the number 0/,
+    /both have a node with id 0/,
   ],
   [{ pools: { a: {}, b: { firstId: 9 } } }, /restart one of each at the same time/],
-  [{ fullnameOverride: "a".repeat(50) }, /has 55 characters, and Kubernetes takes 52/],
+  [{ fullnameOverride: "a".repeat(50) }, /has 55 characters, but Kubernetes allows 52/],
 ];
 
 helmTest("values that do not fit are refused in words", () => {
