@@ -87,7 +87,7 @@ let firstVoters: readonly string[] = [];
 
 export const CHAPTERS: readonly Chapter[] = [
   {
-    title: "The first record",
+    title: "Install the chart",
     async check(space) {
       const zone = ".metadata.labels.topology\\.kubernetes\\.io/zone";
       const zones = await space.kubectl(["get", "pods", `--output=jsonpath={.items[*]${zone}}`]);
@@ -98,7 +98,7 @@ export const CHAPTERS: readonly Chapter[] = [
     },
   },
   {
-    title: "Change and upgrade",
+    title: "Rolling upgrade and configuration changes",
     async check(space) {
       const now = await startTimes(space);
       for (const [pod, time] of now) assert.is.not(time, started.get(pod), `${pod} restarted`);
@@ -109,7 +109,7 @@ export const CHAPTERS: readonly Chapter[] = [
     },
   },
   {
-    title: "Grow",
+    title: "Scale up",
     async check(space) {
       const now = await startTimes(space);
       assert.is(now.size, 5);
@@ -125,7 +125,7 @@ export const CHAPTERS: readonly Chapter[] = [
     },
   },
   {
-    title: "When something is lost",
+    title: "Pod, machine and volume failures",
     async check(space) {
       const now = await voters(space);
       assert.is(now.length, 3, "voters");
@@ -137,12 +137,12 @@ export const CHAPTERS: readonly Chapter[] = [
       );
     },
   },
-  { title: "Clients outside of Kubernetes", check: () => Promise.resolve() },
+  { title: "External access", check: () => Promise.resolve() },
   {
     title: "Kafka Connect and Kafka Streams",
     async check(space) {
       assert.match(await inPod(space, "odradek", "topics", "--list"), "connect-offsets");
     },
   },
-  { title: "Certificates and passwords", check: checkAlice },
+  { title: "TLS and SASL authentication", check: checkAlice },
 ];

@@ -22,7 +22,7 @@ export async function checkPage({ cluster, namespace, image, say }: PageOptions)
   const folder = await temporaryFolder("strimzi-page");
   try {
     await prepareFolder(folder);
-    const blocks = await blocksOf(PAGE, "From the resources to the first records");
+    const blocks = await blocksOf(PAGE, "Deploy a cluster");
     const { code, output, missing } = await runBlocks(blocks, {
       folder,
       replaced: new Map([
