@@ -1,0 +1,2 @@
+// Checks wording and links: node scripts/check_prose.ts
+void import("./launch/run.mjs").then(({ run }) => run("scripts/checks/prose/main.ts"));
