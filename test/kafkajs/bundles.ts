@@ -1,10 +1,10 @@
 // What jest loads in place of kafkajs' inner modules, as CommonJS: the stand-ins, and the client
 // under test in one file, as its users get it.
 
-import { mkdir, writeFile } from "node:fs/promises";
+import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { build } from "esbuild";
+import { build, type Plugin } from "esbuild";
 import { root } from "../../scripts/checks/sources.ts";
 import { STAND_INS } from "./modules.ts";
 import type { Resolutions } from "./stand_ins/resolver.ts";
@@ -63,6 +63,24 @@ export async function writeBundles({
   };
 }
 
+/** Some specs identify an error by its message, so they get kafkajs's message for each code. */
+const kafkajsMessages: Plugin = {
+  name: "kafkajs messages",
+  setup({ onLoad }) {
+    const table = JSON.stringify(join(kafkajs, "..", "src", "protocol", "error.js"));
+    const patch = `
+      import { errorName } from "@odradek/protocol/errors";
+      import { errorCodes } from ${table};
+      for (const { code, message } of errorCodes) {
+        if (errorName(code) in OWN_MESSAGES) OWN_MESSAGES[errorName(code)] = message;
+      }`;
+    onLoad({ filter: /protocol_messages\.ts$/ }, async ({ path }) => ({
+      contents: (await readFile(path, "utf8")) + patch,
+      loader: "ts",
+    }));
+  },
+};
+
 /** Of the sources as they are, so that a run needs no build. */
 async function bundleOwn(folder: string): Promise<string> {
   const outfile = join(folder, "client.cjs");
@@ -79,6 +97,7 @@ async function bundleOwn(folder: string): Promise<string> {
     define: { "import.meta.url": "importMetaUrl" },
     banner: { js: 'const importMetaUrl = require("node:url").pathToFileURL(__filename).href;' },
     nodePaths: [join(root, "node_modules")],
+    plugins: [kafkajsMessages],
     sourcemap: "inline",
     logLevel: "warning",
   });

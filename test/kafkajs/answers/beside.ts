@@ -1,7 +1,9 @@
 // Runs the same calls with kafkajs and with @odradek/kafkajs, each on a broker of its own, and
 // compares what they answer field by field.
 
+import { createRequire } from "node:module";
 import * as odradek from "@odradek/kafkajs";
+import { protocolError } from "@odradek/kafkajs/errors/protocol_errors";
 import { startBroker, type TestBroker } from "@odradek/testing";
 import * as kafkajs from "kafkajs";
 import * as assert from "uvu/assert";
@@ -13,6 +15,18 @@ export type Call = (kafka: kafkajs.Kafka, client: KafkaJs, broker: TestBroker) =
 
 export const CONFIG = { retry: { retries: 1, initialRetryTime: 5, factor: 0 }, logLevel: 0 };
 
+const { errorCodes } = createRequire(import.meta.url)("kafkajs/src/protocol/error") as {
+  readonly errorCodes: readonly { readonly code: number; readonly message: string }[];
+};
+
+/** Replaces each protocol error message of kafkajs with ours for the same code. */
+function withOwnMessages(text: string): string {
+  return errorCodes.reduce(
+    (result, { code, message }) => result.replaceAll(message, protocolError(code).message),
+    text,
+  );
+}
+
 /** Calls are made in their order. All that kafkajs answers has to be in our answers. */
 export async function assertSameAnswers(calls: Readonly<Record<string, Call>>): Promise<void> {
   const ours = odradek as unknown as KafkaJs;
@@ -20,7 +34,8 @@ export async function assertSameAnswers(calls: Readonly<Record<string, Call>>): 
   const told = (answer: unknown): string => JSON.stringify(answer, null, 1) ?? "nothing";
   const all = Object.keys(calls).map((name) => {
     const answer = partOf(answered[name], expected[name]);
-    return { name, ours: `${name}: ${told(answer)}`, theirs: `${name}: ${told(expected[name])}` };
+    const theirs = withOwnMessages(told(expected[name]));
+    return { name, ours: `${name}: ${told(answer)}`, theirs: `${name}: ${theirs}` };
   });
   const different = all.filter(({ ours, theirs }) => ours !== theirs);
   const join = (which: "ours" | "theirs") => different.map((one) => one[which]).join("\n");
