@@ -8,8 +8,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { root } from "../checks/sources.ts";
 import { bundle } from "./bundle.ts";
+import { writePackageNotices, writeRootNotices } from "./notices.ts";
 import { joinPackage, ONE_FILE } from "./one_file.ts";
 import { gatherPackages } from "./root_package.ts";
+import { workspaceSbom } from "./sbom.ts";
 
 export async function packageNames(): Promise<string[]> {
   const entries = await readdir(join(root, "packages"), { withFileTypes: true });
@@ -24,9 +26,10 @@ export async function build({ isChecked = false } = {}): Promise<void> {
   const output = await mkdtemp(join(tmpdir(), "odradek-build-"));
   try {
     await compile(output, isChecked);
+    const sbom = workspaceSbom();
     for (const name of await packageNames()) {
       if (name in ONE_FILE) {
-        await joinPackage(name, output);
+        await writePackageNotices(sbom, name, await joinPackage(name, output));
         continue;
       }
       const dist = join(root, "packages", name, "dist");
@@ -34,9 +37,11 @@ export async function build({ isChecked = false } = {}): Promise<void> {
       // Plain JavaScript is published where it stands.
       const filter = (path: string): boolean => !/\.m(js|ts)$/.test(path);
       await cp(join(output, name), dist, { recursive: true, filter });
+      await writePackageNotices(sbom, name);
     }
     await bundle();
     await gatherPackages((await packageNames()).filter((name) => !(name in ONE_FILE)));
+    await writeRootNotices(sbom, Object.keys(ONE_FILE).map((name) => `@odradek/${name}`));
   } finally {
     await rm(output, { recursive: true });
   }

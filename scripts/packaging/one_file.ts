@@ -28,14 +28,19 @@ const OPTIONAL = ["@node-rs/crc32", "lz4-napi", "snappy"];
 /** Only logins with signed tokens need it, which no such package offers. */
 const UNREACHED = ["jose"];
 
-/** `compiled`: the folder in which the compiler has put each package. */
-export async function joinPackage(name: string, compiled: string): Promise<void> {
+/**
+ * Returns the names of the packages whose code is in the file. `compiled` is the compiler's output
+ * folder.
+ */
+export async function joinPackage(name: string, compiled: string): Promise<string[]> {
   const source = join(root, "packages", name);
   const dist = join(source, "dist");
   await rm(dist, { recursive: true, force: true });
   await mkdir(dist, { recursive: true });
   const { globals, entry = "mod", writeEntries = writeBothEntries } = ONE_FILE[name] ?? {};
-  await build({
+  const { metafile } = await build({
+    absWorkingDir: root,
+    metafile: true,
     entryPoints: [join(source, `${entry}.ts`)],
     outfile: join(dist, `${entry}.js`),
     bundle: true,
@@ -55,6 +60,15 @@ export async function joinPackage(name: string, compiled: string): Promise<void>
   await writeFile(join(dist, "package.json"), '{ "type": "commonjs" }\n');
   await gatherTypes(name, { compiled, dist });
   await writeEntries(dist, createRequire(import.meta.url)(join(dist, `${entry}.js`)) as object);
+  return [...new Set(Object.keys(metafile.inputs).flatMap(packageOf))].sort();
+}
+
+/** `path` is relative to the repository. Modules that esbuild generates belong to no package. */
+function packageOf(path: string): string[] {
+  const library = /.*node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(path)?.[1];
+  if (library !== undefined) return [library];
+  const own = /^packages\/([^/]+)/.exec(path)?.[1];
+  return own === undefined ? [] : [`@odradek/${own}`];
 }
 
 /** Both ways to load it give the same classes. */

@@ -48,6 +48,7 @@ export async function makeImage(folder: string): Promise<void> {
 async function stageBuilt(to: string): Promise<void> {
   const modules = join(to, "build", "node_modules");
   await cp(join(root, "dist", "package", "node_modules"), modules, { recursive: true });
+  await cp(join(root, "dist", "image"), join(to, "build", "dist", "image"), { recursive: true });
   const { dependencies } = await manifestOf(root);
   for (const name of Object.keys(dependencies)) {
     const link = join(modules, name);

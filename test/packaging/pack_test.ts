@@ -2,7 +2,7 @@
 // repository, and a node started from there.
 
 import { spawn, spawnSync } from "node:child_process";
-import { mkdir, readdir, symlink, writeFile } from "node:fs/promises";
+import { mkdir, readdir, readFile, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
@@ -63,7 +63,8 @@ test("npm pack takes JavaScript and declarations, and no source or test", ({ pac
   for (const { filename, files } of packed) {
     const paths = files.map(({ path }) => path);
     const others = paths.filter((path) => !/\.(js|mjs|d\.m?ts|json|md)$/.test(path));
-    assert.equal(others, [], filename);
+    assert.equal(others.sort(), ["dist/LICENSE", "dist/NOTICE"], filename);
+    assert.ok(paths.includes("dist/sbom.cdx.json"), filename);
     assert.ok(paths.some((path) => /(mod|main)\.js$/.test(path)), filename);
     assert.ok(paths.some((path) => path.endsWith(".d.ts")), filename);
     assert.not(paths.some((path) => /_test|(?<!dist\/types\/)testing\//.test(path)), filename);
@@ -89,6 +90,9 @@ test("npm pack of the root has the command, and the client for programs", async 
     await mkdir(home, { recursive: true });
     const [tarball = ""] = npm(["pack", `--pack-destination=${folder}`], root).trim().split("\n");
     run("tar", ["-xzf", tarball, "--strip-components=1", "-C", home], folder);
+    const sbom = await readFile(join(home, "dist", "package", "sbom.cdx.json"), "utf8");
+    assert.match(sbom, "@odradek/broker");
+    assert.match(await readFile(join(home, "NOTICE"), "utf8"), "KafkaJS");
     // What npm would install beside it is what this repository has.
     await symlink(join(root, "node_modules"), join(home, "node_modules"));
     assert.match(run(join(home, "bin", "odradek"), ["--version"], folder), /^odradek \d/);
