@@ -3,6 +3,7 @@
 import { type ChildProcess, spawn, type SpawnOptions } from "node:child_process";
 import { once } from "node:events";
 import { openSync } from "node:fs";
+import { requiring } from "@odradek/base/testing/requirements";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 
@@ -76,7 +77,7 @@ const WAYS: readonly (readonly [string, () => SpawnOptions])[] = [
 ];
 
 for (const [how, options] of WAYS) {
-  const onLinux = process.platform === "linux" ? test : test.skip;
+  const onLinux = requiring(test, process.platform === "linux", "Linux");
   onLinux(`what nohup has started outlives its terminal: ${how}`, async () => {
     const program = new Program(options());
     await program.says("here");

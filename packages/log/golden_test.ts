@@ -3,13 +3,20 @@
 
 import { cpSync, readFileSync, rmSync } from "node:fs";
 import { type Clock, systemClock } from "@odradek/base";
+import { requiring } from "@odradek/base/testing/requirements";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { diskFiles } from "./disk/files.ts";
 import type { PartitionLog } from "./log.ts";
 import { openLog, type OpenRequest } from "./opening/open.ts";
 import { lastSequence } from "./producers/producer_state.ts";
-import { goldenFiles, goldenPath, hasGolden, unpackGolden } from "./testing/golden.ts";
+import {
+  GOLDEN_REQUIREMENT,
+  goldenFiles,
+  goldenPath,
+  hasGolden,
+  unpackGolden,
+} from "./testing/golden.ts";
 import { inlineJobs } from "@odradek/base/inline_jobs";
 import { SMALL_COMPACTION, SMALL_LOG } from "./testing/simulated_log.ts";
 import { inTemporaryDirectory } from "./testing/temporary.ts";
@@ -84,7 +91,7 @@ const expectedTopics = (): Record<string, { readonly partitions: readonly Expect
 /** Starts that a checkpoint tells of. */
 const STARTS = new Map([["od-deleted-0", 47]]);
 
-const goldenTest = hasGolden ? test : test.skip;
+const goldenTest = requiring(test, hasGolden, GOLDEN_REQUIREMENT);
 
 goldenTest("openLog finds in Kafka's clean directory what Kafka finds", () =>
   inTemporaryDirectory(async (folder) => {

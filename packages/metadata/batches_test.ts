@@ -4,6 +4,7 @@
 import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
+import { requiring } from "@odradek/base/testing/requirements";
 import { type Batch, readBatches } from "@odradek/protocol/records/batch";
 import { buildBatch } from "@odradek/protocol/records/builder";
 import { encodeControlRecord } from "@odradek/protocol/schemas/control/mod";
@@ -65,7 +66,7 @@ test("metadataBatch refuses records that are none", () => {
 });
 
 const REFERENCE = new URL("../../../shared/reference/kafka-data-dir/", import.meta.url);
-const referenceTest = existsSync(REFERENCE) ? test : test.skip;
+const referenceTest = requiring(test, existsSync(REFERENCE), "Kafka's data directories");
 const METADATA = "__cluster_metadata-0";
 const LOG = "00000000000000000000.log";
 

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { V8_FLAGS } from "../../packages/cli/launcher/runtime.mjs";
 import { root, sources } from "../checks/sources.ts";
 import { bundleNodes } from "./bundled_nodes.ts";
-import { count, type Outcome, SUITE_MS_MAX } from "./outcome.ts";
+import { count, type Outcome, SUITE_MS_MAX, skipSummary } from "./outcome.ts";
 import { parseSelection, type Selection, selectSuites } from "./selection.ts";
 import { SharedProcess } from "./shared_process.ts";
 
@@ -84,7 +84,10 @@ function summarize(outcomes: readonly Outcome[]): never {
   for (const outcome of outcomes) {
     if (outcome.failed > 0) console.log(`failed: ${outcome.path}`);
   }
-  if (skipped > 0) console.log(`${skipped} skipped: what they need is not on this machine`);
+  if (skipped > 0) {
+    console.log(`${skipped} skipped (see test/README.md):`);
+    for (const line of skipSummary(outcomes.map(({ output }) => output))) console.log(line);
+  }
   console.log(`${passed} passed, ${failed} failed`);
   process.exit(failed === 0 && passed > 0 ? 0 : 1);
 }
@@ -121,11 +124,10 @@ function runAlone(path: string): Promise<Outcome> {
   });
 }
 
-function show({ path, passed, failed, output, ms }: Outcome): void {
-  const verdict = failed === 0 ? "ok  " : "FAIL";
-  console.log(
-    `${verdict} ${path} (${passed} passed, ${failed} failed, ${(ms / 1000).toFixed(1)} s)`,
-  );
+function show({ path, passed, failed, skipped, output, ms }: Outcome): void {
+  const verdict = failed > 0 ? "FAIL" : passed === 0 ? "skip" : "ok  ";
+  const counts = `${passed} passed, ${failed} failed${skipped > 0 ? `, ${skipped} skipped` : ""}`;
+  console.log(`${verdict} ${path} (${counts}, ${(ms / 1000).toFixed(1)} s)`);
   if (failed > 0) console.log(output.trimEnd().replaceAll(/^/gm, "     "));
 }
 

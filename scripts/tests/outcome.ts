@@ -1,4 +1,6 @@
-// What became of a suite.
+// The result of a suite.
+
+import { NEEDS_PREFIX } from "@odradek/base/testing/requirements";
 
 export interface Counts {
   readonly passed: number;
@@ -35,4 +37,14 @@ export function count(path: string, output: string, code: number | null): Counts
   // A suite that died, or in which there is nothing, has failed, whatever it printed.
   const died = code !== 0 || total + skipped === 0;
   return { passed, failed: died ? Math.max(failed, 1) : failed, skipped };
+}
+
+/** One line per missing requirement, with the number of tests that were skipped for it. */
+export function skipSummary(outputs: readonly string[]): string[] {
+  const needs = outputs
+    .flatMap((output) => output.split("\n"))
+    .filter((line) => line.startsWith(NEEDS_PREFIX));
+  return [...Map.groupBy(needs, (line) => line.slice(NEEDS_PREFIX.length))].map(
+    ([requirement, { length }]) => `  ${length} for lack of ${requirement}`,
+  );
 }

@@ -3,10 +3,10 @@
 
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { reason } from "@odradek/base";
 import { removeFolder, temporaryFolder, TEST_REACTORS } from "../integration/processes.ts";
+import { KAFKA_LAUNCHER } from "../kafka/launcher.ts";
 import type { Client } from "./client.ts";
 import { nodeClients } from "./node_clients.ts";
 import { javaClient, otherClients } from "./other_clients.ts";
@@ -14,7 +14,6 @@ import { runScenario } from "./scenario.ts";
 import { BY_SCRAM } from "./security.ts";
 import { TransactionsBesideKafka } from "./transactions_beside_kafka.ts";
 
-const PEER = fileURLToPath(new URL("../../../shared/peers/kafka", import.meta.url));
 const PARTS = ["records", "transactions"] as const;
 
 interface Options {
@@ -39,7 +38,7 @@ async function main(): Promise<number> {
       embedded: { type: "boolean", default: false },
       only: { type: "string", default: PARTS.join(",") },
       /** The script that knows where Kafka's jars are. */
-      kafka: { type: "string", default: PEER },
+      kafka: { type: "string", default: KAFKA_LAUNCHER },
     },
   });
   const { secure: isSecure, embedded: isEmbedded } = values;

@@ -23,7 +23,7 @@ export const nodeClients: readonly NodeClient[] = [
     isDependency: true,
   },
   {
-    ...nodeClient("@platformatic/kafka", "@platformatic/kafka@latest", "platformatic_kafka.mjs"),
+    ...nodeClient("@platformatic/kafka", "@platformatic/kafka@2.12.1", "platformatic_kafka.mjs"),
     transactions: {
       command: programCommand("platformatic_kafka_transactions.mjs"),
       // Version 2.12 hides only the last of those that a fetch brings of a producer.
@@ -33,7 +33,7 @@ export const nodeClients: readonly NodeClient[] = [
     isDependency: true,
   },
   {
-    ...nodeClient("node-rdkafka", "node-rdkafka@latest", "node_rdkafka.mjs"),
+    ...nodeClient("node-rdkafka", "node-rdkafka@3.6.1", "node_rdkafka.mjs"),
     codecs: ["none", "gzip", "snappy", "lz4", "zstd"],
     isDependency: false,
     // Its native part is built for the Node that installs it.

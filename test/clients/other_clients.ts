@@ -1,13 +1,17 @@
 // Client libraries of other languages, with what it takes to install each.
 
+import { existsSync } from "node:fs";
 import { copyFile, mkdir } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { missingKafka } from "../kafka/launcher.ts";
 import type { Client } from "./client.ts";
 import { runCommand } from "./run_command.ts";
 import { BY_CERTIFICATE, type ClientSecurity } from "./security.ts";
 
 const ALL = ["none", "gzip", "snappy", "lz4", "zstd"];
+const CRAMJAM = "cramjam==2.15.1";
+const PYTHON_CODECS = ["python-snappy==0.7.3", CRAMJAM, "lz4==4.4.5", "zstandard==0.26.0"];
 const program = (name: string): string =>
   fileURLToPath(new URL(`programs/${name}`, import.meta.url));
 
@@ -55,7 +59,7 @@ function python(
   };
 }
 
-/** The newest version of a module, built. */
+/** Builds the programs against `module`, which is `path@version`. */
 function go(
   name: string,
   module: string,
@@ -77,11 +81,11 @@ function go(
       for (const one of files) await copyFile(program(one), join(source, one));
       const options = { cwd: source, env: { GOFLAGS: "-mod=mod" } };
       await runCommand("go", ["mod", "init", "client"], options);
-      await runCommand("go", ["get", `${module}@latest`], options);
+      await runCommand("go", ["get", module], options);
       for (const one of files) {
         await runCommand("go", ["build", "-o", join(folder, basename(one, ".go")), one], options);
       }
-      const said = await runCommand("go", ["list", "-m", module], options);
+      const said = await runCommand("go", ["list", "-m", module.replace(/@.*/, "")], options);
       return said.trim().split(" ")[1] ?? said;
     },
     command: run(file),
@@ -99,6 +103,7 @@ export function javaClient(peer: string): Client {
     codecs: ALL,
     mayRepeat: false,
     async install(folder) {
+      if (!existsSync(peer)) throw new Error(missingKafka(peer));
       classpath = (await runCommand(peer, ["classpath"])).trim();
       const flags = ["-cp", classpath, "-d", folder];
       const sources = ["JavaClient.java", "JavaTransactions.java"].map(program);
@@ -114,27 +119,30 @@ export function javaClient(peer: string): Client {
 
 export const otherClients: readonly Client[] = [
   kcat,
-  python("kafka-python", ["kafka-python==2.0.2", "six", "python-snappy", "lz4", "zstandard"], {
+  python("kafka-python", ["kafka-python==2.0.2", "six==1.17.0", ...PYTHON_CODECS], {
     file: "kafka_python.py",
     mayRepeat: true,
   }),
-  python("kafka-python", ["kafka-python", "python-snappy", "lz4", "zstandard"], {
+  python("kafka-python", ["kafka-python==3.0.12", ...PYTHON_CODECS], {
     file: "kafka_python.py",
     mayRepeat: true,
   }),
-  python("confluent-kafka", ["confluent-kafka"], {
+  python("confluent-kafka", ["confluent-kafka==2.16.1"], {
     file: "confluent_kafka_program.py",
     transactions: "confluent_kafka_transactions.py",
     logins: [BY_CERTIFICATE],
   }),
-  python("aiokafka", ["aiokafka", "cramjam"], { file: "aiokafka_program.py" }),
-  go("franz-go", "github.com/twmb/franz-go", {
+  python("aiokafka", ["aiokafka==0.14.0", CRAMJAM], { file: "aiokafka_program.py" }),
+  go("franz-go", "github.com/twmb/franz-go@v1.22.3", {
     file: "franz_go.go",
     transactions: "franz_go_transactions.go",
   }),
-  go("sarama", "github.com/IBM/sarama", {
+  go("sarama", "github.com/IBM/sarama@v1.61.1", {
     file: "sarama.go",
     transactions: "sarama_transactions.go",
   }),
-  go("kafka-go", "github.com/segmentio/kafka-go", { file: "kafka_go.go", mayRepeat: true }),
+  go("kafka-go", "github.com/segmentio/kafka-go@v0.4.51", {
+    file: "kafka_go.go",
+    mayRepeat: true,
+  }),
 ];

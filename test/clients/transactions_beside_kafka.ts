@@ -11,6 +11,7 @@ import {
   startProcess,
   temporaryFolder,
 } from "../integration/processes.ts";
+import { missingKafka } from "../kafka/launcher.ts";
 import type { Client } from "./client.ts";
 import { differenceOf, problemOf, runTransactions } from "./transactions.ts";
 
@@ -30,6 +31,7 @@ export class TransactionsBesideKafka implements AsyncDisposable {
   static async start(peer: string, reactors: number): Promise<TransactionsBesideKafka> {
     const folder = await temporaryFolder("transactions");
     const kafka = existsSync(peer) ? await startKafka(dirname(peer), { settings: [] }) : undefined;
+    if (kafka === undefined) console.log(`Comparison skipped. ${missingKafka(peer)}`);
     const node = await startProcess({
       port: await freePort(),
       dataDir: join(folder, "data"),

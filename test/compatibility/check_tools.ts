@@ -4,18 +4,16 @@
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { reason } from "@odradek/base";
 import { freePort, removeFolder, startProcess, temporaryFolder } from "../integration/processes.ts";
+import { KAFKA_SCRIPTS, missingKafka } from "../kafka/launcher.ts";
 import type { Bench } from "./tools/check.ts";
 import { CLIENT_CHECKS } from "./tools/client_checks.ts";
 import { checkThreeNodes } from "./tools/cluster/check.ts";
 import { FILE_CHECKS } from "./tools/file_checks.ts";
 import { checkServed } from "./tools/served.ts";
 import { type Tools, toolsIn } from "./tools/tools.ts";
-
-const PEERS = fileURLToPath(new URL("../../../shared/peers", import.meta.url));
 
 interface Tally {
   passed: number;
@@ -25,14 +23,14 @@ interface Tally {
 async function main(): Promise<number> {
   const { values } = parseArgs({
     options: {
-      peers: { type: "string", default: PEERS },
+      peers: { type: "string", default: KAFKA_SCRIPTS },
       nodes: { type: "string", default: "1" },
       reactors: { type: "string", default: "1,3" },
     },
   });
   const script = join(values.peers, "kafka");
   if (!existsSync(script)) {
-    console.error(`There is no ${script}: --peers names the folder with the reference's scripts`);
+    console.error(missingKafka(script));
     return 1;
   }
   const tally: Tally = { passed: 0, failed: 0 };

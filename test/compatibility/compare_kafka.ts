@@ -14,13 +14,13 @@ import {
   temporaryFolder,
   TEST_REACTORS,
 } from "../integration/processes.ts";
+import { PEER_SCRIPTS, scriptsFor } from "../kafka/launcher.ts";
 import { compareControllers } from "./controllers.ts";
 import { controllerOf, startKafka } from "./kafka_beside.ts";
 import { DIFFERENT, SCENARIOS, SECURED, TRANSACTIONS } from "./scenarios.ts";
 import { startSecuredPair } from "./secured_pair.ts";
 import { setTransactionVersion, TRANSACTION_VERSION_MAX } from "./transaction_version.ts";
 
-const PEERS = fileURLToPath(new URL("../../../shared/peers", import.meta.url));
 /** Security features that are not built: a node refuses to start with them. */
 const SECURITY = /^(authorizer\.class\.name|super\.users|allow\.everyone\.if\.no\.acl\.found)=/;
 
@@ -36,7 +36,7 @@ async function main(): Promise<number> {
   const { values, positionals } = parseArgs({
     allowPositionals: true,
     options: {
-      peers: { type: "string", default: PEERS },
+      peers: { type: "string", default: PEER_SCRIPTS },
       reactors: { type: "string", default: TEST_REACTORS },
       secure: { type: "boolean", default: false },
       theirs: { type: "string" },
@@ -44,14 +44,14 @@ async function main(): Promise<number> {
   });
   const compare = join(values.peers, "compare");
   if (!existsSync(compare)) {
-    console.error(`There is no ${compare}: --peers names the folder with the reference's scripts`);
+    console.error(`Needs the scenario runner ${compare}: pass its folder with --peers`);
     return 1;
   }
   if (values.secure) return await compareSecured(values.peers, positionals);
   const settings = (await run(compare, ["--settings"], false)).output.split("\n")
     .filter((line) => line.includes("="));
   await using kafka = values.theirs === undefined
-    ? await startKafka(values.peers, { settings })
+    ? await startKafka(scriptsFor(values.peers), { settings })
     : undefined;
   const theirs = values.theirs ?? kafka?.address ?? "";
   const dataDir = await temporaryFolder("compare");

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { spawnSync } from "node:child_process";
 import { Admin, connect } from "@odradek/client";
 import { freePort, removeFolder, startProcess, temporaryFolder } from "../integration/processes.ts";
+import { scriptsFor } from "../kafka/launcher.ts";
 import { startKafka } from "./kafka_beside.ts";
 
 export interface SecuredPair extends AsyncDisposable {
@@ -28,7 +29,7 @@ export async function startSecuredPair(peers: string): Promise<SecuredPair> {
     0,
     all.findIndex((line) => line.startsWith("listener.security")),
   );
-  const kafka = await startKafka(peers, { settings: general, isSecure: true });
+  const kafka = await startKafka(scriptsFor(peers), { settings: general, isSecure: true });
   const tls = join(kafka.folder, "tls");
   const folder = await temporaryFolder("secured");
   const users = join(folder, "users");

@@ -4,6 +4,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { requiring } from "@odradek/base/testing/requirements";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { checkDataDirectory } from "./check_data_dir.ts";
@@ -14,7 +15,7 @@ const REFERENCE = fileURLToPath(
 );
 
 const test = suite("Kafka's data directories");
-const referenceTest = existsSync(REFERENCE) ? test : test.skip;
+const referenceTest = requiring(test, existsSync(REFERENCE), "Kafka's data directories");
 
 for (const [kind, expected] of [
   ["clean", "expected.json"],

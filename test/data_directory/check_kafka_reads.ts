@@ -6,7 +6,6 @@ import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { parseArgs, promisify } from "node:util";
 import { sleep, systemClock } from "@odradek/base";
 import { Admin, type Cluster, connect, type NewTopic, Producer, unwrap } from "@odradek/client";
@@ -17,6 +16,7 @@ import {
   startProcess,
   temporaryFolder,
 } from "../integration/processes.ts";
+import { KAFKA_SCRIPTS, missingKafka } from "../kafka/launcher.ts";
 import { Facts } from "./facts.ts";
 import { see, type Seen } from "./seen.ts";
 import {
@@ -25,8 +25,6 @@ import {
   seeTransactions,
   writeTransactions,
 } from "./transactions/written_transactions.ts";
-
-const PEERS = fileURLToPath(new URL("../../../shared/peers", import.meta.url));
 
 /** As Kafka's script will have it. */
 const SETTINGS = [
@@ -52,10 +50,10 @@ const CHECKPOINT_MS_MAX = 60_000;
 type Ending = "stopped" | "killed";
 
 async function main(): Promise<number> {
-  const { values } = parseArgs({ options: { peers: { type: "string", default: PEERS } } });
+  const { values } = parseArgs({ options: { peers: { type: "string", default: KAFKA_SCRIPTS } } });
   const kafka = join(values.peers, "kafka");
   if (!existsSync(kafka)) {
-    console.error(`There is no ${kafka}: --peers names the folder with the reference's scripts`);
+    console.error(missingKafka(kafka));
     return 1;
   }
   const facts = new Facts();

@@ -2,16 +2,15 @@
 // meanwhile: does every record come out once?
 
 import { existsSync } from "node:fs";
-import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { reason } from "@odradek/base";
 import { TEST_REACTORS } from "../integration/processes.ts";
+import { KAFKA_LAUNCHER, missingKafka } from "../kafka/launcher.ts";
 import { runConnect } from "./connect.ts";
 import { runCopierChain } from "./copiers.ts";
 import { type KillableNodes, startNodes } from "./nodes.ts";
 import { runStreams } from "./streams.ts";
 
-const PEER = fileURLToPath(new URL("../../../shared/peers/kafka", import.meta.url));
 const PROBLEMS_SHOWN = 10;
 const PARTS = ["copiers", "streams", "connect"] as const;
 
@@ -24,12 +23,12 @@ async function main(): Promise<number> {
       lines: { type: "string", default: "3000" },
       reactors: { type: "string", default: TEST_REACTORS },
       of: { type: "string", default: "ours" },
-      kafka: { type: "string", default: PEER },
+      kafka: { type: "string", default: KAFKA_LAUNCHER },
     },
   });
   const { kafka: peer, of, reactors } = values;
   if (!existsSync(peer)) {
-    console.error(`There is no ${peer}: --kafka names the reference's script`);
+    console.error(missingKafka(peer));
     return 1;
   }
   const log = (line: string): void => console.log(line);

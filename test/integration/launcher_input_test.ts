@@ -4,6 +4,7 @@ import { spawnSync } from "node:child_process";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { requiring } from "@odradek/base/testing/requirements";
 import { inTemporaryDirectory } from "@odradek/log/testing/temporary";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
@@ -20,7 +21,7 @@ function launch(format: string, ...args: string[]) {
   return spawnSync("sh", command, { encoding: "utf8" });
 }
 
-const testOnLinux = process.platform === "linux" ? test : test.skip;
+const testOnLinux = requiring(test, process.platform === "linux", "Linux");
 
 testOnLinux("an argument that is not UTF-8 is rejected without its value", () => {
   for (const { status, stderr } of [

@@ -5,10 +5,11 @@ import { once } from "node:events";
 import { chmod, mkdir, open, readdir, readFile, stat, writeFile } from "node:fs/promises";
 import { createServer, type Server } from "node:net";
 import { join } from "node:path";
+import { requiring } from "@odradek/base/testing/requirements";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { root } from "../../scripts/checks/sources.ts";
-import { hasGolden, unpackGolden } from "@odradek/log/testing/golden";
+import { GOLDEN_REQUIREMENT, hasGolden, unpackGolden } from "@odradek/log/testing/golden";
 import {
   begin,
   failedStart,
@@ -105,7 +106,7 @@ test("odradek start says that it is ready, stops in order, and starts again over
     assert.is(await readFile(join(dataDir, "meta.properties"), "utf8"), meta);
   }));
 
-const onLinux = process.platform === "linux" ? test : test.skip;
+const onLinux = requiring(test, process.platform === "linux", "Linux");
 onLinux("odradek start goes on without a log, and stops in order however often it is told", () =>
   inFolder(async (folder) => {
     const dataDir = join(folder, "data");
@@ -235,7 +236,7 @@ test("odradek start refuses a directory that it cannot write", () =>
   }));
 
 // Root may write where the mode says no.
-const asUser = process.getuid?.() === 0 ? test.skip : test;
+const asUser = requiring(test, process.getuid?.() !== 0, "a user other than root");
 asUser("odradek start refuses a directory of somebody else's", () =>
   inFolder(async (folder) => {
     await chmod(folder, 0o555);
@@ -302,7 +303,7 @@ test("odradek start goes on without keys that nobody knows, and says what was me
     assert.match(node.output(), /Unknown key my\.own\.key \(--override\) has no effect"/);
   }));
 
-const golden = hasGolden ? test : test.skip;
+const golden = requiring(test, hasGolden, GOLDEN_REQUIREMENT);
 golden("odradek start keeps ACLs, and tells once that they do nothing without an authorizer", () =>
   inFolder(async (folder) => {
     const dataDir = unpackGolden("kafka-data-dir", folder);

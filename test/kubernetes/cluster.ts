@@ -1,5 +1,5 @@
-// A Kubernetes for checks: three nodes in the zones a, b and c, whose pods are processes of this
-// machine. A check starts one of its own, or uses one that runs already.
+// The Kubernetes cluster of a check. Either the one in KUBECONFIG, or a local one with three nodes
+// in the zones a, b and c, whose pods are processes of this machine.
 
 import { spawnSync } from "node:child_process";
 import { constants, rmSync } from "node:fs";
@@ -8,6 +8,7 @@ import { delimiter, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { runCommand } from "../clients/run_command.ts";
 import { freePorts, removeFolder, temporaryFolder } from "../integration/processes.ts";
+import { makeImage } from "./image.ts";
 
 const TOOL = fileURLToPath(new URL("../../../shared/tools/kubernetes", import.meta.url));
 /** Of the API server and what is behind it, from the first on. */
@@ -23,7 +24,16 @@ export interface ClusterOptions {
   readonly folder?: string | undefined;
 }
 
+/**
+ * The image repository for the cluster in KUBECONFIG; undefined selects a local cluster. KUBECONFIG
+ * alone does not select a cluster, because it often points at one that is in real use.
+ */
+export function externalImage(): string | undefined {
+  return process.env["ODRADEK_TEST_IMAGE"] || undefined;
+}
+
 export class Cluster implements AsyncDisposable {
+  /** Empty for the cluster in KUBECONFIG. */
   readonly folder: string;
   /** Makes any program find the cluster, and `kubectl`. */
   readonly environment: Readonly<Record<string, string>>;
@@ -43,8 +53,12 @@ export class Cluster implements AsyncDisposable {
 
   /** The first start on a machine builds Kubernetes, which may take an hour. */
   static async start({ folder }: ClusterOptions = {}): Promise<Cluster> {
+    if (externalImage() !== undefined) return Cluster.#fromKubeconfig(folder);
     await access(TOOL, constants.X_OK).catch(() => {
-      throw new Error(`There is no ${TOOL}, which starts a Kubernetes for checks`);
+      throw new Error(
+        "Needs Kubernetes: set KUBECONFIG, and ODRADEK_TEST_IMAGE to an image repository that " +
+          "its cluster can pull from (see test/README.md)",
+      );
     });
     const isOwn = folder === undefined;
     const at = isOwn ? await temporaryFolder("kubernetes") : resolve(folder);
@@ -58,6 +72,20 @@ export class Cluster implements AsyncDisposable {
       if (isOwn) await end(at);
       throw error;
     }
+  }
+
+  static #fromKubeconfig(folder: string | undefined): Cluster {
+    const { KUBECONFIG, PATH = "" } = process.env;
+    if (!KUBECONFIG) throw new Error("ODRADEK_TEST_IMAGE is set, but KUBECONFIG is not: set both");
+    if (folder) throw new Error("--cluster selects a local cluster: unset ODRADEK_TEST_IMAGE");
+    return new Cluster("", false, { KUBECONFIG, PATH });
+  }
+
+  /** Returns the repository of the nodes' image. For a local cluster it builds the image `name`. */
+  async nodeImage(name: string): Promise<string> {
+    const external = externalImage();
+    if (external === undefined) await makeImage(this.imageFolder(name));
+    return external ?? name;
   }
 
   /** A folder there is an image: `makeImage` fills it. */

@@ -7,6 +7,7 @@ import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { requiring } from "@odradek/base/testing/requirements";
 import { buildBatch } from "@odradek/protocol/records/builder";
 import { encodeControlRecord } from "@odradek/protocol/schemas/control/mod";
 import { buildMessages } from "@odradek/protocol/testing/messages";
@@ -315,7 +316,7 @@ test("dump-log passes over other files, and ends with 1 for those that are not t
 const REFERENCE = fileURLToPath(
   new URL("../../../../shared/reference/kafka-data-dir/", import.meta.url),
 );
-const referenceTest = existsSync(REFERENCE) ? test : test.skip;
+const referenceTest = requiring(test, existsSync(REFERENCE), "Kafka's data directories");
 
 referenceTest("dump-log prints what Kafka's own tool prints of a real data directory", async () => {
   execFileSync("tar", ["xzf", join(REFERENCE, "kafka-data-dir-clean.tar.gz"), "-C", root]);

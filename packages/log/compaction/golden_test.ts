@@ -1,6 +1,7 @@
 // Compacted topics of Kafka's own data directories, compacted further by us.
 
 import { systemClock } from "@odradek/base";
+import { requiring } from "@odradek/base/testing/requirements";
 import { type Batch, readBatches } from "@odradek/protocol/records/batch";
 import { readRecords } from "@odradek/protocol/records/record";
 import { suite } from "uvu";
@@ -8,7 +9,7 @@ import * as assert from "uvu/assert";
 import { diskFiles } from "../disk/files.ts";
 import type { PartitionLog } from "../log.ts";
 import { openLog } from "../opening/open.ts";
-import { hasGolden, unpackGolden } from "../testing/golden.ts";
+import { GOLDEN_REQUIREMENT, hasGolden, unpackGolden } from "../testing/golden.ts";
 import { inlineJobs } from "@odradek/base/inline_jobs";
 import { SMALL_COMPACTION, SMALL_LOG } from "../testing/simulated_log.ts";
 import { inTemporaryDirectory } from "../testing/temporary.ts";
@@ -89,7 +90,7 @@ function abortedOffsets(log: PartitionLog, batches: readonly Batch[]): Set<numbe
   ));
 }
 
-const goldenTest = hasGolden ? test : test.skip;
+const goldenTest = requiring(test, hasGolden, GOLDEN_REQUIREMENT);
 
 goldenTest("the last value of every key stays, at its offset", () =>
   inTemporaryDirectory(async (folder) => {

@@ -2,11 +2,12 @@
 
 import { readFileSync, truncateSync, writeFileSync } from "node:fs";
 import { Fault, systemClock } from "@odradek/base";
+import { requiring } from "@odradek/base/testing/requirements";
 import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { diskFiles } from "../disk/files.ts";
-import { goldenFiles, hasGolden, unpackGolden } from "../testing/golden.ts";
+import { GOLDEN_REQUIREMENT, goldenFiles, hasGolden, unpackGolden } from "../testing/golden.ts";
 import { SimulatedLog } from "../testing/simulated_log.ts";
 import { inTemporaryDirectory } from "../testing/temporary.ts";
 import {
@@ -105,7 +106,7 @@ test("replaceFile leaves the old content or the new, whatever power loss takes",
   assert.is(seen.size, 2, "both happen");
 });
 
-const goldenTest = hasGolden ? test : test.skip;
+const goldenTest = requiring(test, hasGolden, GOLDEN_REQUIREMENT);
 
 goldenTest("formatOffsets and formatEpochs give back Kafka's own files, byte for byte", () =>
   inTemporaryDirectory((folder) => {

@@ -2,10 +2,11 @@
 
 import { readFileSync } from "node:fs";
 import { Fault, systemClock, type Uuid } from "@odradek/base";
+import { requiring } from "@odradek/base/testing/requirements";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { diskFiles } from "../disk/files.ts";
-import { hasGolden, unpackGolden } from "../testing/golden.ts";
+import { GOLDEN_REQUIREMENT, hasGolden, unpackGolden } from "../testing/golden.ts";
 import { SimulatedLog } from "../testing/simulated_log.ts";
 import { inTemporaryDirectory } from "../testing/temporary.ts";
 import {
@@ -200,7 +201,7 @@ test("readCheckpoints says which file cannot be read", async () => {
   }
 });
 
-const goldenTest = hasGolden ? test : test.skip;
+const goldenTest = requiring(test, hasGolden, GOLDEN_REQUIREMENT);
 
 goldenTest("readIdentity, takeCleanShutdown and readCheckpoints read what Kafka left", () =>
   inTemporaryDirectory(async (folder) => {

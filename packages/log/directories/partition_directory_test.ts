@@ -2,11 +2,12 @@
 
 import { readFileSync } from "node:fs";
 import { systemClock, type Uuid } from "@odradek/base";
+import { requiring } from "@odradek/base/testing/requirements";
 import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { diskFiles } from "../disk/files.ts";
-import { goldenFiles, hasGolden, unpackGolden } from "../testing/golden.ts";
+import { GOLDEN_REQUIREMENT, goldenFiles, hasGolden, unpackGolden } from "../testing/golden.ts";
 import { SimulatedLog } from "../testing/simulated_log.ts";
 import { inTemporaryDirectory } from "../testing/temporary.ts";
 import {
@@ -86,7 +87,7 @@ test("readTopicId of a file that names no id says so", async () => {
   }
 });
 
-const goldenTest = hasGolden ? test : test.skip;
+const goldenTest = requiring(test, hasGolden, GOLDEN_REQUIREMENT);
 
 goldenTest("writeTopicId gives back Kafka's own files, byte for byte", () =>
   inTemporaryDirectory(async (folder) => {

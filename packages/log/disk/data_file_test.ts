@@ -6,6 +6,7 @@ import { readFile, rm, stat } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type DataFile, Fault, type Files, sleep } from "@odradek/base";
+import { requiring } from "@odradek/base/testing/requirements";
 import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
 import * as fc from "fast-check";
 import { suite } from "uvu";
@@ -271,7 +272,7 @@ function endOfLargestFile(): number | undefined {
 }
 
 const largest = process.platform === "linux" ? endOfLargestFile() : undefined;
-const endTest = largest === undefined ? test.skip : test;
+const endTest = requiring(test, largest !== undefined, "ext4 for temporary files");
 
 endTest("DiskFile.write that the disk takes in part leaves the file as it was", () =>
   withFile(async ({ file, path }) => {

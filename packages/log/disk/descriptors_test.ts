@@ -4,6 +4,7 @@ import { mkdtemp, readdir, readlink, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type DataFile, systemClock } from "@odradek/base";
+import { requiring } from "@odradek/base/testing/requirements";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { DescriptorPool, type Reopenable } from "./descriptors.ts";
@@ -99,7 +100,7 @@ test("DescriptorPool.closeSome closes a part of those that are not busy, synced 
   assert.not(pool.closeSome(), "the last one is busy");
 });
 
-const linuxTest = process.platform === "linux" ? test : test.skip;
+const linuxTest = requiring(test, process.platform === "linux", "Linux");
 
 linuxTest("a file keeps its descriptor from a write until it is synced", async () => {
   const folder = await mkdtemp(join(tmpdir(), "odradek-unsynced-"));

@@ -4,6 +4,7 @@ import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Fault, type Files, systemClock } from "@odradek/base";
+import { requiring } from "@odradek/base/testing/requirements";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { inTemporaryDirectory } from "../testing/temporary.ts";
@@ -175,7 +176,7 @@ test("diskFiles runs at most so many syncs at a time, all of them in the end", (
     for (const file of opened) await file.close();
   }));
 
-const linuxTest = process.platform === "linux" ? test : test.skip;
+const linuxTest = requiring(test, process.platform === "linux", "Linux");
 
 linuxTest("Files.bootId is the same for all processes", async () => {
   const id = await diskFiles({ clock: systemClock }).bootId();

@@ -2,13 +2,14 @@
 
 import { randomBytes } from "node:crypto";
 import { writeFile } from "node:fs/promises";
+import { requiring } from "@odradek/base/testing/requirements";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { inTemporaryDirectory } from "../testing/temporary.ts";
 import { readUncached } from "./uncached.ts";
 
 const test = suite("uncached");
-const onLinux = process.platform === "linux" ? test : test.skip;
+const onLinux = requiring(test, process.platform === "linux", "Linux");
 
 onLinux("readUncached returns any range, and stops at the end of the file", () =>
   inTemporaryDirectory(async (directory) => {

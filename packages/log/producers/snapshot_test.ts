@@ -1,11 +1,12 @@
 // Producer snapshots: Kafka's bytes, there and back.
 
 import { readFileSync } from "node:fs";
+import { requiring } from "@odradek/base/testing/requirements";
 import { Malformed } from "@odradek/protocol/wire/malformed";
 import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { goldenFiles, hasGolden, unpackGolden } from "../testing/golden.ts";
+import { GOLDEN_REQUIREMENT, goldenFiles, hasGolden, unpackGolden } from "../testing/golden.ts";
 import { inTemporaryDirectory } from "../testing/temporary.ts";
 import type { ProducerState } from "./producer_state.ts";
 import { decodeSnapshot, encodeSnapshot } from "./snapshot.ts";
@@ -78,7 +79,7 @@ test("decodeSnapshot refuses every change of a byte, and every cut", () => {
   }
 });
 
-const goldenTest = hasGolden ? test : test.skip;
+const goldenTest = requiring(test, hasGolden, GOLDEN_REQUIREMENT);
 
 goldenTest("encodeSnapshot gives back Kafka's own snapshots, byte for byte", () =>
   inTemporaryDirectory((folder) => {

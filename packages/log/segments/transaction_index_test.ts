@@ -1,10 +1,11 @@
 // The aborted transactions of a segment: in Kafka's form, searched as Kafka searches them.
 
 import { readFileSync } from "node:fs";
+import { requiring } from "@odradek/base/testing/requirements";
 import { Malformed } from "@odradek/protocol/wire/malformed";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { goldenFiles, hasGolden, unpackGolden } from "../testing/golden.ts";
+import { GOLDEN_REQUIREMENT, goldenFiles, hasGolden, unpackGolden } from "../testing/golden.ts";
 import { SimulatedLog } from "../testing/simulated_log.ts";
 import { inTemporaryDirectory } from "../testing/temporary.ts";
 import {
@@ -108,7 +109,7 @@ for (const [name, damage] of Object.entries(DAMAGES)) {
   });
 }
 
-const goldenTest = hasGolden ? test : test.skip;
+const goldenTest = requiring(test, hasGolden, GOLDEN_REQUIREMENT);
 
 goldenTest("encodeAborted gives back Kafka's own files, byte for byte", () =>
   inTemporaryDirectory((folder) => {

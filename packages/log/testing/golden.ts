@@ -1,5 +1,4 @@
-// Data directories that a real Kafka has written, where they lie beside the project: tests that
-// want them are passed over elsewhere.
+// Data directories written by Apache Kafka. They are not in the repository: see test/README.md.
 
 import { execFileSync } from "node:child_process";
 import { existsSync, readdirSync } from "node:fs";
@@ -14,6 +13,7 @@ const FOLDER = fileURLToPath(
 export type GoldenName = "kafka-data-dir" | "kafka-data-dir-unclean" | "kafka-data-dir-torn";
 
 export const hasGolden = existsSync(FOLDER);
+export const GOLDEN_REQUIREMENT = "Kafka's data directories";
 
 /** Unpacks one into a folder and returns its path. */
 export function unpackGolden(name: GoldenName, folder: string): string {

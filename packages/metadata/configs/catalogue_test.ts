@@ -1,6 +1,7 @@
 // Holds the tables against Kafka's own list of keys, where that lies beside the repository.
 
 import { existsSync, readFileSync } from "node:fs";
+import { requiring } from "@odradek/base/testing/requirements";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import {
@@ -73,10 +74,11 @@ const TABLES: readonly (readonly [string, Readonly<Record<string, ConfigDefiniti
   ["group.tsv", GROUP_CONFIGS],
 ];
 
-for (const [file, keys] of existsSync(LISTS) ? TABLES : []) {
-  const expected = readList(file);
+const listTest = requiring(test, existsSync(LISTS), "Kafka's lists of configuration keys");
 
-  test(`the tables hold every key of ${file} as it is there`, () => {
+for (const [file, keys] of TABLES) {
+  listTest(`the tables hold every key of ${file} as it is there`, () => {
+    const expected = readList(file);
     assert.ok(expected.length > 20);
     for (const row of expected) {
       const key = keys[row.name];
@@ -85,8 +87,8 @@ for (const [file, keys] of existsSync(LISTS) ? TABLES : []) {
     }
   });
 
-  test(`the tables hold no key that ${file} lacks but our own`, () => {
-    const known = new Set(expected.map(({ name }) => name));
+  listTest(`the tables hold no key that ${file} lacks but our own`, () => {
+    const known = new Set(readList(file).map(({ name }) => name));
     const others = Object.keys(keys).filter((name) =>
       !known.has(name) && !UNLISTED.has(name) && !/^(odradek|cluster)\./.test(name)
     );

@@ -1,11 +1,12 @@
 // Reservations of ports that reactors share.
 
+import { requiring } from "@odradek/base/testing/requirements";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { reserveSharedPorts } from "./shared_ports.ts";
 
 const test = suite("reserveSharedPorts");
-const linuxTest = process.platform === "linux" ? test : test.skip;
+const linuxTest = requiring(test, process.platform === "linux", "Linux");
 
 /** No port is bound; the host keeps concurrent test runs apart. */
 const use = (port: number, shared = true) => ({

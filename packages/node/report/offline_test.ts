@@ -4,9 +4,10 @@
 import { appendFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { systemClock, ZERO_UUID } from "@odradek/base";
+import { requiring } from "@odradek/base/testing/requirements";
 import { encodeCheckpoint } from "@odradek/controller";
 import { diskFiles } from "@odradek/log/disk/files";
-import { hasGolden, unpackGolden } from "@odradek/log/testing/golden";
+import { GOLDEN_REQUIREMENT, hasGolden, unpackGolden } from "@odradek/log/testing/golden";
 import { inTemporaryDirectory } from "@odradek/log/testing/temporary";
 import { buildBatch } from "@odradek/protocol/records/builder";
 import type { ReportSection } from "@odradek/protocol/messages/odradek/node_report";
@@ -48,37 +49,37 @@ function replicasIn(text: string | undefined): readonly Replica[] {
     .map((line) => JSON.parse(line) as Replica);
 }
 
-if (hasGolden) {
-  test("a whole directory of Kafka has no problems, and is left as it is", async () => {
-    await inTemporaryDirectory(async (folder) => {
-      const root = unpackGolden("kafka-data-dir", folder);
-      const before = contentOf(root);
-      const replicas = replicasIn((await read(root, "storage")).get("0/replicas.jsonl"));
-      assert.ok(replicas.length > 3);
-      assert.equal(
-        replicas.flatMap(({ problems }) => problems),
-        [],
-      );
-      assert.ok(replicas.every(({ endOffset = -1 }) => endOffset >= 0));
-      const metadata = await read(root, "metadata");
-      const summary = JSON.parse(metadata.get("summary.json") ?? "") as Record<string, unknown>;
-      assert.equal(summary["problems"], []);
-      assert.ok(Number(summary["endOffset"]) > 0);
-      assert.match(metadata.get("partitions.jsonl") ?? "", /"leader":-?\d/);
-      assert.match([...(await read(root, "system")).keys()].join(" "), /^system\.json/);
-      assert.equal(contentOf(root), before);
-    });
-  });
+const goldenTest = requiring(test, hasGolden, GOLDEN_REQUIREMENT);
 
-  test("a torn directory of Kafka tells where its logs end", async () => {
-    await inTemporaryDirectory(async (folder) => {
-      const root = unpackGolden("kafka-data-dir-torn", folder);
-      const replicas = replicasIn((await read(root, "storage")).get("0/replicas.jsonl"));
-      const torn = replicas.filter((one) => one.unfinishedBytes || one.problems.length > 0);
-      assert.ok(torn.length > 0, JSON.stringify(replicas));
-    });
+goldenTest("a whole directory of Kafka has no problems, and is left as it is", async () => {
+  await inTemporaryDirectory(async (folder) => {
+    const root = unpackGolden("kafka-data-dir", folder);
+    const before = contentOf(root);
+    const replicas = replicasIn((await read(root, "storage")).get("0/replicas.jsonl"));
+    assert.ok(replicas.length > 3);
+    assert.equal(
+      replicas.flatMap(({ problems }) => problems),
+      [],
+    );
+    assert.ok(replicas.every(({ endOffset = -1 }) => endOffset >= 0));
+    const metadata = await read(root, "metadata");
+    const summary = JSON.parse(metadata.get("summary.json") ?? "") as Record<string, unknown>;
+    assert.equal(summary["problems"], []);
+    assert.ok(Number(summary["endOffset"]) > 0);
+    assert.match(metadata.get("partitions.jsonl") ?? "", /"leader":-?\d/);
+    assert.match([...(await read(root, "system")).keys()].join(" "), /^system\.json/);
+    assert.equal(contentOf(root), before);
   });
-}
+});
+
+goldenTest("a torn directory of Kafka tells where its logs end", async () => {
+  await inTemporaryDirectory(async (folder) => {
+    const root = unpackGolden("kafka-data-dir-torn", folder);
+    const replicas = replicasIn((await read(root, "storage")).get("0/replicas.jsonl"));
+    const torn = replicas.filter((one) => one.unfinishedBytes || one.problems.length > 0);
+    assert.ok(torn.length > 0, JSON.stringify(replicas));
+  });
+});
 
 test("logs that are being deleted, or were put aside, are named and not inspected", async () => {
   await inTemporaryDirectory(async (folder) => {

@@ -2,11 +2,11 @@
 // settings that they come with: no call may fail, and everything that was acknowledged is read.
 
 import { existsSync } from "node:fs";
-import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { Admin, connect, unwrap } from "@odradek/client";
 import { TEST_REACTORS } from "../../integration/processes.ts";
 import { NODES, ThreeNodes } from "../../integration/three_nodes.ts";
+import { KAFKA_LAUNCHER, missingKafka } from "../../kafka/launcher.ts";
 import {
   javaClient,
   kafkajsClient,
@@ -18,7 +18,6 @@ import {
 } from "./clients.ts";
 import { KafkaNodes } from "./kafka_nodes.ts";
 
-const PEER = fileURLToPath(new URL("../../../../shared/peers/kafka", import.meta.url));
 const TOPIC = { name: "rolling", partitions: 12, replicationFactor: 3 } as const;
 const S = 1000;
 const SETTLED_MS_MAX = 60 * S;
@@ -40,7 +39,7 @@ async function main(): Promise<number> {
       rounds: { type: "string", default: "1" },
       reactors: { type: "string", default: TEST_REACTORS },
       of: { type: "string", default: "ours" },
-      kafka: { type: "string", default: PEER },
+      kafka: { type: "string", default: KAFKA_LAUNCHER },
     },
   });
   await using nodes = await nodesOf(values);
@@ -107,7 +106,7 @@ async function started(
         break;
       case "java":
         if (!existsSync(java.peer)) {
-          throw new Error(`There is no ${java.peer}: --kafka names the reference's script`);
+          throw new Error(missingKafka(java.peer));
         }
         clients.push(await javaClient(target, java));
         break;

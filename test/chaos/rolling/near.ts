@@ -3,14 +3,13 @@
 
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
-import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { Admin, connect, Consumer, Producer, unwrap } from "@odradek/client";
 import { freePorts } from "../../integration/processes.ts";
 import { NODES, ThreeNodes } from "../../integration/three_nodes.ts";
+import { KAFKA_LAUNCHER } from "../../kafka/launcher.ts";
 import { javaCommand, timeOfDay } from "./clients.ts";
 
-const PEER = fileURLToPath(new URL("../../../../shared/peers/kafka", import.meta.url));
 const TOPIC = { name: "near", replicas: [[1, 2, 3]] } as const;
 const RACKS = ["a", "b", "c"];
 const LEADER = 1;
@@ -42,7 +41,7 @@ async function main(): Promise<number> {
       clients: { type: "string", default: "ours,java" },
       "before-s": { type: "string", default: "8" },
       "after-s": { type: "string", default: "10" },
-      kafka: { type: "string", default: PEER },
+      kafka: { type: "string", default: KAFKA_LAUNCHER },
     },
   });
   const firstPort = await freePorts(NODES.length);

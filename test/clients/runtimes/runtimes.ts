@@ -27,8 +27,8 @@ export const RUNTIMES: readonly Runtime[] = [
     executable: `${nodePackage}/bin/node`,
     flags: [],
   })),
-  { name: "Deno", from: "deno@2", executable: "@deno/*/deno", flags: ["run", "--allow-all"] },
-  { name: "Bun", from: "bun@1", executable: "@oven/bun-*/bin/bun", flags: [] },
+  { name: "Deno", from: "deno@2.9.6", executable: "@deno/*/deno", flags: ["run", "--allow-all"] },
+  { name: "Bun", from: "bun@1.5.0", executable: "@oven/bun-*/bin/bun", flags: [] },
 ];
 
 const cache = join(root, "node_modules", ".cache", "runtimes");

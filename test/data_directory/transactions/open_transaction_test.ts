@@ -2,6 +2,7 @@
 
 import { existsSync } from "node:fs";
 import { fileURLToPath } from "node:url";
+import { requiring } from "@odradek/base/testing/requirements";
 import { Admin, type Cluster, connect, OFFSET_TIMES, unwrap } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
@@ -32,7 +33,7 @@ const FIRST_OFFSET = 38;
 const BEHIND = ["after open, committed 0", "after open, committed 1"];
 
 const test = suite("Kafka's open transactions");
-const referenceTest = existsSync(ARCHIVE) ? test : test.skip;
+const referenceTest = requiring(test, existsSync(ARCHIVE), "Kafka's data directories");
 
 for (const { isCommit, seen, offsets } of [
   {

@@ -3,6 +3,7 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { sleep, systemClock } from "@odradek/base";
+import { requiring } from "@odradek/base/testing/requirements";
 import { Admin, type Cluster, connect, Consumer, Producer, unwrap } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
@@ -10,7 +11,7 @@ import { freePort, removeFolder, startProcess, temporaryFolder } from "../proces
 import { canCreateVolumes, FailingVolume } from "./failing_volume.ts";
 
 const test = suite("read errors");
-const rootTest = canCreateVolumes ? test : test.skip;
+const rootTest = requiring(test, canCreateVolumes, "root and loop devices");
 
 const PARTITIONS = 2;
 const RECORDS = 12;

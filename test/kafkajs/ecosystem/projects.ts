@@ -16,18 +16,18 @@ interface Check {
   readonly compile?: readonly string[];
 }
 
-const TYPED = ["typescript@5.9.3", "@types/node@22"];
+const TYPED = ["typescript@5.9.3", "@types/node@22.20.8"];
 const STRICT = ["--noEmit", "--strict", "--esModuleInterop", "--target", "es2021"];
 const TYPES = [...STRICT, "--types", "node", "types.ts"];
 
-const nest = (major: number): string[] =>
-  ["common", "core", "microservices"].map((name) => `@nestjs/${name}@${major}`);
+const nest = (version: string): string[] =>
+  ["common", "core", "microservices"].map((name) => `@nestjs/${name}@${version}`);
 
 export const PROJECTS: readonly Project[] = [
   {
     name: "nest-12",
     type: "module",
-    packages: [...nest(12), "reflect-metadata@0.2", "rxjs@7", ...TYPED],
+    packages: [...nest("12.6.3"), "reflect-metadata@0.2.2", "rxjs@7.8.2", ...TYPED],
     compiled: ["service", "types"],
     checks: [
       { what: "a microservice of NestJS 12, as ES modules", program: "service.js" },
@@ -40,7 +40,7 @@ export const PROJECTS: readonly Project[] = [
   {
     name: "nest-11",
     type: "commonjs",
-    packages: [...nest(11), "reflect-metadata@0.2", "rxjs@7", ...TYPED],
+    packages: [...nest("11.2.12"), "reflect-metadata@0.2.2", "rxjs@7.8.2", ...TYPED],
     compiled: ["service", "types"],
     checks: [
       { what: "a microservice of NestJS 11, as CommonJS", program: "service.js" },
@@ -55,10 +55,10 @@ export const PROJECTS: readonly Project[] = [
     type: "commonjs",
     packages: [
       // Versions that take the same version of OpenTelemetry's API.
-      "@opentelemetry/api@1.9",
-      "@opentelemetry/instrumentation@0.223",
-      "@opentelemetry/instrumentation-kafkajs@0.32",
-      "@opentelemetry/sdk-trace-node@2",
+      "@opentelemetry/api@1.9.1",
+      "@opentelemetry/instrumentation@0.223.3",
+      "@opentelemetry/instrumentation-kafkajs@0.32.0",
+      "@opentelemetry/sdk-trace-node@2.12.2",
       "dd-trace@6.24.0",
       "newrelic@14.5.1",
       "kafkajs-snappy@1.1.0",

@@ -4,8 +4,7 @@ import { spawn } from "node:child_process";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
-import { Cluster, helmMissing } from "../cluster.ts";
-import { makeImage } from "../image.ts";
+import { Cluster, externalImage, helmMissing } from "../cluster.ts";
 
 const SCENARIO = fileURLToPath(new URL("scenario.ts", import.meta.url));
 
@@ -23,8 +22,10 @@ async function main(): Promise<number> {
     return 2;
   }
   await using cluster = await Cluster.start({ folder: values.cluster });
-  await makeImage(cluster.imageFolder(values.image));
-  const args = [SCENARIO, cluster.folder, values.namespace, values.image];
+  const image = await cluster.nodeImage(values.image);
+  const args = [SCENARIO, cluster.folder, values.namespace, image];
+  if (externalImage() !== undefined)
+    return await run(process.execPath, [...process.execArgv, ...args]);
   return await withNames(join(cluster.folder, "hosts"), args);
 }
 
@@ -32,7 +33,11 @@ async function main(): Promise<number> {
 function withNames(hosts: string, args: readonly string[]): Promise<number> {
   const command = ['mount --bind "$0" /etc/hosts && exec "$@"', hosts, process.execPath];
   const all = ["--mount", "sh", "-c", ...command, ...process.execArgv, ...args];
-  const child = spawn("unshare", all, { stdio: "inherit" });
+  return run("unshare", all);
+}
+
+function run(program: string, args: readonly string[]): Promise<number> {
+  const child = spawn(program, args, { stdio: "inherit" });
   return new Promise((resolve, reject) => {
     child.once("error", reject);
     child.once("exit", (code) => resolve(code ?? 1));

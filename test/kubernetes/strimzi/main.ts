@@ -3,8 +3,8 @@
 
 import { parseArgs } from "node:util";
 import { reason } from "@odradek/base";
-import { Cluster, type Namespace } from "../cluster.ts";
-import { makeImage } from "../image.ts";
+import { VERSION } from "@odradek/base/version";
+import { Cluster, externalImage, type Namespace } from "../cluster.ts";
 import { checkExample, EXAMPLES } from "./examples.ts";
 import { type Built, findBuilt, installOperator, removeArchives } from "./operator.ts";
 import { checkPage } from "./page.ts";
@@ -75,8 +75,8 @@ async function run(
   await using cluster = await Cluster.start({ folder: place.cluster }).catch(sayIfGoIsMissing);
   say("Kubernetes runs");
   await using namespace = await cluster.namespace(place.namespace);
-  const image = `${namespace.name}-odradek`;
-  await makeImage(cluster.imageFolder(image));
+  const repository = await cluster.nodeImage(`${namespace.name}-odradek`);
+  const image = externalImage() === undefined ? repository : `${repository}:${VERSION}`;
   say("the nodes' image is made");
   await installOperator(cluster, namespace, built);
   say("the operator is ready");

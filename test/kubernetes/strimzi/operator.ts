@@ -5,7 +5,7 @@ import { access, chmod, mkdir, readdir, readFile, rm, symlink, writeFile } from 
 import { join } from "node:path";
 import { reason } from "@odradek/base";
 import { runCommand } from "../../clients/run_command.ts";
-import type { Cluster, Namespace } from "../cluster.ts";
+import { type Cluster, externalImage, type Namespace } from "../cluster.ts";
 
 const JAVA_VERSION_MIN = 21;
 const READY_S_MAX = 600;
@@ -31,12 +31,15 @@ export async function findBuilt(operator?: string, java?: string): Promise<Built
         "/opt/strimzi of its image, and install/ of the same release",
     );
   }
-  for (const part of ["bin", "lib", MANIFESTS]) {
+  // The cluster in KUBECONFIG pulls the operator's own image, so only the manifests are needed.
+  const isLocal = externalImage() === undefined;
+  for (const part of isLocal ? ["bin", "lib", MANIFESTS] : [MANIFESTS]) {
     await access(join(operator, part)).catch((error: unknown) => {
       throw new Error(`${operator} is no built operator: ${reason(error)}`);
     });
   }
   const home = java ?? process.env["JAVA_HOME"] ?? "/usr";
+  if (!isLocal) return { operator, java: home };
   const said = await runCommand(join(home, "bin", "java"), ["--version"]).catch(() => "");
   const version = Number(/^\w+ (\d+)/.exec(said)?.[1] ?? 0);
   if (version < JAVA_VERSION_MIN) {
@@ -55,14 +58,15 @@ export async function installOperator(
   built: Built,
 ): Promise<void> {
   const image = imageOf(namespace.name);
-  await makeOperatorImage(cluster.imageFolder(image), built, image);
+  const isLocal = externalImage() === undefined;
+  if (isLocal) await makeOperatorImage(cluster.imageFolder(image), built, image);
   const folder = join(built.operator, MANIFESTS);
   const files = (await readdir(folder)).filter((name) => name.endsWith(".yaml")).sort();
   const manifests = await Promise.all(files.map((name) => readFile(join(folder, name), "utf8")));
   const text = manifests
     .join("\n---\n")
     .replaceAll("namespace: myproject", `namespace: ${namespace.name}`)
-    .replaceAll(/quay\.io\/strimzi\/operator:\S+/g, image)
+    .replaceAll(/quay\.io\/strimzi\/operator:\S+/g, (own) => (isLocal ? image : own))
     .replace(`value: "${PATIENCE_MS}"`, `value: "${PATIENCE_MS / 2}"`);
   // Another check may have made what belongs to no namespace.
   await namespace.kubectl(["apply", "--server-side", "--force-conflicts", "-f", "-"], text);

@@ -28,7 +28,7 @@ export const TEST_RUNNERS: readonly TestRunner[] = [
   },
   {
     name: "jest",
-    packages: ["jest@30"],
+    packages: ["jest@30.5.2"],
     file: "jest.cjs",
     ending: ".test.cjs",
     command: (folder) => [
@@ -43,7 +43,7 @@ export const TEST_RUNNERS: readonly TestRunner[] = [
   },
   {
     name: "vitest",
-    packages: ["vitest@5"],
+    packages: ["vitest@5.1.2"],
     file: "vitest.mjs",
     ending: ".test.mjs",
     command: (folder) => [

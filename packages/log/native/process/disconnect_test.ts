@@ -2,6 +2,7 @@
 
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
+import { requiring } from "@odradek/base/testing/requirements";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { disconnectClients } from "./disconnect.ts";
@@ -25,8 +26,9 @@ async function echo(socket: Socket): Promise<string> {
 const closed = (socket: Socket): Promise<unknown> =>
   new Promise((resolve) => socket.resume().once("close", resolve));
 
-test("disconnectClients ends accepted and waiting connections of its ports only", async () => {
-  if (process.platform !== "linux") return;
+const linuxTest = requiring(test, process.platform === "linux", "Linux");
+
+linuxTest("disconnectClients ends accepted and waiting connections of its ports only", async () => {
   const [broker, other] = [await listen(), await listen()];
   const [accepted, spared] = [broker.dial(), other.dial()];
   await Promise.all([echo(accepted), echo(spared)]);
