@@ -1,22 +1,18 @@
-// docs/security.md, from nothing to clients that log in: its commands work as they stand there.
+// Runs the recipes of docs/security.md and docs/tls.md as written, each in an empty directory.
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { freePorts, removeFolder, temporaryFolder } from "../integration/processes.ts";
-import { blocksOf, prepareFolder, runBlocks } from "./page_session.ts";
+import { type Block, blocksOf, prepareFolder, runBlocks } from "./page_session.ts";
 
-const PAGE = "docs/security.md";
 const test = suite("security page");
 
-test("a secured node is started, and lets in whom the page lets in", async () => {
+/** Asserts that the commands succeed and print what the page shows. Returns their output. */
+async function runRecipe(blocks: readonly Block[]): Promise<string> {
   const folder = await temporaryFolder("security-page");
   const port = await freePorts(3);
   try {
     await prepareFolder(folder);
-    const blocks = [
-      ...(await blocksOf(PAGE, "Start a secured node")),
-      ...(await blocksOf(PAGE, "Let somebody in")),
-    ];
     const { code, output, missing } = await runBlocks(blocks, {
       folder,
       replaced: new Map([9092, 9093, 9094].map((one, i) => [`:${one}`, `:${port + i}`])),
@@ -27,9 +23,31 @@ test("a secured node is started, and lets in whom the page lets in", async () =>
     });
     assert.is(code, 0, output);
     assert.equal(missing, [], output);
+    return output;
   } finally {
     await removeFolder(folder);
   }
+}
+
+test("a secured node starts, and a SCRAM user with ACLs produces and consumes", async () => {
+  await runRecipe([
+    ...(await blocksOf("docs/security.md", "Start a secured node")),
+    ...(await blocksOf("docs/security.md", "Create a user and grant ACLs")),
+  ]);
+});
+
+test("the mTLS recipe admits a client with a certificate and rejects one without", async () => {
+  const withoutCertificate = [
+    "grep -v ssl.keystore billing.properties > anonymous.properties",
+    "odradek topics --command-config anonymous.properties --list || echo rejected",
+    "# rejected",
+    "",
+  ].join("\n");
+  const output = await runRecipe([
+    ...(await blocksOf("docs/tls.md", "Enable mTLS (mutual TLS)")),
+    { language: "sh", text: withoutCertificate },
+  ]);
+  assert.match(output, /TLS.* localhost:\d+.*certificate/);
 });
 
 test.run();
