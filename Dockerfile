@@ -16,6 +16,8 @@ RUN mkdir -p /opt/kafka/bin && \
 
 FROM node:26-bookworm-slim
 COPY --from=build /build/node_modules /opt/odradek/node_modules
+# LICENSE, NOTICE and sbom.cdx.json.
+COPY --from=build /build/dist/image /opt/odradek
 COPY --from=build /opt/kafka/bin /opt/kafka/bin
 COPY docker /etc/kafka/docker
 # The start script and probes that the Strimzi operator runs.

@@ -47,6 +47,6 @@ async function matches(version: string): Promise<boolean> {
 }
 
 const asked = process.argv.slice(2);
-for (const version of asked.length > 0 ? asked : ["11.0.0", "latest"]) {
+for (const version of asked.length > 0 ? asked : ["11.0.0", "13.2.3"]) {
   if (!await matches(version)) process.exitCode = 1;
 }

@@ -1,6 +1,7 @@
 // The rules for Prometheus, by its own tool where that is installed (Debian: prometheus).
 
 import { spawnSync } from "node:child_process";
+import { requiring } from "@odradek/base/testing/requirements";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { root, sources } from "../checks/sources.ts";
@@ -8,7 +9,7 @@ import { allRuleQueries, RULES } from "./queries.ts";
 
 const test = suite("prometheus/rules");
 const installed = spawnSync("promtool", ["--version"]).error === undefined;
-const toolTest = installed ? test : test.skip;
+const toolTest = requiring(test, installed, "promtool");
 
 toolTest("promtool finds the rules right, and each alert where it should be", async () => {
   promtool(["check", "rules", ...RULES]);

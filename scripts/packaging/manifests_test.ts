@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { VERSION } from "@odradek/base/version";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { root } from "../checks/sources.ts";
+import { root, sources } from "../checks/sources.ts";
 import { packageNames } from "./build.ts";
 
 const test = suite("manifests");
@@ -71,6 +71,18 @@ test("the root package has the version of all, and depends on what they can use"
     }
   }
   assert.equal(own?.dependencies, wanted);
+});
+
+test("the chart, and the image tags and file names in the manual, have the version", async () => {
+  const chart = await readFile(join(root, "charts/odradek/Chart.yaml"), "utf8");
+  for (const key of ["version", "appVersion"]) assert.match(chart, `\n${key}: ${VERSION}\n`);
+  const pages = [...(await sources("docs", [".md"])), ...(await sources("packages", [".md"]))];
+  const outdated = pages.flatMap(({ path, text }) =>
+    [...text.matchAll(/odradek(?::|-|-testing-)(\d+\.\d+\.\d+)/g)]
+      .filter(([, version]) => version !== VERSION)
+      .map(([found]) => `${path}: ${found}`)
+  );
+  assert.equal(outdated, []);
 });
 
 test.run();

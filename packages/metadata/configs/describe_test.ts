@@ -2,6 +2,7 @@
 // repository, and against what was seen of Kafka 4.3 otherwise.
 
 import { existsSync, readFileSync } from "node:fs";
+import { requiring } from "@odradek/base/testing/requirements";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { BROKER_CONFIGS } from "./catalogue.ts";
@@ -57,33 +58,33 @@ function brief(described: readonly DescribedConfig[], name: string): unknown[] {
 
 const withMinIsr = { cluster: map({ "min.insync.replicas": "1" }), broker: map({}) };
 
-if (existsSync(OUTPUT)) {
-  test("describeTopic gives every line that Kafka's tool printed", () => {
-    const config = configOf({}).withDynamic(withMinIsr);
-    const overrides = map({ "max.message.bytes": "2000000", "retention.ms": "3600000" });
-    const lines = describeTopic(overrides, config).map(printed);
-    const expected = linesOf("kafka-configs-describe-topic-all.txt");
-    assert.ok(expected.length > 30);
-    for (const line of expected) assert.ok(lines.includes(line), line);
-  });
+const recordedTest = requiring(test, existsSync(OUTPUT), "recorded output of Kafka's tools");
 
-  test("describeBroker gives every line that Kafka's tool printed", () => {
-    const file = parseProperties(readFileSync(new URL("server.properties", OUTPUT), "utf8"));
-    const settings = [...file, { name: "broker.id", text: "1" }]
-      .map((setting) => [setting.name, { ...setting, origin: "file" }] as const);
-    const config = new ResolvedConfig(new Map(settings)).withDynamic({
-      cluster: map({ "min.insync.replicas": "1", "message.max.bytes": "1500000" }),
-      broker: map({ "log.cleaner.threads": "2" }),
-    });
-    const lines = describeBroker(config).map(printed);
-    const expected = linesOf("kafka-configs-describe-broker-all.txt");
-    assert.ok(expected.length > 300);
-    const missing = expected.filter((line) => !lines.includes(line))
-      .map((line) => line.trim().split("=")[0]);
-    // Another default here, and one where Kafka knows none.
-    assert.equal(missing, ["allow.everyone.if.no.acl.found", "sasl.enabled.mechanisms"]);
+recordedTest("describeTopic gives every line that Kafka's tool printed", () => {
+  const config = configOf({}).withDynamic(withMinIsr);
+  const overrides = map({ "max.message.bytes": "2000000", "retention.ms": "3600000" });
+  const lines = describeTopic(overrides, config).map(printed);
+  const expected = linesOf("kafka-configs-describe-topic-all.txt");
+  assert.ok(expected.length > 30);
+  for (const line of expected) assert.ok(lines.includes(line), line);
+});
+
+recordedTest("describeBroker gives every line that Kafka's tool printed", () => {
+  const file = parseProperties(readFileSync(new URL("server.properties", OUTPUT), "utf8"));
+  const settings = [...file, { name: "broker.id", text: "1" }]
+    .map((setting) => [setting.name, { ...setting, origin: "file" }] as const);
+  const config = new ResolvedConfig(new Map(settings)).withDynamic({
+    cluster: map({ "min.insync.replicas": "1", "message.max.bytes": "1500000" }),
+    broker: map({ "log.cleaner.threads": "2" }),
   });
-}
+  const lines = describeBroker(config).map(printed);
+  const expected = linesOf("kafka-configs-describe-broker-all.txt");
+  assert.ok(expected.length > 300);
+  const missing = expected.filter((line) => !lines.includes(line))
+    .map((line) => line.trim().split("=")[0]);
+  // Another default here, and one where Kafka knows none.
+  assert.equal(missing, ["allow.everyone.if.no.acl.found", "sasl.enabled.mechanisms"]);
+});
 
 test("describeTopic shows how values read, sources, and the chain behind each", () => {
   const config = configOf({ "message.max.bytes": "+1600000", "log.roll.ms": "86400001" });

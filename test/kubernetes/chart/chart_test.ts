@@ -1,6 +1,7 @@
 // The chart: each node gets a configuration that it can use, values that do not fit are refused in
 // words, and a change restarts only whom it concerns. Skipped where there is no Helm.
 
+import { requiring } from "@odradek/base/testing/requirements";
 import { keyOf } from "@odradek/base/texts/environment.mjs";
 import { readNodeConfig, withReferenced } from "@odradek/metadata/configs/mod";
 import { ALLOWED_URLS } from "@odradek/metadata/configs/sources/java_properties";
@@ -11,7 +12,7 @@ import { renderBeside } from "./looked_up.ts";
 import { CHART, hasHelm, helm, render, type Rendered } from "./rendered.ts";
 
 const test = suite("chart");
-const helmTest = hasHelm ? test : test.skip;
+const helmTest = requiring(test, hasHelm, "helm");
 
 const POOLS = {
   pools: {

@@ -8,8 +8,7 @@ import { reason } from "@odradek/base";
 import { root } from "../../../scripts/checks/sources.ts";
 import { removeFolder, temporaryFolder } from "../../integration/processes.ts";
 import { blocksOf, prepareFolder, runBlocks } from "../../pages/page_session.ts";
-import { Cluster, helmMissing, type Namespace } from "../cluster.ts";
-import { makeImage } from "../image.ts";
+import { Cluster, externalImage, helmMissing, type Namespace } from "../cluster.ts";
 import { CHAPTERS } from "./chapters.ts";
 import { makeConnectImage } from "./connect_image.ts";
 
@@ -28,8 +27,8 @@ async function main(): Promise<void> {
     ({ title }) => positionals.length === 0 || positionals.includes(title),
   );
   await using cluster = await Cluster.start({ folder: values.cluster });
-  await makeImage(cluster.imageFolder(IMAGE));
-  await makeConnectImage(cluster.imageFolder(CONNECT_IMAGE));
+  await cluster.nodeImage(IMAGE);
+  if (externalImage() === undefined) await makeConnectImage(cluster.imageFolder(CONNECT_IMAGE));
   await using space = await cluster.namespace(`${IMAGE}-${process.pid}`);
   const folder = await temporaryFolder("chart");
   try {
@@ -74,10 +73,10 @@ async function follow(
   },
 ): Promise<void> {
   const replaced = new Map([
-    ["registry.example.org/odradek", IMAGE],
-    ["apache/kafka:4.4.0", CONNECT_IMAGE],
+    ["registry.example.org/odradek", externalImage() ?? IMAGE],
     [".default.svc", `.${space.name}.svc`],
   ]);
+  if (externalImage() === undefined) replaced.set("apache/kafka:4.4.0", CONNECT_IMAGE);
   const blocks = await blocksOf(PAGE, title);
   const { code, output, missing } = await runBlocks(blocks, { folder, replaced, environment });
   if (code === 0 && missing.length === 0) return;

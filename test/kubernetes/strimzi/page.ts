@@ -8,7 +8,7 @@ import { removeClusters } from "./resources.ts";
 
 const PAGE = "docs/strimzi.md";
 /** Names of the page. */
-const IMAGE = "registry.example.com/odradek:0.1.0";
+const IMAGE = "registry.example.com/odradek:0.3.0";
 const NAMESPACES = ["-n kafka", "--namespace kafka"];
 
 export interface PageOptions {
