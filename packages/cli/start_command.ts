@@ -23,12 +23,12 @@ export const startCommand: CliCommand = {
     "odradek start --cluster 3 --dir ./cluster",
   ],
   describe(program, terminal) {
-    program.argument("[properties]", "configuration file; without one, a single node runs");
-    program.option("--override <key=value>", "set a key, instead of what the file says", gather)
-      .option("--cluster <nodes>", "run a cluster of this many nodes on this machine")
+    program.argument("[properties]", "configuration file; the default is a single-node cluster");
+    program.option("--override <key=value>", "override a configuration key", gather)
+      .option("--cluster <nodes>", "run a local cluster of this many nodes")
       .option("--port <port>", "with --cluster: port of the first broker (default: 9092)")
-      .option("--dir <folder>", "with --cluster: its folder (default: ./cluster)")
-      .option("--restart", "with --cluster: restart nodes that have ended");
+      .option("--dir <folder>", "with --cluster: data directory (default: ./cluster)")
+      .option("--restart", "with --cluster: restart nodes that exit");
     program.action(async (properties: string | undefined, flags: StartFlags) => {
       terminal.outliveReader();
       if (flags.cluster !== undefined) return await runCluster(properties, flags, terminal);

@@ -28,31 +28,31 @@ export const acls: CliCommand = {
   describe(program, terminal) {
     addConnectionFlags(program, { withController: true });
     program
-      .option("--add", "add rules")
-      .option("--remove", "remove rules, after a question")
-      .option("--list", "show rules: all, or those of the resources that are named")
-      .option("--topic <name>", "a topic, or '*' for all; repeatable, as the next ones", gather)
+      .option("--add", "add ACLs")
+      .option("--remove", "remove ACLs, after confirmation")
+      .option("--list", "list all ACLs, or those of the specified resources")
+      .option("--topic <name>", "a topic, or '*' for all; resource options are repeatable", gather)
       .option("--group <name>", "a group, or '*'", gather)
       .option("--cluster", "the cluster")
       .option("--transactional-id <id>", "a transactional id, or '*'", gather)
       .option("--delegation-token <id>", "a delegation token, or '*'", gather)
-      .option("--user-principal <User:name>", "a user whose tokens are meant", gather)
+      .option("--user-principal <User:name>", "a user, for delegation token operations", gather)
       .option(
         "--resource-pattern-type <type>",
-        "literal (default) or prefixed; to list and remove also any, and match for all rules " +
-          "that apply to a name",
+        "literal (default) or prefixed; --list and --remove also accept any, and match (all " +
+          "ACLs that apply to a name)",
       )
-      .option("--allow-principal <User:name>", "who may; 'User:*' is everybody", gather)
-      .option("--deny-principal <User:name>", "who may not: this beats what is allowed", gather)
-      .option("--allow-host <address>", "an address or a network (default: *)", gather)
-      .option("--deny-host <address>", "an address or a network (default: *)", gather)
+      .option("--allow-principal <User:name>", "principal to allow; 'User:*' for all", gather)
+      .option("--deny-principal <User:name>", "principal to deny; overrides allow", gather)
+      .option("--allow-host <address>", "IP address or CIDR range (default: *)", gather)
+      .option("--deny-host <address>", "IP address or CIDR range (default: *)", gather)
       .option("--operation <name>", "Read, Write, Describe, … (default: All)", gather)
       .option("--producer", "Write, Describe and Create on topics, Write on transactional ids")
       .option("--idempotent", "with --producer: IdempotentWrite on the cluster as well")
       .option("--consumer", "Read and Describe on topics, Read on groups")
-      .option("--principal <User:name>", "with --list: only rules for this principal", gather)
-      .option("--force", "remove without a question")
-      .option("--json", "as one JSON document");
+      .option("--principal <User:name>", "with --list: only ACLs of this principal", gather)
+      .option("--force", "remove without confirmation")
+      .option("--json", "output as JSON");
     program.action((flags: AclsFlags) => run(flags, terminal));
   },
 };

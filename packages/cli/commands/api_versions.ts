@@ -13,7 +13,7 @@ export const apiVersions: CliCommand = {
   name: "api-versions",
   describe(program, terminal) {
     addConnectionFlags(program);
-    program.option("--json", "as one JSON document");
+    program.option("--json", "output as JSON");
     program.action((flags: Record<string, unknown>) => run(flags, terminal));
   },
 };

@@ -48,27 +48,27 @@ export const certificates: CliCommand = {
       program
         .command(name)
         .description(summary)
-        .option("--dir <folder>", "where the files are", "certificates")
-        .option("--days <n>", "how long it is valid", integer, days)
-        .option("--json", "as one JSON document");
-    verb("ca", "make the authority that signs all others", CA_DAYS)
-      .option("--name <text>", "its name", "Odradek CA")
+        .option("--dir <folder>", "certificate directory", "certificates")
+        .option("--days <n>", "validity period in days", integer, days)
+        .option("--json", "output as JSON");
+    verb("ca", "create a certificate authority (CA)", CA_DAYS)
+      .option("--name <text>", "common name of the CA", "Odradek CA")
       .action((flags: CertificatesFlags) => make("ca", flags, terminal));
-    verb("node", "make the certificate of a node, and print its settings")
-      .requiredOption("--name <name>", "the name of the file, and of the principal: User:CN=<name>")
-      .requiredOption("--host <name>", "a name or address of the node; repeatable", gather)
+    verb("node", "create a node certificate and print its configuration")
+      .requiredOption("--name <name>", "file name and principal name (User:CN=<name>)")
+      .requiredOption("--host <name>", "host name or IP address of the node; repeatable", gather)
       .action((flags: CertificatesFlags) => make("node", flags, terminal));
-    verb("client", "make the certificate of a client, and print its settings")
-      .requiredOption("--name <name>", "the name of the file, and of the principal: User:CN=<name>")
+    verb("client", "create a client certificate and print its configuration")
+      .requiredOption("--name <name>", "file name and principal name (User:CN=<name>)")
       .action((flags: CertificatesFlags) => make("client", flags, terminal));
-    verb("renew", "put a new certificate in the place of an old one")
-      .argument("<names...>", "names of files without .pem; ca for the authority")
+    verb("renew", "renew certificates")
+      .argument("<names...>", "file names without .pem; ca for the CA")
       .action((names: string[], flags: CertificatesFlags) => renewAll(names, flags, terminal));
     program
       .command("list")
-      .description("show how long the certificates of a folder are valid")
-      .option("--dir <folder>", "where the files are", "certificates")
-      .option("--json", "as one JSON document")
+      .description("list certificates and their expiry dates")
+      .option("--dir <folder>", "certificate directory", "certificates")
+      .option("--json", "output as JSON")
       .action((flags: CertificatesFlags) => list(flags, terminal));
   },
 };

@@ -34,16 +34,16 @@ export const cluster: CliCommand = {
       command.action((flags: ClusterFlags) => run(flags, terminal, carryOut));
       return command;
     };
-    verb("cluster-id", "show the id of the cluster", showId)
-      .option("--json", "as one JSON document");
-    verb("unregister", "forget a broker that will not come back", unregister)
-      .requiredOption("-i, --id <node>", "the id of the broker", integer)
-      .option("--json", "as one JSON document");
-    verb("list-endpoints", "list the brokers and where they are reached", listEndpoints)
-      .option("--include-fenced-brokers", "fenced brokers as well")
-      .option("--json", "as one JSON document");
+    verb("cluster-id", "show the cluster id", showId)
+      .option("--json", "output as JSON");
+    verb("unregister", "unregister a permanently removed broker", unregister)
+      .requiredOption("-i, --id <node>", "the broker id", integer)
+      .option("--json", "output as JSON");
+    verb("list-endpoints", "list the brokers and their endpoints", listEndpoints)
+      .option("--include-fenced-brokers", "include fenced brokers")
+      .option("--json", "output as JSON");
     verb("api-versions", "show the API versions that each node supports", showApiVersions)
-      .option("--json", "as one JSON document");
+      .option("--json", "output as JSON");
     rejectVerb(program, "unregister-controller", NO_CONTROLLER_UNREGISTRATION);
   },
 };

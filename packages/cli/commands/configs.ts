@@ -60,16 +60,16 @@ export const configs: CliCommand = {
   describe(program, terminal) {
     addConnectionFlags(program, { withController: true });
     program
-      .option("--describe", "show what has been set; with --all, every setting")
-      .option("--alter", "change settings")
-      .option("--all", "with --describe: defaults as well")
-      .option("--entity-type <type>", `one of ${ENTITY_TYPES.join(", ")}; users with clients`)
+      .option("--describe", "show dynamic configs; with --all, every config")
+      .option("--alter", "add, change or delete configs")
+      .option("--all", "with --describe: include static and default values")
+      .option("--entity-type <type>", `one of ${ENTITY_TYPES.join(", ")}; or users and clients`)
       .option("--entity-name <name>", "the name or id of the entity")
       .option("--entity-default", "the default for all brokers, users, clients or ips")
-      .option("--add-config <k=v,k=[v,v]>", "settings to add; [] around values with commas")
-      .option("--add-config-file <file>", "settings to add, as properties")
-      .option("--delete-config <k,k>", "settings to remove")
-      .option("--json", "as one JSON document")
+      .option("--add-config <k=v,k=[v,v]>", "configs to add; put [] around values with commas")
+      .option("--add-config-file <file>", "properties file with configs to add")
+      .option("--delete-config <k,k>", "configs to delete")
+      .option("--json", "output as JSON")
       .addHelpText("after", SCRAM_HELP);
     const flags = entityFlags(program);
     program.action((given: ConfigsFlags) => run(given, flags, terminal));
@@ -83,14 +83,14 @@ function entityFlags(program: Command): EntityFlag[] {
   program.on("option:entity-name", (text: string) => void flags.push({ flag: "name", text }));
   program.on("option:entity-default", () => void flags.push({ flag: "default" }));
   for (const [word, type] of Object.entries(SHORT)) {
-    program.option(`--${word} <name>`, `as --entity-type ${type} --entity-name <name>`);
+    program.option(`--${word} <name>`, `same as --entity-type ${type} --entity-name <name>`);
     program.on(`option:${word}`, (name: string) => {
       flags.push({ flag: "entity", entity: { type, name } });
     });
   }
   for (const word of WITH_DEFAULT) {
     const type = SHORT[word] ?? "brokers";
-    program.option(`--${word}-defaults`, `as --entity-type ${type} --entity-default`);
+    program.option(`--${word}-defaults`, `same as --entity-type ${type} --entity-default`);
     program.on(`option:${word}-defaults`, () => {
       flags.push({ flag: "entity", entity: { type, name: null } });
     });

@@ -30,26 +30,26 @@ export const consume: CliCommand = {
     const oldProperty = "--consumer-property";
     addConnectionFlags(program, { oldConfig: "--consumer.config", oldProperty });
     program
-      .option("--topic <name>", "the topic to read")
-      .option("--include <pattern>", "all topics that match a regular expression")
-      .option("--partition <n>", "only this partition", integer)
+      .option("--topic <name>", "the topic to consume")
+      .option("--include <pattern>", "consume all topics that match a regular expression")
+      .option("--partition <n>", "consume only this partition", integer)
       .option("--offset <offset>", "earliest, latest, or a number (default: latest)")
-      .option("--from-beginning", "begin with the first record that is there")
-      .option("--group <name>", "read as a member of a group")
-      .option("--max-messages <n>", "end after this many records", integer)
-      .option("--timeout-ms <ms>", "end when no record has come for this long", integer)
+      .option("--from-beginning", "start at the earliest offset")
+      .option("--group <name>", "the consumer group to join")
+      .option("--max-messages <n>", "exit after this many records", integer)
+      .option("--timeout-ms <ms>", "exit if no record arrives for this long", integer)
       .option("--isolation-level <level>", "read_uncommitted or read_committed", "read_uncommitted")
-      .option("--skip-message-on-error", "leave out records that cannot be shown")
-      .option("--key-deserializer <name>", "string, json, hex, integer, long, …")
-      .option("--value-deserializer <name>", "the same for values")
-      .option("--json", "a line of JSON for each record, with key, headers, time and offset")
+      .option("--skip-message-on-error", "skip records that cannot be formatted")
+      .option("--key-deserializer <name>", "key format: string, json, hex, integer, long, …")
+      .option("--value-deserializer <name>", "value format; same choices as for keys")
+      .option("--json", "print each record as a JSON line, with key, headers, timestamp and offset")
       .option("--formatter <name>", "line, json, offsets, group-metadata, transaction-log", "line")
       .option(
         "--formatter-property <key=value>",
-        "such as print.key=true; repeatable",
+        "formatter property, such as print.key=true; repeatable",
         gatherProperty,
       )
-      .option("--formatter-config <file>", "the same in a file");
+      .option("--formatter-config <file>", "file with formatter properties");
     program.addOption(new Option("--property <key=value>").argParser(gatherProperty).hideHelp());
     program.addOption(new Option("--enable-systest-events").hideHelp());
     program.action((flags: ConsumeFlags) => run(flags, terminal));

@@ -22,15 +22,15 @@ export const coordinatorPartition: CliCommand = {
   describe(program, terminal) {
     addConnectionFlags(program);
     program
-      .argument("<name...>", "groups, or transactional ids")
+      .argument("<name...>", "group ids or transactional ids")
       .option(
         "--partitions <n>",
         `number of partitions of the topic (default: ${PARTITIONS})`,
         integer,
       )
-      .option("--transactional", "the names are transactional ids")
-      .option("--verbose", "show the topic as well")
-      .option("--json", "as one JSON document")
+      .option("--transactional", "treat the names as transactional ids")
+      .option("--verbose", "also show the topic")
+      .option("--json", "output as JSON")
       .action((names: string[], flags: CoordinatorPartitionFlags) => show(names, flags, terminal));
   },
 };

@@ -24,30 +24,29 @@ export const deadLetters: CliCommand = {
     const verb = (name: string, summary: string, carryOut: DeadLettersVerb): Command => {
       const command = program.command(name).description(summary);
       addConnectionFlags(command);
-      command.requiredOption("--topic <name>", "the topic with the dead letters");
+      command.requiredOption("--topic <name>", "the dead-letter topic");
       return addChoiceFlags(command).action((flags: DeadLettersFlags) =>
         run(flags, terminal, carryOut),
       );
     };
-    verb(
-      "list",
-      "count records by where they come from, and why they were given up",
-      listLetters,
-    ).option("--json", "as one JSON document");
-    verb("show", "print records whole, as `consume` does", showLetters)
-      .option("--max-messages <n>", "end after this many records", integer)
-      .option("--key-deserializer <name>", "string, json, hex, integer, long, …")
-      .option("--value-deserializer <name>", "the same for values")
+    verb("list", "count records by source and failure reason", listLetters).option(
+      "--json",
+      "output as JSON",
+    );
+    verb("show", "print full records, as `consume` does", showLetters)
+      .option("--max-messages <n>", "exit after this many records", integer)
+      .option("--key-deserializer <name>", "key format: string, json, hex, integer, long, …")
+      .option("--value-deserializer <name>", "value format; same choices as for keys")
       .option(
         "--formatter-property <key=value>",
-        "such as print.headers=false; repeatable",
+        "formatter property, such as print.headers=false; repeatable",
         gatherProperty,
       )
-      .option("--json", "a line of JSON for each record");
-    verb("resend", "write records again to their own partitions", resendLetters)
-      .option("--execute", "resend them; without it, they are only counted")
-      .option("--dry-run", "only count them")
-      .option("--json", "as one JSON document");
+      .option("--json", "print each record as a JSON line");
+    verb("resend", "resend records to their source partitions", resendLetters)
+      .option("--execute", "resend the records; the default is a dry run")
+      .option("--dry-run", "only count the records")
+      .option("--json", "output as JSON");
   },
 };
 

@@ -36,21 +36,21 @@ export const delegationTokens: CliCommand = {
     addConnectionFlags(program);
     program
       .option("--create", "create a token")
-      .option("--renew", "put off the end of a token")
-      .option("--expire", "end a token")
-      .option("--describe", "show the tokens that you own, or may see")
-      .option("--owner-principal <User:name>", "the owner (default: you); repeatable", gather)
-      .option("--renewer-principal <User:name>", "who may renew it as well; repeatable", gather)
-      .option("--hmac <text>", "the secret of the token")
-      .option("--hmac-file <file>", "a file with the secret, so that no list of processes has it")
-      .option("--max-life-time-period <ms>", "its greatest age (default: the cluster's)", integer)
+      .option("--renew", "renew a token, extending its expiry time")
+      .option("--expire", "expire a token")
+      .option("--describe", "show the tokens that you own or may describe")
+      .option("--owner-principal <User:name>", "token owner (default: you); repeatable", gather)
+      .option("--renewer-principal <User:name>", "an additional renewer; repeatable", gather)
+      .option("--hmac <text>", "the token's HMAC")
+      .option("--hmac-file <file>", "file with the HMAC; keeps it out of the process list")
+      .option("--max-life-time-period <ms>", "maximum lifetime (default: cluster config)", integer)
       .option(
         "--renew-time-period <ms>",
-        "time until its new end (default: the cluster's)",
+        "time until the new expiry (default: cluster config)",
         integer,
       )
-      .option("--expiry-time-period <ms>", "time until its end (default: none)", integer)
-      .option("--json", "as one JSON document");
+      .option("--expiry-time-period <ms>", "time until expiry (default: immediately)", integer)
+      .option("--json", "output as JSON");
     program.action((flags: TokensFlags) => run(flags, terminal));
   },
 };

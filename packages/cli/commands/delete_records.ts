@@ -20,10 +20,11 @@ export const deleteRecords: CliCommand = {
     program
       .requiredOption(
         "--offset-json-file <file>",
-        'the new starts: {"partitions":[{"topic":"t","partition":0,"offset":5}],"version":1}; ' +
-          "offset -1 is the end",
+        "new log start offsets: " +
+          '{"partitions":[{"topic":"t","partition":0,"offset":5}],"version":1}; offset -1 is the ' +
+          "high watermark",
       )
-      .option("--json", "as one JSON document")
+      .option("--json", "output as JSON")
       .action((flags: DeleteRecordsFlags) => run(flags, terminal));
   },
 };

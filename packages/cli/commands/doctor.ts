@@ -12,8 +12,8 @@ export const doctor: CliCommand = {
   name: "doctor",
   describe(program, terminal) {
     addConnectionFlags(program);
-    program.option("--topic <name>", "also check whether clients can use this topic");
-    program.option("--json", "as one JSON document");
+    program.option("--topic <name>", "also check that clients can use this topic");
+    program.option("--json", "output as JSON");
     program.action((flags: Readonly<Record<string, unknown>>) => run(flags, terminal));
   },
 };

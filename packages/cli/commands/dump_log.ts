@@ -52,17 +52,17 @@ export const dumpLog: CliCommand = {
       .option("--print-data-log", "show keys and values")
       .option("--deep-iteration", "show records, not just batches")
       .option("--skip-record-metadata", "show only keys and values of records")
-      .option("--cluster-metadata-decoder", "the log is __cluster_metadata")
-      .option("--offsets-decoder", "the log is __consumer_offsets")
-      .option("--transaction-log-decoder", "the log is __transaction_state")
-      .option("--share-group-state-decoder", "the log is __share_group_state")
-      .option("--key-decoder [name]", "string, json, hex, integer, long")
-      .option("--value-decoder [name]", "the same for values")
-      .option("--verify-index-only", "check indexes against the log, and do not show them")
-      .option("--index-sanity-check", "check only the indexes themselves, as brokers do at start")
+      .option("--cluster-metadata-decoder", "decode __cluster_metadata records")
+      .option("--offsets-decoder", "decode __consumer_offsets records")
+      .option("--transaction-log-decoder", "decode __transaction_state records")
+      .option("--share-group-state-decoder", "decode __share_group_state records")
+      .option("--key-decoder [name]", "key format: string, json, hex, integer, long")
+      .option("--value-decoder [name]", "value format; same choices as for keys")
+      .option("--verify-index-only", "verify indexes against the log without printing them")
+      .option("--index-sanity-check", "run only the index sanity check that brokers run at startup")
       .option("--max-bytes <n>", "read only this many bytes of each log", integer)
       .option("--max-message-size <n>", "accepted, but has no effect", integer)
-      .option("--json", "as one JSON document");
+      .option("--json", "output as JSON");
     program.addOption(
       new Option("--format <version>", "output format of Kafka 3 or of Kafka 4").default("3")
         .argParser(formatOf),

@@ -37,23 +37,23 @@ export const features: CliCommand = {
       command.action((_, self: Command) => run(self.optsWithGlobals(), terminal, carryOut));
       return command;
     };
-    verb("describe", "show what is supported and what is finalized", describe)
+    verb("describe", "show supported and finalized feature levels", describe)
       .option("--node-id <id>", "the node to query, instead of an arbitrary one", integer)
-      .option("--json", "as one JSON document");
+      .option("--json", "output as JSON");
     const change = (name: string, summary: string, carryOut: Verb, value: string) =>
       verb(name, summary, carryOut)
         .option(`--feature <${value}>`, "a feature; repeatable", gather)
-        .option("--dry-run", "only check whether it is possible")
-        .option("--json", "as one JSON document");
-    change("upgrade", "raise levels", upgrade, "name=level")
+        .option("--dry-run", "validate the change without applying it")
+        .option("--json", "output as JSON");
+    change("upgrade", "upgrade feature levels", upgrade, "name=level")
       .addOption(releaseVersionOption())
-      .option("--metadata <version>", "as --feature metadata.version=<level of the version>");
-    change("downgrade", "lower levels", downgrade, "name=level")
+      .option("--metadata <version>", "same as --feature metadata.version=<level>");
+    change("downgrade", "downgrade feature levels", downgrade, "name=level")
       .addOption(releaseVersionOption())
-      .option("--metadata <version>", "as --feature metadata.version=<level of the version>")
-      .option("--unsafe", "even if metadata would be lost");
-    change("disable", "lower levels to 0", disable, "name")
-      .option("--unsafe", "even if something would be lost");
+      .option("--metadata <version>", "same as --feature metadata.version=<level>")
+      .option("--unsafe", "allow a downgrade that loses metadata");
+    change("disable", "disable features (set level 0)", disable, "name")
+      .option("--unsafe", "allow a downgrade that loses metadata");
     for (const offline of [versionMapping, featureDependencies]) {
       offline.describe(program.command(offline.name), terminal);
     }
@@ -61,7 +61,7 @@ export const features: CliCommand = {
 };
 
 function releaseVersionOption(): Option {
-  return new Option("--release-version <version>", "all features to the levels of a release")
+  return new Option("--release-version <version>", "set all features to the levels of a release")
     .conflicts(["feature", "metadata"]);
 }
 

@@ -24,10 +24,10 @@ export const getOffsets: CliCommand = {
     program
       .option("--topic <name>", "only topics that match a regular expression")
       .option("--partitions <0,1,…>", "only these partitions")
-      .option("--topic-partitions <t:1,u:0-3,…>", "partitions by topic")
-      .option("--time <time>", "latest, earliest, max-timestamp, … or ms since 1970", "latest")
-      .option("--exclude-internal-topics", "leave out internal topics, such as __consumer_offsets")
-      .option("--json", "as one JSON document")
+      .option("--topic-partitions <t:1,u:0-3,…>", "topic and partition patterns")
+      .option("--time <time>", "latest, earliest, max-timestamp, … or Unix time in ms", "latest")
+      .option("--exclude-internal-topics", "exclude internal topics, such as __consumer_offsets")
+      .option("--json", "output as JSON")
       .action((flags: GetOffsetsFlags) => run(flags, terminal));
   },
 };

@@ -40,40 +40,40 @@ export const groups: CliCommand = {
   describe(program, terminal) {
     addConnectionFlags(program);
     program
-      .option("--list", "list groups, with --state or --type if asked for")
+      .option("--list", "list consumer groups; see also --state and --type")
       .option("--describe", "show offsets and lag, or --members or --state")
-      .option("--delete", "delete groups without members")
-      .option("--reset-offsets", "change the offsets of groups without members")
-      .option("--delete-offsets", "delete the offsets that a group has committed for topics")
+      .option("--delete", "delete empty groups")
+      .option("--reset-offsets", "reset the offsets of inactive groups")
+      .option("--delete-offsets", "delete a group's committed offsets for topics")
       .option(
         "--validate-regex <pattern>",
         "check whether brokers accept a regular expression (RE2)",
       )
-      .option("--group <name>", "a group; repeatable", gather)
-      .option("--all-groups", "all of them")
+      .option("--group <name>", "a consumer group; repeatable", gather)
+      .option("--all-groups", "all consumer groups")
       .option("--offsets", "with --describe: partitions with offset and lag")
-      .option("--members", "with --describe: who is in the group")
+      .option("--members", "with --describe: show the group members")
       .option(
         "--state [states]",
-        "with --describe or --list: show states; or only groups in these states",
+        "with --describe or --list: show the state, or filter by state",
       )
-      .option("--type [types]", "with --list: show types; or only groups of these types")
+      .option("--type [types]", "with --list: show the type, or filter by type")
       .option("--verbose", "with --describe: more columns")
       .option("--topic <topic[:0,1]>", "a topic, or partitions of it; repeatable", gather)
       .option("--all-topics", "all topics for which the group has committed offsets")
-      .option("--to-earliest", "to the beginning of the log")
-      .option("--to-latest", "to the end of the log")
-      .option("--to-current", "to the committed offset; to the end if there is none")
-      .option("--to-offset <offset>", "to an offset", integer)
-      .option("--shift-by <n>", "forward by this many records, or back if negative", integer)
-      .option("--to-datetime <time>", "to a time in UTC: YYYY-MM-DDThh:mm:ss.sss")
-      .option("--by-duration <duration>", "to this long ago: PnDTnHnMnS")
-      .option("--from-file <file>", "to the offsets in a CSV file, as --export writes it")
+      .option("--to-earliest", "reset to the earliest offset")
+      .option("--to-latest", "reset to the latest offset")
+      .option("--to-current", "reset to the committed offset, or the latest if there is none")
+      .option("--to-offset <offset>", "reset to this offset", integer)
+      .option("--shift-by <n>", "shift by this many records; negative shifts back", integer)
+      .option("--to-datetime <time>", "reset to a UTC time: YYYY-MM-DDThh:mm:ss.sss")
+      .option("--by-duration <duration>", "reset to this long ago: PnDTnHnMnS")
+      .option("--from-file <file>", "reset to the offsets in a CSV file from --export")
       .option("--dry-run", "only show the new offsets")
       .option("--execute", "commit the new offsets")
       .option("--export", "show the new offsets as CSV")
-      .option("--timeout <ms>", "how long to try", integer)
-      .option("--json", "as one JSON document");
+      .option("--timeout <ms>", "timeout, including retries", integer)
+      .option("--json", "output as JSON");
     program.action((flags: GroupsFlags) => run(flags, terminal));
   },
 };

@@ -23,10 +23,10 @@ interface Launchers {
 export const health: CliCommand = {
   name: "health",
   describe(program, terminal) {
-    program.argument("[properties]", "server.properties of the node, which says where to ask")
-      .addOption(new Option("--live", "only check that no thread is stuck").conflicts("ready"))
-      .option("--ready", "check that it serves clients (the default)")
-      .option("--url <host:port>", "where to ask (default: odradek.metrics.listener)");
+    program.argument("[properties]", "the node's server.properties, to find its address")
+      .addOption(new Option("--live", "liveness check: no thread is stuck").conflicts("ready"))
+      .option("--ready", "readiness check: the node serves clients (default)")
+      .option("--url <host:port>", "address to query (default: odradek.metrics.listener)");
     program.action(async (properties: string | undefined, { live = false, url }: HealthFlags) => {
       const { askHealth } = await import(LAUNCHERS) as Launchers;
       const { isWell, line } = await askHealth({

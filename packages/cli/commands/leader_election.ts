@@ -33,15 +33,15 @@ export const leaderElection: CliCommand = {
       .addOption(
         new Option(
           "--election-type <type>",
-          "preferred: the first replica leads again; unclean: where nobody leads, any replica " +
-            "that lives, though records may be lost",
+          "preferred: elect the preferred replica; unclean: elect any live replica of a " +
+            "leaderless partition, which can lose records",
         ).makeOptionMandatory().argParser(electionType),
       )
       .option("--topic <name>", "the topic, with --partition")
       .option("--partition <n>", "the partition, with --topic", integer)
-      .option("--all-topic-partitions", "every partition that needs it")
+      .option("--all-topic-partitions", "all eligible partitions")
       .option("--path-to-json-file <file>", `these partitions: ${FORM}`)
-      .option("--json", "as one JSON document")
+      .option("--json", "output as JSON")
       .action((flags: ElectionFlags) => run(flags, terminal));
   },
 };

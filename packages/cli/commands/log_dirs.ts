@@ -18,7 +18,7 @@ export const logDirs: CliCommand = {
   describe(program, terminal) {
     addConnectionFlags(program, { withBrokerList: false });
     program
-      .option("--describe", "show the directories and the replicas in them")
+      .option("--describe", "show log directories and their replicas")
       .option("--broker-list <1,2,…>", "only these brokers")
       .option("--topic-list <t,u,…>", "only replicas of these topics")
       .option("--json", "print only the JSON document")

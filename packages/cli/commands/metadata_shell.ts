@@ -21,7 +21,7 @@ export const metadataShell: CliCommand = {
   describe(program, terminal) {
     program
       .requiredOption("-s, --snapshot <file>", "a .checkpoint, or a .log of __cluster_metadata")
-      .argument("[command...]", `one command: ${SINGLE.join(", ")}; none: they are typed`)
+      .argument("[command...]", `one command: ${SINGLE.join(", ")}; omit for an interactive shell`)
       .action((words: string[], flags: ShellFlags) => run(words, flags, terminal));
   },
 };

@@ -60,21 +60,21 @@ export const produce: CliCommand = {
     const oldProperty = "--producer-property";
     addConnectionFlags(program, { oldConfig: "--producer.config", oldProperty });
     program
-      .requiredOption("--topic <name>", "the topic to write to")
+      .requiredOption("--topic <name>", "the topic to produce to")
       .option("--key <text>", "the key of every record")
-      .option("--value <text>", "write this one record, and read no input")
-      .option("--header <name=value>", "a header of every record; repeatable", gatherHeader)
+      .option("--value <text>", "send this single record instead of reading stdin")
+      .option("--header <name=value>", "header to add to every record; repeatable", gatherHeader)
       .option("--binary", "send lines byte for byte, even if the input looks like UTF-16")
-      .option("--sync", "wait for each record before the next")
+      .option("--sync", "send records synchronously, one at a time")
       .option("--compression-codec [codec]", `${CODECS.join(", ")}; gzip without a value`)
-      .option("--batch-size <bytes>", "largest batch, before compression", integer)
-      .option("--max-memory-bytes <bytes>", "memory for records that are not acknowledged", integer)
+      .option("--batch-size <bytes>", "maximum batch size before compression", integer)
+      .option("--max-memory-bytes <bytes>", "buffer memory for unacknowledged records", integer)
       .option("--timeout <ms>", "how long a batch waits for more records", integer)
       .option("--request-required-acks <acks>", "0, 1, or all (-1)")
       .option("--request-timeout-ms <ms>", "how long a leader waits for its replicas", integer)
-      .option("--max-block-ms <ms>", "how long to wait for the topic to be known", integer)
+      .option("--max-block-ms <ms>", "how long to wait for topic metadata", integer)
       .option("--reader-property <key=value>", "such as parse.key=true; repeatable", gatherProperty)
-      .option("--reader-config <file>", "the same in a file")
+      .option("--reader-config <file>", "file with reader properties")
       .option("--line-reader <name>", `only ${LINE_READER}`);
     for (const old of ["--message-send-max-retries <n>", "--retry-backoff-ms <ms>"]) {
       program.addOption(new Option(old).hideHelp());

@@ -22,12 +22,12 @@ export const quorum: CliCommand = {
   name: "quorum",
   describe(program, terminal) {
     const describe = program.command("describe")
-      .description("show the quorum of the controllers");
+      .description("describe the controller quorum");
     // Kafka's tool has them before the verb, people have them behind it as well.
     for (const command of [program, describe]) {
       addConnectionFlags(command, { withController: true });
     }
-    const add = program.command("add-controller").description("make a controller a voter");
+    const add = program.command("add-controller").description("add a controller to the voters");
     const remove = program.command("remove-controller")
       .description("remove a controller from the voters");
     for (const command of [add, remove]) addConnectionFlags(command, { withController: true });
@@ -35,9 +35,9 @@ export const quorum: CliCommand = {
     describeRemoveController(remove, terminal);
     describe
       .option("--status", "show the leader, the voters and the high watermark")
-      .option("--replication", "show how far each node has replicated")
-      .option("--human-readable", "with --replication: how long ago, instead of times")
-      .option("--json", "as one JSON document")
+      .option("--replication", "show the replication status of each node")
+      .option("--human-readable", "with --replication: show relative times")
+      .option("--json", "output as JSON")
       .action((_, command: Command) => run(command.optsWithGlobals(), terminal));
   },
 };

@@ -40,30 +40,30 @@ export const reassignPartitions: CliCommand = {
   describe(program, terminal) {
     addConnectionFlags(program, { withController: true, withBrokerList: false });
     program
-      .option("--generate", "propose how to spread topics over brokers; moves nothing")
-      .option("--execute", "move partitions as planned in a file")
-      .option("--verify", "show how far a move is, and remove its throttles at the end")
-      .option("--cancel", "cancel a move")
-      .option("--list", "show what is being moved")
-      .option("--broker-list <1,2,…>", "with --generate: the brokers that will have the topics")
+      .option("--generate", "propose a reassignment plan without executing it")
+      .option("--execute", "start the reassignment in a plan file")
+      .option("--verify", "show reassignment status; remove throttles once complete")
+      .option("--cancel", "cancel a reassignment")
+      .option("--list", "list reassignments in progress")
+      .option("--broker-list <1,2,…>", "with --generate: the target brokers")
       .option("--topics-to-move-json-file <file>", 'with --generate: {"topics":[{"topic":"t"}]}; ' +
         "all topics if absent")
-      .option("--disable-rack-aware", "with --generate: ignore the racks of the brokers")
+      .option("--disable-rack-aware", "with --generate: ignore broker racks")
       .option("--reassignment-json-file <file>", "the plan that --generate proposes; - is stdin")
-      .option("--additional", "with --execute: allowed while other partitions move")
+      .option("--additional", "with --execute: allow while another reassignment is in progress")
       .option(
         "--disallow-replication-factor-change",
-        "with --execute: refuse to change the number of replicas",
+        "with --execute: reject replication factor changes",
       )
-      .option("--wait", "with --execute or --verify: wait until all has moved")
+      .option("--wait", "with --execute or --verify: wait for completion")
       .option("--timeout <ms>", "how long to wait for log directories (default: 10000)", integer)
-      .option("--preserve-throttles", "leave throttles as they are")
+      .option("--preserve-throttles", "do not change throttles")
       .option(
         "--throttle <bytes>",
-        "with --execute: the most bytes that each broker copies per second",
+        "with --execute: replication limit per broker, in bytes/s",
         integer,
       )
-      .option("--json", "as one JSON document")
+      .option("--json", "output as JSON")
       .addOption(
         new Option("--replica-alter-log-dirs-throttle <bytes>").argParser(integer).hideHelp(),
       )

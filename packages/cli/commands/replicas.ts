@@ -44,9 +44,9 @@ export const replicas: CliCommand = {
     addConnectionFlags(verify);
     verify
       .option("--topics-include <pattern>", "a regular expression; all topics if absent")
-      .option("--fetch-size <bytes>", "size of each request", integer, 1_048_576)
-      .option("--max-wait-ms <ms>", "how long to wait for a replica that lags", integer, 10_000)
-      .option("--json", "as one JSON document")
+      .option("--fetch-size <bytes>", "size of each fetch request", integer, 1_048_576)
+      .option("--max-wait-ms <ms>", "how long to wait for a lagging replica", integer, 10_000)
+      .option("--json", "output as JSON")
       .action((flags: VerifyFlags) => run(flags, terminal));
   },
 };

@@ -20,25 +20,25 @@ export const report: CliCommand = {
   describe(program, terminal) {
     addConnectionFlags(program, { withController: true });
     program
-      .option("--as-node [file]", "log in as the node of this machine, by its server.properties")
-      .option("--offline <directory...>", "log directories of dead nodes, read without them")
-      .option("--partition <topic-0...>", "also the batches in its last segment, of each replica")
-      .option("--namespace <name>", "add what Kubernetes knows: the cluster's namespace")
-      .option("--cluster <name>", "the Kafka resource of Strimzi, or the release of our chart")
-      .option("--bridge <name>", "also logs of this KafkaBridge")
-      .option("--connect <name>", "also logs of this KafkaConnect")
-      .option("--mm2 <name>", "also logs of this KafkaMirrorMaker2")
+      .option("--as-node [file]", "authenticate as the local node, with its server.properties")
+      .option("--offline <directory...>", "read the log directories of stopped nodes directly")
+      .option("--partition <topic-0...>", "include the batches in each replica's last segment")
+      .option("--namespace <name>", "the cluster's Kubernetes namespace, to include its resources")
+      .option("--cluster <name>", "name of the Strimzi Kafka resource or the Helm release")
+      .option("--bridge <name>", "include logs of this KafkaBridge")
+      .option("--connect <name>", "include logs of this KafkaConnect")
+      .option("--mm2 <name>", "include logs of this KafkaMirrorMaker2")
       .addOption(
-        new Option("--secrets <what>", "hidden: masked; off: no secrets of Kubernetes; all: as is")
+        new Option("--secrets <what>", "hidden: masked; off: no Kubernetes Secrets; all: unmasked")
           .choices(["off", "hidden", "all"])
           .default("hidden"),
       )
       .option("--no-docker", "do not query Docker for the cluster's containers and their logs")
-      .option("--acls", "also say who may do what")
-      .option("--producers", "also who has written to each partition")
-      .option("--profile", "also what the threads of each node do, for 10 s")
-      .option("--heap", "also what is in the memory of each node; needs --secrets=all")
-      .option("--out-dir <folder>", "where the file is made; -: standard output", ".")
+      .option("--acls", "include ACLs")
+      .option("--producers", "include the producer state of each partition")
+      .option("--profile", "include a 10 s CPU profile of each node")
+      .option("--heap", "include a heap snapshot of each node; needs --secrets=all")
+      .option("--out-dir <folder>", "output directory; - for standard output", ".")
       .action((flags: ReportFlags) => orderedReport(flags, terminal));
     describeShow(program.command("show"), terminal);
   },
@@ -46,9 +46,9 @@ export const report: CliCommand = {
 
 function describeShow(command: Command, terminal: Terminal): void {
   command
-    .description("say what is wrong, since when and what to do")
-    .argument("<report>", "the file, or the folder it was unpacked into")
+    .description("show a report's findings, their start times and remedies")
+    .argument("<report>", "the report file, or the directory it was extracted to")
     .option("--file <name>", "print a file of the report instead")
-    .option("--json", "as one JSON document")
+    .option("--json", "output as JSON")
     .action((path: string, flags: ShowFlags) => showReport(path, flags, terminal));
 }

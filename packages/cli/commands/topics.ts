@@ -33,27 +33,27 @@ export const topics: CliCommand = {
   describe(program, terminal) {
     addConnectionFlags(program);
     program
-      .option("--list", "list the names of topics")
+      .option("--list", "list topic names")
       .option("--describe", "show topics and their partitions")
       .option("--create", "create a topic")
       .option("--alter", "add partitions")
       .option("--delete", "delete topics")
       .option("--topic <name>", "a topic; a regular expression except with --create")
       .option("--topic-id <id>", "the topic to describe, by its id")
-      .option("--partitions <n>", "number of partitions (default: the cluster's)", integer)
-      .option("--replication-factor <n>", "replicas (default: the cluster's)", integer)
-      .option("--replica-assignment <0:1,1:2>", "brokers of each partition")
-      .option("--config <key=value>", "a setting of the new topic; repeatable", gatherProperty)
+      .option("--partitions <n>", "number of partitions (default: cluster config)", integer)
+      .option("--replication-factor <n>", "replication factor (default: cluster config)", integer)
+      .option("--replica-assignment <0:1,1:2>", "broker ids for each partition")
+      .option("--config <key=value>", "config of the new topic; repeatable", gatherProperty)
       .option("--if-not-exists", "do nothing if the topic exists")
       .option("--if-exists", "do nothing if the topic does not exist")
-      .option("--exclude-internal", "leave out internal topics, such as __consumer_offsets")
-      .option("--under-replicated-partitions", "only those with replicas out of sync")
-      .option("--under-min-isr-partitions", "only those below min.insync.replicas")
-      .option("--at-min-isr-partitions", "only those exactly at min.insync.replicas")
-      .option("--unavailable-partitions", "only those without a leader")
-      .option("--topics-with-overrides", "only topics with settings of their own")
+      .option("--exclude-internal", "exclude internal topics, such as __consumer_offsets")
+      .option("--under-replicated-partitions", "only under-replicated partitions")
+      .option("--under-min-isr-partitions", "only partitions below min.insync.replicas")
+      .option("--at-min-isr-partitions", "only partitions at min.insync.replicas")
+      .option("--unavailable-partitions", "only partitions without a leader")
+      .option("--topics-with-overrides", "only topics with config overrides")
       .option("--partition-size-limit-per-response <n>", "partitions per request", integer)
-      .option("--json", "as one JSON document");
+      .option("--json", "output as JSON");
     program.addOption(new Option("--delete-config <name>").hideHelp());
     program.action((flags: TopicsFlags & { deleteConfig?: string }) => runTopics(flags, terminal));
   },

@@ -20,13 +20,13 @@ export type Choice = (letter: Letter) => boolean;
 
 export function addChoiceFlags(command: Command): Command {
   return command
-    .option("--source-topic <name>", "only records that come from this topic")
-    .option("--source-partition <n>", "only records that come from this partition", integer)
-    .option("--source-offset <offsets>", "only records that had these offsets: 7, or 7,10-20")
-    .option("--group <name>", "only records that this group gave up")
-    .option("--reason <text>", "only records whose reason contains this text")
-    .option("--since <time>", "only records given up since then: 2026-01-31T12:00, in UTC")
-    .option("--until <time>", "only records given up before then");
+    .option("--source-topic <name>", "only records from this source topic")
+    .option("--source-partition <n>", "only records from this source partition", integer)
+    .option("--source-offset <offsets>", "only records with these source offsets: 7, or 7,10-20")
+    .option("--group <name>", "only records dead-lettered by this group")
+    .option("--reason <text>", "only records whose reason contains this string")
+    .option("--since <time>", "only records dead-lettered since this UTC time: 2026-01-31T12:00")
+    .option("--until <time>", "only records dead-lettered before this time");
 }
 
 /** Failure for values that mean nothing. */

@@ -43,11 +43,11 @@ export function addConnectionFlags(
   const short = (flag: string): string => (options.withShortFlags === true ? `${flag}, ` : "");
   command.option(
     `${short("-b")}--bootstrap-server <host:port,…>`,
-    `brokers to connect to first (default: $${SERVER_VARIABLE}, or ${DEFAULT_SERVER})`,
+    `bootstrap brokers (default: $${SERVER_VARIABLE}, or ${DEFAULT_SERVER})`,
   );
   if (options.withController === true) {
     const flag = `${short("-C")}--bootstrap-controller <host:port,…>`;
-    command.option(flag, "controllers to ask instead");
+    command.option(flag, "connect to controllers instead of brokers");
   }
   command.option(`${short("-c")}--command-config <file>`, "file with client properties");
   if (options.withPropertyList === true) {

@@ -38,21 +38,21 @@ interface PerfConsumeFlags {
 export const perfConsume: CliCommand = {
   name: "consume",
   describe(program, terminal) {
-    program.summary("measure how fast records are read");
+    program.summary("measure consumer throughput");
     addConnectionFlags(program, { oldConfig: "--consumer.config" });
     program
-      .option("--topic <name>", "the topic to read")
-      .option("--include <pattern>", "all topics that match a regular expression")
-      .option("--num-records <n>", "how many records", integer)
+      .option("--topic <name>", "the topic to consume")
+      .option("--include <pattern>", "consume all topics that match a regular expression")
+      .option("--num-records <n>", "number of records", integer)
       .option("--group <name>", "the group to join (default: perf-consumer-N)")
-      .option("--fetch-size <bytes>", "most bytes of a partition in one answer", integer, 1_048_576)
-      .option("--from-latest", "begin with new records")
-      .option("--timeout <ms>", "end when no record has come for this long", integer, 10_000)
+      .option("--fetch-size <bytes>", "maximum fetch size per partition", integer, 1_048_576)
+      .option("--from-latest", "start at the latest offset")
+      .option("--timeout <ms>", "exit if no record arrives for this long", integer, 10_000)
       .option("--show-detailed-stats", "print a line for each interval instead of one at the end")
-      .option("--reporting-interval <ms>", "time between two lines", integer, 5000)
-      .option("--date-format <pattern>", "format of the times", DEFAULT_DATE_FORMAT)
-      .option("--hide-header", "leave out the names of the columns")
-      .option("--json", "print only the totals, as one JSON document");
+      .option("--reporting-interval <ms>", "reporting interval", integer, 5000)
+      .option("--date-format <pattern>", "date format of the output", DEFAULT_DATE_FORMAT)
+      .option("--hide-header", "omit the column headers")
+      .option("--json", "print only the totals, as JSON");
     program.addOption(new Option("--messages <n>").argParser(integer).hideHelp());
     program.addOption(new Option("--socket-buffer-size <bytes>").hideHelp());
     rejectFlag(program, "--print-metrics", NO_CLIENT_METRICS);

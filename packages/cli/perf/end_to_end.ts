@@ -42,18 +42,18 @@ const ENVELOPE_BYTES_MAX = 4 * 1024 * 1024;
 export const perfEndToEnd: CliCommand = {
   name: "e2e",
   describe(program, terminal) {
-    program.summary("measure how long records take from producer to consumer");
+    program.summary("measure end-to-end latency from producer to consumer");
     addConnectionFlags(program);
     program
       .requiredOption("--topic <name>", "the topic to use")
-      .requiredOption("--num-records <n>", "how many records, one after the other", integer)
+      .requiredOption("--num-records <n>", "number of records, sent one at a time", integer)
       .option("--producer-acks <acks>", "1 or all", "all")
-      .requiredOption("--record-size <bytes>", "size of the values, random letters", integer)
-      .option("--record-key-size <bytes>", "size of the keys", integer, 0)
-      .option("--num-headers <n>", "headers in each record", integer, 0)
+      .requiredOption("--record-size <bytes>", "value size; values are random letters", integer)
+      .option("--record-key-size <bytes>", "key size", integer, 0)
+      .option("--num-headers <n>", "number of headers per record", integer, 0)
       .option("--record-header-key-size <bytes>", "size of each header's key", integer, 0)
       .option("--record-header-size <bytes>", "size of each header's value; -1: null", integer, 0)
-      .option("--json", "print only the totals, as one JSON document");
+      .option("--json", "print only the totals, as JSON");
     program.action((flags: EndToEndFlags) => run(flags, terminal));
   },
 };

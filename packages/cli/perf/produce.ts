@@ -43,28 +43,28 @@ const TRANSACTION_MS = 3000;
 export const perfProduce: CliCommand = {
   name: "produce",
   describe(program, terminal) {
-    program.summary("measure how fast records are written");
+    program.summary("measure producer throughput and latency");
     addConnectionFlags(program, { oldConfig: "--producer.config", withPropertyList: true });
     program
-      .requiredOption("--topic <name>", "the topic to write to")
-      .requiredOption("--num-records <n>", "how many records", integer)
-      .option("--record-size <bytes>", "size of the values, random letters", integer)
-      .option("--payload-file <file>", "values to choose from, one a line")
-      .option("--payload-delimiter <text>", "what separates them", "\\n")
-      .option("--payload-monotonic", "values that count up")
+      .requiredOption("--topic <name>", "the topic to produce to")
+      .requiredOption("--num-records <n>", "number of records", integer)
+      .option("--record-size <bytes>", "value size; values are random letters", integer)
+      .option("--payload-file <file>", "file with values to choose from, one per line")
+      .option("--payload-delimiter <text>", "delimiter of the payload file", "\\n")
+      .option("--payload-monotonic", "use increasing integers as values")
       .addOption(
-        new Option("--key-distribution <kind>", "no keys, keys in turn, or random keys")
+        new Option("--key-distribution <kind>", "no keys, sequential keys, or random keys")
           .choices(KEY_DISTRIBUTIONS)
           .default("none"),
       )
-      .option("--record-key-range <n>", "keys are numbers below this one", integer)
-      .option("--random-seed <n>", "repeat the same random keys and values", integer)
+      .option("--record-key-range <n>", "keys are integers below this value", integer)
+      .option("--random-seed <n>", "seed for reproducible random keys and values", integer)
       .option("--throughput <n>", "records per second; -1: no limit", integer, -1)
-      .option("--warmup-records <n>", "records that are left out of a second summary", integer, 0)
-      .option("--reporting-interval <ms>", "time between two lines", integer, 5000)
-      .option("--transactional-id <id>", "write in transactions, under this id")
-      .option("--transaction-duration-ms <ms>", "time after which each one commits", integer)
-      .option("--json", "print only the totals, as one JSON document");
+      .option("--warmup-records <n>", "records excluded from steady-state results", integer, 0)
+      .option("--reporting-interval <ms>", "reporting interval", integer, 5000)
+      .option("--transactional-id <id>", "produce in transactions with this transactional id")
+      .option("--transaction-duration-ms <ms>", "commit each transaction after this long", integer)
+      .option("--json", "print only the totals, as JSON");
     program.addOption(
       new Option("--producer-props <key=value...>").argParser(gatherProperty).hideHelp(),
     );

@@ -37,7 +37,7 @@ export function describeAddController(command: Command, terminal: Terminal): voi
 
 export function describeRemoveController(command: Command, terminal: Terminal): void {
   command
-    .requiredOption("-i, --controller-id <id>", "the id of the controller")
+    .requiredOption("-i, --controller-id <id>", "the controller id")
     .requiredOption("-d, --controller-directory-id <id>", "the directory id of its metadata log")
     .option("--dry-run", "show what would be removed")
     .action((_, own: Command) => remove(own.optsWithGlobals(), terminal));

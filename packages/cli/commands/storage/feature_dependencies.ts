@@ -20,9 +20,9 @@ interface DependencyFlags {
 export const featureDependencies: CliCommand = {
   name: "feature-dependencies",
   describe(program, terminal) {
-    program.description("show which other features a feature level needs")
+    program.description("show the dependencies of a feature level")
       .requiredOption("-f, --feature <name=level>", "a feature; repeatable", gatherProperty)
-      .option("--json", "as one JSON document")
+      .option("--json", "output as JSON")
       .action(({ feature, json }: DependencyFlags) => {
         const features = [...feature].map(([name, text]) => needsOf(name, levelOf(name, text)));
         if (json === true) terminal.print(JSON.stringify({ features }));

@@ -48,21 +48,21 @@ export const format: CliCommand = {
         "an id from storage random-uuid, the same for all nodes",
       )
       .option("-g, --ignore-formatted", "skip directories that are already formatted")
-      .option("-s, --standalone", "this controller is the only voter at first")
-      .option("-I, --initial-controllers <id@host:port:directoryId,…>", "the first voters")
-      .option("-N, --no-initial-controllers", "learn the voters from the quorum")
+      .option("-s, --standalone", "bootstrap a quorum with this controller as the only voter")
+      .option("-I, --initial-controllers <id@host:port:directoryId,…>", "the initial voters")
+      .option("-N, --no-initial-controllers", "join an existing dynamic quorum")
       .option("-r, --release-version <version>", "metadata version, such as 4.2 or 4.2-IV1")
       .option(
         "-f, --feature <name=level>",
-        "first level of a feature",
+        "initial level of a feature",
         gatherProperty,
       )
       .option(
         "-S, --add-scram <MECHANISM=[name=…,password=…]>",
-        "create a user; also with password-file=…",
+        "create a SCRAM user; also accepts password-file=…",
         gather,
       )
-      .option("--json", "as one JSON document")
+      .option("--json", "output as JSON")
       .action((flags: FormatFlags) => run(flags, terminal));
   },
 };

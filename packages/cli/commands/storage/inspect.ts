@@ -16,9 +16,9 @@ interface InfoFlags {
 export const info: CliCommand = {
   name: "info",
   describe(program, terminal) {
-    program.description("show which cluster and node log directories belong to")
+    program.description("show the cluster id and node id of log directories")
       .requiredOption("-c, --config <file>", "server.properties")
-      .option("--json", "as one JSON document")
+      .option("--json", "output as JSON")
       .action((flags: InfoFlags) => show(flags, terminal));
   },
 };

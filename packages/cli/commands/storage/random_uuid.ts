@@ -6,7 +6,7 @@ import type { CliCommand } from "../../command.ts";
 export const randomId: CliCommand = {
   name: "random-uuid",
   describe(program, terminal) {
-    program.description("print a random id").action(() => {
+    program.description("print a random UUID").action(() => {
       terminal.print(randomUuid(systemRandom));
     });
   },

@@ -15,8 +15,8 @@ export const versionMapping: CliCommand = {
   name: "version-mapping",
   describe(program, terminal) {
     program.description("show the levels of all features in a release")
-      .option("-r, --release-version <version>", "as 4.2 or 4.2-IV1; the newest if absent")
-      .option("--json", "as one JSON document")
+      .option("-r, --release-version <version>", "such as 4.2 or 4.2-IV1 (default: the latest)")
+      .option("--json", "output as JSON")
       .action((flags: VersionMappingFlags) => show(flags, terminal));
   },
 };
