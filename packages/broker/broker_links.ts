@@ -49,7 +49,7 @@ interface Link {
   readonly connecting: Promise<Peer>;
   /** Ends the attempt to connect. */
   readonly dialing: AbortController;
-  /** Undefined: nobody has answered yet. */
+  /** Undefined: no broker has answered yet. */
   peer?: Peer;
 }
 

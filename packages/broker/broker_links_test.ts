@@ -115,13 +115,13 @@ test("ConnectedBrokers.ask connects anew to where the broker listens now", async
   assert.equal(connected, [9002, 9992]);
 });
 
-test("ConnectedBrokers.ask fails where nobody answers, and tries again when asked", async () => {
+test("ConnectedBrokers.ask fails without a broker, and retries on the next call", async () => {
   const ports = new Map([[2, 0]]);
   const { connected, ask } = bench(ports);
   const both = [faultOf(ask(2, "a")), faultOf(ask(2, "b"))];
   assert.equal(await Promise.all(both), ["network", "network"]);
   assert.equal(connected, [0]);
-  assert.is(await faultOf(ask(7, "nobody knows it")), "network");
+  assert.is(await faultOf(ask(7, "unknown broker")), "network");
   ports.set(2, 9002);
   assert.is((await ask(2, "c")).text, "c");
   assert.is(await faultOf(ask(2, "held", 1)), "network");

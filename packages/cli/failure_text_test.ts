@@ -8,7 +8,7 @@ import { failureText } from "./failure_text.ts";
 
 const test = suite("failure text");
 
-test("failureText names the property that mends TLS", () => {
+test("failureText names the property that fixes TLS", () => {
   const said = (message: string): string => failureText(new Fault("configuration", message));
   const untrusted = "No TLS with a:1: the server's certificate is not trusted";
   assert.match(said("a:1 speaks TLS, and this end does not"), /; set security\.protocol to SSL or/);

@@ -1,4 +1,4 @@
-// Asks whoever runs a command. The question goes to standard error, so that results stay clean; the
+// Asks the user. The question goes to standard error, so that results stay clean; the
 // answer is one line of standard input.
 
 import { Writable } from "node:stream";

@@ -124,12 +124,15 @@ test("connect says where one side speaks TLS and the other does not", async () =
 });
 
 test("connect refuses certificates and keys that cannot be used", async () => {
-  const nobody = { host: "127.0.0.1", port: 1 };
+  const unreachable = { host: "127.0.0.1", port: 1 };
   const cannot = /^configuration: Cannot use tls/;
-  assert.match(await attempt(nobody, { ca: "no certificate" }), cannot);
-  assert.match(await attempt(nobody, { key: "x" }), /tls\.key: it requires tls\.cert$/);
+  assert.match(await attempt(unreachable, { ca: "no certificate" }), cannot);
+  assert.match(await attempt(unreachable, { key: "x" }), /tls\.key: it requires tls\.cert$/);
   const tls = { rejectUnauthorized: false } as ClientTls;
-  assert.match(await attempt(nobody, tls), /Unknown option tls\.rejectUnauthorized: expected ca, /);
+  assert.match(
+    await attempt(unreachable, tls),
+    /Unknown option tls\.rejectUnauthorized: expected ca, /,
+  );
 });
 
 test.run();

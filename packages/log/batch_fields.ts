@@ -48,7 +48,7 @@ export function lineOf(fields: Fields): string {
   return fields.map(([name, value]) => `${name}: ${textOf(value)}`).join(" ");
 }
 
-/** Of the record with this offset in the batch, whoever wrote it: coordinators number theirs. */
+/** The sequence of the record at this offset in the batch; coordinators number theirs too. */
 export function sequenceAt({ baseSequence }: Batch, offsetDelta: number): number {
   return baseSequence < 0 ? -1 : addToSequence(baseSequence, offsetDelta);
 }

@@ -8,7 +8,7 @@ import { ringBuffer } from "@odradek/broker/reactors/ring/ring";
 /**
  * Holds sixty batches of the size at which clients send by default (`batch.size`), and takes a
  * request of up to 256 KB in one piece. While the other reactor keeps up, only the first 128 KB are
- * ever used; memory that nobody has touched costs nothing.
+ * ever used; untouched memory costs nothing.
  */
 const RING_BYTES = 1 << 20;
 

@@ -26,7 +26,7 @@ export class BrokerFailure {
     this.#failed();
   };
 
-  /** Runs what the system calls, to which nobody could throw. */
+  /** Runs a callback from the runtime, which has no caller to throw to. */
   guard<Arguments extends unknown[]>(
     run: (...given: Arguments) => void,
   ): (...given: Arguments) => void {

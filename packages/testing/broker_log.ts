@@ -1,4 +1,4 @@
-// The log of a broker in a test: lines for whoever wants them, and what only a mistake of ours
+// The log of a broker in a test: lines for an optional listener, and what only a mistake of ours
 // writes makes the test fail.
 
 import type { Logger } from "@odradek/network";
@@ -6,7 +6,7 @@ import type { BrokerFailure } from "./broker_failed.ts";
 
 const MISTAKES = [/^Bug in /, /^Metadata below offset \d+ could not be applied/];
 
-/** `tell`: gets each line, which begins with its level. Undefined: nobody reads them. */
+/** `tell`: gets each line, which begins with its level. Undefined: they are discarded. */
 export function brokerLog(
   tell: ((line: string) => void) | undefined,
   failure: Pick<BrokerFailure, "report">,

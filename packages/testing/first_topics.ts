@@ -1,5 +1,5 @@
 // The topics that are there when a broker has started. Those of groups and transactions are not
-// among them: whoever first asks for a coordinator waits the few milliseconds until it is there.
+// among them: the first request for a coordinator waits the few milliseconds until it is there.
 
 import { type Clock, Fault, type Socket } from "@odradek/base";
 import { Peer } from "@odradek/network";

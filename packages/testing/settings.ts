@@ -14,7 +14,7 @@ const DEFAULTS: BrokerConfig = {
   "transaction.state.log.num.partitions": 1,
   // A member that is alone need not wait for others.
   "group.initial.rebalance.delay.ms": 0,
-  // Nobody else could take over, and a clock that passes hours has less to do.
+  // No other node could take over, and a clock that passes hours has less to do.
   "broker.heartbeat.interval.ms": HOURS,
   "broker.session.timeout.ms": 24 * HOURS,
   "metadata.max.idle.interval.ms": 0,

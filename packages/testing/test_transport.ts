@@ -26,7 +26,7 @@ export class TestTransport implements Transport {
   readonly #failure: Pick<BrokerFailure, "guard">;
   readonly #sockets = new Set<Socket>();
   readonly #byFacts = new WeakMap<ConnectionFacts, Socket>();
-  /** Undefined: the broker does not listen, and whoever connects has to wait. */
+  /** Undefined: the broker does not listen, and a connecting client has to wait. */
   #accept: ((socket: Socket) => void) | undefined;
   #waiting: Socket[] = [];
 
@@ -36,7 +36,7 @@ export class TestTransport implements Transport {
     this.#failure = failure;
     const buffer = new Uint8Array(READ_BUFFER_BYTES);
     server.on("connection", (accepted) => {
-      // Whoever forgets to close a broker finds that the process ends all the same.
+      // The process exits even if a test forgets to close a broker.
       accepted.unref();
       this.#take(adoptAccepted(accepted, buffer, undefined));
     });
@@ -57,7 +57,7 @@ export class TestTransport implements Transport {
     }
   }
 
-  /** For the address of clients; to any other nobody ever connects. */
+  /** For the address of clients; to any other no client ever connects. */
   async listen(address: Address, accept: (socket: Socket) => void): Promise<Listening> {
     if (address.port !== this.address.port) return { address, close: async () => undefined };
     this.#accept = accept;

@@ -21,7 +21,7 @@ import type { Topics } from "./topics.ts";
 
 const WARM_PART = 0.2;
 const RECORD_BYTES = 100;
-/** A batch of Java's producer has 16 KB, if nobody asks. */
+/** A batch of Java's producer has 16 KB, by default. */
 const RECORDS_PER_BATCH = 150;
 const IN_FLIGHT = 5;
 const ACKS_ALL = -1;
@@ -103,7 +103,7 @@ class TransactionalProducer {
     this.#records = Array.from({ length }, () => ({ value }));
   }
 
-  /** Of a single broker, which is the coordinator too. */
+  /** Connects to a single broker, which is also the coordinator. */
   async open(address: Address): Promise<void> {
     const socket = await tcpTransport().connect(address);
     this.#peer = new Peer(socket, { clock: systemClock, clientId: "bench" });

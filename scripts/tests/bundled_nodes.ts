@@ -1,5 +1,5 @@
 // The program that the nodes of tests start from: joined into a few files, as an installed package
-// has it. To load the sources takes a node a third of the processor time of its start.
+// has it. To load the sources takes a node a third of the CPU time of its start.
 
 import { cp, mkdtemp, rm, symlink } from "node:fs/promises";
 import { tmpdir } from "node:os";

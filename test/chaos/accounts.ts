@@ -37,7 +37,7 @@ export class Mover {
 
   start(): void {
     this.#running = this.#run();
-    // Told by whoever stops it.
+    // Told by the caller that stops it.
     this.#running.catch(() => undefined);
   }
 

@@ -2,7 +2,7 @@
 
 import { type Cluster, connect } from "@odradek/client";
 
-/** A node that is paused answers nobody: it is given up soon. */
+/** A node that is paused never responds: it is given up soon. */
 const REQUEST_MS_MAX = 5000;
 
 export function patiently(addresses: string): Cluster {

@@ -34,7 +34,7 @@ export const BY_CERTIFICATE: ClientSecurity = {
   environment: { TLS_CA: file("ca"), TLS_CERT: file("client"), TLS_KEY: file("client") },
 };
 
-/** Of the year 2100, and signed by nobody: without an identity provider there is no better one. */
+/** An unsigned token that expires in 2100, since there is no identity provider. */
 const token = [{ alg: "none" }, { sub: "alice", iat: 1, exp: 4_102_444_800 }]
   .map((part) => Buffer.from(JSON.stringify(part)).toString("base64url"))
   .join(".");

@@ -143,7 +143,7 @@ async function checkClients(isFirst: boolean): Promise<void> {
   assert.match(await said([...read, ...admin]), /^hello$/m);
   const short = ["--command-property", "default.api.timeout.ms=3000"];
   const refused = await said(["topics", "--list", ...short]).catch(() => "refused");
-  assert.is(refused, "refused", "somebody without a login");
+  assert.is(refused, "refused", "an unauthenticated client");
 }
 
 let running: ChildProcess[] = [];

@@ -21,7 +21,7 @@ export interface WorkersPlace {
   readonly folder: string;
   /** The reference's script. */
   readonly peer: string;
-  /** Of the nodes. */
+  /** The addresses of the nodes. */
   readonly addresses: string;
 }
 
@@ -117,7 +117,7 @@ export async function workerOfTask(workers: readonly Worker[]): Promise<Worker> 
   return found as Worker;
 }
 
-/** Of the first worker that answers; undefined: none does yet. */
+/** The response of the first worker that responds; undefined if none does yet. */
 async function answerOf(
   workers: readonly Worker[],
   what: string,

@@ -1,5 +1,5 @@
 // Numbers go through a chain of three topics, copied by Kafka's own transactional copier. Each node
-// and each copier is killed in turn meanwhile. Whoever reads only what is committed finds every
+// and each copier is killed in turn meanwhile. A read_committed consumer finds every
 // number once, in order, at the end of the chain.
 
 import { Admin, type Cluster, connect, Producer, unwrap } from "@odradek/client";

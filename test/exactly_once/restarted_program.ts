@@ -4,7 +4,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 
-/** Of what it says, for whoever looks for the reason of an end. */
+/** How much of its output is kept to diagnose an exit. */
 const REMARKS_KEPT = 3000;
 const RESTART_MS = 200;
 const STOP_MS_MAX = 60_000;
@@ -17,7 +17,7 @@ export interface RestartedProgramOptions {
 }
 
 export class RestartedProgram {
-  /** Each end that nobody has caused, with the last that it said. */
+  /** Each unexpected exit, with the last that it said. */
   readonly failures: string[] = [];
   readonly #options: RestartedProgramOptions;
   readonly #killed = new WeakSet<ChildProcess>();
@@ -47,7 +47,7 @@ export class RestartedProgram {
     this.#child.kill("SIGKILL");
   }
 
-  /** For good. */
+  /** Stops it permanently. */
   async stop(): Promise<void> {
     this.#isStopping = true;
     this.#child.kill("SIGTERM");

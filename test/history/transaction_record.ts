@@ -45,7 +45,7 @@ export class TransactionRecord {
 
   #fateOf(error: unknown): TransactionFate {
     if (error === undefined) return "committed";
-    // Nobody has asked for a commit before the function was over.
+    // No commit was requested before the function was over.
     if (this.#wanted === "abort" || error instanceof Abort) return "aborted";
     return error instanceof TransactionError && error.kind === "aborted" ? "aborted" : "unknown";
   }

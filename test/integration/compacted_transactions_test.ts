@@ -33,7 +33,7 @@ test("readers get to the end of a compacted topic that ends with a marker", asyn
   try {
     const topic = { name: PLACE.topic, partitions: 1, configs: AT_ONCE };
     unwrap((await new Admin(cluster).createTopics([topic])).get(topic));
-    // The cleaner marks a marker that nobody needs, and removes it when it comes again.
+    // The cleaner marks a marker that is obsolete, and removes it when it comes again.
     for (let round = 0; round < ROUNDS; round++) {
       await write(cluster);
       assert.equal(await waitForEnds(new Admin(cluster)), []);

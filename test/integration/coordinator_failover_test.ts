@@ -28,7 +28,7 @@ test("offsets of an open transaction outlive their group's coordinator", async (
   await nodes.restart(failed);
   await committer.end(false);
   assert.is(await committer.decided(), 5);
-  // Each replica tells of transactions, whoever leads.
+  // Each replica tells of transactions, leader or not.
   for (const id of NODES) {
     const flags = ["--broker-id", `${id}`, "--bootstrap-server", nodes.addresses];
     const found = await textOf("transactions", "find-hanging", "--json", ...flags);

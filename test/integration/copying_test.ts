@@ -20,7 +20,7 @@ import { freePort, removeFolder, startProcess, temporaryFolder } from "./process
 
 const COUNT = 400;
 const PARTITIONS = 4;
-/** Of a hundred tries, how many the program itself fails in. */
+/** The percentage of attempts in which the application itself fails. */
 const FAILS_PERCENT = 2;
 const DEADLINE_MS = 240_000;
 

@@ -54,7 +54,7 @@ async function write(
   await producer.send({ topic: TOPIC, ...record });
 }
 
-/** Of all files with such a name. */
+/** The contents of all files with a matching name. */
 async function textsOf({ names, text }: ReportContent, pattern: RegExp): Promise<string> {
   const texts = await Promise.all(names.filter((name) => pattern.test(name)).map(text));
   return texts.join("");

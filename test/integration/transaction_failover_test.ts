@@ -104,7 +104,7 @@ async function readAll(cluster: Cluster): Promise<string[]> {
   return values;
 }
 
-test("a committed transaction is whole, whoever is killed while it is open", async () => {
+test("a committed transaction is whole, whichever node is killed while it is open", async () => {
   await using nodes = await ThreeNodes.start({
     overrides: ["transaction.state.log.num.partitions=3", "broker.session.timeout.ms=3000"],
   });

@@ -35,7 +35,7 @@ const options = {
   workers: { type: "string", default: "1" },
 } as const;
 
-/** Of what a failed spec says. */
+/** The most lines shown of a failed spec's output. */
 const LINES_MAX = 12;
 /** The part of its stack that tells nothing. */
 const OF_TOOLS = /^ +at .*(\/node_modules\/|node:internal)/;

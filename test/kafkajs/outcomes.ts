@@ -4,7 +4,7 @@ export type Status = "passed" | "failed" | "skipped";
 
 export interface SpecOutcome {
   readonly status: Status;
-  /** Of a spec that failed. */
+  /** The error message of a failed spec. */
   readonly message?: string;
 }
 

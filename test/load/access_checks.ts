@@ -45,7 +45,7 @@ const SHAPES: readonly Shape[] = [
   },
 ];
 
-/** Processor time, which other processes do not lengthen. */
+/** CPU time, which other processes do not lengthen. */
 function processorMs(): number {
   return process.cpuUsage().user / 1000;
 }

@@ -1,5 +1,5 @@
 // Measures what many groups cost whose members only show that they are alive and commit: the node's
-// processor time, its memory, and how fast it answers. Fails if the node takes a living member for
+// CPU time, its memory, and how fast it answers. Fails if the node takes a living member for
 // a dead one. Several nodes with different numbers of reactors are measured at the same time, so
 // that whatever disturbs one disturbs all.
 
@@ -66,7 +66,7 @@ async function main(): Promise<number> {
     const [first = 0, ...others] = costs.map(({ cpuMs }) => cpuMs);
     for (const [i, cost] of others.entries()) {
       const names = `${measured[i + 1]?.reactors} reactors ÷ ${measured[0]?.reactors}`;
-      console.log(`${names}: ${(cost / first).toFixed(2)} times the processor time`);
+      console.log(`${names}: ${(cost / first).toFixed(2)} times the CPU time`);
     }
     const areWell = costs.map(({ tally }) => isWell(tally, Number(values["p99-ms-max"])));
     console.log(areWell.every(Boolean) ? "no member was taken for dead" : "not well");

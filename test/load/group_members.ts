@@ -20,7 +20,7 @@ const FORMING = 40;
 const TOPIC = "read";
 
 export interface GroupsOptions {
-  /** Of the node, which coordinates all groups. */
+  /** The address of the node, which coordinates all groups. */
   readonly address: string;
   readonly groups: number;
   readonly members: number;
@@ -72,7 +72,7 @@ export class Member {
     this.#place = place;
   }
 
-  /** Joins until all are members of one generation: whoever comes late begins another. */
+  /** Joins until all are members of one generation: a late member begins another. */
   async joinWith(all: readonly Member[]): Promise<void> {
     await this.#join();
     while (all.some((one) => one.#generation !== this.#generation)) {

@@ -1,5 +1,5 @@
-// What a call from one reactor to another costs: processor time of both threads for a round trip,
-// by messages and by rings in shared memory, with more and less under way at once.
+// What a call from one reactor to another costs: CPU time of both threads for a round trip,
+// by messages and by rings in shared memory, with more and less in flight at once.
 
 import { once } from "node:events";
 import { parseArgs } from "node:util";
@@ -36,7 +36,7 @@ class ReactorPair {
     });
   }
 
-  /** Processor time of a round trip, µs. */
+  /** CPU time of a round trip, µs. */
   async measure(calls: CallsToMake): Promise<number> {
     const [asking] = this.#threads;
     const before = process.cpuUsage();
@@ -57,7 +57,7 @@ async function main(rounds: number, idleTurns: readonly number[]): Promise<void>
   for (const call of ["append", "fetch"] as const) {
     for (const pair of pairs) await pair.measure({ call, inFlight: 20, count: WARM_UP });
   }
-  console.log(`Processor time of a round trip, µs: median of ${rounds} rounds (and the least)`);
+  console.log(`CPU time of a round trip, µs: median of ${rounds} rounds (and the least)`);
   console.log(
     ["".padEnd(26), ...IN_FLIGHT.map((count) => `${count} in flight`.padStart(WIDTH))].join(""),
   );

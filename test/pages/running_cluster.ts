@@ -11,7 +11,7 @@ import { odradekIn } from "./page_session.ts";
 const run = promisify(execFile);
 
 export const NODES: readonly number[] = [1, 2, 3];
-/** Of the pages: the same on each machine. */
+/** The ports that the pages use, the same on each machine. */
 export const PORTS: readonly number[] = [9092, 9093, 9094, 9095, 9096];
 const WAIT_MS_MAX = 120_000;
 

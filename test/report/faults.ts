@@ -66,7 +66,7 @@ export const FAULTS: readonly Fault[] = [
     expected: [/^group readers: it has members and committed nothing .* though 1 records? wait/],
   },
   {
-    name: "a transaction that nobody ends",
+    name: "a transaction that never ends",
     plant: ({ nodes }) => hangTransaction(nodes),
     expected: [/^partition orders-0: a transaction hangs/],
   },

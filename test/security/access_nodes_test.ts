@@ -255,7 +255,7 @@ test("a node without an authorizer has no ACLs", async () => {
   await house.stop();
 });
 
-test("a controller without ACLs serves super users only, and its broker nobody", async () => {
+test("a controller without ACLs serves super users only, and its broker no client", async () => {
   for (const [superUsers, error] of [
     ["User:admin", "UNKNOWN_SERVER_ERROR"],
     ["User:ANONYMOUS", "NOT_CONTROLLER"],

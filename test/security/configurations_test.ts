@@ -37,7 +37,7 @@ const certificate = async (name: string) => {
 const user = (mechanism: string, username: string, password: string) => async () => ({
   sasl: { mechanism, username, password } as SASLOptions,
 });
-/** Of the year 2100, and signed by nobody. */
+/** An unsigned token that expires in 2100. */
 const token = [{ alg: "none" }, { sub: "alice", iat: 1, exp: 4_102_444_800 }]
   .map((part) => Buffer.from(JSON.stringify(part)).toString("base64url"))
   .join(".");

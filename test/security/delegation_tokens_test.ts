@@ -153,7 +153,7 @@ function asAliceSees(alice: Peer) {
   return alice.ask(DescribeDelegationToken, { version: 3, body: { owners: null } }, PATIENCE);
 }
 
-test("a token that has ended lets nobody in", async (house) => {
+test("a token that has ended lets no client in", async (house) => {
   const [alice, bob, admin] = (await Promise.all(
     ["alice", "bob", "admin"].map((name) => asUser(house, name)),
   )) as [Peer, Peer, Peer];

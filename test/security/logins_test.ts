@@ -31,7 +31,7 @@ const CONTROLLER_PORT = 9093;
 const MODULES = "org.apache.kafka.common.security";
 const PREFIX = "listener.name.out";
 const PLAIN = `${MODULES}.plain.PlainLoginModule required user_alice="al" user_bob="bo";`;
-/** Of the node itself. */
+/** The node's own credentials. */
 const OWN = `username="node" password="no" user_node="no"`;
 const LISTENERS = [
   `IN://${HOST}:${CLIENT_PORT}`,
@@ -137,7 +137,7 @@ function topics({ node }: House): string[] {
   return [...(node?.controller.image.topics.values() ?? [])].map(({ name }) => name);
 }
 
-/** Sets or deletes credentials of SCRAM as somebody who need not log in. */
+/** Sets or deletes SCRAM credentials without authenticating. */
 async function alter(house: House, changes: RequestDraft<typeof AlterUserScramCredentials>) {
   const admin = await Client.connect(house, CLIENT_PORT);
   const answer = await admin.ask(AlterUserScramCredentials, 0, changes);

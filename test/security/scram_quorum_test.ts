@@ -1,4 +1,4 @@
-// Three controllers that log in to each other by SCRAM. Nobody can tell them which users there are
+// Three controllers that log in to each other by SCRAM. They cannot learn which users there are
 // before one of them leads, so they begin with what is on their disks.
 
 import { writeFile } from "node:fs/promises";

@@ -141,7 +141,7 @@ test("owner and renewers renew and end a token, a super user does not", async ()
   assert.is(state.image.delegationTokens.size, 0);
 });
 
-test("a token for somebody else needs the right to it, and renewers are users", async () => {
+test("a token for another user needs the right to it, and renewers are users", async () => {
   const table: [string, Parameters<typeof newToken>[0], string[]][] = [
     ["DELEGATION_TOKEN_AUTHORIZATION_FAILED", OF_BOB, []],
     ["NONE", OF_BOB, ["CreateTokens User User:bob"]],

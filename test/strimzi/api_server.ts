@@ -1,5 +1,5 @@
-// Stands in for the API server of Kubernetes: it shows secrets to whoever has the token of the
-// pod's service account.
+// Stands in for the API server of Kubernetes: it shows secrets to a client that has the token of
+// the pod's service account.
 
 import { readFile } from "node:fs/promises";
 import { createServer } from "node:https";

@@ -139,7 +139,7 @@ function differences(described: readonly ConfigEntry[], lines: readonly string[]
     });
 }
 
-/** Of numbers the value counts, not how it is written. */
+/** Compares numbers by value, not by notation. */
 function isSame(wanted: string, value: string | null): boolean {
   return wanted === value || (wanted !== "" && Number(wanted) === Number(value ?? Number.NaN));
 }

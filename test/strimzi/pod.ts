@@ -10,7 +10,7 @@ import { NAMESPACE, TOKEN } from "./api_server.ts";
 
 const REPOSITORY = fileURLToPath(new URL("../../", import.meta.url));
 const CLASSES = "org.apache.kafka.common.config.provider";
-/** Of the metadata in a new cluster. */
+/** The metadata version of a new cluster. */
 export const RELEASE = "4.2-IV1";
 export const CLUSTER_ID = "kV9sQ2bXTgKp1WmZ3yR7uA";
 const LOGGING = [
@@ -19,7 +19,7 @@ const LOGGING = [
   "logger.requestlogger.level = WARN",
 ];
 
-/** Of the listeners, and of the node's state for the operator and for probes. */
+/** The listeners' ports, and the state ports for the operator and probes. */
 const PORTS = ["quorum", "brokers", "clients", "logins", "state", "local"] as const;
 
 export interface Pod {
@@ -35,7 +35,7 @@ export async function makePod(
     authority,
   }: {
     readonly apiPort: number;
-    /** PEM file of whoever signed the certificate of the API server. */
+    /** PEM file of the CA that signed the certificate of the API server. */
     readonly authority: string;
   },
 ): Promise<Pod> {

@@ -2,7 +2,7 @@
 
 const CONTROL = /\p{Cc}/gu;
 
-/** Spells out control characters, so that nobody can write lines of their own into a log. */
+/** Escapes control characters to prevent log injection. */
 export function onOneLine(text: string): string {
   return text.replace(CONTROL, (character) => {
     return `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;

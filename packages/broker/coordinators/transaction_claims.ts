@@ -1,6 +1,6 @@
 // Lets the records of a coordinator join a transaction only while that is open (KIP-890), as
 // `partitions/serving/transaction_entry.ts` does for the records of clients. Otherwise offsets that
-// are committed too late would open a transaction that nobody ends.
+// are committed too late would open a transaction that no coordinator ends.
 
 import type { Clock } from "@odradek/base";
 import { Refusal } from "@odradek/protocol/refusal";

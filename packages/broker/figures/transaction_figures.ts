@@ -1,5 +1,5 @@
-// What a reactor tells of transactions when somebody asks for metrics. States are immutable: they
-// are gone through a slice at a time, and nobody who is served waits for it.
+// What a reactor tells of transactions in its metrics. States are immutable: they
+// are gone through a slice at a time, and no request waits for it.
 
 import type { Clock } from "@odradek/base";
 import type { Transaction, TransactionsState } from "../transactions/state.ts";

@@ -1,4 +1,4 @@
-// The parts of a partition that only exist once somebody uses it: its waiters, its queue of writes
+// The parts of a partition that only exist once a request uses it: its waiters, its queue of writes
 // and its syncs. Most partitions of a node are idle, and save the memory for them.
 
 import type { FlushPolicy } from "./writing/flush_policy.ts";

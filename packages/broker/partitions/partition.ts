@@ -80,7 +80,7 @@ export class Partition {
     return this.#core.log;
   }
 
-  /** What has gone through the topic. Whoever handles a request adds to it. */
+  /** What has gone through the topic. Each request handler adds to it. */
   get traffic(): Traffic {
     return this.#core.traffic;
   }
@@ -257,7 +257,7 @@ export class Partition {
     keptUp(this.#core, id, kept);
   }
 
-  /** Whether this replica leads, the follower is in sync, and no change of that is under way. */
+  /** Whether this replica leads, the follower is in sync, and no change of that is in flight. */
   isSettled(id: NodeId): boolean {
     return isSettled(this.#core, id);
   }

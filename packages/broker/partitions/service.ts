@@ -165,8 +165,8 @@ export interface PartitionService {
   deleteRecords(calls: readonly DeleteCall[], terms: DeleteTerms): Promise<Outcomes<DeleteAnswer>>;
   /** Writes the ends of transactions that have records in the partitions. */
   endTransactions(calls: readonly EndCall[], terms: EndTerms): Promise<Outcomes<EndAnswer>>;
-  /** The producers that any replica knows, whoever leads. */
+  /** The producers that any replica knows, leader or not. */
   producers(calls: readonly PartitionRef[]): MaybePromise<Outcomes<ProducersAnswer>>;
-  /** Answers for any replica, whoever leads. */
+  /** Answers for any replica, leader or not. */
   located(calls: readonly PartitionRef[]): MaybePromise<Outcomes<LocatedAnswer>>;
 }

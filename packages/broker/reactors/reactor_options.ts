@@ -99,6 +99,6 @@ export interface ReactorDiagnostics {
   readonly logger: Logger;
   /** Those of all threads of this node. */
   readonly loggers: LogLevels;
-  /** What it counts goes there. Absent: nobody reads it. */
+  /** What it counts goes there. Absent: the counts are discarded. */
   readonly counters?: ThreadCounters;
 }

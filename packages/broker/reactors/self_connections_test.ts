@@ -1,4 +1,4 @@
-// How a broker reaches itself: as nobody else, and only while it listens.
+// How a broker reaches itself: under its own identity, and only while it listens.
 
 import { Fault } from "@odradek/base";
 import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
@@ -57,7 +57,7 @@ test("SelfConnections.connect makes the broker the sender of its requests", asyn
   assert.equal([sender?.login, sender?.listener], [undefined, "PLAINTEXT"]);
 });
 
-test("SelfConnections.connect finds nobody before the broker listens, and after", async () => {
+test("SelfConnections.connect finds no listener before the broker listens, and after", async () => {
   const { self, ask } = bench();
   assert.is(await faultOf(ask("early")), "network");
   self.open();

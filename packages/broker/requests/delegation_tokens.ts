@@ -98,7 +98,10 @@ function describeEndpoint(services: TokenServices): Endpoint {
   });
 }
 
-/** Those whom a token concerns see it, and whoever may describe it or the tokens of its owner. */
+/**
+ * Those whom a token concerns see it, and principals that may describe it or the tokens of its
+ * owner.
+ */
 function maySee(
   token: DelegationTokenRecord,
   context: RequestContext,

@@ -126,7 +126,7 @@ function resolve(services: OffsetFetchServices, context: RequestContext, topic: 
   return { topic, wanted: { topic: known.name, topicId: known.id, partitions }, failed: undefined };
 }
 
-/** Nobody hears of topics that he may not see, or of offsets of a topic that is another one now. */
+/** Omits topics that the client may not describe, and offsets of a recreated topic. */
 function everything(
   { image, hooks }: OffsetFetchServices,
   context: RequestContext,

@@ -12,9 +12,9 @@ export interface SessionPartition {
   readonly fetchOffset: number;
   readonly lastFetchedEpoch: number;
   readonly bytesMax: number;
-  /** Of a follower; undefined: not told. */
+  /** The follower's high watermark; undefined if it was not sent. */
   readonly highWatermark?: number | undefined;
-  /** Of a follower's log. */
+  /** The follower's log start offset. */
   readonly logStartOffset?: number;
 }
 
@@ -24,7 +24,7 @@ export interface SessionRequest {
   readonly usesIds: boolean;
   /** Identifies the client. Only the client that created a session can use or close it. */
   readonly owner: string;
-  /** Of a full fetch all of them; in a session the new and the changed ones. */
+  /** All partitions of a full fetch; the new and changed ones of an incremental fetch. */
   readonly partitions: readonly SessionPartition[];
   readonly forgotten: readonly Pick<SessionPartition, "topic" | "topicId" | "partition">[];
   /** By whom and how it is read, where partitions may rest; undefined: all are read each time. */

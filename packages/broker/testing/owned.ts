@@ -46,7 +46,7 @@ export interface ServiceBench {
   find(topicId: Uuid, partition?: number): Partition;
 }
 
-/** Of node 1. */
+/** Creates the partitions of node 1. */
 export function ownedPartitions(draft: OwnedDraft = {}): ServiceBench {
   const world = draft.world ?? simulatedWorld();
   const directories = draft.directories ?? [logDirectory("/data")];

@@ -18,7 +18,7 @@ export interface ProducerAndEpoch {
 }
 
 /**
- * A command that may need a producer id that nobody has. Without one it is tried first; the reply
+ * A command that may need an unused producer id. Without one it is tried first; the reply
  * says if it is to be sent again with one.
  */
 interface MayNeedProducerId {

@@ -37,7 +37,7 @@ export const transactionsFold: Fold<TransactionTypes> = {
   encode: encodeTransactionRecord,
   decode: decodeTransactionRecord,
   apply: applyTransactionRecord,
-  // Nobody writes to this topic in transactions.
+  // This topic has no transactional writes.
   applyEnd: (state) => state,
   *resume({ transactions }): Generator<TransactionChore> {
     for (const transaction of transactions.values()) {

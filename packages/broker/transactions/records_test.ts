@@ -55,7 +55,7 @@ for (const [transaction, value] of OLDER) {
   });
 }
 
-/** Of another producer, with an epoch for each transaction. */
+/** A record of another producer, with a new epoch for each transaction. */
 const NEWER =
   "0001000000000000000600000000ea600102076f642d74786e0400000002000000000000000100000001a2" +
   "02a67eb3000001a202a67eb3020008000000000000000602020002";

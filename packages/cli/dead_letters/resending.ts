@@ -28,7 +28,7 @@ export function resentGroup(topic: string): string {
 const TRANSACTION_MS_MAX = 30_000;
 
 export class Resending implements AsyncDisposable {
-  /** False: the brokers have no transactions, so what is under way at a crash is written twice. */
+  /** False: the brokers have no transactions, so what is in flight at a crash is written twice. */
   readonly isOnce: boolean;
   /** What was resent before. */
   readonly offsets: readonly CommittedOffset[];

@@ -22,7 +22,7 @@ export interface Way {
   readonly nodes: readonly NodeVisit[];
   /** Absent: the brokers reach a controller that leads. */
   readonly controllerTrouble?: string | undefined;
-  /** Absent: there was nobody to ask. */
+  /** Absent: there was no broker to ask. */
   readonly wanted?: WantedTopics | undefined;
 }
 

@@ -9,7 +9,7 @@ export interface DumpOptions extends OutputOptions {
   readonly format: "3" | "4";
   /** Records, too, not just batches. */
   readonly isDeep: boolean;
-  /** Of a log file. */
+  /** The maximum number of bytes to read from a log file. */
   readonly maxBytes: number;
   /** Indexes are checked against the log, and not shown. */
   readonly verifyOnly: boolean;

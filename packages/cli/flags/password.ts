@@ -19,7 +19,7 @@ export interface PasswordSources {
 }
 
 /**
- * The password; undefined if there is none, and nobody who could type it. Throws Failure for an
+ * The password; undefined if there is none, and no terminal to prompt on. Throws Failure for an
  * empty one or a placeholder, and Fault "configuration" for a file that cannot be read.
  */
 export async function readPassword(

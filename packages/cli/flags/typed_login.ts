@@ -5,7 +5,7 @@ import type { Terminal } from "../terminal.ts";
 
 const KEY = "sasl.jaas.config";
 
-/** The properties with the password. They stay as they are if nobody can type it. */
+/** The properties with the password. They stay as they are if there is no terminal. */
 export async function withTypedPassword(
   properties: ReadonlyMap<string, string>,
   terminal: Pick<Terminal, "isInputTyped" | "ask">,
@@ -24,7 +24,7 @@ function userWithoutPassword(text: string): string | undefined {
     const { options } = parseJaasEntry(text);
     return options.has("password") ? undefined : options.get("username");
   } catch (error) {
-    // Whoever reads the entry says what is wrong with it.
+    // The entry's parser says what is wrong with it.
     if (error instanceof JaasSyntax) return undefined;
     throw error;
   }

@@ -145,7 +145,7 @@ export class JsonValue {
     throw new Fault("configuration", `Cannot use "${file}", line ${line}: ${problem}`);
   }
 
-  /** Of duplicate keys the last one counts, as in `JSON.parse`. */
+  /** For duplicate keys the last one wins, as in `JSON.parse`. */
   #find(wanted: JsonPath): readonly [start: number, end: number] {
     let found: readonly [number, number] = [0, 0];
     scanJson(this.#source.text, (path, start, end) => {

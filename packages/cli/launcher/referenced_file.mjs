@@ -55,7 +55,7 @@ function isWithin(path, folder) {
 }
 
 /**
- * Opens without waiting, since a pipe would block the start until somebody writes to it.
+ * Opens without waiting, since a pipe would block the start until a process writes to it.
  * @param {string} path
  */
 function readSmall(path) {

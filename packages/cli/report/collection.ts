@@ -12,7 +12,7 @@ export type Save = (file: string, content: FileContent, source?: string) => Prom
 /** Notes why a file or folder is missing. */
 export type Miss = (file: string, thrown: unknown) => void;
 
-/** Thrown, or noted, where there is nothing to tell and nobody is to worry about it. */
+/** Thrown, or noted, where having nothing to report is normal. */
 export class NothingToTell extends Error {}
 
 export interface ReportStep {

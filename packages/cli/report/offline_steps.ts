@@ -67,7 +67,7 @@ export async function offlineSteps(
   });
 }
 
-/** `unknown`: the volume is so damaged that nobody can tell. */
+/** `unknown`: the volume is so damaged that this cannot be determined. */
 async function nodeOf(path: string, files: Files): Promise<string> {
   let text: Uint8Array | undefined;
   try {

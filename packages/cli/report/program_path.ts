@@ -6,7 +6,7 @@ import { delimiter, join } from "node:path";
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-/** Of the first name that is there. Undefined: PATH has none of them. */
+/** The path of the first name found in PATH, or undefined. */
 export async function programPath(
   names: readonly string[],
   environment: Environment,

@@ -91,7 +91,7 @@ interface Missing {
   readonly files: readonly string[];
 }
 
-/** By reason: whoever does not answer lacks in many places. */
+/** By reason: an unresponsive node is missing in many places. */
 function missingIn({ manifest }: ReportFacts): Missing[] {
   const failed = manifest.files.filter(({ error }) => error !== null);
   return [...Map.groupBy(failed, ({ error }: ManifestFile) => error ?? "")].map(

@@ -1,4 +1,4 @@
-// transactions force-terminate: aborts the open transaction of a transactional id, for good.
+// transactions force-terminate: aborts the open transaction of a transactional id, permanently.
 
 import { unwrap } from "@odradek/client";
 import { Failure } from "../failure.ts";

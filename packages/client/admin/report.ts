@@ -60,7 +60,7 @@ export async function* readReport(
     }
   } finally {
     time.end();
-    // The node would wait for a while whether somebody wants the rest.
+    // The node would wait for a while for the client to request the rest.
     if (reportId !== 0 && !isComplete && link.isOpen) {
       ask(link, { section, reportId, isEnd: true }).catch(() => undefined);
     }

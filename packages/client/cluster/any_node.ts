@@ -117,7 +117,7 @@ export class AnyNode {
   }
 }
 
-/** Whoever knows the addresses may be out of reach for a while, as brokers may be. */
+/** The source of the addresses may be out of reach for a while, as brokers may be. */
 async function askedFor(bootstrap: () => Promise<readonly Address[]>): Promise<readonly Address[]> {
   try {
     return await bootstrap();

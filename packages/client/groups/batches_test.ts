@@ -160,7 +160,7 @@ test("GroupConsumer goes on with another loop where the last one has ended", asy
   assert.equal(b.committed, [2]);
 });
 
-test("GroupConsumer reads again after an error that somebody has mended", async () => {
+test("GroupConsumer reads again after an error that was fixed", async () => {
   const b = new Bench();
   b.write("a");
   b.fake.plan("Fetch", "TOPIC_AUTHORIZATION_FAILED");

@@ -239,7 +239,7 @@ export class GroupConsumer implements AsyncDisposable {
     if (this.#running !== undefined) {
       // The process may be killed before all handlers have ended.
       if (commit) await this.#commits.inPassing();
-      // Whoever runs it hears of its failure.
+      // The caller that runs it hears of its failure.
       await this.#running.catch(() => undefined);
     }
     if (commit) await this.#commits.inPassing(this.#handling.unfinished);

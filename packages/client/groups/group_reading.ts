@@ -15,7 +15,7 @@ export interface GroupReading {
   readonly commitsItself: boolean;
   /** Throws BrokerRefused if the partitions are other members' now. */
   committer(): Committer;
-  /** Of all records that the loop has received, the last included, and that are not committed. */
+  /** The uncommitted offsets of all records that the loop has received, including the last. */
   offsets(): GroupOffset[];
   /** Adds the leader epoch, if the offset follows the last record that was read. */
   withEpoch(offset: GroupOffset): GroupOffset;

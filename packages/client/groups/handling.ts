@@ -7,7 +7,7 @@ import type { RecordPlace } from "../record_error.ts";
 const nothing = (): Promise<void> => Promise.resolve();
 
 export class Handling {
-  /** Of the first record that the program works on; undefined: it works on none. */
+  /** The position of the first record being processed; undefined if there is none. */
   place: RecordPlace | undefined;
   /**
    * Ends the program's work on partitions before they are given up, if it works on many records at

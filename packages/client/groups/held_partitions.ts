@@ -66,7 +66,7 @@ export class HeldPartitions {
 
   /**
    * `committed`: where the group goes on; undefined: nothing is committed. If that is where it was
-   * when the partition was lost, nobody has read on since, and it goes on where it was left.
+   * when the partition was lost, no member has read on since, and it goes on where it was left.
    */
   add({ topic, partition }: TopicPartition, committed: CommittedPosition | undefined): Held {
     const lost = this.#lost.get(keyOf({ topic, partition }));

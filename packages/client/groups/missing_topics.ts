@@ -1,4 +1,4 @@
-// A group reads a topic that does not exist as soon as somebody creates it. Until then the program
+// A group reads a topic that does not exist as soon as it is created. Until then the program
 // is told, since the name may be a typing error.
 
 import type { Connections } from "../cluster/connections.ts";

@@ -1,4 +1,4 @@
-// Sends batches to the leaders of their partitions, and counts the requests that are under way.
+// Sends batches to the leaders of their partitions, and counts the requests that are in flight.
 
 import { Produce } from "@odradek/protocol/messages/produce";
 import type { RequestDraft } from "@odradek/protocol/schema/mod";
@@ -14,7 +14,7 @@ import {
 } from "./produce_request.ts";
 
 export interface ProduceRequestOptions extends ProduceSettings {
-  /** Requests that may be under way on a connection. */
+  /** Requests that may be in flight on a connection. */
   readonly inFlightMax: number;
 }
 

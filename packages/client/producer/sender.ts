@@ -25,7 +25,7 @@ export interface SenderOptions extends ProduceSettings {
   readonly lingerMs: number;
   readonly batchBytesMax: number;
   readonly requestBytesMax: number;
-  /** Requests that may be under way on a connection. */
+  /** Requests that may be in flight on a connection. */
   readonly inFlightMax: number;
   /** Ms from the first record of a batch to its answer, with all tries. */
   readonly deliveryTimeoutMs: number;
@@ -143,7 +143,7 @@ export class Sender {
     this.#schedule(queues, now);
   }
 
-  /** Drops, along with the metadata, queues of topics that nobody has used for a while. */
+  /** Drops, along with the metadata, queues of topics that were not used for a while. */
   #forget(): void {
     const { view } = this.#cluster;
     if (view === this.#view) return;

@@ -1,4 +1,4 @@
-// Serdes may answer at once or later: most answer at once, and then nobody should have to wait.
+// Serdes may answer at once or later: most answer at once, and then the caller should not wait.
 
 export function isPromise<T>(value: T | Promise<T>): value is Promise<T> {
   return typeof (value as Partial<Promise<T>> | null)?.then === "function";

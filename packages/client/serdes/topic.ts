@@ -1,4 +1,4 @@
-// A topic that knows the types of its keys and values. Whoever writes and reads it shares the
+// A topic that knows the types of its keys and values. Producers and consumers share the
 // value.
 
 import { wrongArgument } from "../settings.ts";

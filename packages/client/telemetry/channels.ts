@@ -1,5 +1,6 @@
 // What a program can hear of its clients by `node:diagnostics_channel`. Attributes have the names
-// of OpenTelemetry's semantic conventions for messaging. While nobody listens, none of it is made.
+// of OpenTelemetry's semantic conventions for messaging. While there is no subscriber, none of it
+// is made.
 
 import { channel, tracingChannel } from "node:diagnostics_channel";
 import { Fault } from "@odradek/base";

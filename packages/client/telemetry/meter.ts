@@ -1,4 +1,4 @@
-// Counts what the clients of a cluster do, once somebody wants to know. The figures are plain data
+// Counts what the clients of a cluster do, once metrics are requested. The figures are plain data
 // in the form in which prom-client exchanges them, so that the client need not know it.
 
 /** A metric in the format of prom-client's `getMetricsAsJSON`. */

@@ -10,7 +10,7 @@ import { type TraceHeaders, withMissing } from "./trace_headers.ts";
 
 export interface TracedStreamOptions {
   readonly intake: StreamIntake;
-  /** Of the trace in which the program has made the stream. Undefined: nobody hands it on. */
+  /** The trace context in which the stream was created; undefined if it is not propagated. */
   readonly headers: Readonly<TraceHeaders> | undefined;
   readonly eventOf: (headers: TraceHeaders) => SendEvent;
 }

@@ -1,5 +1,5 @@
 // What fake brokers tell operators of transactions: node 2 coordinates "pay", whose transaction is
-// open in partition 1 of "t" from offset 9 on. In "u" a transaction hangs that nobody coordinates.
+// open in partition 1 of "t" from offset 9 on. In "u" a transaction hangs without a coordinator.
 
 import type { Endpoint } from "@odradek/network/endpoint";
 import { errorCode } from "@odradek/protocol/errors";

@@ -1,5 +1,5 @@
 // Programs that read in a group, write, and commit both in one transaction: each record is copied
-// once, whatever is aborted and whoever comes and goes.
+// once, whatever is aborted and however the group changes.
 
 import { Fault } from "@odradek/base";
 import { suite } from "uvu";

@@ -159,7 +159,7 @@ export class OpenTransaction {
   }
 
   /**
-   * Has Node not complain of a rejection that nobody awaits, since the transaction reports it. One
+   * Has Node not complain of a rejection that is not awaited, since the transaction reports it. One
    * that has committed cannot report what comes too late.
    */
   #told<T>(promise: Promise<T>): Promise<T> {

@@ -42,7 +42,7 @@ for (const version of [0, 2]) {
     assert.equal(await committed(), ["b", "c"]);
   });
 
-  test("Producer.transaction says so if nobody knows whether it is committed", async () => {
+  test("Producer.transaction says so if it is unknown whether it is committed", async () => {
     const { fake, producer, run } = committedBench(version);
     const p = producer();
     await run(p.transaction((tx) => tx.send(record("a"))));

@@ -84,7 +84,7 @@ export class Transactions {
       await this.#commit(transaction);
       return result;
     } catch (error) {
-      // A commit that has failed for good leaves nothing to abort.
+      // A commit that has failed permanently leaves nothing to abort.
       const isEnd = error instanceof TransactionError && error === this.#end;
       const thrown = isEnd ? error : await this.#abort(transaction, error);
       throw thrown;

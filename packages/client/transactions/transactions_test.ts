@@ -78,7 +78,7 @@ for (const version of [0, 2]) {
     assert.equal([await committed(0), await committed(1)], [["e"], []]);
   });
 
-  test("Producer.transaction speaks for records that nobody awaits", async () => {
+  test("Producer.transaction speaks for records that are not awaited", async () => {
     const { fake, producer, run } = committedBench(version);
     const unhandled: unknown[] = [];
     const note = (error: unknown): void => void unhandled.push(error);

@@ -12,7 +12,7 @@ const test = suite("decideCreateTopics");
 
 const image = imageOf([brokerRecord({ id: 1 })]);
 
-/** The answer to somebody who may create the topic `mine` alone. */
+/** The answer to a client who may create the topic `mine` alone. */
 function decided(names: readonly string[]) {
   const refusal = new Refusal("TOPIC_AUTHORIZATION_FAILED");
   const refused = new Map(names.filter((name) => name !== "mine").map((name) => [name, refusal]));

@@ -31,7 +31,7 @@ function bench(name: "leader" | "follower", ids: readonly number[], config = DEF
     contact.step(raft, { type: "elapsed" });
     return steps.splice(0);
   };
-  /** Of another voter, with a connection of its own. */
+  /** Creates another voter, with its own connection. */
   const voter = (id: number) => {
     const replica = { id: nodeId(id), directoryId: ZERO_UUID };
     let connection = {};
@@ -52,7 +52,7 @@ test("MajorityContact lets a leader resign that stood still for a fetch timeout"
   assert.equal(await at(1001 + 2 * fetchTimeoutMs), ["resign", "elapsed"]);
 });
 
-test("MajorityContact leaves alone who follows, and who needs nobody else", async () => {
+test("MajorityContact leaves alone followers and a sole voter", async () => {
   for (const { at } of [bench("follower", [1, 2, 3]), bench("leader", [1])]) {
     await at(1000);
     assert.equal(await at(9000), ["elapsed"]);
@@ -99,7 +99,7 @@ test("MajorityContact: who gives up a request sooner may elect another leader so
   assert.not(isFollowed());
 });
 
-test("MajorityContact needs nobody else where nobody else votes", async () => {
+test("MajorityContact needs no contact with a single voter", async () => {
   const { at, isFollowed } = bench("leader", [1]);
   await at(9000);
   assert.ok(isFollowed());

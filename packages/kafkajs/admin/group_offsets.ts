@@ -39,7 +39,7 @@ export async function fetchOffsets(
   );
 }
 
-/** Of these topics; without one, of all where the group has an offset. */
+/** Committed offsets for these topics, or for all topics if none is given. */
 async function committedOffsets(
   cluster: Cluster,
   groupId: string,

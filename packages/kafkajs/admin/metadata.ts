@@ -11,7 +11,7 @@ import { check, checkTopic } from "./checks.ts";
 
 type TopicAnswer = Response<typeof Metadata>["topics"][number];
 
-/** Of these topics, or of all. Never creates one. */
+/** Fetches metadata for these topics, or for all. Never creates one. */
 export async function askTopics(
   cluster: Cluster,
   names: readonly string[] | "all",

@@ -1,4 +1,4 @@
-// Moves partitions to other brokers, and shows the moves under way.
+// Moves partitions to other brokers, and shows the moves in progress.
 
 import type { Cluster } from "@odradek/client/cluster";
 import { throwIfRefused } from "@odradek/client/refused";

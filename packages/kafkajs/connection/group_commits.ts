@@ -30,7 +30,7 @@ export class GroupCommits {
   }
 
   /**
-   * Resolves when all commits that were under way have ended. So a program that has seen a message
+   * Resolves when all commits that were in flight have ended. So a program that has seen a message
    * handled finds its offset.
    */
   async settled(groupId: string): Promise<void> {

@@ -1,4 +1,4 @@
-// A connection whose requests are told as events, and of which only so many are under way at a time
+// A connection whose requests are told as events, and of which only so many are in flight at a time
 // as the program allows.
 
 import { type Address, addressText, type Clock, type Socket } from "@odradek/base";
@@ -16,7 +16,7 @@ export interface ObservedPeerOptions {
   readonly names: NetworkEventNames;
   /** Undefined: there is no limit. */
   readonly maxInFlightRequests: number | undefined;
-  /** Of each request of a login. */
+  /** The timeout of each authentication request. */
   readonly loginTimeoutMs: number;
 }
 

@@ -84,8 +84,9 @@ export function isBug(error: unknown): boolean {
 }
 
 /**
- * Settles as the first try that succeeds, or that fails for good. Rejects with errors of kafkajs:
- * KafkaJSNumberOfRetriesExceeded after the last try. What the program itself throws stays as it is.
+ * Settles as the first try that succeeds, or that fails permanently. Rejects with errors of
+ * kafkajs: KafkaJSNumberOfRetriesExceeded after the last try. What the program itself throws stays
+ * as it is.
  */
 export async function retrying<T>(
   terms: RetryTerms,

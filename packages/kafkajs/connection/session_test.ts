@@ -35,7 +35,7 @@ const RETRY = {
 };
 const SALTING = { salt: new Uint8Array([1, 2, 3]), iterations: 4096 };
 
-/** Greets whoever answers with the right word. */
+/** Greets a client that answers with the right word. */
 function greeting(): ServerExchange {
   const text = (bytes: Uint8Array): string => new TextDecoder().decode(bytes);
   let isAsked = false;
@@ -206,7 +206,7 @@ test("connect ends at once if the program disconnects meanwhile", async () => {
   assert.not.ok(session.isConnected);
 });
 
-test("requests wait for those under way, and late ones are told", async () => {
+test("requests wait for those in flight, and late ones are told", async () => {
   const fake = new FakeCluster();
   const session = fakeSession(fake, { maxInFlightRequests: 1, config: { requestTimeout: 1000 } });
   const seen: unknown[] = [];

@@ -427,7 +427,7 @@ test("a consumer without brokers tries now and then, and goes on once they are b
   await b.run(consumer.disconnect());
 });
 
-test("messages that are written while nobody reads are not missed", async () => {
+test("messages that are written while no consumer reads are not missed", async () => {
   const b = bench();
   await b.write("a");
   const handled: string[] = [];
@@ -461,7 +461,7 @@ test("an assigner that fails ends the consumer with its error", async () => {
   const b = bench();
   const failing: PartitionAssigner = (config) => ({
     ...PartitionAssigners.roundRobin(config),
-    assign: () => Promise.reject(new Error("nobody gets anything")),
+    assign: () => Promise.reject(new Error("assignment failed")),
   });
   const consumer = await b.open({ partitionAssigners: [failing] });
   const crashes: string[] = [];
@@ -469,7 +469,7 @@ test("an assigner that fails ends the consumer with its error", async () => {
     crashes.push(`${error.message}, ${restart}`);
   });
   await b.run(consumer.run({ eachMessage: () => Promise.resolve() }));
-  assert.equal(crashes, ["nobody gets anything, false"]);
+  assert.equal(crashes, ["assignment failed, false"]);
 });
 
 test("commitOffsets commits what the program says, with its metadata", async () => {

@@ -16,7 +16,7 @@ const { FETCH, FETCH_START } = CONSUMER_EVENTS;
 
 export class FetchEvents {
   readonly #options: FetchEventsOptions;
-  /** Requests under way. There may be several to a node. */
+  /** Requests in flight. There may be several to a node. */
   #underWay = 0;
   #lastMs: number;
 

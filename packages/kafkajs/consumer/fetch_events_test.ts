@@ -20,7 +20,7 @@ test("FetchEvents tells two requests to a node apart", async () => {
   const endSecond = fetches.begin(1);
   await clock.runUntil(400);
   endSecond();
-  assert.is(fetches.idleDueMs, Number.POSITIVE_INFINITY, "the first is under way");
+  assert.is(fetches.idleDueMs, Number.POSITIVE_INFINITY, "the first is in flight");
   await clock.runUntil(500);
   endFirst();
   assert.equal(durations, [100, 500]);

@@ -46,7 +46,7 @@ export class GroupRun {
     return !this.#stopping.signal.aborted;
   }
 
-  /** Joins the group. Rejects with what has failed for good. */
+  /** Joins the group. Rejects with what has failed permanently. */
   async start(): Promise<void> {
     const { session } = this.#options;
     await session.connect();
@@ -68,7 +68,7 @@ export class GroupRun {
     }
   }
 
-  /** Handles messages until `stop`. Rejects with what has failed for good. */
+  /** Handles messages until `stop`. Rejects with what has failed permanently. */
   consume(): Promise<void> {
     const reading = this.#reading;
     if (reading === undefined) return Promise.resolve();

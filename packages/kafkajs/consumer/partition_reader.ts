@@ -82,7 +82,7 @@ export class PartitionReader {
     this.#freed();
   }
 
-  /** An error that nobody waits for ends the handlers' work. */
+  /** An error in the background ends the handlers' work. */
   fail(error: unknown, of = "", at = this.#options.member.seenMs): void {
     this.#failure ??= { error, of, at };
     this.interrupt();
@@ -116,7 +116,7 @@ export class PartitionReader {
     this.#unplaced.clear();
   }
 
-  /** False: there is nothing to hand out, or nobody who would take it. */
+  /** False: there is nothing to hand out, or no free handler. */
   #takeOne(): boolean {
     const { fetcher, concurrency, progress: all, handle, clock } = this.#options;
     if (this.#busyCount >= concurrency || clock.monotonic() >= this.#turnMs) return false;

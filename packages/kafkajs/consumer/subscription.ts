@@ -52,7 +52,7 @@ export class TopicSubscription {
       } catch (error) {
         const isMissing =
           error instanceof BrokerRefused && error.error === "UNKNOWN_TOPIC_OR_PARTITION";
-        // It may be under way only if the consumer has it created.
+        // It may be in progress only if the consumer has it created.
         if (isMissing && !cluster.settings.autoCreateTopics) return error;
         throw error;
       }

@@ -8,7 +8,7 @@ import type { InstrumentationEvent } from "../types/events.ts";
 export type EventListener = (event: InstrumentationEvent<Anything>) => unknown;
 
 export interface Events {
-  /** Makes the event only if somebody listens. */
+  /** Makes the event only if it has a listener. */
   emit(type: string, payload?: object): void;
   /** Returns what removes the listener. */
   on(type: string, listener: EventListener): () => void;

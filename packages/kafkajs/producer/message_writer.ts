@@ -141,7 +141,7 @@ interface Writing {
   readonly sender: Sender;
   readonly sent: SentMessages;
   readonly terms: BatchTerms;
-  /** Takes those that the call has written to. Undefined: nobody wants to know. */
+  /** Takes those that the call has written to. Undefined: the caller does not need them. */
   readonly batches: Set<PendingBatch> | undefined;
 }
 

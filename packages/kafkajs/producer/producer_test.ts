@@ -178,7 +178,7 @@ test("send without retries rejects with the first failure", async () => {
   assert.equal(fake.log("t").values(), []);
 });
 
-test("what is sent again is not written twice, though nobody asked for that", async () => {
+test("what is sent again is not written twice, though idempotence is not configured", async () => {
   const { producer, fake, run } = await connected();
   fake.plan("Produce", "lose", 2);
   const calls = [0, 1, 2].map((i) => producer.send({ topic: "t", messages: values(2, 2 * i) }));
@@ -367,7 +367,7 @@ test("send tries again when the program's list of brokers fails for a while", as
   const all = [...fake.addresses.values()].map(({ host, port }) => `${host}:${port}`);
   let calls = 0;
   const brokers = async (): Promise<string[]> => {
-    if (++calls === 2) throw new Error("nobody knows");
+    if (++calls === 2) throw new Error("unexpected");
     return await Promise.resolve(all);
   };
   const producer = createProducer(fakeSession(fake, { config: { brokers } }), {});

@@ -7,7 +7,7 @@ import { SendBuffer } from "@odradek/client/producer/sending/send_buffer";
 
 /** Kafka's default for the largest batch that a topic takes, less a little. */
 const BATCH_BYTES_MAX = 1_048_576;
-/** Where nobody answers, nobody says either that a batch is too large. */
+/** With acks=0, no response reports that a batch is too large. */
 const UNANSWERED_BATCH_BYTES = 16_384;
 /** Brokers recognize duplicates only among the last five batches. */
 const IN_FLIGHT_MAX = 5;
@@ -66,7 +66,7 @@ export class Senders {
   }
 }
 
-/** What has not failed yet waits for its first try. Time under way does not count. */
+/** What has not failed yet waits for its first try. Time in flight does not count. */
 function lateAtMs({ lastFailure, createdMs, triedMs }: PendingBatch, patienceMs: number): number {
   return lastFailure === undefined ? Number.POSITIVE_INFINITY : createdMs + triedMs + patienceMs;
 }

@@ -188,7 +188,7 @@ class OpenTransaction {
     }
   }
 
-  /** Resolves when nothing is under way any more. */
+  /** Resolves when nothing is in flight any more. */
   async settled(): Promise<void> {
     await Promise.allSettled(this.#under);
   }

@@ -17,7 +17,7 @@ export async function cleanLargeBatch(
   terms: CleanTerms,
 ): Promise<Batch | undefined> {
   const sieve = new Sieve(batch, terms);
-  /** Of the records that are too large to be held: whether they stay. */
+  /** For each record too large to buffer, whether it is retained. */
   const large: boolean[] = [];
   for await (const some of readLargeBatch(batch)) {
     if (some instanceof Uint8Array) for (const one of rawRecords(batch, some)) sieve.keeps(one);

@@ -62,7 +62,7 @@ export class Sieve {
   readonly #areTombstonesOver: boolean;
   keptCount = 0;
   keepsTombstone = false;
-  /** Of those that stay. */
+  /** The first timestamp among the retained records. */
   firstTimestamp: number | undefined;
   maxTimestamp = -1;
 

@@ -1,5 +1,5 @@
 // Files in the memory of this process, as the port `Files`: for nodes that keep nothing, such as a
-// broker in a test. They are gone when nobody refers to them any more.
+// broker in a test. They are gone when they are no longer referenced.
 
 import {
   type Clock,
@@ -15,7 +15,7 @@ import { MemoryFile } from "./memory_file.ts";
 
 interface Folder extends FolderOf<MemoryContent | Folder> {}
 
-/** Of the volume: nodes compare it with what they want to write. */
+/** The reported volume size, which nodes compare with what they need to write. */
 const VOLUME_BYTES = 2 ** 40;
 const MOUNT: Mount = { device: "memory", namespace: "process", id: "1" };
 

@@ -21,7 +21,7 @@ export interface AccessRules {
   readonly acls: AclIndex;
 }
 
-/** Somebody wants to do something with resources of one type. */
+/** A principal's request for an operation on resources of one type. */
 export interface AccessQuestion {
   readonly principal: { readonly type: string; readonly name: string };
   /** The client's IP address. */
@@ -55,7 +55,7 @@ export function isSuperUser(
 /** A name that no resource has: only ACLs on all resources, or on a prefix of it, cover it. */
 const NOBODYS = "\0";
 
-/** Whether somebody may perform an operation on any resource of a type. */
+/** Whether a principal may perform an operation on any resource of a type. */
 export function decideForSome(
   rules: AccessRules,
   question: Omit<AccessQuestion, "resource"> & { readonly type: AccessResourceType },

@@ -51,7 +51,8 @@ export function tokenLogins(
       const token = secret ? image().delegationTokens.get(id) : undefined;
       const nowMs = now();
       if (token === undefined || isExpired(token, nowMs)) return undefined;
-      // Whoever logs in is a user: a group's token would make its client the user of that name.
+      // An authenticated client is a user: a group's token would make its client the user of that
+      // name.
       if (!token.owner.startsWith(USER)) return undefined;
       const owner = token.owner.slice(USER.length);
       // 0 would be a session without an end.

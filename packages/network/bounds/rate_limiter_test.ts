@@ -26,7 +26,7 @@ test("Pace lets in a second's worth at once, and then one after the other", () =
   assert.is(burst(pace, 60_000, 10), 10, "no more than a second's worth is saved up");
 });
 
-test("Pace follows a rate that changes, and lets nobody in at 0", () => {
+test("Pace follows a rate that changes, and lets no client in at 0", () => {
   const pace = new RateLimiter();
   assert.is(burst(pace, 0, 1), 1);
   assert.ok(pace.waitMs(0, 0) > 0);

@@ -23,7 +23,7 @@ export class TimeSlices {
   /** Whether all that is counted was done in one turn. */
   #isOneTurn = false;
   #beganMs = 0;
-  /** Whoever has begun last. */
+  /** The connection that started last. */
   #worker: object | undefined;
   /** What a connection does before it rests, on average of the last ones. */
   #pieceMs = 0;
@@ -37,7 +37,7 @@ export class TimeSlices {
 
   /**
    * A connection begins to work, at that monotonic time. With TLS it does so for each 16 KB that it
-   * reads: if nobody else has begun since, it has spent the time on reading and decrypting.
+   * reads: if no other connection has begun since, it has spent the time on reading and decrypting.
    */
   begin(nowMs: number, worker?: object): void {
     if (this.#isOneTurn && worker !== undefined && worker === this.#worker) {

@@ -9,7 +9,7 @@ const test = suite("TimeSlices");
 /** Bytes that are left to do. */
 const [BRIEF, LONG] = [1000, 100_000];
 
-/** Somebody has worked, so many ms at a time, until the turn was over. */
+/** A connection has worked, so many ms at a time, until the turn was over. */
 function over(workMs: number): { clock: SimulatedClock; turns: TimeSlices; work: () => void } {
   const clock = new SimulatedClock();
   const turns = new TimeSlices(clock);

@@ -125,7 +125,7 @@ export class Pacing {
   }
 
   #mayRead(): boolean {
-    // Whoever is about to leave the thread is read there.
+    // A connection that is about to leave the thread is read there.
     const { affinity, login } = this.#connection.facts;
     if (affinity?.destination !== undefined || login?.isBusy === true) return false;
     return (

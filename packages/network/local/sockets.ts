@@ -9,7 +9,7 @@ export const LOCAL: Address = { host: "local", port: 0 };
 
 /** How one side reaches the other. What it sends arrives in order, and the end after it. */
 export interface LocalWay {
-  /** The bytes are nobody else's. */
+  /** The bytes are not shared. */
   send(bytes: Uint8Array): void;
   end(): void;
   /** Called once, when the connection has ended here. */
@@ -86,7 +86,7 @@ export class LocalSocket implements Socket {
     if (this.#isEnding) return;
     this.#isEnding = true;
     this.#way.end();
-    // As with other sockets, whoever ends it is told in a turn of its own.
+    // As with other sockets, the closing side is told in a turn of its own.
     queueMicrotask(() => this.#end(cause));
   }
 

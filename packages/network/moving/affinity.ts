@@ -2,7 +2,8 @@
 // A request that has to go to another thread wakes that one, and is woken by its answer: with few
 // requests in flight that is most of what it costs. So the connection goes there, if at least half
 // of its requests are spared that. That thread need not own most of it: of a topic with six
-// partitions one thread owns four and another one two, and whoever is on a third should leave it.
+// partitions one thread owns four and another one two, and a connection that is on a third should
+// leave it.
 
 export interface AffinityTerms {
   /** The number of requests that are looked at together. */

@@ -1,5 +1,5 @@
 // The refusal of a node that has been reached: it does not take this process's login, or speaks no
-// version that this process does. Trying again gives the same answer until somebody changes a
+// version that this process does. Trying again gives the same answer until an operator changes a
 // password or a setting.
 
 import { Fault } from "@odradek/base";

@@ -10,7 +10,7 @@ export class SharedLock {
   readonly #cells: Int32Array<SharedArrayBuffer>;
   readonly #at: number;
 
-  /** The lock is one cell, which is 0 while nobody holds it. */
+  /** The lock is one cell, which is 0 while it is free. */
   constructor(cells: Int32Array<SharedArrayBuffer>, at: number) {
     this.#cells = cells;
     this.#at = at;

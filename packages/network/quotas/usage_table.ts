@@ -4,7 +4,7 @@
 // The table has a place for each kind of quota of a user or client id. A name is found by a hash in
 // one of a few neighbouring places. If those are taken, the one that was unused for longest makes
 // room: the memory is bounded, however many names clients invent. The hash has a secret, so that
-// nobody can invent names that displace a certain other one.
+// no client can invent names that displace a certain other one.
 
 import { createHash } from "node:crypto";
 import type { RateTerms } from "./sampled_rate.ts";

@@ -2,7 +2,7 @@
 // piece of its twelfth run. Sorted by name they are in order. Which of them are too old is decided
 // here.
 
-/** Of each run at least so many bytes are kept, of the runs before it as many together. */
+/** The minimum bytes kept for each run, and for all previous runs together. */
 export const KEPT_BYTES = 4 << 20;
 /** A node that fails again and again leaves a small file each time. */
 const FILES_MAX = 32;

@@ -18,7 +18,7 @@ type ClientFacts = Pick<ConnectionFacts, "securityProtocol" | "principal">;
 
 /**
  * Refuses clients that have not authenticated, and those that did so by a token: a token that
- * somebody has found would otherwise bring ever new ones.
+ * an attacker has found would otherwise bring ever new ones.
  */
 export function checkMayUseTokens({ securityProtocol, principal }: ClientFacts): void {
   const isAnonymous = securityProtocol === "SSL" && principal.name === ANONYMOUS.name;
@@ -26,7 +26,7 @@ export function checkMayUseTokens({ securityProtocol, principal }: ClientFacts):
   throw new Refusal("DELEGATION_TOKEN_REQUEST_NOT_ALLOWED");
 }
 
-/** The owner of a new token: the client, unless it names somebody else. */
+/** The owner of a new token: the client, unless it names another principal. */
 export function ownerOf(
   { ownerPrincipalType: type, ownerPrincipalName: name }: CreateDelegationTokenRequest,
   { connection: { principal } }: RequestContext,

@@ -132,7 +132,7 @@ export class TcpSocket implements Socket {
     make: (handle: unknown, onread: TlsStreamOptions["onread"]) => TlsStream,
   ): TlsStream | undefined {
     const below = this.#socket as (net.Socket & WithHandle) | undefined;
-    assert(this.#receiver === undefined, "Nobody has received anything of the connection");
+    assert(this.#receiver === undefined, "The connection has no receiver yet");
     if (!below?._handle || this.#hasEnded) return undefined;
     below.removeAllListeners();
     const handle = letGo(below);
@@ -145,7 +145,7 @@ export class TcpSocket implements Socket {
   /** As `cover`, where connections have no handles: the stream is laid over the connection. */
   coverWhole(make: (below: net.Socket) => TLSSocket): TLSSocket | undefined {
     const below = this.#socket;
-    assert(this.#receiver === undefined, "Nobody has received anything of the connection");
+    assert(this.#receiver === undefined, "The connection has no receiver yet");
     if (below === undefined || this.#hasEnded) return undefined;
     below.removeAllListeners();
     const cover = make(below);

@@ -58,7 +58,7 @@ test("the first one joins if another knows a quorum, although others are silent"
   assert.is((await begins("a", [{ b: 0 }, { b: 0, c: 3 }])).begins, false);
 });
 
-test("others never begin, and nobody does who is not told to", async () => {
+test("others never begin, and no node does unless configured to", async () => {
   assert.equal(await begins("b", []), { begins: false, asked: [] });
   assert.equal(await begins("a", [], nodeOf()), { begins: false, asked: [] });
 });

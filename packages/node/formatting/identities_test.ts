@@ -165,7 +165,7 @@ test("idInQuorum calls a cluster as the nodes do that Odradek 0.1 has formatted"
   const asked: (readonly string[])[] = [];
   const answering = (told: string | null) => async (controllers: readonly string[]) => {
     asked.push(controllers);
-    return told ?? Promise.reject(new Fault("network", "Nobody answers"));
+    return told ?? Promise.reject(new Fault("network", "No node answers"));
   };
   const idOf = (own: string, told: string | null) =>
     log.settle(idInQuorum(nodeOf(own, quorum), own, { files, ask: answering(told) }));

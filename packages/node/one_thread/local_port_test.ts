@@ -53,7 +53,7 @@ test("localPorts close together, after what was posted before", () => {
   near.close();
   near.postMessage("too late", []);
   assert.equal(got, [["near", "closed"]]);
-  far.postMessage("for nobody", []);
+  far.postMessage("for no receiver", []);
   pass();
   pass();
   assert.equal(got, [

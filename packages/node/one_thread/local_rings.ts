@@ -24,7 +24,7 @@ export type LinkByRings = (first: number, second: number) => readonly [HotLink, 
 
 /** Small, so that simulated load fills it. */
 const RING_BYTES = 16 << 10;
-/** Of the event loop. */
+/** The simulated duration of one event loop iteration. */
 const TURN_MS = 0.01;
 
 /** What a reactor has for all of its links. */

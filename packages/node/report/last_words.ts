@@ -21,7 +21,7 @@ export function keepLastWords(
   keep(ending, { level: "fatal", thread, err, msg: `The node ends: ${message}` });
 }
 
-/** Does so for errors on the main thread that nobody catches, until it is disposed of. */
+/** Does so for uncaught errors on the main thread, until it is disposed of. */
 export function keepUncaught(ending: Ending): Disposable {
   const keepCause = (cause: unknown): void => keepLastWords(ending, { thread: "main", cause });
   process.on("uncaughtExceptionMonitor", keepCause);

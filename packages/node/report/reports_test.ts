@@ -59,7 +59,7 @@ test("a failure is told after what came before it", async () => {
   assert.is(errorMessage, "the disk is gone");
 });
 
-test("callers hear that the node is at work, and a report that nobody reads ends", async () => {
+test("callers hear that the node is at work, and a report that no client reads ends", async () => {
   let hasEnded = false;
   const { clock, ask } = bench(async function* () {
     try {

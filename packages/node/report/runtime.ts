@@ -41,7 +41,7 @@ export async function* runtimeFiles(facts: RuntimeFacts): AsyncGenerator<ReportP
     startedMs: Math.round(performance.timeOrigin),
     memory: process.memoryUsage(),
     resources: process.resourceUsage(),
-    /** Of the main thread: open handles and requests, by kind. */
+    /** The main thread's open handles and requests, by kind. */
     handles: countsOf(process.getActiveResourcesInfo()),
     threads: await Promise.all([...counters].map(([name, one]) => threadOf(facts, name, one))),
   });

@@ -37,7 +37,7 @@ interface FoundDirectory {
 const COPIED = [META_FILE, RECOVERY_POINT_FILE, LOG_START_FILE, HIGH_WATERMARK_FILE, CLEANER_FILE];
 const COPY_BYTES_MAX = 4 << 20;
 const REPLICAS_AT_ONCE = 100;
-/** Whoever cannot wait for all has the first ones. */
+/** A caller that cannot wait for all has the first ones. */
 const REPLICAS_OF_FILE = 1000;
 /** What is not inspected by then is counted. */
 const INSPECTION_MS_MAX = 30_000;

@@ -34,7 +34,7 @@ const FILES: ReadonlyMap<string, string> = new Map([
   ["cgroup-memory.events", "/sys/fs/cgroup/memory.events"],
   ["os-release", "/etc/os-release"],
 ]);
-/** Of this process: they say nothing of a node that is dead. */
+/** Files about this process, which say nothing about a dead node. */
 const OWN_FILES: ReadonlyMap<string, string> = new Map([
   ["limits", "/proc/self/limits"],
   ["status", "/proc/self/status"],

@@ -43,7 +43,7 @@ export const plainLz4 = {
     }
     return Buffer.concat([...parts, uint32(0)]);
   },
-  /** Of a block behind the length that it becomes at most. */
+  /** Decompresses a block that is prefixed with its maximum uncompressed length. */
   async uncompress(bytes: Uint8Array, before?: Uint8Array): Promise<Uint8Array> {
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
     const unpacked = uncompressLz4(bytes.subarray(4), view.getUint32(0, true), before);

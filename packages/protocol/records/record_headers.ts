@@ -23,7 +23,7 @@ interface KnownKey {
 
 export class HeaderReader {
   readonly #bytes: Uint8Array;
-  /** Of the last record with so many headers, in their order. */
+  /** The header keys, in order, of the last record with this many headers. */
   readonly #keys: KnownKey[] = [];
 
   constructor(bytes: Uint8Array) {

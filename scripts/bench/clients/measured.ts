@@ -19,7 +19,7 @@ export interface Job extends Terms {
   readonly source: DriverSource;
   readonly row: Row;
   readonly topic: string;
-  /** Of the broker; null: its costs cannot be read. */
+  /** The broker's process id; null if its costs cannot be read. */
   readonly brokerPid: number | null;
 }
 

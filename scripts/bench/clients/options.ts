@@ -12,7 +12,7 @@ Measures client libraries of Node.js beside each other, each in a process of its
                        well: node-rdkafka, @confluentinc/kafka-javascript
   --tuned              with the settings that each one's documentation has for speed
   --on HOST:PORT       a broker that runs already, instead of a node of ours
-  --pid P              its process, whose processor time is then measured as well
+  --pid P              its process, whose CPU time is then measured as well
   --rounds N           figures of each row (5; with --quick 3)
   --quick              a fifth of the records, so that compiling the clients counts for more
   --only PATTERN       rows whose name fits this regular expression
@@ -23,7 +23,7 @@ export interface Options {
   readonly isTuned: boolean;
   readonly on: { readonly address: string; readonly pid: number | null } | undefined;
   readonly rounds: number;
-  /** Of all amounts. */
+  /** The factor that scales all amounts. */
   readonly part: number;
   readonly only: RegExp;
   readonly json: string | undefined;
@@ -31,7 +31,7 @@ export interface Options {
 
 const QUICK_PART = 0.2;
 
-/** Throws with words for whoever typed them. */
+/** Throws a usage error for invalid arguments. */
 export function readOptions(args: readonly string[]): Options {
   const { values } = parseArgs({
     args: [...args],

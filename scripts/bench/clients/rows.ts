@@ -8,7 +8,7 @@ interface Amounts {
   readonly name: string;
   readonly partitions: number;
   readonly records: number;
-  /** Of a record's value. */
+  /** The size of a record's value. */
   readonly bytes: number;
 }
 

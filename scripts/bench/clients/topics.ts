@@ -7,7 +7,7 @@ import type { Row } from "./rows.ts";
 const CONFIGS = { "max.message.bytes": String(10 << 20) };
 /** One after the other in the same partition. */
 const RUN = 100;
-/** Of which the writing waits together. */
+/** The most records whose writes are awaited together. */
 const WRITTEN_MAX = 10_000;
 
 export class BenchTopics implements AsyncDisposable {

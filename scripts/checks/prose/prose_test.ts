@@ -34,7 +34,7 @@ test("finds a phrase that wraps, and reports its line and replacement", () => {
 });
 
 test("accepts longer words, quoted names and ordinary uses", () => {
-  const text = 'We recommend, for good reason, to amend `nobody` and "User:nobody".';
+  const text = 'We recommend, for good reason, to amend NOBODY, `nobody` and "User:nobody".';
   assert.equal(problemsOf("README.md", text), []);
 });
 

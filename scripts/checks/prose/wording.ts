@@ -22,15 +22,20 @@ function phrase(words: string): RegExp {
   return new RegExp(`\\b${notQuotedName}(?:${words.replaceAll(" ", GAP)})\\b`, "gi");
 }
 
+/** An identifier in capitals is not prose, and may be imported from an old file. */
+const CONSTANT = /^[A-Z]+$/;
+
 /** A comment opener followed by "Of". The opener must start a line or follow a space or bracket. */
 const OF_COMMENT = /(?<=^|[\s({[])(?:\/\/|\/\*+(?:\s*\n\s*\*)?)[ \t]*Of\b/gm;
 
 export function checkWords({ path, text }: Source): string[] {
   return REJECTED.flatMap(([pattern, advice]) =>
-    [...text.matchAll(pattern)].map(({ 0: found, index }) => {
-      const words = found.match(/\w+/g)?.join(" ");
-      return `${path}:${lineAt(text, index)}: instead of "${words}", write ${advice}`;
-    }),
+    [...text.matchAll(pattern)]
+      .filter(({ 0: found }) => !CONSTANT.test(found))
+      .map(({ 0: found, index }) => {
+        const words = found.match(/\w+/g)?.join(" ");
+        return `${path}:${lineAt(text, index)}: instead of "${words}", write ${advice}`;
+      }),
   );
 }
 

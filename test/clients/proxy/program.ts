@@ -76,7 +76,7 @@ class Members {
   }
 }
 
-/** The least of several, since records are always under way. */
+/** The least of several, since records are always in flight. */
 async function heldBytes(): Promise<number> {
   const collect = runInNewContext("gc") as () => void;
   let least = Number.POSITIVE_INFINITY;

@@ -42,7 +42,7 @@ export class Reader implements Client {
         await consumer.commit([{ ...place, offset: nextOffset }]);
         history.add({ ...commit, type: "ok" });
       } catch (error) {
-        // A rebalance is under way: whoever gets the partition reads the batch again.
+        // A rebalance is in progress: the partition's next owner reads the batch again.
         if (!(error instanceof BrokerRefused)) throw error;
         history.add({ ...commit, type: "info" });
       }

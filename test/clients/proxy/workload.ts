@@ -20,6 +20,6 @@ export interface ClientOptions {
 
 /** A client that works until it is stopped. */
 export interface Client {
-  /** Resolves when nothing is under way any more. */
+  /** Resolves when nothing is in flight any more. */
   stop(): Promise<void>;
 }

@@ -10,7 +10,7 @@ import { MemoryTerminal } from "../../../packages/cli/testing/memory_terminal.ts
 import { linesOf, type Recording, type Text } from "./recording.ts";
 
 export interface Place {
-  /** Of the recordings, and of the files that they name. */
+  /** The folder of the recordings and the files that they name. */
   readonly recorded: string;
   readonly port: number;
   /** Where /tmp/kraft-logs was. */

@@ -14,7 +14,7 @@ export interface ToolsOptions {
   readonly peers: string;
   /** For files of this check. */
   readonly folder: string;
-  /** Where nobody logs in, and everybody may do everything. */
+  /** A listener without authentication or authorization. */
   readonly address: string;
   /** Where clients log in by SCRAM. */
   readonly loginAddress: string;

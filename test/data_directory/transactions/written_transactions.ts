@@ -1,5 +1,5 @@
 // Transactions for a directory that changes hands: one that is committed, one that is aborted, and
-// one that its producer leaves open, for whoever has the directory next.
+// one that its producer leaves open, for the next broker on the directory.
 
 import { Admin, type Cluster, connect, Producer, unwrap } from "@odradek/client";
 import { throwIfRefused } from "@odradek/client/refused";
@@ -9,7 +9,7 @@ import { waitForEnds } from "./transaction_facts.ts";
 
 const TOPIC = "transactions";
 const ROUNDS = 20;
-/** The longest that a broker allows by default: nobody may abort it before it changes hands. */
+/** The longest that a broker allows by default: no broker may abort it before it changes hands. */
 const TIMEOUT_MS = 900_000;
 
 /** The transactional ids begin with `who`. */

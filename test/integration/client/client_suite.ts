@@ -44,7 +44,7 @@ export function clientSuite(name: string): AddTest & { readonly run: () => void 
   return Object.assign(limited, { run: test.run });
 }
 
-/** A name that nobody has used. */
+/** An unused name. */
 export function newName(what: string): string {
   return `${what}-${randomUUID().slice(0, 8)}`;
 }

@@ -76,7 +76,7 @@ test("run keeps the order of keys, tries again, and puts aside what fails", asyn
   );
 });
 
-test("run ends with the record that fails for good, and others begin with it", async (tested) => {
+test("run stops at a permanent failure, and others resume there", async (tested) => {
   const { kafka } = tested;
   const orders = topic(await create(kafka), { value: text });
   const producer = kafka.producer();

@@ -1,4 +1,4 @@
-// Where the brokers are against which the client's integration tests run: whoever starts the tests
+// Where the brokers are against which the client's integration tests run: the test runner
 // says it in a variable.
 
 /** Brokers that also listen for TLS with passwords. */

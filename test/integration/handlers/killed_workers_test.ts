@@ -114,7 +114,7 @@ async function readDone(file: string, count: number): Promise<Map<string, string
   }
 }
 
-test("GroupConsumer.run handles all records in order, whoever is killed", async () => {
+test("GroupConsumer.run handles all records in order, whichever worker is killed", async () => {
   const folder = await temporaryFolder("handlers");
   const node = await startProcess({ port: await freePort(), dataDir: join(folder, "data") });
   const cluster = connect(node.address, { onWarning: () => undefined });

@@ -19,7 +19,7 @@ const connecting =
     await new Kafka(given).producer().connect();
   };
 
-/** A port of this machine on which nobody listens any more. */
+/** A port of this machine on which no process listens any more. */
 async function closedPort(): Promise<number> {
   const server = createServer().listen(0, "127.0.0.1");
   await once(server, "listening");

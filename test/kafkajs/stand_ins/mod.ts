@@ -17,7 +17,7 @@ export const compression = { Types: client.CompressionTypes, Codecs: client.Comp
 /** Specs hand it to a cluster and to a client, which has one of its own. */
 export class Emitter {}
 
-/** Specs spy on its prototype. Whoever waits for a call fails with every client. */
+/** Specs spy on its prototype. A spec that waits for a call fails with every client. */
 export class Broker {
   deleteRecords(): void {}
 }

@@ -1,6 +1,6 @@
 // Clients that work while something happens to the cluster, and what is wrong with what they were
-// told. All steps write to one topic: whoever reads it again at the end of a step also sees whether
-// the records of those before are still there.
+// told. All steps write to one topic: a consumer that reads it again at the end of a step also sees
+// whether the records of those before are still there.
 
 import { type Admin, type Cluster, Consumer } from "@odradek/client";
 import { untilInSync, untilRead } from "../../chaos/settled.ts";
@@ -22,7 +22,7 @@ const IN_SYNC_MS_MAX = 1000;
 export interface Felt {
   readonly tookMs: number;
   readonly acknowledged: number;
-  /** Of a record until it was acknowledged, before anything happened and since then. */
+  /** The longest acknowledgement latency, before and since the first disruption. */
   readonly longestWaitMs: { readonly before: number; readonly since: number };
   /** Empty: all is well. */
   readonly problems: readonly string[];
@@ -32,7 +32,7 @@ export interface LoadOptions {
   readonly cluster: Cluster;
   readonly admin: Admin;
   readonly addresses: string;
-  /** Of the histories. */
+  /** The folder of the histories. */
   readonly folder: string;
 }
 

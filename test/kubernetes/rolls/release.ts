@@ -56,7 +56,7 @@ export class Release {
     await this.deletePod(i);
   }
 
-  /** Of the first nodes, for clients that find the names of pods. */
+  /** The addresses of the first nodes, for clients that resolve pod names. */
   addresses(count: number): string {
     const domain = `${NAME}-headless.${this.#namespace.name}.svc`;
     return Array.from({ length: count }, (_, i) => `${podOf(i)}.${domain}:${CLIENTS_PORT}`).join();

@@ -19,7 +19,7 @@ interface Example {
   readonly file: string;
   /** The `Kafka` resource. */
   readonly name: string;
-  /** Whose password clients in the cluster need; absent: nobody's. */
+  /** Whose password clients in the cluster need; absent: none. */
   readonly user?: string;
   /** Where clients of this machine find it. */
   readonly outside?: string;
@@ -29,7 +29,7 @@ interface Example {
 interface Refused {
   /** What a node says instead of starting. */
   readonly says: RegExp;
-  /** Of the `Kafka` resource, a JSON pointer. */
+  /** A JSON pointer into the `Kafka` resource. */
   readonly field: string;
 }
 
@@ -99,7 +99,7 @@ async function refusalOf(namespace: Namespace, name: string, refused: Refused): 
   }
 }
 
-/** Of an authority that the operator does not know, as companies have one. */
+/** Creates a certificate from a CA unknown to the operator, like a corporate one. */
 async function makeCertificate(namespace: Namespace): Promise<void> {
   const folder = await temporaryFolder("certificate");
   try {

@@ -5,7 +5,7 @@ import { reason } from "@odradek/base";
 import type { Namespace } from "../cluster.ts";
 
 const READY_S_MAX = 600;
-/** Of the log of a node that does not become ready. */
+/** The most log lines shown of a node that does not become ready. */
 const LINES_MAX = 15;
 
 interface Resource {

@@ -55,7 +55,7 @@ async function main(): Promise<number> {
   return failed === 0 ? 0 : 1;
 }
 
-/** The processor time until a broker has answered. */
+/** The CPU time until a broker has answered. */
 async function firstAnswer(node: string, project: string): Promise<string> {
   const all: number[] = [];
   for (let i = 0; i < FIRST_ANSWERS; i++) {
@@ -65,7 +65,7 @@ async function firstAnswer(node: string, project: string): Promise<string> {
   const [least = 0, median = 0] = [0, FIRST_ANSWERS >> 1].map(
     (at) => all.sort((a, b) => a - b)[at],
   );
-  const figures = `${median.toFixed(0)} ms of processor time, ${least.toFixed(0)} ms at best`;
+  const figures = `${median.toFixed(0)} ms of CPU time, ${least.toFixed(0)} ms at best`;
   return `first answer after ${figures}`;
 }
 

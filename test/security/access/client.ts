@@ -29,7 +29,7 @@ export class Client {
     this.#peer = peer;
   }
 
-  /** Throws Fault "network" if nobody listens there. */
+  /** Throws Fault "network" if no process listens there. */
   static async connect({ house, port, from = "10.0.0.9", user }: ClientOptions): Promise<Client> {
     const { clock, network } = house.world;
     const connecting = network.transport(from).connect({ host: house.name, port });

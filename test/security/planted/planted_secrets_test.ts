@@ -24,7 +24,7 @@ import { MARK, writeStandIns } from "./sources.ts";
 
 interface Context {
   folder: string;
-  /** Of the plaintext listener. TLS, SASL, the controller and metrics follow. */
+  /** The port of the plaintext listener. TLS, SASL, the controller and metrics follow. */
   port: number;
   node: NodeProcess;
 }

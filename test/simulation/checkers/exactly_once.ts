@@ -1,4 +1,4 @@
-// Whoever reads, works and writes in transactions does each step once: at read_committed each input
+// A transactional worker does each step once: at read_committed each input
 // has one output, whatever was tried, aborted and tried again on the way.
 
 import type { World } from "../world/world.ts";
@@ -21,10 +21,10 @@ export class ExactlyOnce {
     this.#inputs.set(output, input);
   }
 
-  /** Somebody who sees committed transactions alone was shown an output. */
+  /** A read_committed consumer was shown an output. */
   read(output: string): void {
     const input = this.#inputs.get(output);
-    if (input === undefined) return this.#world.fail(NAME, `${output} was sent by nobody`);
+    if (input === undefined) return this.#world.fail(NAME, `${output} was sent by no worker`);
     const known = this.#outputs.get(input);
     this.#outputs.set(input, output);
     this.#world.expect(

@@ -54,7 +54,7 @@ export interface SimulatedNode extends Program {
   readonly threads: readonly SimulatedThread[];
 }
 
-/** Nobody reads them, and to make them for each process takes a hundredth of a simulation. */
+/** They are unused, and to make them for each process takes a hundredth of a simulation. */
 const COUNTERS = new ThreadCounters();
 /** A real node learns at once that another thread has taken a directory offline. */
 const OFFLINE_POLL_MS = 500;

@@ -85,7 +85,7 @@ export const RING_BUGS: readonly PlantedBug[] = [
     caughtBy: ["whole", "order", "invariants", "answers", "sleep"],
   },
   {
-    // Nobody waits for an owner that has stopped.
+    // No caller waits for an owner that has stopped.
     name: "owner_stopped_unnoticed",
     file: ASKED,
     text: "    for (const { reject } of pending) reject(stopped());\n",

@@ -12,7 +12,7 @@ const END = `${TRANSACTIONS}/decide/end_transaction.ts`;
 const FENCE = `${TRANSACTIONS}/decide/fence.ts`;
 const FOLD = `${TRANSACTIONS}/fold.ts`;
 
-/** Of a coordinator that is slow, which no promise forbids: it gives a bug the time to show. */
+/** Simulates a slow coordinator, which is legal and gives a bug time to show. */
 const LATE_MARKERS: Patch = {
   file: DRIVER,
   text: "this.#options.clock.soon(() => this.#sendAll());",
@@ -106,7 +106,7 @@ export const TRANSACTION_BUGS: readonly PlantedBug[] = [
     caughtBy: WHOLE,
   },
   {
-    // The record of the decision counts, not the wish of whoever asks again.
+    // The record of the decision counts, not the outcome in a retried request.
     name: "abort_after_commit",
     file: END,
     text: "  if (isRepeated(known, command)) return repeated(known, command);\n",
@@ -122,7 +122,7 @@ export const TRANSACTION_BUGS: readonly PlantedBug[] = [
     caughtBy: WHOLE,
   },
   {
-    // Whoever starts again knows which transactions are open.
+    // A restarted broker knows which transactions are open.
     name: "open_transactions_forgotten",
     file: PRODUCERS,
     text: "      this.#begin(state.producerId, state.transactionFirstOffset);\n",

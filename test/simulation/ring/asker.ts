@@ -16,7 +16,7 @@ export interface AskerOptions {
   readonly random: Random;
   readonly later: Later;
   readonly link: RingLink;
-  /** Of the ring. */
+  /** The size of the ring. */
   readonly bytes: number;
   /** It only sends, and is not answered. */
   readonly isOneWay: boolean;
@@ -63,7 +63,7 @@ export class Asker {
     void way
       .call(this)
       .catch((error: unknown) => {
-        // Else nobody would hear of a promise that it saw broken.
+        // Otherwise a violation that it detected would go unreported.
         const isStop = error instanceof Fault && error.kind === "network" && this.#isStopped;
         check(isStop, "answers", `A call fails: ${String(error)}`);
       })
@@ -75,7 +75,7 @@ export class Asker {
     return true;
   }
 
-  /** "stopped": nobody waits for who is gone. */
+  /** "stopped": no call waits for a stopped peer. */
   stopped(): void {
     this.#isStopped = true;
   }
@@ -101,7 +101,7 @@ export class Asker {
     check(lease !== undefined, "answers", "A fetch gets no lease");
     check(highWatermark <= this.last, "answers", `A fetch gets ${highWatermark}`);
     await new Promise<void>((resolve) => later(resolve));
-    // Whoever is not sure whether it has been released may do it again.
+    // A caller that is not sure whether it has been released may do it again.
     lease.release();
     lease.release();
   }

@@ -63,7 +63,7 @@ export class Owner implements HotService {
     },
   };
 
-  /** Sometimes they are written later: until then nobody may touch them. */
+  /** Sometimes they are written later: until then they must not change. */
   #written(): Promise<void> | undefined {
     const batches = this.#batches.splice(0);
     if (this.#random.below(2) === 0) return undefined;

@@ -19,12 +19,12 @@ export function check(condition: boolean, checker: string, message: string): ass
   throw broken;
 }
 
-// What is thrown where nobody waits ends a node.
+// An uncaught error terminates a node.
 process.on("unhandledRejection", (error) => {
   first ??= error instanceof Broken ? error : new Broken("invariants", String(error));
 });
 
-/** The first promise that this thread has seen broken since this was asked, whoever caught it. */
+/** The first promise that this thread has seen broken since this was asked, even if caught. */
 export function takeBroken(): Broken | undefined {
   const broken = first;
   first = undefined;
@@ -38,7 +38,7 @@ export function filled(number: number, length: number): Uint8Array {
   return bytes;
 }
 
-/** "whole": all of a frame is there, and nobody has written over it. */
+/** "whole": all of a frame is there, and it was not overwritten. */
 export function checkFilled(bytes: Uint8Array, number: number, when: string): void {
   for (let i = 0; i < bytes.length; i++) {
     check(bytes[i] === byteAt(number, i), "whole", `Batch ${number} is damaged ${when}, at ${i}`);

@@ -39,7 +39,7 @@ export class Side {
   readonly #link: RingLink;
   readonly #owner: Owner;
   readonly #asker: Asker;
-  /** Of the next turn of the loop. */
+  /** Callbacks for the next event loop iteration. */
   #soon: (() => void)[] = [];
   readonly #later: (() => void)[] = [];
   /** After so many turns it stops; undefined: it does not. */
@@ -150,7 +150,7 @@ export class Side {
     this.#link.end();
   }
 
-  /** Both sleep: whoever has not got what it waits for will never get it. */
+  /** Both sleep: a side that has not got what it waits for will never get it. */
   #rest(): void {
     const sides = this.#turns.standings();
     const why = this.#isStopped ? "stopped" : "sleep";

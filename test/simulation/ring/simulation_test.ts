@@ -41,7 +41,7 @@ test("simulateRing sees a wake-up that is lost", async () => {
   assert.is(outcomes.at(-1)?.failure?.checker, "sleep");
 });
 
-test("simulateRing sees bytes that are used again while somebody needs them", async () => {
+test("simulateRing sees bytes that are used again while a reader needs them", async () => {
   const outcomes = await run(SEEDS_MAX, "bytes_used_again_too_early");
   assert.is(outcomes.at(-1)?.failure?.checker, "whole");
 });

@@ -10,7 +10,7 @@ const QUIET = 1;
 const OVER = 2;
 const LEFT = 3;
 const RESTS = 4;
-/** Of each side, as `Standing`. */
+/** The index of each side's `Standing`. */
 const STANDINGS = 5;
 const STANDING_WORDS = 3;
 export const TURNS_BYTES = 4 * (STANDINGS + 2 * STANDING_WORDS);
@@ -98,7 +98,7 @@ export class Turns {
     return false;
   }
 
-  /** Of each side, as it was last idle. */
+  /** The state of each side when it was last idle. */
   standings(): Standing[] {
     return [0, 1].map((side) => {
       const start = STANDINGS + side * STANDING_WORDS;

@@ -46,7 +46,7 @@ test("Shard.query tells what must be current when all that was read is committed
   follow({ replicas: [1, 2], isr: [1, 2] });
   void ask(add("current a"));
   await world.clock.runUntil(world.clock.monotonic() + 10);
-  assert.is(see("current a"), 3, "what it has decided itself it has told nobody");
+  assert.is(see("current a"), 3, "its own decision was never returned");
 });
 
 test("Shard passes over records of a newer version, and counts ends of transactions", async () => {

@@ -49,7 +49,7 @@ export function takeOver(
   goOn(draft, replaced, { member, before: group, version: command.version });
 }
 
-/** Whoever still waits under the old id learns that it is not the one any more. */
+/** Requests still waiting under the old member id are fenced. */
 function fence(
   draft: DecisionDraft,
   group: ClassicGroup,

@@ -15,7 +15,7 @@ import type { DecisionDraft } from "../decision_draft.ts";
 
 type Chore<Type> = Extract<GroupChore, { readonly type: Type }>;
 
-/** Nobody knows when a member was heard of last: each gets a whole session. */
+/** The last heartbeat times are unknown, so each member gets a full session timeout. */
 export function decideResume(draft: DecisionDraft, { groupId }: Chore<"resume">): void {
   const group = draft.group(groupId);
   if (group === undefined) return;
@@ -34,7 +34,7 @@ export function decideExpire(draft: DecisionDraft, { groupId }: Chore<"expire">)
   if (!draft.state.offsets.has(groupId) && isDeserted(group)) draft.write(groupTombstone(groupId));
 }
 
-/** Nobody is a member, and nobody is about to be. */
+/** The group has no members, and none are pending. */
 function isDeserted({ state, promised }: ClassicGroup): boolean {
   return state === "Empty" && promised.size === 0;
 }

@@ -1,4 +1,4 @@
-// OffsetDelete: offsets of topics that nobody in the group reads any more (KIP-496).
+// OffsetDelete: offsets of topics that no member in the group reads any more (KIP-496).
 
 import type { ErrorName } from "@odradek/protocol/errors";
 import { Refusal } from "@odradek/protocol/refusal";

@@ -1,4 +1,4 @@
-// Work of which only so much is under way at once: the rest waits in its order.
+// Limits the number of concurrent tasks; the rest wait in order.
 
 export class AtOnce {
   readonly #max: number;

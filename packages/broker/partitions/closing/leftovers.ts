@@ -8,7 +8,7 @@ import type { LogDirectory } from "../log_directories.ts";
 export interface Removal {
   readonly files: Files;
   readonly clock: Clock;
-  /** The usual delay, in which somebody who deleted by mistake can save the files. */
+  /** The usual delay, in which an operator who deleted by mistake can save the files. */
   readonly delayMs: number;
   /** Aborts when the broker stops. The next start removes the rest. */
   readonly signal: AbortSignal;

@@ -1,5 +1,5 @@
 // Deletes the files of a dropped replica. Renames its directory at once, so that the name is free,
-// and removes it later. Until then somebody who deleted a topic by mistake can save the files.
+// and removes it later. Until then an operator who deleted a topic by mistake can save the files.
 
 import { reason } from "@odradek/base";
 import { partitionDirectoryName, readTopicId } from "@odradek/log";

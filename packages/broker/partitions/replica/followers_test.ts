@@ -21,7 +21,7 @@ function image({ isr = [1, 2, 3], partitionEpoch = 0 }: Draft = {}) {
   return { ...partitionImage({ replicas: [1, 2, 3], isr, leaderEpoch: 4 }), partitionEpoch };
 }
 
-/** Led by this broker, with three records that nobody else has. */
+/** Led by this broker, with three records that no other replica has. */
 async function led(draft: Draft = {}) {
   const world = simulatedWorld();
   const settings = { "min.insync.replicas": String(draft.min ?? 1) };
@@ -146,7 +146,7 @@ test("Partition.nearerReplica is in sync, in the reader's rack, and has the offs
     partition.fetchedBy(nodeId(id), { offset, startOffset, brokerEpoch: -1, leaderEpoch: 4 });
   const nearer = (rack: string, offset: number) =>
     partition.nearerReplica({ rack, listener: "CLIENTS" }, offset) as number | undefined;
-  assert.is(nearer("b", 0), undefined, "nobody has fetched");
+  assert.is(nearer("b", 0), undefined, "no follower has fetched");
   fetch(2, 1);
   fetch(3, 2, 1);
   fetch(4, 3);

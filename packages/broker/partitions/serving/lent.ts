@@ -13,7 +13,7 @@ export interface EndsBoard {
   /** Takes a row. Returns undefined if there is none left. */
   open(): number | undefined;
   close(row: number): void;
-  /** Returns a new mark of the row: whoever knows another one has to ask the owner. */
+  /** Returns a new mark of the row: a reactor with an older one has to ask the owner. */
   change(row: number, ends: ReadableEnds): number;
   /** For ends that have only risen. */
   advance(row: number, ends: ReadableEnds): void;

@@ -51,7 +51,7 @@ test("OwnPartitions.offsets, epochEnds and deleteRecords answer each call for it
   assert.equal(deleted[2], { lowWatermark: 2, isLate: false });
 });
 
-test("OwnPartitions.producers tells of idempotent producers, whoever leads", async () => {
+test("OwnPartitions.producers tells of idempotent producers, leader or not", async () => {
   const owned = await openTopics();
   const { bytes } = batchOf(["a", "b"], { producerId: 7, producerEpoch: 2, baseSequence: 5 });
   await owned.service.append([{ ...ref(ALPHA), batch: bytes, acks: 1 }], { timeoutMs: 1 });

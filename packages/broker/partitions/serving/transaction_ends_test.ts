@@ -65,7 +65,7 @@ test("endTransactions ends many in one write, and lets readers go on", async () 
   assert.equal(aborted, [{ producerId: 2, firstOffset: 1, lastOffset: 4, lastStableOffset: 2 }]);
 });
 
-test("endTransactions leaves nothing behind in a partition that nobody reads", async () => {
+test("endTransactions leaves nothing behind in a partition that no consumer reads", async () => {
   const { world, partition, begin, ending } = await bench();
   for (const id of [1, 2]) await begin(id);
   await world.settle(ending(end(1), end(2)));

@@ -1,5 +1,6 @@
 // Lets transactions begin in a partition only if their coordinator knows it (KIP-890). Otherwise a
-// batch that comes after the end of its transaction would open another one, which nobody ends.
+// batch that comes after the end of its transaction would open another one, which no coordinator
+// ends.
 
 import type { Clock } from "@odradek/base";
 import type { FirstBatch, TransactionGuard } from "@odradek/log";

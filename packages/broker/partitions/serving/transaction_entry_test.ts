@@ -82,7 +82,7 @@ test("Each transaction is confirmed anew, and again after a refusal", async () =
   assert.is(await again, 2);
 });
 
-test("Partitions are added to transactions also if nobody has to confirm them", async () => {
+test("Partitions are added to transactions also without verification", async () => {
   const { questions, append } = await bench(false);
   assert.is(await append(inTransaction(0)), 0);
   assert.is(questions.length, 0);

@@ -3,7 +3,7 @@
 //
 // | asked for by               | the append is answered                            |
 // |----------------------------|---------------------------------------------------|
-// | nobody                     | at once                                           |
+// | default                    | at once                                           |
 // | `flush.messages` = n       | after a sync, if n records are not synced         |
 // | `flush.ms`                 | at once; a sync follows within that time          |
 // | `odradek.fsync=always`     | after a sync                                      |

@@ -41,7 +41,7 @@ async function bench(fsync: FsyncPolicy, settings: TopicSettings = {}): Promise<
 const synced = ({ world, log }: Bench): number =>
   world.disk.syncedBytes(`${log.directory}/00000000000000000000.log`);
 
-test("FlushPolicy leaves it to the page cache unless somebody asks", async () => {
+test("FlushPolicy leaves it to the page cache unless configured otherwise", async () => {
   const given = await bench({ kind: "kafka" });
   assert.is(given.append(1000), undefined);
   await given.world.clock.runUntil(3_600_000);
@@ -60,7 +60,7 @@ test("FlushPolicy with flush.messages syncs the append that makes it so many", a
   assert.is(given.append(9), undefined, "counted from the last sync");
 });
 
-test("FlushPolicy with flush.ms syncs within that time, and nobody waits", async () => {
+test("FlushPolicy with flush.ms syncs within that time, and no append waits", async () => {
   const given = await bench({ kind: "kafka" }, { "flush.ms": "1000" });
   const start = given.world.clock.monotonic();
   assert.is(given.append(), undefined);

@@ -1,5 +1,5 @@
 // What clients append to a partition within one turn of the event loop: it is written in one go.
-// Then the high watermark moves and whoever waits is woken, once for all of it.
+// Then the high watermark moves and waiters are woken, once for all of it.
 
 import { GatheredBatches, type PartitionLog } from "@odradek/log";
 import type { Batch } from "@odradek/protocol/records/batch";

@@ -1,6 +1,6 @@
 // Gathers what clients append within one turn of a thread's event loop, so that the file of each
 // partition is looked at and written once, and the answers on each connection leave together. With
-// 64 connections on two processors that takes a third off the processor time of a request, with 4
+// 64 connections on two processors that takes a third off the CPU time of a request, with 4
 // a fifth.
 
 import type { Clock } from "@odradek/base";

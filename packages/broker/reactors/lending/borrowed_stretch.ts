@@ -76,7 +76,7 @@ export class BorrowedStretch {
   }
 
   /**
-   * Nobody reads from it any more. It goes back when connections have sent what they have of it.
+   * No fetch reads from it any more. It goes back when connections have sent what they have of it.
    */
   end(): void {
     this.#isOver = true;

@@ -1,8 +1,8 @@
 // How far other reactors may read partitions: words of shared memory that the owner of a partition
 // writes, and that all others read instead of asking.
 //
-// A row has these words of 32 bits. Of an offset it has the lower half: whoever reads it has known
-// the offset shortly before.
+// A row has these words of 32 bits. Of an offset it has the lower half: the reader reads it has
+// known the offset shortly before.
 //
 //   MARK    changes whenever more changes than the other two: the leader, its epoch, the log start
 //   HIGH    the high watermark
@@ -20,7 +20,7 @@ const MARK = 0;
 const HIGH = 1;
 const STABLE = 2;
 const ROW_WORDS = 4;
-/** Memory that nobody has touched costs nothing. Further partitions have to be asked. */
+/** Untouched memory costs nothing. Further partitions have to be asked. */
 const ROWS = 1 << 16;
 
 export function endsMemory(rows = ROWS): SharedArrayBuffer {
@@ -66,7 +66,7 @@ export class EndsWriter implements EndsBoard {
     this.#words.store(at + STABLE, lastStableOffset | 0);
   }
 
-  /** Whoever knows the row from before has to ask. */
+  /** Invalidates the row, so other reactors must query the owner again. */
   #renew(row: number): number {
     const at = row * ROW_WORDS + MARK;
     const mark = (this.#words.get(at) + 1) | 0;

@@ -37,7 +37,7 @@ export class KnownPartitions {
   readonly #known = new Map<Uuid, (KnownPartition | undefined)[]>();
   #count = 0;
   readonly #lending = new Set<KnownPartition>();
-  /** Of each topic: of what its owner has not heard yet. */
+  /** Reads per topic not yet reported to the owning reactor. */
   readonly #reads = new Map<Uuid, ReadElsewhere>();
   #timer: Timer | undefined;
 

@@ -10,7 +10,7 @@
 // 3. Every call says how much of the metadata its reactor has applied, and waits until the other
 //    reactor has applied as much. So the owner of a new topic's partition knows the topic.
 // 4. A connection makes other calls only after its appends are answered (`network/connection.ts`).
-//    So a call never depends on one that is still under way.
+//    So a call never depends on one that is still in flight.
 // 5. A window is dropped only after all leases in it were released.
 
 import type { HotCalls } from "../ring/asked_calls.ts";

@@ -529,7 +529,7 @@ for (const who of ["near", "far"] as const) {
       await failure(waiting);
       await failure(bench.near.partitions.producers([]));
       await failure(bench.near.sessions.open({} as SessionRequest));
-      // Nobody over there has a view of it.
+      // No other thread has a view of it.
       await bench.near.letGo(8192);
     });
   });

@@ -258,7 +258,7 @@ async function isEndedBy(clock: SimulatedClock, wait: () => Promise<void>): Prom
   return clock.monotonic() - start < terms({}).timeoutMs;
 }
 
-// Sessions stay with the reactor that made them, whoever is asked.
+// Sessions stay with the reactor that made them, wherever the request arrives.
 
 /** Three reactors, of which the second is this one; each says that it was asked. */
 function sessionsBench() {

@@ -91,7 +91,7 @@ export function readRead(from: FlatReader): ReadElsewhere {
   return { topicId, partition, requests, bytes: from.number() };
 }
 
-// Of the terms: those that are told stand behind the byte that says which.
+// Flags for the fetch options: those that are present follow the flag byte.
 const READ_COMMITTED = 1;
 const MAY_READ_FOLLOWER = 2;
 const MAY_NOT_READ_FOLLOWER = 4;
@@ -136,7 +136,7 @@ function readTerms(from: FlatReader): FetchTerms {
   };
 }
 
-// Of a call, in the same way.
+// Flags for the fields of a call, encoded in the same way.
 const HIGH_WATERMARK = 1;
 const LOG_START = 2;
 

@@ -87,7 +87,7 @@ export function knownBytes(value: string): number {
   return 2 + textBytes(value);
 }
 
-/** Of a topic id, at most. */
+/** The maximum encoded size of a topic id. */
 export const TOPIC_BYTES = knownBytes("x".repeat(22));
 
 export class FlatReader {

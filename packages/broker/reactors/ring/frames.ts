@@ -31,7 +31,7 @@ export interface FrameOutput {
 export interface FailedAnswer {
   readonly id: number;
   readonly why: string;
-  /** An invariant is broken over there: that ends the process, whoever asked. */
+  /** An invariant is broken over there: that ends the process, regardless of the caller. */
   readonly isBug: boolean;
 }
 

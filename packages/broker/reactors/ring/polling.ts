@@ -8,7 +8,7 @@ import type { Clock } from "@odradek/base";
 export interface PolledRing {
   /** False: nothing was there. */
   read(): boolean;
-  /** False: something has come. True: whoever writes next sends a message. */
+  /** False: something has come. True: the next writer sends a message. */
   sleep(): boolean;
   /** No message is needed any more. */
   wake(): void;
@@ -16,7 +16,7 @@ export interface PolledRing {
 
 /**
  * So many turns in a row may find nothing. After the next one a reactor sleeps. With 20 a fetch of
- * another reactor's partition costs a fifth more processor time. With 0 a fetch costs a twentieth
+ * another reactor's partition costs a fifth more CPU time. With 0 a fetch costs a twentieth
  * more, and a produce as much less.
  */
 const IDLE_TURNS = 3;
@@ -36,7 +36,7 @@ export class RingPolling {
 
   add(ring: PolledRing): void {
     this.#rings.add(ring);
-    // It may hold something for which nobody has sent a message.
+    // It may hold something for which no message was sent.
     if (this.#isAwake) this.#idle = 0;
     else this.wake();
   }

@@ -1,4 +1,4 @@
-// Frames out of a ring, read where they lie. Whoever takes one may keep it: its room is not written
+// Frames out of a ring, read where they lie. The receiver may keep it: its room is not written
 // again until it is given back.
 
 import { FlatReader } from "./flat_fields.ts";

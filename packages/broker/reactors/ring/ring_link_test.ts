@@ -231,7 +231,7 @@ test("RingLink asks only for what it was not lent, and gives that back at the en
       return fetchedBytes(new Uint8Array(10), () => released++);
     },
   };
-  // Of partition 0 the offsets 5 to 8, in two batches.
+  // Offsets 5 to 8 of partition 0, in two batches.
   const batches = Int32Array.of(1, 10, 3, 30);
   const lend = ({ partition }: FetchCall) => {
     const lease: Lease = {

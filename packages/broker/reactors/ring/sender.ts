@@ -22,7 +22,7 @@ interface WaitingFrame {
   readonly length: number;
 }
 
-/** Of frames that are beside the ring, and not given back. One may be larger. */
+/** The limit on unreleased frames outside the ring. A single frame may be larger. */
 const BESIDE_BYTES_MAX = 16 << 20;
 /** Above it nothing more should be asked for. */
 const WAITING_BYTES_MAX = 64 << 20;
@@ -98,7 +98,7 @@ export class FrameSender implements FrameOutput {
     this.#wake();
   }
 
-  /** Nobody reads any more. */
+  /** The receiver has stopped reading. */
   clear(): void {
     this.#waiting = [];
     this.#waitingBytes = 0;

@@ -111,7 +111,7 @@ export class ServedCalls {
     lease?.release();
   }
 
-  /** Nobody wants answers any more, and nobody reads what was lent. */
+  /** The peer needs no more responses, and no longer reads the leased bytes. */
   end(): void {
     this.#isEnded = true;
     for (const cancel of this.#waits.values()) cancel.abort();
@@ -199,7 +199,7 @@ export class ServedCalls {
     if (lease === undefined) return outcome as FetchedPart;
     const lent = ++this.#lastLent;
     this.#lent.set(lent, lease);
-    // Their bytes go: whoever sends them over there is destroyed.
+    // Their bytes go: the connection that sends them over there is destroyed.
     lease.holder = {
       destroy: ({ message: why }) => {
         if (!this.#isEnded) writeRevoke(this.#options.output, lent, why);

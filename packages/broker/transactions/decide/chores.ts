@@ -6,7 +6,7 @@ import { isEnding, NO_PARTITIONS, type Transaction } from "../state.ts";
 import { fenced } from "./fence.ts";
 
 const NOTHING: Change = {};
-/** The timeout of transactions that stay open until somebody ends them (KIP-939). */
+/** The timeout of transactions that stay open until they are ended explicitly (KIP-939). */
 const NEVER_MS = 2_147_483_647;
 
 /** All partitions of a transaction have their marker: it is over. */
@@ -48,7 +48,7 @@ export function dueOf({ state, startedMs, timeoutMs }: Transaction): number | un
   return state === "Ongoing" && timeoutMs !== NEVER_MS ? startedMs + timeoutMs : undefined;
 }
 
-/** Forgets a transactional id that nobody has used for long. */
+/** Forgets a transactional id that no producer has used for long. */
 export function decideExpire(
   known: Transaction | undefined,
   { now }: ChangeContext,

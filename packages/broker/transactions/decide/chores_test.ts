@@ -36,7 +36,7 @@ test("decideTimeOut lets the producer abort and go on at transaction.version 2",
   assert.is(bench.end(producer(0), false), "7:1");
 });
 
-test("decideTimeOut gives nobody the last epoch", () => {
+test("decideTimeOut gives no producer the last epoch", () => {
   const bench = opened();
   bench.end(producer(0), true);
   bench.mark();
@@ -113,7 +113,7 @@ test("decideMarkersWritten passes over the markers of an earlier transaction", (
   assert.is(bench.transaction.state, "PrepareAbort");
 });
 
-test("decideExpire forgets ids that nobody has used for long, but no open transaction", () => {
+test("decideExpire forgets ids that no producer has used for long, but no open transaction", () => {
   const bench = new TransactionBench();
   bench.init();
   bench.pass(999);

@@ -19,7 +19,7 @@ const test = suite("transactions/verification/membership");
 type Body = RequestDraft<typeof AddPartitionsToTxn>;
 type Say = (question: { readonly id: string; readonly partition: number }) => ErrorName;
 
-/** Partition 0 is led by broker 1, partition 1 by broker 2, and nobody leads partition 2. */
+/** Partition 0 is led by broker 1, partition 1 by broker 2, and no broker leads partition 2. */
 const LEADERS = [1, 2, -1];
 const STATE = {
   name: "__transaction_state",

@@ -4,9 +4,9 @@ import type { ToldContainer } from "../findings/facts/containers.ts";
 import type { InspectedContainer } from "./docker.ts";
 
 export interface ClusterPlaces {
-  /** Ports of this machine at which somebody answers for the cluster. */
+  /** Ports of this machine at which a node answers for the cluster. */
   readonly answering: readonly number[];
-  /** Ports of this machine at which nobody does. */
+  /** Ports of this machine at which no node does. */
   readonly silent: readonly number[];
   /** Log directories that are read without their nodes. */
   readonly directories: readonly string[];
@@ -16,7 +16,7 @@ const PROJECT = "com.docker.compose.project";
 
 /**
  * Containers that have one of the places, with all others of their compose projects. What has ended
- * counts only where nobody answers: it may have had the same port long ago.
+ * counts only where no node answers: it may have had the same port long ago.
  */
 export function containersAt(
   all: readonly InspectedContainer[],
@@ -60,7 +60,7 @@ function labelOf({ Config }: InspectedContainer, name: string): string | undefin
   return Config.Labels?.[name];
 }
 
-/** Of the images of Kafka and of this project, and of others that are set up alike. */
+/** Matches the commands of Kafka's image, this project's and similar ones. */
 const NODE_COMMAND = /kafka\S*\/run(\.sh)?\b|kafka-server-start|odradek(\.mjs)? start\b/;
 const NODE_VARIABLE = /^KAFKA_(PROCESS_ROLES|LISTENERS|ADVERTISED_LISTENERS|NODE_ID)=/;
 const SETTING = /^(KAFKA_|ODRADEK_|CLUSTER_ID=|NODE_OPTIONS=)/;

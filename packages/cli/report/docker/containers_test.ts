@@ -61,7 +61,7 @@ test("a port leads to its container, and that to its compose project", () => {
   assert.is(found(all, { answering: [9094] }), "");
 });
 
-test("what has ended counts only where nobody answers, and then the last one", () => {
+test("what has ended counts only where no node answers, and then the last one", () => {
   const ended = { port: 9092, isRunning: false };
   const all = [
     container("old", { ...ended, finishedAt: "2026-10-01T00:00:00Z" }),

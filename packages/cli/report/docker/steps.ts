@@ -32,7 +32,7 @@ export interface DockerSources {
 const ANNOUNCEMENT =
   "Querying Docker for the cluster's containers (docker ps, inspect, logs); --no-docker skips this";
 
-/** A hanging engine holds up nobody. */
+/** A hanging engine does not block the report. */
 const LIMIT_MS = 10_000;
 
 export function dockerSteps(sources: DockerSources): ReportStep[] {
@@ -53,7 +53,7 @@ export function dockerSteps(sources: DockerSources): ReportStep[] {
         const docker = new Docker(path, environment, signal);
         const all = await docker.containers().catch((error: unknown) => {
           signal.throwIfAborted();
-          // Nobody knows whether the cluster is there.
+          // It is unknown whether the cluster is there.
           throw new NothingToTell(`docker does not tell: ${reason(error)}`);
         });
         const own = containersAt(all, await placesOf(sources));
@@ -89,7 +89,7 @@ async function placesOf({ live, directories }: DockerSources): Promise<ClusterPl
       address,
       isSilent: deadEnd !== undefined,
     })),
-    // Nobody has told how controllers are reached that do not answer.
+    // The addresses of unresponsive controllers are unknown.
     ...(way !== undefined || servers === undefined ? [] : parseAddresses(servers)).map(
       (address) => ({ address, isSilent: nodes.length === 0 }),
     ),
@@ -124,7 +124,7 @@ function filesOf(containers: readonly InspectedContainer[]): readonly string[] {
 
 const COMPOSE_BYTES_MAX = 1 << 20;
 
-/** Whoever made the container has named the file, and it need not be one of compose. */
+/** The container's creator has named the file, and it need not be one of compose. */
 async function readCompose(path: string): Promise<string> {
   const found = await stat(path).catch(() => undefined);
   if (found === undefined) throw new NothingToTell(`${path} is not on this machine`);

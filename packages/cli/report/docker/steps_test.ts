@@ -78,7 +78,7 @@ function container({ project, service, port, file, state }: Some): object {
   };
 }
 
-/** At which nobody listens. */
+/** An address without a listener. */
 async function silentPort(): Promise<number> {
   const server = createServer().listen(0, "127.0.0.1");
   await once(server, "listening");

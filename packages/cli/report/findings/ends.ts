@@ -62,7 +62,7 @@ export function messageOf(line: LogLine | undefined): string {
     : `${text}: ${err.message}`;
 }
 
-/** Level error means that somebody must act. */
+/** Level error means that an operator must act. */
 export const loggedErrors: Rule = ({ nodes, platformRuns, manifest: { createdMs } }) => {
   const own = [...nodes.values()].map(({ id, runs }) => ({
     subject: `node ${id}`,

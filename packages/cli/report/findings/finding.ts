@@ -3,7 +3,7 @@
 import type { ReportFacts } from "./facts/facts.ts";
 
 export interface ReportFinding {
-  /** error: somebody is harmed now. warning: it soon will be so, or was. */
+  /** error: clients are affected now. warning: it soon will be so, or was. */
   readonly severity: "error" | "warning";
   /** `node 2`, `topic orders`. */
   readonly subject: string;

@@ -1,4 +1,4 @@
-// Rules about groups that stand still, and transactions that nobody ends.
+// Rules about groups that stand still, and transactions that never end.
 
 import type { ReportFacts, ToldGroup } from "./facts/facts.ts";
 import type { ReportFinding, Rule } from "./finding.ts";
@@ -68,7 +68,7 @@ function unmoved(
   };
 }
 
-/** The longest timeout that brokers allow if nobody has changed transaction.max.timeout.ms. */
+/** The longest timeout that brokers allow with the default transaction.max.timeout.ms. */
 const TIMEOUT_MS_MAX = 15 * 60_000;
 
 /** Open in a partition, while their coordinator knows nothing of them (KIP-664). */

@@ -10,7 +10,7 @@ import { counted } from "./texts.ts";
 /** Who mistypes a password once or twice needs no report. */
 const LOGINS_MIN = 3;
 const HOUR_MS = 3600 * 1000;
-/** From here on somebody tries out users. */
+/** The number of users above which failures suggest user name guessing. */
 const USERS_MANY = 4;
 /** Clients choose the names of users. */
 const FINDINGS_MAX = 5;
@@ -56,7 +56,7 @@ export const refusedLogins: Rule = (facts) => {
     });
 };
 
-/** Of several within ten seconds the log has the first alone; the last ones only metrics have. */
+/** The log has only the first failure in ten seconds; the latest are only in the metrics. */
 function withLeftOut({ logged, nodes }: ReportFacts): readonly LoggedLine[] {
   const lines = logged.filter(({ msg }) => REFUSED_LOGIN.test(msg));
   for (const { runs, refusedLogins = 0 } of nodes.values()) {
@@ -96,7 +96,7 @@ function remedyOf({ user = "", why }: RefusedLogin, { scramUsers, kubernetes }: 
   return `${lack}: odradek configs ${change}${kubernetes.pods.length > 0 ? chart : ""}`;
 }
 
-/** Somebody may have chosen it to harm a terminal. */
+/** An attacker may have chosen it to harm a terminal. */
 function shown(user: string | undefined): string {
   return user === undefined ? "without a name" : JSON.stringify(user);
 }

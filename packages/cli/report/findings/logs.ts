@@ -1,4 +1,4 @@
-// Rules about what lies on the disks of nodes: damaged logs, and who has what nobody else has.
+// Rules about what lies on the disks of nodes: damaged logs, and records with a single copy.
 
 import type { ReportFinding, Rule } from "./finding.ts";
 import { counted, placeName } from "./texts.ts";
@@ -45,7 +45,7 @@ export const strayLogs: Rule = ({ nodes }) =>
         ],
   );
 
-/** When nobody can be asked who leads: as the newest metadata log of a dead node has it. */
+/** When no node can report the leader: as the newest metadata log of a dead node has it. */
 export const lastReplicas: Rule = ({ lastMetadata }) => {
   const alone = (lastMetadata?.partitions ?? []).flatMap((one) => {
     const { isr, eligibleLeaderReplicas: eligible = [] } = one;

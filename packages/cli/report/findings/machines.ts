@@ -82,7 +82,7 @@ const CLOCK_MS = 1000;
 export const clocks: Rule = ({ nodes }) => {
   const told = [...nodes.values()].flatMap(({ id, clock }) => (clock ? [{ id, ...clock }] : []));
   const sorted = told.toSorted((a, b) => a.aheadMs - b.aheadMs);
-  // Between two clocks this machine's decides: nobody else can say which is right.
+  // Between two clocks this machine's decides: there is no other reference.
   const middle = told.length > 2 ? sorted[Math.floor(sorted.length / 2)] : undefined;
   return told.flatMap(({ id, aheadMs, errorMs }): ReportFinding[] => {
     const off = aheadMs - (middle?.aheadMs ?? 0);

@@ -6,7 +6,7 @@ import { LOST_VOTER, type LoggedLine } from "./facts/logged.ts";
 import type { ReportFinding, Rule } from "./finding.ts";
 import { nodeNames } from "./texts.ts";
 
-/** Whoever looks for a leader asks voters again long before. */
+/** A node that looks for a leader asks voters again long before. */
 const GAP_MS = 60_000;
 
 /** Lines about each voter that is lost while no controller leads, the oldest first. */

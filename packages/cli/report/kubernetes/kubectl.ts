@@ -84,7 +84,7 @@ export class Kubectl {
       child.once("error", reject);
       child.once("close", resolve);
     });
-    // It may fail before somebody waits for its end.
+    // It may fail before the caller waits for its end.
     ended.catch(() => undefined);
     yield* child.stdout as AsyncIterable<Uint8Array>;
     if ((await ended) !== 0) throw new Error(said.trim());

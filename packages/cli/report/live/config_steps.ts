@@ -109,7 +109,7 @@ function nodeStep(live: LiveCluster, node: ReportedNode): ReportStep {
   };
 }
 
-/** Who has a password for what; the passwords are told to nobody. */
+/** Who has a password for what; the passwords are never reported. */
 async function scramUsers(admin: Admin): Promise<object[]> {
   const users = await admin.describeScramUsers();
   return users.map(({ user, credentials }) => ({

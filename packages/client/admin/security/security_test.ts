@@ -32,7 +32,7 @@ const RULE: Acl = {
   operation: "two-phase-commit",
   permission: "deny",
 };
-/** Of an operation that this client does not know. */
+/** An ACL with an operation that this client does not know. */
 const NEWER = { principal: "User:alice", host: "*", operation: 99, permissionType: 3 };
 
 test("Admin.createAcls sends numbers, and tells what became of each", async () => {

@@ -44,7 +44,7 @@ function decoded<T>(
   }
 }
 
-/** Where nobody can wait. Throws RecordError, and Fault "configuration" for a promise. */
+/** For synchronous callers. Throws RecordError, and Fault "configuration" for a promise. */
 export function decodedNow<T>(
   serde: Serde<T>,
   record: ConsumerRecord,
@@ -52,7 +52,7 @@ export function decodedNow<T>(
 ): T | null {
   const value = decoded(serde, record, part);
   if (!isPromise(value)) return value;
-  // Nobody is left to be told if it fails.
+  // There is no caller left to report a failure to.
   value.catch(() => undefined);
   const why = `a serde of topic ${record.topic} is asynchronous`;
   throw new Fault("configuration", `Cannot iterate the batch with "for": ${why}. Use "for await"`);

@@ -98,7 +98,9 @@ export class ClassicProtocol implements MemberProtocol {
     this.#memberId = "";
   }
 
-  /** Waits for the answer to a join under way: without it, the group would wait for the member. */
+  /**
+   * Waits for the answer to a join in progress: without it, the group would wait for the member.
+   */
   async #named(): Promise<void> {
     const waited = new AbortController();
     const late = sleep(this.#options.aside.clock, NAMING_MS_MAX, waited.signal);

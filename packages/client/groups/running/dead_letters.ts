@@ -1,4 +1,4 @@
-// What a dead letter looks like: a record that has failed for good, as it was, with headers that
+// What a dead letter looks like: a record that has failed permanently, as it was, with headers that
 // say where it comes from and what it has failed with.
 
 import { reason } from "@odradek/base";

@@ -22,7 +22,7 @@ export interface DispatcherOptions extends RunSettings {
   readonly handle: (decoded: unknown, context: HandlerContext) => unknown;
   /** All records of a partition that were there have been handed out. */
   readonly exhausted: (work: PartitionWork) => void;
-  /** Takes a record that has failed for good. If this fails as well, the run does. */
+  /** Takes a record that has failed permanently. If this fails as well, the run does. */
   readonly bury: (task: PartitionTask, failure: HandlerFailure) => Promise<void>;
   readonly failed: (error: unknown) => void;
 }
@@ -110,7 +110,7 @@ export class Dispatcher {
     this.#isFilling = false;
   }
 
-  /** The next record that nobody is before; undefined: there is none. */
+  /** The next record without a pending predecessor; undefined: there is none. */
   #next(): PartitionTask | undefined {
     for (;;) {
       const begun = this.#begun.at(-1);
@@ -133,7 +133,7 @@ export class Dispatcher {
     try {
       return work.next();
     } catch (error) {
-      // The batch is not what it says. Nobody knows which record is.
+      // The batch is not what it says. It is unknown which record is.
       this.#options.failed(error);
       return undefined;
     }
@@ -167,7 +167,7 @@ export class Dispatcher {
     work.occupy(task);
     this.#watch();
     const { failures } = task;
-    // A handler that was given up may end later, when nobody waits for it any more.
+    // A handler that was given up may end later, when it is no longer awaited.
     const isOver = (): boolean => task.failures !== failures || !this.#running.has(task);
     handling.then(
       () => isOver() || this.#end(task),

@@ -35,7 +35,7 @@ export function encodeDoneAhead({ open, end }: DoneAhead): string {
   return `${MARK} ${(known - first).toString(BASE)}${gaps}`;
 }
 
-/** Undefined: the metadata is somebody else's, or there is none. */
+/** Undefined: the metadata is another application's, or there is none. */
 export function decodeDoneAhead(metadata: string, committed: number): DoneAhead | undefined {
   const [mark, ...texts] = metadata.split(" ");
   const [length, ...gaps] = texts.map((one) => Number.parseInt(one, BASE));

@@ -17,7 +17,7 @@ export interface LetterTransactionsOptions extends LetterWay {
   readonly written: (records: readonly ConsumerRecord[]) => void;
 }
 
-/** A transaction whose end nobody has confirmed. */
+/** A transaction whose end is unconfirmed. */
 interface UncertainTransaction {
   readonly letters: readonly DeadLetter[];
   readonly offsets: readonly GroupOffset[];

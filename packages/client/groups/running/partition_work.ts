@@ -11,7 +11,7 @@ import { RecordTask } from "./record_task.ts";
 /** Which records are processed sequentially: those of a partition, or of a key within it. */
 export type RecordOrder = "partition" | "key";
 
-/** Records that may be under way or wait: as many as the metadata of a commit can name. */
+/** Records that may be in flight or wait: as many as the metadata of a commit can name. */
 const OPEN_MAX = 1000;
 
 export type PartitionTask = RecordTask<PartitionWork>;
@@ -33,9 +33,9 @@ export class PartitionWork {
   heldBackBytes = 0;
   /** Offsets of records that are not done, with their leader epochs. A map keeps their order. */
   readonly #open = new Map<number, number>();
-  /** Lanes with a task under way, and what waits behind it. */
+  /** Lanes with a task in flight, and what waits behind it. */
   readonly #lanes = new Map<number, PartitionTask[]>();
-  /** Where all of a partition share one lane: whether a task is under way. */
+  /** Where all of a partition share one lane: whether a task is in flight. */
   #isTaken = false;
   #records: IterableIterator<ConsumerRecord, undefined> | undefined;
   /** Undefined: not known yet. */
@@ -105,7 +105,7 @@ export class PartitionWork {
     return ahead !== undefined && offset < ahead.end && !ahead.open.includes(offset);
   }
 
-  /** Whether a task may begin. If not, it follows the one of its lane that is under way. */
+  /** Whether a task may begin. If not, it follows the one of its lane that is in flight. */
   admit(task: PartitionTask): boolean {
     const queue = task.lane === undefined ? undefined : this.#lanes.get(task.lane);
     if (queue === undefined) return true;

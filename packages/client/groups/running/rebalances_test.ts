@@ -32,7 +32,7 @@ class World {
   readonly random: Random;
   readonly order: RecordOrder;
   readonly done = new Set<string>();
-  /** Keys that somebody works on. */
+  /** Keys that a handler works on. */
   readonly #busy = new Set<string>();
   /** The offsets of each key that are written, by partition. */
   readonly #written = new Map<string, number[]>();

@@ -24,7 +24,7 @@ export class RecordTask<Work> implements HandlerContext {
   failures = 0;
   /** Monotonic ms at which the present try began. */
   sinceMs = 0;
-  /** Of the next try. */
+  /** The timer for the next attempt. */
   timer: Timer | undefined;
   /** Made when the handler asks for it, which few do. */
   #aborting: AbortController | undefined;

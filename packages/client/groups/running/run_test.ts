@@ -185,7 +185,7 @@ test("GroupConsumer.run tries again, and other keys go on meanwhile", async () =
   assert.is(b.committed, 5);
 });
 
-test("GroupConsumer.run writes what fails for good to the dead letters, and goes on", async () => {
+test("GroupConsumer.run dead-letters a permanent failure and continues", async () => {
   const b = new Bench();
   b.write("ab");
   b.fake.addTopic("dead", 1);
@@ -214,7 +214,7 @@ test("GroupConsumer.run writes what fails for good to the dead letters, and goes
   });
 });
 
-test("GroupConsumer.run writes a dead letter once, though nobody confirms it", async () => {
+test("GroupConsumer.run writes a dead letter once, though it is not acknowledged", async () => {
   const b = new Bench(1, { callTimeoutMs: 3000 });
   b.write("ab");
   b.fake.addTopic("dead", 1);
@@ -246,7 +246,7 @@ test("GroupConsumer.run keeps few records back, however many fail", async () => 
   assert.is(metadata ?? "", "", "nothing behind the first is done");
 });
 
-test("GroupConsumer.run throws for a record that fails for good without dead letters", async () => {
+test("GroupConsumer.run throws on a permanent failure without dead letters", async () => {
   const b = new Bench();
   b.write("abc");
   const handle: Handle = (value) => {
@@ -306,7 +306,7 @@ test("GroupConsumer.run aborts the handler's signal when the partition is taken 
   const taken: (string | null)[] = [];
   void other.run(letters, ({ value }) => void taken.push(value));
   await b.pass(4000);
-  // Whoever of the two gets it now, it begins with the record that was not done.
+  // Whichever member gets it now, it begins with the record that was not done.
   assert.equal([...log.slice(2), ...taken].slice(0, 1), ["b"]);
 });
 

@@ -45,7 +45,7 @@ class StreamSend implements SendCall {
   readonly #options: RecordStreamOptions;
   readonly #own = new OutgoingRecord();
   #controller: WritableStreamDefaultController | undefined;
-  /** Of records that wait in the stream. */
+  /** The size of the records buffered in the stream. */
   #heldBytes = 0;
   #count = 0;
   /** Records without an outcome. */

@@ -101,7 +101,7 @@ export function memoryOf(record: { readonly key?: unknown; readonly value?: unkn
   return RECORD_BYTES + lengthOf(record.key) + lengthOf(record.value);
 }
 
-/** Of an object, most likely less than what waits with it. */
+/** The length of the content; probably an underestimate for an object. */
 function lengthOf(content: unknown): number {
   const { length } = (content ?? "") as { readonly length?: unknown };
   return typeof length === "number" ? length : 0;

@@ -11,7 +11,7 @@ import { memoryOf, WAITING_CALL_BYTES } from "./send_buffer.ts";
 export interface WrittenBatch {
   readonly topic: string;
   readonly partition: number;
-  /** Of its first record; -1: unknown. */
+  /** The offset of its first record; -1 if unknown. */
   readonly offset: number;
   /** That of all records, given by the broker; -1: each has its own. */
   readonly timestamp: number;

@@ -270,7 +270,7 @@ test("Producer.flush waits for earlier calls alone", async () => {
   await fake.clock.runFor(producer.close());
 });
 
-test("Producer loses nothing to the limit of a topic where nobody answers", async () => {
+test("Producer loses nothing to the limit of a topic with acks=0", async () => {
   const { fake, producer } = started(1, { acks: 0 });
   fake.log("t").batchBytesMax = 100_000;
   const records = numbers(3000).map(({ value }) => ({ value: value.padEnd(100) }));

@@ -1,5 +1,5 @@
 // Writes and syncs the metadata log for `quorum.ts`. One sync covers all batches that were appended
-// while the one before was under way.
+// while the one before was in progress.
 
 import type { PartitionLog } from "@odradek/log";
 import { readBatches } from "@odradek/protocol/records/batch";

@@ -1,6 +1,6 @@
-// Controllers that do not let this node in, by its password or certificate. Until somebody corrects
-// a setting they refuse each attempt, so the pauses between them grow. Controllers that are only
-// gone are tried again at once.
+// Controllers that do not let this node in, by its password or certificate. Until an operator
+// corrects a setting they refuse each attempt, so the pauses between them grow. Controllers that
+// are only gone are tried again at once.
 
 import {
   type Address,
@@ -50,7 +50,7 @@ export class Refusals {
   }
 
   refused(by: Address, why: Fault): void {
-    // Attempts that were under way together count once.
+    // Attempts that were in flight together count once.
     if (this.pauseMs(by) > 0) return;
     const { clock, random, tell } = this.#options;
     const count = (this.#known.get(addressText(by))?.count ?? 0) + 1;

@@ -71,7 +71,7 @@ export class Heartbeats {
     return this.#seenMs + this.#idleMs;
   }
 
-  /** Whether the group may still have the member, though nobody has answered since. */
+  /** Whether the group may still have the member, though no response has arrived since. */
   mayBeAlive(nowMs: number): boolean {
     return nowMs < this.#seenMs + this.#options.sessionTimeout;
   }

@@ -19,7 +19,7 @@ export interface OffsetCommitsOptions extends CommitRules {
   readonly clock: Clock;
   readonly member: ConsumerMember;
   readonly progress: AssignedProgress;
-  /** A commit that nobody waits for has failed. */
+  /** A commit in the background has failed. */
   readonly failed: (error: unknown) => void;
 }
 

@@ -18,7 +18,7 @@ export interface StartsOptions {
 
 export interface PartitionStart extends TopicPartition {
   readonly start: StartOffset;
-  /** Of the record before it; -1: unknown. */
+  /** The leader epoch of the previous record; -1 if unknown. */
   readonly leaderEpoch: number;
   /** Whether it begins at its end, since the group has no offset of it. */
   readonly isNew: boolean;

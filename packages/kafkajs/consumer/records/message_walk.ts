@@ -34,7 +34,7 @@ export class MessageWalk {
   /** The last timestamp. Those of a batch are mostly the same, and texts of them are dear. */
   #timestamp = 0;
   #timestampText = "0";
-  /** Of the last message. */
+  /** The offset of the last message. */
   offset = -1;
 
   constructor({ batches, firstOffset }: RawRecords) {

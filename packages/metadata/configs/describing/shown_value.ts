@@ -5,7 +5,7 @@ import { brokerDefinition } from "../catalogue.ts";
 import { HIDDEN } from "../parse.ts";
 
 /**
- * A value, unless it is secret. Of a broker, also the value of a key that nobody knows may be.
+ * Returns a value unless it is secret, which an unknown broker key's value may be.
  * `type`: one of {@link CONFIG_RESOURCE}.
  */
 export function shownValue(type: number, name: string, value: string): string {

@@ -9,7 +9,7 @@ import { shownValue } from "./shown_value.ts";
 
 const test = suite("configs/describing/shown_value");
 
-test("shownValue hides passwords of brokers, and values that nobody knows", () => {
+test("shownValue hides passwords of brokers, and values of unknown keys", () => {
   const { broker, topic } = CONFIG_RESOURCE;
   assert.is(shownValue(broker, "listener.name.a.ssl.key.password", "x"), "[hidden]");
   assert.is(shownValue(broker, "com.example.unknown", "x"), "[hidden]");

@@ -94,7 +94,7 @@ test("parseJaasFile and parseJaasEntry answer any text, and fail with JaasSyntax
 
 test("parseJaasFile reads sections with their entries", () => {
   const sections = parseJaasFile(`
-    // Of brokers.
+    // Broker entries.
     KafkaServer {
       a.Plain required user_a="x";
       a.Scram required;

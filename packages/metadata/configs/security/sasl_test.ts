@@ -78,7 +78,7 @@ test("readLogins falls back to the file: its section for the listener, then Kafk
   );
 });
 
-test("readLogins refuses a listener to which nobody could log in, and names the key", () => {
+test("readLogins refuses a listener to which no client could log in, and names the key", () => {
   const key = "listener.name.out.plain.sasl.jaas.config";
   const plain = { "sasl.enabled.mechanisms": "PLAIN" };
   const table: [given: Given, why: RegExp][] = [

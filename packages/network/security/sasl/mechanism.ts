@@ -26,7 +26,7 @@ export interface LoggedIn {
 
 /** The server's end of one login. */
 export interface ServerExchange {
-  /** Who the client says it is, for the log. Absent: it has named nobody yet. */
+  /** Who the client says it is, for the log. Absent: it has named no user yet. */
   readonly user?: string | undefined;
   step(token: Uint8Array): ExchangeStep | Promise<ExchangeStep>;
 }

@@ -177,7 +177,7 @@ test("a client is who its certificate says, or anonymous without one", async () 
   );
 });
 
-test("a certificate that nobody asks for names nobody", async () => {
+test("an unrequested certificate yields no principal", async () => {
   await using open = await serve();
   assert.is(await principalOf(open, "client.pem"), "ANONYMOUS");
 });

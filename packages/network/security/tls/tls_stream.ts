@@ -104,7 +104,7 @@ export class TlsStream extends TLSSocket {
     if (!below) return;
     const options = { handle: below, manualStart: true };
     const socket = new net.Socket(options as unknown as net.SocketConstructorOpts);
-    // The other end may be gone. An error that nobody hears would end the process.
+    // The other end may be gone. An unhandled error would end the process.
     socket.on("error", () => undefined);
     socket.write(record);
   }

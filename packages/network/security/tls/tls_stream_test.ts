@@ -1,4 +1,4 @@
-// Connections under TLS behave as those without: all bytes arrive in order, whoever is slow is
+// Connections under TLS behave as those without: all bytes arrive in order, a slow peer is
 // noticed, and leases end.
 
 import { readFile } from "node:fs/promises";
@@ -116,7 +116,7 @@ test("a client without TLS may be gone before it is told", async () => {
     client.write("GET / HTTP/1.1\r\n\r\n");
     client.resetAndDestroy();
   });
-  // An error that nobody handles would end this process, as it would a node.
+  // An unhandled error would end this process, as it would a node.
   assert.instance(await refused.promise, HandshakeFailed);
   await listening.close();
 });

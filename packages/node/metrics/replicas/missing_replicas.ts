@@ -1,12 +1,12 @@
 // The replicas of a broker that were out of sync when it began to serve. While some of them are
-// missing nobody should restart another node: that could leave a partition with too few in sync.
+// missing no other node should be restarted: that could leave a partition with too few in sync.
 //
 // Only what was missing then counts, and only until it has been in sync once. New partitions, and
 // replicas that fall behind later, do not: a node that was ready stays ready.
 //
 // | a replica                                       | counts                               |
 // |-------------------------------------------------|--------------------------------------|
-// | is added by a reassignment                      | never: nobody misses it yet          |
+// | is added by a reassignment                      | never: it is not needed yet          |
 // | was in sync once, was deleted or has moved away | no more                              |
 // | cannot catch up: no leader, a failed disk       | until nothing has moved for a minute |
 

@@ -48,7 +48,7 @@ function image(...partitions: readonly Draft[]): ClusterImage {
 
 const counted: readonly (readonly [what: string, draft: Draft, count: number])[] = [
   ["out of sync", {}, 1],
-  ["out of sync, and nobody leads", { leader: -1, isr: [3] }, 1],
+  ["out of sync, and no broker leads", { leader: -1, isr: [3] }, 1],
   ["in sync", { isr: [2, 1, 3] }, 0],
   ["elsewhere", { replicas: [2, 3] }, 0],
   ["added by a reassignment", { adding: [1] }, 0],

@@ -4,7 +4,7 @@ import { setPriority } from "node:os";
 
 const NICENESS = 10;
 
-/** Of the calling thread, for as long as it lives. */
+/** Lowers the priority of the calling thread for its lifetime. */
 export function yieldToOthers(): void {
   // Elsewhere it would be the priority of the whole process.
   if (process.platform === "linux") setPriority(NICENESS);

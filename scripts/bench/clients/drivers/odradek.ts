@@ -3,7 +3,7 @@
 import { bytes, connect, Producer, topic as topicOf } from "@odradek/client";
 import type { Driver, ReadJob } from "./driver.ts";
 
-/** Of a request, at most. */
+/** The maximum size of a request. */
 const REQUEST_BYTES = 1 << 20;
 
 export const driver: Driver = {

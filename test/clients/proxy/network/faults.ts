@@ -5,7 +5,7 @@ import type { Random } from "@odradek/base";
 import type { FaultyProxy, ProxiedConnection } from "./faulty_proxy.ts";
 
 const EVERY_MS = 1000;
-/** Of a hundred connections, in each second. */
+/** The percentage of connections affected each second. */
 const SHARES = { cut: 8, truncate: 8, delay: 12 } as const;
 const DELAY_MS = { least: 50, most: 1500 } as const;
 /** One delay in so many is longer than clients wait for an answer. */

@@ -54,7 +54,7 @@ export class ProxiedConnection {
     this.answers = new OneWay(broker, client);
   }
 
-  /** Ends it at once. What is under way is lost. */
+  /** Ends it at once. What is in flight is lost. */
   cut(): void {
     this.requests.reset();
     this.answers.reset();

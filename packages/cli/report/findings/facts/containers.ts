@@ -7,7 +7,7 @@ import type { LogLine } from "./runs.ts";
 
 export interface ToldContainer {
   readonly name: string;
-  /** Of docker compose; absent: it was started by hand. */
+  /** The Docker Compose project; absent if the container was started manually. */
   readonly project?: string | undefined;
   readonly service?: string | undefined;
   readonly image: string;
@@ -19,12 +19,12 @@ export interface ToldContainer {
   /** Why it could not be started. */
   readonly error?: string | undefined;
   readonly startedAt: string;
-  /** Of the run before, if it is running. */
+  /** When the last run finished; for a running container, the previous run. */
   readonly finishedAt: string;
   /** By Docker, after it had ended. */
   readonly restarts: number;
   readonly restartPolicy?: string | undefined;
-  /** Absent: nobody checks it. */
+  /** Absent: there is no health check. */
   readonly health?:
     | {
         readonly status: string;

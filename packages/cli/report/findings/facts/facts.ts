@@ -59,7 +59,7 @@ export interface ToldGroup {
 
 export interface ToldQuorum {
   readonly askedMs: number;
-  /** Why nobody has told of it; the rest is absent then. */
+  /** Why it was not reported; the rest is absent then. */
   readonly trouble?: string;
   readonly leaderId?: number;
   readonly voters?: readonly ToldReplica[];
@@ -102,13 +102,13 @@ export interface ReportFacts {
   readonly lastMetadata?: LastMetadata | undefined;
   /** By id. */
   readonly nodes: ReadonlyMap<string, NodeFacts>;
-  /** Mechanisms by user; absent: nobody has told. */
+  /** Mechanisms by user; absent: not reported. */
   readonly scramUsers?: ReadonlyMap<string, readonly string[]> | undefined;
   readonly platformRuns: ReadonlyMap<string, NodeRun>;
   readonly logged: readonly LoggedLine[];
   readonly samples: readonly ClientSample[];
   readonly kubernetes: Kubernetes;
-  /** In which it runs by Docker; empty: it does not, or nobody could ask. */
+  /** In which it runs by Docker; empty: it does not, or Docker was not queried. */
   readonly containers: readonly ContainerFacts[];
   readonly changes: Changes;
 }

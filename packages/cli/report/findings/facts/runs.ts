@@ -22,7 +22,7 @@ export interface NodeRun {
   readonly end: "running" | "stopped" | "failed" | "killed";
   /** It had been told to stop. */
   readonly wasStopping: boolean;
-  /** It has served: its log says so, if nobody watched it on a terminal. */
+  /** It has served: its log says so, unless it ran on a terminal. */
   readonly wasReady: boolean;
   /** Its last word, else its last error. */
   readonly lastError: LogLine | undefined;

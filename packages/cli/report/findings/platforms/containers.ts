@@ -28,7 +28,7 @@ export const containers: Rule = ({ containers: all, manifest: { createdMs } }) =
   ];
 };
 
-/** What to do about an address where nobody listens. Undefined: no container explains it. */
+/** What to do about an address where no process listens. Undefined: no container explains it. */
 export function containerRemedy(
   port: number,
   containers: readonly ContainerFacts[],

@@ -94,7 +94,7 @@ test("a cluster that was stopped as a whole is told in one finding", () => {
   ]);
 });
 
-test("where nobody listens, the container that did is named", () => {
+test("where no process listens, the container that did is named", () => {
   const ports = ["127.0.0.1:19092->9092/tcp"];
   const ended = container({ status: "exited", ports });
   assert.is(containerRemedy(19092, [ended]), `its container c was stopped: ${START}`);

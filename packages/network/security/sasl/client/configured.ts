@@ -11,7 +11,7 @@ export type TokenSettings =
   /** Made here, without a signature. */
   | ({ readonly kind: "unsecured" } & UnsecuredClaims)
   | ({ readonly kind: "endpoint" } & TokenEndpoint)
-  /** In a file, which is read for each login: somebody else keeps the token in it fresh. */
+  /** In a file, which is read for each login: another process keeps the token in it fresh. */
   | { readonly kind: "file"; readonly path: string };
 
 export interface TokenSourcePorts {

@@ -1,9 +1,9 @@
 // The client's end of PLAIN (RFC 4616), which sends the password itself: only for TLS, or a network
-// that nobody else reads.
+// that is trusted.
 
 import type { ClientExchange } from "./exchange.ts";
 
-/** The user acts as nobody else, which brokers would refuse. */
+/** The user acts as itself: brokers reject impersonation. */
 export function plainExchange(username: string, password: () => Promise<string>): ClientExchange {
   let isSent = false;
   return {

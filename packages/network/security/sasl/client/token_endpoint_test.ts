@@ -58,7 +58,7 @@ const REFUSED: readonly [what: string, answer: Answer, isFinal: boolean, why: Re
   ["answer without end", (response) => response.write("x".repeat(2_000_000)), false, /too long/],
   ["answer that is no JSON", (response) => response.end("<p>"), false, /no JSON/],
   [
-    "way to somebody else",
+    "way to another host",
     (response) => response.writeHead(307, { location: "http://127.0.0.1:1/" }).end(),
     false,
     /gives no token/,

@@ -1,4 +1,4 @@
-// Tokens that nobody has signed (RFC 7515, appendix A.5): whoever makes one says who he is. They
+// Unsigned tokens (RFC 7515, appendix A.5), which can claim any identity. They
 // are for tests of OAUTHBEARER, with brokers that take them.
 
 import type { Clock } from "@odradek/base";

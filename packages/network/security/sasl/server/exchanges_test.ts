@@ -78,7 +78,7 @@ test("ScramExchange lets in who proves to know the password", async () => {
 test("ScramExchange keeps out everybody else", async () => {
   const wrong: Record<string, Talk> = {
     "wrong password": { password: "no" },
-    "unknown user": { bare: "n=nobody,r=abc" },
+    "unknown user": { bare: "n=unknown,r=abc" },
     "altered nonce": { final: (one) => one.replace(",r=abc", ",r=abd") },
     "other binding": { final: (one) => one.replace("c=biws", "c=eSws") },
     "no proof": { final: (one) => one.replace(/,p=.*/, "") },

@@ -29,8 +29,8 @@ export interface ScramUsers {
   /** Undefined: there is no such user. `isToken`: the name is the id of a delegation token. */
   find(mechanism: ScramMechanism, name: string, isToken: boolean): ScramIdentity | undefined;
   /**
-   * Makes up salts for names that are no users, so that nobody learns which names are. The same on
-   * all nodes and after a restart, and unknown to those who have not logged in.
+   * Makes up salts for names that are no users, so that no client learns which names are. The same
+   * on all nodes and after a restart, and unknown to those who have not logged in.
    */
   readonly inventing: string;
 }

@@ -29,7 +29,7 @@ test("readUrl reads files and answers", async () => {
   assert.is(await readUrl("file:///a%20b", files), "from a file");
 });
 
-test("readUrl follows nobody elsewhere, and takes no errors or endless texts", async () => {
+test("readUrl follows no redirect, and takes no errors or endless texts", async () => {
   const { port } = server.address() as AddressInfo;
   const table: [url: string, why: RegExp][] = [
     [`http://127.0.0.1:${port}/moved`, /gives none: .*redirect/],

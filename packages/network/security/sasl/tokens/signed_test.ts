@@ -58,7 +58,7 @@ class Provider {
   async #read(): Promise<string> {
     this.reads++;
     await this.delay;
-    if (this.text === "") throw new Error("nobody there");
+    if (this.text === "") throw new Error("unreachable");
     return this.text;
   }
 
@@ -181,7 +181,7 @@ test("Keys are read every hour; old ones count while the provider is away", asyn
   await provider.clock.runUntil(3_600_200);
   assert.is(await provider.why(await token()), "it counts");
   assert.is(provider.reads, 3);
-  assert.match(provider.warnings.join(), /Cannot read the keys that sign tokens: nobody there/);
+  assert.match(provider.warnings.join(), /Cannot read the keys that sign tokens: unreachable/);
 });
 
 const rotated = JSON.stringify({
