@@ -46,7 +46,7 @@ export class Attention {
         await this.#actOnce();
       } catch (error) {
         if (signal.aborted) break;
-        logger.warn({ err: error }, `Cannot register again: ${reason(error)}`);
+        logger.warn({ err: error }, `Cannot update the broker's registration: ${reason(error)}`);
       }
     }
     this.#isBusy = false;

@@ -39,29 +39,29 @@ import { leftoversIn, removeLeftovers } from "./partitions/closing/leftovers.ts"
 import { isInOrder, isOffline, type LogDirectory } from "./partitions/log_directories.ts";
 import type { ListenerPlace } from "./reactors/listeners.ts";
 
-/** A reactor, here or on another thread. */
+/** A handle to a reactor on this thread or another. */
 export interface ReactorHandle {
   listen(places: readonly ListenerPlace[]): Promise<void>;
-  /** Of each log directory, in the order in which the broker knows them. */
+  /** The checkpoint lines of each log directory, in the broker's order of directories. */
   checkpoints(): Promise<readonly CheckpointLines[]>;
   /**
-   * Another number when `checkpoints` would tell something else. What lies in directories that have
-   * failed is let go first.
+   * A number that changes whenever the result of `checkpoints` would. Replicas in failed log
+   * directories are released first.
    */
   checkpointMark(): Promise<number>;
   stopListening(): Promise<void>;
-  /** Closes the logs; `checkpoints` still tells of them afterwards. */
+  /** Closes the logs. `checkpoints` still reports them afterwards. */
   stop(): Promise<void>;
-  /** After `stop`, of each log directory in that order: see `writeClosedLogs`. */
+  /** After `stop`, the lines for `writeClosedLogs` of each log directory, in the same order. */
   closedLogs(): Promise<readonly string[]>;
 }
 
 type Own = "signal" | "cordonedDirectoryIds" | "offlineDirectoryIds" | "registered";
 
 export interface BrokerOptions extends Omit<LifecycleOptions, Own> {
-  /** Told the epoch of each registration. */
+  /** Called with the broker epoch of each registration. */
   readonly registered: (brokerEpoch: number) => void;
-  /** Log directories that take no new replicas, as the metadata and the node's files say. */
+  /** The log directories that accept no new replicas, according to metadata and configuration. */
   readonly cordoned: (image: ClusterImage) => readonly Uuid[];
   readonly reactors: readonly ReactorHandle[];
   readonly places: readonly ListenerPlace[];
@@ -71,10 +71,10 @@ export interface BrokerOptions extends Omit<LifecycleOptions, Own> {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly checkpointMs: number;
-  /** Of deleted replicas. */
+  /** The delay before the files of a deleted replica are removed. */
   readonly deleteDelayMs: number;
   readonly controlledShutdown: boolean;
-  /** Whether an authorizer is set, so that ACLs count. */
+  /** Whether an authorizer is configured, so that ACLs are enforced. */
   readonly checksAccess: boolean;
 }
 
@@ -164,7 +164,7 @@ export class Broker {
     return this.#feed.newest;
   }
 
-  /** Committed batches of the metadata log, in order, each once. */
+  /** Applies committed batches of the metadata log. Pass each once, in order. */
   follow(bytes: Uint8Array, endOffset: number): void {
     this.#unread.push({ bytes, endOffset });
     this.#unreadBytes += bytes.length;
@@ -176,7 +176,7 @@ export class Broker {
     if (areUrgent && this.#isServing) this.#attention.look();
   }
 
-  /** Everything that was committed below the batches that follow. */
+  /** Loads a snapshot of all metadata that was committed before the next batches. */
   restore(snapshot: MetadataSnapshot): void {
     this.#unread = [];
     this.#unreadBytes = 0;
@@ -190,19 +190,19 @@ export class Broker {
     this.#unreadBytes = 0;
   }
 
-  /** What the files say of a replica that is about to be made is of another, and must go first. */
+  /** Removes stale checkpoints of an earlier replica before one with the same name is created. */
   forget(entry: CheckpointEntry): Promise<void> {
     return this.#checkpoints.forget(entry);
   }
 
-  /** That of a log directory, or the metadata's: this broker may have lost what it had. */
+  /** Reports that a log directory or the metadata disk failed: this broker may have lost data. */
   diskFailed(): void {
     this.#marks.revoke();
     this.#lifecycle.beatSoon();
     void this.#lifecycle.directoryFailed();
   }
 
-  /** Resolves when clients are served: registered, unfenced, all logs open, all ports bound. */
+  /** Resolves when the broker serves clients: registered, unfenced, logs open and ports bound. */
   async start(): Promise<void> {
     await this.#lifecycle.join();
     await this.#caughtUp();
@@ -230,7 +230,10 @@ export class Broker {
     this.#attention.look();
   }
 
-  /** Hands over, answers what was asked, closes the logs, and says last that all was in order. */
+  /**
+   * Hands over leadership, completes requests in flight, closes the logs, and finally records a
+   * clean shutdown.
+   */
   async stop(): Promise<void> {
     const { reactors, directories, files, controlledShutdown, logger } = this.#options;
     this.#stopping.abort(new Fault("in use", "The broker is stopping"));
@@ -333,6 +336,6 @@ export class Broker {
 /** Whoever has written rules believes that they protect something. */
 function warnOfIdleAcls({ acls }: ClusterImage, logger: Logger): void {
   if (acls.size === 0) return;
-  const why = "authorizer.class.name is not set, so everybody may do anything";
-  logger.warn(`The ${acls.size} ACLs of the cluster have no effect on this node: ${why}`);
+  const why = "authorizer.class.name is not set, so every request is authorized";
+  logger.warn(`The cluster's ${acls.size} ACLs have no effect on this node: ${why}`);
 }

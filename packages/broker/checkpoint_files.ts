@@ -22,7 +22,7 @@ import {
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
 import { isOffline, type LogDirectory, takeOffline } from "./partitions/log_directories.ts";
 
-/** A replica as checkpoints name it: its directory's id, and its name as by `offsetsKey`. */
+/** Identifies a replica in checkpoints: its log directory's id and its `offsetsKey`. */
 export interface CheckpointEntry {
   readonly directory: Uuid;
   readonly key: string;
@@ -45,7 +45,7 @@ interface Lowering {
   readonly done: Promise<void>;
 }
 
-/** They are written together: as often as the shortest interval says. One of 0 says nothing. */
+/** All checkpoints are written together, at the shortest configured interval other than 0. */
 export function checkpointIntervalMs(config: ResolvedConfig): number {
   const intervals = [
     config.value("replica.high.watermark.checkpoint.interval.ms"),

@@ -15,12 +15,12 @@ import { DefaultPrincipal } from "@odradek/protocol/schemas/principal";
 import { Reader } from "@odradek/protocol/wire/reader";
 import { Writer } from "@odradek/protocol/wire/writer";
 
-/** Who asks, and from where, of a request that is handed on. */
+/** The principal and address of the client whose request is forwarded. */
 export interface ForwardedFor {
   readonly principal: Principal;
   readonly clientAddress: string;
   readonly clientId: string | null;
-  /** Aborts when nobody waits for the answer any more. */
+  /** Aborts when the client no longer waits for the response. */
   readonly signal?: AbortSignal;
 }
 
@@ -36,13 +36,13 @@ const NO_ADDRESS = new Uint8Array(4);
 
 export interface ControllerLinkOptions {
   readonly clock: Clock;
-  /** A new connection whenever there is none, or the last one has ended. */
+  /** Opens a connection. Called when there is none or the last one has closed. */
   readonly connect: () => Promise<Socket>;
   readonly clientId: string;
   readonly timeoutMs: number;
   /**
-   * Resolves when what has come of the metadata is applied. A controller tells what it has decided
-   * before it answers: so whoever asked finds it here. Of another node's it may come later.
+   * Resolves when the metadata received so far is applied. A controller publishes a change before
+   * it responds, so the caller then sees it. A remote controller's change may arrive later.
    */
   readonly caughtUp?: () => Promise<void> | undefined;
 }
@@ -55,7 +55,7 @@ export class ControllerLink {
     this.#options = options;
   }
 
-  /** Fault "network" if there is no answer: then it is not known whether it was carried out. */
+  /** Sends a request. Throws Fault "network" without a response: the outcome is then unknown. */
   async ask<A extends AnyApi>(
     api: A,
     version: number,
@@ -65,7 +65,7 @@ export class ControllerLink {
     return await (await this.#connected()).ask(api, { version, body }, { timeoutMs });
   }
 
-  /** Asks like `ask`, over a connection of its own: nothing else waits for the answer. */
+  /** Like `ask`, but on a separate connection, so that it does not delay other requests. */
   async askApart<A extends AnyApi>(
     api: A,
     version: number,
@@ -81,8 +81,8 @@ export class ControllerLink {
   }
 
   /**
-   * Hands a client's request on (KIP-590). Refuses with what the envelope is refused with, and with
-   * REQUEST_TIMED_OUT if no controller answers: then it is not known whether it was carried out.
+   * Forwards a client's request (KIP-590). Rejects with the envelope's error, or with
+   * REQUEST_TIMED_OUT if no controller responds: the outcome is then unknown.
    */
   async forward<A extends AnyApi>(
     api: A,
@@ -111,10 +111,10 @@ export class ControllerLink {
     const { clock, clientId, connect } = this.#options;
     const untilMs = clock.monotonic() + (heldMs > 0 ? heldMs : HELD_MS_MAX);
     const peer = new Peer(await connect(), { clock, clientId });
-    const hangUp = (): void => peer.destroy(new Fault("network", "The client is gone"));
+    const hangUp = (): void => peer.destroy(new Fault("network", "The client has disconnected"));
     signal?.addEventListener("abort", hangUp, { once: true });
     if (signal?.aborted === true) hangUp();
-    let why = "The controller has not answered in time";
+    let why = "The request to the controller timed out";
     try {
       for (;;) {
         const timeoutMs = Math.max(1, untilMs - clock.monotonic());

@@ -30,7 +30,8 @@ export class IncarnationMarks {
         if (mark !== undefined) this.#marks.push(mark);
       }
     } catch (error) {
-      logger.warn({ err: error }, `After a kill, records may count as lost: ${reason(error)}`);
+      const effect = "a restart after a kill may count as unclean";
+      logger.warn({ err: error }, `Cannot write the incarnation mark; ${effect}: ${reason(error)}`);
     }
     if (directories.some(isOffline)) this.revoke();
   }
@@ -42,7 +43,10 @@ export class IncarnationMarks {
         mark.revoke();
       } catch (error) {
         // Of the one that has failed, most likely; those of the others are enough.
-        this.#options.logger.debug({ err: error }, `A mark stays: ${reason(error)}`);
+        this.#options.logger.debug(
+          { err: error },
+          `Cannot revoke an incarnation mark: ${reason(error)}`,
+        );
       }
     }
   }

@@ -45,7 +45,10 @@ test("IncarnationMarks.write says what it costs that the disk is full", async ()
   await settle(marks.write(7));
   assert.equal(await read(), [-1, -1]);
   assert.is(lines.length, 1);
-  assert.match(lines[0] ?? "", /^After a kill, records may count as lost: .*: no space left$/);
+  assert.match(
+    lines[0] ?? "",
+    /^Cannot write the incarnation mark; a restart .* may count as unclean: .*: no space left$/,
+  );
 });
 
 test.run();

@@ -21,29 +21,29 @@ export interface AdvertisedListener {
 export interface LifecycleOptions {
   readonly nodeId: NodeId;
   readonly clusterId: string;
-  /** New for each process. */
+  /** Unique to each process. */
   readonly incarnationId: Uuid;
   readonly rack: string | null;
   readonly listeners: readonly AdvertisedListener[];
   readonly directoryIds: readonly Uuid[];
-  /** Those that have failed. Resolves when no thread of this node uses them any more. */
+  /** The failed log directories. Resolves when no thread of this node uses them any more. */
   readonly offlineDirectoryIds: () => Promise<readonly Uuid[]>;
-  /** Of the last incarnation, if this one has all that it had; -1: that is not sure. */
+  /** The previous incarnation's epoch if none of its data was lost; -1 if that is uncertain. */
   readonly previousBrokerEpoch: number;
-  /** How long the broker goes on if it cannot tell the controller of a failed directory. */
+  /** How long the broker keeps running if it cannot report a failed directory to the controller. */
   readonly directoryFailureMs: number;
-  /** It cannot go on: the process must end. */
+  /** Called when the broker cannot continue and the process must exit. */
   readonly halted: (cause: Fault) => void;
-  /** Those that take no new replicas; undefined: the cluster does not keep that. */
+  /** The directories that accept no new replicas; undefined if the cluster does not track them. */
   readonly cordonedDirectoryIds: () => readonly Uuid[] | undefined;
   readonly heartbeatMs: number;
   readonly registrationTimeoutMs: number;
   readonly controller: ControllerLink;
-  /** What all threads of this node have applied of the metadata. */
+  /** The metadata offset that all threads of this node have applied. */
   readonly appliedEndOffset: () => number;
-  /** What keeps this node from its work: a thread that has not moved. Undefined: nothing does. */
+  /** Describes a stalled thread that blocks this node; undefined if there is none. */
   readonly standstill: () => string | undefined;
-  /** Told the epoch of each registration, before the broker asks to be unfenced. */
+  /** Called with the epoch of each registration, before the broker requests to be unfenced. */
   readonly registered: (brokerEpoch: number) => Promise<void>;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -65,24 +65,24 @@ const PATIENT_MS = 50;
 /** Trying again cannot help: what is the matter, and what to do. */
 const FINAL: Readonly<Partial<Record<ErrorName, string>>> = {
   INCONSISTENT_CLUSTER_ID:
-    "its controllers belong to another cluster; look at cluster.id, log.dirs and the controllers " +
-    "that are configured",
+    "its controllers belong to another cluster; check cluster.id, log.dirs and the configured " +
+    "controllers",
   UNSUPPORTED_VERSION:
-    "it does not know the features that are finalized there; run the version that the cluster runs",
-  INVALID_REGISTRATION: "its registration makes no sense; the controller's log says why",
+    "it does not support the cluster's finalized features; run the same version as the cluster",
+  INVALID_REGISTRATION: "its registration is invalid; see the controller's log for the reason",
 };
 /** It may pass, and until then somebody should know. */
 const PASSING: Readonly<Partial<Record<ErrorName, string>>> = {
   DUPLICATE_BROKER_REGISTRATION:
-    "another process is this broker, and alive: if it stays, give this one another node.id",
+    "another running broker has the same id; stop it, or give this broker a different node.id",
 };
 
 /** What it means for whoever reads the last line of a node that has given up. */
 const GIVEN_UP: Readonly<Partial<Record<ErrorName, string>>> = {
   NOT_CONTROLLER:
-    "this node has reached no controller that leads (NOT_CONTROLLER). See whether most of them " +
-    "run, and what the lines before say: certificates, logins or addresses may keep nodes " +
-    "apart",
+    "this node cannot reach an active controller (NOT_CONTROLLER). Check that a majority of the " +
+    "controllers is running, and see the earlier log lines for TLS, authentication or address " +
+    "errors",
 };
 
 export class Lifecycle {
@@ -98,14 +98,12 @@ export class Lifecycle {
     this.#options = options;
   }
 
-  /** Of the registration; -1 before. */
+  /** The epoch of the current registration; -1 before the first. */
   get brokerEpoch(): number {
     return this.#brokerEpoch;
   }
 
-  /**
-   * Resolves when the broker is unfenced. Fault "configuration" if the cluster does not want it.
-   */
+  /** Resolves when the broker is unfenced. Throws Fault "configuration" if it is rejected. */
   async join(): Promise<void> {
     await this.#register();
     while (this.#isFenced) {
@@ -126,7 +124,7 @@ export class Lifecycle {
     while (appliedEndOffset() === applied && clock.monotonic() < untilMs);
   }
 
-  /** Says that it lives until the signal aborts, while all of it does. */
+  /** Sends heartbeats until the signal aborts, as long as no thread is stalled. */
   async keepAlive(): Promise<void> {
     const { heartbeatMs, signal, logger } = this.#options;
     while (!signal.aborted) {
@@ -143,25 +141,28 @@ export class Lifecycle {
     }
   }
 
-  /** The cluster has room for more of what this broker tells of itself. It stays as it is. */
+  /** Updates the registration when the cluster can store more of it. The broker's state is kept. */
   async registerAgain(): Promise<void> {
     await this.#register();
   }
 
-  /** There is something that the controller should not hear of only with the next heartbeat. */
+  /** Sends the next heartbeat early, because there is a change to report. */
   beatSoon(): void {
     this.#hurry.resolve();
   }
 
-  /** Others must lead what lies in a directory that has failed: the controller sees to that. */
+  /**
+   * Reports a failed log directory, so that the controller elects other leaders for its replicas.
+   */
   async directoryFailed(): Promise<void> {
     const { clock, offlineDirectoryIds, directoryFailureMs: ms, halted, signal } = this.#options;
     try {
       const failed = await offlineDirectoryIds();
       await sleep(clock, ms, signal);
       if (failed.every((id) => this.#told.includes(id))) return;
-      const what = `The controller has not heard of a failed log directory for ${ms} ms`;
-      halted(new Fault("network", `${what} (log.dir.failure.timeout.ms): others must lead`));
+      const what = `Could not report a failed log directory to the controller within ${ms} ms`;
+      const why = "exiting so that other brokers can lead";
+      halted(new Fault("network", `${what} (log.dir.failure.timeout.ms): ${why}`));
     } catch (error) {
       // Who stops hands over everything.
       if (!signal.aborted) throw error;
@@ -177,7 +178,7 @@ export class Lifecycle {
     while (standstill() !== undefined) await this.#pause(STANDSTILL_MS);
   }
 
-  /** Hands over what this broker leads. Resolves when it may stop, or the time is up. */
+  /** Performs a controlled shutdown. Resolves when the broker may stop, or after the timeout. */
   async leave(timeoutMs: number): Promise<void> {
     const { clock, logger } = this.#options;
     const deadline = clock.monotonic() + timeoutMs;
@@ -187,13 +188,13 @@ export class Lifecycle {
         if (shouldShutDown) return;
         // It has been looked for: who could let this broker go is not there.
         if (errorCode === errors.NOT_CONTROLLER.code) {
-          return logger.warn("Stopping without the controller: none is the leader");
+          return logger.warn("Skipping controlled shutdown: there is no active controller");
         }
         await sleep(clock, IMPATIENT_MS);
       }
-      logger.warn(`The controller did not relieve this broker within ${timeoutMs} ms`);
+      logger.warn(`Controlled shutdown did not complete within ${timeoutMs} ms`);
     } catch (error) {
-      logger.warn({ err: error }, `Stopping without the controller: ${reason(error)}`);
+      logger.warn({ err: error }, `Controlled shutdown failed: ${reason(error)}`);
     }
   }
 
@@ -249,7 +250,7 @@ export class Lifecycle {
     const error = errorName(answer.errorCode);
     const why = FINAL[error];
     if (why !== undefined) {
-      const message = `The cluster does not take broker ${options.nodeId} (${error}): ${why}`;
+      const message = `The controller rejected broker ${options.nodeId} (${error}): ${why}`;
       throw new Fault("configuration", message);
     }
     return error;

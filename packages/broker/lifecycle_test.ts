@@ -66,16 +66,16 @@ function bench(answers: readonly ErrorName[], troubles: Troubles = {}) {
 }
 
 const FINAL: readonly (readonly [ErrorName, RegExp])[] = [
-  ["INCONSISTENT_CLUSTER_ID", /its controllers belong to another cluster; look at cluster\.id/],
-  ["UNSUPPORTED_VERSION", /it does not know the features that are finalized there; run the ver/],
-  ["INVALID_REGISTRATION", /its registration makes no sense; the controller's log says why/],
+  ["INCONSISTENT_CLUSTER_ID", /its controllers belong to another cluster; check cluster\.id/],
+  ["UNSUPPORTED_VERSION", /it does not support the cluster's finalized features; run the same ver/],
+  ["INVALID_REGISTRATION", /its registration is invalid; see the controller's log for the reason/],
 ];
 
 for (const [error, why] of FINAL) {
   test(`Lifecycle.join ends with a line where the cluster answers ${error}`, async () => {
     const { clock, lifecycle } = bench([error]);
     const failure = await clock.runFor(lifecycle.join()).catch((thrown: unknown) => thrown);
-    assert.match(String(failure), `The cluster does not take broker 3 (${error}): `);
+    assert.match(String(failure), `The controller rejected broker 3 (${error}): `);
     assert.match(String(failure), why);
   });
 }
@@ -86,16 +86,16 @@ test("Lifecycle.join says that its number is taken, once, and goes on when it is
   await clock.runFor(lifecycle.join());
   assert.is(lifecycle.brokerEpoch, 7);
   assert.equal(lines, [
-    "Cannot register broker 3 yet: another process is this broker, and alive: if it stays, give " +
-    "this one another node.id",
+    "Cannot register broker 3 yet: another running broker has the same id; stop it, or give " +
+    "this broker a different node.id",
   ]);
 });
 
 test("Lifecycle.join says in the end that no controller leads, and where to look", async () => {
   const { clock, lifecycle } = bench(["NOT_CONTROLLER"]);
   const failure = await clock.runFor(lifecycle.join(), 70_000).catch((thrown: unknown) => thrown);
-  assert.match(String(failure), /Cannot register broker 3: this node has reached no controller/);
-  assert.match(String(failure), /what the lines before say: certificates/);
+  assert.match(String(failure), /Cannot register broker 3: this node cannot reach an active contr/);
+  assert.match(String(failure), /see the earlier log lines for TLS, authentication/);
 });
 
 test("Lifecycle.keepAlive is silent while a thread stands still, and no longer", async () => {

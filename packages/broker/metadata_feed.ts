@@ -77,7 +77,7 @@ export class MetadataFeed {
       this.#state = snapshotState(snapshot);
     } catch (error) {
       this.errors++;
-      const what = `The snapshot of the metadata below offset ${endOffset}`;
+      const what = `The metadata snapshot below offset ${endOffset}`;
       this.#options.warn(`${what} could not be applied: ${reason(error)}`, error);
       this.#state = { ...this.#state, image: { ...this.#state.image, endOffset } };
     }

@@ -41,7 +41,7 @@ export class ProducerIds {
     if (answer.errorCode !== 0) {
       // Clients try again.
       const error = errorName(answer.errorCode);
-      throw new Refusal("COORDINATOR_LOAD_IN_PROGRESS", `No producer ids: ${error}`);
+      throw new Refusal("COORDINATOR_LOAD_IN_PROGRESS", `Cannot allocate producer ids: ${error}`);
     }
     this.#next = Number(answer.producerIdStart);
     this.#end = this.#next + answer.producerIdLen;

@@ -169,7 +169,7 @@ test("FindCoordinator answers when its topic is there, or says why it is not", a
   assert.is(old.errorMessage, "NONE");
   const message = new Refusal("INVALID_REPLICATION_FACTOR").message;
   assert.equal(await find({ error: "INVALID_REPLICATION_FACTOR" }), [
-    "COORDINATOR_NOT_AVAILABLE", -1, `__consumer_offsets is not there yet: ${message}`,
+    "COORDINATOR_NOT_AVAILABLE", -1, `__consumer_offsets does not exist yet: ${message}`,
   ]);
 });
 

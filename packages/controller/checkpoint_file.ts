@@ -21,9 +21,9 @@ import {
 import { Malformed } from "@odradek/protocol/wire/malformed";
 import { type ClusterImage, EMPTY_IMAGE, recordVersion } from "@odradek/metadata";
 
-/** Beside the metadata log: what the cluster was formatted with. */
+/** The file beside the metadata log with the records that the cluster was formatted with. */
 export const BOOTSTRAP_FILE = "bootstrap.checkpoint";
-/** In the metadata log's directory: the first voters (KIP-853). */
+/** The snapshot in the metadata log's directory that holds the initial voters (KIP-853). */
 export const FIRST_SNAPSHOT_FILE = "00000000000000000000-0000000000.checkpoint";
 
 export interface CheckpointContent {
@@ -36,7 +36,7 @@ export interface CheckpointDraft {
   readonly records: Iterable<MetadataRecordDraft>;
   /** Wall clock ms. */
   readonly now: number;
-  /** Whose metadata.version says how records are written; that of a fresh cluster if absent. */
+  /** The image whose metadata.version selects the record versions. Default: a new cluster's. */
   readonly image?: ClusterImage;
   /** The timestamp in ms of the last record that the snapshot contains. */
   readonly lastContainedTimestamp?: number;
@@ -49,7 +49,7 @@ export function encodeCheckpoint(draft: CheckpointDraft): Uint8Array {
   return joined([...checkpointBatches(draft)]);
 }
 
-/** The file's batches, in order: each is made when it is taken. */
+/** Generates the file's batches lazily, in order. */
 export function* checkpointBatches(draft: CheckpointDraft): Generator<Uint8Array> {
   const { control, now: timestamp, image = EMPTY_IMAGE } = draft;
   const { epoch: leaderEpoch } = image;
@@ -76,7 +76,7 @@ export function* checkpointBatches(draft: CheckpointDraft): Generator<Uint8Array
   yield batch([encodeControlRecord({ type: "SNAPSHOT_FOOTER", version: 0 })], true);
 }
 
-/** Malformed if the bytes are no checkpoint, or not all of one. */
+/** Decodes a checkpoint. Throws Malformed if the bytes are invalid or incomplete. */
 export function decodeCheckpoint(bytes: Uint8Array): CheckpointContent {
   const control = decodeCheckpointControl(bytes);
   const records = [...readBatches(bytes)].filter((batch) => !batch.isControl)
@@ -85,7 +85,7 @@ export function decodeCheckpoint(bytes: Uint8Array): CheckpointContent {
   return { control, records };
 }
 
-/** The quorum's own records: all others are only known to be as they were written. As above. */
+/** Like `decodeCheckpoint`, but decodes only control records, and checks the others' CRCs. */
 export function decodeCheckpointControl(bytes: Uint8Array): readonly ControlRecord[] {
   const control: ControlRecord[] = [];
   for (const batch of readBatches(bytes)) {
@@ -99,12 +99,12 @@ export function decodeCheckpointControl(bytes: Uint8Array): readonly ControlReco
   }
   if (control[0]?.type !== "SNAPSHOT_HEADER") throw new Malformed("there is no snapshot header");
   if (control.at(-1)?.type !== "SNAPSHOT_FOOTER") {
-    throw new Malformed("there is no snapshot footer: the file is cut off");
+    throw new Malformed("there is no snapshot footer: the file is truncated");
   }
   return control;
 }
 
-/** Undefined if there is no such file. Fault "corrupt" if it is no checkpoint. */
+/** Returns undefined if the file is missing. Throws Fault "corrupt" if it is invalid. */
 export async function readCheckpoint(
   files: Files,
   path: string,
@@ -122,8 +122,8 @@ export async function readCheckpoint(
 const HEAD_BYTES = 512;
 
 /**
- * When the last record was written that a checkpoint holds, wall clock ms; 0 if it does not say.
- * Reads no more than the beginning of the file.
+ * The wall-clock timestamp in ms of a checkpoint's last record; 0 if it has none. Reads only the
+ * beginning of the file.
  */
 export async function readCheckpointTimestamp(files: Files, path: string): Promise<number> {
   const file = await files.open(path);

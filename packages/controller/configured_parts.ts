@@ -228,9 +228,9 @@ export function makeReplicas(
     fetchBytesMax: config.value("controller.quorum.fetch.max.bytes"),
     sliceBytesMax: config.value("controller.quorum.fetch.snapshot.max.bytes"),
     turnedAway: (by, why) => {
-      const who = `Controller ${addressText(by)} does not let this node in: ${why.message}`;
+      const who = `Cannot authenticate with controller ${addressText(by)}: ${why.message}`;
       const setting = settingToCorrect(why, keys, ports.config());
-      logger.warn(`${who}. Correct ${setting}; this node goes on trying, once a second`);
+      logger.warn(`${who}. Correct ${setting}; this node retries every second`);
     },
   });
 }

@@ -65,7 +65,7 @@ export class IdleRecords {
     } catch (error) {
       if (!(error instanceof Refusal || error instanceof Fault)) throw error;
       // Whoever is the active controller by now does it; or it is not known what room there is.
-      logger.debug({ err: error }, `No empty record was written: ${reason(error)}`);
+      logger.debug({ err: error }, `Cannot write a no-op record: ${reason(error)}`);
     }
     if (this.#timer === timer) this.#plan();
   }

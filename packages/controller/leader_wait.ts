@@ -30,13 +30,13 @@ export async function tellLeaderWaits(options: LeaderWaitOptions): Promise<void>
     if (leaderId() !== NO_NODE) {
       if (sinceMs !== undefined && toldMs !== undefined) {
         const seconds = Math.round((nowMs - sinceMs) / 1000);
-        logger.info(`Controller ${leaderId()} leads the quorum, after a wait of ${seconds} s`);
+        logger.info(`Controller ${leaderId()} is the quorum leader; this node waited ${seconds} s`);
       }
       sinceMs = toldMs = undefined;
     } else if (sinceMs === undefined) sinceMs = nowMs;
     else if (toldMs === undefined || nowMs - toldMs >= AGAIN_MS) {
       toldMs = nowMs;
-      logger.warn(`No controller leads the quorum; this node waits. ${whyNot(options)}`);
+      logger.warn(`Waiting for the controller quorum to elect a leader. ${whyNot(options)}`);
     }
     // Rejects only when it is to stop.
     await sleep(clock, LOOK_MS, signal).catch(() => undefined);
@@ -48,14 +48,14 @@ function whyNot({ others, failureOf }: LeaderWaitOptions): string {
   if (voters.length === 0) {
     const failure = failureOf(NO_NODE);
     return failure === undefined
-      ? "It does not know the voters yet"
-      : `None of controller.quorum.bootstrap.servers has told it the voters: ${failure}`;
+      ? "The voters are not known yet"
+      : `Cannot get the voters from any of controller.quorum.bootstrap.servers: ${failure}`;
   }
   const silent = voters.flatMap((id) => {
     const failure = failureOf(id);
     return failure === undefined ? [] : [`${id} (${failure})`];
   });
   return silent.length === 0
-    ? "All voters answer: an election is under way"
-    : `Voters that do not answer: ${silent.join(", ")}`;
+    ? "All voters respond: an election is in progress"
+    : `Voters that do not respond: ${silent.join(", ")}`;
 }

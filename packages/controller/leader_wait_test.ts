@@ -41,18 +41,18 @@ test("a node names the voters that do not answer, until somebody leads", async (
   const failures = new Map([[nodeId(3), "Cannot connect to c:9093: refused"]]);
   const leads = (nowMs: number): boolean => nowMs > 40_000;
   assert.equal(await linesOf({ others: [2, 3], failures, leads, untilMs: 60_000 }), [
-    "2000 No controller leads the quorum; this node waits. " +
-      "Voters that do not answer: 3 (Cannot connect to c:9093: refused)",
-    "32000 No controller leads the quorum; this node waits. " +
-      "Voters that do not answer: 3 (Cannot connect to c:9093: refused)",
-    "42000 Controller 2 leads the quorum, after a wait of 42 s",
+    "2000 Waiting for the controller quorum to elect a leader. " +
+      "Voters that do not respond: 3 (Cannot connect to c:9093: refused)",
+    "32000 Waiting for the controller quorum to elect a leader. " +
+      "Voters that do not respond: 3 (Cannot connect to c:9093: refused)",
+    "42000 Controller 2 is the quorum leader; this node waited 42 s",
   ]);
 });
 
 test("a node that knows no voters says who should have told it", async () => {
   const failures = new Map([[NO_NODE, "Cannot connect to b:9093: no such host"]]);
   const [line] = await linesOf({ others: [], failures, leads: () => false, untilMs: 3000 });
-  assert.match(line ?? "", /controller\.quorum\.bootstrap\.servers .*: Cannot connect to b:9093/);
+  assert.match(line ?? "", /controller\.quorum\.bootstrap\.servers: Cannot connect to b:9093/);
 });
 
 test("an election is no wait", async () => {

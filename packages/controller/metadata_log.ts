@@ -52,8 +52,8 @@ export async function openMetadataLog(
   if (log.startOffset > goesOnFrom) {
     const what = `its log begins at offset ${log.startOffset}`;
     const gap = goesOnFrom === 0
-      ? "and there is no snapshot of what came before"
-      : `and the newest snapshot that can be read ends at ${goesOnFrom}`;
+      ? "and there is no snapshot of the earlier records"
+      : `and the newest readable snapshot ends at ${goesOnFrom}`;
     const remedy = "restore the snapshot from a backup, or empty the directory of a node whose " +
       "quorum has other voters";
     throw new Fault("corrupt", `Cannot use "${directory}": ${what}, ${gap}; ${remedy}`);

@@ -98,7 +98,7 @@ test("openMetadataLog refuses a log that begins behind the snapshot", async () =
     assert.unreachable();
   } catch (error) {
     assert.instance(error, Fault);
-    assert.match((error as Fault).message, /begins at offset 5, and the newest snapshot .* at 3;/);
+    assert.match((error as Fault).message, /begins at offset 5, and the newest readable .* at 3;/);
   }
 });
 

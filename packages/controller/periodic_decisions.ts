@@ -35,7 +35,7 @@ interface Task {
 }
 
 const S = 1000;
-const ELECTION = { countMax: ELECTIONS_MAX, failed: "No leaders were elected" };
+const ELECTION = { countMax: ELECTIONS_MAX, failed: "Periodic leader election failed" };
 
 export class PeriodicDecisions {
   readonly #options: PeriodicDecisionsOptions;
@@ -50,20 +50,21 @@ export class PeriodicDecisions {
       everyMs: config.value("leader.imbalance.check.interval.seconds") * S,
       decision: decidePreferredElections,
       ...ELECTION,
-      done: (count) => `${count} partitions are led by their preferred replicas again`,
+      done: (count) => `Elected the preferred leader for ${count} partitions`,
     };
     const unclean: Task = {
       everyMs: config.value("unclean.leader.election.interval.ms"),
       decision: decideUncleanElections,
       ...ELECTION,
-      done: (count) => `${count} partitions have an unclean leader, and may have lost records`,
+      done: (count) =>
+        `Elected an unclean leader for ${count} partitions, which may have lost records`,
     };
     const tokens: Task = {
       everyMs: config.value("delegation.token.expiry.check.interval.ms"),
       decision: decideRemoveExpiredTokens,
       countMax: BATCH_RECORDS_MAX,
-      done: (count) => `Removed ${count} delegation tokens that had ended`,
-      failed: "No delegation tokens were removed",
+      done: (count) => `Removed ${count} expired delegation tokens`,
+      failed: "Cannot remove expired delegation tokens",
     };
     const all = [preferred, unclean, tokens];
     const isWanted = config.value("auto.leader.rebalance.enable");

@@ -60,7 +60,7 @@ test("PeriodicDecisions move leaderships back every five minutes", async () => {
   assert.is(state.decided, 0);
   await clock.runUntil(11 * MIN);
   assert.is(state.decided, 2);
-  assert.equal(state.lines, ["2 partitions are led by their preferred replicas again"]);
+  assert.equal(state.lines, ["Elected the preferred leader for 2 partitions"]);
   state.image = imageOfAway(1);
   elections.activity(false);
   await clock.runUntil(30 * MIN);
@@ -115,7 +115,7 @@ test("PeriodicDecisions remove delegation tokens that have ended, once an hour",
     [...state.image.delegationTokens].map(([id]) => id),
     ["y"],
   );
-  assert.equal(state.lines, ["Removed 1 delegation tokens that had ended"]);
+  assert.equal(state.lines, ["Removed 1 expired delegation tokens"]);
 });
 
 test.run();

@@ -81,7 +81,7 @@ export async function openParts(
   const identity = { incarnationId: randomUuid(random), endpoints };
   const voters = await firstVoters({ node, directoryId, endpoints, loaded, log, warn });
   await clean({ files, clock, log, limits: snapshotLimits(node) }).catch((error: unknown) =>
-    warn(`Cannot remove old snapshots of the metadata: ${reason(error)}`),
+    warn(`Cannot remove old metadata snapshots: ${reason(error)}`),
   );
   const persisted = await readQuorumState(files, directory);
   const mark = await CommitMark.open({ log, files, clock, logger });

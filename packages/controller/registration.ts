@@ -49,8 +49,8 @@ async function askOnce(options: RegistrationOptions): Promise<void> {
   options.lines.write(`registration ${error}`, {
     level: "warn",
     fields: { error },
-    text: "The active controller does not register this one, which tries again every " +
-      `${RETRY_MS} ms: ${answer.errorMessage ?? error}`,
+    text: `Cannot register with the active controller; retrying every ${RETRY_MS} ms: ` +
+      `${answer.errorMessage ?? error}`,
   });
 }
 

@@ -35,7 +35,7 @@ test("registerController asks until it is known, and says why it is refused", as
   });
   await clock.runUntil(3000);
   assert.equal(told, [
-    "The active controller does not register this one, which tries again every 500 ms: no listener",
+    "Cannot register with the active controller; retrying every 500 ms: no listener",
   ]);
   assert.ok(asked > answers.length, "it is not known yet");
   const known = {

@@ -137,7 +137,7 @@ for (const stop of ["clean", "killed"] as const) {
     await change(made, nameOf(last, "log"), (bytes) => new Uint8Array(bytes.length));
     const log = await made.reopen();
     assert.is(log.endOffset, last);
-    assert.match(made.notes[0] ?? "", /^Recovered ".*" .* bytes were no records and are cut off$/);
+    assert.match(made.notes[0] ?? "", /^Recovered ".*" .*; truncated \d+ invalid bytes$/);
   });
 
   test(`a torn end is cut off at its last whole batch (${stop})`, async () => {

@@ -149,7 +149,7 @@ export class Durability {
 
   /** The log takes nothing more. Returns the failure, the first one if there was one. */
   fail(cause: unknown): Error {
-    const message = `Cannot keep "${this.#log.directory}": ${reason(cause)}`;
+    const message = `Cannot persist the log in "${this.#log.directory}": ${reason(cause)}`;
     const kind = cause instanceof Fault ? cause.kind : "process";
     return (this.#failure ??= new Fault(kind, message, { cause }));
   }

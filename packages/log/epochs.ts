@@ -5,9 +5,9 @@ import type { Batch } from "@odradek/protocol/records/batch";
 import type { EpochEntry } from "./directories/checkpoints.ts";
 
 export interface EpochEnd {
-  /** -1: unknown. */
+  /** -1 if unknown. */
   readonly epoch: number;
-  /** -1: unknown. */
+  /** -1 if unknown. */
   readonly endOffset: number;
 }
 
@@ -27,7 +27,7 @@ function shared(entries: readonly EpochEntry[]): readonly EpochEntry[] {
   return newest;
 }
 
-/** Ascending in epoch and in offset. */
+/** The leader epoch cache. Entries ascend in both epoch and offset. */
 export class LeaderEpochs {
   /** Never changed, only replaced. */
   #entries: readonly EpochEntry[];
@@ -40,17 +40,18 @@ export class LeaderEpochs {
     return this.#entries;
   }
 
-  /** -1 if there is none. */
+  /** The latest epoch; -1 if there is none. */
   get latest(): number {
     return this.#entries.at(-1)?.epoch ?? -1;
   }
 
   /**
-   * Whether something has changed: the file must be written. Epochs in which nothing was written
-   * leave no trace where records follow, also records of an epoch before them. Else: (1) a replica
-   * leads an epoch and writes nothing; (2) it fetches from the next leader what is of the epoch
-   * before its own, and takes it for its own; (3) the leader does not know that one, and the
-   * replica cuts off what it has just said to have.
+   * Records an epoch's start offset. Returns true if the cache changed and must be written.
+   *
+   * Empty epochs are dropped when records follow, even records of an earlier epoch. Otherwise:
+   * 1. A replica leads an epoch and writes nothing.
+   * 2. It fetches records of the previous epoch from the next leader, and counts them as its own.
+   * 3. The leader does not know that epoch, so the replica truncates records it has acknowledged.
    */
   assign(epoch: number, startOffset: number): boolean {
     if (epoch < 0 || epoch === this.latest) return false;
@@ -61,15 +62,16 @@ export class LeaderEpochs {
     return true;
   }
 
-  /** That in which a batch was written. Messages of older formats do not tell. */
+  /** Like `assign`, for a batch's leader epoch. Messages in older formats have none. */
   assignOf(batch: Batch): boolean {
     const { leaderEpoch } = batch;
     return leaderEpoch >= 0 && this.assign(leaderEpoch, batch.baseOffset);
   }
 
   /**
-   * Where an epoch ended: for the latest one the end of the log; for one below all that are known
-   * the start of the first; else the greatest known one at or below it and the start of the next.
+   * Returns an epoch's end offset. For the latest epoch that is the log end offset; for one below
+   * all known epochs, the start of the first; otherwise the greatest known epoch at or below it,
+   * with the start of the next.
    */
   endOffsetFor(epoch: number, logEndOffset: number): EpochEnd {
     const { latest } = this;
@@ -86,14 +88,16 @@ export class LeaderEpochs {
       ?.epoch ?? -1;
   }
 
-  /** Whether something went. */
+  /** Removes the epochs from an offset on. Returns whether any was removed. */
   truncateFromEnd(endOffset: number): boolean {
     const before = this.#entries.length;
     this.#entries = this.#entries.filter((entry) => entry.startOffset < endOffset);
     return this.#entries.length !== before;
   }
 
-  /** The epoch that holds the new start begins there. Whether something changed. */
+  /**
+   * Moves the start of the epoch that contains the offset there. Returns whether that is a change.
+   */
   truncateFromStart(startOffset: number): boolean {
     const kept = this.#entries.findLastIndex((entry) => entry.startOffset <= startOffset);
     const first = this.#entries[kept];
@@ -110,14 +114,14 @@ export class LeaderEpochs {
 
 export interface Truncation {
   readonly offset: number;
-  /** Both logs are the same below; else the leader must be asked again, for an older epoch. */
+  /** Whether both logs match below the offset. If not, query the leader for an older epoch. */
   readonly isAgreed: boolean;
 }
 
 /**
- * To which offset a follower cuts its log when the leader has told where an epoch ended there: the
- * end of that epoch, here or there; or here the end of the greatest older epoch, if this log does
- * not know that one (KIP-279).
+ * Returns the offset to which a follower truncates, given an epoch's end offset on the leader. That
+ * is the lower of the epoch's end offsets in both logs or, if this log lacks the epoch, the end of
+ * its greatest older epoch (KIP-279).
  */
 export function truncationFor(
   leader: EpochEnd,

@@ -25,15 +25,15 @@ export class GatheredBatches {
   }
 
   /**
-   * Tells whether a batch can be written with the others. False also where that is not sure: then
-   * `PartitionLog.mustRoll` knows it once they are written.
+   * Whether a batch can be written together with the others. Also false if that is uncertain:
+   * `PartitionLog.mustRoll` decides once they are written.
    */
   mayTake(batch: Batch): boolean {
     const ahead = { batchCount: this.#batches.length, sizeBytes: this.#sizeBytes };
     return !this.#log.mustRoll([batch], ahead);
   }
 
-  /** Judges a client's batch as `ProducerStates.check` will when the others are written. */
+  /** Validates a client's batch as `ProducerStates.check` would after the others are written. */
   check(batch: Batch): KeptBatch | undefined {
     return this.#log.producers.check(batch, this.#stateOf(batch));
   }
@@ -42,7 +42,9 @@ export class GatheredBatches {
     return this.#producers?.get(producerId) ?? this.#log.producers.get(producerId);
   }
 
-  /** Takes a client's batch, with offset and leader epoch. Its bytes must stay until `write`. */
+  /**
+   * Adds a client's batch, with offset and leader epoch set. Keep its bytes valid until `write`.
+   */
   add(batch: Batch): void {
     this.#batches.push(batch);
     this.#endOffset = batch.nextOffset;
@@ -52,7 +54,7 @@ export class GatheredBatches {
     this.#producers.set(batch.producerId, stateAfter(this.#stateOf(batch), batch));
   }
 
-  /** Appends all of them, as `PartitionLog.append`: to be called once. */
+  /** Appends all batches, like `PartitionLog.append`. Call it only once. */
   write(): void {
     if (this.#batches.length > 0) this.#log.append(this.#batches);
   }

@@ -62,7 +62,7 @@ export class PartitionLog {
     return this.#core.firstUndecidedOffset(highWatermark);
   }
 
-  /** Told how far records are committed, so that what only the others need is forgotten. */
+  /** Reports the high watermark, so that state needed only for uncommitted records is released. */
   committed(highWatermark: number): void {
     this.#core.committed(highWatermark);
   }
@@ -115,8 +115,8 @@ export class PartitionLog {
   }
 
   /**
-   * Whether these batches need a new segment: then call `roll` before `append`. `ahead`: what is
-   * appended before them; then the answer may be yes also for batches that fit.
+   * Whether these batches need a new segment: then call `roll` before `append`. `ahead` describes
+   * batches appended before them; with it, the result may be true even for batches that fit.
    */
   mustRoll(batches: readonly Batch[], ahead?: Ahead): boolean {
     const { config, list, clock } = this.#core;
@@ -133,7 +133,7 @@ export class PartitionLog {
     const [first] = batches;
     assert(
       first?.isFrom(core.endOffset) === true,
-      "Appends follow the end",
+      "Appends start at the log end offset",
       {
         directory: this.directory,
         baseOffset: first?.baseOffset,

@@ -11,7 +11,7 @@ export interface ReadRequest {
   /** Exclusive: the high watermark, the last stable offset, or the end. */
   readonly upTo: number;
   readonly bytesMax: number;
-  /** The first batch is given whole even if it is larger than `bytesMax`. */
+  /** Whether the first batch is returned whole even if it is larger than `bytesMax`. */
   readonly minOneBatch: boolean;
   /** The caller only passes the bytes to a socket, so they may be mapped. Default: a copy. */
   readonly isOnlySent?: boolean;
@@ -20,7 +20,7 @@ export interface ReadRequest {
 }
 
 export interface LogSlice {
-  /** Whole batches but for the last one, which may be cut; undefined if there is nothing. */
+  /** Whole batches, except that the last may be partial; undefined if there are none. */
   readonly lease: Lease | undefined;
   readonly sizeBytes: number;
   /** Sorted by first offset. Only present if there are bytes and `listsAborted` was set. */

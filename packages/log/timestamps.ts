@@ -21,8 +21,8 @@ export interface TimestampedOffset {
 }
 
 /**
- * The first record with `timestamp` or a later one. Refuses with INVALID_RECORD if a record before
- * it is larger than the topic allows.
+ * Finds the first record at or after `timestamp`. Rejects with INVALID_RECORD if an earlier record
+ * is larger than the topic allows.
  */
 export async function findByTimestamp(
   log: PartitionLog,

@@ -1,25 +1,26 @@
 // How long a replica waits for what.
 
-/** All in ms. */
+/** The timeouts of the Raft protocol, in ms. */
 export interface RaftConfig {
   /** `controller.quorum.election.timeout.ms`; a random time of up to the same length is added. */
   readonly electionTimeoutMs: number;
   /**
-   * `controller.quorum.fetch.timeout.ms`: without an answer of its leader for so long, a follower
-   * campaigns. A leader that a majority has not asked for half as long again gives up.
+   * `controller.quorum.fetch.timeout.ms`: a follower starts an election after this long without a
+   * response from its leader. A leader resigns after 1.5 times this without fetches from a
+   * majority.
    */
   readonly fetchTimeoutMs: number;
-  /** `controller.quorum.election.backoff.max.ms`: at most so long after a lost election. */
+  /** `controller.quorum.election.backoff.max.ms`: the maximum backoff after a lost election. */
   readonly electionBackoffMaxMs: number;
-  /** `controller.quorum.request.timeout.ms`: after that a request is sent again. */
+  /** `controller.quorum.request.timeout.ms`: the time after which a request is retried. */
   readonly requestTimeoutMs: number;
-  /** `controller.quorum.retry.backoff.ms`: how soon after a connection has failed. */
+  /** `controller.quorum.retry.backoff.ms`: the backoff after a connection failure. */
   readonly retryBackoffMs: number;
-  /** How long a leader that has nothing new may hold a Fetch. */
+  /** How long a leader without new records may hold a Fetch. */
   readonly fetchMaxWaitMs: number;
 }
 
-/** Kafka's. */
+/** Kafka's defaults. */
 export const DEFAULT_RAFT_CONFIG: RaftConfig = {
   electionTimeoutMs: 1000,
   fetchTimeoutMs: 2000,

@@ -23,8 +23,8 @@ import type { RoleName } from "./roles/role.ts";
 import type { ReplicaKey, VoterSet } from "./voters.ts";
 
 /**
- * Replace the content of `quorum-state` by this, and sync it. At most one per step: it says what
- * holds after the whole step.
+ * Replace the content of `quorum-state` and sync it. A step has at most one of these, with the
+ * state after the whole step.
  */
 export interface Persist extends ElectionState {
   readonly type: "persist";
@@ -41,8 +41,8 @@ export interface AppendLeaderChange {
   /** The voters that elected this leader. */
   readonly grantingVoters: readonly ReplicaKey[];
   /**
-   * Written in the same batch, with the kraft.version before them: voters that only the first
-   * snapshot of each voter knows so far. Whoever has no such snapshot learns of them by this.
+   * The initial voters, so far only in each voter's first snapshot. They are written in the same
+   * batch, after kraft.version, so that replicas without that snapshot learn them.
    */
   readonly firstVoters?: VoterSet;
 }
@@ -56,42 +56,42 @@ export interface AppendVoters {
   readonly voters: VoterSet;
 }
 
-/** Append the records that came with the answer of this step, as they are. */
+/** Append the records of this step's response unchanged. */
 export interface AppendFetched {
   readonly type: "append";
   readonly kind: "fetched";
   readonly endOffset: Offset;
 }
 
-/** Remove all records from this offset on: another leader has others there. */
+/** Remove all records from this offset on, because they diverge from the leader's log. */
 export interface TruncateTo {
   readonly type: "truncateTo";
   readonly endOffset: Offset;
 }
 
-/** Write the slice that came with the answer of this step into the snapshot that is fetched. */
+/** Write the chunk in this step's response to the snapshot being downloaded. */
 export interface StoreSlice {
   readonly type: "storeSlice";
   readonly snapshot: LogPrefix;
-  /** In bytes. 0: begin anew. */
+  /** The position in bytes; 0 restarts the download. */
   readonly position: number;
 }
 
-/** The snapshot is whole: check it, put it in its place, and tell by `snapshotInstalled`. */
+/** Verify and install the downloaded snapshot, then report with `snapshotInstalled`. */
 export interface InstallSnapshot {
   readonly type: "installSnapshot";
   readonly snapshot: LogPrefix;
 }
 
-/** The log begins anew, empty, behind this snapshot, which is committed. */
+/** Empty the log and restart it at the end of this committed snapshot. */
 export interface ResetTo {
   readonly type: "resetTo";
   readonly snapshot: LogPrefix;
 }
 
 /**
- * Ask another replica; what becomes of it is told by `answered` or `unanswered`. `to` is `NO_NODE`
- * for whoever is configured to be asked first (`controller.quorum.bootstrap.servers`).
+ * Send a request to another replica, and report the outcome with `answered` or `unanswered`. `to`
+ * is `NO_NODE` for a bootstrap server (`controller.quorum.bootstrap.servers`).
  */
 export interface Send {
   readonly type: "send";
@@ -100,7 +100,7 @@ export interface Send {
   readonly request: RaftRequest;
 }
 
-/** Answer what was `asked` under this token. */
+/** Respond to the request that `asked` delivered with this token. */
 export interface ReplyTo {
   readonly type: "reply";
   readonly token: number;
@@ -115,7 +115,9 @@ export type VoterChangeError =
   | "VOTER_NOT_FOUND"
   | "INVALID_REQUEST";
 
-/** The voters change once everything below `endOffset` is committed; or they do not. */
+/**
+ * The outcome of a voter change: it completes when the log is committed to `endOffset`, or fails.
+ */
 export interface VotersChanged {
   readonly type: "votersChanged";
   readonly token: number;
@@ -130,7 +132,7 @@ export interface CommitTo {
   readonly offset: Offset;
 }
 
-/** This node has another role, or the same in another epoch. */
+/** This node's role or epoch has changed. */
 export interface Became {
   readonly type: "became";
   readonly role: RoleName;
@@ -144,8 +146,8 @@ export interface Refuse {
 }
 
 /**
- * Step with `elapsed` when the monotonic clock reaches `ms`. Takes the place of the one before.
- * An `elapsed` that comes without need does no harm. At most one per step, the last.
+ * Step with `elapsed` when the monotonic clock reaches `ms`. Replaces the previous timer. An extra
+ * `elapsed` is harmless. A step has at most one of these, as its last effect.
  */
 export interface WakeAt {
   readonly type: "wakeAt";
@@ -169,5 +171,5 @@ export type Effect =
   | Refuse
   | WakeAt;
 
-/** In the order in which they must be carried out. */
+/** The effects of a step, in the order in which they must be performed. */
 export type RaftEffects = readonly Effect[];

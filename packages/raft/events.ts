@@ -5,39 +5,41 @@ import type { LogPrefix } from "./log_view.ts";
 import type { RaftRequest, RaftResponse } from "./messages.ts";
 import type { ReplicaKey, Voter, VoterSet } from "./voters.ts";
 
-/** The first step of a life, and one whenever the time of the last `wakeAt` has come. */
+/** The first step after startup, and a step whenever the last `wakeAt` is due. */
 export interface ElapsedEvent {
   readonly type: "elapsed";
 }
 
 /**
- * The driver is about to append records of this epoch up to this end. It asks first and appends
- * after: if the answer holds `refuse`, nothing was written that would have to go again.
+ * The driver is about to append records of this epoch up to this end offset. It steps before it
+ * appends, so nothing has to be undone if the effects include `refuse`.
  */
 export interface ProposedEvent extends LogPrefix {
   readonly type: "proposed";
 }
 
 /**
- * Everything below `endOffset` survives the end of the machine. The epoch of the last record below
- * it is part of the message, because an end alone can come to mean other records:
- * 1. A leader of epoch 1 has appended up to 10; a sync is under way.
- * 2. It learns of epoch 2, truncates to 5, and takes records of epoch 2 up to 10.
- * 3. The sync of step 1 ends: "durable up to 10" is true of records that are gone.
- * Such a message is ignored.
+ * Everything below `endOffset` is durable. The event includes the last record's epoch, because an
+ * offset alone can come to refer to different records:
+ *
+ * 1. A leader of epoch 1 has appended up to 10, and a sync is in progress.
+ * 2. It learns of epoch 2, truncates to 5, and fetches records of epoch 2 up to 10.
+ * 3. The sync of step 1 completes: "durable up to 10" refers to records that are gone.
+ *
+ * Such an event is ignored.
  */
 export interface WrittenEvent extends LogPrefix {
   readonly type: "written";
 }
 
-/** Another replica asks; the core replies under this token, at once or later. */
+/** A request from another replica. The core responds with this token, immediately or later. */
 export interface AskedEvent {
   readonly type: "asked";
   readonly token: number;
   readonly request: RaftRequest;
 }
 
-/** The answer to a `send` of this core. With records, the driver holds them until the step ends. */
+/** The response to a `send`. The driver holds any records in it until the step ends. */
 export interface AnsweredEvent {
   readonly type: "answered";
   readonly from: NodeId;
@@ -46,8 +48,8 @@ export interface AnsweredEvent {
 }
 
 /**
- * There will be no answer to a `send`: the connection was refused or broke, or the request has
- * timed out. `isGone`: it was refused or broke, which is news of the node (a process that ended).
+ * A `send` failed: the connection was refused or broke, or the request timed out. `isGone` is true
+ * in the first two cases, which suggest that the peer's process has exited.
  */
 export interface UnansweredEvent {
   readonly type: "unanswered";
@@ -56,15 +58,15 @@ export interface UnansweredEvent {
   readonly isGone: boolean;
 }
 
-/** The snapshot that `installSnapshot` told of is in place, or (undefined) was found damaged. */
+/** The result of `installSnapshot`: the installed snapshot, or undefined if it was corrupt. */
 export interface SnapshotInstalledEvent {
   readonly type: "snapshotInstalled";
   readonly snapshot: LogPrefix | undefined;
-  /** Who votes according to it; undefined: it does not say. */
+  /** The voters in the snapshot; undefined if it has none. */
   readonly voters: VoterSet | undefined;
 }
 
-/** A snapshot of this node's own is on the disk, and its log may begin later than before. */
+/** This node has written a snapshot, and its log start offset may have advanced. */
 export interface SnapshotTakenEvent {
   readonly type: "snapshotTaken";
   readonly snapshot: LogPrefix;
@@ -80,7 +82,7 @@ export interface VoterChangeEvent {
     | { readonly kind: "remove"; readonly voter: ReplicaKey };
 }
 
-/** The node stops in order: it gives up its epoch, if it leads one (KIP-595, EndQuorumEpoch). */
+/** The node is shutting down, and resigns if it is the leader (KIP-595, EndQuorumEpoch). */
 export interface ResignEvent {
   readonly type: "resign";
 }

@@ -22,9 +22,9 @@ export function checkInvariants(before: State, after: State, effects: RaftEffect
 type Hold = (condition: boolean, message: string) => void;
 
 function checkBounds({ log, highWatermark, durableEndOffset, epoch }: State, hold: Hold): void {
-  hold(log.startOffset <= highWatermark, "What is below the log's start is committed");
-  hold(highWatermark <= durableEndOffset, "What is committed is durable");
-  hold(durableEndOffset <= log.endOffset, "What is durable is in the log");
+  hold(log.startOffset <= highWatermark, "Records below the log start are committed");
+  hold(highWatermark <= durableEndOffset, "Committed records are durable");
+  hold(durableEndOffset <= log.endOffset, "Durable records are in the log");
   hold(log.lastEpoch <= epoch, "No record is of an epoch not yet seen");
 }
 
@@ -44,9 +44,9 @@ function keeps(before: ReplicaKey | undefined, after: ReplicaKey | undefined): b
 function checkRole({ role, log, epoch, leaderId, votedFor }: State, hold: Hold): void {
   if (role.name === "unattached" || role.name === "prospective") return;
   if (role.name === "follower") return hold(leaderId >= 0, "A follower has a leader");
-  hold(votedFor !== undefined, "Who campaigns or leads has voted for itself");
+  hold(votedFor !== undefined, "A candidate or leader has voted for itself");
   if (role.name === "candidate") return;
-  hold(leaderId === votedFor?.id, "Who leads or led an epoch is known as its leader");
+  hold(leaderId === votedFor?.id, "A leader or resigned leader is recorded as the epoch's leader");
   hold(log.lastEpoch === epoch, "A leader begins its epoch with a record");
 }
 
@@ -54,12 +54,12 @@ function checkProgress(before: State, after: State, hold: Hold): void {
   const isCutBack = after.truncatedFrom > before.truncatedFrom ||
     after.log.endOffset < before.log.endOffset;
   const isDurable = isCutBack || after.durableEndOffset >= before.durableEndOffset;
-  hold(isDurable, "What is durable stays so");
+  hold(isDurable, "Durable records stay durable");
   hold(after.highWatermark >= before.highWatermark, "The high watermark never goes back");
   if (after.highWatermark === before.highWatermark) return;
   const { role } = after;
   const hears = role.name === "leader" || role.name === "resigned" || role.name === "follower";
-  hold(hears, "Only a leader commits, or who hears of it from the leader");
+  hold(hears, "Only a leader or its follower commits");
   if (role.name !== "leader") return;
   hold(after.highWatermark > role.epochStartOffset, "A leader commits a record of its own first");
 }

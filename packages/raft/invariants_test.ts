@@ -75,9 +75,9 @@ test("checkInvariants lets sound steps pass", () => {
 });
 
 const broken: [message: RegExp, before: Partial<State>, after: Partial<State>][] = [
-  [/below the log's start is committed/, {}, { log: log(17, 20) }],
-  [/committed is durable/, {}, { highWatermark: offset(19) }],
-  [/durable is in the log/, {}, { durableEndOffset: offset(21) }],
+  [/below the log start are committed/, {}, { log: log(17, 20) }],
+  [/Committed records are durable/, {}, { highWatermark: offset(19) }],
+  [/Durable records are in the log/, {}, { durableEndOffset: offset(21) }],
   [/not yet seen/, {}, { ...unattached, epoch: epoch(2) }],
   [/epoch never goes back/, { epoch: epoch(4) }, {}],
   [/One vote/, unattached, { ...unattached, votedFor: other }],
@@ -85,12 +85,12 @@ const broken: [message: RegExp, before: Partial<State>, after: Partial<State>][]
   [/One leader/, { ...unattached, leaderId: other.id }, {}],
   [/A follower has a leader/, {}, { ...follower, leaderId: NO_NODE }],
   [/voted for itself/, { votedFor: undefined }, { votedFor: undefined }],
-  [/known as its leader/, {}, { leaderId: NO_NODE }],
-  [/known as its leader/, { votedFor: other }, { votedFor: other }],
+  [/recorded as the epoch's leader/, {}, { leaderId: NO_NODE }],
+  [/recorded as the epoch's leader/, { votedFor: other }, { votedFor: other }],
   [/begins its epoch with a record/, {}, { epoch: epoch(4) }],
-  [/durable stays so/, {}, { durableEndOffset: offset(17) }],
+  [/Durable records stay durable/, {}, { durableEndOffset: offset(17) }],
   [/high watermark never goes back/, {}, { highWatermark: offset(15) }],
-  [/Only a leader commits/, unattached, { ...unattached, highWatermark: offset(17) }],
+  [/leader or its follower commits/, unattached, { ...unattached, highWatermark: offset(17) }],
   [/record of its own first/, { highWatermark: offset(12) }, { highWatermark: offset(14) }],
 ];
 

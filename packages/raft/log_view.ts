@@ -10,8 +10,8 @@ export interface EpochStart {
 }
 
 /**
- * A part of the log from its beginning, named by its end and the epoch of its last record. Two
- * logs that hold the same prefix hold the same records in it (Raft §5.3, log matching).
+ * A prefix of the log, identified by its end offset and the epoch of its last record. Two logs with
+ * the same prefix have the same records in it (Raft §5.3, log matching).
  */
 export interface LogPrefix {
   /** The offset after the last record. */
@@ -24,13 +24,13 @@ export interface LogBounds {
   readonly startOffset: Offset;
   readonly endOffset: Offset;
   /**
-   * Ascending. A log that begins behind a snapshot has the snapshot's epoch as first entry, even
-   * while it holds no record.
+   * In ascending order. A log that starts after a snapshot has the snapshot's epoch as its first
+   * entry, even while it is empty.
    */
   readonly epochs: readonly EpochStart[];
 }
 
-/** Immutable. */
+/** An immutable view of a log's offsets and epochs. */
 export class LogView implements LogBounds {
   readonly startOffset: Offset;
   readonly endOffset: Offset;
@@ -47,15 +47,15 @@ export class LogView implements LogBounds {
     assert(isAscending(epochs, endOffset), "The epochs of a log ascend", state);
   }
 
-  /** Of the last record or, without any, of the snapshot before. 0 without both, as in a Vote. */
+  /** The epoch of the last record, or of the snapshot if the log is empty; 0 without either. */
   get lastEpoch(): Epoch {
     return this.epochs.at(-1)?.epoch ?? epoch(0);
   }
 
   /**
-   * The greatest known epoch that is not above the asked one, and where it ends (KIP-101,
-   * KIP-279). Below the first known epoch: the asked one and the start of the first. Undefined
-   * above the last.
+   * The greatest known epoch at or below the requested one, with its end offset (KIP-101, KIP-279).
+   * Below the first known epoch: the requested epoch and the start of the first. Undefined above
+   * the last.
    */
   endOffsetFor(asked: Epoch): LogPrefix | undefined {
     if (asked > this.lastEpoch) return undefined;
@@ -71,7 +71,7 @@ export class LogView implements LogBounds {
     return this.epochs.findLast((start) => start.startOffset < endOffset)?.epoch === epoch;
   }
 
-  /** With records of this epoch up to that end. */
+  /** Returns the view after appending records of this epoch up to this end offset. */
   append({ endOffset, epoch }: LogPrefix): LogView {
     const state = { epoch, endOffset, lastEpoch: this.lastEpoch, end: this.endOffset };
     assert(endOffset > this.endOffset, "An append makes the log longer", state);
@@ -81,10 +81,10 @@ export class LogView implements LogBounds {
     return new LogView({ startOffset: this.startOffset, endOffset, epochs });
   }
 
-  /** Without the records from this offset on. */
+  /** Returns the view without the records from this offset on. */
   truncate(endOffset: Offset): LogView {
     const state = { endOffset, start: this.startOffset, end: this.endOffset };
-    assert(endOffset >= this.startOffset, "A log is not cut back behind its start", state);
+    assert(endOffset >= this.startOffset, "A log is not truncated below its start", state);
     if (endOffset >= this.endOffset) return this;
     // Behind a snapshot the log keeps its epoch, also without a record.
     const epochs = this.epochs.filter((start, i) =>
@@ -93,7 +93,7 @@ export class LogView implements LogBounds {
     return new LogView({ startOffset: this.startOffset, endOffset, epochs });
   }
 
-  /** Without the records below this offset, which a snapshot holds. */
+  /** Returns the view without the records below this offset, which are in a snapshot. */
   advanceStart(startOffset: Offset): LogView {
     if (startOffset <= this.startOffset) return this;
     const { endOffset } = this;
@@ -114,13 +114,13 @@ export class LogView implements LogBounds {
   }
 }
 
-/** The empty log behind a snapshot. */
+/** Returns the empty log that follows a snapshot. */
 export function logBehind({ endOffset, epoch }: LogPrefix): LogView {
   const epochs = [{ epoch, startOffset: endOffset }];
   return new LogView({ startOffset: endOffset, endOffset, epochs });
 }
 
-/** Whether a log that ends so has everything that one that ends otherwise may have committed. */
+/** Whether `log` contains everything that `other` may have committed. */
 export function isUpToDate(log: LogPrefix, other: LogPrefix): boolean {
   if (log.epoch !== other.epoch) return log.epoch > other.epoch;
   return log.endOffset >= other.endOffset;

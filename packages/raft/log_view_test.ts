@@ -100,7 +100,7 @@ test("LogView.truncate cuts off records, and the epochs that end up without any"
   assert.is(log.truncate(offset(99)), log);
   assert.is(log.endOffset, 10, "the view itself stays");
   const behind = view(100, 105, [6, 100]);
-  assert.throws(() => behind.truncate(offset(99)), /not cut back behind its start/);
+  assert.throws(() => behind.truncate(offset(99)), /not truncated below its start/);
 });
 
 test("LogView.advanceStart keeps the epoch of the last record below the new start", () => {

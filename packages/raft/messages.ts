@@ -6,20 +6,20 @@ import type { LogPrefix } from "./log_view.ts";
 import type { ReplicaKey } from "./voters.ts";
 import type { VotersAt } from "./voter_history.ts";
 
-/** "Would you vote", or "vote for me", in this epoch (KIP-595 Vote, KIP-996). */
+/** Requests a vote or a pre-vote in an epoch (KIP-595 Vote, KIP-996). */
 export interface RaftVoteRequest {
   readonly type: "vote";
   readonly isPreVote: boolean;
-  /** Of the vote; a pre-vote names the epoch that the asking node is in. */
+  /** The epoch of the election; in a pre-vote, the sender's current epoch. */
   readonly epoch: Epoch;
   readonly candidate: ReplicaKey;
-  /** Whom it is meant for, as far as the candidate knows. */
+  /** The intended recipient, as far as the candidate knows it. */
   readonly voter: ReplicaKey;
-  /** The candidate's log: who has less must not win (Raft §5.4.1). */
+  /** The candidate's log. A candidate that is behind must not win (Raft §5.4.1). */
   readonly log: LogPrefix;
 }
 
-/** "I lead this epoch": to voters that have not fetched from their new leader yet. */
+/** Announces a new leader to the voters that have not fetched from it yet. */
 export interface RaftBeginEpochRequest {
   readonly type: "beginQuorumEpoch";
   readonly epoch: Epoch;
@@ -27,7 +27,7 @@ export interface RaftBeginEpochRequest {
   readonly voter: ReplicaKey;
 }
 
-/** "I lead no more": whom the leader would have as successor, the best first. */
+/** Announces that the leader resigns, with its preferred successors in order. */
 export interface RaftEndEpochRequest {
   readonly type: "endQuorumEpoch";
   readonly epoch: Epoch;
@@ -35,20 +35,20 @@ export interface RaftEndEpochRequest {
   readonly successors: readonly ReplicaKey[];
 }
 
-/** Everything below `fetchOffset` is durable here; what comes next? */
+/** Requests records from `fetchOffset`, and confirms that all earlier ones are durable. */
 export interface RaftFetchRequest {
   readonly type: "fetch";
   readonly epoch: Epoch;
   readonly replica: ReplicaKey;
   readonly fetchOffset: Offset;
-  /** Of the last record below the offset; 0: there is none. */
+  /** The epoch of the last record below the offset; 0 if there is none. */
   readonly lastFetchedEpoch: Epoch;
-  /** The sender's (KIP-1166): a leader that knows more answers at once. Undefined: not told. */
+  /** The sender's, if given (KIP-1166). A leader with a higher one responds immediately. */
   readonly highWatermark: Offset | undefined;
   readonly maxWaitMs: number;
 }
 
-/** A part of a snapshot, from a position in bytes (KIP-630). */
+/** Requests a chunk of a snapshot from a byte position (KIP-630). */
 export interface RaftFetchSnapshotRequest {
   readonly type: "fetchSnapshot";
   readonly epoch: Epoch;
@@ -102,25 +102,25 @@ export interface RaftFetchResponse extends Answer {
 }
 
 export type FetchResult =
-  /** Where the leader's log goes apart from the sender's: the sender cuts back (KIP-595). */
+  /** The logs diverge after this prefix, so the sender truncates (KIP-595). */
   | { readonly is: "diverging"; readonly prefix: LogPrefix }
-  /** What follows is gone from the leader's log: the sender begins with this. */
+  /** The leader no longer has the requested records, so the sender fetches this snapshot. */
   | { readonly is: "snapshot"; readonly snapshot: LogPrefix }
-  /** To send: the driver reads from `from` at most up to `upTo`, whole batches, maybe none. */
+  /** On the leader: the driver reads zero or more whole batches between `from` and `upTo`. */
   | { readonly is: "available"; readonly from: Offset; readonly upTo: Offset }
-  /** Received: what the batches that came along are, as ends of epochs, ascending; maybe none. */
+  /** On the follower: the received batches, if any, as ascending epoch end offsets. */
   | {
     readonly is: "records";
     readonly prefixes: readonly LogPrefix[];
-    /** Records among them that say who votes. */
+    /** The voter sets among the received records. */
     readonly voters: readonly VotersAt[];
   };
 
 export interface RaftFetchSnapshotResponse extends Answer {
   readonly type: "fetchSnapshot";
-  /** Of the whole snapshot, in bytes. 0 in a refusal. */
+  /** The size of the whole snapshot in bytes; 0 in an error response. */
   readonly size: number;
-  /** Of the slice that came along, in bytes. */
+  /** The size of the chunk in bytes. */
   readonly length: number;
 }
 

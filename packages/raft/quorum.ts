@@ -19,17 +19,17 @@ export function majority(voterCount: number): number {
 export function offsetOfMajority(reached: readonly Offset[]): Offset {
   const descending = reached.toSorted((a, b) => b - a);
   const offset = descending[majority(reached.length) - 1];
-  assert(offset !== undefined, "A majority of no voters has not reached anything");
+  assert(offset !== undefined, "A majority needs at least one voter");
   return offset;
 }
 
-/** Whether a majority is among those who granted. Grants of others than the voters do not count. */
+/** Whether a majority has granted its vote. Votes from non-voters do not count. */
 export function isElected(voters: VoterSet, granted: ReadonlySet<NodeId>): boolean {
   const grants = [...voters].filter((voter) => granted.has(voter.id));
   return grants.length >= majority(voters.size);
 }
 
-/** Whether so many have refused that a majority can't come together any more. */
+/** Whether so many voters have rejected the candidate that it cannot reach a majority. */
 export function isLost(voters: VoterSet, rejected: ReadonlySet<NodeId>): boolean {
   const rejections = [...voters].filter((voter) => rejected.has(voter.id));
   return voters.size - rejections.length < majority(voters.size);

@@ -5,15 +5,15 @@ import { type Epoch, epoch, NO_NODE, type NodeId } from "@odradek/base";
 import { isSameReplica, type ReplicaKey } from "./voters.ts";
 
 export interface ElectionState {
-  /** The highest that this node has seen. */
+  /** The highest epoch that this node has seen. */
   readonly epoch: Epoch;
-  /** Whom this node voted for in this epoch. */
+  /** The candidate that this node voted for in this epoch. */
   readonly votedFor: ReplicaKey | undefined;
-  /** Who leads this epoch, as far as this node knows. */
+  /** The leader of this epoch, if known. */
   readonly leaderId: NodeId;
 }
 
-/** Of a node that has no such file yet. */
+/** The state of a node without a `quorum-state` file. */
 export const NEW_QUORUM_STATE: ElectionState = {
   epoch: epoch(0),
   votedFor: undefined,
@@ -21,8 +21,8 @@ export const NEW_QUORUM_STATE: ElectionState = {
 };
 
 /**
- * Whether the disk must hold `state` before it takes effect, where it holds `persisted` now.
- * Forgetting who led an epoch is no promise to anybody; everything else is.
+ * Whether `state` must be written before it takes effect, given that the disk holds `persisted`.
+ * Every change must, except forgetting an epoch's leader, which no other node relies on.
  */
 export function mustPersist(persisted: ElectionState, state: ElectionState): boolean {
   const { epoch, votedFor, leaderId } = state;

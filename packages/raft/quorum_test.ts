@@ -28,7 +28,7 @@ test("offsetOfMajority is the highest offset that enough voters have reached", (
   for (const [given, expected] of table) {
     assert.is(offsetOfMajority(given.map(offset)), expected, given.join());
   }
-  assert.throws(() => offsetOfMajority([]), /no voters/);
+  assert.throws(() => offsetOfMajority([]), /at least one voter/);
 });
 
 test("offsetOfMajority is reached by a majority, and no higher offset is", () => {

@@ -21,23 +21,23 @@ import type { VoterSet } from "./voters.ts";
 
 export interface RaftOptions {
   readonly nodeId: NodeId;
-  /** Of the directory that holds the log (KIP-853). */
+  /** The id of the directory that holds the log (KIP-853). */
   readonly directoryId: Uuid;
-  /** As configured, or as the snapshot and the log say. Empty: not known yet. */
+  /** The voters from the configuration, or from snapshot and log. Empty if not known yet. */
   readonly voters: VoterSet | VoterHistory;
-  /** What `quorum-state` holds, or `NEW_QUORUM_STATE`. */
+  /** The content of `quorum-state`, or `NEW_QUORUM_STATE`. */
   readonly persisted: ElectionState;
-  /** What the log holds. */
+  /** The offsets and epochs of the log on disk. */
   readonly log: LogView;
-  /** The newest; undefined: none that holds a record. */
+  /** The newest snapshot; undefined if no snapshot contains records. */
   readonly snapshot?: LogPrefix | undefined;
   readonly random: Random;
   readonly config: RaftConfig;
 }
 
 /**
- * One life of one node, from start to stop. After a write that failed the core is ahead of the
- * disk: construct a new one from what the disk holds.
+ * The Raft state machine for one run of a node. After a failed write it is ahead of the disk, so
+ * construct a new one from the state on disk.
  */
 export class Raft {
   readonly #surroundings: Surroundings;
@@ -53,15 +53,15 @@ export class Raft {
     this.#persisted = persisted;
   }
 
-  /** After the last step. Immutable. */
+  /** The immutable state after the last step. */
   get state(): State {
     return this.#state;
   }
 
   /**
-   * Takes an event and returns what is to be done about it, in this order. `now` in monotonic ms.
-   * Throws Bug if an invariant broke, the driver's side of them included; nothing of the returned
-   * may then be done, and this object is of no more use.
+   * Handles an event and returns the effects to perform, in order. `now` is in monotonic ms. Throws
+   * Bug if the core or the driver violates an invariant; then no effect may be performed, and this
+   * object must be discarded.
    */
   step(event: Event, now: number): RaftEffects {
     const turn = new Turn(this.#surroundings, this.#state, now);

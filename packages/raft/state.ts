@@ -9,19 +9,19 @@ import { type ReplicaKey, replicaText, type VoterSet } from "./voters.ts";
 
 export interface State extends ElectionState {
   readonly role: Role;
-  /** The latest of the history. */
+  /** The latest voter set in the history. */
   readonly voters: VoterSet;
   readonly voterHistory: VoterHistory;
   readonly log: LogView;
-  /** Everything below survives the end of the machine. */
+  /** Everything below this offset survives a power loss. */
   readonly durableEndOffset: Offset;
-  /** The highest end that the log had when it was cut back; 0: it never was. */
+  /** The highest end offset that the log had at a truncation; 0 if it was never truncated. */
   readonly truncatedFrom: Offset;
-  /** Everything below is committed. Never goes back. */
+  /** Everything below this offset is committed. It never decreases. */
   readonly highWatermark: Offset;
-  /** The newest of this node; undefined: none that holds a record. */
+  /** This node's newest snapshot; undefined if no snapshot contains records. */
   readonly snapshot: LogPrefix | undefined;
-  /** Requests so far, to tell their answers apart. */
+  /** The number of requests sent, used to correlate responses. */
   readonly sent: number;
   /** Elections lost since this node last had a leader. */
   readonly lostElections: number;
@@ -38,9 +38,9 @@ export interface Beginning {
 }
 
 /**
- * The state a life begins with: unattached, in the highest epoch that left a trace. What is below
- * the log's start is in a snapshot, hence committed and durable; of the rest nothing is known
- * until the driver has synced what it found and says `written`.
+ * The state at startup: unattached, in the highest epoch found on disk. Records below the log start
+ * offset are in a snapshot, hence committed and durable. Nothing is known about the rest until the
+ * driver has synced it and steps with `written`.
  */
 export function initialState(beginning: Beginning): State {
   const { self, voters, snapshot, persisted } = beginning;
@@ -76,7 +76,7 @@ function recall(self: ReplicaKey, persisted: ElectionState, lastEpoch: Epoch): E
   return { epoch: persisted.epoch, votedFor: persisted.votedFor ?? self, leaderId: NO_NODE };
 }
 
-/** On one line, for messages and traces. */
+/** Formats the state on one line, for messages and traces. */
 export function stateText(state: State): string {
   const { role, epoch, votedFor, leaderId, log, durableEndOffset, highWatermark } = state;
   const voted = votedFor === undefined ? "none" : replicaText(votedFor);

@@ -5,18 +5,20 @@
 import { assert, type Offset } from "@odradek/base";
 import type { ReplicaKey, VoterSet } from "./voters.ts";
 
-/** A VotersRecord; without offset: who votes from the start on, as configured or in a snapshot. */
+/**
+ * A VotersRecord or, without an offset, the initial voters from the configuration or a snapshot.
+ */
 export interface VotersAt {
   readonly offset: Offset | undefined;
   readonly voters: VoterSet;
 }
 
-/** Immutable; never empty. */
+/** The voter sets of a log, in order. Immutable and never empty. */
 export class VoterHistory {
   readonly #sets: readonly VotersAt[];
 
   constructor(sets: readonly VotersAt[]) {
-    assert(sets.length > 0, "A history of voters begins with somebody, be it nobody");
+    assert(sets.length > 0, "A voter history has at least one entry");
     this.#sets = sets;
   }
 
@@ -28,12 +30,12 @@ export class VoterHistory {
     return this.#newest.voters;
   }
 
-  /** Of the newest record; undefined: there is none. */
+  /** The offset of the newest VotersRecord; undefined if there is none. */
   get latestOffset(): Offset | undefined {
     return this.#newest.offset;
   }
 
-  /** Whether a replica votes, be it only until a record counts that may not be committed. */
+  /** Whether a replica is a voter, or would be if an uncommitted voter change were truncated. */
   mayNeed(replica: ReplicaKey): boolean {
     return this.#sets.some(({ voters }) => voters.has(replica));
   }
@@ -42,13 +44,13 @@ export class VoterHistory {
     return new VoterHistory([...this.#sets, set]);
   }
 
-  /** Of a log that ends here. */
+  /** Returns the history of the log truncated to this offset. */
   truncate(endOffset: Offset): VoterHistory {
     const left = this.#sets.filter(({ offset }) => offset === undefined || offset < endOffset);
     return left.length === this.#sets.length ? this : new VoterHistory(left);
   }
 
-  /** What came before the newest that is committed is of no more use. */
+  /** Returns the history without the voter sets before the newest committed one. */
   committed(highWatermark: Offset): VoterHistory {
     const newest = this.#sets.findLastIndex(({ offset }) => (offset ?? -1) < highWatermark);
     return newest <= 0 ? this : new VoterHistory(this.#sets.slice(newest));

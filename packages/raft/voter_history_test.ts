@@ -21,7 +21,7 @@ function shown({ latest, latestOffset }: VoterHistory): [string, number | undefi
 test("VoterHistory.of has no record yet", () => {
   assert.equal(shown(configured), ["1, 2, 3", undefined]);
   assert.equal(shown(VoterHistory.of(votersOf())), ["", undefined], "nobody is known yet");
-  assert.throws(() => new VoterHistory([]), /begins with somebody/);
+  assert.throws(() => new VoterHistory([]), /at least one entry/);
 });
 
 test("VoterHistory.append makes the newest count, and leaves the history before as it was", () => {

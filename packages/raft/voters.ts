@@ -4,8 +4,8 @@
 import { assert, type NodeId, type Uuid, ZERO_UUID } from "@odradek/base";
 
 /**
- * One replica of the metadata log: a node and the directory that its log lies in, so that a node
- * with a replaced disk is somebody else (KIP-853). `ZERO_UUID`: the directory is not known.
+ * A replica of the metadata log: a node id and a directory id, so that a node with a replaced disk
+ * is a different replica (KIP-853). `ZERO_UUID` means that the directory is unknown.
  */
 export interface ReplicaKey {
   readonly id: NodeId;
@@ -21,7 +21,7 @@ export function replicaText({ id, directoryId }: ReplicaKey): string {
   return directoryId === ZERO_UUID ? `${id}` : `${id}/${directoryId}`;
 }
 
-/** Where a voter listens for the others, by the name of the listener. */
+/** A voter's endpoint for other replicas, with its listener name. */
 export interface RaftEndpoint {
   readonly name: string;
   readonly host: string;
@@ -31,16 +31,16 @@ export interface RaftEndpoint {
 /** A voter without directory id comes from a static list of voters (kraft.version 0). */
 export interface Voter extends ReplicaKey {
   readonly endpoints: readonly RaftEndpoint[];
-  /** The values of the feature kraft.version that this voter can work with, both inclusive. */
+  /** The inclusive range of kraft.version that this voter supports. */
   readonly kraftVersions: { readonly min: number; readonly max: number };
 }
 
-/** Whether the log says who votes (kraft.version 1), and not the configuration. */
+/** Whether the voters come from the log (kraft.version 1) rather than the configuration. */
 export function isDynamic(voters: VoterSet): boolean {
   return voters.size > 0 && [...voters].every(({ directoryId }) => directoryId !== ZERO_UUID);
 }
 
-/** Immutable, in the order of ids. Empty for a node that has not yet learned who votes. */
+/** An immutable set of voters, sorted by id. Empty until a node has learned the voters. */
 export class VoterSet {
   readonly #voters: ReadonlyMap<NodeId, Voter>;
 
@@ -73,14 +73,14 @@ export class VoterSet {
     return this.size === 1 && this.has(replica);
   }
 
-  /** Undefined if the id votes already, be it with another directory (KIP-853). */
+  /** Returns undefined if the id is already a voter, even with another directory (KIP-853). */
   add(voter: Voter): VoterSet | undefined {
     return this.#voters.has(voter.id) ? undefined : new VoterSet([...this, voter]);
   }
 
   /**
-   * Undefined if there is no voter of exactly this id and directory, or if it is the last: a
-   * quorum of nobody could never decide anything again (KIP-853).
+   * Returns undefined if no voter has exactly this id and directory, or if it is the last voter: an
+   * empty quorum could never commit again (KIP-853).
    */
   remove({ id, directoryId }: ReplicaKey): VoterSet | undefined {
     if (this.#voters.get(id)?.directoryId !== directoryId || this.size === 1) return undefined;
@@ -88,8 +88,8 @@ export class VoterSet {
   }
 
   /**
-   * New endpoints or versions of a voter, and the directory of one that had none. Undefined if
-   * it is not a voter.
+   * Updates a voter's endpoints and versions, and its directory id if it had none. Returns
+   * undefined if it is not a voter.
    */
   update(voter: Voter): VoterSet | undefined {
     if (!this.has(voter)) return undefined;

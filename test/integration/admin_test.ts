@@ -259,7 +259,7 @@ test("cluster tells its id and its brokers, and forgets none that is not there",
   assert.equal(rows, [`1          127.0.0.1 ${port} null       unfenced   broker         `, ""]);
   assert.is(await ran(house, "cluster", "unregister", "--id", "99"),
     "Broker ID 99 is not currently registered\nexit 1\n");
-  assert.match(await ran(house, "cluster", "unregister", "--id", "1"), /is alive.*exit 1/s);
+  assert.match(await ran(house, "cluster", "unregister", "--id", "1"), /is running.*exit 1/s);
 });
 
 test("features and quorum tell what the cluster has agreed on", async (house) => {

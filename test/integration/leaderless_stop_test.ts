@@ -28,7 +28,7 @@ test("commands say that no controller leads, and the node stops in order", async
   );
   const { code, output } = await nodes.stopped(first);
   assert.is(code, 0);
-  assert.match(output, "Stopping without the controller: none is the leader");
+  assert.match(output, "Skipping controlled shutdown: there is no active controller");
 });
 
 test.run();

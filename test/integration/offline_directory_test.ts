@@ -49,7 +49,7 @@ for (const reactors of [1, 3]) {
         await write(partition);
         assert.is((await firstOf(cluster, partition)).length, 10_000);
       }
-      assert.match(node.output(), /is offline until the next start: .*it was cut/);
+      assert.match(node.output(), /is offline until the next start: .*it was truncated/);
     } finally {
       await cluster[Symbol.asyncDispose]();
       assert.is(await node.stop(), 0);

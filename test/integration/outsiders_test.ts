@@ -82,12 +82,12 @@ test("a broker of another cluster ends at once, with a line on both sides", asyn
   const output = await refused(house, "node.id=2", "cluster.id=BBBBBBBBQACAAAAAAAAAAQ");
   assert.match(
     output,
-    /does not take broker 2 \(INCONSISTENT_CLUSTER_ID\): its controllers belong to another/,
+    /controller rejected broker 2 \(INCONSISTENT_CLUSTER_ID\): its controllers belong to another/,
   );
   const told = linesWith(house.node.output(), "INCONSISTENT_CLUSTER_ID");
   // Another one after ten seconds, on a machine that is slow.
   assert.ok(told.length > 0 && told.length < 5);
-  assert.match(told[0] ?? "", /Refused Fetch of raft-2 at 127\.0\.0\.1: It is of cluster BBBB/);
+  assert.match(told[0] ?? "", /Rejected Fetch from raft-2 at 127\.0\.0\.1: Cluster id BBBB/);
 });
 
 test("a second process of a node that lives is told so, and gives up", async (house) => {
@@ -101,7 +101,7 @@ test("a second process of a node that lives is told so, and gives up", async (ho
   const told = linesWith(house.node.output(), "DUPLICATE_BROKER_REGISTRATION");
   // Another one after ten seconds, on a machine that is slow.
   assert.ok(told.length > 0 && told.length < 5);
-  assert.match(told[0] ?? "", /Another process is node 1: give this one another node\.id/);
+  assert.match(told[0] ?? "", /Another process has node id 1: give this one a different node\.id/);
 });
 
 test("a broker that does not know the cluster's metadata.version is told so", async (house) => {
@@ -133,7 +133,7 @@ test("a broker that does not know the cluster's metadata.version is told so", as
     await new Promise((resolve) => setTimeout(resolve, 20));
   }
   assert.match(line, "Refused BrokerRegistration of older at 127.0.0.1: Broker 9 supports ");
-  assert.match(line, "metadata.version 7 to 29, the cluster runs 30");
+  assert.match(line, "metadata.version 7 to 29, but the cluster uses 30");
 });
 
 test("a node whose cluster runs a metadata.version that it does not know ends", async (house) => {

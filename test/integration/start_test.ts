@@ -218,7 +218,7 @@ test("odradek start refuses a directory that another process has locked", () =>
     const dataDir = join(folder, "data");
     await running(dataDir, async () => {
       const args = settings(await freePort(), dataDir);
-      await refuses(args, /another process has locked it; stop that one, or set log\.dirs/);
+      await refuses(args, /another process has locked it; stop that process, or set log\.dirs/);
     });
   }));
 
@@ -311,7 +311,7 @@ golden("odradek start keeps ACLs, and tells once that they do nothing without an
     const before = await readFile(metadataLog);
     for (const time of ["first", "second"]) {
       const node = await running(dataDir);
-      const told = "The 4 ACLs of the cluster have no effect on this node";
+      const told = "The cluster's 4 ACLs have no effect on this node";
       assert.is(node.output().split(told).length - 1, 1, time);
     }
     const after = await readFile(metadataLog);

@@ -223,13 +223,13 @@ test("a voter that comes with another directory only follows, and both sides say
   const { observers, voters } = await admin.describeQuorum();
   assert.ok(voters.some((one) => one.id === id && one.directoryId === DIRECTORIES[at]));
   const own = observers.find((one) => one.id === id)?.directoryId ?? "";
-  const here = `Controller ${id} votes with the directory ${DIRECTORIES[at]}, ` +
-    `and this one has ${own}`;
+  const here = `Voter ${id} has directory id ${DIRECTORIES[at]}, ` +
+    `but this controller has ${own}`;
   await until(() => Promise.resolve(nodes[at]?.output().includes(here) === true));
-  const there = `Node ${id} has another directory than the one that votes under this number`;
+  const there = `Node ${id} has a different directory id than the voter with its node id`;
   // Another one may lead by now.
   await until(() => Promise.resolve(nodes.some((node) => node.output().includes(there))));
-  assert.not.match(nodes[at]?.output() ?? "", "Another process is node");
+  assert.not.match(nodes[at]?.output() ?? "", "Another process has node id");
 });
 
 test.run();

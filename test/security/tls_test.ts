@@ -116,7 +116,8 @@ test("a broker takes another store, unless its certificate has another name", as
   assert.match(await alter("server_renamed.pem"), /is of CN=other,O=Odradek, the old one of CN=se/);
   assert.match(await alter("nothing.pem"), /location="[^"]+nothing\.pem": there is no such file/);
   // It never ends.
-  assert.match(await alter(relative(STORES, "/dev/zero")), /it is no file; name a key store/);
+  const device = relative(STORES, "/dev/zero");
+  assert.match(await alter(device), /it is not a regular file; name a key store/);
   assert.is(await serialOn(port), serial);
   assert.is(await alter("server.pem"), "done");
   assert.is.not(await serialOn(port), serial);

@@ -62,7 +62,7 @@ for (const { what, protocol, settings, before, after, setting } of [
     await Promise.all([nodes.kill(1), nodes.kill(2)]);
     own = after;
     await Promise.all([nodes.restart(1), nodes.restart(2)]);
-    const line = /does not let this node in: .*\. Correct ([^;]+);/g;
+    const line = /Cannot authenticate with controller \S+: .*\. Correct ([^;]+);/g;
     const deadlineMs = systemClock.monotonic() + TOLD_MS_MAX;
     const told = () => [...nodes.outputOf(3).matchAll(line)].map(([, name]) => name);
     while (told().length === 0 && systemClock.monotonic() < deadlineMs) {

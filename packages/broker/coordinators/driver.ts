@@ -38,5 +38,5 @@ export interface Driver<T extends FoldTypes> {
 
 /** The driver of a fold without effects. */
 export function noEffects<T extends FoldTypes>(): Driver<T> {
-  return { carryOut: () => Promise.reject(new Error("This kind of coordinator has no effects")) };
+  return { carryOut: () => Promise.reject(new Error("This type of coordinator has no effects")) };
 }

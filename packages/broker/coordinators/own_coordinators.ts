@@ -135,7 +135,7 @@ export class OwnCoordinators implements CoordinatorService {
     const settings = this.#settings.get(topic.name);
     const driver = this.#drivers.get(topic.name);
     const isWhole = settings !== undefined && driver !== undefined;
-    assert(isWhole, "Each kind has settings and a driver", { topic: topic.name });
+    assert(isWhole, "Each coordinator type has settings and a driver", { topic: topic.name });
     return new Shard({
       fold,
       driver,

@@ -4,12 +4,12 @@
 import type { Clock } from "@odradek/base";
 import type { GroupsState } from "../groups/state.ts";
 
-/** Lists of equal length, for threads copy lists of numbers at once, and objects one by one. */
+/** Group metrics as parallel arrays, which cross threads faster than objects do. */
 export interface GroupFigures {
   readonly groups: readonly GroupFigure[];
-  /** Names that the committed offsets are of, once each. */
+  /** The distinct topics that have committed offsets. */
   readonly topics: readonly string[];
-  /** Of each committed offset: places in `groups` and `topics`, partition, offset. */
+  /** For each committed offset: indexes into `groups` and `topics`, partition and offset. */
   readonly ofGroups: Int32Array;
   readonly ofTopics: Int32Array;
   readonly partitions: Int32Array;
@@ -18,11 +18,11 @@ export interface GroupFigures {
 
 export interface GroupFigure {
   readonly id: string;
-  /** `classic` */
+  /** The group type: `classic`. */
   readonly type: string;
   readonly state: string;
   readonly memberCount: number;
-  /** How often its members have shared the work anew. */
+  /** The generation, which increases with each rebalance. */
   readonly generation: number;
 }
 

@@ -9,7 +9,7 @@ import type { GroupFigures } from "./group_figures.ts";
 import type { TransactionCounts, TransactionFigures } from "./transaction_figures.ts";
 import { type Traffic, TRAFFIC } from "./traffic.ts";
 
-/** Of each partition, in this order. */
+/** The metrics of each partition, in the order of `ReactorFigures.cells`. */
 export const FIGURES = [
   "startOffset",
   "endOffset",
@@ -17,9 +17,9 @@ export const FIGURES = [
   "lastStableOffset",
   "sizeBytes",
   "segments",
-  /** Idempotent ones that its log knows. */
+  /** The number of idempotent producers that the log knows. */
   "producers",
-  /** Wall clock, when the oldest open transaction was last written to; 0: none is open. */
+  /** When the oldest open transaction was last written to, in wall-clock ms; 0 if none is open. */
   "openTransactionMs",
 ] as const;
 export type FigureName = (typeof FIGURES)[number];
@@ -41,20 +41,22 @@ export interface PartitionTotals extends ScrubTotals, GuardTotals {
 }
 
 export interface ReactorFigures {
-  /** Another number when there are other partitions. */
+  /** A number that changes whenever the set of partitions does. */
   readonly mark: number;
-  /** Undefined: as they were when the mark was told. */
+  /** Undefined if the partitions are unchanged since the mark that the caller passed. */
   readonly partitions: PartitionList | undefined;
-  /** `FIGURES` of each partition, one after another; the same memory until the mark changes. */
+  /**
+   * The `FIGURES` of each partition, consecutively. The memory is reused until the mark changes.
+   */
   readonly cells: Float64Array;
-  /** `TRAFFIC` of each topic, as `cells`. */
+  /** The `TRAFFIC` counters of each topic, laid out like `cells`. */
   readonly traffic: Float64Array;
-  /** `TRAFFIC` of topics that have gone: sums of all must not shrink. */
+  /** The `TRAFFIC` counters of removed topics, kept so that totals never decrease. */
   readonly gone: readonly number[];
   readonly totals: Totals;
 }
 
-/** A reactor, here or on another thread, as metrics ask it. */
+/** The metrics interface of a reactor on this thread or another. */
 export interface ToldReactor {
   /** See `Reactor.figures`. */
   figures(knownMark: number): Promise<ReactorFigures>;

@@ -93,7 +93,7 @@ export class StartAudit {
       const marked = parseMarkName(name);
       if (marked === undefined || !this.#options.owns(marked.topicId, marked.partition)) continue;
       const topic = topics.get(marked.topicId)?.name ?? marked.topicId;
-      this.#incomplete.add({ ...marked, topic }, "it was incomplete at an earlier start", path);
+      this.#incomplete.add({ ...marked, topic }, "it was incomplete at an earlier startup", path);
     }
   }
 

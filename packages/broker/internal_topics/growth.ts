@@ -169,7 +169,7 @@ export class InternalTopicGrowth {
     } catch (error) {
       if (!(error instanceof Fault || error instanceof Refusal)) throw error;
       if (!this.#stopping.signal.aborted) {
-        logger.info(`${name} does not get more replicas yet: ${reason(error)}`);
+        logger.info(`Cannot increase the replication factor of ${name} yet: ${reason(error)}`);
       }
       return false;
     }
@@ -190,9 +190,9 @@ export class InternalTopicGrowth {
     throwFirst([answer, ...answer.responses.flatMap((topic) => topic.partitions)]);
     const count = Math.max(...partitions.map(({ replicas }) => replicas?.length ?? 0));
     const isNews = count > (this.#told.get(name) ?? 0);
-    if (isNews) logger.info(`${name} gets ${count} replicas of each partition`);
+    if (isNews) logger.info(`Increasing the replication factor of ${name} to ${count}`);
     if (isNews) this.#told.set(name, count);
-    logger.debug(`${partitions.length} partitions of ${name} get ${count} replicas`);
+    logger.debug(`Reassigning ${partitions.length} partitions of ${name} to ${count} replicas`);
   }
 
   async #setMinimum(name: string, inSyncMin: number): Promise<void> {
@@ -206,7 +206,9 @@ export class InternalTopicGrowth {
       validateOnly: false,
     });
     throwFirst(answer.responses);
-    this.#options.logger.info(`${name} has all its replicas: ${IN_SYNC_MIN} is ${value} now`);
+    this.#options.logger.info(
+      `${name} has reached its replication factor: ${IN_SYNC_MIN} is now ${value}`,
+    );
   }
 }
 

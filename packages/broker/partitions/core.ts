@@ -209,7 +209,7 @@ export class PartitionCore {
     const leadership = this.#leadership;
     if (leadership === undefined) return;
     const { log } = this;
-    assert(log.endOffset >= this.#highWatermark, "What is committed is in the log", {
+    assert(log.endOffset >= this.#highWatermark, "Committed records are in the log", {
       topic: this.topic,
       partition: this.partition,
     });

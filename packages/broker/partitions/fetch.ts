@@ -84,7 +84,9 @@ export function fetchFrom(
     return { ...state, lease: undefined, sizeBytes: 0, aborted: undefined, diverging };
   }
   const bytesMax = Math.min(wish.bytesMax, terms.bytesLeft);
-  if (bytesMax < 0) throw new Refusal("UNKNOWN_SERVER_ERROR", `A limit of ${bytesMax} bytes`);
+  if (bytesMax < 0) {
+    throw new Refusal("UNKNOWN_SERVER_ERROR", `Invalid fetch size limit of ${bytesMax} bytes`);
+  }
   const read = {
     offset: wish.fetchOffset,
     upTo: boundOf(partition, terms),

@@ -15,7 +15,7 @@ import { isFull, unmeasuredSpace } from "./writing/free_space.ts";
 export interface LogDirectory {
   readonly path: string;
   readonly id: Uuid;
-  /** Whether the last stop closed all logs in it. */
+  /** Whether the last shutdown closed all logs in the directory. */
   readonly wasClean: boolean;
   /**
    * Present if the directory is a copy. It is complete up to the clean shutdown of `brokerEpoch`,
@@ -24,13 +24,13 @@ export interface LogDirectory {
   readonly copy?: { readonly brokerEpoch: number } | undefined;
   /** The checkpoints of replicas that are not open yet. */
   readonly checkpoints: Checkpoints;
-  /** What the last stop has noted of the logs that are not open yet. */
+  /** The state saved at the last shutdown for logs that are not open yet. */
   readonly closedLogs: ClosedLogs;
   /** The state for `isOffline` and `isInOrder`, in memory that all threads share. */
   readonly offline: Int32Array;
   /** The state of `writing/free_space.ts`, in memory that all threads share. */
   readonly space: Int32Array;
-  /** The names of the replicas that were there at the start and are not open yet. */
+  /** The names of the replicas that existed at startup and are not open yet. */
   readonly replicas: Set<string>;
 }
 

@@ -590,7 +590,7 @@ test("Partition.truncateTo is a bug where this broker leads", async () => {
   const partition = await openPartition(world);
   await world.settle(partition.append(batchOf(["a"]), 1));
   const failed = await world.settle(partition.truncateTo(0).catch((error: Error) => error));
-  assert.match(String(failed), /never cut/);
+  assert.match(String(failed), /never truncated/);
   assert.is(partition.log.endOffset, 1);
 });
 

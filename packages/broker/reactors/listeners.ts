@@ -27,12 +27,12 @@ import {
   type ThreadTls,
 } from "@odradek/network";
 
-/** A listener of the broker, with the port that is to be bound. */
+/** A listener of the broker, with the port to bind. */
 export interface ListenerPlace {
   readonly name: string;
   readonly securityProtocol: string;
   readonly address: Address;
-  /** Other reactors listen there too. */
+  /** Whether other reactors listen on the same port. */
   readonly shared: boolean;
 }
 

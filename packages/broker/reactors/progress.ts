@@ -5,9 +5,9 @@ const NEVER = -1n;
 
 type Offsets = BigInt64Array<SharedArrayBuffer>;
 
-/** How threads hear of each other's offsets. */
+/** Notifies threads of changes to each other's offsets. */
 export interface OffsetSignals {
-  /** Resolves when the one at `index` may be another one than `known`. */
+  /** Resolves when the offset at `index` may differ from `known`. */
   changed(offsets: Offsets, index: number, known: bigint): Promise<unknown>;
   notify(offsets: Offsets, index: number): void;
 }
@@ -18,7 +18,7 @@ const BETWEEN_THREADS: OffsetSignals = {
 };
 
 export class MetadataProgress {
-  /** Handed to the other threads. */
+  /** The memory shared with the other threads. */
   readonly memory: SharedArrayBuffer;
   readonly #applied: Offsets;
   readonly #dropped: Offsets;
@@ -35,7 +35,7 @@ export class MetadataProgress {
     this.#steps = new BigInt64Array(memory, 2 * third, reactors);
   }
 
-  /** Of so many reactors, none of which has applied anything. */
+  /** Creates the progress of this many reactors, none of which has applied any metadata. */
   static of(reactors: number): MetadataProgress {
     const bytes = 3 * reactors * BigInt64Array.BYTES_PER_ELEMENT;
     const progress = new MetadataProgress(new SharedArrayBuffer(bytes));
@@ -49,18 +49,21 @@ export class MetadataProgress {
     this.#publish(this.#applied, reactor, endOffset);
   }
 
-  /** A reactor has done a part of an apply, such as opening or deleting one replica. */
+  /** Counts one step of applying metadata, such as opening or deleting one replica. */
   stepped(reactor: number): void {
     Atomics.add(this.#steps, reactor, 1n);
   }
 
-  /** The steps of the first reactor that is furthest behind. The others may go on without it. */
+  /** The step count of the first reactor that is furthest behind. The others may be ahead of it. */
   get steps(): number {
     const slowest = Math.max(0, this.#applied.indexOf(BigInt(this.lowest)));
     return Number(Atomics.load(this.#steps, slowest));
   }
 
-  /** What is deleted below an offset has left its directory; what is new may not be there yet. */
+  /**
+   * Records that replicas deleted below an offset have left their directories. New replicas may not
+   * exist yet.
+   */
   dropped(reactor: number, endOffset: number): void {
     this.#publish(this.#dropped, reactor, endOffset);
   }
@@ -70,12 +73,12 @@ export class MetadataProgress {
     return this.#allReach(this.#applied, endOffset);
   }
 
-  /** Resolves when all of them have dropped what is deleted below it. */
+  /** Resolves when all reactors have dropped the replicas deleted below an offset. */
   untilDropped(endOffset: number): Promise<void> {
     return this.#allReach(this.#dropped, endOffset);
   }
 
-  /** What all of them have applied; -1: one has not begun. */
+  /** The offset that all reactors have applied; -1 if one has not started. */
   get lowest(): number {
     let lowest = Number.POSITIVE_INFINITY;
     for (let i = 0; i < this.#applied.length; i++) {
@@ -100,7 +103,7 @@ export class MetadataProgress {
   }
 }
 
-/** The epoch of the broker's registration, for all its threads; -1: it has none yet. */
+/** The broker epoch, shared by all threads; -1 until the broker has registered. */
 export class BrokerEpoch {
   readonly memory: SharedArrayBuffer;
   readonly #epoch: BigInt64Array;

@@ -36,7 +36,10 @@ export class QuotaFollower {
         const address = await lookup?.(host);
         if (address !== undefined) hosts.set(address, host);
       } catch (err) {
-        logger.warn({ err }, `The quota of ${host} has no effect: no address was found`);
+        logger.warn(
+          { err },
+          `The quota for ${host} has no effect: the host name cannot be resolved`,
+        );
       }
     }
     if (images === this.#images) quotas.follow(quotaLookup(images, hosts));

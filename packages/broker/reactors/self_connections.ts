@@ -36,7 +36,7 @@ export class SelfConnections {
 
   /** Throws Fault "network" while the broker does not listen. */
   connect(): Socket {
-    if (!this.#isOpen) throw new Fault("network", "This broker does not listen");
+    if (!this.#isOpen) throw new Fault("network", "This broker is not listening");
     const [near, far] = localSockets();
     this.#listener.accept(far);
     return near;

@@ -77,7 +77,7 @@ function checkedBatches(
     const isSound = batch.magic <= MAGIC && batch.isCrcValid();
     if (!isBehind || !isSound || batch.leaderEpoch > leaderEpoch) {
       const place = `batch ${batch.headerOffset} of ${topic}-${partition}`;
-      throw new Fault("corrupt", `Cannot take ${place} from its leader at ${fetchOffset}`);
+      throw new Fault("corrupt", `Invalid ${place} from the leader at fetch offset ${fetchOffset}`);
     }
     next = batch.nextOffset;
   }
@@ -88,8 +88,11 @@ function checkedBatches(
 async function startWithin(log: PartitionLog, [first]: readonly Batch[]): Promise<void> {
   if (first === undefined || first.baseOffset >= log.endOffset) return;
   if (log.startOffset < log.endOffset) {
-    const place = `${first.baseOffset} of "${log.directory}"`;
-    throw new Fault("corrupt", `The leader gives batch ${place}, which ends at ${log.endOffset}`);
+    const place = `${first.baseOffset} for "${log.directory}"`;
+    throw new Fault(
+      "corrupt",
+      `The leader sent batch ${place}, below its end offset ${log.endOffset}`,
+    );
   }
   await log.truncateFully(first.baseOffset);
 }

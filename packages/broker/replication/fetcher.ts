@@ -104,7 +104,7 @@ export class ReplicaFetcher {
 
   /** Resolves when nothing is under way any more. */
   async stop(): Promise<void> {
-    this.#stopping.abort(new Fault("in use", "Nothing is followed any more"));
+    this.#stopping.abort(new Fault("in use", "The replica fetcher is stopping"));
     this.#connection?.destroy();
     await this.#running;
   }
@@ -135,7 +135,7 @@ export class ReplicaFetcher {
         if (this.#isStale) continue;
         this.#connection?.destroy();
         if (failures++ === 0) {
-          this.#options.tell(`Broker ${this.leader} gives no records: ${reason(error)}`);
+          this.#options.tell(`Cannot fetch from broker ${this.leader}: ${reason(error)}`);
         }
         // Rejects only when the fetcher is to stop.
         await sleep(this.#options.clock, this.#backoff(failures), signal).catch(() => undefined);
@@ -177,7 +177,9 @@ export class ReplicaFetcher {
     if (this.#connection?.isOpen) return this.#connection;
     const { address: find, leader } = this.#options;
     const address = find();
-    if (address === undefined) throw new Fault("network", `Nobody knows where ${leader} listens`);
+    if (address === undefined) {
+      throw new Fault("network", `Broker ${leader} has no registered inter-broker endpoint`);
+    }
     try {
       this.#connection = await LeaderLink.reach(this.#options, address, this.#stopping.signal);
     } catch (error) {
@@ -233,7 +235,7 @@ export class ReplicaFetcher {
     const { clock, failed, warn } = this.#options;
     const isPassing = error instanceof Refusal && PASSING.has(error.error);
     if (followed.failures++ === 0 && !isPassing) {
-      const what = `Cannot follow ${partition.topic}-${partition.partition}`;
+      const what = `Cannot replicate ${partition.topic}-${partition.partition}`;
       warn(`${what}: ${reason(error)}`, error);
     }
     if (error instanceof Fault) failed(partition, error);

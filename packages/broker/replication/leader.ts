@@ -71,7 +71,7 @@ export class LeaderLink {
 
   /** Closes the connection, which ends requests under way. */
   destroy(): void {
-    this.#peer.destroy(new Fault("network", "This broker has hung up"));
+    this.#peer.destroy(new Fault("network", "This broker closed the connection"));
   }
 
   /**
@@ -104,7 +104,7 @@ export class LeaderLink {
     }
     const error = errorName(answer.errorCode);
     if (!session.answered(error, answer.sessionId)) return undefined;
-    if (error !== "NONE") throw new Fault("network", `The leader refuses a fetch: ${error}`);
+    if (error !== "NONE") throw new Fault("network", `The leader rejected a fetch: ${error}`);
     return answer;
   }
 
@@ -153,7 +153,7 @@ export class LeaderLink {
     const request = { version: LIST_OFFSETS_VERSION, body };
     const answer = await this.#peer.ask(ListOffsets, request, { timeoutMs });
     const found = answer.topics[0]?.partitions[0];
-    if (found === undefined) throw new Refusal("UNKNOWN_SERVER_ERROR", "The answer is empty");
+    if (found === undefined) throw new Refusal("UNKNOWN_SERVER_ERROR", "The response is empty");
     if (found.errorCode !== 0) throw new Refusal(errorName(found.errorCode));
     return safeInteger(found.offset);
   }

@@ -191,7 +191,7 @@ function checkFound({ name, value }: { name: string; value: string }, resourceNa
     checkBrokerSettings(new Map([[name, value]]), { isForAll: resourceName === "" });
   } catch (error) {
     if (!(error instanceof Refusal)) throw error;
-    const why = "what its reference stands for is no value of this key";
+    const why = "its config provider reference resolves to an invalid value";
     throw new Refusal("INVALID_REQUEST", `Cannot use ${name}: ${why}`);
   }
 }

@@ -21,7 +21,7 @@ export async function createdPlaceOf(
   if (topicNamed(image(), name) === undefined) {
     const refusal = await creation.want(name, forwardedFor(context));
     if (refusal !== undefined) {
-      const why = `${name} is not there yet: ${refusal.message}`;
+      const why = `${name} does not exist yet: ${refusal.message}`;
       throw new Refusal("COORDINATOR_NOT_AVAILABLE", why);
     }
   }

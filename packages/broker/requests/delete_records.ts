@@ -73,11 +73,14 @@ function checkDeletable(
   name: string,
 ): void {
   if (isInternalTopic(name)) {
-    throw new Refusal("INVALID_TOPIC_EXCEPTION", `Records of ${name} are not deleted by clients`);
+    throw new Refusal("INVALID_TOPIC_EXCEPTION", `Clients cannot delete records of ${name}`);
   }
   const overrides = image.configs.get(configKey(CONFIG_RESOURCE.topic, name)) ?? new Map();
   const { cleanup } = topicConfig(overrides, config);
   if (cleanup.compact && !cleanup.delete) {
-    throw new Refusal("POLICY_VIOLATION", `Topic ${name} is compacted only`);
+    throw new Refusal(
+      "POLICY_VIOLATION",
+      `The cleanup.policy of topic ${name} does not include delete`,
+    );
   }
 }

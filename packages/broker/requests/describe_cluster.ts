@@ -72,5 +72,5 @@ function checkEndpointType(type: number): void {
   if (type === CONTROLLERS) {
     throw new Refusal("MISMATCHED_ENDPOINT_TYPE", "This is a broker, not a controller");
   }
-  throw new Refusal("UNSUPPORTED_ENDPOINT_TYPE", `There is no endpoint type ${type}`);
+  throw new Refusal("UNSUPPORTED_ENDPOINT_TYPE", `Unknown endpoint type ${type}`);
 }

@@ -89,7 +89,10 @@ function namesOf(
   const from = cursor?.topicName ?? "";
   const names = [...new Set(all)].filter((name) => name >= from).sort();
   if (cursor !== null && !isAll && !names.includes(from)) {
-    throw new Refusal("INVALID_REQUEST", `The cursor's topic ${from} is not among the topics`);
+    throw new Refusal(
+      "INVALID_REQUEST",
+      `The cursor's topic ${from} is not among the requested topics`,
+    );
   }
   if (cursor !== null && cursor.partitionIndex < 0) {
     throw new Refusal("INVALID_REQUEST", "The cursor's partition is negative");

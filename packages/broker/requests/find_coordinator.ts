@@ -78,7 +78,7 @@ async function coordinatorOf(
 ): Promise<NodeAddress> {
   const kind = COORDINATOR_KINDS.find((one) => one.keyType === keyType);
   if (kind === undefined) {
-    throw new Refusal("INVALID_REQUEST", `There is no key type ${keyType}`);
+    throw new Refusal("INVALID_REQUEST", `Unknown coordinator key type ${keyType}`);
   }
   if (kind === TRANSACTIONS) {
     authorizeTransaction(services, context, { operation: "Describe", transactionalId: key });

@@ -64,7 +64,7 @@ const TOO_LARGE = errorCode("GROUP_MAX_SIZE_REACHED");
 
 function tellTooLarge({ bounds, config }: JoinGroupServices, { groupId }: JoinGroupRequest): void {
   const max = config.value("group.max.size");
-  const text = `Refusing a member of group "${groupId}": group.max.size (${max}) is reached`;
+  const text = `Rejected a member of group "${groupId}": group.max.size (${max}) is reached`;
   bounds.met("group.max.size", text, { group: groupId });
 }
 

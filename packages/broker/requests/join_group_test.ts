@@ -43,7 +43,7 @@ async function boundsMet(decided: ErrorName): Promise<string[]> {
 
 test("JoinGroup tells of a group that has as many members as it may", async () => {
   assert.equal(await boundsMet("GROUP_MAX_SIZE_REACHED"), [
-    'group.max.size: Refusing a member of group "g": group.max.size (2) is reached',
+    'group.max.size: Rejected a member of group "g": group.max.size (2) is reached',
   ]);
   assert.equal(await boundsMet("MEMBER_ID_REQUIRED"), []);
 });

@@ -134,7 +134,10 @@ function checkIds({ topics }: MetadataRequest, version: number): void {
       continue;
     }
     if (name === null || topicId !== ZERO_UUID) {
-      throw new Refusal("INVALID_REQUEST", `Version ${version} names topics by name`);
+      throw new Refusal(
+        "INVALID_REQUEST",
+        `Metadata version ${version} requires topic names, not ids`,
+      );
     }
   }
 }

@@ -110,7 +110,10 @@ function prepare(
     if (batch === undefined) throw problem;
     checkAcks(acks);
     if (isInternalTopic(topic.name) && context.clientId !== ADMIN_CLIENT) {
-      throw new Refusal("INVALID_TOPIC_EXCEPTION", `Clients do not write to ${topic.name}`);
+      throw new Refusal(
+        "INVALID_TOPIC_EXCEPTION",
+        `Clients cannot write to internal topic ${topic.name}`,
+      );
     }
     part.call = { topicId: topic.id, partition: part.index, batch: batch.bytes, acks };
   } catch (error) {
@@ -150,7 +153,7 @@ function writableTopic(
 
 function checkAcks(acks: number): void {
   if (acks !== ACKS_NONE && acks !== 1 && acks !== -1) {
-    throw new Refusal("INVALID_REQUIRED_ACKS", `There are no acks ${acks}: 0, 1 and -1 are`);
+    throw new Refusal("INVALID_REQUIRED_ACKS", `Invalid acks ${acks}: expected 0, 1 or -1`);
   }
 }
 

@@ -31,7 +31,7 @@ export async function repairFromLeader(
     const count = patches.reduce((sum, { batches }) => sum + batches.length, 0);
     return `replaced ${count} ${count === 1 ? "batch" : "batches"} with the leader's`;
   }
-  if (!segment.isCurrent) return "the segment was removed meanwhile";
+  if (!segment.isCurrent) return "the segment has since been removed";
   return await truncate(request, leader, leaderStart);
 }
 

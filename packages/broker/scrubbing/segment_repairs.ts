@@ -54,7 +54,7 @@ export async function repairSegment(
   if (damage.kind === "indexes") {
     const rebuilding = segment.rebuildIndexes(damage.suffixes, { jobs, signal });
     const isRebuilt = await partitions.offline.using(partition, rebuilding);
-    return isRebuilt ? "rebuilt its indexes" : "the segment was removed meanwhile";
+    return isRebuilt ? "rebuilt its indexes" : "the segment has since been removed";
   }
   if (!partition.isInSyncElsewhere) {
     const remedy =

@@ -166,7 +166,10 @@ export class SessionCache implements FetchSessions {
   #tellFull(): void {
     const { slots, bounds } = this.#options;
     const key = "max.incremental.fetch.session.cache.slots";
-    bounds.met(key, `No fetch session for a client, which fetches in full: ${key} is ${slots}`);
+    bounds.met(
+      key,
+      `Cannot create a fetch session, so a client uses full fetches: ${key} is ${slots}`,
+    );
   }
 
   #newId(): number {

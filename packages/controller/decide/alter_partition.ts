@@ -49,7 +49,9 @@ export function decideAlterPartition(
     const { partitionIndex } = asked;
     try {
       const key = `${topicId} ${partitionIndex}`;
-      if (seen.has(key)) throw new Refusal("INVALID_REQUEST", "A partition is named twice");
+      if (seen.has(key)) {
+        throw new Refusal("INVALID_REQUEST", "The request has a duplicate partition");
+      }
       seen.add(key);
       const altered = alter(next, { topicId, asked, brokerId, config });
       records.push(...altered.records);
@@ -130,10 +132,12 @@ function checkEpochs(
   brokerId: number,
 ): void {
   if (asked.leaderEpoch > leaderEpoch || asked.partitionEpoch > partitionEpoch) {
-    throw new Refusal("NOT_CONTROLLER", "The leader knows more than this controller");
+    throw new Refusal("NOT_CONTROLLER", "The leader has a newer epoch than this controller");
   }
   if (asked.leaderEpoch < leaderEpoch) throw new Refusal("FENCED_LEADER_EPOCH");
-  if (leader !== brokerId) throw new Refusal("INVALID_REQUEST", `Broker ${brokerId} does not lead`);
+  if (leader !== brokerId) {
+    throw new Refusal("INVALID_REQUEST", `Broker ${brokerId} is not the leader`);
+  }
   if (asked.partitionEpoch < partitionEpoch) throw new Refusal("INVALID_UPDATE_VERSION");
 }
 
@@ -156,16 +160,24 @@ function checkMembers(
   const ids = new Set(members.map(({ id }) => id));
   const isOdd = ids.size < members.length || !ids.has(leader) ||
     members.some(({ id }) => !replicas.includes(id));
-  if (isOdd) throw new Refusal("INVALID_REQUEST", "Not a set of replicas with the leader");
+  if (isOdd) {
+    throw new Refusal(
+      "INVALID_REQUEST",
+      "The ISR must be distinct replicas and include the leader",
+    );
+  }
   for (const { id, brokerEpoch } of members) {
     const broker = image.brokers.get(id);
     const isSame = brokerEpoch < 0 || brokerEpoch === broker?.epoch;
     if (broker === undefined || !isActive(broker) || !isSame) {
-      throw new Refusal("INELIGIBLE_REPLICA", `Broker ${id} is fenced, leaving, or another one`);
+      throw new Refusal(
+        "INELIGIBLE_REPLICA",
+        `Broker ${id} is fenced, shutting down, or has a stale epoch`,
+      );
     }
     // Who is in already must not keep the others from being put out.
     if (!isr.includes(id) && !isOnDisk(partition, broker)) {
-      throw new Refusal("INELIGIBLE_REPLICA", `The disk of broker ${id} has failed`);
+      throw new Refusal("INELIGIBLE_REPLICA", `The log directory of broker ${id} has failed`);
     }
   }
 }
@@ -174,6 +186,9 @@ function checkMembers(
 function checkRecovery({ isRecovering }: PartitionImage, asked: Asked, count: number): void {
   if (asked.leaderRecoveryState !== RECOVERING) return;
   if (count > 1 || !isRecovering) {
-    throw new Refusal("INVALID_REQUEST", "A leader that recovers is alone in sync");
+    throw new Refusal(
+      "INVALID_REQUEST",
+      "Only a recovering leader that is alone in the ISR may report RECOVERING",
+    );
   }
 }

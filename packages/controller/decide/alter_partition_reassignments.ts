@@ -85,7 +85,7 @@ function reassigned(
   checkReplicas(image, [...target]);
   const count = replicas.length - adding.length;
   if (!mayChangeCount && target.length !== count) {
-    const why = `The replication factor is ${count}, and would be ${target.length}`;
+    const why = `The replication factor would change from ${count} to ${target.length}`;
     throw new Refusal("INVALID_REPLICATION_FACTOR", why);
   }
   const removing = replicas.filter((id) => !target.includes(id));
@@ -104,7 +104,8 @@ function cancelled(ground: ElectionGround, { topic, partition }: Found): Partiti
   const back = replicas.filter((id) => !adding.includes(id));
   const isr = partition.isr.filter((id) => back.includes(id));
   if (isr.length === 0 && !allowsUnclean(ground, topic)) {
-    const why = "None of the replicas from before is in sync: going back would lose records";
+    const why =
+      "Cannot cancel the reassignment without losing records: no original replica is in sync";
     throw new Refusal("INVALID_REPLICA_ASSIGNMENT", why);
   }
   return { replicas: back, isr, adding: [], removing: [] };

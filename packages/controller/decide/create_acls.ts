@@ -62,7 +62,10 @@ function checkConcrete(creations: readonly Creation[]): void {
   for (const { resourceType, resourcePatternType, operation, permissionType } of creations) {
     const codes = [resourceType, resourcePatternType, operation, permissionType];
     if (!codes.includes(Any) && resourcePatternType !== Match) continue;
-    throw new Refusal("UNKNOWN_SERVER_ERROR", "ANY and MATCH are for filters, not for ACLs");
+    throw new Refusal(
+      "UNKNOWN_SERVER_ERROR",
+      "ANY and MATCH are valid only in filters, not in ACLs",
+    );
   }
 }
 

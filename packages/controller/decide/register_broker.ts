@@ -96,7 +96,7 @@ function checkOldLife(
   if (sessions.isOver(key) || (hasItsDirectories && !sessions.isAlive(key))) return;
   throw new Refusal(
     "DUPLICATE_BROKER_REGISTRATION",
-    `Another process is broker ${id}, and alive: give this one another node.id`,
+    `Another running broker has id ${id}: give this one a different node.id`,
   );
 }
 
@@ -104,13 +104,13 @@ function checkCluster({ brokerId, clusterId }: BrokerRegistrationRequest, own: s
   if (clusterId === own) return;
   throw new Refusal(
     "INCONSISTENT_CLUSTER_ID",
-    `Broker ${brokerId} belongs to cluster ${clusterId}, this is ${own}`,
+    `Broker ${brokerId} belongs to cluster ${clusterId}, but this cluster is ${own}`,
   );
 }
 
 function checkDirectories({ brokerId, logDirs }: BrokerRegistrationRequest): void {
   const refuse = (what: string): never => {
-    throw new Refusal("INVALID_REGISTRATION", `Broker ${brokerId} registers ${what}`);
+    throw new Refusal("INVALID_REGISTRATION", `Broker ${brokerId} tried to register ${what}`);
   };
   if (logDirs.length === 0) refuse("no log directory");
   if (logDirs.some(isReserved)) refuse("a log directory with a reserved id");
@@ -136,7 +136,7 @@ function checkFeatures(
     if (level >= min && level <= max) continue;
     throw new Refusal(
       "UNSUPPORTED_VERSION",
-      `Broker ${brokerId} supports ${name} ${min} to ${max}, the cluster runs ${level}`,
+      `Broker ${brokerId} supports ${name} ${min} to ${max}, but the cluster uses ${level}`,
     );
   }
 }

@@ -164,7 +164,7 @@ test("decideRegisterBroker refuses a second process while the first one lives", 
     const circumstances = given(1000, { isAlive, isOver });
     const decide = () => decideRegisterBroker(image, registration({ logDirs }), circumstances);
     if (isTaken) assert.is(decide().reply, 1000);
-    else refuses(decide, "DUPLICATE_BROKER_REGISTRATION", "another node.id");
+    else refuses(decide, "DUPLICATE_BROKER_REGISTRATION", "a different node.id");
   }
 });
 
@@ -176,13 +176,13 @@ test("decideRegisterBroker refuses who does not belong to the cluster, or cannot
     [{ logDirs: [uuidOf(1), uuidOf(2), uuidOf(1)] }, "INVALID_REGISTRATION", "twice"],
     [{ logDirs: [uuidOf(1), ZERO_UUID] }, "INVALID_REGISTRATION", "reserved"],
     [{ logDirs: [reserved(1) as never] }, "INVALID_REGISTRATION", "reserved"],
-    [{ features: [] }, "UNSUPPORTED_VERSION", "metadata.version 0 to 0, the cluster runs 30"],
+    [{ features: [] }, "UNSUPPORTED_VERSION", "metadata.version 0 to 0, but the cluster uses 30"],
     [
       {
         features: [{ name: METADATA_VERSION, minSupportedVersion: 7, maxSupportedVersion: 29 }],
       },
       "UNSUPPORTED_VERSION",
-      "7 to 29, the cluster runs 30",
+      "7 to 29, but the cluster uses 30",
     ],
     [
       {
@@ -199,7 +199,7 @@ test("decideRegisterBroker refuses who does not belong to the cluster, or cannot
   }
   const image = imageOf([...FRESH, level("group.version", 1)]);
   const decide = (): unknown => decideRegisterBroker(image, registration(), given());
-  refuses(decide, "UNSUPPORTED_VERSION", "group.version 0 to 0, the cluster runs 1");
+  refuses(decide, "UNSUPPORTED_VERSION", "group.version 0 to 0, but the cluster uses 1");
 });
 
 test("decideRegisterBroker says nothing of directories where records cannot carry them", () => {

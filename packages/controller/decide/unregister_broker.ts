@@ -18,7 +18,7 @@ export function decideUnregisterBroker(
     throw new Refusal("BROKER_ID_NOT_REGISTERED", why);
   }
   if (!broker.isFenced) {
-    const why = `Broker ${brokerId} is alive, and would be back at once: stop it first`;
+    const why = `Broker ${brokerId} is running and would register again: stop it first`;
     throw new Refusal("INVALID_REQUEST", why);
   }
   return {

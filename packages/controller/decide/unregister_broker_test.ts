@@ -25,7 +25,7 @@ test("decideUnregisterBroker leaves those alone that nobody knows or that live",
   const decide = (id: number) => decideUnregisterBroker(image, id, circumstances());
   const unknown = "Broker ID 99 is not currently registered";
   refuses(() => decide(99), "BROKER_ID_NOT_REGISTERED", unknown);
-  refuses(() => decide(1), "INVALID_REQUEST", /Broker 1 is alive/);
+  refuses(() => decide(1), "INVALID_REQUEST", /Broker 1 is running/);
 });
 
 test.run();

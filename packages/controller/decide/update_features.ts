@@ -103,7 +103,7 @@ function problemOf(
   const dependency = problemOfDependency(feature, level, proposed);
   if (dependency !== undefined) return `${what} ${dependency}`;
   if (level <= present || isBuilt(feature, level)) return undefined;
-  return `${what} What this level turns on is not built yet: leave it at ${present}.`;
+  return `${what} The features of this level are not implemented: keep it at ${present}.`;
 }
 
 /** Every node must be able to read what is written at the level. */
@@ -117,7 +117,7 @@ function problemOfSupport(
   // In the log of the quorum itself, not in what it agrees on.
   if (feature === KRAFT_VERSION) {
     if (level === image.kraftVersion) return undefined;
-    return "It is changed with the voters of the quorum.";
+    return "This feature changes only together with the quorum's voters.";
   }
   const { brokers, controllers } = image;
   const nodes = [

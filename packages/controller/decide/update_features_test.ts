@@ -58,7 +58,7 @@ const REFUSED: [FeatureUpdate, string][] = [
     "Unsafe metadata downgrade is not supported"],
   [{ feature: "no.such", level: 1, way: "upgrade" },
     "Invalid update version 1 for feature no.such. Local controller 1 does not support this"],
-  [{ feature: "kraft.version", level: 1, way: "upgrade" }, "with the voters of the quorum"],
+  [{ feature: "kraft.version", level: 1, way: "upgrade" }, "with the quorum's voters"],
   [{ feature: "group.version", level: -1, way: "upgrade" }, "cannot be less than 0"],
   [{ feature: "group.version", level: 0, way: "unknown" }, "does not support the given upgrade"],
 ];
@@ -77,7 +77,7 @@ test("decideUpdateFeatures turns nothing on that is not built", () => {
   const updates: FeatureUpdate[] = [{ feature: "share.version", level: 1, way: "upgrade" }];
   const command = { updates, validateOnly: false, nodeId: nodeId(1) };
   const decideAlone = () => decideUpdateFeatures(alone, command, circumstances());
-  refuses(decideAlone, "INVALID_UPDATE_VERSION", /not built yet: leave it at 0/);
+  refuses(decideAlone, "INVALID_UPDATE_VERSION", /not implemented: keep it at 0/);
 });
 
 test("decideUpdateFeatures raises transaction.version in a cluster of any metadata.version", () => {

@@ -65,11 +65,11 @@ export type QuorumStateName = (typeof QUORUM_STATES)[number];
 export interface ToldOfQuorum {
   readonly self: { readonly id: NodeId; readonly directoryId: Uuid };
   readonly state: State;
-  /** As far as this node has applied it. */
+  /** The metadata that this node has applied. */
   readonly image: ClusterImage;
   readonly endOffset: number;
   readonly isActive: boolean;
-  /** Whether it makes itself a voter (`controller.quorum.auto.join.enable`). */
+  /** Whether the node adds itself as a voter (`controller.quorum.auto.join.enable`). */
   readonly joins: boolean;
   readonly commits: { readonly msMean: number; readonly msMax: number };
   readonly uncleanElections: number;

@@ -105,7 +105,10 @@ export function describeBatches(bytes: Uint8Array, from: Offset): DescribedBatch
     const isInOrder = baseOffset === next && leaderEpoch >= last;
     if (!isInOrder || !batch.isValid) {
       const where = `offset ${baseOffset} of epoch ${leaderEpoch}`;
-      throw new Fault("corrupt", `A batch that does not go on from offset ${next}: ${where}`);
+      throw new Fault(
+        "corrupt",
+        `Invalid or out-of-order batch at ${where}: expected offset ${next}`,
+      );
     }
     [next, last] = [nextOffset, leaderEpoch];
   }

@@ -126,7 +126,7 @@ export class Conversations {
       async (error: unknown) => {
         if (error instanceof Refusal) await outsider.refused(to, error);
         else if (!(error instanceof NoAnswer)) {
-          logger.warn({ err: error, node: to }, `Node ${to} does not answer ${request.type}`);
+          logger.warn({ err: error, node: to }, `Node ${to} does not respond to ${request.type}`);
         }
         const isGone = error instanceof NoAnswer && error.isGone;
         step({ type: "unanswered", from: to, correlation, isGone });
@@ -149,7 +149,7 @@ export class Conversations {
       const [described, payload] = recordsOf(bytes, request.fetchOffset, response);
       step({ ...event, response: described }, payload);
     } catch (error) {
-      logger.error({ err: error, node: to }, `Records of node ${to} cannot be used`);
+      logger.error({ err: error, node: to }, `Cannot use the records from node ${to}`);
       step({ type: "unanswered", from: to, correlation, isGone: false });
     }
   }

@@ -30,7 +30,7 @@ export class Download {
     this.#length += bytes.length;
     if (this.#length <= BYTES_MAX) return;
     this.forget();
-    throw new Fault("corrupt", `A snapshot of the metadata of more than ${BYTES_MAX} bytes`);
+    throw new Fault("corrupt", `The metadata snapshot exceeds the limit of ${BYTES_MAX} bytes`);
   }
 
   forget(): void {

@@ -45,9 +45,8 @@ export async function firstVoters(source: VotersSource): Promise<VoterHistory> {
   if (isStatic) {
     const ids = [...history.latest].map(({ id }) => id).join(", ");
     warn(
-      `controller.quorum.voters does not decide who votes: the metadata log has kraft.version ` +
-        `${kraftVersion} and the voters ${ids}. Replace the key with ` +
-        "controller.quorum.bootstrap.servers",
+      `controller.quorum.voters is ignored: the metadata log has kraft.version ${kraftVersion} ` +
+        `and the voters ${ids}. Replace the key with controller.quorum.bootstrap.servers`,
     );
   }
   return history;

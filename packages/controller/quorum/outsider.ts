@@ -11,11 +11,11 @@ const DOUBLE = "DUPLICATE_BROKER_REGISTRATION";
 
 const WHY: Readonly<Partial<Record<Refusal["error"], string>>> = {
   INCONSISTENT_CLUSTER_ID:
-    "it belongs to another cluster: look at cluster.id, and at which controllers are configured",
+    "it belongs to another cluster: check cluster.id and the configured controllers",
   CLUSTER_AUTHORIZATION_FAILED:
-    "its principal may not act as a node: allow that ClusterAction on the cluster, or name it in " +
-    "super.users of all nodes",
-  [DOUBLE]: "it has the same number: give this node another node.id",
+    "its principal is not authorized: grant it ClusterAction on the cluster, or add it to " +
+    "super.users on all nodes",
+  [DOUBLE]: "it has the same id: give this node a different node.id",
 };
 
 export interface OutsiderOptions {
@@ -62,7 +62,7 @@ export class Outsider {
     this.#lines.write(error, {
       level: "warn",
       fields: { node: by, error },
-      text: `${who} does not take this node for one of its cluster: ${WHY[error] ?? error}`,
+      text: `${who} rejected this node: ${WHY[error] ?? error}`,
     });
     // Rejects only when it is to stop.
     await sleep(this.#options.clock, AGAIN_MS, this.#stopping.signal).catch(() => undefined);
@@ -75,8 +75,8 @@ export class Outsider {
     this.#lines.write(`${error} ${voter}`, {
       level: "warn",
       fields: { node: voter, error },
-      text: `Node ${voter} has another directory than the one that votes under this number ` +
-        `(${error}): bring that back, or remove it from the voters and add the new one`,
+      text: `Node ${voter} has a different directory id than the voter with its node id ` +
+        `(${error}): restore the original directory, or remove the old voter and add the new one`,
     });
   }
 

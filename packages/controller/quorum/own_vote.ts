@@ -71,9 +71,9 @@ const LOOK_MS = 1000;
 const PASSING = new Set<ErrorName>(["NOT_LEADER_OR_FOLLOWER", "REQUEST_TIMED_OUT"]);
 
 const UNDONE: Readonly<Record<ToTake["is"], string>> = {
-  join: "This controller is not among the voters yet",
-  leave: "The vote of this controller's former directory is not removed yet",
-  update: "The voters do not know yet where this controller listens, and what it speaks",
+  join: "This controller is not a voter yet",
+  leave: "This controller's former directory is still a voter",
+  update: "The voters do not have this controller's endpoints and supported versions yet",
 };
 
 /** Resolves when the signal aborts. */
@@ -97,17 +97,17 @@ function tellUndone(lines: RareLines, { is: step }: ToTake, error: unknown): voi
   lines.write(`${step} ${name}`, {
     level: name !== undefined && PASSING.has(name) ? "info" : "warn",
     fields: { step, error: name },
-    text: `${UNDONE[step]}, it tries again every ${LOOK_MS / 1000} s: ${why}`,
+    text: `${UNDONE[step]}; retrying every ${LOOK_MS / 1000} s: ${why}`,
   });
 }
 
 function tellWaiting({ self, lines }: OwnVoteOptions, { id, directoryId }: ReplicaKey): void {
-  const ways = `bring ${directoryId} back, or remove it with odradek quorum remove-controller ` +
-    "and add this one with add-controller";
+  const ways = `restore directory ${directoryId}, or remove that voter with odradek quorum ` +
+    "remove-controller and add this one with add-controller";
   lines.write("wait", {
     level: "warn",
     fields: { votes: directoryId, own: self.directoryId },
-    text: `Controller ${id} votes with the directory ${directoryId}, and this one has ` +
-      `${self.directoryId}: it only follows; ${ways}`,
+    text: `Voter ${id} has directory id ${directoryId}, but this controller has ` +
+      `${self.directoryId}, so it is only an observer; ${ways}`,
   });
 }

@@ -33,7 +33,7 @@ export async function takeOwnVoteStep(
 ): Promise<void> {
   const { leaderId, epoch } = quorum;
   if (leaderId === NO_NODE) {
-    throw new Refusal("NOT_LEADER_OR_FOLLOWER", "no controller is known to lead");
+    throw new Refusal("NOT_LEADER_OR_FOLLOWER", "no active controller is known");
   }
   if (quorum.state.role.name === "leader") {
     // Nobody else can tell the others where their leader listens. The rest is not a leader's.

@@ -67,7 +67,7 @@ test("keepOwnVote tells once in a while why it does not vote, until it does", as
     lines: new RareLines(clock, logger),
     signal: stopping.signal,
   });
-  const undone = "This controller is not among the voters yet, it tries again every 1 s: ";
+  const undone = "This controller is not a voter yet; retrying every 1 s: ";
   await clock.runUntil(10_500);
   why = new Refusal("INVALID_REQUEST", "no such endpoint");
   await clock.runUntil(12_500);

@@ -278,7 +278,7 @@ export class Quorum {
       case "truncateTo":
         return await this.disk.watch("truncation", this.#log.truncateTo(effect.endOffset));
       case "storeSlice":
-        assert(payload?.slice !== undefined, "A slice came along");
+        assert(payload?.slice !== undefined, "The response has a snapshot chunk");
         return this.#download.store(payload.slice, effect.position);
       case "installSnapshot":
         return void (await this.#install(effect.snapshot));
@@ -314,7 +314,7 @@ export class Quorum {
       case "voters":
         return this.#writer.append(votersBatch(effect, now));
       case "fetched":
-        assert(payload?.records !== undefined, "Records came along");
+        assert(payload?.records !== undefined, "The response has records");
         // A leader rolls in the log writer, a follower here.
         if (this.#log.mustRoll([])) await this.#writer.roll();
         return this.#writer.append(payload.records);
@@ -344,7 +344,7 @@ export class Quorum {
 
   async #resetTo({ endOffset, epoch }: LogPrefix): Promise<void> {
     const installed = this.#installed;
-    assert(installed?.endOffset === endOffset, "It is the snapshot that was installed");
+    assert(installed?.endOffset === endOffset, "The log is reset to the installed snapshot");
     this.#installed = undefined;
     await this.#log.truncateFully(endOffset);
     this.#log.assignEpoch(epoch, endOffset);

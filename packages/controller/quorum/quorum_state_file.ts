@@ -31,16 +31,16 @@ interface Stored {
 }
 
 function parse(stored: Stored | null): ElectionState {
-  if (stored === null) throw new Error("it holds nothing");
+  if (stored === null) throw new Error("it is empty");
   const { leaderId, leaderEpoch, votedId, votedDirectoryId } = stored;
   if (stored.data_version !== 0 && stored.data_version !== 1) {
-    throw new Error(`data_version ${String(stored.data_version)} is not known`);
+    throw new Error(`unknown data_version ${String(stored.data_version)}`);
   }
   const numbers = [leaderId, leaderEpoch, votedId];
   if (!numbers.every(Number.isInteger)) throw new Error("a number is missing");
   const directoryId = votedDirectoryId ?? ZERO_UUID;
   if (typeof directoryId !== "string" || !isUuid(directoryId)) {
-    throw new Error(`votedDirectoryId ${String(directoryId)} is no uuid`);
+    throw new Error(`votedDirectoryId ${String(directoryId)} is not a UUID`);
   }
   return {
     epoch: leaderEpoch as Epoch,

@@ -176,7 +176,7 @@ export class ReplicaLinks {
       return { min, max };
     } catch (error) {
       if (!(error instanceof Fault)) throw error;
-      const message = `No answer from ${addressText(address)}: ${error.message}`;
+      const message = `No response from ${addressText(address)}: ${error.message}`;
       throw new NoAnswer(message, { isGone: false, cause: error });
     }
   }
@@ -235,7 +235,7 @@ export class ReplicaLinks {
       const isLate = clock.monotonic() - beganMs >= timeoutMs;
       // Who turns this node away is there, and may lead the others well.
       const isGone = error instanceof NoAnswer ? error.isGone : !isLate && !isRefusedByPeer(error);
-      throw new NoAnswer(`No answer from node ${to}: ${error.message}`, { isGone, cause: error });
+      throw new NoAnswer(`No response from node ${to}: ${error.message}`, { isGone, cause: error });
     }
   }
 
@@ -255,9 +255,9 @@ export class ReplicaLinks {
   }
 
   #noAddress(to: NodeId): NoAnswer {
-    const why = "nobody knows where it listens";
+    const why = "its address is unknown";
     this.#failures.set(to, why);
-    return new NoAnswer(`No answer from node ${to}: ${why}`, { isGone: false });
+    return new NoAnswer(`No response from node ${to}: ${why}`, { isGone: false });
   }
 
   async #peer(address: Address, use: Use): Promise<Peer> {

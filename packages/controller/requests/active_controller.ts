@@ -58,7 +58,7 @@ async function unless<T>(isSo: () => boolean, asking: Promise<T>, clock: Clock):
   let timer: Timer | undefined;
   const soon = new Promise<never>((_, reject) => {
     const look = (): void => {
-      if (isSo()) reject(new NoAnswer("another one leads by now", { isGone: false }));
+      if (isSo()) reject(new NoAnswer("the active controller has changed", { isGone: false }));
       else timer = clock.schedule(LOOK_MS, look);
     };
     look();

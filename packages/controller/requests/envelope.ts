@@ -76,7 +76,7 @@ async function carryOut(
       hold: (lease) => context.hold(lease),
       closeConnection: () => context.closeConnection(),
     });
-    assert(outcome.answer !== undefined, "What comes in an envelope has an answer");
+    assert(outcome.answer !== undefined, "A forwarded request has a response");
     const writer = new Writer();
     writeAnswer(writer, opened, outcome);
     return writer.finishWhole();
@@ -95,10 +95,10 @@ function open(inner: Dispatch, frame: Uint8Array): Opened {
 
 function principalOf(bytes: Uint8Array | null): Principal {
   try {
-    if (bytes === null) throw new Malformed("Cannot read principal: there is none");
+    if (bytes === null) throw new Malformed("Cannot read principal: it is missing");
     const reader = new Reader(bytes);
     const version = reader.int16();
-    if (version !== 0) throw new Malformed(`Cannot read principal: version ${version}`);
+    if (version !== 0) throw new Malformed(`Cannot read principal: unknown version ${version}`);
     const { type, name, tokenAuthenticated } = DefaultPrincipal.read(reader, version);
     return { type, name, isByToken: tokenAuthenticated };
   } catch (error) {
@@ -109,5 +109,5 @@ function principalOf(bytes: Uint8Array | null): Principal {
 
 function clientAddressOf({ clientHostAddress: bytes }: EnvelopeRequest): string {
   if (bytes.length === 4 || bytes.length === 16) return ipAddressText(bytes);
-  throw new Refusal("INVALID_REQUEST", "The client has no address");
+  throw new Refusal("INVALID_REQUEST", "The client address is missing");
 }

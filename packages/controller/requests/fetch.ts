@@ -16,7 +16,7 @@ import type { QuorumMember } from "./quorum_member.ts";
 function checkReplica({ id, directoryId }: ReplicaKey, member: QuorumMember): void {
   if (id !== member.nodeId) return;
   if (directoryId === member.directoryId && !member.leads()) return;
-  const detail = `Another process is node ${id}: give this one another node.id`;
+  const detail = `Another process has node id ${id}: give this one a different node.id`;
   throw new Refusal("DUPLICATE_BROKER_REGISTRATION", detail);
 }
 

@@ -25,7 +25,7 @@ export function tellingOfOutsiders(one: Endpoint, lines: RareLines): Endpoint {
           lines.write(`${one.api.name} ${error}`, {
             level: "warn",
             fields: { client: clientId, address: clientAddress, error },
-            text: `Refused ${one.api.name} of ${clientId ?? "a node"} at ${clientAddress}: ` +
+            text: `Rejected ${one.api.name} from ${clientId ?? "a node"} at ${clientAddress}: ` +
               refusal.message,
           });
         }

@@ -191,7 +191,7 @@ export class Fencing {
     const nowMs = this.#now();
     for (const key of this.#sessions.toProbe(nowMs)) void this.#probe(key);
     for (const key of this.#sessions.expired(nowMs)) {
-      void this.#fence(key, `it has not been heard for ${this.#options.limits.sessionMs} ms`);
+      void this.#fence(key, `no heartbeat for ${this.#options.limits.sessionMs} ms`);
     }
     this.#schedule();
   }
@@ -210,7 +210,7 @@ export class Fencing {
       }
     }
     if (!this.#isActive || !this.#sessions.isGone(key, clock.monotonic())) return;
-    await this.#fence(key, `nobody listens on ${addressText(place.address)} any more`);
+    await this.#fence(key, `it no longer listens on ${addressText(place.address)}`);
   }
 
   /** Whether anybody may still be where the broker was reached. */

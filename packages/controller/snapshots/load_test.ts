@@ -48,7 +48,7 @@ test("loadNewestSnapshot takes the newest that can be read", async () => {
     [{ [oldName]: old, [`${newName}.deleted`]: good, "x.part": old }, 1, [], [oldName, "x.part"]],
     // As Kafka names what it writes.
     [{ [oldName]: old, [newName.replace(".", "-77.") + ".part"]: good }, 1, [], [oldName]],
-    [{ [oldName]: old, [newName]: good.slice(0, -20) }, 1, bad("cut off"), [oldName, newName]],
+    [{ [oldName]: old, [newName]: good.slice(0, -20) }, 1, bad("truncated"), [oldName, newName]],
     [{ [oldName]: old, [newName]: flipped(good) }, 1, bad("wrong CRC"), [oldName, newName]],
     [{ [oldName]: old, [newName]: new Uint8Array(0) }, 1, bad("no snapshot header"), [
       oldName,

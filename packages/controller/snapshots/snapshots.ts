@@ -112,7 +112,7 @@ export class Snapshots {
     const isShort = this.#bytes < Math.max(TAIL_BYTES_MIN, this.#sizeBytes);
     if (isShort || committed().unfinished !== undefined) return;
     await this.#write({ signal: new AbortController().signal }).catch((error: unknown) =>
-      warn(`Cannot take a snapshot of the metadata: ${reason(error)}`)
+      warn(`Cannot take a metadata snapshot: ${reason(error)}`)
     );
   }
 
@@ -156,7 +156,7 @@ export class Snapshots {
       await work();
     } catch (error) {
       if (this.#stopping.signal.aborted) return;
-      this.#options.warn(`Cannot take a snapshot of the metadata: ${reason(error)}`);
+      this.#options.warn(`Cannot take a metadata snapshot: ${reason(error)}`);
     }
   }
 

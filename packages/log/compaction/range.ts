@@ -35,7 +35,7 @@ export interface RangeTerms {
 /** A round of compaction that is due. */
 export interface CompactionRange {
   readonly firstDirtyOffset: number;
-  /** Where a segment begins: this one and those behind it stay as they are. */
+  /** A segment's base offset. That segment and later ones are not compacted. */
   readonly upTo: number;
   readonly dirtyRatio: number;
 }

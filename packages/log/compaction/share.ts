@@ -23,7 +23,7 @@ export interface TurnTerms {
 }
 
 export class CompactionShare {
-  /** Handed to the other threads. */
+  /** The memory shared with the other threads. */
   readonly memory: SharedArrayBuffer;
   readonly #counts: Int32Array;
   readonly #rate: BigInt64Array;
@@ -34,21 +34,21 @@ export class CompactionShare {
     this.#rate = new BigInt64Array(memory, RATE_AT);
   }
 
-  /** Of all together; 0: there is no limit. */
+  /** Sets the limit for all compactions together; 0 means unlimited. */
   set bytesPerSecondMax(bytes: number) {
     const limit = bytes >= Number.MAX_SAFE_INTEGER ? 0 : Math.max(1, Math.floor(bytes));
     Atomics.store(this.#rate, 0, BigInt(limit));
   }
 
-  /** For each that is under way. */
+  /** The rate available to each compaction in progress. */
   get bytesPerSecond(): number {
     const limit = Number(Atomics.load(this.#rate, 0));
     return limit === 0 ? Number.POSITIVE_INFINITY : limit / Math.max(1, this.#count(RUNNING));
   }
 
   /**
-   * Does the work when fewer than so many are under way, in the order in which they have asked.
-   * Without it if the signal aborts before.
+   * Runs `work` once fewer than `threadsMax` compactions are in progress, in arrival order. Skips
+   * it if the signal aborts first.
    */
   async take(work: () => Promise<void>, { threadsMax, clock, signal }: TurnTerms): Promise<void> {
     // Who comes next is known by tickets: a thread with much to compact would push in else.

@@ -3,7 +3,7 @@
 
 import { Fault, type Files } from "@odradek/base";
 
-/** Offsets by `topic partition`, as recovery points, high watermarks and log starts are kept. */
+/** Offsets by `topic partition`: recovery points, high watermarks or log start offsets. */
 export type PartitionOffsets = Map<string, number>;
 
 export const RECOVERY_POINT_FILE = "recovery-point-offset-checkpoint";
@@ -17,7 +17,7 @@ export function offsetsKey(topic: string, partition: number): string {
   return `${topic} ${partition}`;
 }
 
-/** An entry's line, with its end: of many partitions, a text costs far less than a map. */
+/** An entry's line, with its newline. For many partitions a string is much cheaper than a map. */
 export function offsetLine(topic: string, partition: number, offset: number): string {
   return `${topic} ${partition} ${offset}\n`;
 }
@@ -26,14 +26,14 @@ export function offsetLines(offsets: ReadonlyMap<string, number>): string {
   return [...offsets].map(([key, offset]) => `${key} ${offset}\n`).join("");
 }
 
-/** Of lines, each with its end. */
+/** Returns the content of a checkpoint file for newline-terminated entry lines. */
 export function formatOffsets(lines: string): string {
   let count = 0;
   for (let at = lines.indexOf("\n"); at >= 0; at = lines.indexOf("\n", at + 1)) count++;
   return `0\n${count}\n${lines}`;
 }
 
-/** Fault "corrupt" if the text is none. An empty file holds nothing. */
+/** Parses a checkpoint file, which may be empty. Throws Fault "corrupt" if it is invalid. */
 export function parseOffsets(text: string, path: string): PartitionOffsets {
   return new Map(
     parse(text, path, /^(\S+ \d+) (-?\d+)$/).map(([key, offset]) => [
@@ -79,7 +79,7 @@ function parse(
   ) {
     throw new Fault(
       "corrupt",
-      `Cannot read "${path}": it is no checkpoint file of version 0`,
+      `Cannot read "${path}": it is not a version 0 checkpoint file`,
     );
   }
   return entries.map((match) => [match?.[1] ?? "", match?.[2] ?? ""]);

@@ -77,7 +77,7 @@ test("parseOffsets and parseEpochs refuse what is no checkpoint file, and say wh
         assert.instance(error, Fault);
         const { kind, message } = error as Fault;
         assert.is(kind, "corrupt", JSON.stringify(text));
-        return message === `Cannot read "${PATH}": it is no checkpoint file of version 0`;
+        return message === `Cannot read "${PATH}": it is not a version 0 checkpoint file`;
       }, JSON.stringify(text));
     }
   }

@@ -22,12 +22,12 @@ const VERSION = 0;
  */
 export const WITH_ABORTED = "/aborted";
 
-/** By the name of the log's directory: what was written down of it. */
+/** The saved state of each closed log, by the name of its directory. */
 export type ClosedLogs = Map<string, string>;
 
 /**
- * `brokerEpoch`: of the incarnation that ends. `lines`: each with its end. It only saves time: no
- * room for it is no failure.
+ * Saves the state of closed logs. `brokerEpoch` is that of the exiting incarnation, and `lines` are
+ * newline-terminated. The file only speeds up startup, so a full disk is not an error.
  */
 export async function writeClosedLogs(
   files: Files,
@@ -42,15 +42,15 @@ export async function writeClosedLogs(
   }
 }
 
-/** The incarnation that had the directory last. */
+/** The broker incarnation that last used the directory. */
 export interface LastIncarnation {
-  /** -1: none is known whose writes are all there. */
+  /** -1 if no incarnation is known whose writes all survived. */
   readonly brokerEpoch: number;
-  /** It was stopped in order; else killed. */
+  /** True after a clean shutdown, false after a kill. */
   readonly wasClean: boolean;
 }
 
-/** Empty if there is nothing that counts. */
+/** Reads the saved state of closed logs; empty if there is no valid state. */
 export async function readClosedLogs(
   files: Files,
   path: string,

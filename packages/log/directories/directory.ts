@@ -20,22 +20,22 @@ export const META_FILE = "meta.properties";
 export const LOCK_FILE = ".lock";
 export const CLEAN_SHUTDOWN_FILE = ".kafka_cleanshutdown";
 
-/** What a formatted directory says of itself. */
+/** The identity of a formatted directory, from `meta.properties`. */
 export interface DirectoryIdentity {
   readonly clusterId: string;
   readonly nodeId: number;
   readonly directoryId: Uuid;
 }
 
-/** The same as it stands on disk, perhaps of an older Kafka. */
+/** The identity as stored on disk, possibly by an older Kafka. */
 export interface StoredIdentity extends Omit<DirectoryIdentity, "directoryId"> {
-  /** Undefined: of Kafka before 3.7, which gave directories none. */
+  /** Undefined if written by Kafka before 3.7, which had no directory ids. */
   readonly directoryId: Uuid | undefined;
-  /** It belongs to a cluster that is kept in ZooKeeper, or was once. */
+  /** Whether the directory belongs, or once belonged, to a ZooKeeper cluster. */
   readonly isOfZooKeeper: boolean;
 }
 
-/** Undefined if the directory is not formatted. Fault "corrupt" if the file cannot be used. */
+/** Undefined if the directory is not formatted. Throws Fault "corrupt" if the file is invalid. */
 export async function readIdentity(
   files: Files,
   path: string,
@@ -52,7 +52,7 @@ export async function readIdentity(
     throw unusable(file, "node.id or cluster.id is missing");
   }
   if (directoryId !== undefined && !isUuid(directoryId)) {
-    throw unusable(file, `directory.id="${directoryId}" is no uuid`);
+    throw unusable(file, `directory.id="${directoryId}" is not a UUID`);
   }
   return { clusterId, nodeId: Number(nodeId), directoryId, isOfZooKeeper };
 }
@@ -69,7 +69,7 @@ function unusable(file: string, why: string): Fault {
   return new Fault("corrupt", `Cannot use "${file}": ${why}`);
 }
 
-/** Formats a directory, or says anew what it is. What else stands there is left alone. */
+/** Formats a directory or replaces its identity. Other content is left unchanged. */
 export async function writeIdentity(
   files: Files,
   path: string,
@@ -96,7 +96,7 @@ function javaDate(now: number): string {
   return `${weekday} ${month} ${day} ${time} UTC ${year}`;
 }
 
-/** Held while the node runs. Fault "in use", with the remedy, if another process has it. */
+/** Locks a directory while the node runs. Throws Fault "in use" if another process holds it. */
 export async function lockDirectory(
   files: Files,
   path: string,
@@ -107,21 +107,19 @@ export async function lockDirectory(
     if (!(error instanceof Fault) || error.kind !== "in use") throw error;
     throw new Fault(
       "in use",
-      `Cannot use log directory "${path}": another process has locked it; ` +
-        `stop that one, or set log.dirs to another directory`,
+      `Cannot use log directory "${path}": another process has locked it; stop that process, or ` +
+        "set log.dirs to another directory",
       { cause: error },
     );
   }
 }
 
 export interface CleanShutdown {
-  /** Of the broker's last registration; -1 if it is not told. */
+  /** The epoch of the broker's last registration; -1 if it was not recorded. */
   readonly brokerEpoch: number;
 }
 
-/**
- * Whether the last stop was in order, and forgets it: from here on a crash must be seen as one.
- */
+/** Reads and removes the clean shutdown marker, so that a later crash is detected. */
 export async function takeCleanShutdown(
   files: Files,
   path: string,
@@ -135,7 +133,7 @@ export async function takeCleanShutdown(
   return { brokerEpoch: epoch === undefined ? -1 : Number(epoch) };
 }
 
-/** The last thing that a stop in order must write. */
+/** Writes the clean shutdown marker. This must be the last write of a shutdown. */
 export async function writeCleanShutdown(
   files: Files,
   path: string,
@@ -145,12 +143,12 @@ export async function writeCleanShutdown(
   await replaceFile(files, `${path}/${CLEAN_SHUTDOWN_FILE}`, text);
 }
 
-/** What all partitions of a directory have written down together. */
+/** The checkpoints of all partitions in a log directory. */
 export interface Checkpoints {
   readonly recoveryPoints: PartitionOffsets;
   readonly logStarts: PartitionOffsets;
   readonly highWatermarks: PartitionOffsets;
-  /** Where compaction goes on. */
+  /** The offsets at which compaction resumes. */
   readonly compactedTo: PartitionOffsets;
 }
 
@@ -170,7 +168,7 @@ export async function readCheckpoints(
   };
 }
 
-/** What one thread has for these files: their lines, each with its end. */
+/** One thread's newline-terminated lines for each checkpoint file. */
 export type CheckpointLines = { readonly [Name in keyof Checkpoints]: string };
 
 export function linesOf(checkpoints: Checkpoints): CheckpointLines {

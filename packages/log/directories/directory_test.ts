@@ -140,7 +140,7 @@ test("lockDirectory excludes a second one and tells the remedy", async () => {
   const error = await log.settle(lockDirectory(log.files, PATH)).catch((thrown) => thrown);
   assert.instance(error, Fault);
   assert.is(error.kind, "in use");
-  const expected = /^Cannot use log directory "\/data": .* stop that one, or set log\.dirs/;
+  const expected = /^Cannot use log directory "\/data": .* stop that process, or set log\.dirs/;
   assert.match(error.message, expected);
   await lock.release();
   await log.settle(lockDirectory(log.files, PATH));

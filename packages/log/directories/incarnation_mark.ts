@@ -18,13 +18,13 @@ const FILE = ".odradek_incarnation";
 
 export interface IncarnationMark {
   /**
-   * The disk may have lost something, though the machine runs on: nobody believes the mark any
-   * more. It is done on return, for the process may be about to end. Fault if the disk fails.
+   * Invalidates the mark, because the disk may have lost writes without a reboot. It is
+   * synchronous, since the process may be about to exit. Throws Fault if the disk fails.
    */
   revoke(): void;
 }
 
-/** Undefined: the system does not tell in which run of the machine this is. */
+/** Writes the incarnation mark. Returns undefined if the OS provides no boot id. */
 export async function markIncarnation(
   files: Files,
   path: string,
@@ -38,7 +38,7 @@ export async function markIncarnation(
   return { revoke: () => write(file, "revoked") };
 }
 
-/** The broker epoch of the incarnation whose writes are all there; -1: none is known to be so. */
+/** The broker epoch of the incarnation whose writes all survived; -1 if none is known. */
 export async function markedIncarnation(files: Files, path: string): Promise<number> {
   const text = await readText(files, `${path}/${FILE}`) ?? "";
   const [, bootId, brokerEpoch, mounted = ""] = /^(\S+) (\d+)\n(?:(.*)\n)?/.exec(text) ?? [];

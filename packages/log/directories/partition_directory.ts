@@ -13,7 +13,7 @@ export function partitionDirectoryName(
   return `${topic}-${partition}`;
 }
 
-/** Undefined for directories that are no replica, or one that is being deleted, moved or lost. */
+/** Undefined if the directory is not a replica, or is one being deleted, moved or marked stray. */
 export function parsePartitionDirectory(
   name: string,
 ): TopicPartition | undefined {
@@ -22,12 +22,12 @@ export function parsePartitionDirectory(
   return match === null ? undefined : { topic: match[1] ?? "", partition: Number(match[2]) };
 }
 
-/** Whether the replica was deleted, and only its bytes are still there. */
+/** Whether the directory holds a deleted replica whose files have yet to be removed. */
 export function isDoomedDirectory(name: string): boolean {
   return /\.[0-9a-f]{32}-delete$/.test(name);
 }
 
-/** `t-0.<32 hex>-delete`, with the topic cut so that the name can be one. */
+/** Returns `t-0.<32 hex>-delete`, with the topic shortened to fit the file name limit. */
 export function doomedDirectoryName(
   name: string,
   { hex, fate }: { readonly hex: string; readonly fate: "delete" | "stray" },
@@ -39,7 +39,7 @@ export function doomedDirectoryName(
   return name.slice(0, Math.min(dash, room)) + partition + suffix;
 }
 
-/** Two lines without a final newline: 43 bytes. */
+/** Writes `partition.metadata`: two lines without a final newline, 43 bytes. */
 export async function writeTopicId(
   files: Files,
   directory: string,
@@ -48,7 +48,7 @@ export async function writeTopicId(
   await replaceFile(files, `${directory}/${METADATA_FILE}`, metadataOf(topicId));
 }
 
-/** The same in a directory that has no records yet: `syncTopicId` comes before them. */
+/** Like `writeTopicId`, for a directory without records. Call `syncTopicId` before appending. */
 export async function writeFirstTopicId(
   files: Files,
   directory: string,
@@ -58,7 +58,7 @@ export async function writeFirstTopicId(
   await files.writeWhole(`${directory}/${METADATA_FILE}`, text, { isSynced: false });
 }
 
-/** What the file says survives the end of the machine, if there is one. */
+/** Syncs the topic id file, if there is one, so that it survives a power loss. */
 export async function syncTopicId(files: Files, directory: string): Promise<void> {
   const path = `${directory}/${METADATA_FILE}`;
   const bytes = await files.readWhole(path);
@@ -75,7 +75,7 @@ function metadataOf(topicId: Uuid): string {
   return `version: 0\ntopic_id: ${topicId}`;
 }
 
-/** Undefined if there is no file; "none" if it names no id. */
+/** Undefined if the file is missing; "none" if it contains no id. */
 export async function readTopicId(
   files: Files,
   directory: string,

@@ -118,7 +118,7 @@ export class DiskFile implements DataFile, Reopenable {
     try {
       for (let at = 0; at < target.length; ) {
         const count = readSync(fd, target, at, target.length - at, position + at);
-        if (count === 0) throw new Fault("disk", `Cannot read "${this.path}": it was cut`);
+        if (count === 0) throw new Fault("disk", `Cannot read "${this.path}": it was truncated`);
         at += count;
       }
     } catch (error) {
@@ -132,7 +132,7 @@ export class DiskFile implements DataFile, Reopenable {
     if (size >= this.#size) return;
     throw new Fault(
       "disk",
-      `Cannot use "${this.path}": it has ${size} bytes, ${this.#size} were written; it was cut`,
+      `Cannot use "${this.path}": it was truncated from ${this.#size} to ${size} bytes`,
     );
   }
 
@@ -188,7 +188,7 @@ export class DiskFile implements DataFile, Reopenable {
     for (let at = position; at < Math.min(end, this.#size); ) {
       const count = await this.#readInto(fd, UNSEEN.subarray(0, end - at), at);
       if (count === 0 && at < this.#size) {
-        throw new Fault("disk", `Cannot read "${this.path}": it was cut`);
+        throw new Fault("disk", `Cannot read "${this.path}": it was truncated`);
       }
       at += count;
     }

@@ -234,7 +234,7 @@ test("DiskFile.view of a copy finds that a file was cut by somebody else", () =>
     await clock.runFor(file.truncate(70 * MIB));
     truncateSync(path, 100);
     const { kind, message } = await fault(() => file.view(0, 69 * MIB));
-    assert.equal([kind, message], ["disk", `Cannot read "${path}": it was cut`]);
+    assert.equal([kind, message], ["disk", `Cannot read "${path}": it was truncated`]);
   }));
 
 test("DiskFile opens at the first use, and says if the file is gone by then", () =>
@@ -291,10 +291,10 @@ test("DiskFile.readSync and write throw Fault after another process truncates th
     file.write([filled(100, 1)], 0);
     truncateSync(path, 40);
     const read = await fault(() => file.readSync(new Uint8Array(50), 0));
-    assert.equal([read.kind, read.message], ["disk", `Cannot read "${path}": it was cut`]);
+    assert.equal([read.kind, read.message], ["disk", `Cannot read "${path}": it was truncated`]);
     const { kind, message } = await fault(() => file.write([filled(5, 2)], 100));
     assert.is(kind, "disk");
-    assert.is(message, `Cannot use "${path}": it has 40 bytes, 100 were written; it was cut`);
+    assert.is(message, `Cannot use "${path}": it was truncated from 100 to 40 bytes`);
     assert.is((await stat(path)).size, 40, "nothing was written behind the cut");
   }));
 

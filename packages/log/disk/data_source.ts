@@ -66,18 +66,18 @@ export class DataSource implements DataFile, AsyncDisposable {
     throw new Bug("A read-only source has no blocking reads");
   }
   view(): never {
-    throw new Bug("A file that is only looked at is not mapped");
+    throw new Bug("A read-only source cannot be mapped");
   }
   rename(): never {
-    throw new Bug("A file that is only looked at is not renamed");
+    throw new Bug("A read-only source cannot be renamed");
   }
   write(): never {
-    throw new Bug("A file that is only looked at is not written");
+    throw new Bug("A read-only source cannot be written");
   }
   sync(): never {
-    throw new Bug("A file that is only looked at is not written");
+    throw new Bug("A read-only source cannot be written");
   }
   truncate(): never {
-    throw new Bug("A file that is only looked at is not written");
+    throw new Bug("A read-only source cannot be written");
   }
 }

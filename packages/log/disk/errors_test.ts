@@ -12,14 +12,14 @@ const failure = (code: string): Error => Object.assign(new Error(`${code}: syste
 test("diskFault names the action, the file and the cause, and tells a full disk", () => {
   const table: [code: string, kind: string, words: string][] = [
     ["ENOSPC", "disk full", "no space left"],
-    ["EDQUOT", "disk full", "the disk quota is used up"],
+    ["EDQUOT", "disk full", "the disk quota is exceeded"],
     ["EFBIG", "disk full", "the file would be too large"],
     ["EIO", "disk", "the disk failed (EIO)"],
     ["EROFS", "disk", "the file system is read-only"],
     ["EACCES", "disk", "permission denied"],
     ["EMFILE", "process", "too many open files (ulimit -n)"],
-    ["ENOMEM", "process", "no memory left"],
-    ["ERR_ACCESS_DENIED", "disk", "outside of the directories that this process may write"],
+    ["ENOMEM", "process", "out of memory"],
+    ["ERR_ACCESS_DENIED", "disk", "outside the directories that this process may write to"],
     ["EWEIRD", "disk", "EWEIRD"],
     ["EBADF", "process", "EBADF"],
     ["ERR_INVALID_ARG_TYPE", "process", "ERR_INVALID_ARG_TYPE"],

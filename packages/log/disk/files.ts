@@ -79,7 +79,7 @@ export function diskFiles(options: DiskOptions): Files {
       onDiskAsync("write", path, () => names(() => writeWhole(path, content, isSynced))),
     space: (path) => onDiskAsync("measure", path, () => space(path)),
     list: (path) => absent("list", path, () => list(path)),
-    makeDirectory: (path) => onDiskAsync("make directory", path, () => makeDirectories(path)),
+    makeDirectory: (path) => onDiskAsync("create directory", path, () => makeDirectories(path)),
     rename: (from, to) => onDiskAsync("rename", from, () => rename(from, to)),
     modifiedMs: (path) =>
       onDisk("find", path, () => statSync(path, { throwIfNoEntry: false })?.mtimeMs),
@@ -227,5 +227,5 @@ function lockFile(path: string): FileLock {
   if (code === undefined) return { release: () => Promise.resolve(closeSync(fd)) };
   closeSync(fd);
   if (code !== "EAGAIN" && code !== "EACCES") throw diskFault("lock", path, { code });
-  throw new Fault("in use", `Cannot lock "${path}": another process has it`);
+  throw new Fault("in use", `Cannot lock "${path}": another process holds the lock`);
 }

@@ -59,7 +59,7 @@ for (const [name, make] of Object.entries({ diskFiles, blockingFiles })) {
       const { message } = await fault(files.writeWhole(join(directory, "no/file"), bytes("x")));
       assert.match(message, /^Cannot write ".*no\/file": no such file or directory$/);
       const whole = await fault(files.readWhole(directory));
-      assert.match(whole.message, /^Cannot read ".*": a directory$/);
+      assert.match(whole.message, /^Cannot read ".*": it is a directory$/);
     }));
 
   test(`${name}.readWhole reads no more than it may`, () =>
@@ -71,7 +71,7 @@ for (const [name, make] of Object.entries({ diskFiles, blockingFiles })) {
       const larger = await fault(files.readWhole(path, 4));
       assert.match(larger.message, /^Cannot read ".*": it has 5 bytes, and the limit is 4 bytes$/);
       const device = await fault(files.readWhole("/dev/zero", 5));
-      assert.match(device.message, /^Cannot read "\/dev\/zero": it is no file$/);
+      assert.match(device.message, /^Cannot read "\/dev\/zero": it is not a regular file$/);
     }));
 
   test(`${name}.list tells names in order, kinds, sizes and times`, () =>
@@ -100,7 +100,7 @@ for (const [name, make] of Object.entries({ diskFiles, blockingFiles })) {
       writeFileSync(join(directory, "file"), "");
       const make = async (path: string): Promise<string> =>
         (await fault(files.makeDirectory(path))).message;
-      assert.match(await make(join(directory, "file")), /: something else has this name$/);
+      assert.match(await make(join(directory, "file")), /: it already exists$/);
       assert.match(await make(join(directory, "file/below")), /: not a directory$/);
       // A file system in which nobody makes directories, though its root is there.
       if (existsSync("/proc/self")) assert.match(await make("/proc/none/below"), /: no such file/);
@@ -136,7 +136,8 @@ test("diskFiles.lock excludes everybody else until it is released", () =>
     const path = join(directory, ".lock");
     const lock = await files.lock(path);
     const { kind, message } = await fault(files.lock(path));
-    assert.equal([kind, message], ["in use", `Cannot lock "${path}": another process has it`]);
+    const expected = `Cannot lock "${path}": another process holds the lock`;
+    assert.equal([kind, message], ["in use", expected]);
     await lock.release();
     const again = await files.lock(path);
     await again.release();

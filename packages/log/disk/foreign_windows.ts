@@ -29,7 +29,7 @@ export class ForeignWindows {
       this.#makeRoom();
       const mapping = mapAgain(window, windowLength);
       if (mapping === undefined) {
-        throw new Fault("process", "Cannot map a file once more: no room for more mappings");
+        throw new Fault("process", "Cannot map a file: no more memory mappings are available");
       }
       found = { mapping, views: 0 };
     } else this.#windows.delete(window);

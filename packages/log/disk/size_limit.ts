@@ -14,7 +14,9 @@ export function checkSize(
   stats: Pick<Stats, "isFile" | "size">,
   bytesMax: number,
 ): void {
-  if (!stats.isFile()) throw new Fault("configuration", `Cannot read "${path}": it is no file`);
+  if (!stats.isFile()) {
+    throw new Fault("configuration", `Cannot read "${path}": it is not a regular file`);
+  }
   if (stats.size <= bytesMax) return;
   throw new Fault("configuration", `Cannot read "${path}": ${excessText(stats.size, bytesMax)}`);
 }

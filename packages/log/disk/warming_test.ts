@@ -82,7 +82,7 @@ for (const [name, known] of Object.entries(KERNELS)) {
       const error = await file.warm(64 * PAGE_BYTES, 100).catch((thrown: unknown) => thrown);
       assert.instance(error, Fault);
       const { kind, message } = error as Fault;
-      assert.equal([kind, message], ["disk", `Cannot read "${file.path}": it was cut`]);
+      assert.equal([kind, message], ["disk", `Cannot read "${file.path}": it was truncated`]);
       await file.warm(0, PAGE_BYTES);
     }));
 }

@@ -110,7 +110,7 @@ export class WindowLease implements Lease {
 
   get place(): MappedPlace {
     const window = this.#window;
-    assert(window !== undefined, "A lease has a place until it ends");
+    assert(window !== undefined, "A lease has an address until it is released");
     return {
       window: window.address,
       windowLength: window.length,

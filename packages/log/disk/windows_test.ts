@@ -86,7 +86,7 @@ test("Window.lease shows the file's bytes, by view and by address", () =>
     const place = { window: window.address, windowLength: PAGE_BYTES, start: 10, length: 100 };
     assert.equal(lease.place, place);
     lease.release();
-    assert.throws(() => lease.place, /until it ends/);
+    assert.throws(() => lease.place, /until it is released/);
   }));
 
 test("Window.holds only what lies in it whole", () =>

@@ -76,7 +76,7 @@ export class FileTree<File extends MemoryContent, Folder extends FolderOf<File |
     for (const name of parts(path)) {
       const next: File | Folder = node.entries.get(name) ?? this.#folder();
       if (next.kind !== "directory") {
-        throw new Fault("disk", `Cannot make "${path}": a file`);
+        throw new Fault("disk", `Cannot create "${path}": it is a file`);
       }
       if (!node.entries.has(name)) node.modifiedMs = this.#now();
       node.entries.set(name, next);

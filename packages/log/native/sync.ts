@@ -61,5 +61,5 @@ export async function syncBy(syncs: readonly Sync[], fd: number): Promise<void> 
 }
 
 function refused(): Fault {
-  return new Fault("disk", "The disk did not take what was written");
+  return new Fault("disk", "The sync to disk failed");
 }

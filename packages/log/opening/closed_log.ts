@@ -24,7 +24,7 @@ interface ClosedLog {
 /** What is longer, of very many segments or producers, is looked for at the start. */
 const CHARS_MAX = 8192;
 
-/** A line for `writeClosedLogs`; empty: the next start has to look. */
+/** Returns a line for `writeClosedLogs`; empty if the next startup must inspect the directory. */
 export function closedLogLine(files: Files, directory: string, survey: Survey): string {
   const modifiedMs = placesOf(directory, survey).map((path) => files.modifiedMs(path) ?? null);
   const hasAborted = survey.segments.some(({ abortedCount }) => abortedCount > 0);
@@ -34,7 +34,7 @@ export function closedLogLine(files: Files, directory: string, survey: Survey): 
   return text.length > CHARS_MAX ? "" : `${name} ${text}\n`;
 }
 
-/** Undefined: nothing was written down of it, or somebody has changed it since. */
+/** Returns a log's saved state; undefined if there is none or the files have changed since. */
 export function closedLog(
   files: Files,
   directory: string,

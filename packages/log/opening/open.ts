@@ -19,7 +19,7 @@ import {
 export interface OpenRequest {
   readonly directory: string;
   readonly config: LogConfig;
-  /** The node was stopped in order: what is on disk is whole. */
+  /** Whether the node shut down cleanly, so that the files on disk are complete. */
   readonly wasClean: boolean;
   /** From the checkpoint files of the log directory; 0 if they do not name the partition. */
   readonly recoveryPoint: number;
@@ -28,11 +28,11 @@ export interface OpenRequest {
   readonly highWatermark?: number | undefined;
   /** Called before the next append whenever the log has become shorter. */
   readonly lowerCheckpoints?: LowerCheckpoints;
-  /** If the directory is another topic's, a survey says no more than that. */
+  /** The expected topic id. If the directory has a different one, a survey reports only that. */
   readonly topicId?: Uuid;
-  /** Whoever gives a survey has it from `closedLog`. */
+  /** Whether the survey that the caller passes comes from `closedLog`. */
   readonly isAsClosed?: boolean;
-  /** Many are opened: other threads help, as they do after a crash. */
+  /** Whether many logs are being opened, so that worker threads help, as after a crash. */
   readonly isOneOfMany?: boolean;
 }
 
@@ -40,13 +40,13 @@ export interface OpenContext {
   readonly files: Files;
   readonly clock: Clock;
   readonly jobs: Jobs;
-  /** Told of each log in which records had to be looked through. */
+  /** Receives a log line for each log that needed recovery. */
   readonly note?: (line: string) => void;
 }
 
 /**
- * What a partition's directory holds; undefined if there is none. As a job after a crash, or where
- * many partitions are opened. Fault "disk" or "corrupt" if it cannot be used.
+ * Inspects a partition's directory; undefined if it does not exist. Runs on a worker after a crash
+ * or when many partitions are opened. Throws Fault "disk" or "corrupt" if it is unusable.
  */
 export async function surveyDirectory(
   request: OpenRequest,
@@ -76,12 +76,12 @@ function recoveryText(
   { recovered, endOffset }: Survey,
 ): string | undefined {
   const { fromOffset = endOffset, bytesTruncated = 0 } = recovered ?? {};
-  const cut = bytesTruncated > 0 ? `, ${bytesTruncated} bytes were no records and are cut off` : "";
+  const cut = bytesTruncated > 0 ? `; truncated ${bytesTruncated} invalid bytes` : "";
   if (fromOffset === endOffset && cut === "") return undefined;
   return `Recovered "${directory}" from offset ${fromOffset} to ${endOffset}${cut}`;
 }
 
-/** As `openLog`, of a directory that is not there yet; undefined: it is, and nothing is done. */
+/** Like `openLog`, for a new directory. Does nothing and returns undefined if it already exists. */
 export async function makeLog(
   request: OpenRequest & { readonly topicId: Uuid },
   context: OpenContext,
@@ -99,7 +99,7 @@ export async function makeLog(
   });
 }
 
-/** Fault "disk" or "corrupt" if the directory cannot be used. `survey`: of it, if it was made. */
+/** Opens a log, reusing `survey` if given. Throws Fault "disk" or "corrupt" if it is unusable. */
 export async function openLog(
   request: OpenRequest,
   context: OpenContext,

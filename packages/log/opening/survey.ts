@@ -30,14 +30,14 @@ export interface SurveyRequest extends Omit<RecoveryRequest, "entries"> {
 }
 
 export interface Survey {
-  /** That the directory names; undefined: none. */
+  /** The topic id stored in the directory; undefined if there is none. */
   readonly topicId: Uuid | undefined;
-  /** Ascending; empty if nothing is left that readers may see. */
+  /** In ascending order; empty if no readable records remain. */
   readonly segments: readonly SegmentState[];
   readonly endOffset: number;
   readonly epochs: readonly EpochEntry[];
   readonly producers: readonly ProducerState[];
-  /** Undefined: what was there was whole. */
+  /** Undefined if the log needed no recovery. */
   readonly recovered: Pick<Recovered, "fromOffset" | "bytesTruncated"> | undefined;
 }
 

@@ -5,20 +5,22 @@
 import type { Batch } from "@odradek/protocol/records/batch";
 import { Refusal } from "@odradek/protocol/refusal";
 
-/** Stands for a question to the coordinator until the batch is appended or a marker comes. */
+/** Tracks a verification with the coordinator until the batch or a marker is appended. */
 export interface TransactionGuard {
   readonly epoch: number;
-  /** Whether each transaction of the producer raises its epoch. */
+  /** Whether the producer's epoch is bumped with each transaction. */
   readonly raisesEpoch: boolean;
   /** Wall clock, ms. */
   readonly sinceMs: number;
-  /** No higher sequence may come first: batches before it were refused, and will come again. */
+  /**
+   * The highest sequence that may come first: earlier batches were rejected and will be retried.
+   */
   lowestSequence: number;
   /** Whether the coordinator has confirmed the transaction. */
   isConfirmed: boolean;
 }
 
-/** What a transaction is opened by in a partition. */
+/** The fields of the batch that opens a transaction in a partition. */
 export type FirstBatch = Pick<Batch, "producerId" | "producerEpoch" | "baseSequence">;
 
 export type GuardTerms = Pick<TransactionGuard, "raisesEpoch" | "sinceMs">;
@@ -64,7 +66,8 @@ export class TransactionGuards {
     // Where epochs are raised, each transaction begins with sequence 0.
     const sequenceMax = guard.raisesEpoch && !isKnown ? 0 : guard.lowestSequence;
     if (baseSequence <= sequenceMax) return;
-    const why = `Sequence ${baseSequence} of producer ${producerId} comes before ${sequenceMax}`;
+    const what = `Out-of-order sequence ${baseSequence} of producer ${producerId}`;
+    const why = `${what}: expected ${sequenceMax}`;
     throw new Refusal("OUT_OF_ORDER_SEQUENCE_NUMBER", why);
   }
 

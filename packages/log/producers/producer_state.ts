@@ -13,7 +13,7 @@ export interface KeptBatch {
   readonly lastSequence: number;
   readonly firstOffset: number;
   readonly lastOffset: number;
-  /** ms: the batch's max timestamp. */
+  /** The batch's max timestamp, in ms. */
   readonly timestamp: number;
 }
 
@@ -22,15 +22,15 @@ export interface ProducerState {
   readonly epoch: number;
   /** Oldest first, at most five. */
   readonly batches: readonly KeptBatch[];
-  /** Of the transaction coordinator that wrote the last marker; -1 if none did. */
+  /** The epoch of the coordinator that wrote the last marker; -1 if there was no marker. */
   readonly coordinatorEpoch: number;
-  /** ms: of the last batch or marker. */
+  /** The timestamp of the last batch or marker, in ms. */
   readonly lastTimestamp: number;
-  /** Where its open transaction began; -1 if it has none. */
+  /** The first offset of the open transaction; -1 if there is none. */
   readonly transactionFirstOffset: number;
 }
 
-/** Of a producer after a data batch. */
+/** Returns a producer's state after a data batch. */
 export function stateAfter(before: ProducerState | undefined, batch: Batch): ProducerState {
   const { producerId, producerEpoch: epoch, baseOffset, maxTimestamp } = batch;
   const known = before?.epoch === epoch ? before.batches : [];
@@ -59,7 +59,7 @@ export function duplicateOf(state: ProducerState, batch: Batch): KeptBatch | und
   );
 }
 
-/** Whether the batch's transaction is open here. */
+/** Whether the batch's transaction is open in this partition. */
 export function isInTransaction(
   state: ProducerState | undefined,
   { producerEpoch }: Pick<Batch, "producerEpoch">,
@@ -87,12 +87,12 @@ export function checkEpochAndSequence(state: ProducerState, batch: Batch): void 
   }
 }
 
-/** -1 if only markers are known. */
+/** The producer's last sequence number; -1 if only markers are known. */
 export function lastSequence(state: ProducerState): number {
   return state.batches.at(-1)?.lastSequence ?? NO_SEQUENCE;
 }
 
-/** Of the last data batch; -1 if only markers are known. */
+/** The last offset of the last data batch; -1 if only markers are known. */
 export function lastDataOffset(state: ProducerState): number {
   return state.batches.at(-1)?.lastOffset ?? -1;
 }

@@ -79,14 +79,14 @@ export class ProducerStates {
     return this.#states.size;
   }
 
-  /** In the order in which the ids were first seen. */
+  /** All producers, in the order in which their ids were first seen. */
   all(): ProducerState[] {
     return [...this.#states.values()];
   }
 
   /**
-   * Whether a client's batch may be appended. Returns the batch that it repeats, if it does.
-   * Refuses with INVALID_PRODUCER_EPOCH, OUT_OF_ORDER_SEQUENCE_NUMBER or INVALID_TXN_STATE.
+   * Validates a client's batch. If it is a duplicate, returns the original. Rejects with
+   * INVALID_PRODUCER_EPOCH, OUT_OF_ORDER_SEQUENCE_NUMBER or INVALID_TXN_STATE.
    */
   check(batch: Batch, state = this.get(batch.producerId)): KeptBatch | undefined {
     const repeated = state && duplicateOf(state, batch);
@@ -106,8 +106,8 @@ export class ProducerStates {
   }
 
   /**
-   * Guards the batch that begins a transaction here until it is appended. Undefined: the batch goes
-   * on with a transaction. Refuses with INVALID_PRODUCER_EPOCH who was replaced.
+   * Guards the first batch of a transaction until it is appended. Returns undefined if the batch
+   * continues an open transaction. Rejects a fenced producer with INVALID_PRODUCER_EPOCH.
    */
   guard(batch: FirstBatch, terms: GuardTerms): TransactionGuard | undefined {
     const state = this.get(batch.producerId);
@@ -118,8 +118,8 @@ export class ProducerStates {
   }
 
   /**
-   * Refuses with INVALID_TXN_STATE a transactional batch whose transaction is neither open here nor
-   * confirmed by a guard, and with INVALID_PRODUCER_EPOCH who was replaced.
+   * Rejects a transactional batch with INVALID_TXN_STATE if its transaction is neither open nor
+   * confirmed by a guard, and with INVALID_PRODUCER_EPOCH if its producer is fenced.
    */
   checkGuard(batch: FirstBatch): void {
     const state = this.get(batch.producerId);
@@ -129,7 +129,7 @@ export class ProducerStates {
     throw new Refusal("INVALID_TXN_STATE", "The transaction has ended on this partition");
   }
 
-  /** After a data batch with a producer id was appended, by a client, replication or recovery. */
+  /** Records a data batch with a producer id that a client, replication or recovery appended. */
   update(batch: Batch): void {
     const { producerId } = batch;
     const before = this.#states.get(producerId);
@@ -141,11 +141,11 @@ export class ProducerStates {
   }
 
   /**
-   * Whether a transaction may be ended. Refuses with INVALID_PRODUCER_EPOCH a marker that comes too
-   * late, and with TRANSACTION_COORDINATOR_FENCED what an older coordinator sends. Where each end
-   * raises the epoch (`raisesEpoch`, KIP-890), a marker of the epoch that the records have is late
-   * as well. With `expectedLastOffset`, rejects with INVALID_TXN_STATE unless the transaction is
-   * open and its last record has that offset.
+   * Validates a transaction marker. Rejects a late marker with INVALID_PRODUCER_EPOCH, and one from
+   * an older coordinator with TRANSACTION_COORDINATOR_FENCED. If each transaction bumps the epoch
+   * (`raisesEpoch`, KIP-890), a marker with the records' epoch is also late. With
+   * `expectedLastOffset`, rejects with INVALID_TXN_STATE unless the transaction is open and its
+   * last record has that offset.
    */
   checkEnd(
     marker: Omit<TransactionEnd, "offset" | "timestamp"> & { readonly expectedLastOffset?: number },
@@ -154,7 +154,7 @@ export class ProducerStates {
     const { producerId, epoch, coordinatorEpoch, expectedLastOffset } = marker;
     const state = this.#states.get(producerId);
     if (expectedLastOffset !== undefined && !isOpenUpTo(state, expectedLastOffset)) {
-      throw new Refusal("INVALID_TXN_STATE", `Producer ${producerId} has written meanwhile`);
+      throw new Refusal("INVALID_TXN_STATE", `Producer ${producerId} has written since the check`);
     }
     if (state === undefined) return;
     checkEpoch(state, epoch);
@@ -166,18 +166,18 @@ export class ProducerStates {
       throw new Refusal("INVALID_PRODUCER_EPOCH", why);
     }
     if (coordinatorEpoch < state.coordinatorEpoch) {
-      const why = `Epoch ${coordinatorEpoch} is older than ${state.coordinatorEpoch}`;
+      const why = `Coordinator epoch ${coordinatorEpoch} is older than ${state.coordinatorEpoch}`;
       throw new Refusal("TRANSACTION_COORDINATOR_FENCED", why);
     }
   }
 
-  /** Refuses with INVALID_PRODUCER_EPOCH who was replaced by another producer with its id. */
+  /** Rejects a fenced producer with INVALID_PRODUCER_EPOCH. */
   checkEpoch({ producerId, producerEpoch }: Pick<Batch, "producerId" | "producerEpoch">): void {
     const state = this.#states.get(producerId);
     if (state !== undefined) checkEpoch(state, producerEpoch);
   }
 
-  /** After a marker was appended. Returns where the transaction began, -1 if none was open. */
+  /** Records an appended marker. Returns the transaction's first offset; -1 if none was open. */
   end(marker: TransactionEnd): number {
     const { producerId, epoch } = marker;
     const state = this.#states.get(producerId);
@@ -204,7 +204,7 @@ export class ProducerStates {
     return [...this.#open.keys()].flatMap((producerId) => this.get(producerId) ?? []);
   }
 
-  /** Where the oldest transaction began that is open; undefined if none is. */
+  /** The first offset of the oldest open transaction; undefined if none is open. */
   get oldestOpenOffset(): number | undefined {
     return this.#open.values().next().value;
   }
@@ -216,8 +216,8 @@ export class ProducerStates {
   }
 
   /**
-   * The first offset that read_committed may not pass: of the oldest open transaction, or of a
-   * finished one whose marker is not below the high watermark yet. Infinity if there is none.
+   * The offset at which read_committed must stop: the start of the oldest transaction that is open
+   * or whose marker is not below the high watermark yet. Infinity if there is none.
    */
   firstUndecidedOffset(highWatermark: number): number {
     this.committed(highWatermark);
@@ -237,7 +237,7 @@ export class ProducerStates {
     finished.splice(0, left < 0 ? finished.length : left);
   }
 
-  /** Forgets ids that were idle for so long and have no open transaction. */
+  /** Removes producer ids that have been idle for `idleMsMax` and have no open transaction. */
   expire(now: number, idleMsMax: number): void {
     this.#guards?.expire(now, idleMsMax);
     for (const state of this.#states.values()) {
@@ -255,8 +255,8 @@ function isOpenUpTo(state: ProducerState | undefined, lastOffset: number): boole
 }
 
 /**
- * Takes in what a batch of the log says of its producer: data or the end of a transaction. Returns
- * the transaction that it aborts, if it does.
+ * Applies a data batch or marker from the log to the producer states. Returns the transaction that
+ * it aborts, if any.
  */
 export function replay(states: ProducerStates, batch: Batch): AbortedTransaction | undefined {
   if (batch.producerId < 0) return undefined;

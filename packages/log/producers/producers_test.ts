@@ -297,11 +297,11 @@ test("checkEnd rejects a conditional marker once the transaction has changed", (
   const states = new ProducerStates();
   const marker = { producerId: ID, epoch: 1, coordinatorEpoch: 0, expectedLastOffset: 0 };
   const check = (): void => states.checkEnd(marker, false);
-  assert.throws(check, /has written meanwhile/);
+  assert.throws(check, /has written since the check/);
   states.update(batchOf({ sequence: 0, isTransactional: true }));
   assert.not.throws(check);
   states.update(batchOf({ epoch: 1, sequence: 0, offset: 1, isTransactional: true }));
-  assert.throws(check, /has written meanwhile/);
+  assert.throws(check, /has written since the check/);
 });
 
 test.run();

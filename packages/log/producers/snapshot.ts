@@ -48,14 +48,14 @@ export function decodeSnapshot(bytes: Uint8Array): ProducerState[] {
   const reader = new Reader(bytes);
   const version = reader.int16();
   if (version !== VERSION) {
-    throw new Malformed(`Cannot read snapshot: version ${version}`);
+    throw new Malformed(`Cannot read snapshot: unknown version ${version}`);
   }
   if (reader.uint32() !== crc32c(bytes.subarray(CRC_FROM))) {
     throw new Malformed("Cannot read snapshot: wrong CRC");
   }
   const count = reader.int32();
   if (count < 0 || count * ENTRY_BYTES > reader.remaining) {
-    throw new Malformed(`Cannot read snapshot: ${count} entries`);
+    throw new Malformed(`Cannot read snapshot: invalid entry count ${count}`);
   }
   return Array.from({ length: count }, () => readState(reader));
 }

@@ -160,5 +160,8 @@ function placeOfMessage(
 }
 
 function noBatch(file: DataFile, position: number): Fault {
-  return new Fault("corrupt", `Cannot read "${file.path}" at byte ${position}: no batch is there`);
+  return new Fault(
+    "corrupt",
+    `Cannot read "${file.path}" at byte ${position}: no batch starts there`,
+  );
 }

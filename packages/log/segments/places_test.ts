@@ -77,7 +77,7 @@ test("walk says where a file is corrupt, after the batches before", async () => 
     });
     assert.equal(found, [0], what);
     assert.ok(error instanceof Fault && error.kind === "corrupt", what);
-    const message = `Cannot read "/data/x.log" at byte ${position}: no batch is there`;
+    const message = `Cannot read "/data/x.log" at byte ${position}: no batch starts there`;
     assert.is((error as Fault).message, message, what);
     assert.equal(thrownBy(() => findBatch(new Chunks(file), 0, 1000)), error, what);
   }

@@ -60,7 +60,10 @@ export class SegmentList {
   /** Neighbours make way for one that holds what is left of them. */
   replace(sources: readonly Segment[], compacted: Segment): void {
     const at = this.#segments.indexOf(sources[0] as Segment);
-    assert(at >= 0 && sources.every((one, i) => this.#segments[at + i] === one), "They are there");
+    assert(
+      at >= 0 && sources.every((one, i) => this.#segments[at + i] === one),
+      "The source segments are adjacent in the log",
+    );
     this.#segments = this.#segments.toSpliced(at, sources.length, compacted);
     for (const segment of sources) segment.part();
   }

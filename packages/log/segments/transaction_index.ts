@@ -17,9 +17,9 @@ export interface AbortedTransaction {
   readonly producerId: number;
   /** Where the transaction began in this partition. */
   readonly firstOffset: number;
-  /** Of its marker. */
+  /** The offset of the abort marker. */
   readonly lastOffset: number;
-  /** Of the partition, as it was once this transaction was done. */
+  /** The partition's last stable offset once this transaction had ended. */
   readonly lastStableOffset: number;
 }
 
@@ -213,7 +213,9 @@ export function decodeAborted(bytes: Uint8Array): AbortedTransaction[] {
     const { firstOffset, lastOffset } = entry;
     const before = entries.at(-1)?.lastOffset ?? -1;
     if (firstOffset < 0 || lastOffset < firstOffset || lastOffset <= before) {
-      throw new Malformed(`Cannot read aborted transaction ${firstOffset} to ${lastOffset}`);
+      throw new Malformed(
+        `Invalid aborted transaction from offset ${firstOffset} to ${lastOffset}`,
+      );
     }
     entries.push(entry);
   }

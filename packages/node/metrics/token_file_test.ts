@@ -39,7 +39,7 @@ test("the token file and the TLS file have a size limit", async () => {
     await truncate(path, 5_000_000);
     assert.match(await openTls(path).then(String, reason), "the limit is 4194304 bytes");
   });
-  assert.match(await openTls("/dev/zero").then(String, reason), "it is no file");
+  assert.match(await openTls("/dev/zero").then(String, reason), "it is not a regular file");
 });
 
 test("the TLS file is validated like a keystore, and reports its expiry", async () => {

@@ -24,7 +24,7 @@ export function cutBack(turn: Turn, theirs: LogPrefix): void {
   const ours = log.endOffsetFor(theirs.epoch);
   const endOffset = commonEnd(ours, theirs, log.endOffset);
   const state = { endOffset, highWatermark, epoch: theirs.epoch, theirEnd: theirs.endOffset };
-  assert(endOffset >= highWatermark, "What is committed is not cut off", state);
+  assert(endOffset >= highWatermark, "Committed records are not truncated", state);
   if (endOffset >= log.endOffset) return;
   turn.change({
     log: log.truncate(endOffset),

@@ -40,7 +40,7 @@ export interface KnownLeader {
 export function enterFollower(turn: Turn, { epoch, leaderId }: KnownLeader): undefined {
   const { state } = turn;
   assert(epoch >= state.epoch, "The epoch never goes back", { epoch, known: state.epoch });
-  assert(leaderId !== turn.self.id, "Nobody follows itself", { epoch, leaderId });
+  assert(leaderId !== turn.self.id, "A node does not follow itself", { epoch, leaderId });
   // It goes back to the leader that it had before it asked for pre-votes.
   const isBack = state.epoch === epoch && state.leaderId === leaderId;
   turn.change({
@@ -98,7 +98,7 @@ function taken(turn: Turn, role: Follower, result: FetchResult): void {
     case "snapshot":
       return beginDownload(turn, role, result.snapshot);
     case "available":
-      assert(false, "What is available stays with the leader", { from: result.from });
+      assert(false, "A follower never receives an 'available' result", { from: result.from });
   }
 }
 

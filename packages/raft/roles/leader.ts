@@ -122,7 +122,7 @@ function isRemoved({ isVoter, state }: Turn): boolean {
   return !isVoter && (state.voterHistory.latestOffset ?? 0) < state.highWatermark;
 }
 
-/** Static voters (kraft.version 0) are known by their id alone. */
+/** Returns a voter's progress. Static voters (kraft.version 0) are identified by id alone. */
 export function progressOf<Known extends Sign>(
   voter: ReplicaKey,
   progress: ReadonlyMap<string, Known>,
@@ -163,7 +163,7 @@ export function followedAtMs({ role, voters }: State, self: ReplicaKey): number 
   return role.name === "leader" ? majoritySignAtMs(voters, self, role) : 0;
 }
 
-/** Since when there are signs of a majority, itself included; Infinity if it needs nobody else. */
+/** The last contact with a majority, including the leader; Infinity if it is the only voter. */
 export function majoritySignAtMs(
   voters: VoterSet,
   self: ReplicaKey,

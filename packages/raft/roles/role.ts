@@ -15,28 +15,31 @@ import type { LogPrefix } from "../log_view.ts";
 import type { RaftFetchRequest } from "../messages.ts";
 import type { ReplicaKey } from "../voters.ts";
 
-/** Follows nobody, and asks around who leads. The first role of every life. */
+/** Has no leader, and is trying to discover one. Every node starts in this role. */
 export interface Unattached {
   readonly name: "unattached";
-  /** When it campaigns, in monotonic ms; undefined: it has no vote, or has not begun to wait. */
+  /**
+   * When it starts an election, in monotonic ms; undefined for an observer or before the timer
+   * starts.
+   */
   readonly electionAtMs: number | undefined;
-  /** Of one Fetch, to whoever may know the leader. */
+  /** The one Fetch that is sent to discover the leader. */
   readonly asks: Asks;
 }
 
-/** What a campaign has come to. */
+/** The state of an election or pre-vote. */
 export interface Campaign {
   /** The voters that would vote, or have voted, for this node. */
   readonly granted: ReadonlySet<NodeId>;
   readonly rejected: ReadonlySet<NodeId>;
   readonly asks: Asks;
-  /** When it is lost by the time, in monotonic ms. */
+  /** When the election times out, in monotonic ms. */
   readonly electionAtMs: number;
 }
 
 /**
- * Asks whether it would be elected, before it disturbs the others with a new epoch (KIP-996). The
- * leader that it had is still known: it goes back to it if it would not.
+ * Requests pre-votes before it disrupts the quorum with a new epoch (KIP-996). It remembers its
+ * leader, and follows it again if the pre-vote fails.
  */
 export interface Prospective extends Campaign {
   readonly name: "prospective";
@@ -44,47 +47,47 @@ export interface Prospective extends Campaign {
 
 export interface Candidate extends Campaign {
   readonly name: "candidate";
-  /** The election is lost: when the next campaign begins, in monotonic ms. */
+  /** After a lost election, when the next one starts, in monotonic ms. */
   readonly backoffUntilMs: number | undefined;
 }
 
 /** Fetches from the leader of its epoch. */
 export interface Follower {
   readonly name: "follower";
-  /** When it campaigns if its leader is not heard, in monotonic ms. */
+  /** When it starts an election unless the leader responds, in monotonic ms. */
   readonly campaignAtMs: number;
-  /** The leader has answered, and nothing has said since that it is gone. */
+  /** Whether the leader has responded, with no later sign that it is gone. */
   readonly isHeard: boolean;
-  /** The one Fetch, or FetchSnapshot, to the leader; undefined: what came is not durable yet. */
+  /** The one Fetch or FetchSnapshot to the leader; undefined until fetched records are durable. */
   readonly fetch: Ask | undefined;
-  /** As the leader has told. */
+  /** The high watermark that the leader last reported. */
   readonly leaderHighWatermark: Offset;
-  /** What is fetched instead of records, and how much of it is stored. */
+  /** The snapshot being fetched instead of records, and its progress. */
   readonly download: SnapshotDownload | undefined;
 }
 
 export interface SnapshotDownload {
   readonly snapshot: LogPrefix;
-  /** In bytes. */
+  /** The number of bytes stored so far. */
   readonly position: number;
-  /** It is whole, and looked at. */
+  /** Whether the download is complete and being verified. */
   readonly isInstalling: boolean;
 }
 
-/** How far another replica is, as its last Fetch has told; also of observers. */
+/** The progress of another voter or an observer, as of its last Fetch. */
 export interface ReplicaProgress {
   readonly replica: ReplicaKey;
-  /** Below it everything is durable there. */
+  /** The offset below which the replica's log is durable. */
   readonly endOffset: Offset;
-  /** In monotonic ms. */
+  /** The time of its last Fetch, in monotonic ms. */
   readonly fetchedAtMs: number;
-  /** When it last had everything that the leader had, in monotonic ms. */
+  /** When it was last caught up with the leader, in monotonic ms. */
   readonly caughtUpAtMs: number | undefined;
-  /** Of the leader, when it asked last. */
+  /** The leader's log end offset at the replica's last Fetch. */
   readonly leaderEndOffset: Offset;
 }
 
-/** A Fetch that waits for something new. */
+/** A Fetch that the leader holds until it has something new. */
 export interface Waiting {
   readonly token: number;
   readonly request: RaftFetchRequest;
@@ -94,29 +97,29 @@ export interface Waiting {
 export interface Leader {
   readonly name: "leader";
   readonly sinceMs: number;
-  /** Of the LEADER_CHANGE record. Once the high watermark is above, this leader may act. */
+  /** The offset of the LEADER_CHANGE record. The leader may act once that is committed. */
   readonly epochStartOffset: Offset;
-  /** By `replicaText`; without the leader itself. */
+  /** Keyed by `replicaText`; excludes the leader. */
   readonly progress: ReadonlyMap<string, ReplicaProgress>;
   readonly waiting: readonly Waiting[];
-  /** To voters that have not fetched for a while: that somebody leads. */
+  /** BeginQuorumEpoch requests to voters that have not fetched recently. */
   readonly asks: Asks;
 }
 
-/** Led this epoch and gave up; neither leads nor votes in it any more. */
+/** Was the leader of this epoch and resigned. It no longer leads or votes in the epoch. */
 export interface Resigned {
   readonly name: "resigned";
-  /** When it stops to wait for a successor, in monotonic ms. */
+  /** When it stops waiting for a successor, in monotonic ms. */
   readonly electionAtMs: number;
   readonly successors: readonly ReplicaKey[];
-  /** To voters that have not heard of it. */
+  /** EndQuorumEpoch requests to voters that have not acknowledged the resignation. */
   readonly asks: Asks;
 }
 
 export type Role = Unattached | Prospective | Candidate | Follower | Leader | Resigned;
 export type RoleName = Role["name"];
 
-/** A role's decision that the node takes another one; that role's `enter…` carries it out. */
+/** A role's decision to change to another role, which that role's `enter…` function performs. */
 export type Transition =
   | { readonly to: "prospective" | "candidate" | "leader" }
   | { readonly to: "unattached"; readonly epoch: Epoch }

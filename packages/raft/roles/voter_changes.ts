@@ -24,7 +24,7 @@ export function voterChanged(turn: Turn, event: VoterChangeEvent): Transition | 
   return append(turn, event, voters);
 }
 
-/** Of a leader: the voters of now are not settled yet. */
+/** Whether a leader has yet to commit its epoch's first record or the latest voter change. */
 export function isVoterChangeUnderWay({ role, highWatermark, voterHistory }: State): boolean {
   if (role.name !== "leader") return false;
   const { epochStartOffset } = role;

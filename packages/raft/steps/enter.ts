@@ -33,7 +33,7 @@ function enterOne(turn: Turn, transition: Transition): Transition | undefined {
     case "follower":
       return enterFollower(turn, transition);
     case "resigned":
-      assert(turn.state.role.name === "leader", "Only a leader gives up");
+      assert(turn.state.role.name === "leader", "Only a leader resigns");
       return enterResigned(turn, transition.successors);
   }
 }

@@ -109,7 +109,7 @@ function written(turn: Turn, { endOffset, epoch }: WrittenEvent): Transition | u
   if (!log.holds({ endOffset, epoch })) {
     const state = { endOffset, epoch, end: log.endOffset, lastEpoch: log.lastEpoch };
     // What was cut off since the sync began is not there; what was never there is a bug.
-    assert(turn.state.truncatedFrom >= endOffset, "Only what is in the log can be durable", state);
+    assert(turn.state.truncatedFrom >= endOffset, "Only records in the log can be durable", state);
     return undefined;
   }
   turn.change({ durableEndOffset: endOffset });

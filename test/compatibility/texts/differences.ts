@@ -43,7 +43,7 @@ function linesOf(change: (line: string) => string) {
 
 /** By file, what its lines become; undefined: nothing. */
 const OWN_WORDS: Readonly<Record<string, readonly (readonly [RegExp, string])[]>> = {
-  "console-producer-plain": [[/^.*$/, "Compacted topics take no record without a key"]],
+  "console-producer-plain": [[/^.*$/, "A compacted topic does not accept records without a key"]],
   "console-producer-unknown-topic": [[
     /^.*$/,
     'Cannot send to topic nosuch: Cannot use topic "nosuch": ' +

@@ -75,7 +75,7 @@ export class Chores<T extends FoldTypes> {
       return true;
     } catch (error) {
       if (signal.aborted || error instanceof Refusal) return false;
-      warn(`Bug in the chores of a coordinator: ${reason(error)}`, error);
+      warn(`Bug in a periodic task of a coordinator: ${reason(error)}`, error);
       return true;
     }
   }

@@ -38,7 +38,7 @@ export class Effects<T extends FoldTypes> {
       () => driver.carryOut(effect, term),
       (error) => {
         // One warning is enough: a broker may be down for long, with many effects waiting for it.
-        if (!isTold) warn(`Cannot carry out an effect yet: ${reason(error)}`, error);
+        if (!isTold) warn(`Retrying a failed coordinator operation: ${reason(error)}`, error);
         isTold = true;
         return true;
       },
@@ -47,7 +47,7 @@ export class Effects<T extends FoldTypes> {
       () => decide(command as T["command"]),
       (error) => {
         if (error instanceof Refusal) return true;
-        warn(`Bug after an effect of a coordinator: ${reason(error)}`, error);
+        warn(`Bug after a coordinator operation: ${reason(error)}`, error);
         return false;
       },
     );

@@ -80,7 +80,7 @@ class Reading<T extends FoldTypes> {
     const { fold, log, highWatermark } = this.#options;
     if (!batch.isCrcValid()) {
       const place = `batch ${batch.headerOffset} of "${log.directory}"`;
-      throw new Fault("corrupt", `Cannot read ${place}: CRC`);
+      throw new Fault("corrupt", `Cannot read ${place}: CRC mismatch`);
     }
     if (this.#committed === undefined && batch.isFrom(highWatermark())) {
       this.#committed = this.#state;

@@ -136,7 +136,7 @@ test("Shard reads its partition again when somebody has written past it", async 
   await world.settle(ask(add("a")));
   partition.appendOwn(batchOf([{ key: text("b"), value: text("7") }]), partition.leaderEpoch);
   assert.is(await world.settle(ask(add("a"))), "NOT_COORDINATOR");
-  assert.match(warnings[0] ?? "", /Somebody else has written/);
+  assert.match(warnings[0] ?? "", /written to by something other than its coordinator/);
   await pass(1100);
   assert.equal([see("a"), see("b")], [2, 7], "both appends are in the log");
 });

@@ -157,7 +157,10 @@ export class ShardWriter {
       const { nextOffset } = appending instanceof Promise ? await appending : appending;
       if (signal.aborted) return;
       if (nextOffset !== gathered.endOffset) {
-        throw new Refusal("NOT_LEADER_OR_FOLLOWER", "Somebody else has written to the partition");
+        throw new Refusal(
+          "NOT_LEADER_OR_FOLLOWER",
+          "The partition was written to by something other than its coordinator",
+        );
       }
     } catch (error) {
       if (!signal.aborted) failed(error);

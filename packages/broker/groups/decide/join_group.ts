@@ -35,7 +35,7 @@ export function decideJoinGroup(draft: DecisionDraft, command: JoinGroupCommand)
     draft.write(groupRecord(emptyClassicGroup(groupId, draft.now), draft.now));
   }
   const group = draft.group(groupId);
-  assert(group !== undefined, "A group is there once its record is written");
+  assert(group !== undefined, "A group exists once its record is written");
   if (!hasRoom(group, memberId, draft.settings.membersMax)) {
     draft.put(withoutMember(group, memberId));
     return refuse(draft, "GROUP_MAX_SIZE_REACHED", "");

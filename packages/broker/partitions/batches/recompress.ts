@@ -108,7 +108,8 @@ function codecFor(
 /** `payload` undefined: it would be larger than the topic takes. */
 function withPayload(batch: Batch, codec: number, payload: Uint8Array | undefined): Batch {
   if (payload === undefined) {
-    const why = "larger than max.message.bytes of the topic with its compression.type";
+    const why =
+      "larger than the topic's max.message.bytes after conversion to its compression.type";
     throw new Refusal("MESSAGE_TOO_LARGE", `The batch would be ${why}`);
   }
   const bytes = new Uint8Array(BATCH_HEADER_BYTES + payload.length);

@@ -7,7 +7,7 @@ import type { RecordHead } from "@odradek/protocol/records/large_batch";
 import type { PlainRecords } from "@odradek/protocol/records/plain_records";
 import { RecordsRefusal, type RefusedRecord } from "../refused.ts";
 
-const NO_KEY = "Compacted topics take no record without a key";
+const NO_KEY = "A compacted topic does not accept records without a key";
 /** So many are named: a small batch may have millions. */
 const NAMED_MAX = 10_000;
 
@@ -76,8 +76,8 @@ export class RecordChecks {
     const [first] = this.#refused;
     if (first === undefined) return this.#maxTimestamp;
     const count = this.#refusedCount;
-    const which = count === 1 ? `Record ${first.index} is` : `${count} records are`;
-    const detail = `${which} refused: ${first.message}`;
+    const which = count === 1 ? `Record ${first.index} was` : `${count} records were`;
+    const detail = `${which} rejected: ${first.message}`;
     const error = this.#isTimestamp ? "INVALID_TIMESTAMP" : "INVALID_RECORD";
     throw new RecordsRefusal(error, detail, this.#refused);
   }
@@ -93,8 +93,9 @@ export class RecordChecks {
   #timestampProblem(timestamp: number): string | undefined {
     if (this.#config.timestampType === "CreateTime" && timestamp !== NO_TIMESTAMP) {
       if (timestamp >= this.#oldest && timestamp <= this.#newest) return undefined;
-      return `Timestamp ${timestamp} is not within [${this.#oldest}, ${this.#newest}]`;
+      const range = `[${this.#oldest}, ${this.#newest}]`;
+      return `Timestamp ${timestamp} is outside the allowed range ${range}`;
     }
-    return this.#isAppendTime ? "Producers do not set LogAppendTime" : undefined;
+    return this.#isAppendTime ? "Producers must not set LogAppendTime" : undefined;
   }
 }

@@ -40,22 +40,25 @@ export interface ValidatedRecords {
 export function onlyBatch(records: Uint8Array | null, version: number): Batch {
   const first = records === null ? undefined : nextBatch(records);
   if (records === null || first === undefined) {
-    throw new Refusal("INVALID_RECORD", "A produce request needs one record batch, this has none");
+    throw new Refusal("INVALID_RECORD", "Expected one record batch per partition, found none");
   }
   if (first.magic !== MAGIC) {
-    throw new Refusal("INVALID_RECORD", `Record batches have magic ${MAGIC}, not ${first.magic}`);
+    throw new Refusal(
+      "INVALID_RECORD",
+      `Invalid magic ${first.magic} in a record batch: expected ${MAGIC}`,
+    );
   }
   if (version < ZSTD_SINCE && first.codec === ZSTD) {
     throw new Refusal(
       "UNSUPPORTED_COMPRESSION_TYPE",
-      `Produce version ${version} cannot carry zstd, ${ZSTD_SINCE} can`,
+      `zstd requires Produce version ${ZSTD_SINCE} or later, not ${version}`,
     );
   }
   const isMore =
     records.length > first.bytes.length &&
     nextBatch(records.subarray(first.bytes.length)) !== undefined;
   if (isMore) {
-    throw new Refusal("INVALID_RECORD", "A produce request needs one record batch, this has more");
+    throw new Refusal("INVALID_RECORD", "Expected one record batch per partition, found more");
   }
   return first;
 }
@@ -66,17 +69,20 @@ function nextBatch(bytes: Uint8Array): Batch | undefined {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   const length = view.getInt32(LOG_OVERHEAD_BYTES - 4);
   if (length < RECORD_BYTES_MIN) {
-    throw new Refusal("CORRUPT_MESSAGE", `A batch of ${length} bytes is none`);
+    throw new Refusal("CORRUPT_MESSAGE", `Record batch length ${length} is too small`);
   }
   if (bytes.length < MAGIC_END) return undefined;
   const magic = view.getInt8(MAGIC_END - 1);
   if (magic < 0 || magic > MAGIC) {
-    throw new Refusal("CORRUPT_MESSAGE", `There is no magic ${magic}`);
+    throw new Refusal("CORRUPT_MESSAGE", `Unknown record batch magic ${magic}`);
   }
   const size = LOG_OVERHEAD_BYTES + length;
   if (size > bytes.length) return undefined;
   if (magic === MAGIC && size < BATCH_HEADER_BYTES) {
-    throw new Refusal("CORRUPT_MESSAGE", `A batch of ${size} bytes is none`);
+    throw new Refusal(
+      "CORRUPT_MESSAGE",
+      `Record batch size ${size} is smaller than a batch header`,
+    );
   }
   return new Batch(bytes.subarray(0, size));
 }
@@ -84,13 +90,16 @@ function nextBatch(bytes: Uint8Array): Batch | undefined {
 /** Header and CRC. Refuses with INVALID_RECORD, MESSAGE_TOO_LARGE or CORRUPT_MESSAGE. */
 export function checkBatch(batch: Batch, config: TopicConfig): void {
   if (batch.baseOffset !== 0) {
-    throw new Refusal("INVALID_RECORD", `A producer's base offset is 0, not ${batch.baseOffset}`);
+    throw new Refusal(
+      "INVALID_RECORD",
+      `Invalid base offset ${batch.baseOffset} in a produced batch: expected 0`,
+    );
   }
   checkSize(batch, config);
   if (!batch.isCrcValid()) {
     throw new Refusal(
       "CORRUPT_MESSAGE",
-      `The CRC of the batch is ${batch.computeCrc()}, its header says ${batch.crc}`,
+      `Batch CRC mismatch: computed ${batch.computeCrc()}, the header has ${batch.crc}`,
     );
   }
 }
@@ -101,7 +110,7 @@ export function checkSize(batch: Batch, { messageBytesMax }: TopicConfig): void 
   if (length <= messageBytesMax) return;
   throw new Refusal(
     "MESSAGE_TOO_LARGE",
-    `A batch of ${length} bytes; max.message.bytes of the topic is ${messageBytesMax}`,
+    `The batch of ${length} bytes exceeds the topic's max.message.bytes (${messageBytesMax})`,
   );
 }
 
@@ -111,13 +120,18 @@ export function checkFromClient(batch: Batch): void {
   if (recordCount <= 0 || lastOffsetDelta + 1 !== recordCount) {
     throw new Refusal(
       "INVALID_RECORD",
-      `A batch of ${recordCount} records ends at offset ${lastOffsetDelta}`,
+      `Invalid record count ${recordCount} for last offset delta ${lastOffsetDelta}`,
     );
   }
   if (producerId >= 0 && baseSequence < 0) {
-    throw new Refusal("INVALID_RECORD", `Sequence ${baseSequence} of producer ${producerId}`);
+    throw new Refusal(
+      "INVALID_RECORD",
+      `Invalid sequence number ${baseSequence} for producer ${producerId}`,
+    );
   }
-  if (batch.isControl) throw new Refusal("INVALID_RECORD", "Clients write no control batches");
+  if (batch.isControl) {
+    throw new Refusal("INVALID_RECORD", "Clients must not write control batches");
+  }
 }
 
 /**
@@ -144,13 +158,15 @@ export function checkRecords(
     next(cursor);
     checks.see(cursor);
   }
-  if (!cursor.isAtEnd) throw new Refusal("INVALID_RECORD", "Bytes are left after the last record");
+  if (!cursor.isAtEnd) {
+    throw new Refusal("INVALID_RECORD", "Unexpected bytes after the last record");
+  }
   return { records, maxTimestamp: checks.finish() };
 }
 
 function decompressed(batch: Batch): Uint8Array | undefined {
   if (codecName(batch.codec) === undefined) {
-    throw new Refusal("UNKNOWN_SERVER_ERROR", `There is no codec ${batch.codec}`);
+    throw new Refusal("UNKNOWN_SERVER_ERROR", `Unknown compression codec ${batch.codec}`);
   }
   try {
     return smallRecordBytes(batch);

@@ -316,10 +316,10 @@ for (const records of [
 
 test("checkRecords says why, also to who shows no more than the answer's message", () => {
   const early = [KEYLESS, { ...KEYLESS, timestamp: 5 }];
-  const why = new RegExp(`refused: Timestamp 5 is not within \\[${NOW - 1000}, `);
-  assert.match(recordsRefusal(batchOf(early), BOUNDED).detail ?? "", /^Record 1 is /);
+  const why = new RegExp(`rejected: Timestamp 5 is outside the allowed range \\[${NOW - 1000}, `);
+  assert.match(recordsRefusal(batchOf(early), BOUNDED).detail ?? "", /^Record 1 was /);
   assert.match(recordsRefusal(batchOf(early), BOUNDED).detail ?? "", why);
-  assert.match(recordsRefusal(batchOf([OLD, OLD]), BOUNDED).detail ?? "", /^2 records are /);
+  assert.match(recordsRefusal(batchOf([OLD, OLD]), BOUNDED).detail ?? "", /^2 records were /);
   assert.match(recordsRefusal(batchOf([OLD, OLD]), BOUNDED).detail ?? "", why);
 });
 

@@ -71,7 +71,7 @@ export async function openReplicaLog(
     // These are records of a deleted topic with the same name.
     if (survey !== undefined && !isOwn(survey)) {
       const stray = await moveAway(directory, "stray", disk);
-      context.note?.(`"${directory}" was another topic's: it is called "${stray}" now`);
+      context.note?.(`"${directory}" belongs to a deleted topic: renamed to "${stray}"`);
       return await openReplicaLog(replica, disk);
     }
   }

@@ -35,7 +35,7 @@ export function checkInSync(core: PartitionCore): void {
   if (inSyncCount >= inSyncMin) return;
   throw new Refusal(
     "NOT_ENOUGH_REPLICAS",
-    `${inSyncCount} replicas are in sync, min.insync.replicas is ${config.inSyncReplicasMin}`,
+    `The ISR size ${inSyncCount} is below min.insync.replicas (${config.inSyncReplicasMin})`,
   );
 }
 

@@ -135,7 +135,7 @@ export class Compactor {
     this.#damaged.add(partition);
     this.#options.damaged?.(partition);
     const name = `${partition.topic}-${partition.partition}`;
-    warn(`Partition ${name} is not compacted any more: ${reason(error)}`, error);
+    warn(`Compaction of partition ${name} has stopped: ${reason(error)}`, error);
   }
 }
 

@@ -35,7 +35,7 @@ export async function truncate(core: PartitionCore, wanted: LogCut): Promise<voi
   const { offset, leaderEpoch, cut } = wanted;
   const isToBe = (): boolean => leaderEpoch === undefined || core.isFollowerIn(leaderEpoch);
   if (!isToBe()) return;
-  assert(!core.isLeader, "A leader's log is never cut", { topic: core.topic, offset });
+  assert(!core.isLeader, "A leader's log is never truncated", { topic: core.topic, offset });
   await core.activity.writes.take(async () => {
     // This replica may have become the leader while it waited for its turn.
     if (core.isLeader || !isToBe()) return;

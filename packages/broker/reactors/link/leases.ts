@@ -63,7 +63,7 @@ export class CrossingLeases {
 
   #leaseOf({ lent, place, bytes }: LentBytes): Lease {
     const view = place === undefined ? bytes : this.#windows.view(place);
-    assert(view !== undefined, "What is lent has a place or bytes");
+    assert(view !== undefined, "A leased range has an address or bytes");
     const lease: Lease = {
       bytes: view,
       release: () => {

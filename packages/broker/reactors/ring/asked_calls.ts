@@ -205,7 +205,7 @@ export class AskedCalls implements HotCalls {
   #borrow({ lent, place, bytes }: LentPlace): Lease {
     const { output, windows } = this.#options;
     const view = place === undefined ? bytes : windows.view(place);
-    assert(view !== undefined, "What is lent has a place or bytes");
+    assert(view !== undefined, "A leased range has an address or bytes");
     const lease: Lease = {
       bytes: view,
       release: () => {
@@ -224,7 +224,7 @@ const NO_CALLS: readonly FetchCall[] = [];
 /** So much waits for the other reactor: the client tries again later. */
 const BEHIND: Refused = {
   refused: "REQUEST_TIMED_OUT",
-  detail: "The partition's thread is too far behind: try again",
+  detail: "The partition's thread is overloaded: retry later",
 };
 
 function stopped(): Fault {

@@ -83,7 +83,7 @@ function writePart(to: FlatWriter, part: FetchedPart): void {
   if (aborted !== undefined) flags |= ABORTED;
   if (diverging !== undefined) flags |= DIVERGING;
   if (nearer !== undefined) flags |= NEARER;
-  assert(nearer === undefined || lent === undefined, "A consumer that is sent away learns nothing");
+  assert(nearer === undefined || lent === undefined, "A redirected consumer gets no records");
   if (lent !== undefined) flags |= lent.stretch === undefined ? LENT : LENT | STRETCH;
   to.byte(flags);
   to.number(part.highWatermark);
@@ -115,7 +115,7 @@ function writeLent(to: FlatWriter, lent: SentPartition): void {
 function writeLease(to: FlatWriter, { lent, place, bytes }: LentPlace): void {
   to.number(lent);
   if (place === undefined) {
-    assert(bytes !== undefined, "What is lent has a place or bytes");
+    assert(bytes !== undefined, "A leased range has an address or bytes");
     return to.bytes(bytes);
   }
   to.number(place.window);

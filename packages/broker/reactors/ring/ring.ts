@@ -52,7 +52,9 @@ const USED_BYTES = 128 << 10;
  */
 export function ringBuffer(bytes: number, start = 2 ** 31 - bytes): SharedArrayBuffer {
   const isPower = Number.isInteger(Math.log2(bytes));
-  assert(isPower && bytes >= 1 << 10 && bytes <= 1 << 30, "A ring is a power of two", { bytes });
+  assert(isPower && bytes >= 1 << 10 && bytes <= 1 << 30, "A ring's size is a power of two", {
+    bytes,
+  });
   assert(start % bytes === 0, "A ring starts at the beginning of a lap", { bytes, start });
   const buffer = new SharedArrayBuffer(RING_HEAD_BYTES + bytes);
   const words = new Int32Array(buffer);
@@ -232,7 +234,7 @@ export class RingReader {
     const word = this.#wordOf(position);
     const room = this.#words.get(word);
     const isHeld = ((position - this.#freed) | 0) >= 0 && ((this.#next - position) | 0) > 0;
-    assert(isHeld && room > 0, "A frame is given back once", { position, room });
+    assert(isHeld && room > 0, "A frame is released only once", { position, room });
     this.#words.set(word, -room);
     if (position !== this.#freed) return;
     do {

@@ -62,9 +62,9 @@ test("RingReader.giveBack refuses a frame that has been given back", () => {
   for (const value of [1, 2]) write(8, value);
   const held = read();
   reader.giveBack(held.get(2) as number);
-  assert.throws(() => reader.giveBack(held.get(2) as number), /given back once/);
+  assert.throws(() => reader.giveBack(held.get(2) as number), /released only once/);
   reader.giveBack(held.get(1) as number);
-  assert.throws(() => reader.giveBack(held.get(1) as number), /given back once/);
+  assert.throws(() => reader.giveBack(held.get(1) as number), /released only once/);
 });
 
 test("a frame of the largest size has room wherever the last one has ended", () => {

@@ -133,7 +133,7 @@ export class MarkerDriver implements Driver<TransactionTypes> {
       else failed.set(partition, error);
     }
     this.#retry([...failed.keys()], (partition) => {
-      return failed.get(partition) ?? `broker ${id}, its leader, does not answer`;
+      return failed.get(partition) ?? `its leader, broker ${id}, does not respond`;
     });
     this.#add(leader.held.splice(0));
   }
@@ -158,8 +158,9 @@ export class MarkerDriver implements Driver<TransactionTypes> {
     if (first !== undefined) {
       const { ending, topic, partition } = first;
       const { transactionalId } = ending.effect;
-      const what = `Transaction ${transactionalId} cannot end on ${topic}-${partition} yet`;
-      const count = late.length === 1 ? "" : `; ${late.length} partitions wait`;
+      const marker = `the marker of transaction ${transactionalId}`;
+      const what = `Cannot write ${marker} to ${topic}-${partition} yet`;
+      const count = late.length === 1 ? "" : `; ${late.length} partitions are waiting`;
       this.#options.warn(`${what}: ${why(first)}${count}`, undefined);
     }
     this.#pause(partitions);

@@ -193,8 +193,10 @@ test("MarkerDriver tells once why a transaction has waited for some seconds", as
   assert.equal(lines, []);
   await pass(60_000);
   assert.equal(lines.sort(), [
-    "Transaction id-7 cannot end on t-0 yet: NOT_ENOUGH_REPLICAS; 2 partitions wait",
-    "Transaction id-7 cannot end on t-1 yet: broker 2, its leader, does not answer",
+    "Cannot write the marker of transaction id-7 to t-0 yet: NOT_ENOUGH_REPLICAS; " +
+      "2 partitions are waiting",
+    "Cannot write the marker of transaction id-7 to t-1 yet: its leader, broker 2, " +
+      "does not respond",
   ]);
 });
 

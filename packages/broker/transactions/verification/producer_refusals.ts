@@ -15,7 +15,7 @@ const PASSING = new Set<ErrorName>([
 /** `adds`: the producer knows CONCURRENT_TRANSACTIONS, since it lets leaders add partitions. */
 export function producerRefusal(error: ErrorName, adds: boolean): Refusal {
   if (PASSING.has(error) || (error === "CONCURRENT_TRANSACTIONS" && !adds)) {
-    return new Refusal("NOT_ENOUGH_REPLICAS", `The transaction is not confirmed yet: ${error}`);
+    return new Refusal("NOT_ENOUGH_REPLICAS", `The transaction is not verified yet: ${error}`);
   }
   if (error === "PRODUCER_FENCED") return new Refusal("INVALID_PRODUCER_EPOCH");
   // Only leaders of partitions may ask, which is not the producer's concern.

@@ -214,7 +214,7 @@ export class HistoryGuard {
     const objection = this.#hold?.objection(request, state(), this.#now);
     if (objection === undefined) return false;
     this.withheldVotes++;
-    const condition = mark.isStale ? "is a copy or has lost records" : "was empty at the start";
+    const condition = mark.isStale ? "is a copy or has lost records" : "was empty at startup";
     const text =
       `The metadata log in "${log.directory}" ${condition}, so this node does not vote yet: ` +
       `${objection}. Start all voters that still have their data. For a new cluster, stop the ` +

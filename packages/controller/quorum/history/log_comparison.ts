@@ -78,7 +78,7 @@ async function compareBatch(
   if (leaders.baseOffset === own.baseOffset && leaders.crc === own.crc) {
     return { is: "compatible", isProven: true };
   }
-  const reason = `it has other records at offset ${lastOffset} of epoch ${own.leaderEpoch}`;
+  const reason = `it has different records at offset ${lastOffset} of epoch ${own.leaderEpoch}`;
   return { is: "conflict", reason };
 }
 

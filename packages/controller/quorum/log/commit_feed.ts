@@ -61,7 +61,7 @@ export class CommitFeed {
         bytesMax: READ_BYTES,
         minOneBatch: true,
       });
-      assert(lease !== undefined, "What is committed is in the log", { highWatermark });
+      assert(lease !== undefined, "Committed records are in the log", { highWatermark });
       try {
         const whole = wholeBatches(lease.bytes);
         this.#appliedEndOffset = whole.endOffset;

@@ -55,7 +55,7 @@ export function decodeFetch(request: FetchRequest, version: number): RaftFetchRe
     ? topic?.topic === METADATA_TOPIC
     : topic?.topicId === METADATA_TOPIC_ID;
   if (!isMetadata || asked?.partition !== 0 || more.length + others.length > 0) {
-    throw new Refusal("INVALID_REQUEST", `Only ${METADATA_TOPIC}-0 is kept here`);
+    throw new Refusal("INVALID_REQUEST", `The quorum serves only ${METADATA_TOPIC}-0`);
   }
   const { currentLeaderEpoch, highWatermark } = asked;
   return {
@@ -106,7 +106,7 @@ function wirePrefix({ epoch, endOffset }: LogPrefix) {
 export function decodeFetchAnswer({ errorCode, responses }: Response<typeof Fetch>) {
   raftError(errorCode);
   const partition = responses[0]?.partitions[0];
-  if (partition === undefined) throw new Refusal("INVALID_REQUEST", "The answer is empty");
+  if (partition === undefined) throw new Refusal("INVALID_REQUEST", "The response is empty");
   const { divergingEpoch, snapshotId, currentLeader, highWatermark } = partition;
   const refused = raftError(partition.errorCode);
   const response = (result: FetchResult | undefined): RaftFetchResponse => ({

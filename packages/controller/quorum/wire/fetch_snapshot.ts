@@ -46,7 +46,7 @@ export function decodeFetchSnapshot(
   const [asked, ...others] = topic?.partitions ?? [];
   const isOther = topic?.name !== METADATA_TOPIC || asked?.partition !== 0;
   if (asked === undefined || isOther || more.length + others.length > 0) {
-    throw new Refusal("INVALID_REQUEST", `Only ${METADATA_TOPIC}-0 is kept here`);
+    throw new Refusal("INVALID_REQUEST", `The quorum serves only ${METADATA_TOPIC}-0`);
   }
   const { snapshotId } = asked;
   return {
@@ -91,7 +91,7 @@ export function encodeFetchSnapshotAnswer(
 export function decodeFetchSnapshotAnswer({ errorCode, topics }: Response<typeof FetchSnapshot>) {
   raftError(errorCode);
   const partition = topics[0]?.partitions[0];
-  if (partition === undefined) throw new Refusal("INVALID_REQUEST", "The answer is empty");
+  if (partition === undefined) throw new Refusal("INVALID_REQUEST", "The response is empty");
   const bytes = partition.unalignedRecords ?? new Uint8Array(0);
   const response: RaftFetchSnapshotResponse = {
     type: "fetchSnapshot",

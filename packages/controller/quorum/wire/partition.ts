@@ -31,7 +31,7 @@ export function onlyPartition<P extends Partition>(
   const [partition, ...others] = topic?.partitions ?? [];
   const isOther = topic?.topicName !== METADATA_TOPIC || partition?.partitionIndex !== 0;
   if (partition === undefined || isOther || more.length + others.length > 0) {
-    throw new Refusal("INVALID_REQUEST", `Only ${METADATA_TOPIC}-0 is kept here`);
+    throw new Refusal("INVALID_REQUEST", `The quorum serves only ${METADATA_TOPIC}-0`);
   }
   return partition;
 }
@@ -43,7 +43,7 @@ export function oneTopic<P extends object>(partition: P) {
 /** Refuses with INCONSISTENT_CLUSTER_ID a request of another cluster's replica. */
 export function checkClusterId(given: string | null, own: string): void {
   if (given === null || given === own) return;
-  throw new Refusal("INCONSISTENT_CLUSTER_ID", `It is of cluster ${given}, this is ${own}`);
+  throw new Refusal("INCONSISTENT_CLUSTER_ID", `Cluster id ${given} does not match ${own}`);
 }
 
 const RAFT_ERRORS: readonly ErrorName[] = [

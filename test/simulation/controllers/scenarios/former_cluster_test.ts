@@ -38,7 +38,7 @@ async function restart(cluster: ControlPlane, id: number, times: number): Promis
 }
 
 for (const { what, reason, settings = {}, topics = 30, oldRestarts = 0, newRestarts = 0 } of [
-  { what: "a longer log", reason: /other records at offset/ },
+  { what: "a longer log", reason: /different records at offset/ },
   { what: "a shorter log", topics: 0, reason: /lacks committed records/ },
   { what: "a later epoch", topics: 0, newRestarts: 3, reason: /lacks committed records/ },
   { what: "an earlier epoch", oldRestarts: 2, reason: /has records of epoch 3/ },
@@ -98,7 +98,7 @@ test("two emptied voters do not start a new cluster while a broker has the old o
   cluster.powerOn(1, 2);
   await cluster.pass(15_000);
   assert.is(cluster.active, undefined);
-  assert.ok(cluster.logged(/was empty at the start, so this node does not vote yet/).length > 0);
+  assert.ok(cluster.logged(/was empty at startup, so this node does not vote yet/).length > 0);
   await cluster.start(3);
   await cluster.createTopics("later");
   for (const id of [1, 2, 3, 4]) assert.equal(cluster.topicsOf(id), ["later", "old"]);

@@ -118,7 +118,7 @@ test("the voters in the log win over controller.quorum.voters", async () => {
   cluster.powerOn(1);
   await cluster.pass(8000);
   assert.is(cluster.active, undefined);
-  assert.is(cluster.logged(/controller.quorum.voters does not decide .* voters 1, 2/).length, 1);
+  assert.is(cluster.logged(/controller.quorum.voters is ignored: .* voters 1, 2/).length, 1);
   await cluster.start(2);
   await cluster.createTopics("two");
   assert.equal(cluster.topicsOf(1), ["one", "two"]);

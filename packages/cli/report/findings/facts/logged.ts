@@ -6,7 +6,8 @@ import { parsed } from "./parsed.ts";
 import type { LogLine } from "./runs.ts";
 
 /** Its number is the first group. */
-export const LOST_VOTER = /^Node (\d+) has another directory than the one that votes/;
+export const LOST_VOTER =
+  /^Node (\d+) has (?:a different directory id than|another directory than the one that votes)/;
 
 /** Its groups: the host of the client, the user as JSON if there is one, and why. */
 export const REFUSED_LOGIN =

@@ -35,6 +35,13 @@ test("a line that node and pod have is told once, with those left out before it"
   ]);
 });
 
+test("a voter's changed directory is found in the current and the released wording", async () => {
+  const current = "Node 1 has a different directory id than the voter with its node id";
+  const log = [current, LOST].map((msg) => line("2026-12-23T05:00:01Z", msg)).join("\n");
+  const found = await loggedLines(contentOf({ "docker/logs/a.log": log }));
+  assert.equal(found.map(({ msg }) => msg).sort(), [current, LOST]);
+});
+
 test("limits that clients met are told, but for those that harm nobody", async () => {
   const met = (bound: string): string =>
     JSON.stringify({ level: "warn", time: "2026-12-23T05:00:01Z", bound, msg: `${bound} is met` });
