@@ -86,7 +86,7 @@ interface Folders {
   readonly dist: string;
 }
 
-/** Takes over the declarations that the package's own refer to, whoever they belong to. */
+/** Takes over the declarations that the package's own refer to, from any package. */
 async function gatherTypes(name: string, { compiled, dist }: Folders): Promise<void> {
   const types = join(dist, "types");
   const waiting = [`${name}/mod`];

@@ -15,7 +15,7 @@ import { missingKafka } from "../kafka/launcher.ts";
 import type { Client } from "./client.ts";
 import { differenceOf, problemOf, runTransactions } from "./transactions.ts";
 
-/** Of the feature `transaction.version`: the protocol of KIP-890, and the one before it. */
+/** Levels of `transaction.version`: the protocol of KIP-890, and the one before it. */
 const VERSIONS = [2, 0] as const;
 
 export class TransactionsBesideKafka implements AsyncDisposable {

@@ -18,7 +18,7 @@ export interface SecuredPair extends AsyncDisposable {
 /** So much above the port of the open listener. */
 const LISTENERS = { PLAINTEXT: 0, CONTROLLER: 10, SASL_PLAINTEXT: 20, SSL: 30, SASL_SSL: 40 };
 const USERS = { admin: "adm", alice: "al", bob: "bo" };
-/** Of Kafka 4.4, whose ACLs know networks. */
+/** The level of Kafka 4.4, whose ACLs support networks. */
 const METADATA_VERSION = 33;
 
 export async function startSecuredPair(peers: string): Promise<SecuredPair> {

@@ -81,7 +81,7 @@ const kafkajsMessages: Plugin = {
   },
 };
 
-/** Of the sources as they are, so that a run needs no build. */
+/** Bundles the current sources, so that a run needs no build. */
 async function bundleOwn(folder: string): Promise<string> {
   const outfile = join(folder, "client.cjs");
   await build({

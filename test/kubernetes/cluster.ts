@@ -11,7 +11,7 @@ import { freePorts, removeFolder, temporaryFolder } from "../integration/process
 import { makeImage } from "./image.ts";
 
 const TOOL = fileURLToPath(new URL("../../../shared/tools/kubernetes", import.meta.url));
-/** Of the API server and what is behind it, from the first on. */
+/** The number of consecutive ports that the API server and its backends use. */
 const PORTS = 4;
 /** Within these it has to be possible to delete what a check has made. */
 const DELETED_S_MAX = 120;

@@ -28,7 +28,7 @@ const PLANTED = {
   variable: "planted-in-a-variable",
   referenced: "planted-in-a-referenced-file",
   referencedVariable: "planted-in-a-referenced-variable",
-  // Of the key store.
+  // The keystore's password.
   store: "changeit",
   typed: "planted-by-a-client",
 };

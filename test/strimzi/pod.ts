@@ -56,7 +56,7 @@ export async function makePod(
       KAFKA_PORT: "tcp://10.0.0.1:9092",
       KAFKA_PORT_9092_TCP: "tcp://10.0.0.1:9092",
       KAFKA_PORT_9092_TCP_ADDR: "10.0.0.1",
-      // Of the operator.
+      // Set by the operator.
       KAFKA_JMX_EXPORTER_ENABLED: "false",
       KAFKA_CLUSTER_NAME: "my-cluster",
     },

@@ -38,7 +38,7 @@ test("connecting", async () => {
     "a function that fails": connecting(() => ({
       brokers: () => Promise.reject(new Error("no list")),
     })),
-    "nobody there": connecting(() => ({ brokers: [`127.0.0.1:${port}`] })),
+    "no broker listens": connecting(() => ({ brokers: [`127.0.0.1:${port}`] })),
   });
 });
 

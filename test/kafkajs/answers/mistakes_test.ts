@@ -57,7 +57,7 @@ test("brokers that refuse", () =>
   assertSameAnswers({
     "refuses for a while": sending("NOT_ENOUGH_REPLICAS", 1),
     "refuses each try": sending("NOT_ENOUGH_REPLICAS", 100),
-    "refuses for good": sending("TOPIC_AUTHORIZATION_FAILED", 1),
+    "rejects permanently": sending("TOPIC_AUTHORIZATION_FAILED", 1),
   }));
 
 function sending(error: ErrorName, times: number): Call {

@@ -14,7 +14,7 @@ import { checkShop } from "./shop.ts";
 interface Ground {
   readonly cluster: Cluster;
   readonly namespace: Namespace;
-  /** Of the nodes. */
+  /** The nodes' image. */
   readonly image: string;
   readonly say: (what: string) => void;
 }

@@ -13,7 +13,7 @@ const READY_S_MAX = 600;
 const PATIENCE_MS = 300_000;
 /** Below the folder of the built operator. */
 const MANIFESTS = join("install", "cluster-operator");
-/** Of what a container writes, only this stays on the machine when it ends. */
+/** The only folder whose files outlive the container that wrote them. */
 const SHARED = "/dev/shm";
 
 export interface Built {
@@ -82,7 +82,7 @@ function imageOf(namespace: string): string {
   return `${namespace}-operator`;
 }
 
-/** Of an operator whose containers have ended. */
+/** Removes the archives of an operator whose containers have exited. */
 export async function removeArchives(namespace: string): Promise<void> {
   const names = (await readdir(SHARED)).filter((name) => name.startsWith(`${imageOf(namespace)}.`));
   await Promise.all(names.map((name) => rm(join(SHARED, name))));

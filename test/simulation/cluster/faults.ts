@@ -200,7 +200,7 @@ export class ClusterFaults {
     this.cutWays((from, to) => is(from) !== is(to), [machine]);
     await this.rest(ms);
     machine.goOn();
-    this.mend();
+    this.repairLinks();
   }
 
   /** Between two nodes, one way or both, while clients reach both. */
@@ -216,7 +216,7 @@ export class ClusterFaults {
       (isOne(from) && isOther(to)) || (isBoth && isOther(from) && isOne(to))
     );
     await this.rest(ms);
-    this.mend();
+    this.repairLinks();
   }
 
   /** One node from everybody, clients as well. */
@@ -227,7 +227,7 @@ export class ClusterFaults {
     const is = isOf(machine);
     this.cutWays((from, to) => is(from) !== is(to), [machine]);
     await this.rest(ms);
-    this.mend();
+    this.repairLinks();
   }
 
   /** `affected`: the machines that count as unhealthy until `mend`. */
@@ -237,7 +237,7 @@ export class ClusterFaults {
     this.#options.world.network.sever(isSevered);
   }
 
-  mend(): void {
+  repairLinks(): void {
     for (const reconnect of this.#reconnect.splice(0)) reconnect();
     this.#isSevered = false;
     this.#mendedAtMs = this.#now;

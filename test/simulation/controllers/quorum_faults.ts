@@ -95,7 +95,7 @@ export class QuorumFaults {
     await this.#faults.rest(ms);
     // Without what was asked of it meanwhile, it first hears of its successor.
     if (this.#random.below(3) > 0) this.#options.world.network.cut((owners) => owners.some(is));
-    this.#faults.mend();
+    this.#faults.repairLinks();
   }
 
   /**

@@ -63,8 +63,8 @@ const CROSSING_MS_MAX = 0.1;
 /** With several reactors some calls between threads are slow, as if one thread were busy. */
 const CROSSINGS_MS_MAX = [CROSSING_MS_MAX, CROSSING_MS_MAX, 50];
 /**
- * Of the time after which a leader, or its answer, is missed. Several times the usual: what is
- * asked for in vain is most of what a quorum at rest does.
+ * The fraction of the fetch timeout that a fetch may wait. Several times the usual value: empty
+ * fetches are most of what an idle quorum does.
  */
 const FETCH_PART = 0.75;
 

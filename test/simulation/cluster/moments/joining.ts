@@ -48,7 +48,7 @@ export async function loseWhileJoining(
   const roles = rolesOf(machines, random);
   if (roles === undefined) return false;
   if (await comesBack(roles, { faults, random })) await lose(roles, { faults, random });
-  faults.mend();
+  faults.repairLinks();
   return true;
 }
 
@@ -67,7 +67,7 @@ export async function cutWhileJoining(
     if (isOn) await faults.rest(between(random, 2000, 4000));
     for (const machine of slow) machine.setLatency(1);
   }
-  faults.mend();
+  faults.repairLinks();
   return true;
 }
 

@@ -22,7 +22,7 @@ const disconnect: Outage = ({ victim, faults, report }) => {
   report("nodes cut off", "is cut off until it is repaired");
   const isVictim = isOf(victim);
   faults.cutWays((from, to) => isVictim(from) !== isVictim(to), [victim]);
-  return () => faults.mend();
+  return () => faults.repairLinks();
 };
 
 const stallThread: Outage = ({ victim, faults, random, report }) => {
