@@ -5,8 +5,9 @@ import type { CliCommand } from "../command.ts";
 import { perfConsume } from "../perf/consume.ts";
 import { perfEndToEnd } from "../perf/end_to_end.ts";
 import { perfProduce } from "../perf/produce.ts";
+import { perfWorkload } from "../perf/workload/command.ts";
 
-const VERBS: readonly CliCommand[] = [perfProduce, perfConsume, perfEndToEnd];
+const VERBS: readonly CliCommand[] = [perfProduce, perfConsume, perfEndToEnd, perfWorkload];
 
 export const perf: CliCommand = {
   name: "perf",

@@ -1,0 +1,162 @@
+// odradek perf workload: runs producers and their consumers together, against any Kafka cluster.
+
+import { InvalidArgumentError } from "commander";
+import type { CliCommand } from "../../command.ts";
+import { Failure } from "../../failure.ts";
+import { addConnectionFlags, connection, reach } from "../../flags/connection.ts";
+import { producerSettings } from "../../flags/producer_settings.ts";
+import { gather, integer } from "../../flags/values.ts";
+import { EXIT_CODES } from "../../signals.ts";
+import type { Terminal } from "../../terminal.ts";
+import { brokerUsage } from "./broker_usage.ts";
+import { type Workload, WORKLOADS } from "./catalog.ts";
+import { RecordValues } from "./record_values.ts";
+import { Resources } from "./resources.ts";
+import { bottleneckOf, linesOf, warningsOf, type WorkloadResult } from "./result.ts";
+import { type WorkloadRunOptions, WorkloadRun } from "./workload_run.ts";
+
+interface WorkloadFlags {
+  readonly workload?: readonly Workload[];
+  readonly warmup: number;
+  readonly duration: number;
+  readonly replicationFactor?: number;
+  readonly rateFactor: number;
+  readonly partitionFactor: number;
+  readonly connectionFactor: number;
+  readonly backlogMb: number;
+  readonly logDir?: readonly string[];
+  readonly brokerPid?: readonly number[];
+  readonly json?: boolean;
+}
+
+const NAMES = WORKLOADS.map(({ name }) => name).join(", ");
+const DAY_SECONDS = 86_400;
+const PROGRESS_MS = 250;
+/** npm forwards a signal that the terminal has already delivered, within this time. */
+const SIGNAL_ECHO_MS = 1000;
+
+export const perfWorkload: CliCommand = {
+  name: "workload",
+  describe(program, terminal) {
+    program.summary("measure latency and broker cost under a realistic workload");
+    program.description(
+      "Runs producers and consumer groups together on temporary topics, and reports throughput, " +
+        "latency from the scheduled send time, and the brokers' CPU time and memory.",
+    );
+    addConnectionFlags(program);
+    const factor = between(1, 100, integer);
+    program
+      .option("--workload <name,…>", `${NAMES}, or all (default: stream)`, workloadsNamed)
+      .option("--warmup <seconds>", "load before each measurement", between(0, DAY_SECONDS), 12)
+      .option("--duration <seconds>", "length of a measurement", between(0.1, DAY_SECONDS), 15)
+      .option("--replication-factor <n>", "replicas (default: the cluster's)", factor)
+      .option("--rate-factor <x>", "multiplies the record rates", between(0.001, 1000), 1)
+      .option("--partition-factor <n>", "multiplies the partitions", factor, 1)
+      .option("--connection-factor <n>", "multiplies the clients by adding idle ones", factor, 1)
+      .option("--backlog-mb <n>", "size of the backlog", between(0.001, 1e6), 2000)
+      .option("--log-dir <path>", "evict the backlog in this directory from the page cache", gather)
+      .option("--broker-pid <pid,…>", "report CPU time and memory of these local brokers", pids)
+      .option("--json", "print the results as one JSON document");
+    program.action((flags: WorkloadFlags) => run(flags, terminal));
+  },
+};
+
+function between(min: number, max: number, parse: (text: string) => number = Number) {
+  return (text: string): number => {
+    const value = parse(text);
+    if (text.trim() !== "" && value >= min && value <= max) return value;
+    throw new InvalidArgumentError(`It must be a number from ${min} to ${max}.`);
+  };
+}
+
+function pids(text: string, before: readonly number[] = []): number[] {
+  return [...new Set([...before, ...text.split(",").map(between(1, 2 ** 22, integer))])];
+}
+
+function workloadsNamed(text: string, before: readonly Workload[] = []): Workload[] {
+  const named = text.split(",").flatMap((name) => {
+    const found = WORKLOADS.filter((workload) => name === "all" || workload.name === name);
+    if (found.length > 0) return found;
+    throw new InvalidArgumentError(`Unknown workload "${name}": expected ${NAMES}, or all.`);
+  });
+  return [...before, ...named];
+}
+
+async function run(flags: WorkloadFlags, terminal: Terminal): Promise<void> {
+  const { workload: workloads = WORKLOADS.slice(0, 1), brokerPid = [], logDir = [] } = flags;
+  // A wrong pid fails here, not after the warm-up.
+  brokerUsage(brokerPid);
+  const connected = await connection({ ...flags }, { terminal, clientId: "perf-workload" });
+  await using cluster = connected.cluster;
+  const producer = producerSettings(connected.properties, { lingerMs: 0 });
+  await reach(cluster, terminal);
+  if (logDir.length === 0 && workloads.some(({ hasBacklog }) => hasBacklog)) {
+    const warning = "without --log-dir, the backlog may be read from the page cache, not from disk";
+    terminal.remark(`WARNING: ${warning}.`, "warning");
+  }
+  const signal = terminal.interruption();
+  using _ = ignoreSignalEcho(signal);
+  const options: WorkloadRunOptions = {
+    ...flags,
+    warmupSeconds: flags.warmup,
+    durationSeconds: flags.duration,
+    replicationFactor: flags.replicationFactor,
+    logDirs: logDir,
+    brokerPids: brokerPid,
+    producer,
+    values: new RecordValues(),
+    signal,
+  };
+  const results: WorkloadResult[] = [];
+  try {
+    for (const workload of workloads) {
+      signal.throwIfAborted();
+      await using resources = new Resources(connected, terminal);
+      const running = new WorkloadRun(scaled(workload, flags), resources, options);
+      const result = await withProgress(running, terminal);
+      results.push(result);
+      report(result, flags, terminal);
+    }
+  } catch (error) {
+    if (!signal.aborted) throw error;
+    throw new Failure("Interrupted", { exitCode: EXIT_CODES.SIGINT, cause: error });
+  } finally {
+    // Completed workloads are reported even if a later one fails.
+    if (flags.json === true && results.length > 0) {
+      const all = results.map((result) => ({ ...result, limitedBy: bottleneckOf(result) }));
+      terminal.print(JSON.stringify({ workloads: all }));
+    }
+  }
+}
+
+function scaled(workload: Workload, { rateFactor, partitionFactor }: WorkloadFlags): Workload {
+  const { rate, partitions } = workload;
+  return { ...workload, rate: rate * rateFactor, partitions: partitions * partitionFactor };
+}
+
+async function withProgress(running: WorkloadRun, terminal: Terminal): Promise<WorkloadResult> {
+  const timer = setInterval(() => terminal.status(running.progress), PROGRESS_MS);
+  try {
+    return await running.run();
+  } finally {
+    clearInterval(timer);
+    terminal.status("");
+  }
+}
+
+function report(result: WorkloadResult, { json }: WorkloadFlags, terminal: Terminal): void {
+  if (json !== true) {
+    terminal.print(terminal.paint("title", `${result.workload}, ${result.seconds.toFixed(1)} s`));
+    for (const line of linesOf(result)) terminal.print(line);
+  }
+  for (const warning of warningsOf(result)) terminal.remark(warning, "warning");
+}
+
+/** Keeps the echo of a Ctrl-C from killing the cleanup. A later Ctrl-C still does. */
+function ignoreSignalEcho(interrupted: AbortSignal): Disposable {
+  const ignore = (): void => undefined;
+  const restore = (): void => void process.off("SIGINT", ignore).off("SIGTERM", ignore);
+  process.on("SIGINT", ignore).on("SIGTERM", ignore);
+  interrupted.addEventListener("abort", () => setTimeout(restore, SIGNAL_ECHO_MS).unref());
+  return { [Symbol.dispose]: restore };
+}

@@ -1,0 +1,29 @@
+// Histogram percentiles compared with exact ones.
+
+import fc from "fast-check";
+import { suite } from "uvu";
+import * as assert from "uvu/assert";
+import { Histogram } from "./histogram.ts";
+
+const test = suite("perf workload histogram");
+
+test("an empty histogram has no percentiles", () => {
+  assert.is(new Histogram().percentiles, null);
+});
+
+test("percentiles are at most 1 % above the exact ones", () => {
+  const micros = fc.array(fc.integer({ min: 1, max: 1e9 }), { minLength: 1, maxLength: 300 });
+  const property = fc.property(micros, (samples) => {
+    const sorted = samples.map((sample) => sample / 1000).sort((a, b) => a - b);
+    const histogram = new Histogram();
+    for (const ms of sorted) histogram.add(ms);
+    for (const [name, quantile] of Object.entries({ p50: 0.5, p99: 0.99, max: 1 })) {
+      const exact = sorted[Math.ceil(quantile * sorted.length) - 1] ?? 0;
+      const ratio = (histogram.percentiles?.[name as "p50"] ?? 0) / exact;
+      assert.ok(ratio > 0.9999 && ratio < 1.0101, `${name}: ${ratio}`);
+    }
+  });
+  fc.assert(property, { seed: 1 });
+});
+
+test.run();
