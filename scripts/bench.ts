@@ -1,4 +1,7 @@
-// npm run bench: what a node costs and how fast it answers; alone, or beside any other broker. With
-// --clients: what client libraries cost.
-const main = process.argv.includes("--clients") ? "clients/main.ts" : "main.ts";
-void import("./launch/run.mjs").then(({ run }) => run(`scripts/bench/${main}`));
+// npm run bench: microbenchmarks of a node, alone or beside another broker. With --workloads: whole
+// workloads beside the Kafka in KAFKA_HOME. With --clients: the cost of client libraries.
+const flags = process.argv.slice(2);
+const hasKafka = Boolean(process.env["KAFKA_HOME"]);
+const isWorkloads = flags.includes("--workloads") || (flags.length === 0 && hasKafka);
+const folder = flags.includes("--clients") ? "clients/" : isWorkloads ? "workloads/" : "";
+void import("./launch/run.mjs").then(({ run }) => run(`scripts/bench/${folder}main.ts`));

@@ -17,7 +17,10 @@ export const USAGE = `npm run bench -- [flag …]
   --only PATTERN         rows whose name fits this regular expression
   --json FILE            writes the results there
   --against FILE         compares with results that were written earlier
-  --clients              measures client libraries instead: see --clients --help`;
+  --clients              measures client libraries instead: see --clients --help
+  --workloads            runs whole workloads instead, beside the Kafka in KAFKA_HOME: see
+                         --workloads --help. This is the default if KAFKA_HOME is set and no flag
+                         is given`;
 
 export interface Options {
   readonly reactors: readonly number[];
@@ -87,11 +90,11 @@ export function readOptions(args: readonly string[]): Options {
   };
 }
 
-function counts(flag: string, text: string): number[] {
+export function counts(flag: string, text: string): number[] {
   return text.split(",").filter((one) => one !== "").map((one) => count(flag, one));
 }
 
-function count(flag: string, text: string): number {
+export function count(flag: string, text: string): number {
   if (/^[1-9]\d*$/.test(text)) return Number(text);
   throw new Error(`--${flag} takes numbers from 1 on, not "${text}"`);
 }

@@ -24,6 +24,8 @@ export interface Subject {
   /** Where loads go over TLS. Absent: they go to `addresses`. */
   readonly tls?: Address | undefined;
   readonly pids: readonly number[];
+  /** Contains the log directories. Absent for a broker that the bench has not started. */
+  readonly folder?: string;
   /** Of each node that was started for the run; undefined: it is somebody else's. */
   readonly reactors: number | undefined;
   end(): Promise<void>;
@@ -33,7 +35,7 @@ export interface Subject {
  * The memory of a topic that is deleted is there for the next one. Where the host of a virtual
  * machine takes back what is free, fresh memory can cost more than all that a broker does.
  */
-const DELETE_MS = 100;
+export const DELETE_MS = 100;
 
 /** One or three nodes with so many reactors each, over folders of their own. */
 export async function ownSubject(
@@ -45,7 +47,7 @@ export async function ownSubject(
   return { name: reactors === 1 ? "1 reactor" : `${reactors} reactors`, reactors, ...started };
 }
 
-type Started = Pick<Subject, "addresses" | "tls" | "pids" | "end">;
+type Started = Pick<Subject, "addresses" | "tls" | "pids" | "folder" | "end">;
 
 async function startOne(overrides: readonly string[], isTls: boolean): Promise<Started> {
   const dataDir = await temporaryFolder("bench");
@@ -61,6 +63,7 @@ async function startOne(overrides: readonly string[], isTls: boolean): Promise<S
     addresses: addressesIn(node.address),
     tls,
     pids: [node.pid],
+    folder: dataDir,
     async end() {
       await node.stop();
       await removeFolder(dataDir);
@@ -73,6 +76,7 @@ async function startThree(overrides: readonly string[]): Promise<Started> {
   return {
     addresses: addressesIn(nodes.addresses),
     pids: NODES.map((id) => nodes.pidOf(id)),
+    folder: nodes.folder,
     end: () => nodes[Symbol.asyncDispose](),
   };
 }
