@@ -16,11 +16,11 @@ export function failureText(error: unknown): string {
 const TLS_HINTS: readonly (readonly [RegExp, string])[] = [
   [
     /speaks TLS, and this end does not$/,
-    "; set security.protocol to SSL or SASL_SSL in the file of --command-config",
+    "; set security.protocol to SSL or SASL_SSL in the --command-config file",
   ],
   [
     /server's certificate is not trusted \((?!CERT_)/,
-    "; set ssl.truststore.location to the certificate of the authority that signed it",
+    "; set ssl.truststore.location to the certificate of the CA that signed it",
   ],
 ];
 
@@ -31,14 +31,16 @@ function hintOf(error: Fault | BrokerRefused): string {
   }
   // Brokers do not tell a client which right it lacks.
   if (/^(TOPIC|GROUP|CLUSTER|TRANSACTIONAL_ID)_AUTHORIZATION_FAILED$/.test(error.error)) {
-    return "; the node's log names the missing right, and `odradek acls --add` gives it";
+    return "; the node's log shows which permission is missing; grant it with `odradek acls --add`";
   }
   if (error.error === "NOT_CONTROLLER" && !error.message.includes("no active controller")) {
     return ": there is no active controller; check that a majority of the controllers is running";
   }
   if (error.error !== "MISMATCHED_ENDPOINT_TYPE") return "";
   const isBroker = error.message.endsWith("not a controller");
-  return isBroker ? ": ask it with --bootstrap-server" : ": --bootstrap-server takes brokers";
+  return isBroker
+    ? ": connect to it with --bootstrap-server"
+    : ": --bootstrap-server requires a broker address";
 }
 
 /**

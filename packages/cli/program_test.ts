@@ -39,7 +39,7 @@ const WRONG: [string[], RegExp][] = [
   [["topics", "--list", "extra"], /too many arguments/],
   [["produce"], /required option '--topic <name>' not specified/],
   [["produce", "--topic", "t", "--reader-property", "x"], /It must be key=value/],
-  [["produce", "--topic", "t", "--compression-codec", "rar"], /no compression rar/],
+  [["produce", "--topic", "t", "--compression-codec", "rar"], /Unknown compression codec rar/],
   [["produce", "--topic", "t", "--request-required-acks", "2"], /acks must be 0, 1, or all/],
   [["consume", "--topic", "t", "--group", "g", "--partition", "0"], /^Options group and part/],
   [["consume"], /^Exactly one of --include\/--topic is required\.$/],

@@ -33,11 +33,11 @@ test("readReferencedFile stays in the allowed folders", () =>
     await writeFile(outside, "x");
     await symlink(outside, join(allowed, "link"));
     assert.is(read(outside), "x");
-    assert.match(read(outside, [allowed]), /outside" does not lie in allowed\.paths/);
-    assert.match(read(`${allowed}/../outside`, [allowed]), /does not lie in allowed\.paths/);
-    assert.match(read(`${allowed}-too`, [allowed]), /does not lie in allowed\.paths/);
+    assert.match(read(outside, [allowed]), /outside" is outside allowed\.paths/);
+    assert.match(read(`${allowed}/../outside`, [allowed]), /is outside allowed\.paths/);
+    assert.match(read(`${allowed}-too`, [allowed]), /is outside allowed\.paths/);
     assert.match(read(join(allowed, "link"), [allowed]), /is a link to ".*outside", which/);
-    assert.match(read(outside, ["relative"]), /must be absolute, and "relative" is not/);
+    assert.match(read(outside, ["relative"]), /must be absolute, but "relative" is not/);
   }));
 
 test("readReferencedFile reads small regular files alone, and does not wait for a pipe", () =>
@@ -47,11 +47,11 @@ test("readReferencedFile reads small regular files alone, and does not wait for 
     const large = join(folder, "large");
     await writeFile(large, new Uint8Array(1024 * 1024 + 1));
     await writeFile(join(folder, "fits"), "a".repeat(1024 * 1024));
-    assert.match(read(pipe), /pipe" is no regular file/);
-    assert.match(read(folder), /is no regular file/);
+    assert.match(read(pipe), /pipe" is not a regular file/);
+    assert.match(read(folder), /is not a regular file/);
     assert.match(read(large), /large" is larger than 1048576 bytes/);
     assert.is(read(join(folder, "fits")).length, 1024 * 1024);
-    assert.match(read(join(folder, "none")), /^\? there is no "/);
+    assert.match(read(join(folder, "none")), /^\? ".*" does not exist/);
   }));
 
 test.run();

@@ -42,7 +42,7 @@ export const startCommand: CliCommand = {
         overrides: flags.override ?? [],
         failed: (line) => terminal.remark(line, "bad"),
       });
-      if (exitCode !== 0) throw new Failure("The node did not stop cleanly", { exitCode });
+      if (exitCode !== 0) throw new Failure("The node did not shut down cleanly", { exitCode });
     });
   },
 };
@@ -54,7 +54,7 @@ async function runCluster(
 ): Promise<void> {
   if (properties !== undefined) {
     throw new Failure(
-      `--cluster makes a server.properties for each node: leave "${properties}" away`,
+      `--cluster generates a server.properties for each node: omit "${properties}"`,
     );
   }
   const { startCluster } = await import("./commands/start_cluster.ts");
@@ -66,5 +66,5 @@ function refuseClusterFlags({ port, dir, restart }: StartFlags): void {
   const [flag] = given.find(([, value]) => value !== undefined) ?? [];
   if (flag === undefined) return;
   const place = "--override listeners=PLAINTEXT://127.0.0.1:9092 --override log.dirs=./data";
-  throw new Failure(`${flag} goes with --cluster; for a single node use ${place}`);
+  throw new Failure(`${flag} requires --cluster; for a single node use ${place}`);
 }

@@ -12,7 +12,7 @@ import { warm } from "./warm.mjs";
 
 /** @typedef {import("./installed.mjs").Purpose} Purpose */
 
-const WHAT = "Installing what package-lock.json names (once)";
+const WHAT = "Installing dependencies from package-lock.json (first run only)";
 /** Somebody who looks at a terminal sees it go on; a log gets a line now and then. */
 const TOLD_MS = { terminal: 1000, log: 15_000 };
 const ERASE = "\r\x1b[K";
@@ -80,7 +80,7 @@ async function runNpm(root, purpose) {
   progress.end();
   const [signal] = heard;
   if (signal !== undefined) {
-    console.error("Interrupted: the next start installs again");
+    console.error("Interrupted: the next start retries the installation");
     empty(join(root, "node_modules"));
     return 128 + constants.signals[signal];
   }
@@ -89,7 +89,7 @@ async function runNpm(root, purpose) {
     markInstalled(root, purpose);
     warm(root, compileCache(root));
   } else if (error instanceof Error) console.error(`Cannot run npm: ${error.message}`);
-  else console.error("npm ci failed: see above; is the npm registry within reach?");
+  else console.error("npm ci failed: see above, and check that the npm registry is reachable");
   return status;
 }
 

@@ -43,7 +43,7 @@ test("install ends at once when it is interrupted, and leaves nothing half done"
     if (child.exitCode === null) await once(child, "exit");
 
     assert.is(child.exitCode, 130);
-    assert.match(said, /Interrupted: the next start installs again\n$/);
+    assert.match(said, /Interrupted: the next start retries the installation\n$/);
     assert.equal(await readdir(join(folder, "node_modules")), []);
     assert.not((await readdir(folder)).includes(".installing"));
     const pid = Number(/unpacks as (\d+)/.exec(said)?.[1]);

@@ -121,12 +121,12 @@ test("configs of all brokers and of one count for what topics do not set", async
 
 test("keys that change nothing are named to who sets them", async (house) => {
   const broker = ["--broker-defaults", "--add-config", "num.io.threads=9,log.cleaner.threads=2"];
-  assert.match(await altered(house, ...broker), /\nSet without effect: num\.io\.threads\n$/);
+  assert.match(await altered(house, ...broker), /\nSet, but has no effect: num\.io\.threads\n$/);
   const gone = "num.io.threads,log.cleaner.threads";
   await altered(house, "--broker-defaults", "--delete-config", gone);
   const topic = ["topics", "--create", "--topic", "idle", "--config"];
   assert.is(await ran(house, ...topic, "preallocate=true", "--config", "retention.ms=1000"),
-    "Created topic idle.\nSet without effect: preallocate\n");
+    "Created topic idle.\nSet, but has no effect: preallocate\n");
 });
 
 test("configs refuses in one line what may not be", async (house) => {
@@ -246,7 +246,7 @@ test("delete-records cuts off the beginning, and get-offsets shows it", async (h
   assert.is(await offsets("--time", "earliest"), "cut:0:2\n");
   assert.is(await offsets(), "cut:0:3\n");
   assert.match(await cut("cut", 9), /partition: cut-0\terror: .*exit 1/s);
-  const nosuch = "There is no partition nosuch-0: nothing was deleted\nexit 1\n";
+  const nosuch = "Unknown partition nosuch-0: nothing was deleted\nexit 1\n";
   assert.is(await cut("nosuch", 1), nosuch);
   await removeFolder(file);
 });

@@ -118,7 +118,7 @@ test("configs that only brokers know are refused in one line", async ({ controll
   ) {
     assert.is(
       await of(controller, `configs --describe ${entity}`),
-      `${why}: ask a broker with --bootstrap-server\nexit 1\n`,
+      `${why}: connect to a broker with --bootstrap-server\nexit 1\n`,
     );
   }
 });
@@ -133,14 +133,15 @@ test("a broker is no controller, and the other way round", async ({ node, contro
   for (const command of commands) {
     assert.is(
       await of(node.address, command),
-      `${node.address} is a broker, not a controller: ask it with --bootstrap-server\nexit 1\n`,
+      `${node.address} is a broker, not a controller: ` +
+        "connect to it with --bootstrap-server\nexit 1\n",
       command,
     );
   }
   const wrong = `${controller} is a controller, not a broker`;
   assert.is(
     await at(controller, "cluster cluster-id"),
-    `${wrong}: --bootstrap-server takes brokers\nexit 1\n`,
+    `${wrong}: --bootstrap-server requires a broker address\nexit 1\n`,
   );
   assert.match(await at(controller, "topics --list"), wrong);
 });

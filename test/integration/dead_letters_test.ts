@@ -123,14 +123,14 @@ test("dead letters of a consumer are counted, shown, and resent as they were", a
 
   const tried = await said(house, "resend", ...from, "--source-offset", "1");
   assert.match(tried.output, /\norders +1 +1 +20/);
-  assert.match(tried.remarks, /Nothing is resent without --execute/);
-  assert.match(tried.remarks, /come behind all/);
+  assert.match(tried.remarks, /Dry run: use --execute to resend/);
+  assert.match(tried.remarks, /appended to the end/);
   const last = await said(house, "resend", ...from, "--source-offset", "3", "--execute");
   assert.is(last.code, 0, last.remarks);
   assert.match(last.remarks, /^1 record is resent$/m);
   const rest = await said(house, "resend", ...from, "--execute", "--json");
   assert.is(JSON.parse(rest.output).records[0].count, 1);
-  assert.match(rest.remarks, /1 record was resent before/);
+  assert.match(rest.remarks, /1 record was already resent/);
   const again = await said(house, "resend", ...from, "--execute", "--json");
   assert.equal(JSON.parse(again.output), { isExecuted: true, records: [] });
 
@@ -174,7 +174,7 @@ test("resend writes each record once, also when it is killed and run again", asy
   assert.is(signal, "SIGKILL", "it was done before it could be killed");
   const rest = await said(house, ...args.slice(1));
   assert.is(rest.code, 0, rest.remarks);
-  assert.match(rest.remarks, /[1-9]\d* records were resent before/);
+  assert.match(rest.remarks, /[1-9]\d* records were already resent/);
 
   const keys = (await recordsOf(house, "many", MANY)).map(({ key }) => Number(key));
   assert.equal(
@@ -187,7 +187,7 @@ test("dead-letters says what is wrong", async (house) => {
   const { kafka } = house;
   const cases: [string[], RegExp][] = [
     [["list", "--topic", "nowhere"], /nowhere/],
-    [["list", "--topic", "many.dead", "--source-offset", "9-7"], /must be numbers and ranges/],
+    [["list", "--topic", "many.dead", "--source-offset", "9-7"], /must be comma-separated/],
     [["show", "--topic", "many.dead", "--since", "noon"], /"noon" is not a time/],
     [["resend", "--topic", "many.dead", "--execute", "--dry-run"], /only one of --execute/],
   ];
@@ -208,7 +208,7 @@ test("dead-letters says what is wrong", async (house) => {
   assert.is(gone.code, 1);
   assert.match(gone.remarks, /Cannot resend to topic "gone"/);
   const listed = await said(house, "list", "--topic", "old.dead");
-  assert.match(listed.remarks, /1 records of old.dead are no dead letters/);
+  assert.match(listed.remarks, /1 records of old.dead that are not dead letters/);
 });
 
 test.run();

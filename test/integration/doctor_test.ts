@@ -70,15 +70,15 @@ test("doctor names a wrong advertised host", async ({ nodes }) => {
   const [code, text] = await examine(nodes.addressOf(GOOD));
   assert.is(code, 1);
   assert.match(text, /^node 2 at .*: ok$/m);
-  assert.match(text, /^node 3 at nowhere\.invalid:\d+: the host nowhere\.invalid is not known/m);
-  assert.match(text, /^ {2}set advertised\.listeners of node 3 to a host that clients here know/m);
+  assert.match(text, /^node 3 at nowhere\.invalid:\d+: cannot resolve host nowhere\.invalid/m);
+  assert.match(text, /^ {2}set advertised\.listeners of node 3 to a host that clients can reach/m);
 });
 
 test("doctor names a port that is not published", async ({ nodes }) => {
   await nodes.advertise(`127.0.0.1:${nodes.port + 3}`);
   const [code, text] = await examine(nodes.addressOf(GOOD));
   assert.is(code, 1);
-  assert.match(text, /^node 3 at 127\.0\.0\.1:\d+: nobody listens there\n {2}publish this port/m);
+  assert.match(text, /^node 3 at 127\.0\.0\.1:\d+: connection refused\n {2}publish this port/m);
 });
 
 test("doctor names two nodes with one address", async ({ nodes }) => {
@@ -87,7 +87,7 @@ test("doctor names two nodes with one address", async ({ nodes }) => {
   assert.is(code, 1);
   assert.match(text, /^node 2 at .*: ok$/m);
   assert.match(text, /^node 3 at .*: node 2 advertises the same address/m);
-  assert.match(text, /^ {2}set advertised\.listeners of node 3 to an address that no other/m);
+  assert.match(text, /^ {2}set advertised\.listeners of node 3 to a unique address/m);
 });
 
 test("doctor names a broker that is fenced", async ({ nodes }) => {
@@ -99,7 +99,7 @@ test("doctor names a broker that is fenced", async ({ nodes }) => {
     [code, text] = await examine(nodes.addressOf(GOOD));
   }
   assert.is(code, 1);
-  assert.match(text, /^node 3 at .*: fenced: .*\n {2}start node 3, which does not answer/m);
+  assert.match(text, /^node 3 at .*: fenced: .*\n {2}start node 3, which is also unreachable/m);
 });
 
 test("doctor names addresses of two clusters", async ({ nodes }) => {
@@ -109,9 +109,9 @@ test("doctor names addresses of two clusters", async ({ nodes }) => {
     const good = nodes.addressOf(GOOD);
     const [code, text] = await examine(`${good},${other.address}`);
     assert.is(code, 1);
-    const fault = `bootstrap ${other.address}: it is of cluster `;
+    const fault = `bootstrap ${other.address}: it belongs to cluster `;
     assert.ok(text.includes(fault), text);
-    assert.match(text, `and ${good} of AAAAAAAAQACAAAAAAAAAAQ`);
+    assert.match(text, `but ${good} belongs to AAAAAAAAQACAAAAAAAAAAQ`);
   } finally {
     await other.kill();
   }
@@ -121,8 +121,11 @@ test("doctor names controllers that are not reached", async ({ nodes }) => {
   await nodes.kill(CONTROLLER);
   const [code, text] = await examine(nodes.addressOf(GOOD));
   assert.is(code, 1);
-  assert.match(text, /^controllers: the brokers reach no controller that leads: /m);
-  assert.match(text, /^ {2}see whether most controllers run, and whether controller\.quorum/m);
+  assert.match(text, /^controllers: the brokers cannot reach an active controller: /m);
+  assert.match(
+    text,
+    /^ {2}check that a majority of the controllers is running, .* controller\.quorum/m,
+  );
 });
 
 test.run();

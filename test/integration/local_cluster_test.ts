@@ -96,7 +96,7 @@ test("three nodes serve as one, live again after a kill, and stop together", asy
     const before = await pidOf(folder, 3);
     process.kill(before, "SIGKILL");
     await until("node 3 lives again", async () => ![0, before].includes(await pidOf(folder, 3)));
-    assert.match(output(), /node 3: it has ended by SIGKILL; it is started again/);
+    assert.match(output(), /node 3: exited on signal SIGKILL; restarting it/);
   } finally {
     child.kill("SIGTERM");
     const code = await ended;
@@ -109,14 +109,14 @@ test("three nodes serve as one, live again after a kill, and stop together", asy
   const other = ["--cluster", "3", "--dir", folder, "--port", `${port + 50}`];
   const { code, output: why } = await failedStart(other);
   assert.is(code, 1);
-  assert.match(why, new RegExp(`holds a cluster of 3 nodes from port ${port} on`));
+  assert.match(why, new RegExp(`holds a cluster of 3 nodes starting at port ${port}:`));
   await removeFolder(folder);
 });
 
 test("odradek start refuses flags of a cluster that do not fit", async () => {
   const REFUSED: readonly (readonly [string[], RegExp])[] = [
     [["--cluster", "none"], /--cluster none: it must be a number from 1 to 9/],
-    [["--port", "9092"], /--port goes with --cluster/],
+    [["--port", "9092"], /--port requires --cluster/],
     [["--cluster", "3", "server.properties"], /leave "server\.properties" away/],
   ];
   for (const [args, line] of REFUSED) {

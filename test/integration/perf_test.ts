@@ -63,10 +63,13 @@ test("perf produce, perf consume and perf e2e tell of the records that went thro
     );
     const more = ["--num-records", "9999", "--timeout", "1000"];
     const few = await ask("perf", "consume", ...topic, ...more);
-    assert.match(few.lines[1] ?? "", /^WARNING: Nothing has come for 1000 ms: ended after 20\d\d/);
+    assert.match(
+      few.lines[1] ?? "",
+      /^WARNING: No records received for 1000 ms: stopped after 20\d\d/,
+    );
     const wrong = await ask("perf", "produce", ...topic, "--num-records", "1");
     assert.equal(wrong.remarks, [
-      "Give one of --record-size, --payload-file and --payload-monotonic",
+      "Specify exactly one of --record-size, --payload-file and --payload-monotonic",
     ]);
   }));
 

@@ -38,12 +38,12 @@ test("replicas verify finds a changed byte, topics --describe what lacks somethi
   }
   const verified = () => textOf("replicas", "verify", ...at);
   const same = "compacted-0: replicas 1,2,3 are the same, from offset 0 to 2\n";
-  const rest = "pair-0: replicas 1,3 are the same, nothing is in them\n";
+  const rest = "pair-0: replicas 1,3 are the same, all empty\n";
   const [plain0, plain1] = [0, 1].map((i) => (ids: string, what: string) =>
     `plain-${i}: replicas ${ids} are the same, ${what}\n`
   );
-  const nothing = "nothing is in them";
-  const good = "alone-0: replicas 3 are the same, nothing is in them\n" + same + rest +
+  const nothing = "all empty";
+  const good = "alone-0: replicas 3 are the same, all empty\n" + same + rest +
     plain0?.("1,2,3", "from offset 0 to 2") + plain1?.("2,3,1", nothing);
   assert.is(await verified(), good);
 
@@ -71,9 +71,9 @@ test("replicas verify finds a changed byte, topics --describe what lacks somethi
   await nodes.restart(3);
   assert.match(
     await verified(),
-    /^plain-0: replica 3 has other content where replica 1 has something, at offset 1$/m,
+    /^plain-0: replica 3 differs from replica 1: it has different content, at offset 1$/m,
   );
-  assert.match(await verified(), /Partitions whose replicas are not the same: 1\nexit 1\n$/);
+  assert.match(await verified(), /Partitions with inconsistent replicas: 1\nexit 1\n$/);
 });
 
 test.run();

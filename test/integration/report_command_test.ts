@@ -11,7 +11,7 @@ import type { ThreeNodes } from "./three_nodes.ts";
 
 /** On a machine that does much else nodes fall behind for moments, and reports say so. */
 const WELL_MS_MAX = 180_000;
-const WELL = /^Nothing is wrong\.$/m;
+const WELL = /^No problems found\.$/m;
 
 const test = suite<{ nodes: ThreeNodes }>("odradek report");
 

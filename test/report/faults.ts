@@ -63,12 +63,12 @@ export const FAULTS: readonly Fault[] = [
       };
     },
     heal: () => release(),
-    expected: [/^group readers: it has members and committed nothing .* though 1 records? wait/],
+    expected: [/^group readers: it has members but has not committed .* a lag of 1 records? in/],
   },
   {
     name: "a transaction that never ends",
     plant: ({ nodes }) => hangTransaction(nodes),
-    expected: [/^partition orders-0: a transaction hangs/],
+    expected: [/^partition orders-0: hanging transaction/],
   },
   {
     name: "a setting that one node has otherwise",
@@ -84,13 +84,13 @@ export const FAULTS: readonly Fault[] = [
       await nodes.stop(3);
       await nodes.restart(3);
     },
-    expected: [/^node 3 at nowhere\.invalid:9092: the host nowhere\.invalid is not known here/],
+    expected: [/^node 3 at nowhere\.invalid:9092: cannot resolve host nowhere\.invalid/],
   },
   {
     name: "a node that was killed",
     plant: ({ nodes }) => nodes.kill(2),
     args: (nodes) => [...live(nodes), ...offline(nodes, 2)],
-    expected: [/^node 2 at .*: fenced|^node 2 at .*: nobody listens there/, /^node 2: it ended /],
+    expected: [/^node 2 at .*: fenced|^node 2 at .*: connection refused/, /^node 2: it exited /],
   },
   {
     name: "no majority of controllers",
@@ -101,10 +101,10 @@ export const FAULTS: readonly Fault[] = [
       while (performance.now() < deadline) {
         const terminal = new MemoryTerminal();
         await run(["doctor", ...live(nodes)], terminal);
-        if (terminal.output.includes("no controller that leads")) return;
+        if (terminal.output.includes("cannot reach an active controller")) return;
       }
     },
-    expected: [/^controllers: the brokers reach no controller that leads/],
+    expected: [/^controllers: the brokers cannot reach an active controller/],
   },
   {
     name: "a cluster that is dead",
@@ -113,7 +113,7 @@ export const FAULTS: readonly Fault[] = [
       await nodes.killAll();
     },
     args: (nodes) => offline(nodes, 1, 2, 3),
-    expected: [/^node 1: it ended /, /^node 3: it ended /],
+    expected: [/^node 1: it exited /, /^node 3: it exited /],
   },
 ];
 

@@ -71,7 +71,7 @@ const REFUSED: Readonly<Record<string, RegExp>> = {
   "refused_operator_oauth.properties":
     /listener\.name\.oauth-9092\.oauthbearer\.sasl\.server\.callback\.handler\.class/,
   "refused_operator_secrets.properties":
-    /listener\.name\.tls-9093\.ssl\.keystore\.certificate\.chain.*: this process runs in no pod/,
+    /listener\.name\.tls-9093\.ssl\.keystore\.certificate\.chain.*: not running in a Kubernetes/,
 };
 
 function pem(name: string): Promise<string> {

@@ -89,7 +89,7 @@ export function patternTypeOf({ resourcePatternType: text = "literal" }: AclsFla
   const found = all.find((one) => sameWord(one, text));
   if (found !== undefined) return found;
   throw new Failure(
-    `Unknown resource-pattern-type: ${text}; there are ${all.map(upper).join(", ")}`,
+    `Unknown resource-pattern-type: ${text}; expected one of ${all.map(upper).join(", ")}`,
   );
 }
 
@@ -145,7 +145,9 @@ function producing(
 function operationOf(text: string): AclOperation {
   const found = ALL_OPERATIONS.find((one) => sameWord(one, text.trim()));
   if (found !== undefined) return found;
-  throw new Failure(`Unknown operation ${text}; there are ${ALL_OPERATIONS.map(upper).join(", ")}`);
+  throw new Failure(
+    `Unknown operation ${text}; expected one of ${ALL_OPERATIONS.map(upper).join(", ")}`,
+  );
 }
 
 function entries(flags: AclsFlags, operations: readonly AclOperation[]): AclEntry[] {

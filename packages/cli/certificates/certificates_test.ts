@@ -31,7 +31,10 @@ async function ran(args: readonly string[]): Promise<string> {
 
 test("certificates makes an authority, and what nodes and clients need", () =>
   inTemporaryDirectory(async (dir) => {
-    assert.match(await made(dir, "ca"), /^# .*ca\.pem is valid until \d{4}-\d\d-\d\d\. Give it to/);
+    assert.match(
+      await made(dir, "ca"),
+      /^# .*ca\.pem is valid until \d{4}-\d\d-\d\d\. Distribute it to/,
+    );
     const host = "kafka-1.example.com,localhost,127.0.0.1,::1";
     const node = await made(dir, "node", "--name", "kafka-1", "--host", host);
     assert.match(
@@ -99,12 +102,15 @@ test("certificates renew keeps names, and what the authority has signed", () =>
 
 test("certificates says what is missing, and what is in its way", () =>
   inTemporaryDirectory(async (dir) => {
-    assert.match(await made(dir, "client", "--name", "a"), "make one with `odradek");
+    assert.match(await made(dir, "client", "--name", "a"), "create it with `odradek");
     await made(dir, "ca");
-    assert.match(await made(dir, "ca"), "`odradek certificates renew ca` renews it");
+    assert.match(await made(dir, "ca"), "renew it with `odradek certificates renew ca`");
     assert.match(await made(dir, "client", "--name", "../a"), 'Cannot use the name "../a"');
     assert.match(await made(dir, "client", "--name", "ca"), 'Cannot use the name "ca"');
-    assert.match(await renewed(dir, "b"), "`odradek certificates list` shows what there is");
+    assert.match(
+      await renewed(dir, "b"),
+      "`odradek certificates list` shows the existing certificates",
+    );
   }));
 
 test("addressBytes reads both kinds of addresses", () => {

@@ -55,7 +55,7 @@ async function replace(path: string, text: string, mode: number): Promise<void> 
 export function checkFree(dir: string, name: string): void {
   if (!existsSync(pathOf(dir, name))) return;
   throw new Failure(
-    `"${pathOf(dir, name)}" exists: \`odradek certificates renew ${name}\` renews it`,
+    `"${pathOf(dir, name)}" already exists: renew it with \`odradek certificates renew ${name}\``,
   );
 }
 
@@ -65,9 +65,9 @@ export async function readIssued(dir: string, name: string): Promise<Issued> {
   if (!existsSync(path)) {
     const remedy =
       name === CA
-        ? "make one with `odradek certificates ca`"
-        : "`odradek certificates list` shows what there is";
-    throw new Failure(`There is no "${path}": ${remedy}`);
+        ? "create it with `odradek certificates ca`"
+        : "`odradek certificates list` shows the existing certificates";
+    throw new Failure(`"${path}" does not exist: ${remedy}`);
   }
   const text = await readText(path);
   const key = name === CA ? await readText(join(dir, `${CA}.key`)) : text;
@@ -78,7 +78,7 @@ function partOf(text: string, label: string, path: string): string {
   const [begin, end] = ["BEGIN", "END"].map((word) => `-----${word} [A-Z ]*${label}-----`);
   const [part] = new RegExp(`${begin}[^-]+${end}\\n?`).exec(text) ?? [];
   if (part !== undefined) return part;
-  throw new Fault("configuration", `Cannot read "${path}": there is no ${label} in it`);
+  throw new Fault("configuration", `Cannot read "${path}": it contains no ${label}`);
 }
 
 /** All certificates of the folder, by name. */

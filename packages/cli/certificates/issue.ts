@@ -208,7 +208,7 @@ function readKey(pem: string): KeyObject {
     return createPrivateKey(pem);
   } catch (cause) {
     const remedy = "it must be a PEM file without a password (openssl pkey -in OLD -out NEW)";
-    throw new Failure(`Cannot use the private key of the authority: ${reason(cause)}; ${remedy}`, {
+    throw new Failure(`Cannot use the private key of the CA: ${reason(cause)}; ${remedy}`, {
       cause,
     });
   }

@@ -23,7 +23,7 @@ export function settingsFor(
 
 /** What to do with a new file, in one line. */
 export const PLACES: Readonly<Record<CertificateKind, string>> = {
-  ca: "Give it to every node and client. ca.key signs: keep it where no node can read it.",
+  ca: "Distribute it to every node and client. ca.key signs certificates: keep it off the nodes.",
   node: "Settings for this node's server.properties:",
   client: "Settings for this client's properties:",
 };

@@ -54,13 +54,13 @@ export function startChild(options: ChildOptions): Child {
   });
   const ended = new Promise<Ended>((resolve) => {
     child.once("error", (error) => {
-      resolve({ how: `it cannot be started: ${reason(error)}`, wasReady: false });
+      resolve({ how: `failed to spawn: ${reason(error)}`, wasReady: false });
     });
     // Not "exit": its last lines say why.
     child.once("close", (code, signal) => {
       rmSync(pidFile, { force: true });
-      const how = signal === null ? `with status ${code}` : `by ${signal}`;
-      resolve({ how: `it has ended ${how}`, wasReady: isReady });
+      const how = signal === null ? `with status ${code}` : `on signal ${signal}`;
+      resolve({ how: `exited ${how}`, wasReady: isReady });
     });
   });
   return { ready, ended, signal: (signal) => void child.kill(signal) };

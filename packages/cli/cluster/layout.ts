@@ -42,7 +42,7 @@ function propertiesText(folder: string, node: PlannedNode, { clusterId, nodes }:
   const { id, rack, port, controllerPort, metricsPort } = node;
   const servers = nodes.map((one) => `${HOST}:${one.controllerPort}`);
   return [
-    "# A node of a local cluster: written once, and yours to change from then on.",
+    "# A node of a local cluster. This file is generated once; you can edit it.",
     "process.roles=broker,controller",
     `node.id=${id}`,
     `broker.rack=${rack}`,

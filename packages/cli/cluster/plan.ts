@@ -90,7 +90,8 @@ async function makeUp(
 }
 
 async function tryPort(transport: Transport, port: number): Promise<void> {
-  if (port > PORT_MAX) throw new Fault("configuration", `There is no port ${port}`);
+  if (port > PORT_MAX)
+    throw new Fault("configuration", `Invalid port ${port}: the maximum is 65535`);
   const listening = await transport.listen({ host: HOST, port }, (socket) => socket.destroy());
   await listening.close();
 }
@@ -137,7 +138,7 @@ function checkSame({ nodes }: ClusterPlan, { folder, nodes: wanted, port }: Plan
   if (nodes.length === wanted && (port === undefined || port === first)) return;
   throw new Fault(
     "configuration",
-    `"${folder}" holds a cluster of ${nodes.length} nodes from port ${first} on: ` +
-      `start it as that, or give another --dir`,
+    `"${folder}" holds a cluster of ${nodes.length} nodes starting at port ${first}: use the ` +
+      "same --cluster and --port, or another --dir",
   );
 }

@@ -51,7 +51,7 @@ export class Supervisor {
     const failed = [...this.#children].map(async ([id, { ended }]) => {
       const { how, wasReady } = await ended;
       if (wasReady) return await new Promise<false>(() => {});
-      if (!this.#isStopping) this.#options.remark(`node ${id} does not start: ${how}`);
+      if (!this.#isStopping) this.#options.remark(`node ${id} failed to start: ${how}`);
       return false;
     });
     return await Promise.race([this.#ready.then(() => true), ...failed]);
@@ -118,7 +118,9 @@ export class Supervisor {
   #tell({ id }: SupervisedNode, { how, wasReady }: Ended): void {
     if (!wasReady) return;
     const { restarts, remark } = this.#options;
-    const next = restarts ? "it is started again" : "it stays away; --restart starts it again";
+    const next = restarts
+      ? "restarting it"
+      : "not restarting it; use --restart to restart nodes automatically";
     remark(`node ${id}: ${how}; ${next}`);
   }
 }

@@ -110,8 +110,9 @@ async function renewAll(
     if (json === true) continue;
     const next =
       name === CA
-        ? "Give it to all nodes and clients before the old one ends; what it signed stays valid."
-        : "Replace the copies of the old one: a node takes it without a restart.";
+        ? "Distribute it to all nodes and clients before the old one expires; certificates it " +
+          "signed stay valid."
+        : "Replace the copies of the old certificate: nodes reload it without a restart.";
     terminal.print(`${file} is valid until ${dayOf(times.untilMs)}. ${next}`);
   }
   if (json === true) terminal.print(JSON.stringify({ renewed }));
@@ -145,13 +146,15 @@ function timesOf(days: number, issuer: Issued | undefined): { nowMs: number; unt
   const endMs =
     issuer === undefined ? Number.POSITIVE_INFINITY : readCertificate(issuer.certificate).untilMs;
   if (endMs <= nowMs) {
-    throw new Failure("The authority has run out: `odradek certificates renew ca` renews it");
+    throw new Failure(
+      "The CA certificate has expired: renew it with `odradek certificates renew ca`",
+    );
   }
   return { nowMs, untilMs: Math.min(nowMs + days * DAY_MS, endMs) };
 }
 
 function fileName(name: string): string {
   if (/^[\w@][\w.@-]*$/.test(name) && name !== CA) return name;
-  const takes = 'a name has letters, digits and . _ - @, and is not "ca"';
+  const takes = 'use only letters, digits and . _ - @; "ca" is reserved';
   throw new Failure(`Cannot use the name "${name}": ${takes}`);
 }

@@ -117,7 +117,7 @@ async function run(
     else await alter(context, changes);
   } catch (error) {
     if (ofControllers && error instanceof BrokerRefused && UNTOLD.has(error.error)) {
-      throw new Failure(`${error.message}: ask a broker with --bootstrap-server`);
+      throw new Failure(`${error.message}: connect to a broker with --bootstrap-server`);
     }
     throw error;
   }

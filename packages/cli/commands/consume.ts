@@ -121,7 +121,7 @@ function show(record: ConsumerRecord, { formatter, isLenient, terminal }: Showin
   } catch (error) {
     if (!(error instanceof Failure) && !(error instanceof Fault)) throw error;
     const { topic, partition, offset } = record;
-    const message = `Cannot show ${topic}-${partition} at offset ${offset}: ${reason(error)}`;
+    const message = `Cannot format ${topic}-${partition} at offset ${offset}: ${reason(error)}`;
     if (!isLenient) throw new Failure(message);
     terminal.remark(message, isLenient ? "warning" : "bad");
   }

@@ -69,7 +69,7 @@ async function checkPartitions(admin: Admin, cuts: readonly RecordsToDelete[]): 
   );
   if (unknown.length === 0) return;
   const names = unknown.map(({ topic, partition }) => `${topic}-${partition}`);
-  throw new Failure(`There is no partition ${names.join(", ")}: nothing was deleted`);
+  throw new Failure(`Unknown partition ${names.join(", ")}: nothing was deleted`);
 }
 
 async function readCuts(path: string, terminal: Terminal): Promise<RecordsToDelete[]> {

@@ -115,7 +115,9 @@ function decoderOf(flags: DumpFlags): RecordDecoder | undefined {
   if (flags.shareGroupStateDecoder === true) return coordinatorLogDecoder(shareLog, format);
   if (flags.clusterMetadataDecoder === true) return decodeMetadata;
   if (flags.remoteLogMetadataDecoder === true) {
-    throw new Failure("--remote-log-metadata-decoder is not built: there is no tiered storage");
+    throw new Failure(
+      "--remote-log-metadata-decoder is not supported: Odradek has no tiered storage",
+    );
   }
   const key = flags.keyDecoder ?? flags.keyDecoderClass;
   const value = flags.valueDecoder ?? flags.valueDecoderClass;

@@ -184,7 +184,7 @@ function changesOf({ feature = [], metadata }: FeaturesFlags) {
   const changes = feature.map((text) => {
     const [, name, level] = /^\s*([^=]+?)\s*=\s*(-?\d+)\s*$/.exec(text) ?? [];
     if (name !== undefined && level !== undefined) return { feature: name, level: Number(level) };
-    const form = "write name=level, such as transaction.version=2";
+    const form = "expected name=level, such as transaction.version=2";
     throw new Failure(`Cannot parse --feature ${text}: ${form}`);
   });
   if (metadata !== undefined) {

@@ -66,9 +66,9 @@ export async function partitionsOf(
 ): Promise<TopicPartition[] | "all"> {
   const { topic, partition, allTopicPartitions, pathToJsonFile } = flags;
   const ways = [topic, allTopicPartitions, pathToJsonFile].filter((one) => one !== undefined);
-  if (ways.length !== 1) throw new Failure(`Exactly one of these must be given: ${WHICH}`);
+  if (ways.length !== 1) throw new Failure(`Exactly one of these is required: ${WHICH}`);
   if ((topic === undefined) !== (partition === undefined)) {
-    throw new Failure("--topic and --partition go together");
+    throw new Failure("--topic and --partition must be used together");
   }
   if (pathToJsonFile !== undefined) {
     const document = await readJson(pathToJsonFile);
@@ -107,8 +107,8 @@ export function tell(
   if (elected.length === 0) {
     const what = electionType === "preferred"
       ? "Every partition is led by its preferred replica"
-      : "No partition is without a leader";
-    terminal.remark(`${what}: there was nothing to do`);
+      : "Every partition has a leader";
+    terminal.remark(`${what}: no election was needed`);
   }
   if (failed.length > 0) throw new Failure(`${failed.length} replica(s) could not be elected`);
 }

@@ -67,8 +67,8 @@ test("tell says who was elected, who leads already, and what failed", async () =
 
 test("tell says that there was nothing to do", () => {
   const lines = {
-    preferred: "Every partition is led by its preferred replica: there was nothing to do",
-    unclean: "No partition is without a leader: there was nothing to do",
+    preferred: "Every partition is led by its preferred replica: no election was needed",
+    unclean: "Every partition has a leader: no election was needed",
   } as const;
   for (const electionType of ["preferred", "unclean"] as const) {
     const terminal = new MemoryTerminal();
@@ -111,8 +111,11 @@ test("leader-election wants a type, and one way to name the partitions", async (
     await saidOf("--election-type", "fair", "--all-topic-partitions"),
     /must be preferred or unclean, not "fair"$/,
   );
-  assert.match(await saidOf(...type), /^Exactly one of these must be given: --topic, /);
-  assert.match(await saidOf(...type, "--topic", "t"), /^--topic and --partition go together$/);
+  assert.match(await saidOf(...type), /^Exactly one of these is required: --topic, /);
+  assert.match(
+    await saidOf(...type, "--topic", "t"),
+    /^--topic and --partition must be used together$/,
+  );
   assert.match(
     await saidOf(...type, "--all-topic-partitions", "--path-to-json-file", "f"),
     /^Exactly one/,

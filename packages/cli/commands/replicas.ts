@@ -72,7 +72,7 @@ async function run(flags: VerifyFlags, terminal: Terminal): Promise<void> {
   if (flags.json === true) terminal.print(JSON.stringify({ partitions: verified }));
   const bad = verified.filter(({ difference, problem }) => difference ?? problem);
   if (bad.length === 0) return;
-  throw new Failure(`Partitions whose replicas are not the same: ${bad.length}`);
+  throw new Failure(`Partitions with inconsistent replicas: ${bad.length}`);
 }
 
 interface Verifying {
@@ -130,10 +130,10 @@ function show(one: Verified, terminal: Terminal): void {
   const name = `${topic}-${partition}`;
   if (problem !== undefined) return terminal.remark(`${name}: ${problem}`, "warning");
   if (difference === undefined) {
-    const range = from === upTo ? "nothing is in them" : `from offset ${from} to ${upTo - 1}`;
+    const range = from === upTo ? "all empty" : `from offset ${from} to ${upTo - 1}`;
     return terminal.print(`${name}: replicas ${ids.join(",")} are the same, ${range}`);
   }
   const { id, other, offset, what } = difference;
-  const has = `replica ${id} has ${what} where replica ${other} has something`;
+  const has = `replica ${id} differs from replica ${other}: it has ${what}`;
   terminal.print(`${name}: ${has}, at offset ${offset}`);
 }

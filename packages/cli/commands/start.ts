@@ -68,7 +68,7 @@ export async function start(options: StartOptions): Promise<number> {
     await node.stop();
     return 0;
   } catch (error) {
-    failed(`odradek: stopped, but not in order: ${describe(error)}`);
+    failed(`odradek: unclean shutdown: ${describe(error)}`);
     return process.exit(1);
   }
 }
@@ -130,6 +130,6 @@ export function threadFailureText(thread: string, cause: unknown): string {
 }
 
 function describe(error: unknown): string {
-  if (error instanceof Bug) return `a bug: ${error.stack ?? error.message}`;
+  if (error instanceof Bug) return `internal error (a bug): ${error.stack ?? error.message}`;
   return error instanceof Error ? error.stack ?? error.message : String(error);
 }

@@ -50,10 +50,10 @@ export async function startCluster(flags: ClusterFlags, terminal: Terminal): Pro
   if (first === true) {
     terminal.print(readyLine(plan, { folder, terminal }));
     const isTold = await Promise.race([told, supervisor.allEnded()]);
-    if (isTold !== "told") throw new Failure("No node is left");
+    if (isTold !== "told") throw new Failure("All nodes have exited");
   }
   await supervisor.stop();
-  if (first === false) throw new Failure("The cluster does not start: see above");
+  if (first === false) throw new Failure("The cluster failed to start: see the errors above");
 }
 
 /** Where their lines are hidden from people, they would wonder. */
@@ -62,7 +62,7 @@ async function ready(
   { nodes }: ClusterPlan,
   terminal: Terminal,
 ): Promise<boolean> {
-  const starting = `Starting ${nodes.length} nodes; this takes some seconds`;
+  const starting = `Starting ${nodes.length} nodes; this takes a few seconds`;
   using _ = new Silence(terminal, () => terminal.isOutputSeen ? starting : undefined);
   return await supervisor.whenReady();
 }
@@ -91,7 +91,7 @@ function numberOf(flag: string, text: string, max: number): number {
 function launcherOf({ environment }: Terminal): string {
   const launcher = environment["ODRADEK_LAUNCHER"];
   if (launcher !== undefined) return launcher;
-  throw new Failure("A cluster is started by the executable odradek only");
+  throw new Failure("--cluster is available only through the odradek executable");
 }
 
 function readyLine(

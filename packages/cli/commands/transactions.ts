@@ -33,13 +33,13 @@ export const transactions: CliCommand = {
       const command = program.command(name).description(summary);
       addConnectionFlags(command);
       return command
-        .option("--json", "as one JSON document")
+        .option("--json", "output as JSON")
         .action((_, own: Command) => run(own.optsWithGlobals(), terminal, carryOut));
     };
     verb("list", "list transactional ids with the state of their transactions", listTransactions)
       .option(
         "--duration-filter <ms>",
-        "only ids whose last transaction, open or ended, began longer ago",
+        "only ids whose latest transaction, open or not, began longer ago",
         integer,
       )
       .option("--transactional-id-pattern <pattern>", "only ids that match (RE2)");
@@ -51,22 +51,22 @@ export const transactions: CliCommand = {
     const producers = "show the producers that have written to a partition";
     onPartition(verb("describe-producers", producers, describeProducers)).option(
       "--broker-id <id>",
-      "the replica to ask (default: the leader)",
+      "the replica to query (default: the leader)",
       integer,
     );
-    onPartition(verb("abort", "end a transaction that find-hanging shows", abortTransaction))
+    onPartition(verb("abort", "abort a hanging transaction", abortTransaction))
       .option("--start-offset <offset>", "the transaction's StartOffset", integer)
       .option("--producer-id <id>", "for brokers older than 3.0, with both epochs", integer)
-      .option("--producer-epoch <epoch>", "the epoch of the producer", integer)
-      .option("--coordinator-epoch <epoch>", "the epoch of the coordinator", integer)
+      .option("--producer-epoch <epoch>", "the producer epoch", integer)
+      .option("--coordinator-epoch <epoch>", "the coordinator epoch", integer)
       .option("--force", "abort even if the transaction is live or committed at its coordinator");
-    verb("find-hanging", "find transactions that no coordinator will end", findHanging)
+    verb("find-hanging", "find hanging transactions", findHanging)
       .option("--topic <name>", "search a topic")
       .option("--partition <number>", "search only this partition of the topic", integer)
       .option("--broker-id <id>", "search the replicas of a broker", integer)
       .option(
         "--max-transaction-timeout <minutes>",
-        "how long nobody must have written to a transaction (default: 15)",
+        "minimum time since a transaction's last write (default: 15)",
         integer,
       );
     const terminate = "abort the open transaction of a transactional id, and fence its producer";

@@ -26,7 +26,7 @@ export async function alter(context: ConfigsContext, changes: Alterations): Prom
   const [first] = entities as [Entity, ...Entity[]];
   for (const { type, name } of entities) {
     if (name !== undefined) continue;
-    throw new Failure(`--alter needs to know which of the ${type}: --entity-name or a default`);
+    throw new Failure(`--alter requires --entity-name or --entity-default for ${type}`);
   }
   const resource = RESOURCES[first.type];
   if (resource !== undefined) await alterResource(context, changes, resource);
@@ -51,7 +51,7 @@ async function alterResource(
 ): Promise<void> {
   const name = entities[0]?.name ?? "";
   if (name === "" && type !== "broker") {
-    throw new Failure(`There is no default for ${entities[0]?.type}: name one with --entity-name`);
+    throw new Failure(`Entity type ${entities[0]?.type} has no default: specify --entity-name`);
   }
   const set = Object.fromEntries(
     [...additions].map(([key, value]) => [key, withoutBrackets(value)]),
@@ -107,7 +107,7 @@ async function alterScram(
 ): Promise<void> {
   const [{ type, name }, ...more] = entities as [Entity, ...Entity[]];
   if (type !== "users" || more.length > 0) {
-    throw new Failure("Only a single user, named by --entity-name, has SCRAM credentials");
+    throw new Failure("SCRAM credentials require a single user, specified with --entity-name");
   }
   if (name === null || name === undefined) {
     throw new Failure(

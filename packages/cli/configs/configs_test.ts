@@ -102,7 +102,7 @@ test("scramCredential takes a password from a file, or asks for it twice", () =>
     const typed = await given("x y\nx y\n", "[]");
     assert.equal(typed.saltedPassword, saltedBy(typed, "x y"));
     const differing = await given("x\ny\n", "[]").catch((error: Error) => error.message);
-    assert.match(String(differing), /two passwords differ/);
+    assert.match(String(differing), /passwords do not match/);
   }));
 
 test.run();

@@ -56,7 +56,7 @@ function readSettings(name: ScramMechanism, text: string): ScramSettings {
     const [key = "", ...value] = part.split("=");
     if (!["iterations", "password-file", "verbatim"].includes(key)) {
       const known = "iterations, verbatim, password-file and password";
-      throw new Failure(`${name} takes ${known}, not "${key}"`);
+      throw new Failure(`${name} accepts ${known}, not "${key}"`);
     }
     given.set(key, value.join("="));
   }

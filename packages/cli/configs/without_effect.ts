@@ -37,13 +37,13 @@ export async function warnWithoutEffect(
   const warn = (line: string): void => terminal.remark(line, "warning");
   const meaning = (key: string): string => entries.get(withoutListener(key))?.documentation ?? "";
   const idle = set.filter((key) => NO_EFFECT.test(meaning(key)));
-  if (idle.length > 0) warn(`Set without effect: ${idle.join(", ")}`);
+  if (idle.length > 0) warn(`Set, but has no effect: ${idle.join(", ")}`);
   if (!isBroker) return;
   const listeners = listenerNames(LISTENER_KEYS.map((key) => entries.get(key)?.value));
   for (const key of changed) {
     const problem = problemOf(key, meaning(key), listeners);
     if (problem !== undefined) {
-      if (set.includes(key)) warn(`Set without effect: ${key}: ${problem}`);
+      if (set.includes(key)) warn(`Set, but has no effect: ${key}: ${problem}`);
     } else if (meaning(key).includes(DELAYED_EFFECTS.restart)) {
       warn(`Not in effect yet: broker ${resource.name} uses the old ${key} until you restart it`);
     }

@@ -12,17 +12,17 @@ export function awaited(
   if (group !== undefined) return groupAwaited(group);
   // It says itself when it has waited long enough.
   if (timeoutMs !== undefined) return undefined;
-  if (hasRead) return "Waiting for more records; Ctrl-C ends this, --timeout-ms when none come";
+  if (hasRead) return "Waiting for more records; exit with Ctrl-C, or use --timeout-ms";
   const what = topic ?? `topics that match "${include}"`;
   const mayBeRead = flags.fromBeginning !== true && flags.offset === undefined &&
     flags.group === undefined;
-  const remedy = mayBeRead ? "; --from-beginning shows those that are there" : "";
-  return `Waiting for new records of ${what}${remedy}`;
+  const remedy = mayBeRead ? "; use --from-beginning to read existing records" : "";
+  return `Waiting for new records from ${what}${remedy}`;
 }
 
 /** Its member has no partitions: the others are still joining, or have them all. */
 export function groupAwaited(group: string): string {
   const members = `\`odradek groups --describe --members --group ${group}\``;
-  const what = `Waiting for group ${group} to give partitions to this member`;
-  return `${what}; ${members} shows who has them`;
+  const what = `Waiting for group ${group} to assign partitions to this member`;
+  return `${what}; ${members} shows the current assignment`;
 }

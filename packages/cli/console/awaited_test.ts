@@ -11,10 +11,10 @@ const FLAGS: ConsumeFlags = { isolationLevel: "read_uncommitted", formatter: "li
 
 test("awaited names what does not come, and what shows more or ends it", () => {
   const cases: [Partial<ConsumeFlags>, boolean, RegExp | undefined][] = [
-    [{}, false, /^Waiting for new records of t; --from-beginning shows those that are there$/],
-    [{ fromBeginning: true }, false, /^Waiting for new records of t$/],
-    [{ group: "g" }, false, /^Waiting for new records of t$/],
-    [{}, true, /^Waiting for more records; Ctrl-C ends this, --timeout-ms when none come$/],
+    [{}, false, /^Waiting for new records from t; use --from-beginning to read existing records$/],
+    [{ fromBeginning: true }, false, /^Waiting for new records from t$/],
+    [{ group: "g" }, false, /^Waiting for new records from t$/],
+    [{}, true, /^Waiting for more records; exit with Ctrl-C, or use --timeout-ms$/],
     [{ timeoutMs: 5000 }, true, undefined],
   ];
   for (const [flags, hasRead, line] of cases) {
@@ -24,12 +24,12 @@ test("awaited names what does not come, and what shows more or ends it", () => {
   }
   const { topic: _, ...others } = FLAGS;
   const pattern = awaited({ waitsForGroup: undefined }, { ...others, include: "a.*" }, false);
-  assert.match(pattern ?? "", /new records of topics that match "a\.\*"/);
+  assert.match(pattern ?? "", /new records from topics that match "a\.\*"/);
 });
 
 test("awaited says that a group has given nothing to its member, whatever the flags", () => {
   const said = awaited({ waitsForGroup: "g" }, { ...FLAGS, timeoutMs: 5000 }, false);
-  assert.match(said ?? "", /^Waiting for group g to give partitions to this member; /);
+  assert.match(said ?? "", /^Waiting for group g to assign partitions to this member; /);
   assert.match(said ?? "", "odradek groups --describe --members --group g");
 });
 

@@ -36,7 +36,7 @@ test("withFixedParts adds to what a line says", () => {
   assert.is(withFixedParts(read, {}), read);
   assert.throws(() => gatherHeader("nothing"), /It must be name=value/);
   const options = lineReaderOptions(properties("parse.key=true"));
-  assert.throws(() => checkFixedParts({ key: "k" }, options), /exclude each other/);
+  assert.throws(() => checkFixedParts({ key: "k" }, options), /cannot be used together/);
 });
 
 test("readLines ends lines with any of the ends there are, wherever chunks end", async () => {
@@ -214,7 +214,7 @@ test("formatterNamed shows records of internal topics as JSON, and leaves out th
   assert.is(format("offsets"), json);
   assert.is(format("org.apache.kafka.tools.consumer.OffsetsMessageFormatter"), json);
   assert.is(format("group-metadata"), "");
-  assert.throws(() => format("xml"), /no formatter xml/);
+  assert.throws(() => format("xml"), /Unknown formatter xml/);
 });
 
 test("contentText knows short names and those of Kafka's classes", () => {
@@ -232,12 +232,12 @@ test("contentText knows short names and those of Kafka's classes", () => {
   for (const [name, hex, text] of cases) {
     assert.is(contentText(name)(Uint8Array.fromHex(hex)), text, name);
   }
-  assert.throws(() => contentText("integer")(bytes("12345")), /number of 4 bytes: there are 5/);
+  assert.throws(() => contentText("integer")(bytes("12345")), /number: expected 4 bytes, found 5/);
   assert.throws(
     () => contentText("json")(bytes("{")),
     (thrown: unknown) => thrown instanceof Failure && /^Cannot read JSON: /.test(thrown.message),
   );
-  assert.throws(() => contentText("avro"), /no decoder avro/);
+  assert.throws(() => contentText("avro"), /Unknown decoder avro/);
 });
 
 const FLAGS: ConsumeFlags = { isolationLevel: "read_uncommitted", formatter: "line", topic: "t" };

@@ -39,7 +39,7 @@ export function checkConsumeFlags(flags: ConsumeFlags): void {
     throw new Failure("The partition is required when offset is specified.");
   }
   if (flags.json === true && !["line", "json"].includes(flags.formatter)) {
-    throw new Failure(`--json and --formatter ${flags.formatter} exclude each other`);
+    throw new Failure(`--json and --formatter ${flags.formatter} cannot be used together`);
   }
   if (offset !== undefined && fromBeginning) {
     throw new Failure("from-beginning and offset options cannot be specified together.");

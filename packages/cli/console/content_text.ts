@@ -15,7 +15,7 @@ function view(bytes: Uint8Array): DataView {
 function sized(size: number, read: (view: DataView) => string): ContentText {
   return (bytes) => {
     if (bytes.length !== size) {
-      throw new Failure(`Cannot read a number of ${size} bytes: there are ${bytes.length}`);
+      throw new Failure(`Cannot decode a number: expected ${size} bytes, found ${bytes.length}`);
     }
     return read(view(bytes));
   };
@@ -54,5 +54,5 @@ export function contentText(name: string): ContentText {
   const short = name.replace(/^.*\./, "").replace(/(Deserializer|Decoder)$/, "").toLowerCase();
   const found = TEXTS[short];
   if (found !== undefined) return found;
-  throw new Failure(`There is no decoder ${name}: use ${Object.keys(TEXTS).join(", ")}`);
+  throw new Failure(`Unknown decoder ${name}: use ${Object.keys(TEXTS).join(", ")}`);
 }

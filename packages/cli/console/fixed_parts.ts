@@ -22,7 +22,7 @@ export function gatherHeader(text: string, before: readonly Header[] = []): Head
 /** Failure for a key that lines have as well. */
 export function checkFixedParts({ key }: FixedParts, { parseKey }: LineReaderOptions): void {
   if (key === undefined || !parseKey) return;
-  throw new Failure("--key and parse.key=true exclude each other");
+  throw new Failure("--key and parse.key=true cannot be used together");
 }
 
 export function withFixedParts(

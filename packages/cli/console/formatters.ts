@@ -31,7 +31,7 @@ export function formatterNamed(name: string, properties: ReadonlyMap<string, str
     case "noop":
       return () => new Uint8Array(0);
     default:
-      throw new Failure(`There is no formatter ${name}: use one of ${NAMES}`);
+      throw new Failure(`Unknown formatter ${name}: use one of ${NAMES}`);
   }
 }
 

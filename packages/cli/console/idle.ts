@@ -25,7 +25,7 @@ export function untilIdle(ms: number | undefined, clock: Clock = systemClock): I
   if (ms !== undefined) timer = clock.schedule(ms, look);
   return {
     signal: abort.signal,
-    message: `Nothing has come for ${ms} ms: no more is waited for`,
+    message: `No records received for ${ms} ms (--timeout-ms); exiting`,
     postpone: () => void (lastMs = clock.monotonic()),
     end: () => timer?.cancel(),
   };

@@ -68,7 +68,7 @@ function groupOf(
 ): string | undefined {
   const property = properties.get("group.id");
   if (group !== undefined && property !== undefined && group !== property) {
-    throw new Failure(`--group "${group}" and the property group.id "${property}" differ`);
+    throw new Failure(`--group "${group}" and the property group.id "${property}" conflict`);
   }
   return partition === undefined ? group ?? property : undefined;
 }
@@ -80,7 +80,7 @@ function resetOf(
 ): "earliest" | "latest" | "fail" {
   const property = properties.get("auto.offset.reset");
   if (fromBeginning && property !== undefined && property !== "earliest") {
-    throw new Failure(`--from-beginning and auto.offset.reset=${property} differ`);
+    throw new Failure(`--from-beginning and auto.offset.reset=${property} conflict`);
   }
   switch (property ?? (fromBeginning ? "earliest" : "latest")) {
     case "earliest":
@@ -123,5 +123,5 @@ function assignorOf(text: string): AssignorName {
     name === short || name.replaceAll("-", "").toLowerCase() === short.replaceAll("-", "")
   );
   if (found !== undefined) return found;
-  throw new Failure(`There is no assignor "${text}": use ${ASSIGNOR_NAMES.join(", ")}`);
+  throw new Failure(`Unknown assignor "${text}": use ${ASSIGNOR_NAMES.join(", ")}`);
 }

@@ -53,7 +53,7 @@ function withOffsets(text: string): Choice {
   const ranges = text.split(",").map((part) => {
     const [, first, last = first] = /^\s*(\d+)(?:-(\d+))?\s*$/.exec(part) ?? [];
     if (first !== undefined && Number(first) <= Number(last)) return [Number(first), Number(last)];
-    const form = "numbers and ranges with commas between: 7,10-20";
+    const form = "comma-separated offsets or ranges, such as 7,10-20";
     throw new Failure(`--source-offset "${text}" must be ${form}`);
   });
   return ({ offset = -1 }) =>

@@ -24,7 +24,7 @@ export async function listLetters({ cluster, flags, terminal }: DeadLettersConte
   }
   progress[Symbol.dispose]();
   if (others > 0) {
-    terminal.remark(`${others} records of ${topic} are no dead letters: they are left out`);
+    terminal.remark(`Skipped ${others} records of ${topic} that are not dead letters`);
   }
   if (json) terminal.print(JSON.stringify({ deadLetters: summary.counts }));
   else summary.print(terminal, { withResent: true });

@@ -35,7 +35,7 @@ export async function resendLetters(context: DeadLettersContext): Promise<void> 
   if (resending !== undefined) {
     await carryOut(context, { stretches, isChosen, batches, resending, total: plan.summary.total });
   } else if (!dryRun) {
-    terminal.remark("Nothing is resent without --execute: this is what would be", "warning");
+    terminal.remark("Dry run: use --execute to resend these records", "warning");
   }
   const { counts, total } = plan.summary;
   if (execute) terminal.remark(`${total} ${total === 1 ? "record is" : "records are"} resent`);
@@ -75,7 +75,7 @@ async function checkSources({ admin }: Cluster, { counts }: Summary): Promise<vo
   for (const { topic, partition } of counts) {
     const known = described.get(topic);
     if (known instanceof BrokerRefused) {
-      const remedy = "Choose the records of another one with --source-topic";
+      const remedy = "Use --source-topic to select the records of another topic";
       throw new Failure(`Cannot resend to topic "${topic}": ${known.message}. ${remedy}`);
     }
     checkPartition(unwrap(known), partition);
@@ -88,17 +88,17 @@ function tellOf(
 ): void {
   if (resentBefore > 0) {
     const records = resentBefore === 1 ? "record was" : "records were";
-    terminal.remark(`${resentBefore} ${records} resent before: left out`);
+    terminal.remark(`${resentBefore} ${records} already resent: skipped`);
   }
   if (incomplete.length > 0) {
     const places = incomplete.slice(0, 5).join(", ") + (incomplete.length > 5 ? ", …" : "");
-    const what = `${incomplete.length} records are left out, since their values are not here`;
+    const what = `Skipped ${incomplete.length} records that were dead-lettered without values`;
     terminal.remark(`${what}: they may still be in ${places}`, "warning");
   }
   if (summary.total === 0) return;
   terminal.remark(
-    "Resent records come behind all that their partitions have. Those with the same key keep " +
-      "their order among themselves. Every group that reads the topic gets them again.",
+    "Resent records are appended to the end of their partitions. Those with the same key keep " +
+      "their relative order. Every group that consumes the topic receives them again.",
   );
 }
 
@@ -108,8 +108,11 @@ async function carryOut(
 ): Promise<void> {
   const { stretches, isChosen, batches, resending, total } = way;
   if (!resending.isOnce) {
-    const what = "These brokers have no transactions";
-    terminal.remark(`${what}: if this is killed, some records may be resent twice`, "warning");
+    const what = "These brokers do not support transactions";
+    terminal.remark(
+      `${what}: if this command is killed, some records may be resent twice`,
+      "warning",
+    );
   }
   const interruption = terminal.interruption();
   using progress = new ProgressLine(terminal, { unit: "records", total });
@@ -136,6 +139,8 @@ async function carryOut(
   } catch (error) {
     const why = interruption.aborted ? "Interrupted" : reason(error);
     const sofar = `${done} of ${total} records were resent`;
-    throw new Failure(`${why}. ${sofar}: the same command resends the rest`, { cause: error });
+    throw new Failure(`${why}. ${sofar}: run the same command again to resend the rest`, {
+      cause: error,
+    });
   }
 }

@@ -62,8 +62,8 @@ export class ResendBatches {
       if (kept !== undefined) return { topic: this.#topic, partition, ...kept };
       const where = `${this.#topic}-${partition}`;
       throw new Failure(
-        `Cannot note which records of ${where} are resent: too many between them are not. ` +
-          "Resend some of those first",
+        `Cannot track which records of ${where} were resent: too many gaps lie between them. ` +
+          "Resend some of the skipped records first",
       );
     });
     const records = this.#records;

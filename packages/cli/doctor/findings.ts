@@ -29,17 +29,20 @@ export function bootstrapFindings(visits: readonly Visit[]): Finding[] {
 }
 
 const BOOTSTRAP: Readonly<Record<DeadEnd, string>> = {
-  "unknown host": "give a host that this machine knows; names of containers are known to " +
-    "containers of their network only",
-  "refused": "see whether the node runs and its port is published (-p, or ports: in a compose " +
-    "file); a broker opens its port when a controller has let it in: odradek health tells",
-  "no way": "see whether the host is right, its port published, and no firewall between",
-  "turned away": "see whether security.protocol and the credentials of --command-config are " +
-    "those of this listener",
-  "silent": "see whether the node hangs or has too much to do: its log, its processors, and " +
-    "odradek health --live on its machine tell",
-  "no broker": "see whether this is a broker's listener without TLS; in a container listeners " +
-    "must be on 0.0.0.0, not on localhost, for a published port to lead to it",
+  "unknown host": "use a host name that this machine can resolve; container names resolve only " +
+    "inside their container network",
+  "refused": "check that the node is running and its port is published (-p, or ports: in a " +
+    "compose file); a broker opens its port only after it registers with a controller: " +
+    "check with odradek health",
+  "no way": "check that the host is correct, its port is published, and no firewall blocks it",
+  "turned away":
+    "check that security.protocol and the credentials in --command-config match this listener",
+  "silent":
+    "check whether the node is hung or overloaded: see its log, its CPU usage, and odradek " +
+    "health --live on its machine",
+  "no broker":
+    "check that this is a broker listener without TLS; in a container, listeners must bind to " +
+    "0.0.0.0, not localhost, to be reachable through a published port",
 };
 
 export function controllerFinding(trouble: string | undefined): Finding {
@@ -47,9 +50,9 @@ export function controllerFinding(trouble: string | undefined): Finding {
   if (trouble === undefined) return well(hop);
   return {
     hop,
-    fault: `the brokers reach no controller that leads: ${trouble}`,
-    remedy: "see whether most controllers run, and whether controller.quorum.voters or " +
-      "controller.quorum.bootstrap.servers of the brokers name their addresses",
+    fault: `the brokers cannot reach an active controller: ${trouble}`,
+    remedy: "check that a majority of the controllers is running, and that the brokers' " +
+      "controller.quorum.voters or controller.quorum.bootstrap.servers lists their addresses",
   };
 }
 
@@ -64,12 +67,15 @@ export function topicFindings(
     ...uncreatable("__consumer_offsets", offsets, "offsets.topic.replication.factor"),
   };
   if (named !== undefined) {
-    const what = name ?? "one with the defaults";
+    const what = name ?? "a topic with default settings";
     return [groups, { hop, ...uncreatable(what, named, "default.replication.factor") }];
   }
   if (name === undefined || isThere || isAutomatic) return [groups, well(hop)];
   const remedy = `odradek topics --create --topic ${name}, or set auto.create.topics.enable`;
-  return [groups, { hop, fault: "there is none, and brokers make none by themselves", remedy }];
+  return [
+    groups,
+    { hop, fault: "the topic does not exist, and automatic topic creation is disabled", remedy },
+  ];
 }
 
 function uncreatable(
@@ -79,7 +85,7 @@ function uncreatable(
 ): Omit<Finding, "hop"> {
   const remedies: Readonly<Record<string, string>> = {
     INVALID_REPLICATION_FACTOR: `start more brokers, or set ${key} to the number of brokers`,
-    INVALID_TOPIC_EXCEPTION: "take another name: '.' and '_' count as one in names of metrics",
+    INVALID_TOPIC_EXCEPTION: "choose another name: '.' and '_' collide in metric names",
   };
   const fault = `${topic} cannot be created: ${why}`;
   return { fault, remedy: remedies[error] ?? "see the log of the active controller" };
@@ -110,7 +116,7 @@ export function nodeFindings(all: readonly NodeVisit[], reached: Visit): Finding
       return { hop, ...otherCluster(visit, reached) };
     }
     if (visit.isMeant) return well(hop);
-    const fault = "another node answers there";
+    const fault = "a different node responds at this address";
     const remedy = `${advertise(node.id)} its own address, and publish its own port`;
     return { hop, fault, remedy };
   });
@@ -122,48 +128,49 @@ function nodeRemedy({ id, host }: KnownNode, deadEnd: DeadEnd, reached: Address)
   }
   const isElsewhere = LOOPBACK.test(host) && !LOOPBACK.test(reached.host);
   if (deadEnd === "unknown host" || isElsewhere) {
-    const why = isElsewhere ? `${host} is whatever machine asks: ` : "";
-    return `${why}${advertise(id)} a host that clients here know, such as ${reached.host}`;
+    const why = isElsewhere ? `${host} refers to the client's own machine: ` : "";
+    return `${why}${advertise(id)} a host that clients can reach, such as ${reached.host}`;
   }
-  const publish = `publish this port (-p, or ports: in a compose file) if node ${id} runs`;
+  const publish = `publish this port (-p, or ports: in a compose file) if node ${id} is running`;
   const isHostRight = host === reached.host;
-  const other = isHostRight ? "the port that is published" : `the right host, if ${host} is not`;
+  const other = isHostRight ? "the published port" : `the correct host if ${host} is wrong`;
   return `${publish}, or ${advertise(id)} ${other}`;
 }
 
 const advertise = (id: number): string => `set advertised.listeners of node ${id} to`;
 
 function sameAddress(id: number, other: number): Omit<Finding, "hop"> {
-  const fault = `node ${other} advertises the same address: clients never reach both`;
-  return { fault, remedy: `${advertise(id)} an address that no other node has` };
+  const fault = `node ${other} advertises the same address: clients cannot reach both`;
+  return { fault, remedy: `${advertise(id)} a unique address` };
 }
 
 function fenced({ id }: KnownNode, { deadEnd }: Visit): Omit<Finding, "hop"> {
-  const fault = "fenced: the controller does not hear from it, and it leads nothing";
+  const fault = "fenced: the controller receives no heartbeats from it, and it leads no partitions";
   const remedy = deadEnd === undefined
-    ? `see whether node ${id} reaches the controllers: odradek health there tells`
-    : `start node ${id}, which does not answer either; its log says why it ended; if it was ` +
-      `emptied and removed: odradek cluster unregister --id ${id}`;
+    ? `check that node ${id} can reach the controllers: run odradek health on its machine`
+    : `start node ${id}, which is also unreachable; its log shows why it exited; if it was ` +
+      `decommissioned: odradek cluster unregister --id ${id}`;
   return { fault, remedy };
 }
 
 function otherCluster(visit: Visit, first: Visit): Omit<Finding, "hop"> {
   const [id, expected] = [visit.told?.clusterId, first.told?.clusterId];
   return {
-    fault: `it is of cluster ${id}, and ${addressText(first.address)} of ${expected}`,
-    remedy: "give addresses of one cluster; if this node belongs to the other, set its " +
-      "cluster.id (CLUSTER_ID) to that and let it start with empty log directories",
+    fault: `it belongs to cluster ${id}, but ${addressText(first.address)} belongs to ${expected}`,
+    remedy:
+      "use addresses of a single cluster; if this node should join the other cluster, set its " +
+      "cluster.id (CLUSTER_ID) to that id and start it with empty log directories",
   };
 }
 
 function faultOf(deadEnd: DeadEnd, { address: { host }, why }: Visit): string {
   const faults: Readonly<Record<DeadEnd, string>> = {
-    "unknown host": `the host ${host} is not known here`,
-    "refused": "nobody listens there",
-    "no way": `no connection: ${why}`,
-    "turned away": `this client is not let in: ${why}`,
-    "silent": `it takes connections, but does not answer: ${why}`,
-    "no broker": `something takes connections, but does not answer as a broker: ${why}`,
+    "unknown host": `cannot resolve host ${host}`,
+    "refused": "connection refused",
+    "no way": `cannot connect: ${why}`,
+    "turned away": `the node rejected this client: ${why}`,
+    "silent": `it accepts connections but does not respond: ${why}`,
+    "no broker": `the port accepts connections but does not respond as a Kafka broker: ${why}`,
   };
   return faults[deadEnd];
 }

@@ -28,12 +28,12 @@ function found(node: Partial<KnownNode>, visit: Partial<Visit>) {
 const dead = { deadEnd: "refused", told: undefined } as const;
 
 const CASES: readonly (readonly [string, Partial<KnownNode>, Partial<Visit>, RegExp])[] = [
-  ["localhost is advertised to others", { host: "localhost" }, dead, /^localhost is whatever mach/],
+  ["localhost is advertised to others", { host: "localhost" }, dead, /^localhost refers to the cl/],
   ["another node is behind a port", {}, { isMeant: false }, /its own address, and publish its own/],
-  ["another cluster is", {}, { told: { clusterId: "B", nodes: [] } }, /^give addresses of one/],
-  ["a fenced one answers", { isFenced: true }, {}, /^see whether node 1 reaches the controllers/],
-  ["a node hangs", {}, { deadEnd: "silent", told: undefined }, /^see whether the node hangs/],
-  ["another host is silent", { host: "other" }, dead, /the right host, if other is not$/],
+  ["another cluster is", {}, { told: { clusterId: "B", nodes: [] } }, /^use addresses of a single/],
+  ["a fenced one answers", { isFenced: true }, {}, /^check that node 1 can reach the controllers/],
+  ["a node hangs", {}, { deadEnd: "silent", told: undefined }, /^check whether the node is hung/],
+  ["another host is silent", { host: "other" }, dead, /the correct host if other is wrong$/],
 ];
 
 for (const [what, node, visit, remedy] of CASES) {
@@ -45,7 +45,7 @@ for (const [what, node, visit, remedy] of CASES) {
 test("bootstrapFindings name what takes connections and is no broker", () => {
   const visit: Visit = { ...reached, deadEnd: "no broker", why: "closed", told: undefined };
   const [finding] = bootstrapFindings([visit]);
-  assert.match(finding?.fault ?? "", /^something takes connections, but does not answer as a/);
+  assert.match(finding?.fault ?? "", /^the port accepts connections but does not respond as a/);
 });
 
 test("topicFindings say which topic cannot be made, and what to set", () => {
@@ -61,8 +61,8 @@ test("topicFindings say which topic cannot be made, and what to set", () => {
     [told({ offsets: few })[0], /^groups: __consumer_offsets cannot be created: only 1 broker/],
     [told({ offsets: few })[0], /set offsets\.topic\.replication\.factor to the number of brokers/],
     [told({ named: few })[1], /^new topics: .* set default\.replication\.factor to the number/],
-    [told({ named: taken }, "a_b")[1], /^topic a_b: .*it collides.* take another name/],
-    [told({ isAutomatic: false }, "t")[1], /^topic t: there is none.* topics --create/],
+    [told({ named: taken }, "a_b")[1], /^topic a_b: .*it collides.* choose another name/],
+    [told({ isAutomatic: false }, "t")[1], /^topic t: the topic does not exist.* topics --create/],
     [told({ isAutomatic: false, isThere: true }, "t")[1], /^topic t: null null$/],
   ];
   for (const [line = "", expected] of cases) assert.match(line, expected);

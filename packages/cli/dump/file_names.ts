@@ -23,5 +23,5 @@ export function snapshotHead(path: string): string {
   if (match !== null) {
     return `Snapshot end offset: ${Number(match[1])}, epoch: ${Number(match[2])}`;
   }
-  throw new Failure(`Cannot use "${path}": it is not named as a snapshot`);
+  throw new Failure(`Cannot use "${path}": its name is not a snapshot file name`);
 }

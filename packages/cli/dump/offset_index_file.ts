@@ -49,7 +49,7 @@ function checkSanity(path: string, bytes: Uint8Array): void {
   const isRagged = bytes.length % ENTRY_BYTES !== 0;
   if (!isRagged && (last?.relative ?? 0) >= 0) return;
   const why = isRagged
-    ? `${bytes.length} bytes are no whole entries`
+    ? `${bytes.length} bytes is not a multiple of the entry size`
     : "its last offset is negative";
   throw new Failure(`Corrupt index found, index file (${path}): ${why}`);
 }

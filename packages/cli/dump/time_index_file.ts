@@ -82,7 +82,7 @@ function checkSanity(path: string, bytes: Uint8Array, entries: readonly Entry[])
     (last.timestamp < first.timestamp || last.offset < baseOffsetOf(path));
   if (!isRagged && !isDisordered) return;
   const why = isRagged
-    ? `${bytes.length} bytes are no whole entries`
-    : "its last entry lies before its first";
+    ? `${bytes.length} bytes is not a multiple of the entry size`
+    : "its last entry precedes its first";
   throw new Failure(`Corrupt time index found, time index file (${path}): ${why}`);
 }

@@ -91,7 +91,7 @@ export async function connection(
   const nearMisses = [...misspeltProperties(properties.keys()), ...misquotedProperties(properties)];
   for (const line of nearMisses) terminal.remark(line, "warning");
   if (flags["bootstrapServer"] !== undefined && flags["bootstrapController"] !== undefined) {
-    throw new Failure("Only one of --bootstrap-server and --bootstrap-controller can be given");
+    throw new Failure("Only one of --bootstrap-server and --bootstrap-controller can be specified");
   }
   const servers = String(
     flags["bootstrapController"] ?? flags["bootstrapServer"] ?? flags["brokerList"] ??

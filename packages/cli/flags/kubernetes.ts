@@ -29,7 +29,7 @@ export async function readResources(
       [...wanted].map(async ([name, one]) => [name, await read(one, environment)] as const),
     ),
   );
-  return ({ kind, path }) => held.get(`${kind} ${path}`) ?? { problem: "nobody has asked for it" };
+  return ({ kind, path }) => held.get(`${kind} ${path}`) ?? { problem: "it was not loaded" };
 }
 
 async function read({ kind, path }: Resource, environment: Environment): Promise<Held> {
@@ -50,7 +50,7 @@ async function ask({ kind, path }: Resource, environment: Environment): Promise<
   const host = environment["KUBERNETES_SERVICE_HOST"];
   const port = environment["KUBERNETES_SERVICE_PORT"];
   if (!host || !port) {
-    const why = "this process runs in no pod, for KUBERNETES_SERVICE_HOST is not set";
+    const why = "not running in a Kubernetes pod (KUBERNETES_SERVICE_HOST is not set)";
     throw new Final(`${why}; refer to a file instead`);
   }
   const [token, ca] = await Promise.all([
@@ -72,11 +72,13 @@ async function ask({ kind, path }: Resource, environment: Environment): Promise<
       return { data: dataOf(kind, text) };
     case 401:
     case 403:
-      throw new Final(`the pod's service account may not get it from ${kind} (HTTP ${status})`);
+      throw new Final(
+        `the pod's service account is not authorized to get it from ${kind} (HTTP ${status})`,
+      );
     case 404:
-      throw new Final(`there is no ${name} among the ${kind} of namespace ${namespace}`);
+      throw new Final(`${name} not found in the ${kind} of namespace ${namespace}`);
     default:
-      throw new Error(`the API server of Kubernetes answers with HTTP ${status}`);
+      throw new Error(`the Kubernetes API server returned HTTP ${status}`);
   }
 }
 

@@ -86,12 +86,18 @@ test("readResources says why there is nothing", async () => {
     ["secrets", "here/guarded"],
     ["secrets", "here/none"],
   ]);
-  assert.match(String(held[0]), "service account may not get it from secrets (HTTP 403)");
-  assert.is(held[1], "there is no none among the secrets of namespace here");
+  assert.match(
+    String(held[0]),
+    "service account is not authorized to get it from secrets (HTTP 403)",
+  );
+  assert.is(held[1], "none not found in the secrets of namespace here");
   const [stranger] = (await read([["secrets", "here/full"]], { token: "other" })).held;
   assert.match(String(stranger), "HTTP 401");
   const outside = await readResources([{ kind: "secrets", path: "a/b" }], {});
-  assert.match(JSON.stringify(outside({ kind: "secrets", path: "a/b" })), "runs in no pod");
+  assert.match(
+    JSON.stringify(outside({ kind: "secrets", path: "a/b" })),
+    "not running in a Kubernetes pod",
+  );
 });
 
 test("only the keys of a secret that are not text are rejected", async () => {

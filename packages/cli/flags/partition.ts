@@ -9,5 +9,7 @@ export function checkPartition(
   partition: number | undefined,
 ): void {
   if (partition === undefined || partition < length) return;
-  throw new Failure(`Topic "${name}" has no partition ${partition}: it has ${length}, from 0 on`);
+  throw new Failure(
+    `Topic "${name}" has no partition ${partition}: it has ${length}, numbered from 0`,
+  );
 }

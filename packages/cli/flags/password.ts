@@ -28,15 +28,15 @@ export async function readPassword(
 ): Promise<string | undefined> {
   const { password, file, of } = sources;
   if (password !== undefined && file !== undefined) {
-    throw new Failure(`Give ${of} either password=… or password-file=…, not both`);
+    throw new Failure(`Specify either password=… or password-file=… for ${of}, not both`);
   }
   if (file !== undefined) return checked(await firstLine(file, sources), sources);
   if (password !== undefined) return checked(password, sources);
   if (!terminal.isInputTyped) return undefined;
   const typed = await terminal.ask(`Password of ${of}: `, { isHidden: true });
   if (typed === undefined || typed === "") throw new Failure(`${of} needs a password`);
-  const again = await terminal.ask("The same again: ", { isHidden: true });
-  if (typed !== again) throw new Failure("The two passwords differ: nothing was changed");
+  const again = await terminal.ask("Repeat the password: ", { isHidden: true });
+  if (typed !== again) throw new Failure("The passwords do not match: nothing was changed");
   return typed;
 }
 

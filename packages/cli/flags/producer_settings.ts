@@ -37,6 +37,6 @@ function acksOf(text: string): -1 | 0 | 1 {
 
 function codecOf(name: string): CodecName {
   const found = CODECS.find((one) => one === name);
-  if (found === undefined) throw new Failure(`There is no compression ${name}`);
+  if (found === undefined) throw new Failure(`Unknown compression codec ${name}`);
   return found;
 }

@@ -54,7 +54,9 @@ function textOf(text: string, find: (reference: Reference) => Found): Found {
     return "";
   });
   if (problem !== undefined) return { problem };
-  return value.length > VALUE_LENGTH_MAX ? { problem: "the value becomes too long" } : { value };
+  return value.length > VALUE_LENGTH_MAX
+    ? { problem: "the expanded value is too long" }
+    : { value };
 }
 
 /**

@@ -201,7 +201,7 @@ test("resetOffsets shows what would be, and changes it when it is told to", asyn
     "old             t               1          0",
   );
   assert.is(shown.out, table);
-  assert.match(shown.remarks, /Nothing is changed without --execute/);
+  assert.match(shown.remarks, /Dry run: use --execute to apply/);
   assert.is(fake.group("old").offsets.get("t 1"), 4);
   const done = await ran(fake, resetOffsets, { ...flags, execute: true });
   assert.equal([done.out, done.remarks], [table, ""]);
@@ -272,7 +272,10 @@ test("resetOffsets fails for what is not there", async () => {
   const fake = await bench();
   const failures: [GroupsFlags, RegExp][] = [
     [{ topic: ["nosuch"], toLatest: true }, /^Cannot use topic "nosuch"/],
-    [{ topic: ["t:7"], toLatest: true }, /^Topic "t" has no partition 7: it has 2, from 0 on$/],
+    [
+      { topic: ["t:7"], toLatest: true },
+      /^Topic "t" has no partition 7: it has 2, numbered from 0$/,
+    ],
     [{ topic: ["t"], toDatetime: "noon" }, /^"noon" is not a time/],
   ];
   for (const [flags, message] of failures) {
@@ -308,7 +311,7 @@ test("resetOffsets warns about a title that it skips, and about a file without o
     const fromFile = join(directory, "offsets.csv");
     const flags = { allGroups: true, fromFile, execute: true };
     await writeFile(fromFile, "Offsets;;;\r\nold;t;0;3;\r\n");
-    const skipped = `Skipped line 1 of "${fromFile}" as a title: "Offsets;;;"`;
+    const skipped = `Skipped line 1 of "${fromFile}" as a header: "Offsets;;;"`;
     assert.equal((await ran(fake, resetOffsets, flags)).remarks, skipped);
     assert.is(fake.group("old").offsets.get("t 0"), 3);
     await writeFile(fromFile, "");
@@ -318,7 +321,7 @@ test("resetOffsets warns about a title that it skips, and about a file without o
 test("resetOffsets says that a group has committed nothing that could be reset", async () => {
   const flags = { group: ["odl"], allTopics: true, toEarliest: true, execute: true };
   const { remarks } = await ran(await bench(), resetOffsets, flags);
-  assert.is(remarks, "Group odl has committed no offsets: nothing is reset");
+  assert.is(remarks, "Group odl has no committed offsets: nothing was reset");
 });
 
 test("parseDatetime and parseDuration read what Java does", () => {

@@ -12,7 +12,7 @@ import { printTable } from "./table.ts";
 export async function resetOffsets(context: GroupsContext): Promise<void> {
   const { admin, flags, terminal } = context;
   if (flags.execute !== true && flags.dryRun !== true) {
-    const what = "Nothing is changed without --execute: this is what would be";
+    const what = "Dry run: use --execute to apply these offsets";
     terminal.remark(what, "warning");
   }
   const { fromFile } = flags;
@@ -27,7 +27,7 @@ export async function resetOffsets(context: GroupsContext): Promise<void> {
     const plan = await planReset(context, groupId, file);
     plans.set(groupId, plan);
     if (plan.length > 0 || flags.group === undefined) continue;
-    terminal.remark(`Group ${groupId} has committed no offsets: nothing is reset`, "warning");
+    terminal.remark(`Group ${groupId} has no committed offsets: nothing was reset`, "warning");
   }
   for (const [groupId, plan] of flags.execute === true ? plans : []) {
     if (plan.length > 0) await carryOut(context, groupId, plan);

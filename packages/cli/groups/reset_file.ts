@@ -41,10 +41,10 @@ export async function readOffsets(
   const { rows, titles, overridden } = parse(await readText(path, PARTITION_FILE_BYTES_MAX), path);
   if (overridden.length > 0) terminal.remark(overriddenText(overridden, path), "warning");
   for (const { line, text } of titles) {
-    terminal.remark(`Skipped line ${line} of "${path}" as a title: "${excerpt(text)}"`, "warning");
+    terminal.remark(`Skipped line ${line} of "${path}" as a header: "${excerpt(text)}"`, "warning");
   }
   if (rows.length === 0 && named === undefined) {
-    terminal.remark(`"${path}" has no offsets: nothing is reset`, "warning");
+    terminal.remark(`"${path}" has no offsets: nothing was reset`, "warning");
   }
   const byGroup = Map.groupBy(rows, ({ groupId }) => groupId);
   if (byGroup.has(undefined) && named !== undefined && named.length > 1) {

@@ -81,7 +81,7 @@ async function wishesAt(
     const which = { topic, partition };
     const { offset } = offsetFound(which, found.get(query));
     if (offset >= 0) return { which, offset };
-    const what = `${textOf(which)} has no record of that time or later: its end is taken`;
+    const what = `${textOf(which)} has no record at or after that time: using the log end offset`;
     terminal.remark(what, "warning");
     return { which, offset: undefined };
   });

@@ -21,7 +21,7 @@ export function parseTopicScope(text: string): TopicScope {
   if (at < 0) return { topic: text, partitions: undefined };
   const partitions = text.slice(at + 1).split(",").map((one) => {
     if (/^\d+$/.test(one)) return Number(one);
-    throw new Failure(`Partitions in "${text}" must be numbers with commas between: t:0,1,2`);
+    throw new Failure(`Partitions in "${text}" must be comma-separated numbers, such as t:0,1,2`);
   });
   return { topic: text.slice(0, at), partitions };
 }

@@ -13,7 +13,7 @@ export function readReferencedFile(path, allowed) {
   } catch (error) {
     const { code } = /** @type {NodeJS.ErrnoException} */ (error);
     if (code === undefined) throw error;
-    if (code === "ENOENT") return { problem: `there is no "${path}"` };
+    if (code === "ENOENT") return { problem: `"${path}" does not exist` };
     return { problem: `cannot read "${path}": ${code}` };
   }
 }
@@ -27,14 +27,14 @@ export function readReferencedFile(path, allowed) {
 function problemOfPlace(path, allowed) {
   if (allowed.length === 0) return undefined;
   const relative = allowed.find((one) => !isAbsolute(one));
-  if (relative !== undefined) return `allowed.paths must be absolute, and "${relative}" is not`;
+  if (relative !== undefined) return `allowed.paths must be absolute, but "${relative}" is not`;
   const place = `allowed.paths of its provider (${allowed.join(", ")})`;
   if (!allowed.some((one) => isWithin(resolve(path), resolve(one)))) {
-    return `"${path}" does not lie in ${place}`;
+    return `"${path}" is outside ${place}`;
   }
   const real = realpathSync(path);
   if (allowed.some((one) => isWithin(real, realPath(one)))) return undefined;
-  return `"${path}" is a link to "${real}", which does not lie in ${place}`;
+  return `"${path}" is a link to "${real}", which is outside ${place}`;
 }
 
 /** @param {string} path */
@@ -61,7 +61,7 @@ function isWithin(path, folder) {
 function readSmall(path) {
   const file = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
   try {
-    if (!fstatSync(file).isFile()) return { problem: `"${path}" is no regular file` };
+    if (!fstatSync(file).isFile()) return { problem: `"${path}" is not a regular file` };
     const bytes = new Uint8Array(REFERENCED_BYTES_MAX + 1);
     let length = 0;
     for (let read = 1; read > 0 && length < bytes.length; length += read) {

@@ -46,8 +46,8 @@ export function findRuntime(from) {
   const found = name === undefined ? undefined : packagedNode(name, from);
   if (found !== undefined) return found;
   throw new Error(
-    `Node ${NODE_MAJOR_MIN} or newer is needed, this is ${process.versions.node}: ` +
-      `install it, or the npm package ${name ?? "of a Node for your platform"}`,
+    `Node ${NODE_MAJOR_MIN} or newer is required, but this is ${process.versions.node}: ` +
+      `install it, or the npm package ${name ?? "with Node for your platform"}`,
   );
 }
 

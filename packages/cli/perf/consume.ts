@@ -62,9 +62,9 @@ export const perfConsume: CliCommand = {
 
 async function run(flags: PerfConsumeFlags, terminal: Terminal): Promise<void> {
   const wanted = flags.numRecords ?? flags.messages;
-  if (wanted === undefined) throw new Failure("--num-records must be given");
+  if (wanted === undefined) throw new Failure("--num-records is required");
   if ((flags.topic === undefined) === (flags.include === undefined)) {
-    throw new Failure("Give one of --topic and --include");
+    throw new Failure("Specify exactly one of --topic and --include");
   }
   const timeText = dateFormat(flags.dateFormat);
   const clientId = "perf-consumer-client";
@@ -110,7 +110,7 @@ async function run(flags: PerfConsumeFlags, terminal: Terminal): Promise<void> {
     idle.end();
   }
   if (idle.signal.aborted) {
-    const what = `Nothing has come for ${flags.timeout} ms: ended after ${count} of ${wanted}`;
+    const what = `No records received for ${flags.timeout} ms: stopped after ${count} of ${wanted}`;
     const line = `WARNING: ${what} records. See --timeout.`;
     if (isJson) terminal.remark(line, "warning");
     else terminal.print(paintHead(terminal.paint, "warning", line));

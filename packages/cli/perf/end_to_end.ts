@@ -164,7 +164,7 @@ class Line {
       await this.#producer.send({ topic: this.#topic, key: KEY, value: greeting });
       isHeard = await Promise.race([first.then(() => true), pause(GREETING_MS, false)]);
     } while (!isHeard && performance.now() < deadlineMs);
-    if (!isHeard) throw new Failure(`No record arrives from topic ${this.#topic}`);
+    if (!isHeard) throw new Failure(`No records received from topic ${this.#topic}`);
     for (let next = await first; !next.done; next = await this.#records.next()) {
       if (isSame(next.value.value, greeting)) return;
     }
@@ -181,9 +181,9 @@ class Line {
     const late = pause(TIMEOUT_MS, undefined, { signal }).catch(() => undefined);
     const got = await Promise.race([next, late]);
     timeout.abort();
-    if (got === undefined) throw new Failure(`A record did not come within ${TIMEOUT_MS} ms`);
+    if (got === undefined) throw new Failure(`A record did not arrive within ${TIMEOUT_MS} ms`);
     if (got.done === true || !isSame(got.value.value, value)) {
-      throw new Failure("Another record arrived than was sent: another client writes to the topic");
+      throw new Failure("Received an unexpected record: another client is producing to the topic");
     }
     return performance.now() - beganMs;
   }

@@ -25,7 +25,9 @@ export async function payloadOf(flags: PayloadFlags): Promise<PayloadSource> {
   const { recordSize, payloadFile, payloadMonotonic } = flags;
   const given = [recordSize, payloadFile, payloadMonotonic].filter((flag) => flag !== undefined);
   if (given.length !== 1) {
-    throw new Failure("Give one of --record-size, --payload-file and --payload-monotonic");
+    throw new Failure(
+      "Specify exactly one of --record-size, --payload-file and --payload-monotonic",
+    );
   }
   const random = seededRandom(flags.randomSeed ?? randomSeed());
   if (payloadFile !== undefined) return await fromFile(payloadFile, flags.payloadDelimiter, random);

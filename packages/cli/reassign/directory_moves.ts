@@ -87,7 +87,7 @@ export async function moveDirectories(
         const what = `Successfully started moving log directory to ${path} for replica`;
         if (flags.json !== true) terminal.print(`${what} ${nameOf(move)} with broker ${node}`);
       } else if (!outcome.isRetriable && isNew) {
-        const what = `Broker ${node} has chosen another log directory than ${path}`;
+        const what = `Broker ${node} chose a log directory other than ${path}`;
         terminal.remark(`${what} for ${nameOf(move)}`, "warning");
       } else if (!outcome.isRetriable) {
         throw failed(`Failed to alter dir for ${nameOf(move)}-${node}: ${outcome.message}`);

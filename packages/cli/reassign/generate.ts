@@ -53,7 +53,8 @@ export function checkReplicationFactors(
 function brokersIn(list: string): number[] {
   const ids = list.split(",").map((text) => text.trim());
   const odd = ids.find((id) => !/^\d+$/.test(id));
-  if (odd !== undefined) throw failed(`--broker-list takes numbers with commas, not "${odd}"`);
+  if (odd !== undefined)
+    throw failed(`--broker-list must be comma-separated broker ids, not "${odd}"`);
   if (new Set(ids).size === ids.length) return ids.map(Number);
   throw failed(`Broker list contains duplicate entries: ${list}`);
 }

@@ -125,7 +125,7 @@ test("moveDirectories takes a replica that comes as it lies, and no other", asyn
   const context = { admin: { alterReplicaLogDirs } as unknown as Admin, flags: {}, terminal };
   const move = { topic: "t", partition: 0, node: 1, path: "/b" };
   await moveDirectories(context, [move], []);
-  assert.equal(terminal.remarks, ["Broker 1 has chosen another log directory than /b for t-0"]);
+  assert.equal(terminal.remarks, ["Broker 1 chose a log directory other than /b for t-0"]);
   const thrown = await moveDirectories(context, [move]).catch((error: Error) => error.message);
   assert.is(thrown, "Error: Failed to alter dir for t-0-1: it stays");
 });

@@ -20,7 +20,7 @@ export async function untilMoved(
   const total = copies.reduce((sum, { bytes }) => sum + bytes, 0);
   using progress = new ProgressLine(terminal, { unit: "bytes", total });
   const count = `${moves.length} partition${moves.length === 1 ? "" : "s"}`;
-  const notice = `Waiting for ${count} to move; Ctrl-C ends the waiting, not the moves`;
+  const notice = `Waiting for ${count} to move; Ctrl-C does not cancel the reassignment`;
   using _ = new Silence(terminal, () => notice);
   while (moves.length > 0) {
     await sleep(systemClock, LOOK_MS);

@@ -60,7 +60,9 @@ export async function verdictOn(
 export function refuseOthers({ partitions }: Verdict): void {
   const others = partitions.filter(({ state }) => state !== "completed");
   if (others.length === 0) return;
-  throw new Failure(`These partitions did not arrive: ${others.map(nameOf).join(",")}`);
+  throw new Failure(
+    `These partitions do not have their target replicas: ${others.map(nameOf).join(",")}`,
+  );
 }
 
 async function statesOf(

@@ -72,7 +72,7 @@ async function* batchesOf(
     if (batches.length > 0) deadline = Date.now() + waitMs;
     else if (Date.now() > deadline) {
       const { topic, partition, node } = reading;
-      const missing = `${upTo - offset} records from offset ${offset} on`;
+      const missing = `${upTo - offset} records starting at offset ${offset}`;
       throw new Failure(`${topic}-${partition}: replica ${node} does not have ${missing}`);
     } else await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
     for (const batch of batches) {

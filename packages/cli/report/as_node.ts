@@ -49,7 +49,7 @@ function ownAddress({ advertised, listeners }: NodeConfig, name: string): string
   const bound = listeners.find((one) => one.name === name);
   const known = advertised.find((one) => one.name === name) ?? bound;
   if (known === undefined) {
-    throw new Fault("configuration", `The node has no listener ${name} for other nodes`);
+    throw new Fault("configuration", `The node has no inter-node listener ${name}`);
   }
   return addressText({ host: known.host || "localhost", port: known.port });
 }

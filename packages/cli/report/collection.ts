@@ -124,7 +124,7 @@ export class Collection {
 }
 
 function lateText(limitMs: number): string {
-  return `no answer within ${limitMs / 1000} s`;
+  return `no response within ${limitMs / 1000} s`;
 }
 
 /** FileContent that comes too slowly ends with what there is. */

@@ -73,7 +73,7 @@ test("a step that fails or is late fails alone, and keeps what had come", async 
     step("late", { limitMs: 50, collect: (save) => save("late/a", stuck()) }),
   ];
   await collect(steps, async ({ lines, manifest, text }) => {
-    const late = "no answer within 0.05 s";
+    const late = "no response within 0.05 s";
     assert.equal(lines.toSorted(), ["    bad: it is broken", "    good", `    late: ${late}`, "s"]);
     const told = manifest.map(({ file, error }) => [file, error]).sort();
     assert.equal(told, [

@@ -38,7 +38,7 @@ export async function openReport(path: string): Promise<ReportContent> {
   if (found === undefined) throw new Failure(`${path} does not exist`);
   const content = found.isDirectory() ? await openFolder(path) : await openZip(path);
   if (!content.names.includes(MANIFEST)) {
-    throw new Failure(`${path} is no report of odradek: it has no ${MANIFEST}`);
+    throw new Failure(`${path} is not an Odradek report: it has no ${MANIFEST}`);
   }
   return content;
 }
@@ -61,7 +61,9 @@ async function openZip(path: string): Promise<ReportContent> {
     const entries = await new ZipReader(new BlobReader(await openAsBlob(path))).getEntries();
     for (const entry of entries) if (!entry.directory) files.set(entry.filename, entry);
   } catch (error) {
-    throw new Failure(`${path} is no zip, or lacks its end: ${reason(error)}`, { cause: error });
+    throw new Failure(`${path} is not a zip file, or is truncated: ${reason(error)}`, {
+      cause: error,
+    });
   }
   return contentOf([...files.keys()], async (name) => {
     const entry = files.get(name);

@@ -52,7 +52,7 @@ export async function makeReport(sources: ReportSources, options: ReportOptions)
   const createdMs = clock.now();
   const archive = new ReportArchive(output);
   const early = new AbortController();
-  signal.addEventListener("abort", () => early.abort(new Error("the report was ended early")));
+  signal.addEventListener("abort", () => early.abort(new Error("the report was interrupted")));
   const clean = secrets === "all" ? (content: FileContent) => content : redactedFile;
   const collection = new Collection({
     archive,

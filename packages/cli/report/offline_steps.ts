@@ -86,11 +86,13 @@ async function nodeOf(path: string, files: Files): Promise<string> {
 
 /** People often name a folder above, such as that of `odradek start --cluster`. */
 async function notFormatted(path: string, files: Files): Promise<string> {
-  const why = `${path} is no log directory: it has no ${META}`;
+  const why = `${path} is not a log directory: it has no ${META}`;
   const below = await foldersIn(path, files);
   const all = [...below, ...(await Promise.all(below.map((one) => foldersIn(one, files)))).flat()];
   const meant = all.filter((one) => files.modifiedMs(join(one, META)) !== undefined);
-  return meant.length === 0 ? `${why}; give those of log.dirs` : `${why}; try ${meant.join(" ")}`;
+  return meant.length === 0
+    ? `${why}; specify the directories in log.dirs`
+    : `${why}; try ${meant.join(" ")}`;
 }
 
 const FOLDERS_MAX = 100;

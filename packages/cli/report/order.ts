@@ -96,7 +96,7 @@ export async function orderedReport(flags: ReportFlags, terminal: Terminal): Pro
   }
   if (isPiped) return;
   terminal.print(`Report file ${name} created`);
-  terminal.remark(`What it has found: odradek report show ${join(outDir, name)}`);
+  terminal.remark(`To see the findings: odradek report show ${join(outDir, name)}`);
 }
 
 function pipeTo(terminal: Terminal): WritableStream<Uint8Array> {
@@ -147,16 +147,17 @@ async function liveCluster(flags: ReportFlags, terminal: Terminal): Promise<Node
 
 function check({ namespace, cluster, partition = [], heap, secrets }: ReportFlags): void {
   if ((namespace === undefined) !== (cluster === undefined)) {
-    throw new Failure("--namespace and --cluster belong together: give both, or neither");
+    throw new Failure("--namespace and --cluster must be used together");
   }
   const unknown = partition.find((name) => parsePartitionDirectory(name) === undefined);
   if (unknown !== undefined) {
-    const what = `--partition ${unknown} is no partition`;
-    throw new Failure(`${what}: give the topic and the number, such as ${unknown}-0`);
+    const what = `--partition ${unknown} is not a valid partition`;
+    throw new Failure(`${what}: specify the topic and partition number, such as ${unknown}-0`);
   }
   if (heap === true && secrets !== "all") {
     throw new Failure(
-      "--heap needs --secrets=all: memory holds records and passwords, which nothing can mask",
+      "--heap needs --secrets=all: a heap snapshot contains records and passwords that cannot " +
+        "be masked",
     );
   }
 }

@@ -34,12 +34,14 @@ export async function showReport(
   terminal.print(headOf(facts));
   terminal.print("");
   if (findings.length === 0) {
-    terminal.print(missing.length === 0 ? "Nothing is wrong." : "Nothing wrong in what there is.");
+    terminal.print(
+      missing.length === 0 ? "No problems found." : "No problems found in the collected data.",
+    );
   }
   for (const finding of findings) printFinding(finding, facts, terminal);
   if (missing.length > 0) {
     if (findings.length === 0) terminal.print("");
-    terminal.print(terminal.paint("title", "Missing in the report:"));
+    terminal.print(terminal.paint("title", "Missing from the report:"));
     for (const { files, error } of missing) terminal.print(`  ${files.join(", ")}: ${error}`);
     terminal.print("");
   } else if (findings.length === 0) terminal.print("");
@@ -52,7 +54,7 @@ async function printFile(content: ReportContent, name: string, terminal: Termina
   const near = content.names.filter((one) => one.includes(name));
   const known = near.length === 0 ? content.names.map((one) => one.replace(/[^/]*$/, "")) : near;
   const some = [...new Set(known)].filter((one) => one !== "").slice(0, 20);
-  throw new Failure(`There is no file ${name} in the report; there are ${some.join(" ")}`);
+  throw new Failure(`The report has no file ${name}; its files include ${some.join(" ")}`);
 }
 
 function clusterIdOf({ way }: ReportFacts): string | undefined {
@@ -65,7 +67,7 @@ function headOf(facts: ReportFacts): string {
   const nodes = facts.way?.nodes.length ?? 0;
   const brokers = `${nodes} ${nodes === 1 ? "broker" : "brokers"}`;
   const what = id === undefined ? "Report" : `Report of cluster ${id} with ${brokers}`;
-  return `${what}, made at ${timeText(createdMs)} in ${durationText(tookMs)}`;
+  return `${what}, created at ${timeText(createdMs)} in ${durationText(tookMs)}`;
 }
 
 /** `2026-12-23 04:05:06 UTC` */
@@ -103,18 +105,18 @@ function missingIn({ manifest }: ReportFacts): Missing[] {
 }
 
 const FOLDERS: readonly (readonly [folder: string, what: string])[] = [
-  ["cluster/", "who belongs to it, the quorum, what each node understands"],
-  ["config/", "settings of brokers and topics with their sources, quotas, access rules"],
+  ["cluster/", "nodes, the quorum, supported API versions"],
+  ["config/", "broker and topic configs with their sources, quotas, ACLs"],
   ["topics/", "leaders and replicas of partitions, offsets, log directories"],
   ["groups/", "groups with members and offsets, transactions"],
-  ["metrics/", "two samples of each node"],
-  ["nodes/", "of each node: log, threads, machine, directories, metadata"],
-  ["docker/", "containers, logs of nodes there, the compose file"],
-  ["reports/", "resources, events and logs of Kubernetes"],
+  ["metrics/", "two metrics samples per node"],
+  ["nodes/", "per node: log, threads, machine, directories, metadata"],
+  ["docker/", "containers, their logs, the compose file"],
+  ["reports/", "Kubernetes resources, events and logs"],
 ];
 
 function printWays(path: string, { names }: ReportContent, terminal: Terminal): void {
-  terminal.print(terminal.paint("title", "To look further:"));
+  terminal.print(terminal.paint("title", "For details:"));
   const logs = [/^nodes\/.*\/current\.log$/, /^(reports|docker)\/logs\/.*\.log$/];
   const [example = names[0]] = logs.flatMap((log) => names.find((name) => log.test(name)) ?? []);
   terminal.print(`  odradek report show ${path} --file ${example}`);

@@ -122,7 +122,7 @@ COMMANDS.set("history", {
   most: 1,
   *run([count], state) {
     const wanted = count === undefined ? MANY : Number(count);
-    if (!(wanted >= 0)) return yield failed(state, `history: ${count} is no number`);
+    if (!(wanted >= 0)) return yield failed(state, `history: ${count} is not a number`);
     const first = Math.max(0, state.history.length - wanted);
     for (const [i, line] of state.history.entries()) {
       if (i >= first) yield `${`${i}`.padStart(5)}  ${line}`;

@@ -24,7 +24,7 @@ export async function readMetadata(path: string): Promise<ShellMetadata> {
     throw new Failure(`Cannot read "${path}": ${reason(error)}`, { cause: error });
   }
   if (offset < 0) {
-    throw new Failure(`Cannot read "${path}": it is neither a snapshot nor a log of the metadata`);
+    throw new Failure(`Cannot read "${path}": it is not a metadata snapshot or metadata log`);
   }
   return { image: { ...state.image, endOffset: offset + 1 }, timestamp };
 }

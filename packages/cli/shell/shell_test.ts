@@ -137,7 +137,7 @@ test("a file that is no metadata is told, and one that is not there", () =>
     await writeFile(path, "nothing of the kind");
     assert.is(await run(["metadata-shell", "--snapshot", path, "ls"], terminal), 1);
     assert.is(await run(["metadata-shell", "--snapshot", `${path}s`, "ls"], terminal), 1);
-    assert.match(terminal.remarks[0] ?? "", "it is neither a snapshot nor a log of the metadata");
+    assert.match(terminal.remarks[0] ?? "", "it is not a metadata snapshot or metadata log");
     assert.match(terminal.remarks[1] ?? "", /Cannot read ".*some\.checkpoints": /);
   }));
 

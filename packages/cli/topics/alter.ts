@@ -36,7 +36,9 @@ export async function alterTopics(context: TopicsContext): Promise<void> {
     terminal.print(JSON.stringify({ altered }));
   } catch (error) {
     if (error instanceof BrokerRefused && error.error === "UNSUPPORTED_VERSION") {
-      throw new Failure("The brokers do not offer CreatePartitions: partitions stay as they are");
+      throw new Failure(
+        "The brokers do not support CreatePartitions: the partition count is unchanged",
+      );
     }
     throw error;
   }

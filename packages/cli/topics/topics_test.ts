@@ -145,7 +145,7 @@ test("alterTopics says in one line that brokers cannot add partitions", async ()
   const fake = new FakeCluster();
   fake.addTopic("t", 1);
   const message = await failure(fake, alterTopics, { topic: "t", partitions: 3 });
-  assert.match(message, /do not offer CreatePartitions/);
+  assert.match(message, /do not support CreatePartitions/);
 });
 
 test("alterTopics says how to change the replication factor", async () => {

@@ -7,7 +7,7 @@ import { type TransactionsContext, trying } from "./context.ts";
 export async function forceTerminate(context: TransactionsContext): Promise<void> {
   const { admin, flags, terminal } = context;
   const { transactionalId } = flags;
-  if (transactionalId === undefined) throw new Failure("--transactional-id is missing");
+  if (transactionalId === undefined) throw new Failure("--transactional-id is required");
   const what = `Failed to terminate the transaction of transactional-id \`${transactionalId}\``;
   await trying(what, async () => {
     // Taking over an id creates it, so a mistyped one would seem to have been terminated.

@@ -237,7 +237,7 @@ test("transactions say what is wrong", async () => {
     ],
     [findHanging, {}, /requires either --topic or --broker-id to limit the scope of the search$/],
     [findHanging, { brokerId: 1, partition: 1 }, /^The --partition argument requires --topic/],
-    [forceTerminate, {}, /^--transactional-id is missing$/],
+    [forceTerminate, {}, /^--transactional-id is required$/],
     [
       forceTerminate,
       { transactionalId: "x" },

@@ -147,7 +147,7 @@ export const DIFFERENCES: readonly Difference[] = [
     ours: "A line names each setting that was stored but has no effect.",
     reason: "Otherwise you would wait for an effect that only Kafka has.",
     files: "configs-alter-group",
-    rewrite: errorsOf((err) => [...err, "Set without effect: share.auto.offset.reset"]),
+    rewrite: errorsOf((err) => [...err, "Set, but has no effect: share.auto.offset.reset"]),
   },
   {
     ours: "The consumer prints no hint about the newer group protocol (KIP-848).",
@@ -165,7 +165,7 @@ export const DIFFERENCES: readonly Difference[] = [
       console-consumer-offsets-formatter`,
     rewrite: linesOf((line) =>
       line.endsWith(".TimeoutException")
-        ? "Nothing has come for N ms: no more is waited for"
+        ? "No records received for N ms (--timeout-ms); exiting"
         : line
     ),
   },
@@ -317,7 +317,7 @@ export const DIFFERENCES: readonly Difference[] = [
     files: "leader-election-all leader-election-topic",
     rewrite: ({ out, err, code }, file) => {
       if (file.endsWith("all")) {
-        const nothing = "Every partition is led by its preferred replica: there was nothing to do";
+        const nothing = "Every partition is led by its preferred replica: no election was needed";
         return { out: [], err: [nothing], code };
       }
       const led = out.map((line) =>

@@ -47,7 +47,9 @@ export function describeRemoveController(command: Command, terminal: Terminal): 
 async function add(flags: AddFlags, terminal: Terminal): Promise<void> {
   const { commandConfig, dryRun } = flags;
   if (commandConfig === undefined) {
-    throw new Failure("--command-config is missing: the properties file of the controller to add");
+    throw new Failure(
+      "--command-config is required: specify the properties file of the controller to add",
+    );
   }
   const properties = await readNodeProperties(commandConfig, terminal.environment);
   const id = controllerIdOf(properties);
@@ -68,11 +70,13 @@ async function remove(flags: RemoveFlags, terminal: Terminal): Promise<void> {
   const { controllerId, controllerDirectoryId: directoryId, dryRun } = flags;
   const id = Number(controllerId);
   if (!Number.isInteger(id)) {
-    throw new Failure(`--controller-id takes a whole number, not "${controllerId}"`);
+    throw new Failure(`--controller-id must be an integer, not "${controllerId}"`);
   }
   if (id < 0) throw new Failure(`Invalid negative --controller-id: ${id}`);
   if (!isUuid(directoryId)) {
-    throw new Failure(`Failed to parse --controller-directory-id: "${directoryId}" is no id`);
+    throw new Failure(
+      `Failed to parse --controller-directory-id: "${directoryId}" is not a valid UUID`,
+    );
   }
   if (dryRun !== true) {
     await changed(flags, terminal, (admin) => admin.removeVoter({ id, directoryId }));

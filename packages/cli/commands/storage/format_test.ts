@@ -47,7 +47,7 @@ test("storage format asks who votes, in words", async ({ folder }) => {
   const cases: [properties: string, flags: string[], remark: RegExp][] = [
     [DYNAMIC, [], /'-t, --cluster-id <id>' not specified/],
     [DYNAMIC, ["-t", CLUSTER], /must specify one of the following: --standalone/],
-    [DYNAMIC, ["-t", CLUSTER, "-s", "-N"], /Give one of --standalone/],
+    [DYNAMIC, ["-t", CLUSTER, "-s", "-N"], /Specify exactly one of --standalone/],
     [STATIC, ["-t", CLUSTER, "-s"], /please remove controller.quorum.voters/],
     [BROKER, ["-t", CLUSTER, "-s"], /only use --standalone on a controller/],
     [DYNAMIC, ["-t", CLUSTER, "-I", "7@h:1"], /not of the form id@host:port:directoryId/],

@@ -37,7 +37,9 @@ export function firstQuorum(
 ): FirstQuorum {
   const { standalone, initialControllers: initial } = flags;
   if (standalone && initial !== undefined) {
-    throw new Failure("Give one of --standalone, --initial-controllers, --no-initial-controllers");
+    throw new Failure(
+      "Specify exactly one of --standalone, --initial-controllers, --no-initial-controllers",
+    );
   }
   if (node.quorum.kind === "static" && (standalone || initial !== undefined)) {
     throw new Failure(

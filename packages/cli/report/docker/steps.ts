@@ -48,16 +48,16 @@ export function dockerSteps(sources: DockerSources): ReportStep[] {
       async collect(save, signal, miss) {
         if (!sources.isEnabled) throw new NothingToTell("skipped because of --no-docker");
         const path = await programPath(["docker"], environment);
-        if (path === undefined) throw new NothingToTell("there is no docker in PATH");
+        if (path === undefined) throw new NothingToTell("docker is not in PATH");
         sources.announce(ANNOUNCEMENT);
         const docker = new Docker(path, environment, signal);
         const all = await docker.containers().catch((error: unknown) => {
           signal.throwIfAborted();
           // It is unknown whether the cluster is there.
-          throw new NothingToTell(`docker does not tell: ${reason(error)}`);
+          throw new NothingToTell(`docker failed: ${reason(error)}`);
         });
         const own = containersAt(all, await placesOf(sources));
-        if (own.length === 0) throw new NothingToTell("the cluster is in no container of Docker");
+        if (own.length === 0) throw new NothingToTell("the cluster does not run in Docker");
         const told = own.map(toldContainer);
         await save(CONTAINERS, document(told));
         const logs = own.map(async ({ Id }, i) => {
@@ -129,7 +129,7 @@ async function readCompose(path: string): Promise<string> {
   const found = await stat(path).catch(() => undefined);
   if (found === undefined) throw new NothingToTell(`${path} is not on this machine`);
   if (!found.isFile() || !/\.(ya?ml|json)$/i.test(path) || found.size > COMPOSE_BYTES_MAX) {
-    throw new NothingToTell(`${path} is no file of compose`);
+    throw new NothingToTell(`${path} is not a compose file`);
   }
   return await readFile(path, "utf8");
 }

@@ -144,7 +144,7 @@ test("it tells how the containers of the cluster ended, and no secret", () =>
     await run(["report", "show", path], terminal);
     assert.match(
       terminal.output,
-      /^error: container kafka-broker-1-1: it has ended: it needed more memory than 768 MB;/m,
+      /^error: container kafka-broker-1-1: it has exited: it needed more memory than 768 MB;/m,
     );
     assert.match(
       terminal.output,
@@ -158,9 +158,9 @@ test("who has no docker is told so in a line, and misses nothing", () =>
     const told = manifest.files.filter(({ source }) => source === "docker");
     assert.equal(
       told.map(({ file, error, note }) => ({ file, error, note })),
-      [{ file: "docker/", error: null, note: "there is no docker in PATH" }],
+      [{ file: "docker/", error: null, note: "docker is not in PATH" }],
     );
-    assert.match(said, /^docker\n {4}containers: there is no docker in PATH$/m);
+    assert.match(said, /^docker\n {4}containers: docker is not in PATH$/m);
   }));
 
 test("--no-docker does not run docker, and the manifest says so", () =>

@@ -18,7 +18,7 @@ function certificatesOf({ nodes, kubernetes }: ReportFacts): Certificate[] {
       subject: `node ${id}`,
       name: `the certificate of listener ${listener}`,
       notAfterMs,
-      remedy: "put a new one in its place, as `odradek certificates` makes them",
+      remedy: "replace it; `odradek certificates` can issue a new one",
       files: [`metrics/${id}/first.txt`],
     })),
   );
@@ -26,7 +26,7 @@ function certificatesOf({ nodes, kubernetes }: ReportFacts): Certificate[] {
     subject: `secret ${secret}`,
     name: `the certificate of ${subject}`,
     notAfterMs,
-    remedy: "renew it; Strimzi does so by itself when its operator runs",
+    remedy: "renew it; Strimzi renews it automatically while its operator is running",
     files: ["reports/facts.json"],
   }));
   return [...shown, ...kept];
@@ -42,7 +42,7 @@ export const certificates: Rule = (facts) => {
       return {
         ...rest,
         severity: isOver ? "error" : "warning",
-        fault: `${name} ${isOver ? "ran" : "will run"} out on ${day}`,
+        fault: `${name} ${isOver ? "expired" : "expires"} on ${day}`,
         sinceMs: isOver ? notAfterMs : null,
       };
     });

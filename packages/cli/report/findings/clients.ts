@@ -15,7 +15,7 @@ const FINDINGS_MAX = 5;
 const THROTTLED: readonly (readonly [name: string, what: string, key: string])[] = [
   ["kafka_server_produce_throttle_time", "writes", "producer_byte_rate"],
   ["kafka_server_fetch_throttle_time", "reads", "consumer_byte_rate"],
-  ["kafka_server_request_throttle_time", "keeps threads busy", "request_percentage"],
+  ["kafka_server_request_throttle_time", "uses request threads", "request_percentage"],
 ];
 
 export const throttledClients: Rule = ({ samples }) =>
@@ -28,9 +28,9 @@ export const throttledClients: Rule = ({ samples }) =>
       return {
         severity: "warning",
         subject,
-        fault: `it ${what} more than its quota allows, and waits ${wait} for each answer`,
+        fault: `it ${what} more than its quota allows, and is throttled by ${wait} per response`,
         sinceMs: null,
-        remedy: `raise its ${key} if it may do more: odradek configs --alter, or let it do less`,
+        remedy: `raise its ${key} with odradek configs --alter, or reduce its load`,
         files: ["config/quotas.json", `metrics/${worst?.node}/second.txt`],
       };
     });
@@ -63,13 +63,13 @@ export const refusedWrites: Rule = ({ samples }) => {
           severity: "warning",
           subject: `topic ${topic}`,
           fault:
-            `${refused} writes were refused within ten seconds` +
+            `${refused} writes were rejected within ten seconds` +
             (isTooLarge ? ": their batches are larger than its max.message.bytes" : ""),
           sinceMs: null,
           remedy: isTooLarge
-            ? "let producers send smaller batches (batch.size, max.request.size), or raise " +
-              "max.message.bytes of the topic"
-            : "the log of the producers says why",
+            ? "reduce the producers' batch size (batch.size, max.request.size), or raise the " +
+              "topic's max.message.bytes"
+            : "see the producer logs for the cause",
           files: [...new Set(some.map(({ node }) => `metrics/${node}/second.txt`))],
         },
       ];
@@ -104,10 +104,10 @@ export const metBounds: Rule = (facts) =>
       severity: "warning",
       subject: bound,
       fault:
-        `clients met this limit about ${count} times in the last hour, the last: ` +
-        `${lines.at(-1)?.msg}`,
+        `clients reached this limit about ${count} times in the last hour, most recently: ` +
+          `${lines.at(-1)?.msg}`,
       sinceMs: lines[0]?.timeMs ?? null,
-      remedy: "see what these clients do, and raise the limit if they are right",
+      remedy: "check these clients, and raise the limit if their load is legitimate",
       files: [...new Set(lines.map(({ file }) => file))],
     }));
 
@@ -134,7 +134,9 @@ export const deniedClients: Rule = (facts) =>
     // Writers and readers look the topic up first, and get no further.
     const isFirst = type === "Topic" && operation === "DESCRIBE";
     const right = isFirst ? "--producer" : `--operation ${operation}`;
-    const readers = isFirst ? "; readers need --consumer --group GROUP instead of --producer" : "";
+    const readers = isFirst
+      ? "; consumers need --consumer --group GROUP instead of --producer"
+      : "";
     const rule = isPlain
       ? `--allow-principal ${principal} ${right} ${flag}${readers}`
       : "--allow-principal … --operation …";
@@ -145,7 +147,7 @@ export const deniedClients: Rule = (facts) =>
       subject: principal,
       fault: `${requests} from ${host} ${count === 1 ? "was" : "were"} denied: ${rights}`,
       sinceMs: lines[0]?.timeMs ?? null,
-      remedy: `if it may do that: odradek acls --add ${rule}`,
+      remedy: `to grant access: odradek acls --add ${rule}`,
       files: [...new Set(lines.map(({ file }) => file))],
     };
   });

@@ -21,7 +21,7 @@ export const uncleanEnds: Rule = ({ nodes, kubernetes, manifest: { createdMs } }
       {
         severity: isLive ? "warning" : "error",
         subject: `node ${id}`,
-        fault: `${isLive ? "its run before ended" : "it ended"} ${endText(run)}`,
+        fault: `${isLive ? "its previous run exited" : "it exited"} ${endText(run)}`,
         sinceMs: run.lastMs,
         remedy: remedyOf(run, isLive),
         files: [run.file],
@@ -30,26 +30,26 @@ export const uncleanEnds: Rule = ({ nodes, kubernetes, manifest: { createdMs } }
   });
 
 function endText({ end, wasStopping, lastError }: NodeRun): string {
-  if (end === "stopped") return "in order, and was not started again";
-  if (end === "failed") return `by a failure: ${messageOf(lastError)}`;
-  if (wasStopping) return "while it stopped: it was killed before it was done";
+  if (end === "stopped") return "cleanly and was not restarted";
+  if (end === "failed") return `with an error: ${messageOf(lastError)}`;
+  if (wasStopping) return "during shutdown: it was killed before the shutdown completed";
   const error = lastError === undefined ? "" : `; its last error: ${messageOf(lastError)}`;
-  return `without a last word, as if killed${error}`;
+  return `without logging a shutdown; it was probably killed${error}`;
 }
 
 function remedyOf({ end, wasStopping }: NodeRun, isLive: boolean): string {
   if (end === "stopped") return "start it";
   if (end === "killed" && wasStopping) {
     const more =
-      "give it a minute: terminationGracePeriodSeconds of Kubernetes, stop_grace_period of " +
-      "compose, TimeoutStopSec of systemd";
+      "allow a minute for shutdown: terminationGracePeriodSeconds in Kubernetes, " +
+        "stop_grace_period in compose, TimeoutStopSec in systemd";
     return isLive ? more : `start it: it recovers its logs; next time ${more}`;
   }
   const why =
     end === "failed"
-      ? "its log says what led to it"
-      : "kill -9, the system's out-of-memory killer (dmesg, kubectl describe pod) and a " +
-        "loss of power do so";
+      ? "see its log for the cause"
+      : "possible causes are kill -9, the kernel's OOM killer (dmesg, kubectl describe pod) " +
+        "and power loss";
   return isLive ? why : `${why}; start it: it recovers its logs`;
 }
 
@@ -86,9 +86,9 @@ export const loggedErrors: Rule = ({ nodes, platformRuns, manifest: { createdMs 
       {
         severity: "warning",
         subject,
-        fault: `${count} in the last ${durationText(spanMs)} of its log, the last: ${message}`,
+        fault: `${count} in the last ${durationText(spanMs)} of its log, most recently: ${message}`,
         sinceMs: Date.parse(first.time),
-        remedy: OLD_CERTIFICATE.test(message) ? NEW_CERTIFICATE : "look into its log",
+        remedy: OLD_CERTIFICATE.test(message) ? NEW_CERTIFICATE : "see its log",
         files: [run.file],
       },
     ];
@@ -102,5 +102,5 @@ function keyOf({ time, msg }: LogLine): string {
 /** The first wording is that of release 0.1.0. */
 const OLD_CERTIFICATE = / keeps (its old certificate|old TLS material and will retry): /;
 const NEW_CERTIFICATE =
-  "the node keeps the old one until it restarts: correct what the error names before anything " +
-  "restarts; a new certificate needs all hosts that clients and nodes use";
+  "the node keeps the old certificate until it restarts: fix the reported error before any " +
+    "restart; a new certificate must cover all host names that clients and nodes use";

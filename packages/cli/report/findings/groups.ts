@@ -41,10 +41,10 @@ function rebalancing(first: ToldGroup, second: ToldGroup): Trouble | undefined {
   if (!isOpen(first) || !isOpen(second)) return undefined;
   return {
     fault:
-      "its members have been sharing out partitions for … or longer, and read nothing meanwhile",
+      "it has been rebalancing for … or longer, and its members consume nothing meanwhile",
     remedy:
-      "a member that works longer than max.poll.interval.ms on what it has read holds up all: " +
-      "lower max.poll.records, or see what it waits for",
+      "a member that takes longer than max.poll.interval.ms to process its records blocks the " +
+        "rebalance: lower max.poll.records, or find what blocks the member",
   };
 }
 
@@ -62,9 +62,9 @@ function unmoved(
   const lag = behind.reduce((sum, one) => sum + (ends.get(placeName(one)) ?? 0) - one.offset, 0);
   return {
     fault:
-      `it has members and committed nothing for … or longer, though ${lag} records wait in ` +
+      `it has members but has not committed for … or longer, despite a lag of ${lag} records in ` +
       counted("partition", behind.map(placeName)),
-    remedy: "see the log of the consumers: they may hang on one record, or commit too rarely",
+    remedy: "see the consumer logs: the consumers may be stuck on a record, or commit too rarely",
   };
 }
 
@@ -88,8 +88,8 @@ export const hangingTransactions: Rule = ({ offsets, transactions, manifest }) =
           severity: "error",
           subject: `partition ${placeName(place)}`,
           fault:
-            `a transaction hangs: read_committed consumers get nothing beyond offset ` +
-            `${place.lastStable}`,
+            "hanging transaction: read_committed consumers cannot read past offset " +
+              `${place.lastStable}`,
           sinceMs: one.lastTimestamp,
           remedy:
             `odradek transactions abort --topic ${topic} --partition ${partition} ` +
@@ -112,12 +112,12 @@ export const overdueTransactions: Rule = ({ transactions, manifest }: ReportFact
         severity: "error" as const,
         subject: `transaction ${transactionalId}`,
         fault:
-          `it is open for ${durationText(openMs)}, ` +
-          `and its timeout is ${durationText(timeoutMs)}`,
+          `it has been open for ${durationText(openMs)}, and its timeout is ` +
+            `${durationText(timeoutMs)}`,
         sinceMs: startedMs ?? null,
         remedy:
-          `see the log of node ${coordinator}, which coordinates it; odradek transactions ` +
-          `force-terminate --transactional-id ${transactionalId} ends it`,
+          `see the log of node ${coordinator}, its coordinator; odradek transactions ` +
+            `force-terminate --transactional-id ${transactionalId} aborts it`,
         files: [`groups/transactions-${coordinator}.jsonl`, `nodes/${coordinator}/log/`],
       },
     ];

@@ -48,9 +48,11 @@ export const refusedLogins: Rule = (facts) => {
         severity: "warning",
         subject,
         // A line tells of one login, and how many others were refused since the line before it.
-        fault: `about ${count} logins ${others} were refused, the last: ${last.why}`,
+        fault: `about ${count} authentications ${others} failed, most recently: ${last.why}`,
         sinceMs: logins[0]?.timeMs ?? null,
-        remedy: isUser ? remedyOf(last, facts) : "see what runs there, and how it logs in",
+        remedy: isUser
+          ? remedyOf(last, facts)
+          : "check which application runs there and how it authenticates",
         files: distinct(logins.map(({ file }) => file)),
       };
     });
@@ -81,18 +83,18 @@ function remedyOf({ user = "", why }: RefusedLogin, { scramUsers, kubernetes }: 
   const [mechanism] = /SCRAM-SHA-\d+/.exec(why) ?? [];
   const known = scramUsers?.get(user);
   if (mechanism === undefined || scramUsers === undefined || known?.includes(mechanism) === true) {
-    return "correct the password that this client gives, or set it anew";
+    return "correct the client's password, or reset the user's password";
   }
   const lack =
     known === undefined
-      ? "there is no such user"
-      : `this user has a password for ${known.join(" and ")} only, and none for ${mechanism}`;
+      ? "the user does not exist"
+      : `this user has credentials for ${known.join(" and ")} only, not for ${mechanism}`;
   // It is there to be copied into a shell.
   const name = /^[\w.@-]+$/.test(user) ? user : "USER";
   const change = `--alter --user ${name} --add-config '${mechanism}=[password-file=FILE]'`;
   const chart =
-    "; with the Helm chart add it to the secret of users.secret, then run helm upgrade, which " +
-    "makes the users";
+    "; with the Helm chart, add it to the Secret named by users.secret and run helm upgrade, " +
+      "which creates the users";
   return `${lack}: odradek configs ${change}${kubernetes.pods.length > 0 ? chart : ""}`;
 }
 

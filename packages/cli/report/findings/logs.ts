@@ -19,8 +19,9 @@ export const damagedLogs: Rule = ({ nodes }) =>
         fault: `${logs} damaged; the first: ${first.problem}`,
         sinceMs: null,
         remedy:
-          `${start}: it repairs indexes and cuts torn ends; a batch that is damaged further up ` +
-          "comes back when you stop the node, remove that log's directory and start it again",
+          `${start}: recovery rebuilds indexes and truncates incomplete writes; for a corrupt ` +
+            "batch earlier in the log, stop the node, remove that log's directory and start the " +
+            "node to replicate it again",
         files: damaged.slice(0, 1).map(({ file }) => file),
       },
     ];
@@ -35,11 +36,12 @@ export const strayLogs: Rule = ({ nodes }) =>
           {
             severity: "warning",
             subject: `node ${id}`,
-            fault: `it has put aside what the cluster did not know: ${counted("log", strays)}`,
+            fault: "it set aside stray logs that are not in the cluster metadata: " +
+              `${counted("log", strays)}`,
             sinceMs: null,
             remedy:
-              "if topics are missing, the controllers have lost their disks: stop all nodes, and " +
-              "restore all of them from one backup; else remove these directories",
+              "if topics are missing, the controllers have lost their disks: stop all nodes, " +
+                "and restore all of them from one backup; otherwise remove these directories",
             files: [`nodes/${id}/storage/directories.json`],
           },
         ],
@@ -58,10 +60,11 @@ export const lastReplicas: Rule = ({ lastMetadata }) => {
     ([node, some]): ReportFinding => ({
       severity: "warning",
       subject: `node ${node}`,
-      fault: `it alone has all committed records of ${counted("partition", some.map(placeName))}`,
+      fault: `only it has all committed records of ${counted("partition", some.map(placeName))}`,
       sinceMs: null,
       remedy:
-        "start it before you give up any disk, and do not format it: the others may lack records",
+        "start it before you discard any disk, and do not format it: the other replicas may " +
+          "lack records",
       files: [`nodes/${lastMetadata?.node}/metadata/partitions.jsonl`],
     }),
   );

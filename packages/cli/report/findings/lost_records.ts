@@ -10,17 +10,17 @@ export const truncatedReplicas: Rule = (facts) =>
     severity: "error",
     fault: `committed records were truncated from ${replicas}`,
     remedy:
-      "a leader that lacked them was elected, and they are lost: the log has the offsets; have " +
-      "the producers send them again",
+      "a leader without these records was elected, so they are lost: the node's log lists the " +
+        "offsets; have the producers resend them",
   }));
 
 export const incompleteReplicas: Rule = (facts) =>
   findings(facts, STARTED_INCOMPLETE, (replicas) => ({
     severity: "warning",
-    fault: `${replicas} started empty or shortened`,
+    fault: `${replicas} started empty or truncated`,
     remedy:
-      "the records are fetched again from other replicas; a partition without one has lost them, " +
-      "unless you bring back its directory",
+      "the records are fetched again from other replicas; a partition with no other replica " +
+        "has lost them, unless you restore its directory",
   }));
 
 export const withheldReplicas: Rule = (facts) =>
@@ -28,8 +28,9 @@ export const withheldReplicas: Rule = (facts) =>
     severity: "warning",
     fault: `${replicas} may lack records and cannot be elected`,
     remedy:
-      "start the other replicas; for a partition that stays without a leader, bring back the " +
-      "original directory, or run an unclean leader election and lose records (docs/recovery.md)",
+      "start the other replicas; for a partition that stays without a leader, restore the " +
+        "original directory, or run an unclean leader election and lose records " +
+        "(docs/recovery.md)",
   }));
 
 /**

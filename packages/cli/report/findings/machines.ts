@@ -44,8 +44,8 @@ export const disks: Rule = (facts) =>
       };
       if (error !== undefined) {
         const remedy =
-          `see the log of node ${node} and the machine's (dmesg), mend or replace the ` +
-          "disk, and start the node again";
+          `see the log of node ${node} and the kernel log (dmesg), repair or replace the disk, ` +
+            "and restart the node";
         return [
           {
             ...common,
@@ -68,8 +68,8 @@ export const disks: Rule = (facts) =>
           severity: isFull ? "error" : "warning",
           fault: isFull ? `its disk is full: ${left}` : `only ${left}`,
           remedy:
-            "lower retention.ms or retention.bytes of large topics, move partitions to another " +
-            "broker, or enlarge the volume",
+            "lower retention.ms or retention.bytes of large topics, reassign partitions to " +
+              "another broker, or enlarge the volume",
         },
       ];
     },
@@ -94,8 +94,8 @@ export const clocks: Rule = ({ nodes }) => {
         fault: `its clock is ${durationText(Math.abs(off))} ${off > 0 ? "ahead" : "behind"}`,
         sinceMs: null,
         remedy:
-          "let the machine follow a time server (chrony, ntpd): timestamps of records and " +
-          "retention go by its clock",
+          "synchronize the clock with NTP (chrony, ntpd): record timestamps and retention " +
+            "depend on it",
         files: [`nodes/${id}/system/system.json`],
       },
     ];
@@ -112,7 +112,7 @@ export const limits: Rule = ({ nodes }) =>
       {
         severity: "warning",
         subject: `node ${id}`,
-        fault: `it may open only ${openFilesMax} files and connections`,
+        fault: `its file descriptor limit is only ${openFilesMax}`,
         sinceMs: null,
         remedy: "set LimitNOFILE=100000 (systemd), --ulimit nofile=100000 (Docker) or ulimit -n",
         files: [`nodes/${id}/system/limits`],

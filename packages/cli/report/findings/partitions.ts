@@ -17,10 +17,10 @@ export const offline: Rule = ({ partitions, changes }) => {
       severity: "error",
       subject: "partitions",
       fault:
-        `${counted("partition", without.map(placeName))} without a leader: nobody can write or ` +
-        "read there",
+        `${counted("partition", without.map(placeName))} without a leader: clients cannot ` +
+          "produce or consume",
       sinceMs: firstOf(without.map(changedPlace), changes.leaderLost),
-      remedy: `start ${nodes}, which may lead without losing records`,
+      remedy: `start ${nodes}, which can become leader without losing records`,
       files: FILES,
     },
   ];
@@ -47,10 +47,10 @@ export const underMinIsr: Rule = (facts) => {
       severity: "error",
       subject: `topic ${topic}`,
       fault:
-        `writes with acks=all are refused in ${counted("partition", some.map(placeName))}: ` +
-        `fewer than min.insync.replicas (${least}) are in sync`,
+        `writes with acks=all are rejected in ${counted("partition", some.map(placeName))}: ` +
+          `fewer than min.insync.replicas (${least}) are in sync`,
       sinceMs: firstOf(some.map(changedPlace), facts.changes.inSync),
-      remedy: `see why ${nodeNames([...missing].sort((a, b) => a - b))} cannot follow`,
+      remedy: `find out why ${nodeNames([...missing].sort((a, b) => a - b))} cannot replicate`,
       files: [...FILES, "config/topics.jsonl"],
     };
   });
@@ -73,9 +73,11 @@ export const underReplicated: Rule = (facts) => {
       severity: "warning",
       subject: "partitions",
       fault:
-        `${nodeNames(missing)} did not keep up in ` + counted("partition", behind.map(placeName)),
+        `${nodeNames(missing)} fell out of the ISR of ` +
+        counted("partition", behind.map(placeName)),
       sinceMs: firstOf(behind.map(changedPlace), facts.changes.inSync),
-      remedy: "if it runs, it may be catching up: make another report in a minute, and compare",
+      remedy:
+        "if it is running, it may be catching up: collect another report in a minute and compare",
       files: FILES,
     },
   ];

@@ -61,7 +61,7 @@ export const unreachable: Rule = (facts) => {
   });
 };
 
-const WHEN_DEAD = "if it is dead, odradek report --offline tells what is left in its log.dirs";
+const WHEN_DEAD = "if it is down, odradek report --offline inspects its log.dirs";
 
 /** When the active controller had its last request; null: it still has some, or does not know. */
 function heardOf(id: number, quorum: ReportFacts["quorum"]): number | null {
@@ -92,7 +92,7 @@ export const quorum: Rule = (facts) => {
     ({ id, fetchedAtMs = 0 }) => id !== leaderId && newestMs - fetchedAtMs > SILENT_MS,
   );
   const spare = voters.length - silent.length - (Math.floor(voters.length / 2) + 1);
-  const next = spare > 0 ? "" : ", and the cluster stands still if one more does so";
+  const next = spare > 0 ? "" : ", and the quorum is lost if one more controller fails";
   const brokers = new Set(way?.nodes.map(({ node }) => node.id));
   return (
     silent
@@ -101,9 +101,9 @@ export const quorum: Rule = (facts) => {
       .map(({ id, fetchedAtMs = null }) => ({
         severity: spare > 0 ? "warning" : "error",
         subject: `controller ${id}`,
-        fault: `it follows the active controller no more${next}`,
+        fault: `it no longer fetches from the active controller${next}`,
         sinceMs: fetchedAtMs,
-        remedy: `see whether controller ${id} runs, and reaches controller ${leaderId}`,
+        remedy: `check that controller ${id} is running and can reach controller ${leaderId}`,
         files: ["cluster/quorum.json", `nodes/${id}/`],
       }))
   );

@@ -83,15 +83,19 @@ const CASES: readonly (readonly [rule: string, Partial<ReportFacts>, expected: R
       [
         [{ ...pod, isReady: false }],
         "refused",
-        /^node 2 at p\..*: kubectl logs p says what it waits/,
+        /^node 2 at p\..*: kubectl logs p shows what it is waiting/,
       ],
-      [[pod], "refused", /^node 2 at p\..* pod p is ready: see whether a network policy/],
+      [[pod], "refused", /^node 2 at p\..* pod p is ready: check whether a NetworkPolicy/],
       [
         [{ ...pod, name: "q" }],
         "refused",
-        /^node 2 at p\..* see whether its pod is there and ready/,
+        /^node 2 at p\..* check that its pod exists and is ready/,
       ],
-      [[pod], "turned away", /^node 2 at p\..* the report logs in as the node of a pod does/],
+      [
+        [pod],
+        "turned away",
+        /^node 2 at p\..* the report authenticates with a pod's node credentials/,
+      ],
     ] as const
   ).map(
     ([pods, deadEnd, expected]) =>
@@ -114,17 +118,17 @@ const CASES: readonly (readonly [rule: string, Partial<ReportFacts>, expected: R
       logged: [lostVoter(1, 9e5), lostVoter(1, 2e4), lostVoter(2, 1e4)],
       nodes: voters,
     },
-    /^controllers: none leads, and nodes 1 and 2 .* \(2 of 3 voters\).* since .*:40.000Z bring/,
+    /^controllers: there is no active controller, and nodes 1 and 2 .*2 of 3 .*:40.000Z restore/,
   ],
   [
     "lostVoters",
     { quorum: noLeader, logged: [lostVoter(2, 1e4)], nodes: voters },
-    /^controllers: none leads, and node 2 came back .* \(1 of 3 voters\).* start the other contr/,
+    /^controllers: there is no active .* node 2 restarted .*\(1 of 3 voters\).* start the other/,
   ],
   [
     "quorum",
     { quorum: { askedMs: NOW_MS, trouble: "None of them leads" } },
-    /^controllers: the brokers reach no controller that leads: None of them leads see whether most/,
+    /^controllers: the brokers cannot reach an active controller: None of them leads check that/,
   ],
   [
     "quorum",
@@ -137,17 +141,17 @@ const CASES: readonly (readonly [rule: string, Partial<ReportFacts>, expected: R
         observers: [],
       },
     },
-    /^controller 3: it follows the active controller no more, and the cluster stands still if one/,
+    /^controller 3: it no longer fetches from the active controller, and the quorum is lost if/,
   ],
   [
     "uncleanEnds",
     { nodes: new Map([["2", node(2, { isLive: false, runs: run(false, started, failed) })]]) },
-    /^node 2: it ended by a failure: no space left since 2026-12-23T03:50:00.000Z/,
+    /^node 2: it exited with an error: no space left since 2026-12-23T03:50:00.000Z/,
   ],
   [
     "uncleanEnds",
     { nodes: new Map([["2", node(2, { isLive: false, runs: run(false, started) })]]) },
-    /^node 2: it ended without a last word, as if killed since 2026-12-23T03:45/,
+    /^node 2: it exited without logging a shutdown; it was probably killed since 2026-12-23T03:45/,
   ],
   [
     "uncleanEnds",
@@ -156,19 +160,19 @@ const CASES: readonly (readonly [rule: string, Partial<ReportFacts>, expected: R
         ["2", node(2, { runs: [...run(false, started, stopping), ...run(true, started)] })],
       ]),
     },
-    /^node 2: its run before ended while it stopped: .* give it a minute: terminationGrace/,
+    /^node 2: its previous run exited during shutdown: .* a minute for shutdown: terminationGrace/,
   ],
   [
     "loggedErrors",
     { nodes: new Map([["2", node(2, { runs: run(true, { ...failed, level: "error" }) })]]) },
-    /^node 2: an error in the last 10 min of its log, the last: no space left/,
+    /^node 2: an error in the last 10 min of its log, most recently: no space left/,
   ],
   [
     "loggedErrors",
     {
       platformRuns: new Map(run(true, started, oldCertificate).map((one) => ["pod orders-0", one])),
     },
-    /^pod orders-0: an error .* Listener SSL keeps old TLS material .* correct what the error/,
+    /^pod orders-0: an error .* Listener SSL keeps old TLS material .* fix the reported error/,
   ],
   [
     "loggedErrors",
@@ -209,7 +213,7 @@ const CASES: readonly (readonly [rule: string, Partial<ReportFacts>, expected: R
   [
     "incompleteReplicas",
     { logged: ["t-0 starts empty: ", "t-1 starts shortened: "].map(ofReplica) },
-    /2 replicas \(t-0, t-1\) started empty or shortened/,
+    /2 replicas \(t-0, t-1\) started empty or truncated/,
   ],
   [
     "withheldReplicas",
@@ -219,7 +223,7 @@ const CASES: readonly (readonly [rule: string, Partial<ReportFacts>, expected: R
   [
     "strayLogs",
     { nodes: new Map([["2", node(2, { strays: ["t-0.ab-stray"] })]]) },
-    /^node 2: it has put aside what the cluster did not know: 1 log \(t-0\.ab-stray\) if topics/,
+    /^node 2: it set aside stray logs .* cluster metadata: 1 log \(t-0\.ab-stray\) if topics/,
   ],
   [
     "lastReplicas",
@@ -234,7 +238,7 @@ const CASES: readonly (readonly [rule: string, Partial<ReportFacts>, expected: R
         })),
       },
     },
-    /^node 3: it alone has all committed records of 1 partition \(t-0\)/,
+    /^node 3: only it has all committed records of 1 partition \(t-0\)/,
   ],
   [
     "clocks",
@@ -251,7 +255,7 @@ const CASES: readonly (readonly [rule: string, Partial<ReportFacts>, expected: R
   [
     "limits",
     { nodes: new Map([["2", node(2, { openFilesMax: 1024 })]]) },
-    /^node 2: it may open only 1024/,
+    /^node 2: its file descriptor limit is only 1024/,
   ],
   [
     "offline",
@@ -265,24 +269,24 @@ const CASES: readonly (readonly [rule: string, Partial<ReportFacts>, expected: R
   [
     "underMinIsr",
     { partitions: [{ ...partition, inSyncReplicas: [1] }] },
-    /^topic t: writes with acks=all are refused in 1 partition \(t-0\): .* see why nodes 2 and 3/,
+    /^topic t: writes with acks=all are rejected in 1 partition \(t-0\): .* why nodes 2 and 3/,
   ],
   [
     "underReplicated",
     { partitions: [{ ...partition, inSyncReplicas: [1, 2] }] },
-    /^partitions: node 3 did not keep up in 1 partition \(t-0\)/,
+    /^partitions: node 3 fell out of the ISR of 1 partition \(t-0\)/,
   ],
   [
     "stuckGroups",
     {
       groups: HEALTHY.groups.map((one) => ({ ...one, offsets: offset(5) })),
     },
-    /^group g: it has members and committed nothing .* though 4 records wait in 1 partition/,
+    /^group g: it has members but has not committed .* a lag of 4 records in 1 partition/,
   ],
   [
     "stuckGroups",
     { groups: HEALTHY.groups.map((one) => ({ ...one, state: "PreparingRebalance" })) },
-    /^group g: its members have been sharing out partitions/,
+    /^group g: it has been rebalancing/,
   ],
   [
     "hangingTransactions",
@@ -300,7 +304,7 @@ const CASES: readonly (readonly [rule: string, Partial<ReportFacts>, expected: R
         },
       ],
     },
-    /^partition t-0: a transaction hangs: .* offset 4 since .* --partition 0 --start-offset 4$/,
+    /^partition t-0: hanging transaction: .* offset 4 since .* --partition 0 --start-offset 4$/,
   ],
   [
     "overdueTransactions",
@@ -318,17 +322,17 @@ const CASES: readonly (readonly [rule: string, Partial<ReportFacts>, expected: R
         },
       ],
     },
-    /^transaction pay: it is open for 60 min, and its timeout is 60 s/,
+    /^transaction pay: it has been open for 60 min, and its timeout is 60 s/,
   ],
   [
     "refusedLogins",
     { logged: [refused("alice", 9e4), refused("alice", 6e4), refused("alice", 3e4)] },
-    /^user "alice": about 3 logins from 1 host \(10\.0\.0\.7\) were refused.* since .*:30.000Z/,
+    /^user "alice": about 3 authentications from 1 host \(10\.0\.0\.7\) failed.* since .*:30.000Z/,
   ],
   [
     "refusedLogins",
     { logged: [{ ...refused("al;ice", 9e4), count: 5 }], scramUsers: new Map() },
-    /^user "al;ice": .* there is no such user: odradek configs --alter --user USER --add/,
+    /^user "al;ice": .* the user does not exist: odradek configs --alter --user USER --add/,
   ],
   [
     "refusedLogins",
@@ -336,7 +340,7 @@ const CASES: readonly (readonly [rule: string, Partial<ReportFacts>, expected: R
       logged: [{ ...refused("alice", 9e4), count: 5 }],
       scramUsers: new Map([["alice", ["SCRAM-SHA-256"]]]),
     },
-    /^user "alice": .* a password for SCRAM-SHA-256 only, and none for SCRAM-SHA-512: odradek/,
+    /^user "alice": .* credentials for SCRAM-SHA-256 only, not for SCRAM-SHA-512: odradek/,
   ],
   [
     "refusedLogins",
@@ -344,12 +348,12 @@ const CASES: readonly (readonly [rule: string, Partial<ReportFacts>, expected: R
       logged: [{ ...refused("alice", 9e4), file: "nodes/2/log/current.log" }],
       nodes: new Map([["2", node(2, { refusedLogins: 6, runs: run(true, served) })]]),
     },
-    /^user "alice": about 6 logins/,
+    /^user "alice": about 6 authentications/,
   ],
   [
     "refusedLogins",
     { logged: ["a", "b", "c", "d"].map((user) => refused(user, 9e4)) },
-    /^client 10\.0\.0\.7: about 4 logins of 4 users \("a", "b", "c", "d"\) were refused/,
+    /^client 10\.0\.0\.7: about 4 authentications of 4 users \("a", "b", "c", "d"\) failed/,
   ],
   [
     "differentSettings",
@@ -401,7 +405,7 @@ const CASES: readonly (readonly [rule: string, Partial<ReportFacts>, expected: R
         ],
       },
     },
-    /^pod p: not ready .* see whether its claims are bound/,
+    /^pod p: not ready .* check that its PersistentVolumeClaims are bound/,
   ],
   [
     "pods",
@@ -446,7 +450,7 @@ const CASES: readonly (readonly [rule: string, Partial<ReportFacts>, expected: R
         } as unknown as ContainerFacts,
       ],
     },
-    /^container c: it has ended: it needed more memory than .*\(mem_limit\), then docker start c/,
+    /^container c: it has exited: it needed more memory than .*\(mem_limit\), then docker start c/,
   ],
   [
     "throttledClients",
@@ -456,7 +460,7 @@ const CASES: readonly (readonly [rule: string, Partial<ReportFacts>, expected: R
         labels: { user: "", client_id: "etl" },
       })),
     },
-    /^client etl: it writes more than its quota allows, and waits 8 s for each .* producer_byte_r/,
+    /^client etl: it writes more than its quota allows, and is throttled by 8 s .* producer_byte_r/,
   ],
   [
     "refusedWrites",
@@ -466,12 +470,12 @@ const CASES: readonly (readonly [rule: string, Partial<ReportFacts>, expected: R
         labels: { topic: "t" },
       })),
     },
-    /^topic t: 5 writes were refused within ten seconds: their batches are larger than its max\.me/,
+    /^topic t: 5 writes were rejected within ten seconds: their batches are larger .* max\.me/,
   ],
   [
     "metBounds",
     { logged: [{ ...logged("Closing a connection", 5), count: 7, bound: "max.connections" }] },
-    /^max\.connections: clients met this limit about 7 times .*, the last: Closing a connection /,
+    /^max\.connections: clients reached this limit about 7 times .* recently: Closing a connection/,
   ],
   [
     "deniedClients",
@@ -491,7 +495,7 @@ const CASES: readonly (readonly [rule: string, Partial<ReportFacts>, expected: R
   [
     "certificates",
     { nodes: new Map([["2", node(2, { certificates: [{ listener: "SSL", notAfterMs: 5 }] })]]) },
-    /^node 2: the certificate of listener SSL ran out on 1970-01-01 since 1970/,
+    /^node 2: the certificate of listener SSL expired on 1970-01-01 since 1970/,
   ],
   [
     "certificates",
@@ -501,7 +505,7 @@ const CASES: readonly (readonly [rule: string, Partial<ReportFacts>, expected: R
         certificates: [{ secret: "s", subject: "CN=a", notAfterMs: NOW_MS + 864e5 }],
       },
     },
-    /^secret s: the certificate of CN=a will run out on 2026-12-24/,
+    /^secret s: the certificate of CN=a expires on 2026-12-24/,
   ],
 ];
 

@@ -31,9 +31,8 @@ export const differentSettings: Rule = ({ brokerSettings }) => {
         fault: `it differs between brokers: ${told.join("; ")}`,
         sinceMs: null,
         remedy:
-          "set it alike in all configurations, or for all brokers at once: odradek " +
-          "configs --alter --entity-type brokers --entity-default --add-config, for what may " +
-          "change at run time",
+          "use the same value in every configuration file, or set a dynamic config for all " +
+            "brokers: odradek configs --alter --entity-type brokers --entity-default --add-config",
         files: [...brokerSettings.keys()].map((node) => `config/broker-${node}.json`),
       },
     ];

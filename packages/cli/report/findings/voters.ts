@@ -38,8 +38,8 @@ export const lostVoters: Rule = (facts) => {
     severity: "error",
     subject: "controllers",
     fault:
-      `none leads, and ${names} came back without the directory that votes${count}: ` +
-      "the volume was lost or emptied",
+      `there is no active controller, and ${names} restarted without the voter's metadata ` +
+        `directory${count}: the volume was lost or emptied`,
     sinceMs: Math.min(...lines.map(({ timeMs }) => timeMs)),
     remedy: isMost ? REMEDY_MOST : REMEDY_FEW,
     files: [...new Set(lines.map(({ file }) => file))],
@@ -48,9 +48,10 @@ export const lostVoters: Rule = (facts) => {
 };
 
 const REMEDY_MOST =
-  "bring back the old volumes until most voters have theirs; without them, restore all nodes " +
-  "from one backup, never a single node, or copy the records, as far as they can be read, to a " +
-  "new cluster (docs/recovery.md)";
+  "restore the original volumes of a majority of the voters; if they are lost, restore all " +
+    "nodes from one backup, never a single node, or copy the readable records to a new cluster " +
+    "(docs/recovery.md)";
 
 const REMEDY_FEW =
-  "start the other controllers: once one of them leads, who lost its directory joins again";
+  "start the other controllers: once one is elected leader, a controller that lost its " +
+    "directory rejoins";

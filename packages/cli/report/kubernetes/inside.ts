@@ -49,7 +49,7 @@ export function insideSteps(
   return [
     {
       section: "nodes",
-      name: "what they tell",
+      name: "node diagnostics",
       folder: "nodes/",
       source: `odradek report in a pod, of ${pods.map(({ name }) => name).join(", ")}`,
       limitMs: LIMIT_MS + (flags.includes("--heap") ? HEAP_MS : 0),

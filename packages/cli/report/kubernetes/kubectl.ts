@@ -48,12 +48,12 @@ export class Kubectl {
     const path = await programPath(NAMES, environment);
     if (path === undefined) {
       throw new Failure(
-        "--namespace needs kubectl (or oc): install it, and see that it is in PATH",
+        "--namespace needs kubectl (or oc): install it, and add it to PATH",
       );
     }
     const kubectl = new Kubectl(path, namespace, environment);
     const { error } = await kubectl.get(["namespace", namespace]);
-    if (error !== undefined) throw new Failure(`Kubernetes does not answer: ${error}`);
+    if (error !== undefined) throw new Failure(`Kubernetes does not respond: ${error}`);
     return kubectl;
   }
 

@@ -58,14 +58,14 @@ export async function kubernetesSteps(
     (one) => one !== undefined,
   );
   for (const name of [namespace, ...components]) {
-    if (!NAME.test(name)) throw new Failure(`"${name}" is no name of Kubernetes`);
+    if (!NAME.test(name)) throw new Failure(`"${name}" is not a valid Kubernetes name`);
   }
   const kubectl = await Kubectl.find(namespace, environment);
   const kinds = KINDS.filter((kind) => kind !== "secrets" || secrets !== "off").join(",");
   const { own, others, definitions, events } = await found(kubectl, { components, kinds });
   if (own.items.length === 0 && own.error === undefined) {
     const what = `There is no cluster ${cluster} in namespace ${namespace}`;
-    throw new Failure(`${what}: give the name of its Kafka resource, or of the chart's release`);
+    throw new Failure(`${what}: specify the name of its Kafka resource or Helm release`);
   }
   const all = [...own.items, ...others.items];
   const objects = [

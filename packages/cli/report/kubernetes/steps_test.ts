@@ -207,8 +207,14 @@ test("what is not there is said in a line", () =>
       await said("--namespace=kafka", "--cluster=a"),
       /^There is no cluster a in namesp/,
     );
-    assert.match(await said("--namespace=kafka"), /^--namespace and --cluster belong together/);
-    assert.match(await said("--namespace=a b", "--cluster=a"), /^"a b" is no name of Kubernetes$/);
+    assert.match(
+      await said("--namespace=kafka"),
+      /^--namespace and --cluster must be used together/,
+    );
+    assert.match(
+      await said("--namespace=a b", "--cluster=a"),
+      /^"a b" is not a valid Kubernetes name$/,
+    );
   }));
 
 test.run();

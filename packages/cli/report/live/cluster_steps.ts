@@ -14,7 +14,7 @@ export function clusterSteps(live: LiveCluster): ReportStep[] {
   const common = { section: "cluster", folder: "cluster/", source: servers, limitMs: LIMIT_MS };
   const ofNodes: ReportStep = {
     ...common,
-    name: isReached ? "nodes" : `nobody answers at ${servers}`,
+    name: isReached ? "nodes" : `no response from ${servers}`,
     async collect(save) {
       await save("cluster/nodes.json", document({ servers, way, nodes }));
     },

@@ -57,7 +57,11 @@ export async function reachCluster(cluster: Cluster, servers: string): Promise<L
 function brokersOf({ nodes }: Way): ReportedNode[] {
   return nodes.map(({ node: { id, host, port }, visit: { deadEnd, why, isMeant } }) => {
     const trouble =
-      deadEnd !== undefined ? why : isMeant ? undefined : "another node answers there";
+      deadEnd !== undefined
+        ? why
+        : isMeant
+          ? undefined
+          : "a different node responds at this address";
     return { id, role: "broker", address: { host, port }, trouble };
   });
 }

@@ -30,11 +30,11 @@ async function replicasOf(live: LiveCluster, name: string): Promise<readonly num
   const { topic, partition } = parsePartitionDirectory(name) ?? { topic: name, partition: -1 };
   if (topic === METADATA_TOPIC) return live.nodes.map(({ id }) => id);
   if (live.cluster.settings.ofControllers) {
-    throw new Error(`only brokers know where ${name} is: give --bootstrap-server`);
+    throw new Error(`only brokers can locate ${name}: use --bootstrap-server`);
   }
   const known = (await live.topics()).find((one) => one.name === topic);
   const replicas = known?.partitions.find((one) => one.partition === partition)?.replicas;
-  if (replicas === undefined) throw new Error(`there is no partition ${name}`);
+  if (replicas === undefined) throw new Error(`partition ${name} does not exist`);
   return replicas;
 }
 
@@ -53,7 +53,7 @@ async function readReplica(
   const folder = `nodes/${id}/partitions/`;
   try {
     const node = live.nodes.find((one) => one.id === id);
-    if (node === undefined) throw new Error(`nobody knows the address of node ${id}`);
+    if (node === undefined) throw new Error(`the address of node ${id} is unknown`);
     await onLink(live, node, async (link) => {
       let isThere = false;
       for await (const { name, bytes } of readReport(link, "partition", { partition, signal })) {
@@ -64,7 +64,7 @@ async function readReplica(
     });
   } catch (error) {
     const isOld = /There is no section /.test(reason(error));
-    const old = `node ${id} is of an older version, which does not tell of single partitions`;
+    const old = `node ${id} runs an older version without per-partition diagnostics`;
     miss(`${folder}${partition}.txt`, isOld ? new Error(old) : error);
   }
 }

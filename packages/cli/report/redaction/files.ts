@@ -20,7 +20,7 @@ export async function* redactedFile(
   const redactText = parserOf(file);
   if (redactText === undefined) return yield* redacted(content);
   const text = await wholeText(content);
-  const tooLarge = `# Left out: the file has more than ${PARSED_BYTES_MAX} bytes\n`;
+  const tooLarge = `# Omitted: the file has more than ${PARSED_BYTES_MAX} bytes\n`;
   yield* redacted(text === undefined ? tooLarge : redactText(text));
 }
 
@@ -42,7 +42,7 @@ function redactContainers(text: string): string {
 function redactComposeFile(text: string, write: (value: unknown) => string): string {
   const value = redactCompose(text);
   if (value !== undefined) return write(value);
-  return "# Left out: the file is not one valid YAML document, so it cannot be redacted\n";
+  return "# Omitted: the file is not one valid YAML document, so it cannot be redacted\n";
 }
 
 function yaml(value: unknown): string {

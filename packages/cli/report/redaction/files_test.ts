@@ -87,7 +87,7 @@ test("a file that cannot be parsed safely is left out", async () => {
     "a: &a [*a]",
     `a0: &a0 x\n${doubling.join("\n")}`,
   ];
-  for (const text of texts) assert.match(await shown(COMPOSE, text), /^# Left out: [^\n]*\n$/);
+  for (const text of texts) assert.match(await shown(COMPOSE, text), /^# Omitted: [^\n]*\n$/);
   assert.match(await shown(PROPERTIES, "a".repeat(5 << 20)), /more than 4194304 bytes/);
   assert.is(await shown(PROPERTIES, "a.b=\\uxyz"), "<hidden>\n");
 });

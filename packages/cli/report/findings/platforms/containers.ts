@@ -38,7 +38,7 @@ export function containerRemedy(
   if (one === undefined || having.some(({ status }) => status === "running")) return undefined;
   return wasStopped(one)
     ? `its container ${one.name} was stopped: ${startOf(one)}`
-    : `its container ${one.name} does not run: what is said of that below comes first`;
+    : `its container ${one.name} is not running: fix the container finding below first`;
 }
 
 /** A compose file may have the same node twice, for a small and for a large cluster. */
@@ -62,7 +62,7 @@ function allStopped(nodes: readonly ContainerFacts[]): ReportFinding {
   return {
     severity: "error",
     subject: "containers",
-    fault: `no node runs, and ${counted("container", names)} ended in order`,
+    fault: `no node is running, and ${counted("container", names)} exited cleanly`,
     sinceMs: Math.max(...nodes.map(({ finishedAt }) => Date.parse(finishedAt))),
     remedy:
       services === "" ? `docker start ${names.join(" ")}` : `docker compose start ${services}`,
@@ -83,25 +83,25 @@ function troubleOf(one: ContainerFacts, createdMs: number): Trouble | undefined 
     return { fault, sinceMs: null, remedy: startOf(one) };
   }
   if (status !== "running") {
-    const what = status === "restarting" ? "it ends again and again" : "it has ended";
+    const what = status === "restarting" ? "it is in a restart loop" : "it has exited";
     const words = lastWords === undefined ? "" : `; its log ends with: ${lastWords}`;
     return { fault: `${what}: ${endOf(one)}${words}`, sinceMs: finishedMs, remedy: remedyOf(one) };
   }
   if (health?.status === "unhealthy") {
     const fault = `its health check fails: ${onOneLine(health.lastOutput)}`;
-    return { fault, sinceMs: null, remedy: "its log says more" };
+    return { fault, sinceMs: null, remedy: "see its log for details" };
   }
   if (restarts === 0 || createdMs - finishedMs > DAY_MS) return undefined;
   return {
     severity: "warning",
-    fault: `it had ended, and was restarted ${restarts === 1 ? "once" : `${restarts} times`}`,
+    fault: `it exited and was restarted ${restarts === 1 ? "once" : `${restarts} times`}`,
     sinceMs: finishedMs,
-    remedy: "its log says why it ended, unless it was killed (dmesg)",
+    remedy: "its log shows why it exited, unless it was killed (dmesg)",
   };
 }
 
 function endOf({ isOutOfMemory, memoryLimitBytes, exitCode, error }: ContainerFacts): string {
-  const limit = memoryLimitBytes === undefined ? "there is" : sizeText(memoryLimitBytes);
+  const limit = memoryLimitBytes === undefined ? "was available" : sizeText(memoryLimitBytes);
   if (isOutOfMemory) return `it needed more memory than ${limit}`;
   if (error !== undefined) return error;
   return exitCode === KILLED ? "it was killed" : `exit status ${exitCode}`;
@@ -109,7 +109,7 @@ function endOf({ isOutOfMemory, memoryLimitBytes, exitCode, error }: ContainerFa
 
 function remedyOf(one: ContainerFacts): string {
   if (one.isOutOfMemory) return `raise its memory limit (mem_limit), then ${startOf(one)}`;
-  return one.exitCode === KILLED ? startOf(one) : `mend what its log says, then ${startOf(one)}`;
+  return one.exitCode === KILLED ? startOf(one) : `fix the error in its log, then ${startOf(one)}`;
 }
 
 function startOf({ name, service }: ContainerFacts): string {

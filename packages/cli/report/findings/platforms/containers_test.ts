@@ -41,15 +41,15 @@ const CASES: readonly (readonly [string, Partial<ContainerFacts>, string | undef
   [
     "needed more memory than it may have",
     { status: "exited", exitCode: 137, isOutOfMemory: true, memoryLimitBytes: 300 << 20 },
-    "it has ended: it needed more memory than 300 MB → " +
+    "it has exited: it needed more memory than 300 MB → " +
       `raise its memory limit (mem_limit), then ${START}`,
   ],
-  ["was killed", { status: "exited", exitCode: 137 }, `it has ended: it was killed → ${START}`],
+  ["was killed", { status: "exited", exitCode: 137 }, `it has exited: it was killed → ${START}`],
   [
     "fails at each start",
     { status: "restarting", exitCode: 1, lastWords: "no space" },
-    "it ends again and again: exit status 1; its log ends with: no space → " +
-      `mend what its log says, then ${START}`,
+    "it is in a restart loop: exit status 1; its log ends with: no space → " +
+      `fix the error in its log, then ${START}`,
   ],
   [
     "could not be started",
@@ -60,12 +60,12 @@ const CASES: readonly (readonly [string, Partial<ContainerFacts>, string | undef
   [
     "is sick",
     { health: { status: "unhealthy", failures: 3, lastOutput: "no answer" } },
-    "its health check fails: no answer → its log says more",
+    "its health check fails: no answer → see its log for details",
   ],
   [
     "was restarted",
     { restarts: 2 },
-    "it had ended, and was restarted 2 times → its log says why it ended, unless it was killed " +
+    "it exited and was restarted 2 times → its log shows why it exited, unless it was killed " +
       "(dmesg)",
   ],
   ["was restarted long ago", { restarts: 2, finishedAt: "2026-12-20T00:00:00Z" }, undefined],
@@ -89,7 +89,7 @@ test("a cluster that was stopped as a whole is told in one finding", () => {
     container({ name: `p-${service}-1`, service, status: "exited" }),
   );
   assert.equal(found(...stopped), [
-    "containers: no node runs, and 2 containers (p-a-1, p-b-1) ended in order → " +
+    "containers: no node is running, and 2 containers (p-a-1, p-b-1) exited cleanly → " +
       "docker compose start a b",
   ]);
 });
@@ -98,7 +98,10 @@ test("where no process listens, the container that did is named", () => {
   const ports = ["127.0.0.1:19092->9092/tcp"];
   const ended = container({ status: "exited", ports });
   assert.is(containerRemedy(19092, [ended]), `its container c was stopped: ${START}`);
-  assert.match(containerRemedy(19092, [{ ...ended, exitCode: 1 }]) ?? "", /^its container c does/);
+  assert.match(
+    containerRemedy(19092, [{ ...ended, exitCode: 1 }]) ?? "",
+    /^its container c is not running/,
+  );
   assert.is(containerRemedy(9092, [ended]), undefined);
   assert.is(containerRemedy(19092, [ended, container({ ports })]), undefined);
 });

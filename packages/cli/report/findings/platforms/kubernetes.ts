@@ -15,7 +15,7 @@ export const pods: Rule = ({ kubernetes, manifest: { createdMs } }) =>
       lastEnd === undefined ? "" : `${lastEnd.reason}, exit status ${lastEnd.exitCode}${words}`;
     if (!isReady && phase !== "Succeeded") {
       const lacks = lackOf(pod, kubernetes, createdMs);
-      const ended = end === "" ? [] : [`its last run ended: ${end}`];
+      const ended = end === "" ? [] : [`its last run exited: ${end}`];
       const why = [...problems, ...lacks, ...ended].join("; ");
       const fault = why === "" && lastWords !== undefined ? `its log ends with${words}` : why;
       return [
@@ -63,23 +63,24 @@ const REMEDIES: readonly (readonly [RegExp, string])[] = [
   [/OOMKilled/, "raise its memory limit (resources.limits.memory)"],
   [
     /ImagePull|ErrImage/,
-    "see whether the image's name is right and the registry lets Kubernetes in",
+    "check the image name and the registry credentials",
   ],
   [/(secret|configmap)s? "[^"]*" not found/i, "create it, or correct its name"],
   // Pods that wait for their volumes are called unschedulable, too.
   [
     /persistentvolumeclaim|volume/i,
-    "see whether its claims are bound and their class exists: kubectl get pvc,storageclass",
+    "check that its PersistentVolumeClaims are bound and their StorageClass exists: kubectl " +
+      "get pvc,storageclass",
   ],
   [
     /Insufficient|didn't match|untolerated|Unschedulable/i,
-    "see which nodes of Kubernetes have room",
+    "check which Kubernetes nodes have free capacity",
   ],
 ];
 
 function remedyOf(why: string): string {
   const known = REMEDIES.find(([pattern]) => pattern.test(why));
-  return known?.[1] ?? "its log says why; that of its run before ends in .log.0";
+  return known?.[1] ?? "see its log for the cause; the log of its previous run ends in .log.0";
 }
 
 /** Conditions that operators set. */
@@ -89,6 +90,6 @@ export const resources: Rule = ({ kubernetes }) =>
     subject: name,
     fault: problem,
     sinceMs,
-    remedy: "the operator's log says more",
+    remedy: "see the operator's log for details",
     files: ["reports/logs/", "reports/events/events.txt"],
   }));

@@ -23,20 +23,21 @@ export function podRemedy(
   const [name = ""] = host.split(".");
   const pod = pods.find((one) => one.name === name);
   if (pod?.isReady === true) {
-    return `pod ${name} is ready: see whether a network policy keeps others from it`;
+    return `pod ${name} is ready: check whether a NetworkPolicy blocks access to it`;
   }
   if (pod !== undefined) {
-    return `pod ${name} is not ready: kubectl logs ${name} says what it waits for, or why it ended`;
+    return `pod ${name} is not ready: kubectl logs ${name} shows what it is waiting for, ` +
+      "or why it exited";
   }
   if (id === undefined || !name.endsWith(`-${id}`)) {
-    return "see whether its pod is there and ready: kubectl get pods";
+    return "check that its pod exists and is ready: kubectl get pods";
   }
   return (
-    `there is no pod ${name}: if it was emptied and removed: odradek cluster unregister --id ` +
-    `${id}; else give its StatefulSet or node pool the replicas back`
+    `pod ${name} does not exist: if the broker was decommissioned: odradek cluster unregister ` +
+      `--id ${id}; otherwise scale its StatefulSet or node pool back up`
   );
 }
 
 const SECRETS =
-  "the report logs in as the node of a pod does: see whether certificates and passwords in the " +
-  "secrets are still those with which the nodes have started";
+  "the report authenticates with a pod's node credentials: check that the certificates and " +
+    "passwords in the Secrets have not changed since the nodes started";
