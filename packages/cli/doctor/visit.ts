@@ -4,6 +4,7 @@ import { type Address, METADATA_TOPIC, reason, systemClock } from "@odradek/base
 import { Link } from "@odradek/client/cluster/link";
 import { isTurnedAway, throwIfRefused } from "@odradek/client/refused";
 import type { NodeRoute } from "@odradek/network/outgoing/dial";
+import { RequestTimeout } from "@odradek/network/outgoing/peer_faults";
 import { errors } from "@odradek/protocol/errors";
 import { DescribeCluster } from "@odradek/protocol/messages/describe_cluster";
 import { DescribeConfigs } from "@odradek/protocol/messages/describe_configs";
@@ -72,7 +73,7 @@ export async function visit(
     }
   } catch (error) {
     const why = reason(error);
-    const after = /^No answer /.test(why) ? "silent" : "no broker";
+    const after = error instanceof RequestTimeout ? "silent" : "no broker";
     const isStranger = isTurnedAway(error);
     const deadEnd = isStranger ? "turned away" : hasConnected ? after : deadEndOf(error);
     return { ...found, deadEnd, why, told: undefined };
@@ -92,7 +93,7 @@ export async function controllerTrouble(
       throwIfRefused(answer.errorCode, answer.errorMessage);
       const quorum = answer.topics[0]?.partitions[0];
       throwIfRefused(quorum?.errorCode ?? 0, quorum?.errorMessage ?? null);
-      return (quorum?.leaderId ?? -1) < 0 ? "none of them leads" : undefined;
+      return (quorum?.leaderId ?? -1) < 0 ? "no controller is the leader" : undefined;
     } finally {
       link.close();
     }

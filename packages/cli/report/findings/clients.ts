@@ -105,7 +105,7 @@ export const metBounds: Rule = (facts) =>
       subject: bound,
       fault:
         `clients reached this limit about ${count} times in the last hour, most recently: ` +
-          `${lines.at(-1)?.msg}`,
+        `${lines.at(-1)?.msg}`,
       sinceMs: lines[0]?.timeMs ?? null,
       remedy: "check these clients, and raise the limit if their load is legitimate",
       files: [...new Set(lines.map(({ file }) => file))],

@@ -42,7 +42,7 @@ function remedyOf({ end, wasStopping }: NodeRun, isLive: boolean): string {
   if (end === "killed" && wasStopping) {
     const more =
       "allow a minute for shutdown: terminationGracePeriodSeconds in Kubernetes, " +
-        "stop_grace_period in compose, TimeoutStopSec in systemd";
+      "stop_grace_period in compose, TimeoutStopSec in systemd";
     return isLive ? more : `start it: it recovers its logs; next time ${more}`;
   }
   const why =
@@ -103,4 +103,4 @@ function keyOf({ time, msg }: LogLine): string {
 const OLD_CERTIFICATE = / keeps (its old certificate|old TLS material and will retry): /;
 const NEW_CERTIFICATE =
   "the node keeps the old certificate until it restarts: fix the reported error before any " +
-    "restart; a new certificate must cover all host names that clients and nodes use";
+  "restart; a new certificate must cover all host names that clients and nodes use";

@@ -40,11 +40,10 @@ function rebalancing(first: ToldGroup, second: ToldGroup): Trouble | undefined {
     state === "PreparingRebalance" || state === "CompletingRebalance";
   if (!isOpen(first) || !isOpen(second)) return undefined;
   return {
-    fault:
-      "it has been rebalancing for … or longer, and its members consume nothing meanwhile",
+    fault: "it has been rebalancing for … or longer, and its members consume nothing meanwhile",
     remedy:
       "a member that takes longer than max.poll.interval.ms to process its records blocks the " +
-        "rebalance: lower max.poll.records, or find what blocks the member",
+      "rebalance: lower max.poll.records, or find what blocks the member",
   };
 }
 
@@ -89,7 +88,7 @@ export const hangingTransactions: Rule = ({ offsets, transactions, manifest }) =
           subject: `partition ${placeName(place)}`,
           fault:
             "hanging transaction: read_committed consumers cannot read past offset " +
-              `${place.lastStable}`,
+            `${place.lastStable}`,
           sinceMs: one.lastTimestamp,
           remedy:
             `odradek transactions abort --topic ${topic} --partition ${partition} ` +
@@ -113,11 +112,11 @@ export const overdueTransactions: Rule = ({ transactions, manifest }: ReportFact
         subject: `transaction ${transactionalId}`,
         fault:
           `it has been open for ${durationText(openMs)}, and its timeout is ` +
-            `${durationText(timeoutMs)}`,
+          `${durationText(timeoutMs)}`,
         sinceMs: startedMs ?? null,
         remedy:
           `see the log of node ${coordinator}, its coordinator; odradek transactions ` +
-            `force-terminate --transactional-id ${transactionalId} aborts it`,
+          `force-terminate --transactional-id ${transactionalId} aborts it`,
         files: [`groups/transactions-${coordinator}.jsonl`, `nodes/${coordinator}/log/`],
       },
     ];

@@ -94,7 +94,7 @@ function remedyOf({ user = "", why }: RefusedLogin, { scramUsers, kubernetes }: 
   const change = `--alter --user ${name} --add-config '${mechanism}=[password-file=FILE]'`;
   const chart =
     "; with the Helm chart, add it to the Secret named by users.secret and run helm upgrade, " +
-      "which creates the users";
+    "which creates the users";
   return `${lack}: odradek configs ${change}${kubernetes.pods.length > 0 ? chart : ""}`;
 }
 

@@ -20,8 +20,8 @@ export const damagedLogs: Rule = ({ nodes }) =>
         sinceMs: null,
         remedy:
           `${start}: recovery rebuilds indexes and truncates incomplete writes; for a corrupt ` +
-            "batch earlier in the log, stop the node, remove that log's directory and start the " +
-            "node to replicate it again",
+          "batch earlier in the log, stop the node, remove that log's directory and start the " +
+          "node to replicate it again",
         files: damaged.slice(0, 1).map(({ file }) => file),
       },
     ];
@@ -36,12 +36,13 @@ export const strayLogs: Rule = ({ nodes }) =>
           {
             severity: "warning",
             subject: `node ${id}`,
-            fault: "it set aside stray logs that are not in the cluster metadata: " +
+            fault:
+              "it set aside stray logs that are not in the cluster metadata: " +
               `${counted("log", strays)}`,
             sinceMs: null,
             remedy:
               "if topics are missing, the controllers have lost their disks: stop all nodes, " +
-                "and restore all of them from one backup; otherwise remove these directories",
+              "and restore all of them from one backup; otherwise remove these directories",
             files: [`nodes/${id}/storage/directories.json`],
           },
         ],
@@ -64,7 +65,7 @@ export const lastReplicas: Rule = ({ lastMetadata }) => {
       sinceMs: null,
       remedy:
         "start it before you discard any disk, and do not format it: the other replicas may " +
-          "lack records",
+        "lack records",
       files: [`nodes/${lastMetadata?.node}/metadata/partitions.jsonl`],
     }),
   );

@@ -11,7 +11,7 @@ export const truncatedReplicas: Rule = (facts) =>
     fault: `committed records were truncated from ${replicas}`,
     remedy:
       "a leader without these records was elected, so they are lost: the node's log lists the " +
-        "offsets; have the producers resend them",
+      "offsets; have the producers resend them",
   }));
 
 export const incompleteReplicas: Rule = (facts) =>
@@ -20,7 +20,7 @@ export const incompleteReplicas: Rule = (facts) =>
     fault: `${replicas} started empty or truncated`,
     remedy:
       "the records are fetched again from other replicas; a partition with no other replica " +
-        "has lost them, unless you restore its directory",
+      "has lost them, unless you restore its directory",
   }));
 
 export const withheldReplicas: Rule = (facts) =>
@@ -29,8 +29,8 @@ export const withheldReplicas: Rule = (facts) =>
     fault: `${replicas} may lack records and cannot be elected`,
     remedy:
       "start the other replicas; for a partition that stays without a leader, restore the " +
-        "original directory, or run an unclean leader election and lose records " +
-        "(docs/recovery.md)",
+      "original directory, or run an unclean leader election and lose records " +
+      "(docs/recovery.md)",
   }));
 
 /**

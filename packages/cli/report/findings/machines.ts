@@ -45,7 +45,7 @@ export const disks: Rule = (facts) =>
       if (error !== undefined) {
         const remedy =
           `see the log of node ${node} and the kernel log (dmesg), repair or replace the disk, ` +
-            "and restart the node";
+          "and restart the node";
         return [
           {
             ...common,
@@ -69,7 +69,7 @@ export const disks: Rule = (facts) =>
           fault: isFull ? `its disk is full: ${left}` : `only ${left}`,
           remedy:
             "lower retention.ms or retention.bytes of large topics, reassign partitions to " +
-              "another broker, or enlarge the volume",
+            "another broker, or enlarge the volume",
         },
       ];
     },
@@ -95,7 +95,7 @@ export const clocks: Rule = ({ nodes }) => {
         sinceMs: null,
         remedy:
           "synchronize the clock with NTP (chrony, ntpd): record timestamps and retention " +
-            "depend on it",
+          "depend on it",
         files: [`nodes/${id}/system/system.json`],
       },
     ];

@@ -18,7 +18,7 @@ export const offline: Rule = ({ partitions, changes }) => {
       subject: "partitions",
       fault:
         `${counted("partition", without.map(placeName))} without a leader: clients cannot ` +
-          "produce or consume",
+        "produce or consume",
       sinceMs: firstOf(without.map(changedPlace), changes.leaderLost),
       remedy: `start ${nodes}, which can become leader without losing records`,
       files: FILES,
@@ -48,7 +48,7 @@ export const underMinIsr: Rule = (facts) => {
       subject: `topic ${topic}`,
       fault:
         `writes with acks=all are rejected in ${counted("partition", some.map(placeName))}: ` +
-          `fewer than min.insync.replicas (${least}) are in sync`,
+        `fewer than min.insync.replicas (${least}) are in sync`,
       sinceMs: firstOf(some.map(changedPlace), facts.changes.inSync),
       remedy: `find out why ${nodeNames([...missing].sort((a, b) => a - b))} cannot replicate`,
       files: [...FILES, "config/topics.jsonl"],

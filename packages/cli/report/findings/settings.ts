@@ -32,7 +32,7 @@ export const differentSettings: Rule = ({ brokerSettings }) => {
         sinceMs: null,
         remedy:
           "use the same value in every configuration file, or set a dynamic config for all " +
-            "brokers: odradek configs --alter --entity-type brokers --entity-default --add-config",
+          "brokers: odradek configs --alter --entity-type brokers --entity-default --add-config",
         files: [...brokerSettings.keys()].map((node) => `config/broker-${node}.json`),
       },
     ];

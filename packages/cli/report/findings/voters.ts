@@ -39,7 +39,7 @@ export const lostVoters: Rule = (facts) => {
     subject: "controllers",
     fault:
       `there is no active controller, and ${names} restarted without the voter's metadata ` +
-        `directory${count}: the volume was lost or emptied`,
+      `directory${count}: the volume was lost or emptied`,
     sinceMs: Math.min(...lines.map(({ timeMs }) => timeMs)),
     remedy: isMost ? REMEDY_MOST : REMEDY_FEW,
     files: [...new Set(lines.map(({ file }) => file))],
@@ -49,9 +49,9 @@ export const lostVoters: Rule = (facts) => {
 
 const REMEDY_MOST =
   "restore the original volumes of a majority of the voters; if they are lost, restore all " +
-    "nodes from one backup, never a single node, or copy the readable records to a new cluster " +
-    "(docs/recovery.md)";
+  "nodes from one backup, never a single node, or copy the readable records to a new cluster " +
+  "(docs/recovery.md)";
 
 const REMEDY_FEW =
   "start the other controllers: once one is elected leader, a controller that lost its " +
-    "directory rejoins";
+  "directory rejoins";

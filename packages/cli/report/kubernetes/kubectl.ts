@@ -47,9 +47,7 @@ export class Kubectl {
   static async find(namespace: string, environment: Environment): Promise<Kubectl> {
     const path = await programPath(NAMES, environment);
     if (path === undefined) {
-      throw new Failure(
-        "--namespace needs kubectl (or oc): install it, and add it to PATH",
-      );
+      throw new Failure("--namespace needs kubectl (or oc): install it, and add it to PATH");
     }
     const kubectl = new Kubectl(path, namespace, environment);
     const { error } = await kubectl.get(["namespace", namespace]);

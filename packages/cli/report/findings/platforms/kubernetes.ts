@@ -61,10 +61,7 @@ function lackOf(
 
 const REMEDIES: readonly (readonly [RegExp, string])[] = [
   [/OOMKilled/, "raise its memory limit (resources.limits.memory)"],
-  [
-    /ImagePull|ErrImage/,
-    "check the image name and the registry credentials",
-  ],
+  [/ImagePull|ErrImage/, "check the image name and the registry credentials"],
   [/(secret|configmap)s? "[^"]*" not found/i, "create it, or correct its name"],
   // Pods that wait for their volumes are called unschedulable, too.
   [

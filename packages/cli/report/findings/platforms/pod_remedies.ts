@@ -26,18 +26,20 @@ export function podRemedy(
     return `pod ${name} is ready: check whether a NetworkPolicy blocks access to it`;
   }
   if (pod !== undefined) {
-    return `pod ${name} is not ready: kubectl logs ${name} shows what it is waiting for, ` +
-      "or why it exited";
+    return (
+      `pod ${name} is not ready: kubectl logs ${name} shows what it is waiting for, ` +
+      "or why it exited"
+    );
   }
   if (id === undefined || !name.endsWith(`-${id}`)) {
     return "check that its pod exists and is ready: kubectl get pods";
   }
   return (
     `pod ${name} does not exist: if the broker was decommissioned: odradek cluster unregister ` +
-      `--id ${id}; otherwise scale its StatefulSet or node pool back up`
+    `--id ${id}; otherwise scale its StatefulSet or node pool back up`
   );
 }
 
 const SECRETS =
   "the report authenticates with a pod's node credentials: check that the certificates and " +
-    "passwords in the Secrets have not changed since the nodes started";
+  "passwords in the Secrets have not changed since the nodes started";
