@@ -58,7 +58,7 @@ test("coordinator-partition gives a document", async () => {
 
 test("groups tells on standard error as well what is wrong with a pattern", async () => {
   const pattern = ["--validate-regex", "(?=a)"];
-  const problem = "it looks ahead or behind";
+  const problem = "lookahead and lookbehind are not supported";
   const told = { pattern: "(?=a)", isValid: false, problem };
   assert.equal(await document("groups", ...pattern), { code: 1, told });
 });

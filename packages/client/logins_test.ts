@@ -166,7 +166,7 @@ test("connect refuses credentials that are missing or unknown, and shows none", 
     }
   };
   assert.match(why({ mechanism: "GSSAPI" }), /Kerberos is not supported$/);
-  assert.match(why({ mechanism: "plain", ...ALICE }), /it takes one of PLAIN, SCRAM-SHA-256/);
+  assert.match(why({ mechanism: "plain", ...ALICE }), /expected one of PLAIN, SCRAM-SHA-256/);
   assert.match(why({ mechanism: "PLAIN", username: "alice" }), /^sasl.password is missing/);
   assert.not.match(
     JSON.stringify(fake.cluster({ sasl: { mechanism: "PLAIN", ...ALICE } })),

@@ -53,7 +53,7 @@ test("metadataBatch refuses records that are none", () => {
   const table: [value: Uint8Array | null, message: RegExp][] = [
     [null, /Cannot read metadata record at 6: no value/],
     [new Uint8Array(0), /Cannot read/],
-    [Uint8Array.of(1, 99, 0, 0), /no kind 99/],
+    [Uint8Array.of(1, 99, 0, 0), /unknown record type 99/],
   ];
   for (const [bad, message] of table) {
     const bytes = buildBatch([{ value }, { value: bad }], { baseOffset: 5 });

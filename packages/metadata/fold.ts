@@ -70,13 +70,15 @@ export function applyInTransaction(state: MetadataState, record: MetadataRecord)
   const { image, unfinished } = state;
   switch (record.type) {
     case "BeginTransactionRecord":
-      if (unfinished !== undefined) throw contradiction("A transaction begins within another");
+      if (unfinished !== undefined) {
+        throw contradiction("A metadata transaction begins inside another");
+      }
       return { image, unfinished: image };
     case "EndTransactionRecord":
-      if (unfinished === undefined) throw contradiction("No transaction is there to end");
+      if (unfinished === undefined) throw contradiction("No metadata transaction is open to end");
       return { image: unfinished, unfinished: undefined };
     case "AbortTransactionRecord":
-      if (unfinished === undefined) throw contradiction("No transaction is there to abort");
+      if (unfinished === undefined) throw contradiction("No metadata transaction is open to abort");
       return { image, unfinished: undefined };
     default:
       if (unfinished === undefined) return { image: applyRecord(image, record), unfinished };

@@ -77,14 +77,14 @@ test("applyBatch refuses contradictions, and the state before is as good as it w
   const before = fold([[feature("a")]]);
   const inTransaction = fold([[BEGIN]]);
   const table: [given: MetadataState, records: MetadataRecordDraft[], message: RegExp][] = [
-    [before, [END], /No transaction is there to end/],
-    [before, [ABORT], /No transaction is there to abort/],
-    [before, [feature("b"), BEGIN, feature("c"), BEGIN], /within another/],
-    [inTransaction, [BEGIN], /within another/],
+    [before, [END], /No metadata transaction is open to end/],
+    [before, [ABORT], /No metadata transaction is open to abort/],
+    [before, [feature("b"), BEGIN, feature("c"), BEGIN], /inside another/],
+    [inTransaction, [BEGIN], /inside another/],
     [
       before,
       [feature("b"), { type: "RemoveTopicRecord", topicId: uuidOf(1) }],
-      /There is no topic with id/,
+      /No topic has id/,
     ],
   ];
   for (const [given, drafts, message] of table) {

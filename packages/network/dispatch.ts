@@ -100,13 +100,13 @@ export class Dispatch {
     const endpoint = this.#endpoints.get(key);
     const name = apiName(key);
     if (endpoint === undefined) {
-      throw new Malformed(`Cannot serve ${name}: not on this listener`);
+      throw new Malformed(`Cannot serve ${name}: not enabled on this listener`);
     }
     const [min, max] = endpoint.versions;
     const isUnknownVersion = version < min || version > max;
     if (isUnknownVersion && endpoint.unknownVersion === undefined) {
       throw new Malformed(
-        `Cannot serve ${name} version ${version}: ${min} to ${max} are served`,
+        `Cannot serve ${name} version ${version}: supported versions are ${min} to ${max}`,
       );
     }
     if (!isUnknownVersion && endpoint.api.requestHeaderVersion(version) === 2) {

@@ -162,9 +162,9 @@ export class FrameCutter {
     if (this.#sizeLength < SIZE_BYTES) return at;
     this.#sizeLength = 0;
     const size = this.#size;
-    if (size < 0) throw new Malformed(`Cannot read frame: its size is ${size}`);
+    if (size < 0) throw new Malformed(`Cannot read frame: invalid size ${size}`);
     if (size > this.bytesMax) {
-      throw new TooLarge(`Cannot read frame: ${size} bytes, at most ${this.bytesMax} are taken`);
+      throw new TooLarge(`Cannot read frame: ${size} bytes exceed the limit of ${this.bytesMax}`);
     }
     this.#frameBytes = size;
     return at;

@@ -195,7 +195,7 @@ function directOutput(
   const output = new LogOutput({
     put: putTo(descriptorOf(format)),
     clock: systemClock,
-    failed: (why) => tell(`odradek: ${thread} cannot write its log, and goes on: ${why}`),
+    failed: (why) => tell(`odradek: ${thread} cannot write its log, but keeps running: ${why}`),
     resumed,
   });
   process.once("exit", () => output.end());

@@ -177,7 +177,7 @@ export class Peer implements Receiver {
         this.#take(isShared ? frame.slice() : frame);
       });
     } catch (error) {
-      const cause = new Fault("network", `Cannot read the answer of ${this.#name}`, {
+      const cause = new Fault("network", `Cannot read the response from ${this.#name}`, {
         cause: error,
       });
       this.destroy(cause);
@@ -234,7 +234,10 @@ export class Peer implements Receiver {
     const asked = this.#asked.shift();
     const correlationId = new Reader(frame).int32();
     if (asked === undefined || asked.correlationId !== correlationId) {
-      throw new Fault("network", `An answer to a request that was not sent: ${correlationId}`);
+      throw new Fault(
+        "network",
+        `Received a response with an unknown correlation id: ${correlationId}`,
+      );
     }
     asked.timer.cancel();
     asked.resolve(frame);

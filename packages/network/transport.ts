@@ -129,7 +129,7 @@ function listenFault(address: Address, error: NodeJS.ErrnoException): Fault {
     const message = `Cannot listen on ${where}: this machine has no such address`;
     return new Fault("configuration", message, { cause: error });
   }
-  const why = error.code === "EACCES" ? "this user may not" : error.code ?? error.message;
+  const why = error.code === "EACCES" ? "permission denied" : error.code ?? error.message;
   const message = `Cannot listen on ${where}: ${why}`;
   return new Fault("configuration", message, { cause: error });
 }
@@ -148,7 +148,7 @@ function connect(address: Address, buffer: Uint8Array, signal?: AbortSignal): Pr
     if (socket instanceof Fault) return reject(socket);
     const stop = (): void => {
       socket.destroy();
-      reject(new Fault("network", `Connecting to ${addressText(address)} was given up`));
+      reject(new Fault("network", `Connecting to ${addressText(address)} was aborted`));
     };
     // The signal may be that of a node's whole life: whoever is away is tried again and again.
     const settled = (): void => signal?.removeEventListener("abort", stop);

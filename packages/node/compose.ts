@@ -82,7 +82,7 @@ function lookUpFor({ node: { config }, ports: { clock }, logger }: NodeParts): L
     const found = (await config.lookUp?.(texts)) ?? new Map<string, Found>();
     for (const one of found.values()) {
       if ("value" in one) continue;
-      const text = `A reference that was set does not count: ${one.problem}`;
+      const text = `Cannot resolve a config provider reference in a dynamic config: ${one.problem}`;
       lines.write("references", { level: "warn", fields: {}, text });
     }
     return found;

@@ -95,7 +95,8 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   for (const warning of [...warnings, ...doubts]) logger.warn(warning);
   for (const note of notes) logger.debug(note);
   if (node.roles.broker && reactors < (node.reactors ?? 0)) {
-    logger.warn(`One reactor, not ${node.reactors}: only one thread can listen on a port here`);
+    const why = "on this platform only one thread can listen on a port";
+    logger.warn(`Using one reactor instead of ${node.reactors}: ${why}`);
   }
   const uncaught = keepUncaught(logging);
   try {

@@ -80,7 +80,7 @@ export async function prepare(
     ports,
   );
   if (former !== undefined) {
-    logger.info(`The metadata log in "${former}" moves to "${node.metadataLogDir}"`);
+    logger.info(`Moving the metadata log in "${former}" to "${node.metadataLogDir}"`);
     await moveMetadata(files, former, node.metadataLogDir);
   }
   locked?.();

@@ -29,7 +29,7 @@ export function usageTerms(config: ResolvedConfig): UsageTerms {
   const terms = (number: SampleNumber, seconds: SampleSeconds): RateTerms => {
     const samples = config.value(number);
     if (samples > QUOTA_SAMPLES_MAX) {
-      const most = `at most ${QUOTA_SAMPLES_MAX} samples can be counted`;
+      const most = `at most ${QUOTA_SAMPLES_MAX} samples are supported`;
       throw new Fault("configuration", `${number} is ${samples}: ${most}`);
     }
     return { samples, windowMs: config.value(seconds) * S };

@@ -136,7 +136,7 @@ class Workers {
     });
     worker.on("error", (error) => died(thread, error));
     worker.on("exit", (code) => {
-      if (!this.#isEnding) died(thread, `it has ended with status ${code}`);
+      if (!this.#isEnding) died(thread, `it exited with status ${code}`);
     });
     return portCalls(worker, {
       tellReport,

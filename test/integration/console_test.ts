@@ -94,7 +94,8 @@ test("produce says that it waits for input that does not come", async ({ node })
   assert.equal(terminal.notices, [line]);
 });
 
-const NO_LETTRES = 'Cannot use topic "lettres": There is no such topic or partition here';
+const NO_LETTRES =
+  'Cannot use topic "lettres": The topic or partition does not exist on this broker';
 const NO_MATCH = 'No topic matches "lettres.*"';
 
 test("consume makes no topic, and says which there is not", async (house) => {

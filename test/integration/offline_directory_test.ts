@@ -70,7 +70,7 @@ test("a node whose last log directory fails ends with a line and exit status 1",
     truncateSync(join(dir, "t-0", "00000000000000000000.log"), 0);
     assert.ok(await fails(() => firstOf(cluster, 0)));
     assert.is(await node.ended(), 1);
-    const line = `^odradek: All log directories have failed: "${dir}"; look at their disks$`;
+    const line = `^odradek: All log directories have failed: "${dir}"; check their disks$`;
     assert.match(node.output(), new RegExp(line, "m"));
     // The next start must not say that nothing is lost.
     assert.match(readFileSync(join(dir, ".odradek_incarnation"), "utf8"), /^revoked\n/);

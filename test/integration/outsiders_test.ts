@@ -153,7 +153,10 @@ test("a node whose cluster runs a metadata.version that it does not know ends", 
   await writeFile(log, Buffer.concat([bytes, batch]));
   const { code, output } = await failedStart(args);
   assert.is(code, 1);
-  const lines = linesWith(output, "The cluster runs metadata.version 34, and this release knows 7");
+  const lines = linesWith(
+    output,
+    "The cluster runs metadata.version 34, and this release supports 7",
+  );
   assert.is(lines.length, 1, output);
 });
 

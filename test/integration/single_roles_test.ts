@@ -72,10 +72,10 @@ test("a node that is one of several does not make up what all must agree on", as
   try {
     const anyCluster = await failedStart(args(...broker, servers));
     assert.is(anyCluster.code, 1);
-    assert.match(anyCluster.output, /must have one cluster id; set cluster\.id to that of the/);
+    assert.match(anyCluster.output, /must share one cluster id; set cluster\.id to that of the/);
     const anyVoter = await failedStart(args(...controller, "node.id=1", servers, CLUSTER));
     assert.is(anyVoter.code, 1);
-    assert.match(anyVoter.output, /nothing says who of the controllers votes at first; use/);
+    assert.match(anyVoter.output, /the initial voters are not configured; use/);
   } finally {
     await removeFolder(folder);
   }

@@ -160,7 +160,7 @@ test("odradek start names a port that is in use", () =>
     await new Promise<void>((done) => server.listen(port, "127.0.0.1", done));
     try {
       const taken = new RegExp(
-        `127\\.0\\.0\\.1:${port}: the port is in use \\(listener PLAINTEXT\\); stop what listens`,
+        `127\\.0\\.0\\.1:${port}: the port is in use \\(listener PLAINTEXT\\); stop the process`,
       );
       await refuses(settings(port, join(folder, "data")), taken);
     } finally {
@@ -182,7 +182,7 @@ for (const reactors of [1, 3]) {
         const listeners =
           `listeners=PLAINTEXT://127.0.0.1:${await freePort()},CONTROLLER://127.0.0.1:${port + 10}`;
         const beside = settings(port, join(folder, "second"), listeners);
-        await refuses(beside, /the port is in use \(listener CONTROLLER\); stop what listens/);
+        await refuses(beside, /the port is in use \(listener CONTROLLER\); stop the process/);
       } finally {
         await node.stop();
       }
@@ -210,7 +210,7 @@ test("odradek start names an address that is not this machine's", () =>
     // Of the block that is kept for documentation.
     const listeners = `listeners=PLAINTEXT://192.0.2.1:${await freePort()}`;
     const args = settings(0, join(folder, "data"), listeners);
-    await refuses(args, /no such address \(listener PLAINTEXT\); give another one with listeners/);
+    await refuses(args, /no such address \(listener PLAINTEXT\); change the address in listeners/);
   }));
 
 test("odradek start refuses a directory that another process has locked", () =>
@@ -259,7 +259,7 @@ test("odradek start refuses the directory of another cluster or node", () =>
       /belongs to cluster .*, this node to 5L6g3nShT-eMCtK--X86sw: set cluster/,
     );
     const node = settings(port, dataDir, "node.id=7");
-    await refuses(node, /belongs to node 1, this is node 7: set node\.id to 1, or log\.dirs/);
+    await refuses(node, /belongs to node 1, but this is node 7: set node\.id to 1, or log\.dirs/);
   }));
 
 test("odradek start refuses a directory that holds something else", () =>

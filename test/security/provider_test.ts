@@ -135,7 +135,7 @@ test("A token lets its user in until it expires", async ({ port }) => {
 test("Users of the JAAS file log in by password", async ({ port, node }) => {
   const { answers } = await logIn(await connect(port), "PLAIN", ["\0alice\0al"]);
   assert.equal(answers, ["NONE "]);
-  assert.not.match(node.output(), /Without effect: KAFKA_OPTS/);
+  assert.not.match(node.output(), /Ignoring KAFKA_OPTS/);
 });
 
 test.run();

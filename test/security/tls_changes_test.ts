@@ -113,7 +113,7 @@ test("a rejected file shows in the metrics, and setting its location fails", asy
   const failed = (value: number) => `odradek_tls_reload_failed{listener="NODES"} ${value}`;
   assert.ok(await hasMetric(context, failed(0)));
   await copyFile(`${STORES}mixed.pem`, path);
-  assert.match(await alter(context, { set: { [KEYSTORE]: path } }), /private key is not that of/);
+  assert.match(await alter(context, { set: { [KEYSTORE]: path } }), /private key does not match/);
   await until(() => hasMetric(context, failed(1)));
   const expiry = `expiry_timestamp_seconds{listener="NODES"} ${Date.UTC(2120, 0) / 1000}`;
   assert.ok(await hasMetric(context, expiry), "the certificate in use is still reported");

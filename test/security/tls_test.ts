@@ -113,11 +113,11 @@ test("a broker takes another store, unless its certificate has another name", as
     return outcome === true ? "done" : (outcome?.message ?? "");
   };
   const serial = await serialOn(port);
-  assert.match(await alter("server_renamed.pem"), /is of CN=other,O=Odradek, the old one of CN=se/);
+  assert.match(await alter("server_renamed.pem"), /for CN=other,O=Odradek, the old one for CN=se/);
   assert.match(await alter("nothing.pem"), /location="[^"]+nothing\.pem": there is no such file/);
   // It never ends.
   const device = relative(STORES, "/dev/zero");
-  assert.match(await alter(device), /it is not a regular file; name a key store/);
+  assert.match(await alter(device), /it is not a regular file; set it to a keystore/);
   assert.is(await serialOn(port), serial);
   assert.is(await alter("server.pem"), "done");
   assert.is.not(await serialOn(port), serial);

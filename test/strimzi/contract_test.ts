@@ -152,7 +152,7 @@ test("a new container goes on with the data", async (namespace) => {
   assert.is((await probe(pod, "readiness")).status, 0);
   // Those of the file, and those that were set while it ran.
   assert.ok(api.asked.length - asked > 2);
-  assert.not.match(namespace.node.output(), /Formatted|does not count/);
+  assert.not.match(namespace.node.output(), /Formatted|Cannot resolve a config/);
 });
 
 function startPod(pod: Pod): Promise<NodeProcess> {

@@ -31,7 +31,7 @@ const ESCAPED: Readonly<Record<string, string>> = {
 export function posixClass(text: string): string {
   const [, opposite, name = ""] = /^(\^?)(.*)$/s.exec(text) ?? [];
   const source = Object.hasOwn(POSIX, name) ? POSIX[name] : undefined;
-  if (source === undefined) throw new PatternError(`there is no class [:${text}:]`);
+  if (source === undefined) throw new PatternError(`unknown character class [:${text}:]`);
   return `[${opposite}${source}]`;
 }
 
@@ -51,7 +51,7 @@ export function unicodeClass(name: string, isOpposite: boolean): string {
   if (plain === "Any") return letter === "p" ? "[\\s\\S]" : "[^\\s\\S]";
   const source = [`\\${letter}{gc=${plain}}`, `\\${letter}{sc=${plain}}`].find(isExpression);
   if (/^\w+$/.test(plain) && source !== undefined) return source;
-  throw new PatternError(`there is no class \\p{${name}}`);
+  throw new PatternError(`unknown character class \\p{${name}}`);
 }
 
 export function characterSource(character: string): string {

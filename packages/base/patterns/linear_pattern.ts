@@ -70,7 +70,7 @@ export class LinearPattern {
 
   /** Adds the states of a part that leads to `next`. Returns its first one. */
   #add(part: PatternPart, next: number): number {
-    if (++this.#steps > STEPS_MAX) throw new PatternError("it is too large");
+    if (++this.#steps > STEPS_MAX) throw new PatternError("the pattern is too large");
     switch (part.type) {
       case "character":
         return this.#push({ character: part.test, next: [next] });

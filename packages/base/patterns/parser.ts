@@ -57,7 +57,7 @@ class Parser {
 
   /** Up to the end of its group. Flags that are set within count up to there. */
   choice(flags: Flags, depth: number): PatternPart {
-    if (depth > DEPTH_MAX) throw new PatternError("its groups are too deep");
+    if (depth > DEPTH_MAX) throw new PatternError("groups are nested too deeply");
     const parts: PatternPart[] = [];
     do parts.push(this.#sequence(flags, depth));
     while (this.#takes("|"));
@@ -92,7 +92,7 @@ class Parser {
       case "*":
       case "+":
       case "?":
-        throw new PatternError(`nothing stands before ${next}`);
+        throw new PatternError(`${next} has nothing to repeat`);
       case "\\":
         return this.#place() ?? character(this.#escape(), flags);
       default:
@@ -101,7 +101,8 @@ class Parser {
   }
 
   #group(flags: Flags, depth: number): PatternPart | undefined {
-    if (this.#match(/\?<?[=!]/y) !== undefined) throw new PatternError("it looks ahead or behind");
+    if (this.#match(/\?<?[=!]/y) !== undefined)
+      throw new PatternError("lookahead and lookbehind are not supported");
     let inner = { ...flags };
     if (this.#takes("?") && this.#match(/P?<\w+>/y) === undefined) {
       const [, on = "", off = "", end] = this.#match(/([imsU]*)(?:-([imsU]+))?([:)])/y) ?? [];
@@ -119,12 +120,12 @@ class Parser {
     if (found === undefined) return part;
     const { min, max } = boundsOf(found.groups ?? {});
     if (min > REPETITION_MAX || max < min || (max > REPETITION_MAX && max !== Infinity)) {
-      throw new PatternError(`nothing can be repeated ${found[0]} times`);
+      throw new PatternError(`invalid repetition count ${found[0]}`);
     }
     // Whether it prefers few repetitions makes no difference here.
     this.#takes("?");
     if (this.#match(REPETITION) !== undefined) {
-      throw new PatternError(`${found[0]} is repeated itself`);
+      throw new PatternError(`${found[0]} is followed by another quantifier`);
     }
     return { type: "repetition", part, min, max };
   }
@@ -164,7 +165,7 @@ class Parser {
     if (control !== undefined) return characterSource(control);
     const known = escapedClass(next);
     if (known !== undefined) return known;
-    if (/[\dA-Za-z]/.test(next)) throw new PatternError(`\\${next} means nothing`);
+    if (/[\dA-Za-z]/.test(next)) throw new PatternError(`\\${next} is an invalid escape`);
     return characterSource(next);
   }
 
@@ -190,7 +191,7 @@ class Parser {
       first !== undefined &&
       last !== undefined &&
       Number.parseInt(first, 16) <= Number.parseInt(last, 16);
-    if (!isRange) throw new PatternError("a range in [] has no beginning or end");
+    if (!isRange) throw new PatternError("a range in [] is invalid");
     return `${from}-${to}`;
   }
 
@@ -201,7 +202,7 @@ class Parser {
 
   #next(): string {
     const code = this.#text.codePointAt(this.#at);
-    if (code === undefined) throw new PatternError("it ends too early");
+    if (code === undefined) throw new PatternError("the pattern ends unexpectedly");
     const next = String.fromCodePoint(code);
     this.#at += next.length;
     return next;
@@ -227,7 +228,7 @@ function character(source: string, { i }: Flags): PatternPart {
 }
 
 function codeSource(code: number): string {
-  if (code > 0x10ffff) throw new PatternError(`there is no character ${code.toString(16)}`);
+  if (code > 0x10ffff) throw new PatternError(`invalid code point ${code.toString(16)}`);
   return characterSource(String.fromCodePoint(code));
 }
 

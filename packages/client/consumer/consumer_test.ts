@@ -255,7 +255,7 @@ test("Consumer.consume ends with what it may not read, and says which partition"
   await write(fake, producer, "a");
   fake.plan("Fetch", "TOPIC_AUTHORIZATION_FAILED");
   const thrown = await read(fake, 1).catch((error: unknown) => error);
-  assert.match(String(thrown), /Cannot read t-0 at offset 0: Not allowed on this topic/);
+  assert.match(String(thrown), /Cannot read t-0 at offset 0: Not authorized to access the topic/);
 });
 
 test.run();

@@ -28,7 +28,7 @@ test("Sender gives up batches that cannot be made", async () => {
   const sent = enqueue(sender.queue("t", 0), fake.clock.monotonic());
   sender.wake();
   const thrown = await fake.clock.runFor(sent.catch((error: Error) => error.message), 1000);
-  assert.match(String(thrown), /there is no codec 7/);
+  assert.match(String(thrown), /unknown codec 7/);
 });
 
 test.run();

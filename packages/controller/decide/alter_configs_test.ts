@@ -144,7 +144,7 @@ const REFUSED: [ReturnType<typeof resource>, ErrorName, string][] = [
   [resource(TOPIC, "t", ["nope", SUBTRACT, "5"]), "INVALID_CONFIG",
     "Can't SUBTRACT to key nope because its type is not LIST."],
   [resource(TOPIC, "t", ["retention.ms", 9, "5"]), "UNKNOWN_SERVER_ERROR",
-    "There is no operation 9"],
+    "Unknown config operation 9"],
   [resource(TOPIC, "t", ["a", SET, "5"], ["a", DELETE, null]), "INVALID_REQUEST",
     "Error due to duplicate config keys"],
   [resource(TOPIC, "t", ["max.compaction.lag.ms", SET, "5"], ["min.compaction.lag.ms", SET, "50"]),

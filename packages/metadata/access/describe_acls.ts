@@ -27,5 +27,6 @@ export function describeAcls({ acls }: ClusterImage, filter: AclQuery): Resource
 function checkGiven(filter: AclQuery): void {
   const { resourceTypeFilter, patternTypeFilter, operation, permissionType } = filter;
   const codes = [resourceTypeFilter, patternTypeFilter, operation, permissionType];
-  if (codes.includes(0)) throw new Refusal("INVALID_REQUEST", "A code in the filter is zero");
+  if (codes.includes(0))
+    throw new Refusal("INVALID_REQUEST", "Invalid ACL filter: it contains an UNKNOWN (0) element");
 }

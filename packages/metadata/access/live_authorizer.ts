@@ -66,7 +66,7 @@ export class LiveAuthorizer {
     const rules = this.#rules;
     if (!isLoaded()) {
       if (isSuperUser(rules, question.principal)) return rules;
-      throw new Refusal("UNKNOWN_SERVER_ERROR", "The access control lists are not loaded yet");
+      throw new Refusal("UNKNOWN_SERVER_ERROR", "The ACLs are not loaded yet");
     }
     rules.acls.follow(image().acls);
     return rules;

@@ -42,7 +42,7 @@ test("a node refuses settings of access control that it cannot keep", () => {
   }
   assert.equal(read("early.start.listeners=PLAINTEXT"), []);
   const open = read(on, "allow.everyone.if.no.acl.found=true");
-  assert.match(String(open), /everybody may act as a broker/);
+  assert.match(String(open), /any client can act as a broker/);
 });
 
 test("superUsersOf separates principals by semicolons", () => {

@@ -92,7 +92,7 @@ function brokerOf(
 ): BrokerImage {
   const broker = image.brokers.get(brokerId as NodeId);
   if (broker === undefined || broker.epoch !== safeInteger(brokerEpoch)) {
-    throw contradiction(`There is no broker ${brokerId} of epoch ${brokerEpoch}`);
+    throw contradiction(`Broker ${brokerId} with epoch ${brokerEpoch} is not registered`);
   }
   return broker;
 }

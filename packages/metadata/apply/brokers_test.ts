@@ -121,7 +121,7 @@ test("applyRecord refuses a broker that is not registered, or under another epoc
       () => applyRecord(given, recordOf(draft)),
       (thrown: unknown) =>
         thrown instanceof Fault && thrown.kind === "corrupt" &&
-        /There is no broker [13] of epoch 1[012]/.test(thrown.message),
+        /Broker [13] with epoch 1[012] is not registered/.test(thrown.message),
       draft.type,
     );
   }

@@ -32,8 +32,8 @@ function checkMetadataVersion({ name, featureLevel: level }: FeatureLevelRecord)
   if (range === undefined || (level >= range.min && level <= range.max)) return;
   throw new Fault(
     "configuration",
-    `The cluster runs metadata.version ${level}, and this release knows ${range.min} to ` +
-      `${range.max}: start the release that the cluster runs`,
+    `The cluster runs metadata.version ${level}, and this release supports ` +
+      `${range.min} to ${range.max}: start the release that the cluster runs`,
   );
 }
 

@@ -71,7 +71,9 @@ test("applyFeatureLevel refuses a metadata.version that this release does not kn
     const type = "FeatureLevelRecord" as const;
     assert.throws(
       () => imageOf([{ type, name: "metadata.version", featureLevel }]),
-      new RegExp(`The cluster runs metadata.version ${featureLevel}, and this release knows 7 to`),
+      new RegExp(
+        `The cluster runs metadata.version ${featureLevel}, and this release supports 7 to`,
+      ),
     );
   }
 });

@@ -28,7 +28,7 @@ export type PartitionChangeDraft = Extract<
 
 export function applyTopic(image: ClusterImage, { name, topicId }: TopicRecord): ClusterImage {
   if (image.topicIds.has(name) || image.topics.has(topicId)) {
-    throw contradiction(`There is a topic ${name}, or one with id ${topicId}, already`);
+    throw contradiction(`A topic named ${name} or with id ${topicId} already exists`);
   }
   const topic: TopicImage = { id: topicId, name, partitions: [] };
   return {
@@ -66,7 +66,9 @@ export function applyPartitions(
 
 function newPartition(topic: TopicImage, record: PartitionRecord): PartitionImage {
   if (record.partitionId > topic.partitions.length) {
-    throw contradiction(`Partition ${record.partitionId} of topic ${topic.name} leaves a gap`);
+    throw contradiction(
+      `Partition ${record.partitionId} of topic ${topic.name} leaves a gap in the partition ids`,
+    );
   }
   const before = topic.partitions.at(-1);
   const replicas = sharedList(record.replicas, before?.replicas);
@@ -127,7 +129,7 @@ export function changedPartition(
 export function applyClearElr(image: ClusterImage, { topicName }: ClearElrRecord): ClusterImage {
   if (topicName === "") return [...image.topics.values()].reduce(withoutElr, image);
   const topic = topicNamed(image, topicName);
-  if (topic === undefined) throw contradiction(`There is no topic ${topicName}`);
+  if (topic === undefined) throw contradiction(`Topic ${topicName} does not exist`);
   return withoutElr(image, topic);
 }
 
@@ -159,6 +161,6 @@ function withoutElr(image: ClusterImage, topic: TopicImage): ClusterImage {
 
 function topicOf(image: ClusterImage, id: Uuid): TopicImage {
   const topic = image.topics.get(id);
-  if (topic === undefined) throw contradiction(`There is no topic with id ${id}`);
+  if (topic === undefined) throw contradiction(`No topic has id ${id}`);
   return topic;
 }

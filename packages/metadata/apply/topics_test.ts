@@ -174,17 +174,17 @@ test("applyRecord shares the topics that a record does not name", () => {
 test("applyRecord refuses records of topics that contradict the image", () => {
   const [, , , gap] = topicRecords("b", 2, [0, 1, 2].map(() => ({ replicas: [3] })));
   const table: [string, MetadataRecordDraft][] = [
-    ["There is no topic with id", { ...gap, topicId: uuidOf(9) } as MetadataRecordDraft],
+    ["No topic has id", { ...gap, topicId: uuidOf(9) } as MetadataRecordDraft],
     ["Partition 2 of topic b leaves a gap", gap as MetadataRecordDraft],
-    ["There is no topic with id", { type: "PartitionChangeRecord", topicId: uuidOf(9) }],
+    ["No topic has id", { type: "PartitionChangeRecord", topicId: uuidOf(9) }],
     [
       "Topic b has no partition 1",
       { type: "PartitionChangeRecord", topicId: uuidOf(2), partitionId: 1 },
     ],
-    ["There is no topic with id", { type: "RemoveTopicRecord", topicId: uuidOf(9) }],
-    ["There is a topic b", { type: "TopicRecord", name: "b", topicId: uuidOf(9) }],
-    ["or one with id", { type: "TopicRecord", name: "c", topicId: uuidOf(2) }],
-    ["There is no topic c", { type: "ClearElrRecord", topicName: "c" }],
+    ["No topic has id", { type: "RemoveTopicRecord", topicId: uuidOf(9) }],
+    ["A topic named b", { type: "TopicRecord", name: "b", topicId: uuidOf(9) }],
+    ["or with id", { type: "TopicRecord", name: "c", topicId: uuidOf(2) }],
+    ["Topic c", { type: "ClearElrRecord", topicName: "c" }],
   ];
   for (const [message, draft] of table) {
     const apply = (): ClusterImage => applyRecord(given, recordOf(draft));

@@ -173,18 +173,18 @@ const JMX_EXPORTER = "KAFKA_JMX_EXPORTER_ENABLED";
 function javaWarnings(variables: readonly string[]): string[] {
   const options = variables.filter((name) => name !== JMX_EXPORTER);
   const warnings = variables.includes(JMX_EXPORTER)
-    ? [`Without effect: the rules of spec.kafka.metricsConfig: metrics need none for their names`]
+    ? ["spec.kafka.metricsConfig has no effect: metrics are named without its rules"]
     : [];
   if (options.length === 0) return warnings;
   const names = options.join(", ");
-  const why = "these are options of Java, and this runs on Node.js";
-  return [...warnings, `Without effect: ${names}: ${why}`];
+  const why = "these are JVM options, and Odradek runs on Node.js";
+  return [...warnings, `Ignoring ${names}: ${why}`];
 }
 
 function readNodeId(config: ResolvedConfig): NodeId {
   const id = config.value("node.id");
   if (id === undefined) {
-    refuseKeys(config, ["node.id"], "it is required; give each node a number of its own");
+    refuseKeys(config, ["node.id"], "it is required; give each node a unique id");
   }
   return nodeId(id);
 }
@@ -193,10 +193,12 @@ function readLogDirs(config: ResolvedConfig): readonly string[] {
   const key = config.value("log.dirs") === null ? "log.dir" : "log.dirs";
   const dirs = config.value("log.dirs") ?? config.value("log.dir");
   if (dirs.length === 0 || dirs.includes("")) {
-    refuseKeys(config, [key], "a directory without a name; give at least one path");
+    refuseKeys(config, [key], "a directory path is empty; set at least one path");
   }
   const twice = dirs.find((dir, i) => dirs.indexOf(dir) !== i);
-  if (twice !== undefined) refuseKeys(config, [key], `${twice} is there twice; name it once`);
+  if (twice !== undefined) {
+    refuseKeys(config, [key], `${twice} is listed twice; remove the duplicate`);
+  }
   return dirs;
 }
 

@@ -139,7 +139,7 @@ test("readNodeConfig finds no configuration in variables that are no keys", () =
   assert.not.ok(node.isConfigured);
   assert.is(node.clusterId, "5L6g3nShT-eMCtK--X86sw");
   assert.equal(warnings({ environment }), [
-    "Without effect: KAFKA_HEAP_OPTS, KAFKA_OPTS: these are options of Java, and this runs on " +
+    "Ignoring KAFKA_HEAP_OPTS, KAFKA_OPTS: these are JVM options, and Odradek runs on " +
       "Node.js",
     "Unknown key brokers (environment KAFKA_BROKERS) has no effect",
   ]);
@@ -148,7 +148,7 @@ test("readNodeConfig finds no configuration in variables that are no keys", () =
 test("readNodeConfig says that metrics need no rules of Java's exporter", () => {
   const said = (text: string) => warnings({ environment: { KAFKA_JMX_EXPORTER_ENABLED: text } });
   const [warning = "", ...others] = said("true");
-  assert.match(warning, /^Without effect: the rules of spec\.kafka\.metricsConfig/);
+  assert.match(warning, /^spec\.kafka\.metricsConfig has no effect/);
   assert.equal(others, []);
   assert.equal(said("false"), []);
 });
@@ -313,7 +313,10 @@ test("readNodeConfig warns where clients may be told what they cannot use", () =
 
 test("readNodeConfig warns of a quorum that is named twice", () => {
   const properties = `${CONTROLLER}controller.quorum.bootstrap.servers=c1:9093\n`;
-  assert.match(warnings({ properties }).join("\n"), /voters counts, .*bootstrap\.servers has no/);
+  assert.match(
+    warnings({ properties }).join("\n"),
+    /voters takes precedence, .*bootstrap\.servers has no/,
+  );
 });
 
 test("readNodeConfig passes over what nodes of the other role advertise", () => {
@@ -369,145 +372,145 @@ const REFUSED: readonly (readonly [string, string[], string])[] = [
   [
     "num.partitions=x",
     [],
-    'Cannot use num.partitions="x" (server.properties line 1): allowed is a whole number, at ' +
+    'Cannot use num.partitions="x" (server.properties line 1): expected an integer, at ' +
       "least 1",
   ],
   [
     "process.roles=broker",
     [],
-    "Cannot start with node.id unset: it is required; give each node a number of its own",
+    "Cannot start with node.id unset: it is required; give each node a unique id",
   ],
   [
     "process.roles=broker\nnode.idd=1",
     [],
     "Cannot start with node.id unset (misspelt as node.idd, server.properties line 2): it is " +
-      "required; give each node a number of its own",
+      "required; give each node a unique id",
   ],
   [
     COMBINED.replace("controller.listener.names=CONTROLLER", ""),
     [],
-    "Cannot start with controller.listener.names unset: it is required; name the one of " +
-      "`listeners` that controllers use, say CONTROLLER",
+    "Cannot start with controller.listener.names unset: it is required; set it to the entry of " +
+      "`listeners` that controllers use, such as CONTROLLER",
   ],
   [
     COMBINED.replace(",CONTROLLER://localhost:9093", ""),
     [],
     'Cannot start with listeners="PLAINTEXT://localhost:9092" (server.properties line 5), ' +
-      'controller.listener.names="CONTROLLER" (server.properties line 6): no listener is called ' +
+      'controller.listener.names="CONTROLLER" (server.properties line 6): no listener is named ' +
       "CONTROLLER; add CONTROLLER://:9093 to listeners",
   ],
   [
     COMBINED.replace("controller.quorum.bootstrap.servers=localhost:9093", ""),
     [],
     'Cannot start with controller.quorum.voters="" (default), ' +
-      'controller.quorum.bootstrap.servers="" (default): nothing tells who controls; set ' +
-      "controller.quorum.bootstrap.servers to the controllers' addresses, also if there is only " +
-      "this one",
+      'controller.quorum.bootstrap.servers="" (default): no controller quorum is configured; set ' +
+      "controller.quorum.bootstrap.servers to the controllers' addresses, even if this is the " +
+      "only one",
   ],
   [COMBINED, ["listeners=PLAINTEXT//:1"], '"PLAINTEXT//:1" is not of the form NAME://host:port'],
   [COMBINED, ["listeners=PLAINTEXT://a:70000"], "is not of the form NAME://host:port"],
-  [COMBINED, ["listeners="], "it is empty; give NAME://host:port"],
+  [COMBINED, ["listeners="], "it is empty; expected NAME://host:port"],
   [
     COMBINED,
     ["listeners=PLAINTEXT://a:1,CONTROLLER://a:1"],
-    "PLAINTEXT and CONTROLLER share port 1; give each its own",
+    "PLAINTEXT and CONTROLLER share port 1; give each listener its own port",
   ],
   [
     COMBINED,
     ["listeners=PLAINTEXT://a:1,plaintext://a:2,CONTROLLER://a:3"],
-    "the name PLAINTEXT is there twice",
+    "the name PLAINTEXT appears twice",
   ],
   [
     COMBINED,
     ["listeners=CONTROLLER://a:3"],
-    "a broker needs one for clients; add PLAINTEXT://:9092",
+    "a broker needs a client listener; add PLAINTEXT://:9092",
   ],
   [
     COMBINED,
     ["listeners=INSIDE://a:1,CONTROLLER://a:3"],
-    "listener INSIDE is missing in it; add INSIDE:PLAINTEXT",
+    "listener INSIDE has no entry; add INSIDE:PLAINTEXT",
   ],
   [
     COMBINED,
     ["listener.security.protocol.map=PLAINTEXT:PLAINTEXT"],
-    "listener CONTROLLER is missing in it; add CONTROLLER:PLAINTEXT",
+    "listener CONTROLLER has no entry; add CONTROLLER:PLAINTEXT",
   ],
   [
     COMBINED,
     ["listener.security.protocol.map=PLAINTEXT:PLAIN"],
-    '"PLAINTEXT:PLAIN" is not NAME:PROTOCOL; protocols are PLAINTEXT, SSL, SASL_PLAINTEXT',
+    '"PLAINTEXT:PLAIN" is not NAME:PROTOCOL; valid protocols are PLAINTEXT, SSL, SASL_PLAINTEXT',
   ],
   [
     COMBINED,
     ["listeners=SSL://a:1,CONTROLLER://a:3"],
-    "listener CONTROLLER is missing in it; add CONTROLLER:PLAINTEXT",
+    "listener CONTROLLER has no entry; add CONTROLLER:PLAINTEXT",
   ],
   [
     COMBINED,
     ["listener.security.protocol.map=PLAINTEXT:SASL_SSL,CONTROLLER:PLAINTEXT"],
-    "listener PLAINTEXT is SASL_SSL and has no certificate; name the file",
+    "listener PLAINTEXT is SASL_SSL and has no certificate; set it to the file",
   ],
   [
     COMBINED,
     ["advertised.listeners=OTHER://a:1"],
-    "OTHER is no listener; those are PLAINTEXT, CONTROLLER",
+    "OTHER is not a listener; the listeners are PLAINTEXT, CONTROLLER",
   ],
   [
     COMBINED,
     ["advertised.listeners=PLAINTEXT://0.0.0.0:1"],
-    "nobody can connect to an address that stands for all",
+    "clients cannot connect to a wildcard address",
   ],
-  [COMBINED, ["advertised.listeners=PLAINTEXT://[::]:1"], "nobody can connect to an address"],
+  [COMBINED, ["advertised.listeners=PLAINTEXT://[::]:1"], "cannot connect to a wildcard address"],
   [
     COMBINED,
     ["inter.broker.listener.name=CONTROLLER"],
-    "those are PLAINTEXT",
+    "one of PLAINTEXT",
   ],
   [
     COMBINED,
     ["inter.broker.listener.name=PLAINTEXT", "security.inter.broker.protocol=PLAINTEXT"],
-    "one of the two counts; remove security.inter.broker.protocol",
+    "only one of the two may be set; remove security.inter.broker.protocol",
   ],
   [
     BROKER,
     ["inter.broker.listener.name=OUTSIDE", "advertised.listeners=INSIDE://b4:1"],
-    "brokers can only use a listener that is advertised",
+    "the inter-broker listener must be advertised",
   ],
   [
     BROKER.replace("inter.broker.listener.name=INSIDE", ""),
     [],
     "set inter.broker.listener.name to one of INSIDE, OUTSIDE",
   ],
-  [BROKER, ["node.id=2"], "a broker alone must not be among the voters"],
+  [BROKER, ["node.id=2"], "a broker-only node must not be among the voters"],
   [CONTROLLER, ["node.id=7"], "a controller must be among the voters; add 7@host:port to"],
   [
     BROKER,
     ["listeners=INSIDE://:1,CONTROLLER://:2", "advertised.listeners=INSIDE://a:1"],
-    "a broker alone opens no listener of controllers; remove CONTROLLER",
+    "a broker-only node must not have a controller listener; remove CONTROLLER",
   ],
   [
     CONTROLLER,
     ["listeners=PLAINTEXT://:1,CONTROLLER://:2"],
-    "a controller alone opens no listener of clients; remove PLAINTEXT",
+    "a controller-only node must not have a client listener; remove PLAINTEXT",
   ],
-  [CONTROLLER, ["controller.quorum.voters=1@a:1,1@b:1"], "1 is there twice"],
-  [CONTROLLER, ["controller.quorum.voters=1@0.0.0.0:1,2@a:1"], "nobody can connect to 0.0.0.0"],
+  [CONTROLLER, ["controller.quorum.voters=1@a:1,1@b:1"], "1 appears twice"],
+  [CONTROLLER, ["controller.quorum.voters=1@0.0.0.0:1,2@a:1"], "nodes cannot connect to 0.0.0.0"],
   [CONTROLLER, ["controller.quorum.voters=a:1"], '"a:1" is not of the form id@host:port'],
   [
     COMBINED,
     ["controller.quorum.bootstrap.servers=localhost"],
     '"localhost" is not of the form host:port',
   ],
-  [COMBINED, ["process.roles="], "it is empty; give broker, controller or both"],
-  [COMBINED, ["log.dirs=/a,/b,/a"], "/a is there twice"],
-  [COMBINED, ["log.dirs="], "a directory without a name"],
+  [COMBINED, ["process.roles="], "it is empty; expected broker, controller or both"],
+  [COMBINED, ["log.dirs=/a,/b,/a"], "/a is listed twice"],
+  [COMBINED, ["log.dirs="], "a directory path is empty"],
   [COMBINED, ["broker.id=2"], "they must be equal; remove broker.id"],
   [
     COMBINED,
     ["connections.max.idle.ms=50"],
     'Cannot start with connection.failed.authentication.delay.ms="100" (default), ' +
       'connections.max.idle.ms="50" (--override): the first must not be larger than the second, ' +
-      "or that must be -1",
+      "unless the second is -1",
   ],
   [COMBINED, ["log.retention.ms=0"], "retention must be at least 1 ms"],
   [COMBINED, ["replica.selector.class=a.B"], "Java classes cannot be loaded"],
@@ -516,9 +519,9 @@ const REFUSED: readonly (readonly [string, string[], string])[] = [
     ["group.consumer.session.timeout.ms=70000"],
     'group.consumer.max.session.timeout.ms="60000" (default): the first must not be larger',
   ],
-  [COMBINED, ["odradek.fsync=sometimes"], "allowed is kafka, always or group:<ms>"],
+  [COMBINED, ["odradek.fsync=sometimes"], "expected kafka, always or group:<ms>"],
   [COMBINED, ["odradek.metrics.listener=:99999"], "it is not of the form host:port"],
-  [COMBINED, ["num.partitions"], 'Cannot use --override "num.partitions": give key=value'],
+  [COMBINED, ["num.partitions"], 'Cannot use --override "num.partitions": expected key=value'],
 ];
 
 for (const [properties, overrides, message] of REFUSED) {
@@ -531,7 +534,7 @@ for (const [properties, overrides, message] of REFUSED) {
 
 test("readNodeConfig refuses a level of logging that there is not", () => {
   const environment = { KAFKA_LOG4J_LOGGERS: "kafka=LOUD" };
-  assert.match(refusal({ properties: COMBINED, environment }), /"LOUD" is no level/);
+  assert.match(refusal({ properties: COMBINED, environment }), /"LOUD" is not a log level/);
 });
 
 test.run();

@@ -53,14 +53,14 @@ const LONG_MAX = 2n ** 63n - 1n;
 
 const TYPE_WORDS: Readonly<Record<ConfigType, string>> = {
   boolean: "true or false",
-  string: "a text",
-  int: "a whole number",
-  short: "a whole number",
-  long: "a whole number",
+  string: "a string",
+  int: "an integer",
+  short: "an integer",
+  long: "an integer",
   double: "a number",
-  list: "a list separated by commas",
-  class: "the name of a class",
-  password: "a text",
+  list: "a comma-separated list",
+  class: "a class name",
+  password: "a string",
 };
 
 interface Read {

@@ -127,10 +127,10 @@ test("parseConfig reads back what textOf shows of any number", () => {
 
 test("allowed says in words what a key takes", () => {
   const cases: readonly (readonly [BrokerConfigName, string])[] = [
-    ["num.partitions", "a whole number, at least 1"],
+    ["num.partitions", "an integer, at least 1"],
     ["log.cleaner.min.cleanable.ratio", "a number, 0 to 1"],
-    ["compression.zstd.level", "a whole number, -131072 to 22"],
-    ["compression.gzip.level", "a whole number, 1 to 9, or -1"],
+    ["compression.zstd.level", "an integer, -131072 to 22"],
+    ["compression.gzip.level", "an integer, 1 to 9, or -1"],
     ["auto.create.topics.enable", "true or false"],
     ["process.roles", "a list of broker, controller"],
     ["log.message.timestamp.type", "one of CreateTime, LogAppendTime"],

@@ -15,7 +15,7 @@ test("referencePage has one row for every key", () => {
 });
 
 test("referencePage shows a row as the table has it", () => {
-  const row = "| `num.partitions` | int | `1` | a whole number, at least 1 | at restart | " +
+  const row = "| `num.partitions` | int | `1` | an integer, at least 1 | at restart | " +
     "Partitions of a new topic if its creator gives no number. |";
   assert.ok(page.includes(row));
 });

@@ -48,7 +48,7 @@ export function resolveConfig(
     const definition = brokerDefinition(name);
     const successor = SUCCESSORS.get(name);
     if (successor !== undefined) {
-      warnings.push(`${name} (${setting.origin}) has no effect: ${successor} says it now`);
+      warnings.push(`${name} (${setting.origin}) has no effect: it was replaced by ${successor}`);
     } else if (isIgnored(name)) {
       notes.push(`${name} (${setting.origin}) is accepted and has no effect`);
     } else if (/^listener\.name\.[^.]*[A-Z]/.test(name)) {
@@ -119,7 +119,7 @@ function refuseMisspelt(setting: Setting): void {
   const meant = CLOSING.find(
     (key) => name.length - key.length <= MISSPELT_MAX && distance(name, key) <= MISSPELT_MAX,
   );
-  if (meant !== undefined) refuse(setting, `there is no such key; write ${meant}`);
+  if (meant !== undefined) refuse(setting, `unknown key; use ${meant}`);
 }
 
 /** A longer value could not be encoded, and the node would never register. */
@@ -134,7 +134,7 @@ function checkSentLength({ name, text, origin }: Setting): void {
 function refuseBadValue(setting: Setting, definition: ConfigDefinition): void {
   if (parseConfig(definition, setting.text).ok) return;
   const hint = /\s#/.test(setting.text) ? "; a comment needs a line of its own" : "";
-  refuse(setting, `allowed is ${allowed(definition)}${hint}`);
+  refuse(setting, `expected ${allowed(definition)}${hint}`);
 }
 
 function refuse(setting: Setting, why: string): never {
@@ -149,14 +149,16 @@ function asksForSomething({ text }: Setting, definition: ConfigDefinition): bool
 
 function withoutEffect(idle: readonly Setting[]): string {
   const names = idle.map(({ name, origin }) => `${name} (${origin})`).join(", ");
-  return idle.length === 1 ? `${names} is set and has no effect` : `Set without effect: ${names}`;
+  return idle.length === 1
+    ? `${names} is set and has no effect`
+    : `Keys that have no effect: ${names}`;
 }
 
 function unknown({ name, text, origin }: Setting): string {
   const what = `Unknown key ${name} (${origin}) has no effect`;
   const topic = Object.entries(TOPIC_CONFIGS).find(([key]) => key === name)?.[1].broker;
   if (topic !== undefined) {
-    return `${what}: it is a key of topics, whose default for all topics is ${topic}`;
+    return `${what}: it is a topic config; set the broker-wide default with ${topic}`;
   }
   const meant = meantBy(name);
   if (meant !== undefined) return `${what}; did you mean ${meant}?`;

@@ -44,16 +44,16 @@ test("resolveConfig takes node.id and broker.id for each other", () => {
 const REFUSED: readonly (readonly [Record<string, string>, string])[] = [
   [
     { "num.partitions": "0" },
-    'Cannot use num.partitions="0" (given): allowed is a whole number, at least 1',
+    'Cannot use num.partitions="0" (given): expected an integer, at least 1',
   ],
   [
     { "num.partitions": "3 # a few" },
-    'Cannot use num.partitions="3 # a few" (given): allowed is a whole number, at least 1; a ' +
+    'Cannot use num.partitions="3 # a few" (given): expected an integer, at least 1; a ' +
       "comment needs a line of its own",
   ],
   [
     { "auto.create.topics.enable": "yes" },
-    'Cannot use auto.create.topics.enable="yes" (given): allowed is true or false',
+    'Cannot use auto.create.topics.enable="yes" (given): expected true or false',
   ],
   [
     { "node.id": "1", "broker.id": "2" },
@@ -69,13 +69,13 @@ const REFUSED: readonly (readonly [Record<string, string>, string])[] = [
   [
     { "listener.name.inside.oauthbearer.sasl.oauthbearer.jwt.validator.class": "a.B" },
     'Cannot use listener.name.inside.oauthbearer.sasl.oauthbearer.jwt.validator.class="a.B" ' +
-      "(given): Java classes cannot be loaded, so tokens would not be checked as the class does; " +
+      "(given): Java classes cannot be loaded, so its token validation would not run; " +
       "remove the key, and use sasl.oauthbearer.jwks.endpoint.url",
   ],
   [
     { "listener.name.inside.principal.builder.class": "com.example.Names" },
     'Cannot use listener.name.inside.principal.builder.class="com.example.Names" (given): Java ' +
-      "classes cannot be loaded, so clients would have other names than the ACLs say; remove the " +
+      "classes cannot be loaded, so client principals would not match the ACLs; remove the " +
       "key; ssl.principal.mapping.rules can shorten the names in certificates",
   ],
 ];
@@ -132,8 +132,8 @@ test("resolveConfig notes what is ignored, even with a value that nobody could r
 test("resolveConfig says what has come instead of the old keys for addresses", () => {
   const old = given({ "port": "29092", "advertised.host.name": "kafka" });
   assert.equal(resolveConfig([old]).warnings, [
-    "port (given) has no effect: listeners says it now",
-    "advertised.host.name (given) has no effect: advertised.listeners says it now",
+    "port (given) has no effect: it was replaced by listeners",
+    "advertised.host.name (given) has no effect: it was replaced by advertised.listeners",
   ]);
 });
 
@@ -147,7 +147,7 @@ test("resolveConfig warns once of all keys that are set and that nothing reads",
     "log.segment.bytes": "2000000",
   })]).warnings;
   assert.equal(several, [
-    "Set without effect: num.io.threads (given), listener.name.inside.ssl.protocol (given)",
+    "Keys that have no effect: num.io.threads (given), listener.name.inside.ssl.protocol (given)",
   ]);
 });
 
@@ -156,7 +156,7 @@ test("resolveConfig does not ignore the topic of share group state", () => {
 });
 
 test("resolveConfig refuses a misspelt key that was to keep clients out", () => {
-  const told = /^Cannot use .*\(given\): there is no such key; write (authorizer|ssl\.client)/;
+  const told = /^Cannot use .*\(given\): unknown key; use (authorizer|ssl\.client)/;
   assert.match(refusal({ "authorizer.clas.name": "x" }), told);
   assert.match(refusal({ "authoriser.class.name": "x" }), told);
   assert.match(refusal({ "listener.name.a.ssl.client.atuh": "required" }), told);
@@ -172,8 +172,8 @@ test("resolveConfig warns of unknown keys and says what was probably meant", () 
   })]);
   assert.equal(warnings, [
     "Unknown key log.retention.hour (given) has no effect; did you mean log.retention.hours?",
-    "Unknown key retention.ms (given) has no effect: it is a key of topics, whose default for " +
-      "all topics is log.retention.ms",
+    "Unknown key retention.ms (given) has no effect: it is a topic config; set the broker-wide " +
+      "default with log.retention.ms",
     "Unknown key something.of.mine (given) has no effect",
     "listener.name.INSIDE.ssl.client.auth (given) has no effect: write the name of the listener " +
       "in lower case",
@@ -197,7 +197,7 @@ test("resolveConfig lists 100 unknown keys and counts the rest, but still checks
   const { warnings } = resolveConfig([given(keys)]);
   const summary = "150 unknown keys have no effect; only the first 100 are listed";
   assert.equal(warnings.slice(100), [summary]);
-  assert.match(refusal({ ...keys, "ssl.client.authent": "required" }), /write ssl\.client\.auth$/);
+  assert.match(refusal({ ...keys, "ssl.client.authent": "required" }), /use ssl\.client\.auth$/);
 });
 
 test("resolveConfig does not quote a line of a private key that was parsed as a key", () => {

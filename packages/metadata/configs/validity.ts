@@ -86,7 +86,7 @@ export const noEmptyEntries: Validity = {
 /** Any text but an empty one. */
 export const notEmpty: Validity = {
   notation: "non-empty string",
-  words: "a text that is not empty",
+  words: "a non-empty string",
   problem: (name, value) =>
     value === "" ? invalid(name, "", "String must be non-empty") : undefined,
 };
@@ -94,7 +94,7 @@ export const notEmpty: Validity = {
 /** Any text, an empty one too. */
 export const notNull: Validity = {
   notation: "non-null string",
-  words: "a text",
+  words: "a string",
   problem: () => undefined,
 };
 
@@ -142,7 +142,7 @@ export function form(words: string, accepts: RegExp): Validity {
     notation: words,
     words,
     problem: (name, value) =>
-      accepts.test(String(value)) ? undefined : invalid(name, String(value), `Allowed is ${words}`),
+      accepts.test(String(value)) ? undefined : invalid(name, String(value), `Expected ${words}`),
   };
 }
 

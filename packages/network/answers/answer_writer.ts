@@ -93,7 +93,7 @@ export class AnswerWriter {
     } catch (error) {
       const { name } = slot.opened.endpoint.api;
       this.#dispatch.counters.metBug();
-      this.#logger.error({ err: error }, `Bug in ${name}: its answer cannot be written`);
+      this.#logger.error({ err: error }, `Bug in ${name}: its response cannot be encoded`);
       this.#socket.destroy();
       return false;
     }

@@ -81,18 +81,18 @@ export class Admission {
     if (throttleMs > 0) return this.#delay(door, socket, throttleMs);
     const max = limits(entrance.name).fromAddressMax(host);
     if (!bounds.node.takeFrom(host, max)) {
-      const why = `it has ${max} already, as many as max.connections.per.ip allows`;
+      const why = `it already has ${max}, the limit of max.connections.per.ip`;
       return this.#turnAway(door, socket, { bound: "max.connections.per.ip", why });
     }
     const obstacle = waiting.length === 0 ? this.#obstacle(door) : undefined;
     if (waiting.length === 0 && obstacle === undefined) return this.#enter(door, socket);
     if (obstacle !== undefined) {
-      const text = `Connections on ${entrance.name} have to wait: ${obstacle} is reached`;
+      const text = `Connections on ${entrance.name} are delayed: ${obstacle} is reached`;
       bounds.met(obstacle, text);
     }
     if (waiting.length >= waitingMax) {
       bounds.node.leftFrom(host);
-      const why = `${waitingMax} wait already, as many as socket.listen.backlog.size allows`;
+      const why = `${waitingMax} are already waiting, the limit of socket.listen.backlog.size`;
       return this.#turnAway(door, socket, { bound: "socket.listen.backlog.size", why });
     }
     waiting.push(socket);
@@ -114,7 +114,10 @@ export class Admission {
     const excess = bounds.node.connections - Math.min(connectionsMax, bounds.node.connectionsMax);
     for (let i = 0; i < Math.ceil(excess / threads); i++) {
       if (!entrance.closeOldest()) return;
-      bounds.met("max.connections", `Closing a connection on ${entrance.name}: there are too many`);
+      bounds.met(
+        "max.connections",
+        `Closing a connection on ${entrance.name}: too many connections`,
+      );
     }
   }
 
@@ -138,8 +141,8 @@ export class Admission {
   #delay({ entrance }: Door, socket: Socket, ms: number): void {
     const { bounds, clock, waitingMax } = this.#options;
     const { host } = socket.remote;
-    const why = "its address opens more than its connection_creation_rate allows";
-    const text = `Refusing a connection from ${host} on ${entrance.name}: ${why}`;
+    const why = "its address exceeds its connection_creation_rate quota";
+    const text = `Rejecting a connection from ${host} on ${entrance.name}: ${why}`;
     bounds.met("connection_creation_rate", text, { client: host });
     this.#delayed.set(socket, clock.schedule(ms, () => this.#endDelayed(socket)));
     const [oldest] = this.#delayed.keys();
@@ -158,7 +161,7 @@ export class Admission {
     { bound, why }: { readonly bound: Bound; readonly why: string },
   ): void {
     const { host } = socket.remote;
-    const text = `Refusing a connection from ${host} on ${entrance.name}: ${why}`;
+    const text = `Rejecting a connection from ${host} on ${entrance.name}: ${why}`;
     this.#options.bounds.met(bound, text, { client: host });
     socket.destroy();
   }

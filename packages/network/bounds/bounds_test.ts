@@ -291,7 +291,7 @@ test("A listener without connections sets no timers", async () => {
   assert.is(timers, 0);
   const client = bench.connect();
   await bench.pass(60_000);
-  assert.ok(client.hasEnded, "it was silent for too long");
+  assert.ok(client.hasEnded, "it was idle for too long");
   const before = timers;
   await bench.pass(60_000);
   assert.is(timers, before);

@@ -78,14 +78,14 @@ export class HeldBytes {
 
   /** Its client has not read as much as it may leave unread. */
   tellUnread(): void {
-    this.#bounds.met(UNREAD, `No request of a connection begins for now: ${UNREAD} is reached`);
+    this.#bounds.met(UNREAD, `Delaying the next request of a connection: ${UNREAD} is reached`);
   }
 
   mayRead(): boolean {
     const wasOver = this.#isOver;
     this.#isOver = this.inFlight > this.#max;
     if (this.#isOver) {
-      if (!wasOver) this.#bounds.met(OWN, `A connection is not read for now: ${OWN} is reached`);
+      if (!wasOver) this.#bounds.met(OWN, `Pausing reads from a connection: ${OWN} is reached`);
       return false;
     }
     const { level } = this.#bounds.bytes;

@@ -29,11 +29,11 @@ export function sweepSilent(swept: Swept, { idleMsMax, stalledMsMax }: SweepLimi
   const { connections, nowMs } = swept;
   for (const connection of connections) {
     if (nowMs - connection.stalledSinceMs(nowMs) >= stalledMsMax) {
-      const why = `its client has read nothing of its answers for ${stalledMsMax} ms`;
+      const why = `its client has not read any response data for ${stalledMsMax} ms`;
       tell(swept, connection, { bound: "odradek.connection.stalled.max.ms", why });
       connection.destroy();
     } else if (connection.isIdle && nowMs - connection.lastActiveMs > idleMsMax) {
-      const why = `it was silent for ${idleMsMax} ms`;
+      const why = `it was idle for ${idleMsMax} ms`;
       tell(swept, connection, { bound: "connections.max.idle.ms", why });
       connection.close();
     }
@@ -56,7 +56,7 @@ export function sweepHeld(swept: Swept): void {
     if (excessKib <= 0) return;
     excessKib -= connection.heldKib;
     const ms = Math.round(nowMs - connection.heldSinceMs);
-    const held = `${connection.heldKib} KiB of requests and answers for ${ms} ms`;
+    const held = `${connection.heldKib} KiB of requests and responses for ${ms} ms`;
     const why = `it has held ${held}, and queued.max.request.bytes is reached`;
     tell(swept, connection, { bound: "queued.max.request.bytes", why });
     connection.destroy();

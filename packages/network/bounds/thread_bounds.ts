@@ -39,6 +39,9 @@ export class ThreadBounds {
   #tellFull(): void {
     const { requestKibMax } = this.node;
     const reached = `queued.max.request.bytes (${requestKibMax} KiB) is reached`;
-    this.met("queued.max.request.bytes", `No connection is read until there is room: ${reached}`);
+    this.met(
+      "queued.max.request.bytes",
+      `Pausing reads from all connections until memory is released: ${reached}`,
+    );
   }
 }

@@ -89,7 +89,7 @@ export async function connectWithin(
     return await transport.connect(address, attempt.signal);
   } catch (error) {
     if (!isLate) throw error;
-    const text = `no answer within ${Math.round(timeoutMs)} ms`;
+    const text = `no response within ${Math.round(timeoutMs)} ms`;
     throw new Unreached(address, "no answer", { text });
   } finally {
     timer.cancel();

@@ -25,7 +25,7 @@ async function dropping() {
   const tookMs = async (address: Address = ADDRESS): Promise<number> => {
     const beganMs = clock.monotonic();
     const failure = await clock.runFor(transport.connect(address).catch((error: unknown) => error));
-    if (failure instanceof Fault) assert.match(failure.message, /no answer within \d+ ms$/);
+    if (failure instanceof Fault) assert.match(failure.message, /no response within \d+ ms$/);
     return clock.monotonic() - beganMs;
   };
   return { network, tookMs };

@@ -114,9 +114,9 @@ export function afterHandshake(error: unknown, address: Address): unknown {
   const { cause } = error as Error;
   const code = cause instanceof Error && "code" in cause ? `${cause.code}` : "";
   if (!code.startsWith("ERR_SSL_")) return error;
-  const what = `No TLS with ${addressText(address)}`;
+  const what = `TLS handshake failed with ${addressText(address)}`;
   if (code.endsWith("CERTIFICATE_REQUIRED")) {
-    return new CertificateRefused(`${what}: it wants a certificate of its clients`, { cause });
+    return new CertificateRefused(`${what}: it requires a client certificate`, { cause });
   }
   if (code.includes("CERTIFICATE") || code.endsWith("UNKNOWN_CA")) {
     const why = "it does not trust the certificate of this client";
@@ -135,7 +135,7 @@ async function login(
 }
 
 function noSasl({ mechanism }: SaslLogin): PeerRefused {
-  const why = `The node takes no logins, and ${mechanism} is wanted: is the port right?`;
+  const why = `The listener does not use SASL, but ${mechanism} is configured: check the port`;
   return new PeerRefused("UNSUPPORTED_SASL_MECHANISM", why);
 }
 

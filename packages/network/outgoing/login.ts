@@ -50,7 +50,7 @@ async function authenticate(
   const handshake = { version: HANDSHAKE_VERSION, body: { mechanism } };
   const { errorCode, mechanisms } = await peer.ask(SaslHandshake, handshake, asked);
   if (errorCode === errors.ILLEGAL_SASL_STATE.code) {
-    throw new PeerRefused("ILLEGAL_SASL_STATE", "The node takes no logins on this port");
+    throw new PeerRefused("ILLEGAL_SASL_STATE", "The listener on this port does not use SASL");
   }
   if (errorCode !== 0) throw refusedMechanism(mechanism, { errorCode, mechanisms });
   const exchange = begin(address);
@@ -73,6 +73,6 @@ function refusedMechanism(
   { errorCode, mechanisms }: { readonly errorCode: number; readonly mechanisms: readonly string[] },
 ): PeerRefused {
   const offered = mechanisms.length === 0 ? "none" : mechanisms.join(", ");
-  const why = `The node does not take logins by ${mechanism}; it offers ${offered}`;
+  const why = `SASL mechanism ${mechanism} is not enabled on the node; it offers ${offered}`;
   return new PeerRefused(errorName(errorCode), why);
 }

@@ -36,7 +36,7 @@ export function queuedOutput(
     lostLine,
     retryMs: RETRY_MS,
     failed: (error) => {
-      const line = `odradek: main cannot write its log, and goes on: ${reason(error)}\n`;
+      const line = `odradek: main cannot write its log, but keeps running: ${reason(error)}\n`;
       if (!hasFailed) write(STANDARD_ERROR, line, () => undefined);
       hasFailed = true;
     },

@@ -84,7 +84,7 @@ export class KeptLog {
 }
 
 function lostLine(lost: number): string {
-  const msg = `${lost} lines before this one could not be kept`;
+  const msg = `${lost} lines before this one could not be written to the log file`;
   const time = new Date().toISOString();
   return `${JSON.stringify({ level: "warn", time, logger: "root", lost, msg })}\n`;
 }

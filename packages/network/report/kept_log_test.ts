@@ -91,7 +91,7 @@ test("KeptLog does without a disk that fails, and goes on when it is back", asyn
   assert.equal(readdirSync(missing), [], "it is not retried with each line");
   log.write("last\n", { isLast: true });
   const lines = textIn(missing).trim().split("\n");
-  assert.match(lines[1024] ?? "", "6 lines before this one could not be kept");
+  assert.match(lines[1024] ?? "", "6 lines before this one could not be written to the log file");
   assert.equal(lines.slice(1025), ["waits", "last"]);
 });
 

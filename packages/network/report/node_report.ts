@@ -58,7 +58,8 @@ export function nodeReportEndpoint(
       if (section === "heap") checkMemory(context);
       if (section === "partition" && !request.isEnd) checkTopic(request.partition, context, hooks);
       if (section === "metadata" && !request.isEnd) checkConfigs(configured(), context, hooks);
-      if (tell === undefined) throw new Refusal("UNSUPPORTED_VERSION", "This node tells no report");
+      if (tell === undefined)
+        throw new Refusal("UNSUPPORTED_VERSION", "This node does not serve reports");
       return tell(request);
     },
     refuse: (_, { code: errorCode, detail: errorMessage = null }) => ({
@@ -100,6 +101,7 @@ function checkConfigs(resources: Iterable<Resource>, context: RequestContext, ho
  */
 function checkMemory({ connection }: RequestContext): void {
   if (connection.clientAddress === connection.localHost) return;
-  const why = "A node shows its memory to its own machine only: make the report there";
+  const why =
+    "Heap snapshots are available only to local clients: run the report on the node's machine";
   throw new Refusal("CLUSTER_AUTHORIZATION_FAILED", why);
 }

@@ -32,7 +32,7 @@ test("only the node's own machine gets its memory, whatever rights a caller has"
     try {
       await ask("heap", "10.0.0.9", hooks);
     } catch (error) {
-      assert.match(String(error), /own machine only/);
+      assert.match(String(error), /only to local clients/);
       continue;
     }
     assert.unreachable("another machine gets the keys of the node");

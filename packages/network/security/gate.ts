@@ -41,7 +41,7 @@ export function runAdmitted(
   const { api } = opened.endpoint;
   const admittance = login.admit(api.key);
   if (admittance === "closed") {
-    const why = login.isOver ? "its login has expired" : "no login before it";
+    const why = login.isOver ? "its SASL session has expired" : "the client has not authenticated";
     login.turnedAway();
     throw new Malformed(`Cannot serve ${api.name}: ${why}`);
   }
@@ -84,10 +84,11 @@ function untilAnswered(login: LoginState, answer: () => Outcome): Outcome {
 
 /** In the form of its own API, as Kafka does. */
 function refused({ endpoint, version, body, ...opened }: Opened, login: LoginState): Outcome {
-  if (opened.isUnknownVersion) throw new Malformed(`Cannot serve ${endpoint.api.name} in a login`);
+  if (opened.isUnknownVersion)
+    throw new Malformed(`Cannot serve ${endpoint.api.name} during authentication`);
   const request = endpoint.api.request.read(body, version);
   const answer = endpoint.refuse(request, new Refusal("ILLEGAL_SASL_STATE"), version);
   return login
-    .fail(`${endpoint.api.name} came before the login was over`)
+    .fail(`${endpoint.api.name} was received before authentication completed`)
     .then(() => ({ answer, version, closes: true }));
 }

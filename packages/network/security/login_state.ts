@@ -202,6 +202,6 @@ export class LoginState {
 
 /** Kafka answers the handshake, and closes the connection at the first token. */
 function otherMechanism(before: string, mechanism: string): ServerExchange {
-  const text = `${mechanism} instead of ${before} when logging in again`;
+  const text = `${mechanism} instead of ${before} during re-authentication`;
   return { step: () => ({ kind: "malformed", text }) };
 }

@@ -5,7 +5,7 @@ import { Fault } from "@odradek/base";
 /** Adds the listener's name and the remedy to a Fault; returns any other error unchanged. */
 export function withListenerRemedy(error: unknown, listener: string): unknown {
   if (!(error instanceof Fault)) return error;
-  const free = error.kind === "in use" ? "stop what listens there, or " : "";
-  const message = `${error.message} (listener ${listener}); ${free}give another one with listeners`;
+  const free = error.kind === "in use" ? "stop the process that uses it, or " : "";
+  const message = `${error.message} (listener ${listener}); ${free}change the address in listeners`;
   return new Fault(error.kind, message, { cause: error });
 }

@@ -56,8 +56,8 @@ export async function beginsQuorum(
             level: "info",
             fields: { address },
             text:
-              "This controller begins the quorum when all others have said that they know none; " +
-              `${address} has not said it yet: ${reason(error)}`,
+              "This controller bootstraps the quorum once all other controllers confirm that " +
+              `none exists; ${address} has not confirmed yet: ${reason(error)}`,
           });
         }),
       ),

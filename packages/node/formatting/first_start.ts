@@ -58,7 +58,7 @@ function firstVersion({ config }: NodeConfig): number | undefined {
   const level = release === null ? undefined : metadataVersionNamed(release);
   if (release === null || level !== undefined) return level;
   const known = [...METADATA_VERSIONS.values()];
-  const why = `${known[0]} to ${known.at(-1)} are known`;
+  const why = `supported versions are ${known[0]} to ${known.at(-1)}`;
   const remedy = "choose one of them for the new cluster";
   throw new Fault("configuration", `Cannot use ${key}="${release}": ${why}; ${remedy}`);
 }
@@ -82,19 +82,18 @@ export function isOwnQuorum(
 }
 
 function refuseGuesses({ roles, quorum, clusterId, metadataLogDir, config }: NodeConfig): void {
-  const cannot = `Cannot format "${metadataLogDir}" by itself`;
+  const cannot = `Cannot format "${metadataLogDir}" automatically`;
   if (clusterId === undefined) {
     throw new Fault(
       "configuration",
-      `${cannot}: this node is one of several, which must have one cluster id; set cluster.id to ` +
-        `that of the others, or use ${FORMAT} --cluster-id`,
+      `${cannot}: all nodes of a cluster must share one cluster id; set cluster.id to that of ` +
+        `the other nodes, or use ${FORMAT} --cluster-id`,
     );
   }
   const joins = config.value("controller.quorum.auto.join.enable");
   if (!roles.controller || quorum.kind === "static" || joins) return;
   throw new Fault(
     "configuration",
-    `${cannot}: nothing says who of the controllers votes at first; use ${FORMAT} with ` +
-      VOTERS_FLAGS,
+    `${cannot}: the initial voters are not configured; use ${FORMAT} with ` + VOTERS_FLAGS,
   );
 }

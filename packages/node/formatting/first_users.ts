@@ -30,7 +30,7 @@ export async function readFirstUsers(
   const path = config.value(KEY);
   if (path === null || path === "" || !roles.controller) return [];
   const bytes = await files.readWhole(path, CONFIG_FILE_BYTES_MAX);
-  if (bytes === undefined) throw refused(`Cannot use ${KEY}: there is no "${path}"`);
+  if (bytes === undefined) throw refused(`Cannot use ${KEY}: "${path}" does not exist`);
   const lines = decodeUsers(bytes, path)
     .split(/\r\n?|\n/)
     .map((line) => line.trim());
@@ -96,7 +96,7 @@ function rejectPlaceholders(given: ReadonlyMap<string, string>): void {
 
 function keyAndValue(text: string): [string, string] {
   const at = text.indexOf("=");
-  if (at <= 0) throw refused("Cannot read --add-scram: between [ and ] stands key=value,…");
+  if (at <= 0) throw refused("Cannot read --add-scram: expected key=value,… between [ and ]");
   const value = text.slice(at + 1).trim();
   return [text.slice(0, at).trim(), /^"(.*)"$/.exec(value)?.[1] ?? value];
 }

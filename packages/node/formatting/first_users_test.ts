@@ -39,7 +39,10 @@ test("readFirstUsers takes one user from each line", async () => {
     "SCRAM-SHA-256=[name=b,password=y]",
   ];
   assert.is(await namesIn(lines.join("\r\n")), "a,b");
-  assert.is(await namesIn(undefined), 'Cannot use odradek.format.scram.file: there is no "/users"');
+  assert.is(
+    await namesIn(undefined),
+    'Cannot use odradek.format.scram.file: "/users" does not exist',
+  );
   const few = "SCRAM-SHA-256=[name=a,iterations=100,password=secret]";
   const problem = await namesIn(few);
   assert.match(

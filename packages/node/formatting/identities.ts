@@ -46,9 +46,9 @@ export async function hasMetadata(files: Files, metadataLogDir: string): Promise
 function refuseZooKeeper(path: string): never {
   throw new Fault(
     "configuration",
-    `Log directory "${path}" is of a Kafka broker with ZooKeeper: that knows its topics, this ` +
-      `directory does not; migrate the cluster to KRaft with Kafka 3.9 and come back with the ` +
-      `directory, or set log.dirs to an empty one and copy the records`,
+    `Log directory "${path}" belongs to a Kafka broker in ZooKeeper mode, so it has no topic ` +
+      "metadata; first migrate the cluster to KRaft with Kafka 3.9, or set log.dirs to an empty " +
+      "directory and copy the records",
   );
 }
 
@@ -67,8 +67,8 @@ async function checkEmpty(files: Files, path: string): Promise<void> {
   if (other === undefined) return;
   throw new Fault(
     "configuration",
-    `Cannot use log directory "${path}": it holds "${other.name}" but no meta.properties; ` +
-      `set log.dirs to an empty directory, or move what is there away`,
+    `Cannot use log directory "${path}": it contains "${other.name}" but no meta.properties; ` +
+      "set log.dirs to an empty directory, or move its contents elsewhere",
   );
 }
 
@@ -86,7 +86,7 @@ function checkIdentities(node: NodeConfig, found: ReadonlyMap<string, StoredIden
     if (nodeId !== node.nodeId) {
       throw new Fault(
         "configuration",
-        `Log directory "${path}" belongs to node ${nodeId}, this is node ${node.nodeId}: ` +
+        `Log directory "${path}" belongs to node ${nodeId}, but this is node ${node.nodeId}: ` +
           `set node.id to ${nodeId}, or log.dirs to another directory`,
       );
     }
@@ -95,8 +95,8 @@ function checkIdentities(node: NodeConfig, found: ReadonlyMap<string, StoredIden
     if (twin !== undefined) {
       throw new Fault(
         "configuration",
-        `Log directories "${twin}" and "${path}" have one id ${directoryId}: ` +
-          `one is a copy of the other; remove it`,
+        `Log directories "${twin}" and "${path}" have the same id ${directoryId}: one is a ` +
+          "copy of the other; remove it",
       );
     }
     seen.set(directoryId, path);

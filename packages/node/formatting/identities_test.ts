@@ -119,7 +119,7 @@ test("a directory of a broker with ZooKeeper is told what it is", async () => {
   const log = await diskWith({ "meta.properties": OF_ZOOKEEPER, "t-0/0.log": "" });
   assert.match(
     await refusal(log, nodeOf(undefined)),
-    `Log directory "${DATA}" is of a Kafka broker with ZooKeeper: `,
+    `Log directory "${DATA}" belongs to a Kafka broker in ZooKeeper mode, `,
   );
 });
 
@@ -141,7 +141,10 @@ test("a directory counts as empty beside hidden files and lost+found", async () 
     "only the node's own log is left",
   );
   const other = await diskWith({ ".gitkeep": "", "letters.txt": "" });
-  assert.match(await refusal(other, nodeOf("a")), 'it holds "letters.txt" but no meta.properties');
+  assert.match(
+    await refusal(other, nodeOf("a")),
+    'it contains "letters.txt" but no meta.properties',
+  );
 });
 
 test("checkFormatted refuses an empty directory where only formatted ones may be", async () => {

@@ -27,8 +27,8 @@ export async function formerMetadataDir(
     if (!isAlone) return undefined;
     throw new Fault(
       "configuration",
-      `Cannot begin with an empty metadata log in "${metadataLogDir}": that of this node lies in ` +
-        `"${path}", and all topics would be gone; set metadata.log.dir=${path}`,
+      `Cannot start with an empty metadata log in "${metadataLogDir}": this node's metadata ` +
+        `log is in "${path}", and all topics would be lost; set metadata.log.dir=${path}`,
     );
   }
   return undefined;

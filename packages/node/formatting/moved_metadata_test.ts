@@ -50,7 +50,7 @@ test("formerMetadataDir keeps the only controller from forgetting all topics", a
   assert.is(await formerOf(log, []), undefined);
   const error = await formerOf(log, [], true).catch((one: unknown) => one);
   assert.instance(error, Fault);
-  assert.match((error as Fault).message, /lies in "\/a", .* set metadata\.log\.dir=\/a$/);
+  assert.match((error as Fault).message, /is in "\/a", .* set metadata\.log\.dir=\/a$/);
 });
 
 test("moveMetadata takes all files along, whatever was there", async () => {

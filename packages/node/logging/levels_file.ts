@@ -51,7 +51,7 @@ export async function followLevelsFile(
   }
   const again = (): void => {
     read().catch((error: unknown) => {
-      logger.warn({ err: error }, `The levels of loggers stay: ${reason(error)} (${KEY})`);
+      logger.warn({ err: error }, `Keeping the current log levels: ${reason(error)} (${KEY})`);
     });
   };
   const timer = setInterval(again, AGAIN_MS).unref();

@@ -68,7 +68,7 @@ export class GroupLags {
       }));
     } catch (error) {
       // A reactor that is stopping does not answer.
-      logger.debug(`Cannot tell how far groups are behind: ${reason(error)}`);
+      logger.debug(`Cannot compute consumer lag: ${reason(error)}`);
     }
     return this.#last ?? [];
   }

@@ -33,7 +33,7 @@ export function standstills(
   return [...threads].flatMap(([name, { beatAtMs }]) => {
     const silentMs = nowMs - beatAtMs;
     if (beatAtMs === 0 || silentMs <= msMax) return [];
-    return [`thread ${name} has not moved for ${Math.round(silentMs / 1000)} s`];
+    return [`thread ${name} has made no progress for ${Math.round(silentMs / 1000)} s`];
   });
 }
 
@@ -59,7 +59,7 @@ export interface Condition {
 }
 
 export function readiness({ isStopping, controller, broker }: Condition): Health {
-  if (isStopping) return health("stopping", ["the node was told to stop"]);
+  if (isStopping) return health("stopping", ["the node is shutting down"]);
   return health("starting", [
     ...(controller === undefined ? [] : controllerReasons(controller)),
     ...(broker === undefined ? [] : brokerReasons(broker)),
@@ -68,7 +68,7 @@ export function readiness({ isStopping, controller, broker }: Condition): Health
 
 function controllerReasons(gauges: NonNullable<Condition["controller"]>): string[] {
   if (gauges.state === "none") return ["controller: the metadata log is being opened"];
-  if (gauges.value("leaderId") < 0) return ["controller: nobody leads the quorum"];
+  if (gauges.value("leaderId") < 0) return ["controller: the quorum has no leader"];
   if (gauges.value("wasCaughtUp") === 1) return [];
   const hasAll = gauges.value("appliedEndOffset") >= gauges.value("highWatermark");
   if (gauges.value("isJoining") === 1 && hasAll) return ["controller: not among the voters yet"];
@@ -82,7 +82,7 @@ function brokerReasons(broker: BrokerCondition): string[] {
   const lacksSome = appliedEndOffset < knownEndOffset;
   if (broker.isFenced) return [lacksSome ? behind : "broker: fenced by the controller"];
   if (broker.isBehind && lacksSome) return [behind];
-  return broker.isServing ? [] : ["broker: the logs are open, the ports are not yet"];
+  return broker.isServing ? [] : ["broker: logs are loaded, listeners are not open yet"];
 }
 
 function catchingUp(applied: number, end: number): string {

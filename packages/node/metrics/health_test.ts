@@ -39,7 +39,7 @@ test("liveness names threads that have not moved for ten seconds", () => {
   threads.get("quorum")?.beat(88_000, 0);
   const { isWell, status, reasons } = liveness(threads, 100_000);
   assert.equal([isWell, status], [false, "stuck"]);
-  assert.equal(reasons, ["thread quorum has not moved for 12 s"]);
+  assert.equal(reasons, ["thread quorum has made no progress for 12 s"]);
   assert.ok(liveness(threads, 97_000).isWell, "one that has not begun is not stuck");
 });
 
@@ -56,8 +56,11 @@ test("readiness of a broker tells what it does instead", () => {
   assert.equal(broker(behind), words);
   assert.equal(broker({ isBehind: true }), [], "by now they have caught up");
   assert.equal(broker({ isFenced: true }), ["broker: fenced by the controller"]);
-  assert.equal(broker({ isServing: false }), ["broker: the logs are open, the ports are not yet"]);
-  assert.equal(reasonsOf({ isStopping: true }), ["the node was told to stop"]);
+  assert.equal(
+    broker({ isServing: false }),
+    ["broker: logs are loaded, listeners are not open yet"],
+  );
+  assert.equal(reasonsOf({ isStopping: true }), ["the node is shutting down"]);
 });
 
 test("replicaHealth asks for replicas only when the node serves", () => {

@@ -162,20 +162,20 @@ async function pageOf(
   { pages, admits }: Site,
 ): Promise<HttpAnswer> {
   if (method !== "GET" && method !== "HEAD") {
-    return plain(405, `Cannot ${method} anything here: only GET\n`);
+    return plain(405, `Method ${method} is not allowed: use GET\n`);
   }
   const [path = ""] = (url ?? "").split("?");
   const page = Object.hasOwn(pages, path) ? pages[path] : undefined;
   if (page === undefined) {
-    return plain(404, `There is no such page; there are ${Object.keys(pages).join(", ")}\n`);
+    return plain(404, `Not found; available paths: ${Object.keys(pages).join(", ")}\n`);
   }
   try {
     if (!await admits(path, headers.authorization)) {
-      return plain(401, "This page wants a token: Authorization: Bearer <token>\n");
+      return plain(401, "Authentication required: send the header Authorization: Bearer <token>\n");
     }
     return await page();
   } catch (error) {
-    return plain(500, `Cannot answer: ${reason(error)}\n`);
+    return plain(500, `Cannot serve the request: ${reason(error)}\n`);
   }
 }
 
@@ -190,7 +190,7 @@ function faultOf(cannot: string, error: NodeJS.ErrnoException): Fault {
   const why = error.code === "EADDRNOTAVAIL" || error.code === "ENOTFOUND"
     ? "this machine has no such address"
     : error.code === "EACCES"
-    ? "this user may not"
+    ? "permission denied"
     : error.message;
   return new Fault("configuration", `${cannot}: ${why}`, { cause: error });
 }

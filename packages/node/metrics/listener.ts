@@ -55,10 +55,12 @@ export async function listenForMetrics(
   } catch (error) {
     if (!(error instanceof Fault)) throw error;
     if (isAskedFor) {
-      const remedy = `give another address with ${KEY}, or none: ${KEY}=`;
+      const remedy = `set ${KEY} to another address, or disable metrics with ${KEY}=`;
       throw new Fault(error.kind, `${error.message}; ${remedy}`, { cause: error });
     }
-    logger.warn(`${error.message}: this node serves none; give an address of its own with ${KEY}`);
+    logger.warn(
+      `${error.message}: metrics are disabled on this node; set ${KEY} to a free address`,
+    );
     return undefined;
   }
 }
@@ -87,7 +89,10 @@ async function securityOf(
 function refuseOwnPort(address: Address, taken: readonly number[]): void {
   if (address.port === 0 || !taken.includes(address.port)) return;
   const where = addressText(address);
-  throw new Fault("in use", `Cannot serve metrics on ${where}: the port is one of listeners`);
+  throw new Fault(
+    "in use",
+    `Cannot serve metrics on ${where}: the port is already used in listeners`,
+  );
 }
 
 function pagesOf(metrics: Told, who: Answering): Pages {

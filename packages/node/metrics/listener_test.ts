@@ -125,17 +125,20 @@ test("listenForMetrics: a port that is taken is an error, or where nobody asked 
     const line = `Cannot serve metrics on 127.0.0.1:${port}: the port is in use`;
     assert.is(
       await failure(place({ port })),
-      `${line}; give another address with odradek.metrics.listener, or none: ` +
+      `${line}; set odradek.metrics.listener to another address, or disable metrics with ` +
         "odradek.metrics.listener=",
     );
     assert.is(await listenForMetrics(told(), place({ port, isAskedFor: false })), undefined);
-    const remedy = "give an address of its own with odradek.metrics.listener";
-    assert.equal(warnings, [`${line}: this node serves none; ${remedy}`]);
+    const remedy = "set odradek.metrics.listener to a free address";
+    assert.equal(warnings, [`${line}: metrics are disabled on this node; ${remedy}`]);
   }));
 
 test("listenForMetrics: a port of listeners is taken, though it is not open yet", async () => {
   const message = await failure({ ...place({ port: 9092 }), taken: [9092] });
-  assert.match(message, /^Cannot serve metrics on 127.0.0.1:9092: the port is one of listeners; /);
+  assert.match(
+    message,
+    /^Cannot serve metrics on 127.0.0.1:9092: the port is already used in listeners; /,
+  );
 });
 
 test("listenForMetrics shows metrics only to who has the token, and health to all", () =>

@@ -201,7 +201,7 @@ export class NodeMetrics {
     return [
       {
         name: "odradek_build_info",
-        help: "The version of this program, and of Node.",
+        help: "Versions of Odradek and Node.js.",
         type: "gauge",
         samples: [{ labels: { version: VERSION, node: process.version }, value: 1 }],
       },

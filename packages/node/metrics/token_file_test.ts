@@ -44,7 +44,7 @@ test("the token file and the TLS file have a size limit", async () => {
 
 test("the TLS file is validated like a keystore, and reports its expiry", async () => {
   const pathOf = (name: string): string => fileURLToPath(new URL(`rotation/${name}.pem`, PEM));
-  assert.match(await openTls(pathOf("mixed")).then(String, reason), "key is not that of the first");
+  assert.match(await openTls(pathOf("mixed")).then(String, reason), "key does not match the first");
   const statuses: unknown[] = [];
   await openTls(pathOf("old"), (status) => void statuses.push(status));
   assert.equal(statuses, [{ expiryMs: Date.UTC(2120, 0), hasReloadFailed: false }]);

@@ -18,7 +18,7 @@ export interface LocalLinksOptions {
 /** Simulated files have no windows. */
 const NO_VIEWS: ForeignViews = {
   view: () => {
-    throw new Bug("Reactors of one thread need files whose leases have no place");
+    throw new Bug("Reactors that share a thread require leases without a mapped address");
   },
   end: () => undefined,
   letGo: () => undefined,

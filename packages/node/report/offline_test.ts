@@ -141,7 +141,7 @@ test("of a long segment a partition tells the end, from a place that the index k
     }
     writeFileSync(join(replica, `${LAST}.index`), index);
     const lines = ((await partitionText(folder, "t-0")) ?? "").trimEnd().split("\n");
-    assert.is(lines[2], `The first ${3 * batch.length} bytes are left out`);
+    assert.is(lines[2], `The first ${3 * batch.length} bytes are omitted`);
     assert.match(lines[3] ?? "", /^baseOffset: 10 /);
     assert.match(lines.at(-1) ?? "", /^baseOffset: 16 .* isvalid: true$/);
     assert.is(lines.length, 3 + 7);

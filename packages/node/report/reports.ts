@@ -44,12 +44,13 @@ export class Reports {
       if (known?.section === asked.section) this.#end(known);
       return { parts: [], isComplete: true };
     }
-    if (known?.isBusy === true) return refused("INVALID_REQUEST", "This report is being told");
+    if (known?.isBusy === true)
+      return refused("INVALID_REQUEST", "Another request is already reading this report");
     const report = asked.reportId === 0 ? this.#begin(asked) : known;
     // The caller was authorized for the section and the partition that this request names.
     if (report?.section !== asked.section || report.partition !== asked.partition) {
       if (asked.reportId !== 0) return refused("INVALID_REQUEST", "This report has ended");
-      const busy = `${REPORTS_MAX} reports are being made at the moment; try again later`;
+      const busy = `${REPORTS_MAX} reports are already in progress; try again later`;
       return refused("THROTTLING_QUOTA_EXCEEDED", busy);
     }
     try {

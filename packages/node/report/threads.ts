@@ -28,7 +28,7 @@ export async function* threadProfiles(threads: ReportedThreads): AsyncGenerator<
       await sleep(clock, PROFILE_MS);
       return textFile(`${name}.cpuprofile`, await inTime(clock, Promise.resolve(running.stop())));
     } catch (error) {
-      return textFile(`${name}.txt`, `There is no profile: ${reason(error)}\n`);
+      return textFile(`${name}.txt`, `Cannot take a CPU profile: ${reason(error)}\n`);
     }
   });
   for (const profile of profiles) yield await profile;
@@ -53,7 +53,7 @@ export async function* heapSnapshots(threads: ReportedThreads): AsyncGenerator<R
           ? getHeapSnapshot()
           : await inTime(clock, there(worker(name), name).getHeapSnapshot(), 6 * ANSWER_MS_MAX);
     } catch (error) {
-      yield textFile(`${name}.txt`, `There is no snapshot: ${reason(error)}\n`);
+      yield textFile(`${name}.txt`, `Cannot take a heap snapshot: ${reason(error)}\n`);
       continue;
     }
     try {
@@ -69,13 +69,13 @@ export async function* heapSnapshots(threads: ReportedThreads): AsyncGenerator<R
 }
 
 function there(worker: Worker | undefined, name: string): Worker {
-  if (worker === undefined) throw new Error(`thread ${name} is not there`);
+  if (worker === undefined) throw new Error(`thread ${name} does not exist`);
   return worker;
 }
 
 async function inTime<T>(clock: Clock, answer: Promise<T>, ms = ANSWER_MS_MAX): Promise<T> {
   const late = sleep(clock, ms).then(() => {
-    throw new Error(`no answer within ${ms / 1000} s`);
+    throw new Error(`no response within ${ms / 1000} s`);
   });
   late.catch(() => undefined);
   return await Promise.race([answer, late]);

@@ -93,7 +93,7 @@ test("a key needs its own certificate", async () => {
     () => undefined,
     (one: unknown) => one,
   );
-  assert.match((error as Fault).message, /ssl\.keystore\.key: the private key is not that of the/);
+  assert.match((error as Fault).message, /ssl\.keystore\.key: the private key does not match the/);
 });
 
 test.run();

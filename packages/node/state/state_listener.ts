@@ -15,7 +15,7 @@ import {
 } from "../metrics/http.ts";
 
 const KEY = "odradek.state.listener";
-const cannot = "Cannot tell the node's state";
+const cannot = "Cannot serve the node's state";
 
 export interface StartProgress {
   readonly state: BrokerState;
@@ -50,7 +50,7 @@ export async function listenForState(told: Told, place: StatePlace): Promise<Htt
   } catch (error) {
     for (const one of listening) await one.close();
     if (!(error instanceof Fault)) throw error;
-    throw new Fault(error.kind, `${error.message}; ${KEY} says where`, { cause: error });
+    throw new Fault(error.kind, `${error.message}; set the address with ${KEY}`, { cause: error });
   }
   return listening;
 }

@@ -19,6 +19,6 @@ export function watchDisks(
   void untilOffline(logs).then(() => {
     broker.diskFailed();
     const paths = node.logDirs.map((path) => `"${path}"`).join(", ");
-    halted(new Fault("disk", `All log directories have failed: ${paths}; look at their disks`));
+    halted(new Fault("disk", `All log directories have failed: ${paths}; check their disks`));
   });
 }

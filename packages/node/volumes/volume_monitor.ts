@@ -133,7 +133,7 @@ export class VolumeMonitor {
     const remedy =
       neededBytes > totalBytes
         ? `lower the reserve and restart, since the volume has only ${totalBytes} bytes in all`
-        : `free space until ${neededBytes} bytes are available`;
+        : `free up space until ${neededBytes} bytes are available`;
     logger.error(`${free}, which is within ${reserve}: ${effect}; ${remedy}`);
   }
 }

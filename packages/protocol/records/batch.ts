@@ -45,7 +45,7 @@ export function* readBatches(bytes: Uint8Array): Generator<Batch> {
     const size = LOG_OVERHEAD_BYTES + view.getInt32(at + 8);
     if (size < sizeMin) {
       throw new Malformed(
-        `Cannot read batch at byte ${at}: a length of ${size} bytes`,
+        `Cannot read batch at byte ${at}: invalid length of ${size} bytes`,
       );
     }
     if (size > bytes.length - at) return;

@@ -43,7 +43,9 @@ export function decompress(
   const result = decompressUpTo(codec, bytes, bytesMax);
   if (result !== undefined) return result;
   const name = codecName(codec);
-  throw new Malformed(`Cannot decompress ${name}: more than the ${bytesMax} bytes that are taken`);
+  throw new Malformed(
+    `Cannot decompress ${name}: the output exceeds the limit of ${bytesMax} bytes`,
+  );
 }
 
 /** As `decompress`. Undefined if the result would be larger; that is found out with little work. */
@@ -83,7 +85,7 @@ function inflate(codec: number, bytes: Uint8Array, bytesMax: number): Uint8Array
     case "snappy":
       return inflateSnappy(bytes, bytesMax);
     default:
-      throw new Malformed(`Cannot decompress: there is no codec ${codec}`);
+      throw new Malformed(`Cannot decompress: unknown codec ${codec}`);
   }
 }
 
@@ -122,7 +124,7 @@ export function compress(
     case "snappy":
       return deflateSnappy(bytes);
     default:
-      throw new Malformed(`Cannot compress: there is no codec ${codec}`);
+      throw new Malformed(`Cannot compress: unknown codec ${codec}`);
   }
 }
 

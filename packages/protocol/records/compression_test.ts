@@ -40,7 +40,7 @@ test("decompress takes as much as is allowed, and not a byte more", () => {
     // What LZ4 can become is known by the block only.
     const enough = CODECS[codec] === "lz4" ? 131_072 : 70_000;
     assert.is(decompress(codec, bytes, enough).length, 70_000);
-    const message = /^Cannot decompress \w+: more than the 69999 bytes that are taken$/;
+    const message = /^Cannot decompress \w+: the output exceeds the limit of 69999 bytes$/;
     refuses(codec, bytes, { message, bytesMax: 69_999 });
   }
 });
@@ -74,7 +74,7 @@ test("decompress reads the content sizes of zstd frames in all their forms", () 
   ];
   for (const [form, length] of forms) {
     const frame = Uint8Array.from([...head, ...form]);
-    refuses(4, frame, { message: /: more than the \d+ bytes/, bytesMax: length - 1 });
+    refuses(4, frame, { message: /: .* the limit of \d+ bytes/, bytesMax: length - 1 });
     // Long enough, and then there is no content.
     refuses(4, frame, { message: /^Cannot decompress zstd: (?!more)/, bytesMax: length });
   }
@@ -82,7 +82,7 @@ test("decompress reads the content sizes of zstd frames in all their forms", () 
 
 test("decompress refuses what is of no codec, and bytes that are none", () => {
   for (const codec of [5, 6, 7]) {
-    refuses(codec, bytesOf("x"), { message: /there is no codec/ });
+    refuses(codec, bytesOf("x"), { message: /unknown codec/ });
   }
   for (const codec of COMPRESSING) {
     refuses(codec, bytesOf("nothing of the kind"), { message: /^Cannot / });

@@ -20,7 +20,7 @@ export function xerialHeader(): Uint8Array {
 export function snappyBlocks(bytes: Uint8Array): Uint8Array[] {
   if (!XERIAL_MAGIC.every((byte, i) => bytes[i] === byte)) return [bytes];
   if (bytes.length < XERIAL_HEADER_BYTES) {
-    throw new Malformed("Cannot read snappy: header cut off");
+    throw new Malformed("Cannot read snappy: truncated header");
   }
   const reader = new Reader(bytes, XERIAL_HEADER_BYTES);
   const blocks: Uint8Array[] = [];
@@ -152,14 +152,14 @@ export function* lz4Blocks(bytes: Uint8Array): Generator<Lz4Block> {
     at += 7 + ((flags & 0b1000) === 0 ? 0 : 8) + ((flags & 1) === 0 ? 0 : 4);
     for (;;) {
       if (bytes.length - at < 4) {
-        throw new Malformed("Cannot read LZ4: cut off");
+        throw new Malformed("Cannot read LZ4: truncated input");
       }
       const size = view.getUint32(at, true);
       at += 4;
       if (size === 0) break;
       // The highest bit marks a block that is stored as it is.
       const stored = size & 0x7fff_ffff;
-      if (stored > bytes.length - at) throw new Malformed("Cannot read LZ4: cut off");
+      if (stored > bytes.length - at) throw new Malformed("Cannot read LZ4: truncated input");
       const block = bytes.subarray(at, at + stored);
       const bytesMax = Math.min(blockBytes, stored * LZ4_RATIO_MAX);
       yield { bytes: block, isStored: (size >>> 31) === 1, isLinked, bytesMax };

@@ -84,10 +84,10 @@ function wholeRecords(ready: Uint8Array, { countMax, bodyBytesMax }: Bounds) {
 }
 
 function checked(bodyBytes: number, bodyBytesMax: number): number {
-  if (bodyBytes < 0) throw new Malformed(`Cannot read record: ${bodyBytes} bytes`);
+  if (bodyBytes < 0) throw new Malformed(`Cannot read record: invalid size of ${bodyBytes} bytes`);
   if (bodyBytes <= bodyBytesMax) return bodyBytes;
   const most = `max.decompressed.message.bytes of the topic is ${bodyBytesMax}`;
-  throw new Refusal("INVALID_RECORD", `A record of ${bodyBytes} bytes; ${most}`);
+  throw new Refusal("INVALID_RECORD", `A record of ${bodyBytes} bytes is too large; ${most}`);
 }
 
 /** The same of records that are there in one piece. Refuses with INVALID_RECORD. */

@@ -107,7 +107,7 @@ test("readLargeBatch finds out what is no batch of records", async () => {
     ["a record that is cut off", batchOfBytes(large.subarray(0, -9), 1), /Cannot read \d+ bytes/],
     ["a value that is too long", batchOfBytes(large.with(8, 0x40), 1), /Cannot read record/],
     ["a value that is too short", batchOfBytes(large.with(8, 1), 1), /Cannot read record/],
-    ["a negative length", batchOfBytes(Uint8Array.of(1, 0, 0, 0, 0, 0), 1), /record: -1 bytes/],
+    ["a negative length", batchOfBytes(Uint8Array.of(1, 0, 0, 0, 0, 0), 1), /size of -1 bytes/],
   ];
   for (const [what, batch, message] of table) {
     const error = await errorOf(batch);
@@ -126,7 +126,7 @@ test("readLargeBatch refuses a record that is larger than allowed", async () => 
   assert.is(await errorOf(batch, bodyBytes), undefined);
   const error = await errorOf(batch, bodyBytes - 1);
   assert.ok(error instanceof Refusal && error.error === "INVALID_RECORD");
-  assert.match(error.detail ?? "", /^A record of 2097161 bytes; max\.decompressed/);
+  assert.match(error.detail ?? "", /^A record of 2097161 bytes is too large; max\.decompressed/);
 });
 
 test.run();

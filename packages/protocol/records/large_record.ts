@@ -103,7 +103,7 @@ export class LargeRecord {
   }
 
   async *#varint(): AsyncGenerator<Uint8Array, number> {
-    if (this.#left <= 0) throw new Malformed("Cannot read record: it ends too early");
+    if (this.#left <= 0) throw new Malformed("Cannot read record: it is truncated");
     const bytes = await this.#pieces.varint();
     yield bytes;
     return new Reader(bytes).varint();

@@ -146,11 +146,15 @@ export class Message extends Batch {
     const stored = codec === LZ4 && magic === 0 ? withLz4Checksum(value) : value;
     const wrapped = [...readMessages(decompress(codec, stored))];
     const last = wrapped.at(-1);
-    if (last === undefined) throw new Malformed("Cannot read message: it wraps none");
+    if (last === undefined) {
+      throw new Malformed("Cannot read message: the compressed wrapper is empty");
+    }
     if (magic === 0) return wrapped;
     const baseOffset = lastOffset - last.lastOffset;
     if (baseOffset < 0) {
-      throw new Malformed(`Cannot read message ${lastOffset}: it wraps ${last.lastOffset}, too`);
+      throw new Malformed(
+        `Cannot read message ${lastOffset}: its wrapper also contains offset ${last.lastOffset}`,
+      );
     }
     for (const message of wrapped) message.setBaseOffset(baseOffset + message.lastOffset);
     return wrapped;
@@ -167,7 +171,7 @@ function* readMessages(bytes: Uint8Array): Generator<Message> {
     const message = new Message(bytes.subarray(start, reader.position));
     const isOne = message.bytes.length >= MESSAGE_BYTES_MIN && message.magic < MAGIC;
     if (!isOne || message.codec !== 0) {
-      throw new Malformed(`Cannot read message at byte ${start} of those that another one wraps`);
+      throw new Malformed(`Cannot read message at byte ${start} inside a compressed wrapper`);
     }
     yield message;
   }

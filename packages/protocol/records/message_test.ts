@@ -104,8 +104,8 @@ test("a message that wraps what is none is Malformed", () => {
   const nothing = buildMessages([], { magic: 1, baseOffset: 1, codec: 1 });
   const twice = buildMessages([{ value: null }], { magic: 1, codec: 1 });
   const table: [what: string, bytes: Uint8Array, message: RegExp][] = [
-    ["no message at all", nothing, /wraps none/],
-    ["another compressed one", wrap(twice), /byte 0 of those that another one wraps/],
+    ["no message at all", nothing, /wrapper is empty/],
+    ["another compressed one", wrap(twice), /byte 0 inside a compressed wrapper/],
     ["half a message", wrap(twice.subarray(0, 30)), /Cannot read \d+ bytes/],
   ];
   for (const [what, bytes, message] of table) {

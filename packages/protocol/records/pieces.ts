@@ -41,7 +41,7 @@ export class Pieces {
   async *parts(length: number): AsyncGenerator<Uint8Array> {
     for (let left = length; left > 0; ) {
       const ready = await this.ready();
-      if (ready.length === 0) throw new Malformed(`Cannot read ${left} bytes: none is left`);
+      if (ready.length === 0) throw new Malformed(`Cannot read ${left} bytes: the input has ended`);
       const part = this.take(Math.min(left, ready.length));
       left -= part.length;
       yield part;

@@ -43,7 +43,7 @@ function blocksOf(
     case "snappy":
       return unpackSnappy(bytes);
     default:
-      throw new Malformed(`Cannot decompress: there is no codec ${codec}`);
+      throw new Malformed(`Cannot decompress: unknown codec ${codec}`);
   }
 }
 

@@ -111,7 +111,7 @@ export function coordinatorDecoder<R extends AnyCoordinatorRecordSchema>(
     const type = reader.int16();
     const known = byType.get(type);
     if (known === undefined) {
-      if (type < 0) throw new Malformed(`Cannot read record key: type ${type}`);
+      if (type < 0) throw new Malformed(`Cannot read record key: unknown type ${type}`);
       return undefined;
     }
     const decoded = value === null ? undefined : decodeVersioned<unknown>(known.value, value);

@@ -60,5 +60,5 @@ export function hasVersion({ versions: [min, max] }: AnySchema, version: number)
 }
 
 export function unknownVersion({ name }: AnySchema, version: number): Malformed {
-  return new Malformed(`Cannot read ${name}: no version ${version}`);
+  return new Malformed(`Cannot read ${name}: unsupported version ${version}`);
 }

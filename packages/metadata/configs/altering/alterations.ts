@@ -38,7 +38,7 @@ export function readAlterations(requested: readonly RequestedAlteration[]): Alte
     const operation = OPERATIONS[configOperation];
     // As Kafka's, whose own mistake this error is.
     if (operation !== undefined) return { name, operation, value };
-    throw new Refusal("UNKNOWN_SERVER_ERROR", `There is no operation ${configOperation}`);
+    throw new Refusal("UNKNOWN_SERVER_ERROR", `Unknown config operation ${configOperation}`);
   });
 }
 

@@ -58,6 +58,6 @@ function checkValue(name: string, text: string): void {
 
 /** Who may alter a configuration shall not say as well which files its references may read. */
 function refuseProviders(name: string): never {
-  const remedy = "name providers in the configuration with which the nodes start";
+  const remedy = "define config providers in the static configuration";
   throw new Refusal("INVALID_REQUEST", `Cannot set ${name} on running nodes: ${remedy}`);
 }

@@ -85,7 +85,7 @@ test("Java properties come from every variable of Kafka's script, also in quotes
     assert.equal(start({ environment, file }).passwords, { admin: "real" });
   }
   const { warnings } = start({ environment: { KAFKA_OPTS: "-Xss1m -Dpw=real" }, file });
-  assert.match(warnings[0] ?? "", "Without effect: KAFKA_OPTS (except pw):");
+  assert.match(warnings[0] ?? "", "Ignoring KAFKA_OPTS (except pw):");
 });
 
 test("jaasFilePath finds the file however it is named", () => {

@@ -84,7 +84,7 @@ export class ConnectionLimitsReader {
       await this.#follow(config);
     } catch (error) {
       if (config.read(OVERRIDES).source === "static") throw error;
-      this.#options.warn(`Without effect for now: ${OVERRIDES}`, error);
+      this.#options.warn(`Not applied yet: ${OVERRIDES}`, error);
     }
   }
 
@@ -93,7 +93,7 @@ export class ConnectionLimitsReader {
     const config = this.#options.config();
     if (config !== this.#read) {
       this.#follow(config).catch((error: unknown) => {
-        this.#options.warn(`Without effect for now: ${OVERRIDES}`, error);
+        this.#options.warn(`Not applied yet: ${OVERRIDES}`, error);
       });
     }
     const known = this.#byListener.get(listener);
@@ -127,7 +127,7 @@ async function addressOf(host: string, lookup: Lookup): Promise<string> {
   try {
     return await lookup(host);
   } catch (cause) {
-    const message = `Cannot find the address of "${host}", which ${OVERRIDES} names`;
+    const message = `Cannot resolve host "${host}" in ${OVERRIDES}`;
     throw new Fault("configuration", message, { cause });
   }
 }

@@ -65,7 +65,7 @@ test("ConnectionLimitsReader finds the addresses of hosts before it starts", asy
   assert.instance(error, Fault);
   assert.is(
     (error as Fault).message,
-    `Cannot find the address of "none.example", which ${key} names`,
+    `Cannot resolve host "none.example" in ${key}`,
   );
 });
 

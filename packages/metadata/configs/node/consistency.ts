@@ -77,17 +77,17 @@ const RULES: readonly Rule[] = [
       const idleMs = config.value("connections.max.idle.ms");
       return idleMs < 0 || config.value("connection.failed.authentication.delay.ms") <= idleMs;
     },
-    says: "the first must not be larger than the second, or that must be -1",
+    says: "the first must not be larger than the second, unless the second is -1",
   },
   {
     keys: ["log.retention.ms", "log.retention.minutes", "log.retention.hours"],
     holds: (config) => config.effective("log.retention.ms").value !== 0,
-    says: "retention must be at least 1 ms; -1 keeps records for ever",
+    says: "retention must be at least 1 ms; -1 keeps records forever",
   },
   {
     keys: ["max.connections.per.ip.overrides"],
     holds: (config) => COUNTS.test(config.value("max.connections.per.ip.overrides")),
-    says: "allowed is a list of address:count, separated by commas",
+    says: "expected a comma-separated list of address:count",
   },
   {
     keys: ["queued.max.request.bytes", "socket.request.max.bytes"],
@@ -95,22 +95,22 @@ const RULES: readonly Rule[] = [
       const queued = config.value("queued.max.request.bytes");
       return queued <= 0 || queued >= config.value("socket.request.max.bytes");
     },
-    says: "the first must not be smaller than the second, or -1",
+    says: "the first must not be smaller than the second, unless it is -1",
   },
   {
     keys: ["cordoned.log.dirs"],
     holds: (config) => problemOfCordoned(config) === undefined,
-    says: "allowed are directories that log.dirs names, or * alone",
+    says: "expected directories listed in log.dirs, or * alone",
   },
   {
     keys: ["log.roll.ms"],
     holds: (config) => (config.value("log.roll.ms") ?? 1) >= 1,
-    says: "allowed is at least 1",
+    says: "expected at least 1",
   },
   {
     keys: ["log.roll.jitter.ms"],
     holds: (config) => (config.value("log.roll.jitter.ms") ?? 0) >= 0,
-    says: "allowed is at least 0",
+    says: "expected at least 0",
   },
   {
     keys: ["replica.selector.class"],
@@ -135,13 +135,13 @@ const RULES: readonly Rule[] = [
     keys: ["early.start.listeners", "controller.listener.names"],
     holds: (config) => !hasAuthorizer(config) || doControllersStartEarly(config),
     says:
-      "controllers load the access control lists from each other, so the first must have all " +
-      "names of the second; or remove it",
+      "controllers load ACLs from each other, so the first must include every listener of the " +
+        "second; add them, or remove the key",
   },
   {
     keys: ["offsets.topic.compression.codec"],
     holds: (config) => isCodec(config.value("offsets.topic.compression.codec")),
-    says: "allowed is 0 for none, 1 gzip, 2 snappy, 3 lz4, 4 zstd",
+    says: "expected 0 for none, 1 gzip, 2 snappy, 3 lz4, 4 zstd",
   },
 ];
 
@@ -150,8 +150,8 @@ const WARNED: readonly Rule[] = [
   {
     keys: ["authorizer.class.name", "allow.everyone.if.no.acl.found"],
     holds: (config) => !hasAuthorizer(config) || !config.value("allow.everyone.if.no.acl.found"),
-    says: "everybody may act as a broker, and for anybody, until an ACL covers the cluster; " +
-      "create one that allows the nodes ClusterAction",
+    says: "any client can act as a broker and impersonate any user until the cluster resource " +
+      "has an ACL; create one that allows ClusterAction for the nodes",
   },
   {
     keys: ["broker.heartbeat.interval.ms", "broker.session.timeout.ms"],

@@ -79,7 +79,7 @@ export function readListeners(
 
 function readAddresses(config: ResolvedConfig, key: BrokerConfigName): NamedAddress[] {
   const texts = (config.value(key) ?? []) as readonly string[];
-  if (texts.length === 0) refuseKeys(config, [key], "it is empty; give NAME://host:port");
+  if (texts.length === 0) refuseKeys(config, [key], "it is empty; expected NAME://host:port");
   return texts.map((text) =>
     parseNamedAddress(text) ??
       refuseKeys(config, [key], `"${text}" is not of the form NAME://host:port`)
@@ -100,7 +100,7 @@ function readProtocols(
     const known = protocol.trim().toUpperCase();
     if (!PROTOCOLS.includes(known)) {
       const why = `"${entry}" is not NAME:PROTOCOL`;
-      refuseKeys(config, [key], `${why}; protocols are ${PROTOCOLS.join(", ")}`);
+      refuseKeys(config, [key], `${why}; valid protocols are ${PROTOCOLS.join(", ")}`);
     }
     return [name.trim().toUpperCase(), known as SecurityProtocol];
   }));
@@ -120,7 +120,7 @@ function protocolOf(
   const key = "listener.security.protocol.map";
   const protocol = protocols.get(name);
   if (protocol === undefined) {
-    refuseKeys(config, [key], `listener ${name} is missing in it; add ${name}:PLAINTEXT`);
+    refuseKeys(config, [key], `listener ${name} has no entry; add ${name}:PLAINTEXT`);
   }
   return protocol;
 }
@@ -132,7 +132,11 @@ function checkNames(
 ): void {
   const twice = addresses.find(({ name }, i) => addresses.some((a, j) => j < i && a.name === name));
   if (twice === undefined) return;
-  refuseKeys(config, [key], `the name ${twice.name} is there twice; give each listener its own`);
+  refuseKeys(
+    config,
+    [key],
+    `the name ${twice.name} appears twice; give each listener a unique name`,
+  );
 }
 
 /** Ports differ, but an address of IPv4 and one of IPv6 may share one. */
@@ -142,15 +146,16 @@ function checkPorts(config: ResolvedConfig, listeners: readonly ListenerConfig[]
     if (other === undefined) continue;
     const versions = [ipVersion(one.host), ipVersion(other.host)];
     if (versions.includes(4) && versions.includes(6)) continue;
-    const why = `${other.name} and ${one.name} share port ${one.port}; give each its own`;
+    const why =
+      `${other.name} and ${one.name} share port ${one.port}; give each listener its own port`;
     refuseKeys(config, ["listeners"], why);
   }
 }
 
 function refuseMissingNames(config: ResolvedConfig, roles: Roles): never {
   const remedy = roles.controller
-    ? "name the one of `listeners` that controllers use, say CONTROLLER"
-    : "name the listener that the controllers use, say CONTROLLER";
+    ? "set it to the entry of `listeners` that controllers use, such as CONTROLLER"
+    : "set it to the listener that the controllers use, such as CONTROLLER";
   refuseKeys(config, [CONTROLLER_NAMES], `it is required; ${remedy}`);
 }
 
@@ -167,20 +172,20 @@ function checkRoles(config: ResolvedConfig, { roles, listeners, controllerNames 
   );
   const first = controllerNames[0];
   if (roles.controller && controllers?.length === 0) {
-    const why = `no listener is called ${controllerNames.join(" or ")}`;
+    const why = `no listener is named ${controllerNames.join(" or ")}`;
     const remedy = `add ${first}://:9093 to listeners`;
     refuseKeys(config, ["listeners", CONTROLLER_NAMES], `${why}; ${remedy}`);
   }
   if (!roles.controller && controllers?.[0]) {
-    const why = `a broker alone opens no listener of controllers`;
+    const why = "a broker-only node must not have a controller listener";
     refuseKeys(config, ["process.roles", "listeners"], `${why}; remove ${controllers[0].name}`);
   }
   if (!roles.broker && clients?.[0]) {
-    const why = `a controller alone opens no listener of clients`;
+    const why = "a controller-only node must not have a client listener";
     refuseKeys(config, ["process.roles", "listeners"], `${why}; remove ${clients[0].name}`);
   }
   if (roles.broker && clients?.length === 0) {
-    refuseKeys(config, ["listeners"], "a broker needs one for clients; add PLAINTEXT://:9092");
+    refuseKeys(config, ["listeners"], "a broker needs a client listener; add PLAINTEXT://:9092");
   }
 }
 
@@ -199,11 +204,15 @@ function readAdvertised(
   for (const { name, host } of explicit) {
     if (!listeners.some((listener) => listener.name === name)) {
       const known = listeners.map((listener) => listener.name).join(", ");
-      refuseKeys(config, [key, "listeners"], `${name} is no listener; those are ${known}`);
+      refuseKeys(
+        config,
+        [key, "listeners"],
+        `${name} is not a listener; the listeners are ${known}`,
+      );
     }
     if (host !== "" && isWildcard(host)) {
-      const why = "nobody can connect to an address that stands for all";
-      refuseKeys(config, [key], `${why}; give the name or address of this machine`);
+      const why = "clients cannot connect to a wildcard address";
+      refuseKeys(config, [key], `${why}; use the host name or address of this machine`);
     }
   }
   // Each listener is told as it is unless it is named; with names given, clients learn those alone.
@@ -224,18 +233,23 @@ function readInterBroker(config: ResolvedConfig, advertised: readonly ListenerCo
   const given = config.value(nameKey)?.toUpperCase();
   if (given !== undefined) {
     if (config.isSet(protocolKey)) {
-      refuseKeys(config, [nameKey, protocolKey], `one of the two counts; remove ${protocolKey}`);
+      refuseKeys(
+        config,
+        [nameKey, protocolKey],
+        `only one of the two may be set; remove ${protocolKey}`,
+      );
     }
     if (clients.some(({ name }) => name === given)) return given;
-    const why = "brokers can only use a listener that is advertised and not for controllers";
-    refuseKeys(config, [nameKey], `${why}; those are ${known}`);
+    const why =
+      "the inter-broker listener must be advertised and must not be a controller listener";
+    refuseKeys(config, [nameKey], `${why}; use one of ${known}`);
   }
   const protocol = config.value(protocolKey);
   const speaking = clients.filter((listener) => listener.protocol === protocol);
   const found = speaking.find(({ name }) => name === protocol) ??
     (speaking.length === 1 ? speaking[0] : undefined);
   if (found !== undefined) return found.name;
-  const why = "it is not clear which listener brokers use among themselves";
+  const why = "the inter-broker listener is ambiguous";
   refuseKeys(config, ["listeners", nameKey], `${why}; set ${nameKey} to one of ${known}`);
 }
 
@@ -246,9 +260,9 @@ function warningsOf(advertised: readonly ListenerConfig[], insideContainer: bool
   return clients.filter(({ host }) => isUseless || host === "").map((listener) => {
     const text = `Listener ${listener.name}://${addressText(listener)}`;
     return listener.host === ""
-      ? `${text} is bound to all interfaces and not advertised: clients are told the address ` +
-        "that they came in by; set advertised.listeners if they cannot use it"
-      : `${text} is advertised from inside a container: other containers and machines cannot use ` +
-        "it; set advertised.listeners to a name that they know";
+      ? `${text} is bound to all interfaces and not advertised: each client receives the ` +
+        "address that it connected to; set advertised.listeners if that is unreachable"
+      : `${text} is advertised from inside a container: other containers and machines cannot ` +
+        "use it; set advertised.listeners to a name that they can resolve";
   });
 }

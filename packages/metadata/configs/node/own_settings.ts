@@ -102,7 +102,7 @@ export function readLogging(config: ResolvedConfig, environment: EnvironmentRead
 function level(setting: Setting | undefined, text: string): LogLevel {
   const found = LOG_LEVELS.find((known) => known === text.trim().toLowerCase());
   if (found !== undefined) return found;
-  const what = setting ? named(setting) : "the levels of loggers";
-  const why = `"${text}" is no level; allowed is one of ${LOG_LEVELS.join(", ")}`;
+  const what = setting ? named(setting) : "the log levels";
+  const why = `"${text}" is not a log level; expected one of ${LOG_LEVELS.join(", ")}`;
   throw new Fault("configuration", `Cannot use ${what}: ${why}`);
 }

@@ -34,8 +34,8 @@ export function readQuorum(
   });
   if (bootstrapServers.length > 0) return { kind: "dynamic", bootstrapServers };
   if (roles.controller && mayBeAlone) return { kind: "alone" };
-  const remedy = `set ${SERVERS} to the controllers' addresses, also if there is only this one`;
-  return refuseKeys(config, [VOTERS, SERVERS], `nothing tells who controls; ${remedy}`);
+  const remedy = `set ${SERVERS} to the controllers' addresses, even if this is the only one`;
+  return refuseKeys(config, [VOTERS, SERVERS], `no controller quorum is configured; ${remedy}`);
 }
 
 function readVoters(config: ResolvedConfig, ownId: NodeId): StaticVoter[] {
@@ -49,11 +49,11 @@ function readVoters(config: ResolvedConfig, ownId: NodeId): StaticVoter[] {
   }
   for (const [i, { id, host }] of voters.entries()) {
     if (isWildcard(host)) {
-      const why = `nobody can connect to ${host}`;
-      refuseKeys(config, [VOTERS], `${why}; give the name or address of controller ${id}`);
+      const why = `nodes cannot connect to ${host}`;
+      refuseKeys(config, [VOTERS], `${why}; use the host name or address of controller ${id}`);
     }
     if (voters.findIndex((other) => other.id === id) !== i) {
-      refuseKeys(config, [VOTERS], `${id} is there twice; give each voter its own id`);
+      refuseKeys(config, [VOTERS], `${id} appears twice; give each voter a unique id`);
     }
   }
   return voters;
@@ -70,13 +70,17 @@ function checkOwnId(
     refuseKeys(config, ["node.id", VOTERS], `${why}; add ${id}@host:port to ${VOTERS}`);
   }
   if (!roles.controller && isVoter) {
-    const why = "a broker alone must not be among the voters";
-    refuseKeys(config, ["node.id", VOTERS], `${why}; give it another node.id, or add its role`);
+    const why = "a broker-only node must not be among the voters";
+    refuseKeys(
+      config,
+      ["node.id", VOTERS],
+      `${why}; give it another node.id, or add controller to process.roles`,
+    );
   }
 }
 
 /** What to tell of a configuration that names the quorum in both ways. */
 export function quorumWarnings(config: ResolvedConfig): string[] {
   const both = config.value(VOTERS).length > 0 && config.value(SERVERS).length > 0;
-  return both ? [`${VOTERS} counts, ${SERVERS} has no effect beside it`] : [];
+  return both ? [`${VOTERS} takes precedence, so ${SERVERS} has no effect`] : [];
 }

@@ -12,7 +12,7 @@ export function readRoles(config: ResolvedConfig): Roles {
   const roles = config.value("process.roles");
   if (roles === undefined) return { broker: true, controller: true };
   if (roles.length === 0) {
-    refuseKeys(config, ["process.roles"], "it is empty; give broker, controller or both");
+    refuseKeys(config, ["process.roles"], "it is empty; expected broker, controller or both");
   }
   return { broker: roles.includes("broker"), controller: roles.includes("controller") };
 }

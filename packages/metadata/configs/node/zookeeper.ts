@@ -20,8 +20,9 @@ export function refuseZooKeeper(sources: readonly (readonly Setting[])[]): void 
     isOfEnvironment ? `KAFKA_${name.toUpperCase().replaceAll(".", "_")}` : name;
   const lines = Object.entries(changesOf(settings, isOfEnvironment))
     .map(([name, text]) => `${written(name)}=${text}`);
-  const what = "it is the configuration of a broker with ZooKeeper, and Kafka 4 has none; " +
-    "remove it, and set all of these, for a node that is its own cluster";
+  const what =
+    "ZooKeeper mode is not supported, as in Kafka 4; remove the key, and set all of these for " +
+    "a single-node cluster";
   throw new Fault(
     "configuration",
     [`Cannot start with ${named(connect)}: ${what}:`, ...lines].join("\n  "),

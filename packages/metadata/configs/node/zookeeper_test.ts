@@ -65,7 +65,7 @@ function changed(sources: NodeConfigSources, lines: readonly string[]): NodeConf
 for (const [what, sources] of TABLE) {
   test(`${what} with ZooKeeper is told all that is to be changed`, () => {
     const [head = "", ...lines] = refusalOf(sources).split("\n  ");
-    assert.match(head, /^Cannot start with zookeeper\.connect="\w+:2181" \(.*with ZooKeeper/);
+    assert.match(head, /^Cannot start with zookeeper\.connect="\w+:2181" \(.*ZooKeeper mode/);
     const { node } = readNodeConfig(changed(sources, lines));
     assert.equal(node.roles, { broker: true, controller: true });
     assert.is(node.quorum.kind, "static");

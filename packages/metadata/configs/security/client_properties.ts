@@ -47,7 +47,7 @@ export async function readClientSecurity(sources: ClientSources): Promise<Client
   const { properties } = sources;
   const protocol = (properties.get("security.protocol") ?? "PLAINTEXT").trim().toUpperCase();
   if (!PROTOCOLS.includes(protocol)) {
-    throw wrong("security.protocol", `"${protocol}" is none of ${PROTOCOLS.join(", ")}`);
+    throw wrong("security.protocol", `"${protocol}" is not one of ${PROTOCOLS.join(", ")}`);
   }
   const config = configOf(properties);
   if (protocol !== "PLAINTEXT") {
@@ -68,7 +68,7 @@ function configOf(properties: ReadonlyMap<string, string>): ResolvedConfig {
     if (!/^(ssl|sasl|security)\./.test(name) && name !== ALLOW_PLACEHOLDERS) continue;
     const definition = brokerDefinition(name);
     if (definition === undefined) continue;
-    if (!parseConfig(definition, text).ok) throw wrong(name, `allowed is ${allowed(definition)}`);
+    if (!parseConfig(definition, text).ok) throw wrong(name, `expected ${allowed(definition)}`);
     settings.set(name, { name, text, origin: "client properties" });
   }
   return new ResolvedConfig(settings);

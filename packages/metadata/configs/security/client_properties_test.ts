@@ -91,8 +91,14 @@ test("readClientSecurity reads where tokens come from", async () => {
   const allowing = `-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=https://a,${URL}`;
   const { sasl } = await read(issued, { KAFKA_OPTS: allowing });
   assert.is(sasl?.mechanism === "OAUTHBEARER" && sasl.source.kind, "endpoint");
-  assert.match(await refusal(issued), /token\.endpoint\.url: .* may not be called; add -Dorg\./);
-  assert.match(await refusal({ ...oauth, "sasl.jaas.config": `${module};` }), /does not say who/);
+  assert.match(
+    await refusal(issued),
+    /token\.endpoint\.url: .* is not an allowed URL; add -Dorg\./,
+  );
+  assert.match(
+    await refusal({ ...oauth, "sasl.jaas.config": `${module};` }),
+    /does not name a principal/,
+  );
 });
 
 for (const [what, properties, expected] of [

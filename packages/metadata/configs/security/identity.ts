@@ -84,7 +84,7 @@ export function loginModule(mechanism: string, key: string): string {
   const why =
     mechanism === "GSSAPI"
       ? "Kerberos (GSSAPI), its default, is not supported"
-      : `there is no SASL mechanism ${mechanism}`;
+      : `unknown SASL mechanism ${mechanism}`;
   throw wrong(key, `${why}; set it to one of ${known}`);
 }
 
@@ -98,7 +98,7 @@ export function readIdentity(keys: IdentityKeys): SaslIdentity {
   const jaas = nameOf("sasl.jaas.config");
   const known: readonly string[] = mechanism === "OAUTHBEARER" ? [TOKEN_MODULE] : PASSWORD_MODULES;
   if (!known.includes(module)) {
-    const why = `${mechanism} does not go with the login module ${module}`;
+    const why = `${mechanism} does not match the login module ${module}`;
     throw wrong(jaas, `${why}; use ${MECHANISMS[mechanism]}`);
   }
   if (mechanism === "OAUTHBEARER") {
@@ -115,7 +115,7 @@ export function readIdentity(keys: IdentityKeys): SaslIdentity {
   }
   const isDelegationToken = options.get("tokenauth")?.toLowerCase() === "true";
   if (isDelegationToken && mechanism === "PLAIN") {
-    throw wrong(jaas, "delegation tokens (tokenauth) log in by SCRAM, not by PLAIN");
+    throw wrong(jaas, "delegation tokens (tokenauth) require SCRAM, not PLAIN");
   }
   return { mechanism, username, password, isDelegationToken };
 }
@@ -145,7 +145,7 @@ function tokenSource(keys: IdentityKeys): TokenOrigin {
   const credential = (key: CredentialKey, option: string): string => {
     const found = value(key) ?? entry.options.get(option);
     if (found) return found;
-    throw wrong(nameOf(key), "it is missing, and the token endpoint wants it");
+    throw wrong(nameOf(key), "it is missing, and the token endpoint requires it");
   };
   return {
     kind: "endpoint",
@@ -162,14 +162,14 @@ function tokenSource(keys: IdentityKeys): TokenOrigin {
 function allowedUrl({ value, nameOf, allowedUrls }: IdentityKeys): URL {
   const key = nameOf("sasl.oauthbearer.token.endpoint.url");
   const text = value("sasl.oauthbearer.token.endpoint.url");
-  if (text === null) throw wrong(key, "it is missing; tokens come from there");
+  if (text === null) throw wrong(key, "it is missing; set it to the URL of the token endpoint");
   const url = URL.parse(text);
   if (url === null || !["http:", "https:", "file:"].includes(url.protocol)) {
-    throw wrong(key, `"${text}" is no URL of http, https or file`);
+    throw wrong(key, `"${text}" is not an http, https or file URL`);
   }
   if (allowedUrls.includes(text)) return url;
   const remedy = `add -D${ALLOWED_URLS}=${text} to KAFKA_OPTS`;
-  throw wrong(key, `"${text}" may not be called; ${remedy}`);
+  throw wrong(key, `"${text}" is not an allowed URL; ${remedy}`);
 }
 
 function javaClass(key: string, name: string, [known]: readonly string[] = []): Fault {
@@ -193,7 +193,7 @@ function unsecuredSource({ entry: { options }, nameOf }: IdentityKeys): TokenOri
     const remedy =
       `add unsecuredLoginStringClaim_${subject}="…", or set ` +
       `${nameOf("sasl.login.callback.handler.class")} to ${ISSUED[0]} for signed tokens`;
-    throw wrong(nameOf("sasl.jaas.config"), `the entry does not say who logs in; ${remedy}`);
+    throw wrong(nameOf("sasl.jaas.config"), `the entry does not name a principal; ${remedy}`);
   }
   const seconds = Number(options.get("unsecuredLoginLifetimeSeconds") ?? LIFETIME_SECONDS);
   return { kind: "unsecured", claims, lifetimeSeconds: seconds };

@@ -62,7 +62,7 @@ function withoutAuthorizer({ key, text }: Subject, { config }: NodeConfig): stri
     (key === "super.users" && text !== "") ||
     (key === "allow.everyone.if.no.acl.found" && text.toLowerCase() === "false");
   if (!expectsAcls || hasAuthorizer(config)) return undefined;
-  return "has no effect, and every client may do everything; set authorizer.class.name";
+  return "has no effect, and every client has all permissions; set authorizer.class.name";
 }
 
 function forgeableTokens({ key, text }: Subject, { config }: NodeConfig): string | undefined {

@@ -46,7 +46,7 @@ const NEAR_MISSES: readonly (readonly [settings: string[], warning: RegExp])[] =
   [[ACLS, "super.users=User:anonymous"], /User:ANONYMOUS/],
   [[ACLS, "super.users=User:*"], /wildcard only in ACLs/],
   [[ACLS, "super.users=User:hush-*"], /no prefix matching/],
-  [["super.users=User:hush"], /may do everything; set authorizer\.class\.name/],
+  [["super.users=User:hush"], /has all permissions; set authorizer\.class\.name/],
   [["allow.everyone.if.no.acl.found=false"], /set authorizer\.class\.name/],
   [[ACLS, OPEN, "delegation.token.secret.key=hush"], /token for a super user.*CreateTokens/],
   [[`listener.name.in.${ACLS}`], /no effect.*write authorizer\.class\.name$/],

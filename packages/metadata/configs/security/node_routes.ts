@@ -74,8 +74,8 @@ function routeBy(
     refuseKeys(config, ["sasl.enabled.mechanisms", key], why);
   }
   if (!isSaslMechanism(mechanism) || (isOwn && !offered.includes(mechanism))) {
-    const why = `nodes log in on ${listener} by a mechanism that it offers`;
-    refuseKeys(config, [key], `${why}; set it to ${offered.join(" or ") || "one, say PLAIN"}`);
+    const why = `nodes must authenticate on ${listener} with a mechanism that it enables`;
+    refuseKeys(config, [key], `${why}; set it to ${offered.join(" or ") || "one, such as PLAIN"}`);
   }
   const place = { listener, mechanism };
   const prefix = `listener.name.${listener.toLowerCase()}.${mechanism.toLowerCase()}`;

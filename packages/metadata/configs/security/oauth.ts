@@ -58,7 +58,7 @@ export function readTokens(sources: TokenSources): TokenConfig {
     throw securityRefusal(handlerKey, `Java classes cannot be loaded; use ${SIGNED}`);
   }
   if (value("sasl.oauthbearer.jwks.endpoint.url") !== null) {
-    const why = "without it tokens need no signature, though the keys of a provider are named";
+    const why = "without it, unsigned tokens are accepted although a JWKS endpoint is set";
     throw securityRefusal(handlerKey, `${why}; set it to ${SIGNED}`);
   }
   return readUnsecured(sources);
@@ -68,7 +68,7 @@ function readSigned({ value, options, allowedUrls }: TokenSources): SignedTokenC
   const urlKey = "sasl.oauthbearer.jwks.endpoint.url";
   const keysUrl = value(urlKey);
   if (keysUrl === null || !/^(https?|file):/i.test(keysUrl)) {
-    throw securityRefusal(urlKey, "it must name the keys of the provider by http, https or file");
+    throw securityRefusal(urlKey, "it must be the http, https or file URL of the provider's JWKS");
   }
   if (!allowedUrls.includes(keysUrl)) {
     const option = `-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=${keysUrl}`;
@@ -77,17 +77,18 @@ function readSigned({ value, options, allowedUrls }: TokenSources): SignedTokenC
   const audiences = value("sasl.oauthbearer.expected.audience").filter((one) => one !== "");
   if (audiences.length === 0 && !value("sasl.oauthbearer.allow.unverified.audience")) {
     const other = "sasl.oauthbearer.allow.unverified.audience=true";
-    const why = `name whom tokens are made for, or set ${other}`;
+    const why = `set it to the audience of the tokens, or set ${other}`;
     throw securityRefusal("sasl.oauthbearer.expected.audience", why);
   }
   const issuer = value("sasl.oauthbearer.expected.issuer")?.trim() || undefined;
   if (issuer === undefined && !value("sasl.oauthbearer.allow.unverified.issuer")) {
-    const why = "name who makes tokens, or set sasl.oauthbearer.allow.unverified.issuer=true";
+    const why =
+      "set it to the issuer of the tokens, or set sasl.oauthbearer.allow.unverified.issuer=true";
     throw securityRefusal("sasl.oauthbearer.expected.issuer", why);
   }
   const store = [...options.keys()].find((name) => name.startsWith("ssl."));
   if (store !== undefined) {
-    const remedy = "name who signs the provider's certificate with NODE_EXTRA_CA_CERTS";
+    const remedy = "set NODE_EXTRA_CA_CERTS to the CA of the provider's certificate";
     throw securityRefusal(`the option ${store} of the JAAS entry`, `it has no effect; ${remedy}`);
   }
   return {
@@ -108,7 +109,10 @@ function readUnsecured({ options }: TokenSources): UnsecuredTokenConfig {
   const option = (name: string): string => options.get(`unsecuredValidator${name}`)?.trim() ?? "";
   const skew = option("AllowableClockSkewMs") || "0";
   if (!/^\d{1,9}$/.test(skew)) {
-    throw securityRefusal("unsecuredValidatorAllowableClockSkewMs", "it must be a number of ms");
+    throw securityRefusal(
+      "unsecuredValidatorAllowableClockSkewMs",
+      "it must be a number of milliseconds",
+    );
   }
   return {
     kind: "unsecured",

@@ -81,8 +81,8 @@ export function checkLogins(
     const plain = logins?.mechanisms.find((mechanism) => mechanism.name === "PLAIN");
     const warnings = plain === undefined ? [] : nonAsciiWarnings(name, plain.passwords);
     if (!isOpen) return warnings;
-    const what = `ANYBODY can log in on listener ${name}, and be whoever they want`;
-    const why = "OAUTHBEARER takes unsecured tokens there, which are for tests only";
+    const what = `ANY client can authenticate under any name on listener ${name}`;
+    const why = "OAUTHBEARER accepts unsecured tokens, which are for tests only";
     return [...warnings, `${what}: ${why}`];
   });
 }
@@ -93,15 +93,15 @@ function readMechanisms(sources: SaslSources, listener: string): SaslMechanismCo
   const names = new Set(config.valueFor(listener, key));
   const known = Object.keys(MODULES).join(", ");
   if (names.size === 0) {
-    refuseKeys(config, [key], `listener ${listener} needs a way to log in; name one of ${known}`);
+    refuseKeys(config, [key], `listener ${listener} needs a SASL mechanism; set one of ${known}`);
   }
   return [...names].map((name) => {
     if (name === "GSSAPI") {
       const what = "Kerberos (GSSAPI) is not supported";
-      refuseKeys(config, [key], `${what}; use SCRAM-SHA-512 or OAUTHBEARER and take GSSAPI out`);
+      refuseKeys(config, [key], `${what}; use SCRAM-SHA-512 or OAUTHBEARER and remove GSSAPI`);
     }
     if (!isSaslMechanism(name)) {
-      refuseKeys(config, [key], `"${name}" is no mechanism; name one of ${known}`);
+      refuseKeys(config, [key], `"${name}" is not a SASL mechanism; expected one of ${known}`);
     }
     return readMechanism(sources, { listener, mechanism: name });
   });
@@ -142,7 +142,8 @@ export function problemOfLogin(name: string, text: string): string | undefined {
   if (key === "sasl.enabled.mechanisms") {
     const unknown = text.split(",").find((one) => one !== "" && !isSaslMechanism(one.trim()));
     return (
-      unknown && `"${unknown}" is no mechanism; name one of ${Object.keys(MODULES).join(", ")}`
+      unknown &&
+      `"${unknown}" is not a SASL mechanism; expected one of ${Object.keys(MODULES).join(", ")}`
     );
   }
   if (key !== JAAS_CONFIG) return undefined;
@@ -202,7 +203,7 @@ export function readJaas({ config, jaasFile }: SaslSources, place: MechanismPlac
     const entry = parsed(path, () => withJavaProperties(found, properties));
     return checked(path, entry, config);
   }
-  const why = `listener ${place.listener} offers ${place.mechanism} and has no JAAS entry for it`;
+  const why = `listener ${place.listener} enables ${place.mechanism} and has no JAAS entry for it`;
   const inFile =
     jaasFile === undefined
       ? `name a JAAS file with -D${JAAS_FILE}=… in KAFKA_OPTS`

@@ -82,10 +82,10 @@ test("readLogins refuses a listener to which no client could log in, and names t
   const key = "listener.name.out.plain.sasl.jaas.config";
   const plain = { "sasl.enabled.mechanisms": "PLAIN" };
   const table: [given: Given, why: RegExp][] = [
-    [{}, /sasl\.enabled\.mechanisms.*listener OUT needs a way to log in/],
+    [{}, /sasl\.enabled\.mechanisms.*listener OUT needs a SASL mechanism/],
     [{ "sasl.enabled.mechanisms": "GSSAPI" }, /Kerberos \(GSSAPI\) is not supported; use SCRAM/],
-    [{ "sasl.enabled.mechanisms": "plain" }, /"plain" is no mechanism/],
-    [plain, /listener\.name\.out\.plain\.sasl\.jaas\.config: listener OUT offers PLAIN/],
+    [{ "sasl.enabled.mechanisms": "plain" }, /"plain" is not a SASL mechanism/],
+    [plain, /listener\.name\.out\.plain\.sasl\.jaas\.config: listener OUT enables PLAIN/],
     [{ ...plain, "sasl.jaas.config": `${PLAIN} required;` }, /has no JAAS entry for it/],
     [{ ...plain, [key]: `${PLAIN} required password="secret"` }, /an option or the ;/],
     [{ ...plain, [key]: `${SCRAM} required;` }, /login module of PLAIN is org.*PlainLoginModule/],
@@ -132,15 +132,18 @@ test("checkLogins warns of unsecured tokens, and refuses them where signed ones 
   ];
   const warnings = (given: Given): string[] =>
     checkLogins({ config: configOf(given), jaasFile: undefined, allowedUrls: [KEYS] }, listeners);
-  assert.match(warnings(BEARER).join(), /^ANYBODY can log in on listener OUT,/);
+  assert.match(
+    warnings(BEARER).join(),
+    /^ANY client can authenticate under any name on listener OUT:/,
+  );
   assert.equal(warnings(SIGNED), []);
   const without = (key: string): Given =>
     Object.fromEntries(Object.entries(SIGNED).filter(([name]) => name !== key));
   const table: [given: Given, why: RegExp][] = [
-    [without(HANDLER), /handler\.class: without it tokens need no signature/],
-    [without("sasl.oauthbearer.jwks.endpoint.url"), /jwks\.endpoint\.url: it must name the keys/],
-    [without(`${PREFIX}.sasl.oauthbearer.expected.audience`), /expected\.audience: name whom/],
-    [without("listener.name.out.sasl.oauthbearer.expected.issuer"), /expected\.issuer: name who/],
+    [without(HANDLER), /handler\.class: without it, unsigned tokens are accepted/],
+    [without("sasl.oauthbearer.jwks.endpoint.url"), /jwks\.endpoint\.url: it must be the .* URL/],
+    [without(`${PREFIX}.sasl.oauthbearer.expected.audience`), /expected\.audience: set it to the/],
+    [without("listener.name.out.sasl.oauthbearer.expected.issuer"), /expected\.issuer: set it to/],
     [{ ...SIGNED, "sasl.oauthbearer.jwks.endpoint.url": `${KEYS}/2` }, /is not allowed; add -Dorg/],
     [{ ...SIGNED, [HANDLER]: "org.example.Own" }, /Java classes cannot be loaded; use org/],
     [{ ...SIGNED, "sasl.server.callback.handler.class": "x" }, /it has no effect; set listener/],
@@ -157,7 +160,7 @@ test("problemOfLogin refuses what would keep a node from starting", () => {
   );
   const mechanisms = "listener.name.out.sasl.enabled.mechanisms";
   assert.is(problemOfLogin(mechanisms, "PLAIN,OAUTHBEARER"), undefined);
-  assert.match(problemOfLogin(mechanisms, "GSSAPI") ?? "", /^"GSSAPI" is no mechanism/);
+  assert.match(problemOfLogin(mechanisms, "GSSAPI") ?? "", /^"GSSAPI" is not a SASL mechanism/);
   assert.is(problemOfLogin("num.partitions", "x"), undefined);
 });
 

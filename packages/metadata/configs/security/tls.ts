@@ -88,7 +88,7 @@ export function checkListenerTls(
   const keys = readListenerTls(config, { name, securityProtocol })?.settings(config);
   if (keys === undefined || keys.keyStore !== undefined) return;
   const why = `listener ${name} is ${securityProtocol} and has no certificate`;
-  const remedy = "name the file with its key and certificates";
+  const remedy = "set it to the file with the listener's key and certificates";
   refuseKeys(config, ["ssl.keystore.location"], `${why}; ${remedy}`);
 }
 
@@ -108,7 +108,9 @@ export function tlsWarnings(config: ResolvedConfig, listeners: readonly TlsListe
       const isOfNode = nameFor(config, name, key) === key && config.value(key) !== "none";
       if (protocol === "SASL_SSL" && isOfNode) {
         const own = `listener.name.${name.toLowerCase()}.${key}`;
-        warnings.push(`${key} has no effect on ${name}, where clients log in by SASL; set ${own}`);
+        warnings.push(
+          `${key} has no effect on ${name}, where clients authenticate with SASL; set ${own}`,
+        );
       }
       const { clientAuth, trustStore } =
         readListenerTls(config, {
@@ -116,13 +118,13 @@ export function tlsWarnings(config: ResolvedConfig, listeners: readonly TlsListe
           securityProtocol: protocol,
         })?.settings(config) ?? {};
       if (trustStore === undefined && (clientAuth ?? "none") !== "none") {
-        const why = "a certificate of any public authority lets a client in";
-        warnings.push(`${name} asks clients for certificates without a trust store: ${why}`);
+        const why = "a certificate from any public CA authenticates a client";
+        warnings.push(`${name} requests client certificates without a truststore: ${why}`);
       }
       const versions = config.valueFor(name, "ssl.enabled.protocols");
       const old = versions.filter((version) => !["TLSv1.2", "TLSv1.3"].includes(version));
       if (old.length > 0)
-        warnings.push(`${name} does not speak ${old.join(", ")}: that is not safe`);
+        warnings.push(`${name} does not enable ${old.join(", ")}, which is insecure`);
       return warnings;
     });
 }
@@ -180,7 +182,7 @@ function checkType(
   refuseKeys(
     config,
     [nameFor(config, listener, key)],
-    `only ${TYPES.join(", ")} are read; ${remedy}`,
+    `only ${TYPES.join(", ")} are supported; ${remedy}`,
   );
 }
 
@@ -191,11 +193,15 @@ function readKeyStore(config: ResolvedConfig, listener: string): StoreKeys | und
   const names = (...all: BrokerConfigName[]) => all.map((name) => nameFor(config, listener, name));
   if (location !== undefined && (key !== null || chain !== null)) {
     const both = names("ssl.keystore.location", "ssl.keystore.key");
-    refuseKeys(config, both, "a file and a key as text exclude each other; remove one");
+    refuseKeys(
+      config,
+      both,
+      "a keystore file and an inline key are mutually exclusive; remove one",
+    );
   }
   if ((key === null) !== (chain === null)) {
     const both = names("ssl.keystore.key", "ssl.keystore.certificate.chain");
-    refuseKeys(config, both, "one needs the other; set both");
+    refuseKeys(config, both, "each requires the other; set both");
   }
   if (location === undefined && key === null) return undefined;
   checkType(config, listener, "ssl.keystore.type");
@@ -220,7 +226,11 @@ function readTrustStore(config: ResolvedConfig, listener: string): StoreKeys | u
     const both = (["ssl.truststore.location", "ssl.truststore.certificates"] as const).map((name) =>
       nameFor(config, listener, name),
     );
-    refuseKeys(config, both, "a file and certificates as text exclude each other; remove one");
+    refuseKeys(
+      config,
+      both,
+      "a truststore file and inline certificates are mutually exclusive; remove one",
+    );
   }
   if (location === undefined && text === undefined) return undefined;
   checkType(config, listener, "ssl.truststore.type");

@@ -47,7 +47,7 @@ test("a listener without TLS has no such settings", () => {
   assert.is(readListenerTls(config, { name: "A", securityProtocol: "PLAINTEXT" }), undefined);
 });
 
-test("ssl.client.auth of the node does not count where clients log in by SASL", () => {
+test("ssl.client.auth of the node does not count where clients authenticate with SASL", () => {
   const authOf = (key: string): string | undefined => {
     const { config } = read({ [key]: "required" });
     const listener = { name: "OUTSIDE", securityProtocol: "SASL_SSL" };
@@ -63,20 +63,20 @@ test("settings that do less than they seem to cause warnings", () => {
     "ssl.enabled.protocols": "TLSv1.3,TLSv1.1",
   });
   assert.equal(tlsWarnings(config, [{ name: "OUTSIDE", protocol: "SASL_SSL" }]), [
-    "ssl.client.auth has no effect on OUTSIDE, where clients log in by SASL; " +
+    "ssl.client.auth has no effect on OUTSIDE, where clients authenticate with SASL; " +
       "set listener.name.outside.ssl.client.auth",
-    "OUTSIDE does not speak TLSv1.1: that is not safe",
+    "OUTSIDE does not enable TLSv1.1, which is insecure",
   ]);
   assert.equal(tlsWarnings(config, [{ name: "INSIDE", protocol: "PLAINTEXT" }]), []);
   assert.match(
     tlsWarnings(config, [{ name: "OUTSIDE", protocol: "SSL" }])[0] ?? "",
-    "OUTSIDE asks clients for certificates without a trust store",
+    "OUTSIDE requests client certificates without a truststore",
   );
 });
 
 const REFUSED: readonly [more: Readonly<Record<string, string>>, message: RegExp][] = [
   [{ "ssl.keystore.location": "" }, /ssl\.keystore\.location.* OUTSIDE is SSL and has no cert/],
-  [{ "ssl.keystore.key": "x" }, /a file and a key as text exclude each other/],
+  [{ "ssl.keystore.key": "x" }, /file and an inline key are mutually exclusive/],
   [{ "ssl.truststore.location": "/a", "ssl.truststore.certificates": "x" }, /remove one/],
   [{ "ssl.keystore.type": "BCFKS" }, /ssl\.keystore\.type="BCFKS".*only JKS, PKCS12, PEM, JCEKS/],
   [{ "ssl.endpoint.identification.algorithm": "htps" }, /algorithm="htps".*expected https/],

@@ -26,7 +26,7 @@ export function parseProperties(text: string, file = "the properties"): Property
     if (character === undefined) continue;
     const code = character.codePointAt(0)?.toString(16).toUpperCase().padStart(4, "0");
     const shown = name.replaceAll(new RegExp(INVISIBLE, "gu"), "");
-    const problem = `the name ${shown} holds an invisible character (U+${code}); type it anew`;
+    const problem = `the name ${shown} contains an invisible character (U+${code}); retype it`;
     throw new Fault("configuration", `Cannot read ${file}, line ${line}: ${problem}`);
   }
   return properties;

@@ -30,8 +30,8 @@ test("parseProperties refuses a key that only looks like one", () => {
     const code = /[^a-z.]/.exec(name)?.[0].charCodeAt(0).toString(16).toUpperCase();
     assert.is(
       refusal(`# first\n${name}=x`),
-      `Cannot read server.properties, line 2: the name ${key} holds an invisible character ` +
-        `(U+${code?.padStart(4, "0")}); type it anew`,
+      `Cannot read server.properties, line 2: the name ${key} contains an invisible character ` +
+        `(U+${code?.padStart(4, "0")}); retype it`,
     );
   }
 });

@@ -66,7 +66,7 @@ export function withValues(setting: Setting, referenced: Referenced): Setting {
   let length = setting.text.length;
   const text = withoutReferences(setting.text, (reference) => {
     const value = referenced.get(reference.text);
-    if (value === undefined) refuse(setting, reference, "nobody has read it");
+    if (value === undefined) refuse(setting, reference, "the reference has not been resolved");
     length += value.length;
     if (length > VALUE_LENGTH_MAX) refuse(setting, reference, "the value becomes too long");
     return value;

@@ -24,7 +24,7 @@ export function readOverrides(overrides: readonly string[], origin = "--override
     if (name.trim() === "") {
       // What follows the key may be a password with the wrong separator.
       const shown = override.replace(/[^\w.-][\s\S]*/, "…");
-      throw new Fault("configuration", `Cannot use ${origin} "${shown}": give key=value`);
+      throw new Fault("configuration", `Cannot use ${origin} "${shown}": expected key=value`);
     }
     return { name: name.trim(), text, origin };
   });

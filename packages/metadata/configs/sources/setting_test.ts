@@ -15,12 +15,13 @@ test("readOverrides splits at the first =", () => {
 
 test("readOverrides refuses what has no key", () => {
   for (const override of ["a", "=b", ""]) {
-    assert.throws(() => readOverrides([override]), /give key=value/);
+    assert.throws(() => readOverrides([override]), /expected key=value/);
   }
 });
 
 test("readOverrides does not quote what follows a wrong separator", () => {
-  assert.throws(() => readOverrides(["ssl.key.password:hunter2"]), /"ssl.key.password…": give/);
+  const read = () => readOverrides(["ssl.key.password:hunter2"]);
+  assert.throws(read, /"ssl.key.password…": expected/);
 });
 
 test.run();

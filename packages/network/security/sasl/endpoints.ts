@@ -21,7 +21,7 @@ const HANDSHAKE: Endpoint = endpoint(SaslHandshake, {
     if (login.begin(mechanism, context.version < WRAPPED_SINCE)) {
       return { errorCode: NONE, mechanisms };
     }
-    await login.fail(`mechanism ${JSON.stringify(mechanism.slice(0, 20))} is not offered`);
+    await login.fail(`mechanism ${JSON.stringify(mechanism.slice(0, 20))} is not enabled`);
     context.closeConnection();
     return { errorCode: errors.UNSUPPORTED_SASL_MECHANISM.code, mechanisms };
   },
@@ -74,7 +74,7 @@ async function takeToken(
     const { user: name, isByToken } = step;
     connection.principal = { type: "User", name, ...(isByToken === true && { isByToken }) };
   } else if (step?.kind === "failed" || step?.kind === "malformed") {
-    await connection.login?.fail(step.text ?? "its credentials are bad");
+    await connection.login?.fail(step.text ?? "its credentials are invalid");
     context.closeConnection();
   }
   return step;

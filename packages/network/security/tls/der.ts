@@ -48,13 +48,13 @@ export function derChildren(element: DerElement | undefined, tag: number): DerEl
 
 export function expected(element: DerElement | undefined, tag: number): DerElement {
   if (element?.tag === tag) return element;
-  throw new NotDer(`tag ${tag} expected, ${element?.tag ?? "the end"} found`);
+  throw new NotDer(`expected tag ${tag}, found ${element?.tag ?? "the end"}`);
 }
 
 /** A small number, such as a count of iterations. */
 export function derNumber(element: DerElement | undefined): number {
   const { content } = expected(element, DER.integer);
-  if (content.length > 6) throw new NotDer("a small number expected");
+  if (content.length > 6) throw new NotDer("expected a small integer");
   return content.reduce((value, byte) => value * 256 + byte, 0);
 }
 
@@ -77,17 +77,17 @@ export function derObjectId(element: DerElement | undefined): string {
 
 function elementAt(bytes: Uint8Array, at: number): DerElement {
   const tag = bytes[at] ?? 0;
-  if ((tag & 0x1f) === 0x1f) throw new NotDer("a tag of several bytes");
+  if ((tag & 0x1f) === 0x1f) throw new NotDer("unsupported multi-byte tag");
   const first = bytes[at + 1] ?? 0x80;
   const lengthBytes = first < 0x80 ? 0 : first & 0x7f;
   // 0x80 alone: the length is not told, as in BER.
-  if (first === 0x80 || lengthBytes > 4) throw new NotDer("a length that DER does not have");
+  if (first === 0x80 || lengthBytes > 4) throw new NotDer("invalid DER length");
   const start = at + 2 + lengthBytes;
   const length =
     first < 0x80
       ? first
       : bytes.subarray(at + 2, start).reduce((value, byte) => value * 256 + byte, 0);
   const end = start + length;
-  if (end > bytes.length) throw new NotDer("it is cut off");
+  if (end > bytes.length) throw new NotDer("it is truncated");
   return { tag, content: bytes.subarray(start, end), whole: bytes.subarray(at, end) };
 }

@@ -45,7 +45,7 @@ export function acceptTls(
   return shakeHands(socket, { make, done: "secure" }, (stream) => {
     const certificate = stream.getPeerX509Certificate();
     if (certificate === undefined) {
-      return material.clientAuth === "required" ? "the client shows no certificate" : undefined;
+      return material.clientAuth === "required" ? "the client sent no certificate" : undefined;
     }
     // A resumed session carries the verification result of its first handshake.
     const hasExpired = stream.isSessionReused() && certificate.validToDate.getTime() < clock.now();
@@ -118,11 +118,11 @@ function shakeHands<Stream extends TLSSocket>(
   problemOf: (stream: Stream) => string | undefined,
 ): Promise<Socket> {
   if (!(socket instanceof TcpSocket)) {
-    throw new Fault("configuration", "TLS needs connections of TCP");
+    throw new Fault("configuration", "TLS requires a TCP connection");
   }
   return new Promise((resolve, reject) => {
     const fail = (why: string, kind: FaultKind, cause?: Error): void => {
-      const message = `No TLS with ${addressText(socket.remote)}: ${why}`;
+      const message = `TLS handshake failed with ${addressText(socket.remote)}: ${why}`;
       reject(new HandshakeFailed(kind, message, { cause }));
       socket.destroy(cause);
     };
@@ -131,7 +131,7 @@ function shakeHands<Stream extends TLSSocket>(
     stream.once("error", (error: NodeJS.ErrnoException) => {
       fail(handshakeErrorText(error), isOfTls(error) ? "configuration" : "network", error);
     });
-    stream.once("close", () => fail("the other end has closed the connection", "network"));
+    stream.once("close", () => fail("the peer closed the connection", "network"));
     stream.once(done, () => {
       const why = problemOf(stream);
       if (why === undefined) resolve(socket);
@@ -141,11 +141,11 @@ function shakeHands<Stream extends TLSSocket>(
 }
 
 const WORDS: Readonly<Record<string, string>> = {
-  ERR_SSL_WRONG_VERSION_NUMBER: "the other end speaks no TLS",
-  ERR_SSL_HTTP_REQUEST: "the other end speaks HTTP, not TLS",
-  ERR_SSL_UNSUPPORTED_PROTOCOL: "the two have no version of TLS in common",
-  ERR_SSL_NO_SHARED_CIPHER: "the two have no cipher suite in common",
-  ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE: "the client shows no certificate",
+  ERR_SSL_WRONG_VERSION_NUMBER: "the peer does not use TLS",
+  ERR_SSL_HTTP_REQUEST: "the peer sent HTTP, not TLS",
+  ERR_SSL_UNSUPPORTED_PROTOCOL: "the peers have no TLS version in common",
+  ERR_SSL_NO_SHARED_CIPHER: "the peers have no cipher suite in common",
+  ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE: "the client sent no certificate",
 };
 
 /** Else the connection broke. */

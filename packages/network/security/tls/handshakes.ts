@@ -35,12 +35,12 @@ export class Handshakes {
   /** Closes the one that has lasted longest. False: there is none. */
   closeOldest(): boolean {
     const [oldest] = this.#waiting.keys();
-    if (oldest !== undefined) this.#close(oldest, "others need its place");
+    if (oldest !== undefined) this.#close(oldest, "too many handshakes are in progress");
     return oldest !== undefined;
   }
 
   destroy(): void {
-    for (const socket of this.#waiting.keys()) this.#close(socket, "the node stops");
+    for (const socket of this.#waiting.keys()) this.#close(socket, "the node is shutting down");
   }
 
   async #end(socket: Socket): Promise<void> {
@@ -72,5 +72,5 @@ export class Handshakes {
 }
 
 function strange({ certificate = new Uint8Array(0) }: Socket): Error {
-  return new Error(`no rule of ssl.principal.mapping.rules fits ${subjectOf(certificate)}`);
+  return new Error(`no rule of ssl.principal.mapping.rules matches ${subjectOf(certificate)}`);
 }

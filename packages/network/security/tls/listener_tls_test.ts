@@ -228,7 +228,7 @@ test("a client is turned away if no mapping rule fits its certificate", async ()
   const mapping = () => undefined;
   await using open = await serve({ mapping, server: { clientAuth: "requested" } });
   assert.ok(await isTurnedAway(open, "client.pem"));
-  assert.match(open.lines.join("\n"), /mapping\.rules fits CN=client,O=Odradek/);
+  assert.match(open.lines.join("\n"), /mapping\.rules matches CN=client,O=Odradek/);
 });
 
 test("a client without TLS gets an alert and no answer", async () => {
@@ -329,7 +329,7 @@ test("the next client sees a new certificate, and open connections stay", async 
     first.close();
     await put("server_renamed.pem", 3000);
     await principalOf(open);
-    assert.match(open.lines.join("\n"), /is of CN=other,O=Odradek, the old one of CN=server/);
+    assert.match(open.lines.join("\n"), /is for CN=other,O=Odradek, the old one for CN=server/);
   } finally {
     await rm(folder, { recursive: true });
   }

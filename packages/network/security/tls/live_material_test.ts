@@ -53,7 +53,7 @@ const STARTS: readonly [keystore: string, setup: Setup, error: RegExp][] = [
   ["new", { peers: "brokers" }, /does not trust its own certificate/],
   ["new", { peers: "controllers" }, /^$/],
   ["expired", { peers: "brokers" }, /"CN=node" expired on 2021-01-01T00:00:00Z/],
-  ["mixed", {}, /location="keystore": the private key is not that of the first certificate/],
+  ["mixed", {}, /location="keystore": the private key does not match the first certificate/],
   ["rsa_1024", {}, /location="keystore": the key is too small \(1024 bits\).*2048/],
   ["rsa", { ciphers: [DHE] }, /^$/],
   ["old", { ciphers: [DHE] }, /cannot complete a TLS handshake.*ssl\.cipher\.suites/],
@@ -69,7 +69,7 @@ for (const [keystore, setup, error] of STARTS) {
 }
 
 const REJECTED: readonly [write: Record<string, string>, setup: Setup, error: RegExp][] = [
-  [{ keystore: "mixed" }, {}, /private key is not that of/],
+  [{ keystore: "mixed" }, {}, /private key does not match/],
   [{ keystore: "expired" }, {}, /expired on 2021-01-01/],
   [{ keystore: "client_only" }, {}, /lacks the extended key usage serverAuth/],
   [{ keystore: "future" }, {}, /is not valid until 2110-01-01/],

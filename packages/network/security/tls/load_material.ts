@@ -70,7 +70,7 @@ export async function loadKeystore(
   const { key, chain, unusedKeys } = await load(keyStore, files, readCachedKeystore);
   if (key === undefined || chain === "") {
     const missing = key === undefined ? "no private key" : "no certificate for its key";
-    refuse(keyStore, "file", `it has ${missing}; give a store with both`);
+    refuse(keyStore, "file", `it has ${missing}; use a keystore with both`);
   }
   const problem = keyPairProblem(key, chain);
   if (problem !== undefined) refuse(keyStore, "file", problem);
@@ -85,7 +85,7 @@ export async function loadTruststore(
   if (trustStore === undefined) return { trusted: undefined };
   const { trusted } = await load(trustStore, files, readCachedTruststore);
   if (trusted === "")
-    refuse(trustStore, "file", "it has no trusted certificate; give one that has");
+    refuse(trustStore, "file", "it has no trusted certificate; use a truststore with at least one");
   return { trusted };
 }
 
@@ -144,7 +144,9 @@ async function readFile(
     bytes = await files.readWhole(location, STORE_BYTES_MAX);
   } catch (error) {
     const isOther = error instanceof Fault && error.kind === "configuration";
-    const remedy = isOther ? "name a key store or a PEM file" : "let this user read it";
+    const remedy = isOther
+      ? "set it to a keystore or a PEM file"
+      : "make it readable for this user";
     return refuse(settings, "file", `${reason(error)}; ${remedy}`);
   }
   return bytes ?? refuse(settings, "file", "there is no such file; correct the path");

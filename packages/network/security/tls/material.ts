@@ -41,7 +41,7 @@ export class UnusableSetting extends Fault {
 }
 
 export const KEY_MISMATCH =
-  "the private key is not that of the first certificate; give a key with its own certificate";
+  "the private key does not match the first certificate; use a key with its own certificate";
 
 const contexts = new WeakMap<TlsMaterial, SecureContext>();
 

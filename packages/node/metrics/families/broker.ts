@@ -19,7 +19,7 @@ export function brokerFamilies({ image, appliedEndOffset, state }: BrokerView): 
   return [
     gauge(
       "kafka_server_kafkaserver_brokerstate",
-      "1 starting, 2 recovering, 3 running, 6 handing over before it stops.",
+      "Broker state: 1 starting, 2 recovering, 3 running, 6 in controlled shutdown.",
       BROKER_STATES[state],
     ),
     gauge(
@@ -29,7 +29,7 @@ export function brokerFamilies({ image, appliedEndOffset, state }: BrokerView): 
     ),
     gauge(
       "odradek_metadata_lag_records",
-      "Metadata records that some thread has not applied.",
+      "Metadata records that at least one thread has not applied yet.",
       Math.max(0, image.endOffset - Math.max(0, appliedEndOffset)),
     ),
     gauge("kafka_brokers", "Brokers of the cluster that are not fenced.", brokers.length),

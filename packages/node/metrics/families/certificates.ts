@@ -12,7 +12,7 @@ export function certificateFamilies(statuses: TlsStatuses): Family[] {
   return [
     {
       name: "odradek_certificate_expiry_timestamp_seconds",
-      help: "When the first certificate that a listener has in use expires, as Unix time.",
+      help: "Earliest expiry of the certificates that a listener uses, as Unix time.",
       type: "gauge",
       samples: loaded.flatMap(([listener, threads]) => {
         const all = threads.flatMap(({ expiryMs }) => expiryMs ?? []);
@@ -45,7 +45,7 @@ export function failedKeyRefreshesFamily(threads: Iterable<ThreadCounters>): Fam
   const value = [...threads].reduce((sum, thread) => sum + thread.failedKeyRefreshes, 0);
   return {
     name: "odradek_jwks_refresh_failures_total",
-    help: "Failed attempts to read the keys of an OAuth provider.",
+    help: "Failed attempts to fetch the JWKS of an OAuth provider.",
     type: "counter",
     samples: [{ labels: {}, value }],
   };

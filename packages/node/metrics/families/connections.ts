@@ -28,22 +28,22 @@ const REJECTING: readonly Bound[] = [
 const SOCKETS = "kafka_server_socket_server_metrics";
 
 const LOGINS: readonly (readonly [name: string, result: LoginResult, help: string])[] = [
-  ["successful_authentication_total", "successful authentication", "Clients that logged in."],
-  ["failed_authentication_total", "failed authentication", "Logins that were refused."],
+  ["successful_authentication_total", "successful authentication", "Successful authentications."],
+  ["failed_authentication_total", "failed authentication", "Failed authentications."],
   [
     "successful_reauthentication_total",
     "successful reauthentication",
-    "Connections that logged in again.",
+    "Successful re-authentications.",
   ],
   [
     "failed_reauthentication_total",
     "failed reauthentication",
-    "Connections that were closed since their next login was refused.",
+    "Connections closed because re-authentication failed.",
   ],
   [
     "expired_connections_killed_count",
     "expired",
-    "Connections that were closed since they did not log in again in time.",
+    "Connections closed because they did not re-authenticate in time.",
   ],
 ];
 
@@ -68,7 +68,7 @@ export function connectionFamilies(
     },
     {
       name: `${SOCKETS}_connection_creation_total`,
-      help: "Connections since the start.",
+      help: "Connections opened since the node started.",
       type: "counter",
       samples: each((counters, i) => counters.openedCount(i)),
     },
@@ -82,7 +82,7 @@ export function connectionFamilies(
     },
     {
       name: `${SOCKETS}_connection_close_total`,
-      help: "Connections closed since the start.",
+      help: "Connections closed since the node started.",
       type: "counter",
       samples: each((counters, i) => counters.closedCount(i)),
     },
@@ -94,12 +94,12 @@ export function connectionFamilies(
     })),
     counter(
       "odradek_denials_total",
-      "Operations that access control lists did not allow to clients.",
+      "Client operations denied by ACLs.",
       threads.reduce((sum, { counters }) => sum + counters.denials, 0),
     ),
     counter(
       "odradek_bugs_total",
-      "Requests that failed because of a bug in this program.",
+      "Requests that failed because of a bug in Odradek.",
       threads.reduce((sum, { counters }) => sum + counters.bugs, 0),
     ),
   ];
@@ -134,25 +134,25 @@ export function boundFamilies(bounds: ReadonlyMap<string, NodeBounds>): Family[]
   return [
     {
       name: "odradek_bounds_met_total",
-      help: "How often a limit on clients was reached, by the key that sets it.",
+      help: "Times that a client limit was reached, by configuration key.",
       type: "counter",
       samples: counts(BOUNDS, "bound"),
     },
     {
       name: "odradek_connections_rejected_total",
-      help: "Refused connections, by the key that sets the limit.",
+      help: "Rejected connections, by the configuration key of the limit.",
       type: "counter",
       samples: counts(REJECTING, "reason"),
     },
     {
       name: "odradek_held_bytes",
-      help: "Bytes of unanswered requests and unread answers.",
+      help: "Bytes held for in-flight requests and unread responses.",
       type: "gauge",
       samples: each((one) => one.requestKib * 1024),
     },
     {
       name: "odradek_held_bytes_limit",
-      help: "The most bytes that may be held: queued.max.request.bytes.",
+      help: "Limit on the bytes held: queued.max.request.bytes.",
       type: "gauge",
       samples: each((one) => one.requestKibMax * 1024),
     },

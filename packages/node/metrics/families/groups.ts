@@ -26,7 +26,7 @@ export function groupFamilies(
     ),
     {
       name: "kafka_server_group_coordinator_metrics_group_count",
-      help: "Groups by their protocol.",
+      help: "Groups by protocol.",
       type: "gauge",
       samples: [...Map.groupBy(groups, ({ type }) => type)].map(([protocol, { length }]) => ({
         labels: { protocol },
@@ -48,19 +48,19 @@ function lagFamilies(groups: readonly GroupLag[]): Family[] {
     some.reduce((so, [, one]) => so + of(one), 0);
   const lagOf = ({ lag = 0 }: PartitionLag): number => lag;
   return [
-    rowsOf("current_offset", "The next that a group reads.", {
+    rowsOf("current_offset", "Committed offset of a group: the next offset that it consumes.", {
       labels,
       values: all.map(([, one]) => one.offset),
     }),
-    rowsOf("lag", "Committed records that a group has not read, those of open transactions too.", {
+    rowsOf("lag", "Consumer lag in records, including those of open transactions.", {
       labels: labels.filter((_, i) => all[i]?.[1].lag !== undefined),
       values: known.map(([, one]) => lagOf(one)),
     }),
-    rowsOf("current_offset_sum", "Over a topic's partitions.", {
+    rowsOf("current_offset_sum", "Committed offsets of a group, summed per topic.", {
       labels: [...byTopic.keys()],
       values: [...byTopic.values()].map((some) => sum(some, (one) => one.offset)),
     }),
-    rowsOf("lag_sum", "Over a topic's partitions.", {
+    rowsOf("lag_sum", "Consumer lag of a group, summed per topic.", {
       labels: [...knownByTopic.keys()],
       values: [...knownByTopic.values()].map((some) => sum(some, lagOf)),
     }),
@@ -69,7 +69,7 @@ function lagFamilies(groups: readonly GroupLag[]): Family[] {
       values: groups.map(({ memberCount }) => memberCount),
     }),
     {
-      ...rowsOf("", "How long the oldest record that a group has not read has been there.", {
+      ...rowsOf("", "Age of the oldest record that a group has not consumed.", {
         labels: [...knownByTopic.keys()],
         values: [...knownByTopic.values()].map((some) =>
           some.reduce((most, [, one]) => Math.max(most, one.lagMs), 0) / 1000
@@ -78,7 +78,7 @@ function lagFamilies(groups: readonly GroupLag[]): Family[] {
       name: "odradek_group_lag_seconds",
     },
     {
-      ...rowsOf("", "How often the members of a group have shared the work anew.", {
+      ...rowsOf("", "Rebalances of a group.", {
         labels: groups.map(({ id }) => labelText("group", id)),
         values: groups.map(({ generation }) => generation),
       }),

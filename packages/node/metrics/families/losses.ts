@@ -7,12 +7,12 @@ export function lossFamilies(figures: Figures): Family[] {
   return [
     counter(
       "odradek_committed_truncations_total",
-      "How often a follower truncated its log below its high watermark.",
+      "Times that a follower truncated its log below its high watermark.",
       figures.total("committedTruncations"),
     ),
     counter(
       "odradek_replicas_started_incomplete_total",
-      "Replicas that were missing at the start, or ended below their high watermark.",
+      "Replicas that were missing at startup, or ended below their high watermark.",
       figures.total("replicasStartedIncomplete"),
     ),
     gauge(

@@ -25,17 +25,17 @@ export function processFamilies(descriptorsMax: number): Family[] {
   const open = openDescriptors();
   return [
     counter("process_cpu_seconds_total", "Processor time.", (user + system) / 1e6),
-    counter("process_cpu_user_seconds_total", "Processor time in the program.", user / 1e6),
-    counter("process_cpu_system_seconds_total", "Processor time in the system.", system / 1e6),
+    counter("process_cpu_user_seconds_total", "User CPU time, in seconds.", user / 1e6),
+    counter("process_cpu_system_seconds_total", "System CPU time, in seconds.", system / 1e6),
     gauge("process_resident_memory_bytes", "Resident memory.", process.memoryUsage.rss()),
     gauge(
       "process_start_time_seconds",
-      "When the process began, in s since 1970.",
+      "Start time of the process, as Unix time in seconds.",
       performance.timeOrigin / 1000,
     ),
     ...(open === undefined ? [] : [gauge("process_open_fds", "Open file descriptors.", open)]),
     ...(Number.isFinite(descriptorsMax)
-      ? [gauge("process_max_fds", "Limit of file descriptors.", descriptorsMax)]
+      ? [gauge("process_max_fds", "Maximum number of open file descriptors.", descriptorsMax)]
       : []),
   ];
 }
@@ -82,7 +82,7 @@ export async function threadFamilies(
   const lag = (name: string, part: number): Family =>
     ofThreads(
       `nodejs_eventloop_lag_${name}_seconds`,
-      "Delay of a thread's timers over the last one to two minutes.",
+      "Event loop lag of a thread over the last one to two minutes.",
       recent.map(([thread, counts]) => [thread, quantileMs(counts, part) / 1000]),
     );
   const heap = (name: string, help: string, of: (heap: HeapInfo) => number): Family =>
@@ -96,16 +96,20 @@ export async function threadFamilies(
     );
   return [
     ...idleFamilies(busy),
-    ofThreads("nodejs_eventloop_utilization", "Share of the time in which a thread is busy.", busy),
+    ofThreads("nodejs_eventloop_utilization", "Fraction of time that a thread is busy.", busy),
     lag("p50", 0.5),
     lag("p99", 0.99),
-    heap("nodejs_heap_size_used_bytes", "V8's heap: bytes in use.", (one) => one.used_heap_size),
-    heap("nodejs_heap_size_total_bytes", "V8's heap: bytes taken.", (one) => one.total_heap_size),
+    heap("nodejs_heap_size_used_bytes", "Used V8 heap, in bytes.", (one) => one.used_heap_size),
+    heap(
+      "nodejs_heap_size_total_bytes",
+      "Allocated V8 heap, in bytes.",
+      (one) => one.total_heap_size,
+    ),
     heap("nodejs_external_memory_bytes", "Memory outside V8's heap.", (one) => one.external_memory),
     collections(threads),
     {
       name: "nodejs_version_info",
-      help: "The version of Node.",
+      help: "Node.js version.",
       type: "gauge",
       samples: [{ labels: { version: process.version }, value: 1 }],
     },
@@ -116,7 +120,7 @@ export async function threadFamilies(
 function collections(threads: readonly ProcessThread[]): Family {
   return {
     name: "nodejs_gc_duration_seconds",
-    help: "Pauses of a thread for garbage collection.",
+    help: "Garbage collection pauses of a thread.",
     type: "summary",
     samples: threads.flatMap(({ name: thread, counters }) =>
       COLLECTIONS.flatMap((kind, i): Sample[] => {
@@ -136,7 +140,7 @@ function idleFamilies(busy: readonly (readonly [string, number])[]): Family[] {
   const reactors = busy.filter(([name]) => name.startsWith("reactor-"));
   if (reactors.length === 0) return [];
   const idle = 1 - reactors.reduce((sum, [, part]) => sum + part, 0) / reactors.length;
-  const help = "Share of the time in which reactors are idle.";
+  const help = "Fraction of time that reactor threads are idle.";
   return [
     gauge("kafka_network_socketserver_networkprocessoravgidle_percent", help, idle),
     gauge("kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent", help, idle),

@@ -40,22 +40,30 @@ export function quorumFamilies(view: QuorumView): Family[] {
       samples: gauges.state === "none" ? [] : [current],
     },
     ...([
-      ["current_leader", "Id of the leader as far as this node knows; -1: none.", "leaderId"],
-      ["current_vote", "Id of the node that this one voted for; -1: none.", "votedId"],
+      [
+        "current_leader",
+        "Id of the quorum leader known to this node; -1 if there is none.",
+        "leaderId",
+      ],
+      ["current_vote", "Id of the node that this node voted for; -1 if there is none.", "votedId"],
       ["current_epoch", "The epoch of the quorum.", "epoch"],
-      ["high_watermark", "Metadata records below this offset are committed.", "highWatermark"],
+      ["high_watermark", "High watermark of the metadata log.", "highWatermark"],
       ["log_end_offset", "Offset of the next metadata record.", "endOffset"],
       ["log_end_epoch", "Epoch of the last metadata record.", "lastEpoch"],
       ["number_of_voters", "Voters of the quorum.", "voters"],
-      ["number_of_observers", "Observers that the leader knows.", "observers"],
-      ["commit_latency_avg", "Average time until records were committed, in ms.", "commitMsMean"],
-      ["commit_latency_max", "The longest such time in half a minute, in ms.", "commitMsMax"],
+      ["number_of_observers", "Observers known to the leader.", "observers"],
+      ["commit_latency_avg", "Average commit latency of metadata records, in ms.", "commitMsMean"],
+      [
+        "commit_latency_max",
+        "Maximum commit latency of metadata records over 30 seconds, in ms.",
+        "commitMsMax",
+      ],
     ] as const).map(([name, help, of]) => gauge(`${RAFT}_${name}`, help, gauges.value(of))),
     ...rateFamilies(view),
     ...channelFamilies(view),
     counter(
       "odradek_raft_elections_total",
-      "Leaders of the quorum that this replica has seen elected.",
+      "Quorum leader elections that this replica has observed.",
       gauges.value("elections"),
     ),
     counter(
@@ -103,17 +111,17 @@ function channelFamilies({ asked }: QuorumView): Family[] {
     ),
     counter(
       `${CHANNEL}_outgoing_byte_total`,
-      "Bytes of answers to other replicas.",
+      "Bytes of responses to other replicas.",
       sum((one) => one.bytesOut),
     ),
     counter(`${CHANNEL}_request_total`, "Requests from other replicas.", requests),
-    counter(`${CHANNEL}_response_total`, "Answers to other replicas.", requests),
+    counter(`${CHANNEL}_response_total`, "Responses to other replicas.", requests),
   ];
 }
 
 function controllerFamilies(gauges: QuorumGauges): Family[] {
   return ([
-    ["activecontrollercount", "1: this is the active controller.", "isActive"],
+    ["activecontrollercount", "1 if this node is the active controller.", "isActive"],
     ["activebrokercount", "Brokers that are registered and not fenced.", "brokers"],
     ["fencedbrokercount", "Brokers that are registered and fenced.", "fencedBrokers"],
     ["globaltopiccount", "Topics of the cluster.", "topics"],
@@ -121,7 +129,7 @@ function controllerFamilies(gauges: QuorumGauges): Family[] {
     ["offlinepartitionscount", "Partitions without a leader.", "offlinePartitions"],
     [
       "preferredreplicaimbalancecount",
-      "Partitions whose leader is not the first of their replicas.",
+      "Partitions whose leader is not the preferred replica.",
       "notPreferredPartitions",
     ],
   ] as const).map(([name, help, of]) => gauge(`${CONTROLLER}_${name}`, help, gauges.value(of)))
@@ -137,7 +145,7 @@ function controllerFamilies(gauges: QuorumGauges): Family[] {
     ))
     .concat(gauge(
       "odradek_failover_seconds",
-      "Time from the loss of the last broker to new leaders; 0: none was lost.",
+      "Time from the last broker failure until new leaders were elected; 0 if none has failed.",
       gauges.value("lastFailoverMs") / 1000,
     ));
 }

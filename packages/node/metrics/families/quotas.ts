@@ -13,7 +13,7 @@ interface Figure {
 
 const rate = ({ perSecond }: UsageReport): number => perSecond;
 const wait = ({ throttleMs }: UsageReport): number => throttleMs;
-const WAIT = "Average time that the client had to wait after a request, ms.";
+const WAIT = "Average throttle time of the client, in ms.";
 
 const FIGURES: readonly Figure[] = [
   { kind: "Produce", name: "produce_byte_rate", help: "Bytes per second produced.", value: rate },
@@ -23,14 +23,14 @@ const FIGURES: readonly Figure[] = [
   {
     kind: "Request",
     name: "request_request_time",
-    help: "Time that threads worked for the client, in percent of one thread.",
+    help: "Thread time used by the client, in percent of one thread.",
     value: rate,
   },
   { kind: "Request", name: "request_throttle_time", help: WAIT, value: wait },
   {
     kind: "ControllerMutation",
     name: "controllermutation_tokens",
-    help: "Partitions that the client may create or delete at once.",
+    help: "Remaining burst quota of the client for partition creations and deletions.",
     value: ({ tokens }) => tokens,
   },
   {
@@ -47,13 +47,13 @@ const TOTALS: readonly Figure[] = [
   {
     kind: "ExemptRequest",
     name: "request_exempt_request_time",
-    help: "Time that threads worked for requests without throttling, in percent of one thread.",
+    help: "Thread time used by requests exempt from throttling, in percent of one thread.",
     value: rate,
   },
   {
     kind: "Connection",
     name: "socket_server_metrics_ip_connection_accept_throttle_time",
-    help: "Average time after which connections over a quota of their address were closed, ms.",
+    help: "Average throttle time of connections closed for exceeding their IP quota, in ms.",
     value: wait,
   },
   {

@@ -66,7 +66,7 @@ export function requestFamilies(
     },
     {
       name: "kafka_network_requestmetrics_errors_total",
-      help: "Requests that were refused as a whole; errors of single partitions are not in it.",
+      help: "Requests rejected as a whole; excludes errors of individual partitions.",
       type: "counter",
       samples: all.flatMap(([request, { errors }]) =>
         [...errors].map(([code, value]) => ({ labels: { request, error: errorName(code) }, value }))
@@ -76,7 +76,7 @@ export function requestFamilies(
     ...summaries(counts, windows, nowMs),
     {
       name: "odradek_request_duration_seconds",
-      help: "Time from request to answer.",
+      help: "Time from request to response.",
       type: "histogram",
       samples: all.flatMap(([request, one]) => histogram({ request }, one)),
       isDetailed: true,
@@ -90,7 +90,7 @@ export function requestFamilies(
     },
     {
       name: "odradek_response_bytes_total",
-      help: "Bytes of answers.",
+      help: "Bytes of responses.",
       type: "counter",
       samples: all.map(([request, { bytesOut: value }]) => ({ labels: { request }, value })),
     },
@@ -98,10 +98,18 @@ export function requestFamilies(
 }
 
 const SUMMARIES = [
-  ["totaltimems", "buckets", "Time from request to answer, in ms, over one to two minutes."],
-  ["localtimems", "local", "Time of work on a request before it was answered or had to wait, ms."],
-  ["remotetimems", "remote", "Wait of a request for records, followers or earlier answers, in ms."],
-  ["requestbytes", "sizes", "Size of requests, with an error of at most one half."],
+  ["totaltimems", "buckets", "Time from request to response, in ms, over one to two minutes."],
+  [
+    "localtimems",
+    "local",
+    "Time spent processing a request before it completed or had to wait, in ms.",
+  ],
+  [
+    "remotetimems",
+    "remote",
+    "Time that a request waited for records, followers or earlier responses, in ms.",
+  ],
+  ["requestbytes", "sizes", "Request size, with a relative error of at most 50 percent."],
 ] as const;
 
 function summaries(
@@ -149,7 +157,7 @@ function sizesOf(produces: RequestCounts | undefined): Family[] {
   const all = countTo(SIZE_BUCKETS);
   return [{
     name: "odradek_produce_bytes",
-    help: "Length of produce requests.",
+    help: "Size of produce requests.",
     type: "histogram",
     samples: [
       ...SIZES.map((power) => ({

@@ -20,7 +20,7 @@ export function syncFamilies(
   return [
     {
       name: "odradek_fsync_duration_seconds",
-      help: "Duration of file syncs, including the wait for their turn.",
+      help: "Duration of file syncs, including queue time.",
       type: "histogram",
       samples: [...syncs].flatMap(([dir, buckets]) =>
         histogram({ dir }, { buckets, ms: msOf(buckets) })

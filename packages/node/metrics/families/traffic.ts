@@ -15,11 +15,11 @@ const OF_TOPICS: readonly Told[] = [
   ["messagesin", "Records that producers have written.", "messagesIn"],
   ["bytesin", "Bytes of records that producers have written.", "bytesIn"],
   ["bytesout", "Bytes sent to consumers.", "bytesOut"],
-  ["bytesrejected", "Bytes of batches that are too large.", "bytesRejected"],
+  ["bytesrejected", "Bytes of batches rejected as too large.", "bytesRejected"],
   ["totalproducerequests", "Produce requests, counted once for each partition.", "produceRequests"],
   ["totalfetchrequests", "Fetch requests, counted once for each partition.", "fetchRequests"],
-  ["failedproducerequests", "Refused produce requests.", "failedProduceRequests"],
-  ["failedfetchrequests", "Refused fetch requests.", "failedFetchRequests"],
+  ["failedproducerequests", "Failed produce requests.", "failedProduceRequests"],
+  ["failedfetchrequests", "Failed fetch requests.", "failedFetchRequests"],
 ];
 
 const OF_BROKER: readonly Told[] = [
@@ -51,7 +51,7 @@ function waitingFamilies(figures: Figures): Family[] {
   ] as const;
   return [{
     name: "kafka_server_delayedoperationpurgatory_purgatorysize",
-    help: "Requests that wait for records or followers.",
+    help: "Requests in purgatory, waiting for records or followers.",
     type: "gauge",
     samples: waiting.map(([delayedOperation, of]) => ({
       labels: { delayedOperation },
@@ -65,22 +65,22 @@ function changeFamilies(figures: Figures): Family[] {
   return [
     counter(
       `${replicas}_isrshrinks_total`,
-      "How often a leader on this broker removed in-sync replicas.",
+      "ISR shrinks by leaders on this broker.",
       figures.total("inSyncShrinks"),
     ),
     counter(
       `${replicas}_isrexpands_total`,
-      "How often a leader on this broker added in-sync replicas.",
+      "ISR expansions by leaders on this broker.",
       figures.total("inSyncExpands"),
     ),
     counter(
       `${replicas}_failedisrupdates_total`,
-      "How often the controller refused to change in-sync replicas.",
+      "ISR updates that the controller rejected.",
       figures.total("failedInSyncChanges"),
     ),
     counter(
       "odradek_leadership_changes_total",
-      "How often this broker became leader of a partition that it had.",
+      "Times that this broker became leader of a partition that it already hosted.",
       figures.total("leadershipsBegun"),
     ),
     gauge(
@@ -90,7 +90,7 @@ function changeFamilies(figures: Figures): Family[] {
     ),
     counter(
       "odradek_replica_withdrawals_total",
-      "How often a replica left the ISR because it was unusable.",
+      "Times that a replica left the ISR because it was unusable.",
       figures.total("replicaWithdrawals"),
     ),
   ];
@@ -120,7 +120,11 @@ export function directoryFamilies(
       "Log directories that have failed.",
       directories.filter(({ isOffline }) => isOffline).length,
     ),
-    each("odradek_disk_free_bytes", "Bytes that may still be written.", (one) => one.freeBytes),
+    each(
+      "odradek_disk_free_bytes",
+      "Usable free space of the volume, in bytes.",
+      (one) => one.freeBytes,
+    ),
     each("odradek_disk_size_bytes", "Size of the volume.", (one) => one.sizeBytes),
     each(
       "odradek_disk_reserve_bytes",

@@ -37,24 +37,24 @@ export function transactionFamilies(view: TransactionsView): Family[] {
     },
     {
       name: "odradek_transactions_ended_total",
-      help: "Transactions of these ids that have ended.",
+      help: "Completed transactions of the transactional ids that this broker coordinates.",
       type: "counter",
       samples: ends.map(([result, name]) => ({ labels: { result }, value: figures.total(name) })),
     },
     gauge(
       "odradek_oldest_transaction_seconds",
-      "For how long the oldest transaction of these ids has been open.",
+      "Age of the oldest open transaction that this broker coordinates.",
       figures.most("oldestTransactionMs") / 1000,
     ),
     counter(
       "odradek_transaction_verification_failures_total",
-      "How often a coordinator did not confirm a transaction to this broker.",
+      "Failed transaction verifications on this broker.",
       figures.total("unconfirmedTransactions"),
     ),
     hangingFamily(figures),
     gauge(
       "kafka_server_replicamanager_partitionswithlatetransactionscount",
-      "Partitions led here with transactions that are open for too long.",
+      "Partitions that this broker leads with transactions that have been open too long.",
       hosted.filter((one) => isLate(one, view)).length,
     ),
   ];
@@ -68,7 +68,7 @@ function hangingFamily(figures: TransactionsView["figures"]): Family {
   ] as const;
   return {
     name: "odradek_hanging_transactions_ended_total",
-    help: "Hanging transactions that leaders on this broker have ended, by their outcome.",
+    help: "Hanging transactions that leaders on this broker have completed, by outcome.",
     type: "counter",
     samples: outcomes.map(([outcome, name]) => ({
       labels: { outcome },

@@ -68,8 +68,8 @@ export class CatchingUp {
       const more = count > EXAMPLES_MAX ? ", …" : "";
       const names = missing.examples(EXAMPLES_MAX).join(", ") + more;
       logger.warn(
-        `${count} of ${total} replicas do not catch up: the node is ready without them after ` +
-          `${seconds} s: ${names}`,
+        `${count} of ${total} replicas are not catching up: the node is ready without them ` +
+          `after ${seconds} s: ${names}`,
       );
     } else if (total > 0) {
       logger.info(`All replicas are in sync again: ${total} have caught up within ${seconds} s`);

@@ -70,7 +70,7 @@ test("replicas that do not move for a minute are given up, and named", async () 
   }
   assert.ok(await pass(50));
   assert.is(await pass(20), undefined);
-  assert.match(lines.join("\n"), /^warn: 2 of 2 replicas do not catch up: .* s: t-0, t-1$/);
+  assert.match(lines.join("\n"), /^warn: 2 of 2 replicas are not catching up: .* s: t-0, t-1$/);
 });
 
 test.run();

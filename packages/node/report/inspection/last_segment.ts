@@ -31,7 +31,7 @@ export const readBatches: Job<SegmentPart, PartText> = {
     const name = segmentFileName(baseOffset, "log");
     await using source = await DataSource.open(`${directory}/${name}`);
     const start = from ?? (await startOf(files, { directory, baseOffset, bytes: source.size }));
-    let text = from === undefined && start > 0 ? `The first ${start} bytes are left out\n` : "";
+    let text = from === undefined && start > 0 ? `The first ${start} bytes are omitted\n` : "";
     let end = start;
     for await (const { position, batch } of scan(source, start)) {
       if (position - start >= PART_BYTES) return { text, next: position };

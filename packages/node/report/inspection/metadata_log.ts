@@ -111,7 +111,7 @@ class MetadataReading {
         end = position + batch.sizeBytes;
       }
       const left = source.size - end;
-      if (left > 0) this.#problems.push(`"${path}" ends with ${left} bytes that are no batch`);
+      if (left > 0) this.#problems.push(`"${path}" ends with ${left} bytes that are not a batch`);
       return left === 0;
     } catch (error) {
       this.#problems.push(`Cannot read "${path}" to its end: ${reason(error)}`);

@@ -73,7 +73,7 @@ function raggedIndexes(offsets: readonly number[], sizes: ReadonlyMap<string, nu
       if (size === undefined) return offset === offsets.at(-1) ? [] : [`${name} is missing`];
       return size % entryBytes === 0
         ? []
-        : [`${name} has ${size} bytes, which are no whole entries`];
+        : [`${name} has ${size} bytes, which is not a multiple of the entry size`];
     }),
   );
 }
@@ -110,7 +110,7 @@ async function readEnd(
   const start = entry?.position ?? 0;
   if (start >= log.size) {
     return {
-      problems: [`The index speaks of position ${start}, and the log has ${log.size} bytes`],
+      problems: [`The index refers to position ${start}, but the log has ${log.size} bytes`],
     };
   }
   if (log.size - start > TAIL_BYTES_MAX) return { problems: [] };

@@ -43,7 +43,9 @@ export function decodeMetadataRecord(bytes: Uint8Array): MetadataRecord {
   if (frame !== FRAME_VERSION) throw new Malformed(`Cannot read metadata record: frame ${frame}`);
   const key = reader.uvarint();
   const schema = metadataRecords.get(key);
-  if (schema === undefined) throw new Malformed(`Cannot read metadata record: no kind ${key}`);
+  if (schema === undefined) {
+    throw new Malformed(`Cannot read metadata record: unknown record type ${key}`);
+  }
   const version = reader.uvarint();
   if (!hasVersion(schema, version)) throw unknownVersion(schema, version);
   const message = schema.read(reader, version) as Record<string, unknown>;

@@ -67,12 +67,12 @@ test("decodeMetadataRecord refuses unknown frames, kinds and versions, and bytes
     ["", /Cannot read/],
     ["00 14 00 00", /frame 0/],
     ["02 14 00 00", /frame 2/],
-    ["01 06 00 00", /no kind 6/],
-    ["01 0d 00 00", /no kind 13/],
-    ["01 1e 00 00", /no kind 30/],
-    ["01 ffffffff0f 00 00", /no kind/],
-    ["01 14 01 00", /NoOpRecord: no version 1/],
-    ["01 14 ffffffff0f 00", /no version/],
+    ["01 06 00 00", /unknown record type 6/],
+    ["01 0d 00 00", /unknown record type 13/],
+    ["01 1e 00 00", /unknown record type 30/],
+    ["01 ffffffff0f 00 00", /unknown record type/],
+    ["01 14 01 00", /NoOpRecord: unsupported version 1/],
+    ["01 14 ffffffff0f 00", /unsupported version/],
     ["01 14 00 00 00", /1 bytes left over/],
   ];
   for (const [hex, message] of cases) {

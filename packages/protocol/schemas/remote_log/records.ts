@@ -47,7 +47,9 @@ export function decodeRemoteLogRecord(bytes: Uint8Array): RemoteLogRecord {
   const reader = new Reader(bytes);
   const key = reader.uvarint();
   const known = remoteLogRecords[key];
-  if (known === undefined) throw new Malformed(`Cannot read remote log record: no kind ${key}`);
+  if (known === undefined) {
+    throw new Malformed(`Cannot read remote log record: unknown record type ${key}`);
+  }
   const { type, schema } = known;
   const version = reader.uvarint();
   if (!hasVersion(schema, version)) throw unknownVersion(schema, version);

@@ -41,6 +41,6 @@ export const DIFFERENCES: readonly Difference[] = [
     because: "our words say the same",
     of: /^unclean, without a replica$/,
     from: /Eligible topic partition leaders are not available\./g,
-    to: "No replica can lead at the moment",
+    to: "No replica is currently eligible to be leader",
   },
 ];

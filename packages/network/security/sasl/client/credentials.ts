@@ -62,7 +62,7 @@ function exchangeOf(credentials: SaslCredentials, random: Random): () => ClientE
     return () => scramExchange(mechanism, { username, password, isToken }, random);
   }
   if (isToken) {
-    throw new Fault("configuration", "Delegation tokens log in by SCRAM, not by PLAIN");
+    throw new Fault("configuration", "Delegation tokens require SCRAM, not PLAIN");
   }
   return () => plainExchange(username, password);
 }
@@ -75,12 +75,12 @@ async function reveal(secret: Secret): Promise<string> {
 function check(value: unknown, name: string, mechanism: string): void {
   const isGiven = typeof value === "function" || (typeof value === "string" && value !== "");
   if (isGiven) return;
-  throw new Fault("configuration", `sasl.${name} is missing: ${mechanism} needs it as a text`);
+  throw new Fault("configuration", `sasl.${name} is missing: ${mechanism} requires it as a string`);
 }
 
 function unknownMechanism(mechanism: unknown): Fault {
   const known = CLIENT_MECHANISMS.join(", ");
-  const text = `Cannot use sasl.mechanism ${JSON.stringify(mechanism)}: it takes one of ${known}`;
+  const text = `Cannot use sasl.mechanism ${JSON.stringify(mechanism)}: expected one of ${known}`;
   const isKerberos = mechanism === "GSSAPI";
   return new Fault("configuration", isKerberos ? `${text}; Kerberos is not supported` : text);
 }

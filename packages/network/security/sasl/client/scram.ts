@@ -64,11 +64,11 @@ function readSalting(challenge: string, clientNonce: string) {
   const [, nonce = "", salt = "", count = ""] =
     /^(?:m=[^,]*,)?r=([^,]+),s=([A-Za-z0-9+/=]+),i=(\d+)(?:,|$)/.exec(challenge) ?? [];
   if (!nonce.startsWith(clientNonce) || nonce === clientNonce) {
-    throw unproven("its answer is not one to this login");
+    throw unproven("its response does not belong to this SCRAM exchange");
   }
   const iterations = Number(count);
   if (iterations < SCRAM_ITERATIONS.min || iterations > ITERATIONS_MAX) {
-    throw unproven(`it asks for ${count} iterations, not ${SCRAM_ITERATIONS.min} or more`);
+    throw unproven(`it requests ${count} iterations, below the minimum of ${SCRAM_ITERATIONS.min}`);
   }
   return { nonce, salt: new Uint8Array(Buffer.from(salt, "base64")), iterations };
 }
@@ -83,7 +83,10 @@ function checkSignature(challenge: string, expected: Uint8Array | undefined): vo
 }
 
 function unproven(why: string): PeerRefused {
-  return new PeerRefused("SASL_AUTHENTICATION_FAILED", `The node has not proved who it is: ${why}`);
+  return new PeerRefused(
+    "SASL_AUTHENTICATION_FAILED",
+    `The node failed SCRAM server authentication: ${why}`,
+  );
 }
 
 function base64(bytes: Uint8Array): string {

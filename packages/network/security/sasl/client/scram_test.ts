@@ -58,7 +58,10 @@ test("the client marks a delegation token", async () => {
 test("the client says no proof to a server that repeats another login", async () => {
   const exchange = begin();
   await first(exchange);
-  assert.match(await refusal(say(exchange, `r=other,s=${SALT},i=4096`)), /not one to this login/);
+  assert.match(
+    await refusal(say(exchange, `r=other,s=${SALT},i=4096`)),
+    /not belong to this SCRAM/,
+  );
 });
 
 for (const iterations of [1, 4095, 1_000_001]) {
@@ -66,7 +69,7 @@ for (const iterations of [1, 4095, 1_000_001]) {
     const exchange = begin();
     const [, nonce] = await first(exchange);
     const challenge = `r=${nonce}more,s=${SALT},i=${iterations}`;
-    assert.match(await refusal(say(exchange, challenge)), /it asks for \d+ iterations/);
+    assert.match(await refusal(say(exchange, challenge)), /it requests \d+ iterations/);
   });
 }
 

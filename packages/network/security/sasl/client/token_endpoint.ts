@@ -55,7 +55,7 @@ async function askFor(endpoint: TokenEndpoint, clock: Pick<Clock, "monotonic">):
   const answer = await post(endpoint);
   const { access_token: token, expires_in: lifetimeSeconds } = answer;
   if (typeof token !== "string" || token === "") {
-    throw failed(endpoint, "its answer has no access_token");
+    throw failed(endpoint, "its response has no access_token");
   }
   const lifetimeMs = typeof lifetimeSeconds === "number" ? lifetimeSeconds * 1000 : 0;
   return { token, renewAtMs: askedMs + RENEWAL_PART * lifetimeMs };
@@ -90,7 +90,7 @@ async function post(endpoint: TokenEndpoint): Promise<Record<string, unknown>> {
   try {
     return JSON.parse(text) as Record<string, unknown>;
   } catch {
-    throw failed(endpoint, "its answer is no JSON");
+    throw failed(endpoint, "its response is not JSON");
   }
 }
 
@@ -101,5 +101,5 @@ function authorizationOf({ clientId, clientSecret, isUrlEncoded }: TokenEndpoint
 }
 
 function failed({ url }: TokenEndpoint, why: string): Fault {
-  return new Fault("network", `"${url}" gives no token: ${why}`);
+  return new Fault("network", `Cannot get a token at "${url}": ${why}`);
 }

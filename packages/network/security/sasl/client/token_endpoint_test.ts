@@ -55,13 +55,13 @@ const REFUSED: readonly [what: string, answer: Answer, isFinal: boolean, why: Re
   ["wrong secret", (response) => response.writeHead(401).end("no"), true, /status 401, no$/],
   ["busy issuer", (response) => response.writeHead(503).end(), false, /status 503/],
   ["answer without a token", (response) => response.end("{}"), false, /no access_token/],
-  ["answer without end", (response) => response.write("x".repeat(2_000_000)), false, /too long/],
-  ["answer that is no JSON", (response) => response.end("<p>"), false, /no JSON/],
+  ["answer without end", (response) => response.write("x".repeat(2_000_000)), false, /too large/],
+  ["answer that is no JSON", (response) => response.end("<p>"), false, /not JSON/],
   [
     "way to another host",
     (response) => response.writeHead(307, { location: "http://127.0.0.1:1/" }).end(),
     false,
-    /gives no token/,
+    /Cannot get a token/,
   ],
 ];
 

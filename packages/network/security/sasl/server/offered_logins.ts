@@ -54,7 +54,7 @@ async function beginning(
   if (tokens === undefined) return () => plainExchange(passwords);
   const lines = new RareLines(clock, logger);
   const refused = (why: string): void =>
-    lines.write("token", { level: "info", fields: {}, text: `A token was refused: ${why}` });
+    lines.write("token", { level: "info", fields: {}, text: `A token was rejected: ${why}` });
   const bearer = { check: await tokenCheck(tokens, options), clock, refused };
   return () => new BearerExchange(bearer);
 }

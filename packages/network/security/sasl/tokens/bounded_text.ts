@@ -8,7 +8,7 @@ export async function boundedText(body: AsyncIterable<Uint8Array>): Promise<stri
   let text = "";
   for await (const bytes of body) {
     text += decoder.decode(bytes, { stream: true });
-    if (text.length > LENGTH_MAX) throw new Error("its answer is too long");
+    if (text.length > LENGTH_MAX) throw new Error("its response is too large");
   }
   return text + decoder.decode();
 }

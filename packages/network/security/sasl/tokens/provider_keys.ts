@@ -95,7 +95,7 @@ export class ProviderKeys {
     } catch (error) {
       // The exponent is limited because 0 * Infinity is NaN.
       waitMs = Math.min(retryMsMax, retryMs * 2 ** Math.min(this.#failures++, 32));
-      warn(`Cannot read the keys that sign tokens: ${reason(error)}`);
+      warn(`Cannot read the token signing keys (JWKS): ${reason(error)}`);
     }
     this.#dueAtMs = clock.monotonic() + waitMs;
     this.#timer?.cancel();
@@ -111,5 +111,5 @@ function parseKeys(text: string): PublishedKeys {
   if (Array.isArray(keys) && keys.every((key) => typeof key === "object" && key !== null)) {
     return { keys };
   }
-  throw new TypeError("this is no set of keys (JWKS)");
+  throw new TypeError("the content is not a JSON Web Key Set (JWKS)");
 }

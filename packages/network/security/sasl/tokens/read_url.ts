@@ -14,7 +14,7 @@ export async function readUrl(url: string, files: Files): Promise<string> {
   if (!url.startsWith("file:")) return await fetchText(url);
   const path = fileURLToPath(url);
   const bytes = await files.readWhole(path, FILE_BYTES_MAX);
-  if (bytes === undefined) throw new Fault("configuration", `${path} is not there`);
+  if (bytes === undefined) throw new Fault("configuration", `${path} does not exist`);
   return decodeText(bytes);
 }
 
@@ -28,6 +28,6 @@ async function fetchText(url: string): Promise<string> {
     return await boundedText(body);
   } catch (error) {
     const { cause = error } = error as Error;
-    throw new Fault("network", `${url} gives none: ${reason(cause)}`);
+    throw new Fault("network", `cannot fetch ${url}: ${reason(cause)}`);
   }
 }

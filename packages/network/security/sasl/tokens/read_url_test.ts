@@ -32,10 +32,10 @@ test("readUrl reads files and answers", async () => {
 test("readUrl follows no redirect, and takes no errors or endless texts", async () => {
   const { port } = server.address() as AddressInfo;
   const table: [url: string, why: RegExp][] = [
-    [`http://127.0.0.1:${port}/moved`, /gives none: .*redirect/],
-    [`http://127.0.0.1:${port}/long`, /too long/],
+    [`http://127.0.0.1:${port}/moved`, /cannot fetch .*: .*redirect/],
+    [`http://127.0.0.1:${port}/long`, /too large/],
     [`http://127.0.0.1:${port}/other`, /status 404/],
-    ["file:///missing", /\/missing is not there/],
+    ["file:///missing", /\/missing does not exist/],
   ];
   for (const [url, why] of table) {
     const error = await readUrl(url, files).catch((thrown: Error) => thrown);

@@ -56,7 +56,7 @@ async function verified(
   options: JWTVerifyOptions,
 ): Promise<JWTPayload> {
   const known = await keys.current();
-  if (known === undefined) throw new BadToken("no keys of its provider are known");
+  if (known === undefined) throw new BadToken("the provider's signing keys are not loaded");
   try {
     return await verifiedBy(known, token, options);
   } catch (error) {

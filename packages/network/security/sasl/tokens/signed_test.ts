@@ -171,7 +171,7 @@ test("Keys are read every hour; old ones count while the provider is away", asyn
   const provider = new Provider();
   provider.text = "";
   const token = (): Promise<string> => signed(provider.claims());
-  assert.is(await provider.why(await token()), "no keys of its provider are known");
+  assert.is(await provider.why(await token()), "the provider's signing keys are not loaded");
   await provider.why(await token());
   assert.is(provider.reads, 1, "it is asked again after a while");
   provider.text = JSON.stringify(published);
@@ -181,7 +181,10 @@ test("Keys are read every hour; old ones count while the provider is away", asyn
   await provider.clock.runUntil(3_600_200);
   assert.is(await provider.why(await token()), "it counts");
   assert.is(provider.reads, 3);
-  assert.match(provider.warnings.join(), /Cannot read the keys that sign tokens: unreachable/);
+  assert.match(
+    provider.warnings.join(),
+    /Cannot read the token signing keys \(JWKS\): unreachable/,
+  );
 });
 
 const rotated = JSON.stringify({

@@ -53,7 +53,7 @@ export async function tokenCheck(options: TokenOptions, ports: TokenPorts): Prom
   const first = keys.current();
   if (keysUrl.startsWith("file:") && (await first) === undefined) {
     const what = `Cannot start with sasl.oauthbearer.jwks.endpoint.url: ${keysUrl}`;
-    throw new Fault("configuration", `${what} has no set of keys`);
+    throw new Fault("configuration", `${what} has no JSON Web Key Set`);
   }
   // Few nodes need the library.
   const { signedTokens } = await import("./signed.ts");

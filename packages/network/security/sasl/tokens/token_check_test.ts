@@ -17,7 +17,7 @@ test("tokenCheck counts a failed refresh", async () => {
   const times = { clockSkewMs: 0, refreshMs: 1000, retryMs: 100, retryMsMax: 1000 };
   const options = { kind: "signed", keysUrl: "file:///keys.json", ...rules, ...times } as const;
   const checking = tokenCheck(options, { files, clock: systemClock, logger, counters });
-  assert.match(await checking.then(String, String), "has no set of keys");
+  assert.match(await checking.then(String, String), "has no JSON Web Key Set");
   assert.is(counters.failedKeyRefreshes, 1);
 });
 

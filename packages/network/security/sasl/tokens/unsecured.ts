@@ -19,7 +19,7 @@ export function unsecuredTokens(rules: UnsecuredRules, clock: Clock): TokenCheck
   return (token) => {
     const parts = token.split(".");
     const [header = "", body = "", signature] = parts;
-    if (parts.length !== 3 || signature !== "") throw new BadToken("it is no unsecured token");
+    if (parts.length !== 3 || signature !== "") throw new BadToken("it is not an unsecured token");
     if (claimsOf(header)["alg"] !== "none") throw new BadToken("its algorithm is not none");
     const claims = claimsOf(body);
     const user = claims[rules.subjectClaim];
@@ -29,9 +29,10 @@ export function unsecuredTokens(rules: UnsecuredRules, clock: Clock): TokenCheck
     const expiresAtMs = timeOf(claims, "exp");
     if (expiresAtMs === undefined) throw new BadToken("the claim exp is missing");
     const [issuedAtMs = 0, nowMs] = [timeOf(claims, "iat"), clock.now()];
-    if (issuedAtMs > nowMs + rules.clockSkewMs) throw new BadToken("it is from the future");
+    if (issuedAtMs > nowMs + rules.clockSkewMs)
+      throw new BadToken("its issue time is in the future");
     if (expiresAtMs <= nowMs - rules.clockSkewMs) throw new BadToken("it has expired");
-    if (expiresAtMs <= issuedAtMs) throw new BadToken("it expired before it was made");
+    if (expiresAtMs <= issuedAtMs) throw new BadToken("it expired before it was issued");
     checkScopes(scopesOf(claims[rules.scopeClaim]), rules.requiredScopes);
     return { user, expiresAtMs };
   };
@@ -52,7 +53,7 @@ function scopesOf(claim: unknown): string[] {
 function timeOf(claims: Claims, name: string): number | undefined {
   const seconds = claims[name];
   if (seconds === undefined) return undefined;
-  if (typeof seconds !== "number") throw new BadToken(`the claim ${name} is no number`);
+  if (typeof seconds !== "number") throw new BadToken(`the claim ${name} is not a number`);
   return Math.round(seconds * 1000);
 }
 
@@ -61,7 +62,7 @@ function claimsOf(part: string): Claims {
   try {
     claims = JSON.parse(Buffer.from(part, "base64url").toString("utf8"));
   } catch (error) {
-    if (error instanceof SyntaxError) throw new BadToken("it is no JSON");
+    if (error instanceof SyntaxError) throw new BadToken("it is not JSON");
     throw error;
   }
   if (typeof claims === "object" && claims !== null) return claims as Claims;

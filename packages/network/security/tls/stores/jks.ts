@@ -42,7 +42,7 @@ export function readJks(bytes: Uint8Array, password: string | undefined): StoreE
     openKey: (keyPassword) =>
       firstUsableKey(keys, ({ key, certificates }) => {
         if (keyPassword === undefined) {
-          throw new UnusableStore("password", "the store has a private key; give its password");
+          throw new UnusableStore("password", "the keystore has a private key; set its password");
         }
         return { key: readEncryptedKey(key, keyPassword, budget), chain: certificates.join("") };
       }),

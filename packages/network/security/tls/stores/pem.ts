@@ -12,7 +12,7 @@ const CERTIFICATE = /^(X509 |TRUSTED )?CERTIFICATE$/;
 /** The headers of an encrypted key in OpenSSL's traditional format (RFC 1421). */
 const ENCRYPTION = /^\s*Proc-Type: ?4,ENCRYPTED\s+DEK-Info: ?([\w-]{1,40}),([\dA-Fa-f]+)\s/;
 
-const REMEDY = "give a file with certificates";
+const REMEDY = "use a file with certificates";
 
 interface Block {
   readonly label: string;
@@ -35,7 +35,7 @@ export function readPem(text: string): StoreEntries {
     trusted: certificates,
     openKey(password) {
       if (keys.length > 1) {
-        throw new UnusableStore("file", `it has ${keys.length} private keys; leave one of them`);
+        throw new UnusableStore("file", `it has ${keys.length} private keys; keep only one`);
       }
       return keys[0] && { key: readKey(keys[0], password), chain: certificates };
     },
@@ -116,7 +116,7 @@ const ENCODED = /^\s*(LS0tLS1CRUdJT|\/u3\+7Q|zs7Ozg|MI[AI])/;
 
 function nothingUsable(text: string, [block]: readonly Block[]): UnusableStore {
   if (block?.label === "PKCS7") return pkcs7Bundle();
-  if (block !== undefined) return invalid(block, `is no certificate or private key; ${REMEDY}`);
+  if (block !== undefined) return invalid(block, `is not a certificate or private key; ${REMEDY}`);
   if (text.trim() === "") return new UnusableStore("file", `it is empty; ${REMEDY}`);
   if (ENCODED.test(text)) {
     return new UnusableStore("file", "it is Base64 without a BEGIN line; decode it: base64 -d");

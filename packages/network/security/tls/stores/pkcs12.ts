@@ -73,7 +73,7 @@ function readBags(file: DerElement, password: string | undefined, budget: Iterat
   if (!parts.includes(undefined)) return bags;
   if (password !== undefined) throw wrongStorePassword();
   if (bags.some(({ type }) => type === CERTIFICATE_BAG)) return bags;
-  throw new UnusableStore("password", "the store needs one; give it");
+  throw new UnusableStore("password", "the store requires a password; set it");
 }
 
 /** Unwraps a ContentInfo. */

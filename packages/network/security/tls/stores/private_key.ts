@@ -73,8 +73,8 @@ function wholeSequence(plain: Uint8Array): Uint8Array {
 function wrongKeyPassword(password: string | undefined): UnusableStore {
   const why =
     password === undefined
-      ? "its private key is encrypted; give the password"
-      : "it does not open the private key; correct it";
+      ? "its private key is encrypted; set the key password"
+      : "it does not decrypt the private key; correct it";
   return new UnusableStore("key password", why);
 }
 

@@ -55,7 +55,7 @@ function diagnosed(read: () => Store): Store {
 function readEntries(bytes: Uint8Array, password: string | undefined): StoreEntries {
   if (bytes.length > STORE_BYTES_MAX) {
     const why = `it has ${bytes.length} bytes, and the limit is ${STORE_BYTES_MAX}`;
-    throw new UnusableStore("file", `${why}; give a keystore or a PEM file`);
+    throw new UnusableStore("file", `${why}; use a keystore or a PEM file`);
   }
   const magic = hex(bytes.subarray(0, 4));
   if (magic === JKS || magic === JCEKS) return readJks(bytes, password);

@@ -22,7 +22,7 @@ export function checkSuccessor(
   { allowsOtherName, allowsFewerHosts }: SuccessionRules,
 ): void {
   if ((before.trusted === undefined) !== (next.trusted === undefined)) {
-    refuse("a trust store can neither be added nor removed while the node runs; restart it");
+    refuse("a truststore cannot be added or removed while the node runs; restart it");
   }
   if (before.certificates !== undefined && next.certificates === undefined) {
     refuse("a keystore cannot be removed while the node runs; restart it");
@@ -33,13 +33,13 @@ export function checkSuccessor(
   const [name, otherName] = [old, other].map(({ raw }) => subjectOf(raw));
   if (!allowsOtherName && name?.toLowerCase() !== otherName?.toLowerCase()) {
     const remedy = "keep the name, or set ssl.allow.dn.changes";
-    refuse(`the new certificate is of ${otherName}, the old one of ${name}; ${remedy}`);
+    refuse(`the new certificate is for ${otherName}, the old one for ${name}; ${remedy}`);
   }
   const hosts = hostsOf(other);
   const gone = hostsOf(old).filter((host) => !hosts.includes(host));
   if (!allowsFewerHosts && gone.length > 0) {
     const remedy = "keep its hosts, or set ssl.allow.san.changes";
-    refuse(`the new certificate does not name ${gone.join(", ")} any more; ${remedy}`);
+    refuse(`the new certificate no longer includes ${gone.join(", ")}; ${remedy}`);
   }
 }
 
