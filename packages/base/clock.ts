@@ -70,7 +70,7 @@ export function sleep(
   });
 }
 
-/** Rejects at once when the signal aborts, whatever is still under way. */
+/** Rejects as soon as the signal aborts, even if the operation is still in progress. */
 export function unlessAborted<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
   return new Promise((resolve, reject) => {
     const stop = (): void => reject(signal.reason);

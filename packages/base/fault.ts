@@ -6,9 +6,9 @@
 export type FaultKind =
   /** Damaged bytes: frames, records or files. */
   | "corrupt"
-  /** The file system refused or failed. */
+  /** A file system operation failed. */
   | "disk"
-  /** The disk has no room left (ENOSPC, EDQUOT). */
+  /** The disk has no free space left (ENOSPC, EDQUOT). */
   | "disk full"
   /** This process lacks descriptors or memory, or has a bug; the disk is intact. */
   | "process"
@@ -33,7 +33,7 @@ export class Fault extends Error {
   }
 }
 
-/** The message of an error, or the text of any other thrown value. */
+/** The message of an error, or any other thrown value as a string. */
 export function reason(thrown: unknown): string {
   return thrown instanceof Error ? thrown.message : String(thrown);
 }

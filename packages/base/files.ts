@@ -97,7 +97,7 @@ export interface Mount {
   readonly device: string;
   /** The mount namespace; each container has its own. */
   readonly namespace: string;
-  /** A new one with each mount; empty: the system does not provide it. */
+  /** Changes with each mount; empty if the OS does not provide it. */
   readonly id: string;
 }
 
@@ -134,7 +134,7 @@ export interface Files {
     content: Uint8Array,
     options?: { readonly isSynced?: boolean },
   ): Promise<void>;
-  /** The space of the volume that a path lies on. */
+  /** The space of the volume that contains a path. */
   space(path: string): Promise<DiskSpace>;
   /** The entries of a directory, sorted by name; undefined if there is no such directory. */
   list(path: string): Promise<DirectoryEntry[] | undefined>;
@@ -155,11 +155,11 @@ export interface Files {
   syncDirectory(path: string): Promise<void>;
   /**
    * Identifies the boot of the machine. While it stays the same and a volume stays mounted, all
-   * writes are preserved, synced or not, however processes have ended. Undefined: the system does
-   * not provide it.
+   * writes are preserved, synced or not, however processes have ended. Undefined: the OS does not
+   * provide it.
    */
   bootId(): Promise<string | undefined>;
-  /** The mount that a path lies on; undefined: the system does not provide it. */
+  /** The mount that contains a path; undefined if the OS does not provide it. */
   mountOf(path: string): Promise<Mount | undefined>;
   /**
    * Identifies a file as `inode:birth time`, with 0 for no time. Writes, renames and reboots

@@ -8,7 +8,7 @@ type Branded<T, Name extends string> = T & { readonly [brand]: Name };
 
 /** The position of a record in a partition's log, from 0. A safe integer. */
 export type Offset = Branded<number, "Offset">;
-/** The number of a leadership of a partition or quorum, which grows with each. -1: none. */
+/** The leader epoch of a partition or quorum; it increases with each election. -1: none. */
 export type Epoch = Branded<number, "Epoch">;
 /** The id of a broker or controller. -1: none. */
 export type NodeId = Branded<number, "NodeId">;
@@ -121,7 +121,7 @@ const ALPHABET = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789
 const SIX_BITS = new Uint8Array(128);
 for (let i = 0; i < ALPHABET.length; i++) SIX_BITS[ALPHABET.charCodeAt(i)] = i;
 
-/** Whether a text is a UUID in Kafka's form. */
+/** Whether a string is a UUID in Kafka's form. */
 export function isUuid(text: string): text is Uuid {
   // The last character carries 2 bits only.
   return /^[A-Za-z0-9_-]{21}[AQgw]$/.test(text);

@@ -8,7 +8,7 @@ export interface Random {
   bytes(length: number): Uint8Array;
 }
 
-/** The system's cryptographic random numbers. */
+/** Cryptographic random numbers from the OS. */
 export const systemRandom: Random = {
   below(bound) {
     // 53 bits: the bias against any bound below 2^32 is smaller than 2^-21.
@@ -33,7 +33,7 @@ export function seededRandom(seed: number): Random {
 
 /**
  * A new UUID for a topic, a directory or an incarnation. Kafka reserves the lowest ones, and
- * refuses texts that begin with "-", which a command line would read as an option.
+ * rejects strings that begin with "-", which a command line would read as an option.
  */
 export function randomUuid(random: Random): Uuid {
   for (;;) {

@@ -28,9 +28,7 @@ export interface Receiver {
 export interface Socket {
   readonly local: Address;
   readonly remote: Address;
-  /**
-   * What the other end has shown of itself, in DER. Absent: nothing, or the connection has no TLS.
-   */
+  /** The peer's certificate in DER. Absent if it sent none, or the connection has no TLS. */
   readonly certificate?: Uint8Array | undefined;
   /** Starts to hand all input to `receiver`. Can be called once. */
   receive(receiver: Receiver): void;
@@ -39,7 +37,7 @@ export interface Socket {
    * they are sent or the socket ends. Returns false if the peer is slow: then wait for `drained`.
    */
   write(parts: readonly Uint8Array[], leases?: readonly Lease[]): boolean;
-  /** Bytes that are written and not yet taken by the peer or the system. */
+  /** Bytes that are written and not yet taken by the peer or the kernel. */
   readonly pendingBytes: number;
   /** Stops input until `resume`. */
   pause(): void;
@@ -49,23 +47,23 @@ export interface Socket {
   /** Ends the connection at once. */
   destroy(cause?: Error): void;
   /**
-   * Lets go of the connection without ending it, and returns what `Transport.takeOver` needs to go
-   * on with it, in another thread too. The receiver hears nothing more. Only for a socket that is
-   * paused and has no pending bytes. Undefined: it has to stay, and nothing has changed. Absent:
-   * all of the transport have to.
+   * Detaches the connection without closing it, and returns the handle that `Transport.takeOver`
+   * needs, in any thread. The receiver gets no further calls. The socket must be paused and have no
+   * pending bytes. Returns undefined, with no effect, if it cannot be detached. Absent if the
+   * transport does not support this.
    */
   handOver?(): number | undefined;
 }
 
 export interface Listening {
-  /** The bound address: its port is the actual one, if port 0 was asked for. */
+  /** The bound address: its port is the actual one, if port 0 was requested. */
   readonly address: Address;
   /** Stops listening. Sockets in the accept queue are still accepted, and open ones stay open. */
   close(): Promise<void>;
 }
 
 export interface ListenOptions {
-  /** Lets several threads listen on the address; the system spreads connections over them. */
+  /** Lets several threads listen on the address; the kernel spreads connections over them. */
   readonly shared?: boolean;
   /** Length of the accept queue. */
   readonly backlog?: number;
@@ -86,13 +84,13 @@ export interface Transport {
    * refused or the host unknown, and Fault "network" if the signal aborts first.
    */
   connect(address: Address, signal?: AbortSignal): Promise<Socket>;
-  /** Goes on with a connection that a socket has handed over. To be called once for each. */
+  /** Resumes a connection that a socket has handed over. Call it once per handle. */
   takeOver?(handle: number): Socket;
 }
 
 /**
  * `refused`: nothing listens on the port. `no such host`: the name does not resolve. `no answer`:
- * the time to connect is up.
+ * the attempt timed out.
  */
 export type UnreachedCause = "refused" | "no such host" | "no answer" | "other";
 
@@ -109,10 +107,10 @@ export class Unreached extends Fault {
 }
 
 export interface UnreachedDetails {
-  /** The system's text. Default: `why`. */
+  /** The error message of the OS. Default: `why`. */
   readonly text?: string;
   readonly cause?: unknown;
 }
 
-/** Systems that spread the connections to a port over all who listen there. */
+/** Platforms that distribute a port's connections over all sockets that listen on it. */
 export const SHARING_PORTS: ReadonlySet<string> = new Set(["linux", "freebsd", "sunos", "aix"]);

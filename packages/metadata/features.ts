@@ -60,12 +60,12 @@ export function metadataVersionName(level: number): string | undefined {
   return METADATA_VERSIONS.get(level);
 }
 
-/** By level. */
+/** The names of metadata versions, by level. */
 export const METADATA_VERSIONS: ReadonlyMap<number, string> = new Map(
   METADATA_VERSION_NAMES.map((name, i) => [OLDEST_METADATA_VERSION + i, name]),
 );
 
-/** The level of `4.3-IV0`. A release without an addition stands for its last one. */
+/** The level of `4.3-IV0`. A release without an IV suffix means its last version. */
 export function metadataVersionNamed(release: string): number | undefined {
   return [...METADATA_VERSIONS].findLast(
     ([, name]) => name === release || name.startsWith(`${release}-`),

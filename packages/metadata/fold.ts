@@ -16,7 +16,7 @@ export interface MetadataBatch {
   readonly kraftVersion?: number | undefined;
 }
 
-/** The state of the fold. It is immutable. */
+/** The immutable state of the metadata state machine. */
 export interface MetadataState {
   /** The image without the records of an open transaction. */
   readonly image: ClusterImage;

@@ -315,7 +315,7 @@ function nodeIndex(data: number, nodes: number, bit: number): number {
   return 2 * bitCount(data) + bitCount(nodes & (bit - 1));
 }
 
-/** How many of 32 are set. */
+/** The number of set bits in a 32-bit integer. */
 export function bitCount(bits: number): number {
   let n = bits - ((bits >>> 1) & 0x55555555);
   n = (n & 0x33333333) + ((n >>> 2) & 0x33333333);

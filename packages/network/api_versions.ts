@@ -14,13 +14,13 @@ import { type Endpoint, endpoint } from "./endpoint.ts";
 
 export interface ClusterFeatures {
   readonly supported: ReadonlyMap<string, { readonly min: number; readonly max: number }>;
-  /** Levels. */
+  /** Finalized feature levels. */
   readonly finalized: ReadonlyMap<string, number>;
-  /** Of the metadata that they are from; -1: not known yet. */
+  /** The epoch of the metadata that the levels come from; -1 if not known yet. */
   readonly epoch: number;
 }
 
-/** Whom a client means to reach (KIP-1242). */
+/** The cluster and node that a client intends to reach (KIP-1242). */
 export interface Identity {
   readonly clusterId: string;
   readonly nodeId: number;
@@ -33,8 +33,8 @@ const SOFTWARE_SINCE = 3;
 const UNKNOWN_NODE = -1;
 
 /**
- * `endpoints`: all of the listener, this one included once it is there. `self`: absent where
- * whoever asks may have meant another node, as at a controller.
+ * `endpoints`: all endpoints of the listener, including this one once it is added. `self`: absent
+ * where the client may have intended another node, as on a controller.
  */
 export function apiVersionsEndpoint(
   endpoints: () => readonly Endpoint[],

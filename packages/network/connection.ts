@@ -37,7 +37,7 @@ export interface ConnectionOptions {
   readonly logger: Logger;
   /** Called once, when the socket has ended. */
   readonly ended: (connection: Connection) => void;
-  /** Called once instead, when the connection goes on in another thread. */
+  /** Called once instead, when the connection moves to another thread. */
   readonly left: (connection: Connection, state: MovingState) => void;
   /** What the connection brings from another thread. Absent: it is new. */
   readonly before?: Pick<MovingState, "received" | "sendsMuch"> | undefined;
@@ -126,7 +126,7 @@ export class Connection implements Receiver {
     return this.#answers.length + this.#waiting.length === 0;
   }
 
-  /** KiB of requests, also incomplete ones, and of answers that the client has not read. */
+  /** KiB of requests, also incomplete ones, and of responses that the client has not read. */
   get heldKib(): number {
     return this.#held.kib;
   }
@@ -142,7 +142,7 @@ export class Connection implements Receiver {
     return this.#frames.unfinishedSinceMs;
   }
 
-  /** Since when the client has read nothing of its answers, in monotonic ms. */
+  /** Since when the client has read nothing of its responses, in monotonic ms. */
   stalledSinceMs(nowMs: number): number {
     this.#pacing.account();
     return this.#writer.stalledSinceMs(nowMs);
@@ -170,7 +170,7 @@ export class Connection implements Receiver {
     this.#options.ended(this);
   }
 
-  /** Stops reading, and ends the connection when all requests are answered. */
+  /** Stops reading, and closes the connection when all responses are sent. */
   close(): void {
     this.#frames.close();
     this.#endIfDone();

@@ -10,14 +10,14 @@ export interface Principal {
   /** `User`, unless a broker forwards the request of another kind of principal. */
   readonly type: string;
   readonly name: string;
-  /** Whether the client has logged in with a delegation token. Default: false. */
+  /** Whether the client has authenticated with a delegation token. Default: false. */
   readonly isByToken?: boolean;
 }
 
 /** The principal of connections without authentication. */
 export const ANONYMOUS: Principal = { type: "User", name: "ANONYMOUS" };
 
-/** The principal of what a broker asks of itself. No client can have this object. */
+/** The principal of a broker's requests to itself. No client can have this object. */
 export const THIS_BROKER: Principal = { type: "Broker", name: "itself" };
 
 /** The client's library and its version, from ApiVersions (KIP-511). */
@@ -40,7 +40,7 @@ export interface ConnectionFacts {
   readonly localHost: string;
   principal: Principal;
   software: ClientSoftware | undefined;
-  /** How far the client's login is. Absent: the listener wants none. */
+  /** The client's authentication state. Absent: the listener does not use SASL. */
   login?: LoginState | undefined;
   /** Where the connection belongs. Absent: it stays on this thread. */
   affinity?: Affinity;
@@ -56,11 +56,11 @@ export interface RequestContext {
   readonly version: number;
   /** Monotonic ms when the request had arrived. */
   readonly receivedAtMs: number;
-  /** Aborts when the connection ends, since no answer can be sent then. */
+  /** Aborts when the connection ends, since no response can be sent then. */
   readonly signal: AbortSignal;
-  /** Keeps a lease on bytes of the answer until that is sent or the connection ends. */
+  /** Keeps a lease on bytes of the response until that is sent or the connection ends. */
   hold(lease: Lease): void;
-  /** Closes the connection after this request's answer. */
+  /** Closes the connection after this request's response. */
   closeConnection(): void;
 }
 
@@ -85,12 +85,12 @@ export interface Hooks {
   authorize(context: RequestContext, operation: Operation, resource: Resource): boolean;
   /**
    * Like `authorize`, for resources that the request does not name, such as all topics of a list,
-   * and for operations that an answer only reports. Denials are not logged.
+   * and for operations that a response only reports. Denials are not logged.
    */
   allows(context: RequestContext, operation: Operation, resource: Resource): boolean;
   /** Whether the principal may perform an operation on at least one resource of a type. */
   allowsSome(context: RequestContext, operation: Operation, type: Resource["type"]): boolean;
-  /** Another number when the answers of the methods above may have changed. */
+  /** Changes whenever the results of the methods above may have changed. */
   revision(): number;
 }
 

@@ -23,27 +23,27 @@ export interface Opened {
   readonly version: number;
   readonly correlationId: number;
   readonly clientId: string | null;
-  /** Stands at the body. */
+  /** Positioned at the request body. */
   readonly body: Reader;
   readonly isUnknownVersion: boolean;
   /** Where it is counted: see `RequestCounters`. */
   row: number;
 }
 
-/** With bytes of its own: the frame's are good during a call only. */
+/** Copies the bytes, since those of the frame are valid only during the call. */
 export function keptOf(opened: Opened): Opened {
   const { bytes, position } = opened.body;
   return { ...opened, body: new Reader(bytes.slice(), position) };
 }
 
-/** What is sent, and whether the connection goes on after it. */
+/** The response to send, and whether the connection stays open. */
 export interface RequestOutcome {
   /** Undefined: nothing is sent. */
   readonly answer: unknown;
-  /** The version of the answer. It is 0 if the requested version is not served. */
+  /** The version of the response. It is 0 if the requested version is not served. */
   readonly version: number;
   readonly closes: boolean;
-  /** How long the client has to wait after the answer, in ms (KIP-219). Absent: it need not. */
+  /** The throttle time after the response, in ms (KIP-219). Absent: not throttled. */
   readonly throttleMs?: number;
 }
 
@@ -51,9 +51,9 @@ export interface DispatchOptions {
   readonly endpoints: readonly Endpoint[];
   readonly hooks: Hooks;
   readonly logger: Logger;
-  /** An invariant is broken: the process must end. */
+  /** An invariant is broken: the process must exit. */
   readonly fatal: (bug: Bug) => void;
-  /** The counters of the thread. Absent: new ones, which nobody reads. */
+  /** The counters of the thread. Absent: new ones, which are never read. */
   readonly counters?: ThreadCounters | undefined;
   /** The quotas of clients. Absent: no client has any. */
   readonly quotas?: ClientQuotas | undefined;
@@ -77,7 +77,7 @@ export class Dispatch {
     this.counters = counters ?? new ThreadCounters();
   }
 
-  /** How many requests have met a bug. */
+  /** The number of requests that failed because of a bug. */
   get bugs(): number {
     return this.counters.bugs;
   }
@@ -87,7 +87,7 @@ export class Dispatch {
     return this.#endpoints.has(key);
   }
 
-  /** Malformed: the connection closes without an answer, as Kafka's does. */
+  /** Throws Malformed; the connection then closes without a response, as in Kafka. */
   open(frame: Uint8Array): Opened {
     const reader = new Reader(frame);
     const header = RequestHeader.read(reader, 1);
@@ -123,7 +123,7 @@ export class Dispatch {
     };
   }
 
-  /** Malformed if the body is: then nothing has been done. */
+  /** Throws Malformed for an invalid body, before the request has any effect. */
   run(opened: Opened, context: RequestContext): RequestOutcome | Promise<RequestOutcome> {
     const quotas = this.#quotas;
     if (quotas?.isOn !== true) return this.#carryOut(opened, context);
@@ -192,7 +192,10 @@ export class Dispatch {
 /** Kinds of faults after which a client is to try again. */
 const STORAGE: ReadonlySet<FaultKind> = new Set(["disk", "disk full", "process"]);
 
-/** Writes an answer with its header, without a size. Throws Unsupported if it has no such form. */
+/**
+ * Writes a response with its header, without a size. Throws Unsupported if the version cannot
+ * represent it.
+ */
 export function writeAnswer(
   writer: Writer,
   opened: Opened,
@@ -204,7 +207,7 @@ export function writeAnswer(
   api.response.codec(version).write(writer, answer as never);
 }
 
-/** As it is sent: its size goes before it. */
+/** Writes a response with its size prefix. */
 export function writeFrame(writer: Writer, opened: Opened, outcome: RequestOutcome): void {
   const start = writer.length;
   writer.int32(0);

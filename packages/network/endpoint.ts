@@ -5,7 +5,7 @@ import type { Refusal } from "@odradek/protocol/refusal";
 import type { AnyApi, Request, ResponseDraft, VersionBounds } from "@odradek/protocol/schema/mod";
 import type { RequestContext } from "./context.ts";
 
-/** The result of a handler; undefined: the request has no answer (Produce with acks 0). */
+/** The result of a handler; undefined: the request has no response (Produce with acks 0). */
 export type Answer<A> = ResponseDraft<A> | undefined;
 
 /** What a handler of an API declares. `endpoint` makes an `Endpoint` of it. */
@@ -15,7 +15,7 @@ export interface EndpointDefinition<A extends AnyApi> {
   /** The versions that ApiVersions reports, if they differ from `versions`. */
   readonly advertised?: VersionBounds;
   /**
-   * Whether a request may start before the previous one on the same connection is answered. Answers
+   * Whether a request may start before the previous one on the same connection completes. Responses
    * are still sent in the order of the requests. Default: false.
    */
   readonly overlaps?: boolean;
@@ -25,18 +25,20 @@ export interface EndpointDefinition<A extends AnyApi> {
    */
   readonly readsInPlace?: boolean;
   /**
-   * Answers, in version 0, a request whose version is not served. Without it the connection is
+   * Responds, in version 0, to a request whose version is not served. Without it the connection is
    * closed. Only ApiVersions has one (KIP-511).
    */
   readonly unknownVersion?: () => ResponseDraft<A>;
   /** Whether a request is a Fetch of another broker, which is counted separately. */
   readonly isOfFollower?: (request: Request<A>, version: number) => boolean;
-  /** Answers a request. Throws Refusal to refuse it as a whole; `refuse` then makes the answer. */
+  /**
+   * Handles a request. Throws Refusal to reject it as a whole; `refuse` then builds the response.
+   */
   handle(
     request: Request<A>,
     context: RequestContext,
   ): Answer<A> | Promise<Answer<A>>;
-  /** The answer that refuses the whole request, which came in `version`. */
+  /** Builds the response that rejects the whole request, in `version`. */
   refuse(request: Request<A>, refusal: Refusal, version: number): Answer<A>;
 }
 

@@ -34,20 +34,20 @@ export interface ListenerOptions {
   /** The name in `listeners`, such as PLAINTEXT or CONTROLLER. */
   readonly name: string;
   readonly securityProtocol: string;
-  /** How clients log in. Absent: they do not, and have the principal ANONYMOUS. */
+  /** How clients authenticate. Absent: they do not, and have the principal ANONYMOUS. */
   readonly login?: OfferedLogins | undefined;
   readonly dispatch: Dispatch;
-  /** Who connects, if it is nobody from outside. Default: ANONYMOUS. */
+  /** The principal of internal connections. Default: ANONYMOUS. */
   readonly principal?: Principal;
   /** Limits of each connection. Default: those of the configuration keys. */
   readonly limits: Partial<ConnectionLimits> & Pick<ConnectionLimits, "requestBytesMax">;
-  /** `connections.max.idle.ms`. A connection that waits for an answer is not idle. */
+  /** `connections.max.idle.ms`. A connection that waits for a response is not idle. */
   readonly idleMsMax: number;
   readonly clock: Clock;
   readonly logger: Logger;
   /** Absent: nothing is encrypted. */
   readonly tls?: ListenerTls | undefined;
-  /** The bounds that all threads of the node share. Absent: all connections are accepted. */
+  /** The limits that all threads of the node share. Absent: all connections are accepted. */
   readonly shared?: ListenerShare;
 }
 
@@ -193,7 +193,7 @@ export class Listener implements Entrance {
     this.#lines.write("handshake", { level: "info", fields: { client: host }, text });
   }
 
-  /** Goes on with a connection of another thread, for which the node's bounds count it already. */
+  /** Resumes a connection from another thread; the node's limits already count it. */
   resume(socket: Socket, moved: MovedConnection): void {
     const { facts, login: before } = moved;
     const { login } = this.#options;
@@ -258,7 +258,7 @@ export class Listener implements Entrance {
     shared.admission.left(this, connection.facts.clientAddress);
   }
 
-  /** Stops accepting, answers the requests that were read, and closes the connections. */
+  /** Stops accepting, completes the requests that were read, and closes the connections. */
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#check?.cancel();

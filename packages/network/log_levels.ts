@@ -9,9 +9,9 @@ export type LogLevelName = (typeof LOG_LEVEL_NAMES)[number];
 const ROOT_LOGGER = "root";
 
 const PACKAGES = ["broker", "controller"] as const;
-/** Of a line for each request, at "debug". */
+/** The logger that writes a line for each request, at "debug". */
 export const REQUEST_LOGGER = "requests";
-/** The logger of what clients are denied, at "info", and allowed, at "debug". */
+/** The logger of denied operations, at "info", and allowed ones, at "debug". */
 export const ACCESS_LOGGER = "authorizer";
 /** What people know who have run Kafka. */
 const KAFKA_NAMES: ReadonlyMap<string, string> = new Map([
@@ -21,13 +21,13 @@ const KAFKA_NAMES: ReadonlyMap<string, string> = new Map([
   ["kafka.authorizer.logger", ACCESS_LOGGER],
 ]);
 
-/** Whose work a thread does: that logger's level counts for it, if it has none of its own. */
+/** The package that a thread runs. Its log level applies if the thread has none of its own. */
 export function packageOf(thread: string): typeof PACKAGES[number] | typeof ROOT_LOGGER {
   if (thread === "quorum") return "controller";
   return thread === "main" || thread.startsWith("reactor-") ? "broker" : ROOT_LOGGER;
 }
 
-/** As it is handed to another thread. */
+/** The state to pass to another thread. */
 export interface LogLevelsState {
   readonly names: readonly string[];
   /** int32 each: the version of the rest, then the level of each name, 0 for none. */
@@ -59,12 +59,12 @@ export class LogLevels {
     return this.state.names;
   }
 
-  /** Its own, else that of its package, else that of all. */
+  /** The logger's own level, else that of its package, else the root level. */
   levelOf(name: string): LogLevelName {
     return this.#own(name) ?? this.#own(packageOf(name)) ?? this.#own(ROOT_LOGGER) ?? "info";
   }
 
-  /** Undefined: that of all counts again. */
+  /** Sets a logger's level; undefined restores the inherited one. */
   set(name: string, level: LogLevelName | undefined): void {
     const at = this.#placeOf(name);
     if (at < 0) return;
@@ -74,7 +74,10 @@ export class LogLevels {
     Atomics.notify(this.#view, VERSION_AT);
   }
 
-  /** Tells the level of a logger, now and whenever it may have changed, while the thread is. */
+  /**
+   * Calls `apply` with a logger's level, now and after each possible change, until the thread
+   * exits.
+   */
   async follow(name: string, apply: (level: LogLevelName) => void): Promise<never> {
     for (;;) {
       const version = Atomics.load(this.#view, VERSION_AT);

@@ -28,13 +28,15 @@ type LineLevel = "error" | "warn" | "info" | "debug" | "trace";
 
 /** What the rest of the project knows of the logging library. */
 export interface Logger extends Pick<pino.Logger, LineLevel> {
-  /** Absent: requests are not told. */
+  /** Absent: requests are not logged. */
   readonly requests?: RequestLines;
-  /** Absent: nobody hears what clients are denied. */
+  /** Absent: denials are not logged. */
   readonly access?: AccessLines;
 }
 
-/** A line for each request. There are very many: look whether it is wanted before you make one. */
+/**
+ * Logs a line for each request. Check that it is enabled before you build one: they are frequent.
+ */
 export interface RequestLines {
   readonly isOn: boolean;
   write(fields: object, text: string): void;
@@ -47,7 +49,7 @@ export interface LoggingOptions {
   /** main, quorum, reactor-0 … */
   readonly thread: string;
   readonly format: LogFormat;
-  /** The thread's is followed while it runs. */
+  /** The log levels; changes to this thread's level apply while it runs. */
   readonly levels: LogLevelsState;
   /** Where the last lines are kept. Absent: nowhere. */
   readonly kept?: KeptLogState;

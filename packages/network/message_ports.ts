@@ -16,14 +16,14 @@ interface Message {
   readonly bytes: Uint8Array | null;
 }
 
-/** Opens connections, any number of them, to whoever accepts at the port's other end. */
+/** Opens any number of connections to the acceptor at the other end of the port. */
 export function portConnector(port: MessagePort): () => Socket {
   const sockets = new PortSockets(port);
   let last = 0;
   return () => sockets.open(++last);
 }
 
-/** Accepts what is opened at the port's other end. Once for a port. */
+/** Accepts the connections opened at the other end of the port. Call it once per port. */
 export function acceptOnPort(port: MessagePort, accept: (socket: Socket) => void): void {
   new PortSockets(port).accept(accept);
 }

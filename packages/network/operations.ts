@@ -32,7 +32,7 @@ export const CLUSTER_OPERATIONS: readonly Operation[] = [
   "IdempotentWrite",
 ];
 
-/** The bit field of a request that has not asked for it, and of an item that is refused. */
+/** The bit field if the request did not include authorized operations, or the item is rejected. */
 export const OPERATIONS_NOT_ASKED = -2147483648;
 
 /** The bit field of the operations that are allowed. */

@@ -20,9 +20,9 @@ import { ConnectionEnded, RequestTimeout } from "./outgoing/peer_faults.ts";
 export interface PeerOptions {
   readonly clock: Clock;
   readonly clientId: string | null;
-  /** The largest answer that is accepted. Default: 1 GiB. */
+  /** The largest response that is accepted. Default: 1 GiB. */
   readonly responseBytesMax?: number;
-  /** Reuses the memory of answers after each call of `letGo`. Default: false. */
+  /** Reuses the memory of responses after each call of `letGo`. Default: false. */
   readonly reusesMemory?: boolean;
 }
 
@@ -42,23 +42,23 @@ interface Asked {
 type HeldRequest = readonly [parts: readonly Uint8Array[], asked: Asked | undefined];
 
 export interface AskOptions {
-  /** Time in which the broker does not read, as its answers say, is added (KIP-219). */
+  /** The broker's throttle time is added to this timeout (KIP-219). */
   readonly timeoutMs: number;
-  /** Whether the request is part of a login, for which all others wait. Default: false. */
+  /** Whether the request is part of authentication, for which all others wait. Default: false. */
   readonly isLogin?: boolean;
 }
 
-/** A login that has to be repeated on the same connection (KIP-368). */
+/** A re-authentication on the same connection (KIP-368). */
 export interface Renewal {
   /** Monotonic ms. The first request from then on waits, and those after it. */
   readonly dueMs: number;
-  /** Logs in. The connection ends if that fails. */
+  /** Authenticates again. The connection closes if that fails. */
   readonly run: () => Promise<void>;
 }
 
-/** Sends requests over a socket, and resolves each with its answer. */
+/** Sends requests over a socket, and resolves each with its response. */
 export class Peer implements Receiver {
-  /** Undefined: there is no login, or it lasts as long as the connection. */
+  /** Undefined if there is no SASL, or the session lasts as long as the connection. */
   renewal: Renewal | undefined;
   readonly #socket: Socket;
   readonly #clock: Clock;
@@ -92,12 +92,14 @@ export class Peer implements Receiver {
     return this.#socket.remote;
   }
 
-  /** That of the request that was made last. */
+  /** The correlation id of the last request. */
   protected get correlationId(): number {
     return this.#correlationId;
   }
 
-  /** What the connection ends with when a request, which begins with its header, has no answer. */
+  /**
+   * The error that closes the connection when a request, which begins with its header, times out.
+   */
   protected late(_request: readonly Uint8Array[], timeoutMs: number): RequestTimeout {
     return new RequestTimeout(this.remote, timeoutMs);
   }
@@ -107,14 +109,14 @@ export class Peer implements Receiver {
     return this.#cause === undefined;
   }
 
-  /** The number of requests that wait for their answer. */
+  /** The number of in-flight requests. */
   get askedCount(): number {
     return this.#asked.length + (this.#held?.length ?? 0);
   }
 
   /**
-   * Sends a request and resolves with its answer. Rejects with Fault "network" if the connection
-   * breaks or the answer is late; then the request may or may not have been executed.
+   * Sends a request and resolves with its response. Rejects with Fault "network" if the connection
+   * breaks or the request times out; it may or may not have been executed then.
    */
   async ask<A extends AnyApi>(
     api: A,
@@ -131,7 +133,7 @@ export class Peer implements Receiver {
     return answer;
   }
 
-  /** Sends a request that has no answer: Produce with acks 0. */
+  /** Sends a request that has no response: Produce with acks 0. */
   tell<A extends AnyApi>(
     api: A,
     request: { readonly version: number; readonly body: RequestDraft<A> },
@@ -140,13 +142,13 @@ export class Peer implements Receiver {
     this.#send(this.#encode(api, request.version, request.body), undefined);
   }
 
-  /** Releases the memory of all answers so far, whose bytes must not be read afterwards. */
+  /** Releases the memory of all responses so far, whose bytes must not be read afterwards. */
   letGo(): void {
     for (const { buffer } of this.#lent) this.#spares?.give(new Uint8Array(buffer));
     this.#lent = [];
   }
 
-  /** Sends a frame with its size field, and resolves with the answer's frame without one. */
+  /** Sends a frame with its size field, and resolves with the response's frame without one. */
   exchange(
     parts: readonly Uint8Array[],
     { timeoutMs, isLogin = false }: AskOptions,

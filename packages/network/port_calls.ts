@@ -9,7 +9,7 @@ interface Port {
   on(event: "message", take: (message: Message) => void): unknown;
 }
 
-/** What one side can be asked for, by name. */
+/** The calls that one side serves, by name. */
 export type PortHandlers = Readonly<Record<string, (argument: never) => unknown>>;
 
 interface Asking {
@@ -33,7 +33,7 @@ export interface PortCalls {
   ask<Result>(name: string, argument?: unknown): Promise<Result>;
 }
 
-/** Both ends: asks the other side, and serves it. Other messages on the port are left alone. */
+/** Calls the other side and serves its calls. Other messages on the port are ignored. */
 export function portCalls(port: Port, handlers: PortHandlers = {}): PortCalls {
   const asked = new Map<number, PromiseWithResolvers<unknown>>();
   let nextId = 1;

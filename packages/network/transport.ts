@@ -31,11 +31,11 @@ const KEEP_ALIVE = { keepAlive: true, keepAliveInitialDelay: 60_000 } as const;
 const UNSENT_BYTES = 512 * 1024;
 export type { Duplicate };
 
-/** Sets how many bytes the system takes for a socket beyond what it can send. */
+/** Sets how many unsent bytes the kernel buffers for a socket. */
 export type LimitUnsent = (listenerFd: number, bytes: number) => void;
 
 /**
- * One per thread. Without `limitUnsent` the system decides. Without `duplicate` connections stay on
+ * One per thread. Without `limitUnsent` the kernel decides. Without `duplicate` connections stay on
  * the thread that accepted them.
  */
 export function tcpTransport(limitUnsent?: LimitUnsent, duplicate?: Duplicate): Transport {
@@ -49,7 +49,7 @@ export function tcpTransport(limitUnsent?: LimitUnsent, duplicate?: Duplicate): 
   };
 }
 
-/** A connection that a program has made, by whatever way. */
+/** Wraps a connection that an application has opened itself. */
 export function adoptStream(stream: net.Socket, remote: Address): Socket {
   const listeners = stream.listeners("error") as ((error: Error) => void)[];
   const adopted = new TcpSocket(undefined).attach(stream, remote);
@@ -58,7 +58,7 @@ export function adoptStream(stream: net.Socket, remote: Address): Socket {
   return adopted;
 }
 
-/** The first address of a host; of IPv4 if it has one, as Java's. Rejects if it has none. */
+/** Resolves a host to its first address, preferring IPv4 as Java does. Rejects if it has none. */
 export async function lookupAddress(host: string): Promise<string> {
   return (await lookup(host, { order: "ipv4first" })).address;
 }
@@ -95,8 +95,8 @@ export interface BindOptions extends ListenOptions {
 }
 
 /**
- * Returns the address with the port that was bound. Without a host it is all of this machine's, of
- * IPv6 too where there are any. Rejects with the system's error.
+ * Returns the address with the bound port. Without a host it listens on all interfaces, IPv6
+ * included. Rejects with the error of the OS.
  */
 export function listenOn(
   server: net.Server,

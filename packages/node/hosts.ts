@@ -32,7 +32,7 @@ export class Hosts {
   readonly #waiting = new Map<string, Worker>();
   readonly #working = new Map<string, Worker>();
 
-  /** Starts the threads that every node has. If one fails before it has work, the process ends. */
+  /** Starts the threads that every node has. If one fails before it has work, the process exits. */
   static begin(): Hosts {
     const hosts = new Hosts();
     hosts.#load("controller", "quorum");

@@ -52,12 +52,12 @@ import { watchDisks } from "./volumes/failed_disks.ts";
 export interface NodeOptions {
   readonly hosts: Hosts;
   readonly sources: NodeConfigSources;
-  /** For references that are set while the node runs. Absent: they lead nowhere. */
+  /** Resolves config provider references in dynamic configs. Absent: they stay unresolved. */
   readonly lookUp?: LookUp;
   readonly isTerminal: boolean;
-  /** Called when a thread or an invariant has failed, and the process must end. */
+  /** Called when a thread or an invariant has failed, and the process must exit. */
   readonly died: (thread: string, cause: unknown) => void;
-  /** Called when the node cannot continue, and the process must end. */
+  /** Called when the node cannot continue, and the process must exit. */
   readonly halted: (cause: Fault) => void;
 }
 

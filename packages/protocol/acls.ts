@@ -1,6 +1,6 @@
 // The numbers of access control lists in requests and records, by name (KIP-140, KIP-290).
 
-/** What an ACL is about. */
+/** The resource types of ACLs. */
 export const ACL_RESOURCE_TYPES = {
   Any: 1,
   Topic: 2,

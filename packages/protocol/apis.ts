@@ -117,7 +117,7 @@ const rows = [
 
 export type ApiName = (typeof rows)[number][1];
 
-/** In the order of the keys, which have no gaps. */
+/** Ordered by API key; the keys have no gaps. */
 export const API_KEYS: readonly ApiKey<ApiName>[] = rows.map(
   ([key, name, versions, listeners]) => ({ key, name, versions, listeners }),
 );

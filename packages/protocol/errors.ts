@@ -6,7 +6,7 @@ export interface ErrorEntry {
   readonly code: number;
   /** A client may send the request again. */
   readonly retriable: boolean;
-  /** What the client knew of leaders or topics was wrong. Always retriable as well. */
+  /** The client's metadata about leaders or topics is stale. Such errors are also retriable. */
   readonly invalidatesMetadata: boolean;
   readonly message: string;
 }
@@ -23,7 +23,7 @@ function refreshed(code: number, message: string): ErrorEntry {
   return { code, retriable: true, invalidatesMetadata: true, message };
 }
 
-/** By Kafka's names. */
+/** All protocol errors, by Kafka's names. */
 export const errors = {
   UNKNOWN_SERVER_ERROR: fatal(-1, "Unexpected server error; see the server's log"),
   NONE: fatal(0, "No error"),
@@ -232,12 +232,12 @@ export function errorCode(name: ErrorName): number {
   return errors[name].code;
 }
 
-/** UNKNOWN_SERVER_ERROR for a code that is not known, as of a newer broker. */
+/** The name of an error code; UNKNOWN_SERVER_ERROR for an unknown one, as from a newer broker. */
 export function errorName(code: number): ErrorName {
   return names.get(code) ?? "UNKNOWN_SERVER_ERROR";
 }
 
-/** As `errorName`. */
+/** The entry of an error code, with the same fallback as `errorName`. */
 export function errorOfCode(code: number): ErrorEntry {
   return errors[errorName(code)];
 }

@@ -13,8 +13,8 @@ export const RequestHeader = schema({
     /** The response repeats it. */
     correlationId: int32,
     /**
-     * What the client calls itself; null: nothing. Never compact, so that a broker can read the
-     * header of an ApiVersions request that is newer than itself.
+     * The client id, or null. Never compact, so that a broker can read the header of an ApiVersions
+     * request that is newer than itself.
      */
     clientId: string.nullable().classic(),
   },

@@ -4,11 +4,11 @@
 
 import { type ErrorName, errors } from "./errors.ts";
 
-/** A request, or a part of one, is refused. `detail`: what a client should read, if it can. */
+/** Rejects a request or a part of one. `detail` is the error message for the client. */
 export class Refusal extends Error {
   override readonly name = "Refusal";
   readonly error: ErrorName;
-  /** Absent where the error says it all: responses then carry null instead of a message. */
+  /** Undefined if the error code suffices: the response then has a null message. */
   readonly detail: string | undefined;
 
   constructor(error: ErrorName, detail?: string) {

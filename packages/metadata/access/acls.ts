@@ -9,14 +9,14 @@ import {
 } from "@odradek/protocol/acls";
 import type { AccessControlEntryRecord } from "@odradek/protocol/schemas/metadata/mod";
 
-/** One rule: who may, or may not, do what with which resources. All numbers are the protocol's. */
+/** One ACL. All numbers are the protocol's codes. */
 export type AclImage = AccessControlEntryRecord;
 
 /** The name of an ACL that covers all resources of its type. */
 export const ANY_NAME = "*";
 /** The host of an ACL that covers all clients. */
 export const ANY_HOST = "*";
-/** The principal of an ACL that covers everybody. */
+/** The principal of an ACL that covers all users. */
 export const ANY_PRINCIPAL = "User:*";
 
 /** An ACL as Kafka's logs and its metadata shell show it. */

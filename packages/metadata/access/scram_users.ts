@@ -9,7 +9,7 @@ export type ScramUserRecord = Extract<
   { readonly type: "UserScramCredentialRecord" }
 >;
 
-/** By `scramKey`. */
+/** SCRAM credential records by `scramKey`. */
 export type ScramUserRecords = PersistentMap<ScramUserRecord>;
 
 interface WithScramUsers {
@@ -32,7 +32,7 @@ export function applyRemoveScramUser<I extends WithScramUsers>(image: I, user: S
   return { ...image, scramUsers: image.scramUsers.without(scramKey(user)) };
 }
 
-/** Undefined: the user has none for this mechanism. */
+/** A user's credential for a mechanism; undefined if there is none. */
 export function scramCredentialOf(
   { scramUsers }: WithScramUsers,
   user: ScramUserKey,
@@ -40,19 +40,19 @@ export function scramCredentialOf(
   return scramUsers.get(scramKey(user));
 }
 
-/** All of a user. */
+/** All credentials of a user. */
 export function scramCredentialsOfUser(image: WithScramUsers, name: string): ScramUserRecord[] {
   return [1, 2].flatMap((mechanism) => scramCredentialOf(image, { name, mechanism }) ?? []);
 }
 
-/** All, sorted by user. */
+/** All credentials, sorted by user. */
 export function scramCredentialsOf({ scramUsers }: WithScramUsers): ScramUserRecord[] {
   return [...scramUsers.values()].sort((a, b) =>
     a.name === b.name ? a.mechanism - b.mechanism : a.name < b.name ? -1 : 1,
   );
 }
 
-/** What logins ask about users: the newest credentials, by the name of the mechanism. */
+/** The user lookup for authentication: the current credentials, by mechanism name. */
 export function scramLogins(image: () => WithScramUsers, clusterId: string) {
   return {
     find: (mechanism: string, name: string, isToken: boolean) => {

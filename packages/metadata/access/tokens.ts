@@ -19,7 +19,7 @@ export function applyRemoveDelegationToken(image: ClusterImage, tokenId: string)
   return { ...image, delegationTokens: image.delegationTokens.without(tokenId) };
 }
 
-/** Whether a token has ended. It may still be in the image, since they are removed at intervals. */
+/** Whether a token has expired. It may still be in the image, since removal is periodic. */
 export function isExpired(
   { expirationTimestamp, maxTimestamp }: DelegationTokenRecord,
   nowMs: number,
@@ -27,7 +27,7 @@ export function isExpired(
   return expirationTimestamp < nowMs || maxTimestamp < nowMs;
 }
 
-/** Whether a principal, such as `User:alice`, may renew and end a token. */
+/** Whether a principal, such as `User:alice`, may renew and expire a token. */
 export function ownsOrRenews(
   { owner, renewers }: DelegationTokenRecord,
   principal: string,
@@ -35,12 +35,15 @@ export function ownsOrRenews(
   return owner === principal || renewers.includes(principal);
 }
 
-/** Those who always see a token: also who has asked for it in the owner's name. */
+/** The principals that may always describe a token: its owner, renewers and requester. */
 export function partiesTo({ requester, owner, renewers }: DelegationTokenRecord): string[] {
   return [requester, owner, ...renewers];
 }
 
-/** What logins ask about tokens. `secret`: `delegation.token.secret.key`; null: there are none. */
+/**
+ * The token lookup for authentication. `secret`: `delegation.token.secret.key`; null disables
+ * tokens.
+ */
 export function tokenLogins(
   image: () => Pick<ClusterImage, "delegationTokens">,
   { secret, now }: { readonly secret: string | null; readonly now: () => number },

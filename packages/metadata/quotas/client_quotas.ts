@@ -6,7 +6,7 @@ import type { PersistentMap } from "../persistent_map.ts";
 
 /** One quota: a key of an entity, such as `producer_byte_rate` of the user `alice`. */
 export interface ClientQuotaImage {
-  /** In the order of its record. A part without a name is the default of its type. */
+  /** The parts of the entity, in record order. A part without a name is the default of its type. */
   readonly entity: ClientQuotaRecord["entity"];
   readonly key: string;
   readonly value: number;
@@ -27,13 +27,13 @@ export function partsOf(entity: ClientQuotaRecord["entity"]): Part[] {
   return entity.map(({ entityType, entityName }) => [entityType, entityName]);
 }
 
-/** Who has a quota. The user is empty if it is shared by all users, the client id likewise. */
+/** The holder of a quota. `user` or `clientId` is empty if all users or client ids share it. */
 export interface QuotaHolder {
   readonly user: string;
   readonly clientId: string;
 }
 
-/** A quota that counts for a client, and who shares it. */
+/** A quota that applies to a client, and the holder that shares it. */
 export interface AppliedQuota extends QuotaHolder {
   readonly limit: number;
 }
@@ -52,7 +52,7 @@ const LEVELS: readonly (readonly [user: Match, clientId: Match])[] = [
   ["none", "default"],
 ];
 
-/** The quota of a key that counts for a client; undefined: the client has none. */
+/** The quota of a key that applies to a client; undefined: the client has none. */
 export function quotaOfClient(
   quotas: ClientQuotaImages,
   key: string,
@@ -74,14 +74,14 @@ export function quotaOfClient(
   return undefined;
 }
 
-/** Whether a text has the form of an IP address. */
+/** Whether a string has the form of an IP address. */
 export function isAddress(text: string): boolean {
   const parts = text.split(".");
   const isV4 = parts.length === 4 && parts.every((part) => /^\d{1,3}$/.test(part) && +part < 256);
   return isV4 || (text.includes(":") && /^[0-9a-f:.%]+$/i.test(text));
 }
 
-/** The names of hosts that have a quota in place of their address. */
+/** The host names that have a quota set by name instead of by address. */
 export function hostsIn(quotas: ClientQuotaImages): string[] {
   return [...quotas.values()]
     .flatMap(({ entity: [part] }) => (part?.entityType === "ip" ? [part.entityName ?? ""] : []))
@@ -110,8 +110,8 @@ const KEYS: Readonly<Record<string, string>> = {
 };
 
 /**
- * Looks up quotas of clients, by such a name, and as "Connection" those of addresses, which are in
- * place of the client id. Returns undefined if there are none at all. `hosts`: names by address.
+ * Creates the lookup of client quotas by kind; for "Connection" the address takes the place of the
+ * client id. Returns undefined if there are no quotas. `hosts`: names by address.
  */
 export function quotaLookup(quotas: ClientQuotaImages, hosts?: ReadonlyMap<string, string>) {
   if (quotas.size === 0) return undefined;

@@ -9,7 +9,7 @@ import type { Bound } from "./node_bounds.ts";
 import { RateLimiter } from "./rate_limiter.ts";
 import type { ThreadBounds } from "./thread_bounds.ts";
 
-/** What counts for one listener now. */
+/** The current connection limits of one listener. */
 export interface ConnectionBounds {
   /** `max.connections` of the node. */
   readonly connectionsMax: number;
@@ -25,11 +25,11 @@ export interface ConnectionBounds {
 export interface AdmissionOptions {
   readonly bounds: ThreadBounds;
   readonly clock: Clock;
-  /** Of the listener of that name. */
+  /** Returns the limits of the named listener. */
   readonly limits: (listener: string) => ConnectionBounds;
   /** `socket.listen.backlog.size`, of each listener. */
   readonly waitingMax: number;
-  /** Threads that accept for the same listeners: each has its part of the rates. */
+  /** The number of threads that accept on the same listeners; each gets a share of the rates. */
   readonly threads: number;
   /** Absent: `connection_creation_rate` is set for no address. */
   readonly quotas?: Pick<ClientQuotas, "connected">;
@@ -37,12 +37,12 @@ export interface AdmissionOptions {
 
 export interface Entrance {
   readonly name: string;
-  /** Its number in this node, from 0. */
+  /** The listener's index in this node, from 0. */
   readonly index: number;
-  /** Of other nodes. */
+  /** Whether the listener is for other nodes. */
   readonly isInternal: boolean;
   admit(socket: Socket): void;
-  /** Ends the connection that was silent for the longest time; false: there is none. */
+  /** Closes the connection that has been idle longest; returns false if there is none. */
   closeOldest(): boolean;
 }
 
@@ -106,7 +106,7 @@ export class Admission {
     node.leftFrom(address);
   }
 
-  /** Ends connections where a bound has been lowered below what is there. To be called at times. */
+  /** Closes connections in excess of a lowered limit. Call it periodically. */
   trim(entrance: Entrance): void {
     const { bounds, limits, threads } = this.#options;
     if (entrance.isInternal) return;
@@ -121,7 +121,7 @@ export class Admission {
     }
   }
 
-  /** Nobody is let in any more. */
+  /** Stops admitting connections. */
   close(entrance: Entrance): void {
     const at = this.#doors.findIndex((one) => one.entrance === entrance);
     const [door] = at < 0 ? [] : this.#doors.splice(at, 1);

@@ -5,32 +5,32 @@ import { getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import type { Clock, Timer } from "@odradek/base";
 
-/** Of V8, in bytes. */
+/** V8 heap sizes, in bytes. */
 export interface Heap {
-  /** By what lives, and by garbage that nobody has looked for. */
+  /** Bytes of live objects and uncollected garbage. */
   readonly used: number;
-  /** Taken from the system. */
+  /** Bytes allocated from the OS. */
   readonly total: number;
 }
 
 export interface AtRestOptions {
   readonly clock: Clock;
   readonly heap?: () => Heap;
-  /** The part of the time since it was last asked in which the thread was at work, 0 to 1. */
+  /** The fraction of time, 0 to 1, that the thread was busy since the last call. */
   readonly busy?: () => number;
   /**
-   * Collects all garbage, and gives back what is free; or only what was made since, which takes a
-   * fraction of a ms. False: it could not, this time.
+   * Runs a full collection and releases free memory, or collects only the young generation, which
+   * takes a fraction of a ms. Returns false if it could not run this time.
    */
   readonly collect?: (what: "all" | "young") => boolean;
-  /** Gives back what the C library keeps. */
+  /** Returns the C library's free memory to the OS. */
   readonly trim?: () => void;
   /**
-   * Whether threads work for this one that end by themselves. V8 keeps the memory of their heaps,
-   * some MB each, for threads to come, until somebody collects all garbage.
+   * Whether this thread has helper threads that exit by themselves. V8 keeps their heaps, some MB
+   * each, for future threads until the next full collection.
    */
   readonly hasHelpers?: () => boolean;
-  /** Requests that the thread has answered since it started. */
+  /** Requests that the thread has completed since it started. */
   readonly answered?: () => number;
 }
 
@@ -70,7 +70,7 @@ const TRIM_AFTER_LOOKS: readonly number[] = [1, 5];
 /** Of more, the pause would be long: V8 does it in steps. */
 const USED_BYTES_MAX = 96 * 1024 * 1024;
 
-/** From now on, until it is cancelled: a timer would keep the thread alive. */
+/** Collects garbage whenever the thread is idle. Cancel it, or its timer keeps the thread alive. */
 export function collectAtRest(options: AtRestOptions): Timer {
   const { clock, heap = ownHeap, busy = ownBusy(), collect = ownCollect(), trim } = options;
   const { hasHelpers = () => false, answered = () => 0 } = options;

@@ -10,11 +10,11 @@ export interface ConnectionLimits {
   readonly requestBytesMax: number;
   /** Limits a request of a client that must authenticate first (`sasl.server.max.receive.size`). */
   readonly unknownBytesMax: number;
-  /** Limits all unanswered requests of a connection together. */
+  /** Limits all in-flight requests of a connection together. */
   readonly inFlightBytesMax: number;
-  /** Limits the answers that the client has not read. No request begins while there are more. */
+  /** Limits the responses that the client has not read. No request begins while there are more. */
   readonly unreadBytesMax: number;
-  /** How long the client may leave its answers unread. */
+  /** How long the client may leave its responses unread. */
   readonly stalledMsMax: number;
 }
 
@@ -36,7 +36,7 @@ export function requestBytesMax(facts: ConnectionFacts, limits: ConnectionLimits
   return isUnknown(facts) ? limits.unknownBytesMax : limits.requestBytesMax;
 }
 
-/** Returns the bound that a connection has met, from the error that ended it. */
+/** Returns the limit that a connection has reached, from the error that closed it. */
 export function boundMet(error: unknown, facts: ConnectionFacts): Bound {
   if (error instanceof NoRoom) return "queued.max.request.bytes";
   if (!(error instanceof TooLarge)) return "malformed";

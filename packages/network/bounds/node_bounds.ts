@@ -5,7 +5,7 @@
 import { assert } from "@odradek/base";
 import { type UsageMemory, UsageTable, type UsageTerms } from "../quotas/usage_table.ts";
 
-/** By the key that sets it, as metrics and log lines name it. */
+/** The limits, by configuration key, as metrics and log lines name them. */
 export const BOUNDS = [
   "max.connections",
   "max.connections.per.ip",
@@ -23,19 +23,19 @@ export const BOUNDS = [
   "connection_creation_rate",
   "malformed",
 ] as const;
-/** "malformed" has no key: what makes no sense is never taken. */
+/** "malformed" has no configuration key: invalid input is always rejected. */
 export type Bound = (typeof BOUNDS)[number];
 
 export interface NodeAllowance {
-  /** Of requests that are coming in or not answered yet, and of answers that are not read. */
+  /** Limits the bytes of incoming and in-flight requests and of unread responses. */
   readonly requestBytesMax: number;
-  /** What the system lets the process have, whatever `max.connections` says. */
+  /** The most connections that the OS allows the process, regardless of `max.connections`. */
   readonly connectionsMax: number;
-  /** How the use of quotas is measured. Default: Kafka's terms, for few clients. */
+  /** How quota usage is measured. Default: Kafka's windows, with capacity for few clients. */
   readonly usage?: UsageTerms;
 }
 
-/** What the threads of a node hand to each other. */
+/** The memory that the threads of a node share. */
 export interface NodeBoundsMemory {
   readonly counts: SharedArrayBuffer;
   readonly usage: UsageMemory;
@@ -65,7 +65,7 @@ const BYTES = ROWS_AT + ROWS * CELLS * Int32Array.BYTES_PER_ELEMENT;
 export class NodeBounds {
   /** Handed to the other threads. */
   readonly memory: NodeBoundsMemory;
-  /** What clients have used of their quotas. */
+  /** The quota usage of clients. */
   readonly usage: UsageTable;
   readonly #gauges: Int32Array<SharedArrayBuffer>;
   readonly #counters: BigInt64Array<SharedArrayBuffer>;
@@ -92,7 +92,7 @@ export class NodeBounds {
     Atomics.add(this.#counters, BOUNDS.indexOf(bound), 1n);
   }
 
-  /** How often it was met since the start. */
+  /** How often the limit was reached since startup. */
   count(bound: Bound): number {
     return Number(Atomics.load(this.#counters, BOUNDS.indexOf(bound)));
   }
@@ -105,7 +105,7 @@ export class NodeBounds {
     return this.#gauge(REQUEST_KIB);
   }
 
-  /** What is held now, after so much more or less. */
+  /** Adjusts the held KiB by `kib`, and returns the new total. */
   hold(kib: number): number {
     return Atomics.add(this.#gauges, REQUEST_KIB, kib) + kib;
   }
@@ -148,8 +148,8 @@ export class NodeBounds {
   }
 
   /**
-   * Counts one more connection from an address; false: there are `max` already. Of threads that ask
-   * for the last place at a time, one gets it.
+   * Counts one more connection from an address; returns false if there are `max` already. If
+   * threads race for the last slot, one gets it.
    */
   takeFrom(address: string, max: number): boolean {
     const [first, ...others] = cellsOf(address) as [number, ...number[]];
@@ -165,7 +165,7 @@ export class NodeBounds {
     for (const cell of cellsOf(address)) Atomics.add(this.#cells, cell, -1);
   }
 
-  /** Never too few; too many only where an address shares a cell of every row with others. */
+  /** Never undercounts; overcounts only if the address collides with others in every row. */
   connectionsFrom(address: string): number {
     return Math.min(...cellsOf(address).map((cell) => Atomics.load(this.#cells, cell)));
   }

@@ -33,7 +33,7 @@ export class RareLines {
     this.#logger = logger;
   }
 
-  /** There are few kinds; what a client chooses is no part of one. */
+  /** `kind` must come from a small fixed set, and must not contain client input. */
   write(kind: string, { level, fields, text }: Line): void {
     const nowMs = this.#clock.monotonic();
     const known = this.#kinds.get(kind);

@@ -29,7 +29,7 @@ export class ThreadBounds {
     this.#lines = new RareLines(clock, logger);
   }
 
-  /** Counts it, and says so now and then. `text` ends with what to do about it, if anything. */
+  /** Counts a reached limit and logs it, rate-limited. `text` ends with the remedy, if any. */
   met(bound: Bound, text: string, fields: object = {}): void {
     this.node.met(bound);
     const level = LEVELS[bound] ?? "warn";

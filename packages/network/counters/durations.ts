@@ -2,7 +2,7 @@
 // doubling, so that what is read from them is off by an eighth at most, of a microsecond as of an
 // hour. A bucket is found without a logarithm, and nothing is made.
 
-/** Of times up to 35 minutes; what takes longer is in the last. */
+/** The buckets cover durations up to 35 minutes; the last one also counts longer ones. */
 export const DURATION_BUCKETS = 232;
 
 const US_MAX = 2 ** 31 - 1;
@@ -10,7 +10,7 @@ const US_MAX = 2 ** 31 - 1;
 const PARTS_LOG = 3;
 const PARTS = 1 << PARTS_LOG;
 
-/** Where a duration is counted. */
+/** The index of the bucket for a duration. */
 export function durationBucket(ms: number): number {
   const us = Math.max(0, Math.min(ms * 1000, US_MAX)) | 0;
   if (us < PARTS) return us;
@@ -19,7 +19,7 @@ export function durationBucket(ms: number): number {
   return ((exponent - PARTS_LOG + 1) << PARTS_LOG) | part;
 }
 
-/** Durations in the bucket are shorter than this, in ms, and not shorter than that of the last. */
+/** The exclusive upper limit of a bucket in ms, which is the lower limit of the next. */
 export function bucketEndMs(bucket: number): number {
   if (bucket < PARTS) return (bucket + 1) / 1000;
   const doubling = (bucket >>> PARTS_LOG) - 1;
@@ -47,7 +47,7 @@ export function quantileMs(buckets: ArrayLike<number>, part: number): number {
   return 0;
 }
 
-/** How many took less than 2^`power` µs; 3 at least. */
+/** The number of durations below 2^`power` µs; `power` is at least 3. */
 export function countBelow(buckets: ArrayLike<number>, power: number): number {
   const end = (power - PARTS_LOG + 1) << PARTS_LOG;
   let count = 0;

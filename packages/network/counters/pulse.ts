@@ -8,8 +8,8 @@ import type { ThreadCounters } from "./thread_counters.ts";
 const BEAT_MS = 500;
 
 /**
- * From now on, until it is cancelled: a timer would keep the thread alive. `beaten`: what else is
- * to be done as often.
+ * Starts the thread's heartbeat. Cancel it, or its timer keeps the thread alive. `beaten` is called
+ * on each beat.
  */
 export function startPulse(
   clock: Clock,

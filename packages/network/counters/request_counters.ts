@@ -4,9 +4,9 @@
 
 import { DURATION_BUCKETS, durationBucket } from "./durations.ts";
 
-/** An API, or what is counted apart from its API. */
+/** One row per API, plus rows for requests that are counted separately. */
 export const ROWS = 128;
-/** Fetch of another broker; the row of Fetch has those of consumers. */
+/** The row of follower fetches; the row of Fetch counts those of consumers. */
 export const FETCH_OF_FOLLOWER = ROWS - 1;
 /** The row of this project's own APIs, whose keys are above Kafka's. */
 export const OWN_API = ROWS - 2;
@@ -21,25 +21,25 @@ const [BYTES_IN, BYTES_OUT, MS, VERSIONS_AT] = [0, 1, 2, 3];
 const CODES_AT = VERSIONS_AT + VERSIONS;
 const BUCKETS_AT = CODES_AT + CODES;
 const LOCAL_AT = BUCKETS_AT + DURATION_BUCKETS;
-/** Of the length of frames: in the nth are those below 2^n bytes. */
+/** Buckets of frame sizes: bucket n counts those below 2^n bytes. */
 export const SIZE_BUCKETS = 32;
 const REMOTE_AT = LOCAL_AT + DURATION_BUCKETS;
 const SIZES_AT = REMOTE_AT + DURATION_BUCKETS;
 const CELLS = SIZES_AT + SIZE_BUCKETS;
 
-/** A request, when its answer leaves. */
+/** A request at the time that its response is sent. */
 export interface AnsweredRequest {
   readonly row: number;
   readonly version: number;
-  /** Of its frame. */
+  /** The size of the request's frame. */
   readonly frameBytes: number;
   /** Monotonic ms. */
   readonly receivedAtMs: number;
-  /** How long this thread worked for it before it answered, or waited for something; in ms. */
+  /** How long this thread processed it before it completed or had to wait, in ms. */
   readonly localMs?: number;
 }
 
-/** As they are now, of one row. */
+/** A snapshot of one row. */
 export interface RequestCounts {
   readonly bytesIn: number;
   readonly bytesOut: number;
@@ -49,9 +49,9 @@ export interface RequestCounts {
   readonly versions: Float64Array;
   /** See `durations.ts`. */
   readonly buckets: Float64Array;
-  /** Of the work of the thread alone. */
+  /** Histogram of the processing time on this thread. */
   readonly local: Float64Array;
-  /** Of the wait for something else: records, followers, another thread, the answers before. */
+  /** Histogram of the wait for records, followers, another thread or earlier responses. */
   readonly remote: Float64Array;
   /** See `SIZE_BUCKETS`. */
   readonly sizes: Float64Array;
@@ -61,11 +61,11 @@ export interface RequestCounts {
 
 export class RequestCounters {
   static readonly CELLS = ROWS * CELLS;
-  /** By this thread, of all APIs. */
+  /** Requests that this thread has completed, over all APIs. */
   answeredCount = 0;
   readonly #cells: Float64Array;
 
-  /** Of so many cells. Those of a 64-bit machine are read whole, whoever reads. */
+  /** `cells` holds the counters. On a 64-bit machine every thread reads a cell atomically. */
   constructor(cells: Float64Array) {
     this.#cells = cells;
   }
@@ -85,7 +85,7 @@ export class RequestCounters {
     this.#add(at + SIZES_AT + 32 - Math.clz32(request.frameBytes), 1);
   }
 
-  /** A request that was refused as a whole, with the code of an error. */
+  /** Counts a request that was rejected as a whole, by error code. */
   refused(row: number, code: number): void {
     this.#add(row * CELLS + CODES_AT + within(code - CODE_MIN, CODES), 1);
   }
@@ -119,7 +119,7 @@ export class RequestCounters {
   }
 }
 
-/** Of several threads. Undefined: none of them had such a request. */
+/** Sums the counts of several threads. Undefined if none of them had such a request. */
 export function sumOf(all: readonly (RequestCounts | undefined)[]): RequestCounts | undefined {
   const counts = all.filter((one) => one !== undefined);
   const [first, ...others] = counts;

@@ -18,7 +18,7 @@ const OPENED_AT = LAGS_AT + DURATION_BUCKETS;
 const CLOSED_AT = OPENED_AT + LISTENERS_MAX;
 const MOVED_AT = CLOSED_AT + LISTENERS_MAX;
 const LOGINS_AT = MOVED_AT + LISTENERS_MAX;
-/** What can become of a login, as the metrics of Kafka's socket server count it. */
+/** Authentication outcomes, as the metrics of Kafka's socket server count them. */
 export const LOGIN_RESULTS = [
   "successful authentication",
   "failed authentication",
@@ -45,7 +45,7 @@ export interface TlsStatus {
 }
 
 export class ThreadCounters {
-  /** Handed to the main thread, or by it. Pages that nothing is counted in are not there. */
+  /** Shared with the main thread. Pages that are never written take no physical memory. */
   readonly memory: SharedArrayBuffer;
   readonly requests: RequestCounters;
   readonly #cells: Float64Array;
@@ -94,7 +94,7 @@ export class ThreadCounters {
     return this.#cell(DENIALS);
   }
 
-  /** Of the replicas that the thread has or gets, so many logs are not open yet. */
+  /** Sets how many logs of the thread's replicas are not open yet. */
   set logsToOpen(count: number) {
     this.#cells[LOGS_TO_OPEN] = count;
   }
@@ -104,14 +104,14 @@ export class ThreadCounters {
   }
 
   /**
-   * Counts a login, by SASL or by a TLS handshake with a certificate. "expired": a connection was
-   * closed since it did not log in again in time.
+   * Counts an authentication, by SASL or by a TLS client certificate. "expired": a connection was
+   * closed because it did not re-authenticate in time.
    */
   loggedIn(listener: number, result: LoginResult): void {
     this.#add(loginsAt(listener, result));
   }
 
-  /** Logins with this result since the start. */
+  /** Authentications with this result since startup. */
   loginCount(listener: number, result: LoginResult): number {
     return this.#cell(loginsAt(listener, result));
   }
@@ -156,13 +156,13 @@ export class ThreadCounters {
     this.#add(syncsAt(directory) + durationBucket(ms));
   }
 
-  /** A copy: how long that took, how often. See `durations.ts`. */
+  /** A copy of the histogram of sync durations. See `durations.ts`. */
   syncs(directory: number): Float64Array {
     const at = syncsAt(directory);
     return this.#cells.slice(at, at + DURATION_BUCKETS);
   }
 
-  /** Somebody asks for what costs something to count. */
+  /** Whether the metrics that are expensive to collect are being read. */
   get isWatched(): boolean {
     return this.#cell(IS_WATCHED) === 1;
   }
@@ -171,7 +171,7 @@ export class ThreadCounters {
     this.#cells[IS_WATCHED] = 1;
   }
 
-  /** Garbage, `kind` by its place in `COLLECTIONS`. */
+  /** Counts a garbage collection; `kind` is an index into `COLLECTIONS`. */
   collected(kind: number, ms: number): void {
     this.#add(COLLECTIONS_AT + 2 * kind);
     this.#cells[COLLECTIONS_AT + 2 * kind + 1] = this.#cell(COLLECTIONS_AT + 2 * kind + 1) + ms;
@@ -182,7 +182,7 @@ export class ThreadCounters {
     return { count: this.#cell(at), ms: this.#cell(at + 1) };
   }
 
-  /** A mistake of ours that a request has met. */
+  /** Counts a request that failed because of a bug. */
   metBug(): void {
     this.#add(BUGS);
   }
@@ -191,7 +191,7 @@ export class ThreadCounters {
     return this.#cell(BUGS);
   }
 
-  /** The thread is alive, and so many ms later than it wanted to be. Wall clock, ms. */
+  /** Records a heartbeat at wall clock time `nowMs`, `lateMs` after it was due. */
   beat(nowMs: number, lateMs: number): void {
     this.#cells[BEAT_MS] = nowMs;
     this.#add(LAGS_AT + durationBucket(lateMs));
@@ -207,7 +207,7 @@ export class ThreadCounters {
     return this.#cell(BEAT_MS);
   }
 
-  /** A copy: how late it was, how often. See `durations.ts`. */
+  /** A copy of the histogram of event loop lag. See `durations.ts`. */
   get lags(): Float64Array {
     return this.#cells.slice(LAGS_AT, OPENED_AT);
   }

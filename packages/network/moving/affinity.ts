@@ -8,7 +8,7 @@
 export interface AffinityTerms {
   /** The number of requests that are looked at together. */
   readonly window: number;
-  /** How long a connection stays where it has moved to, in ms: moving is not for free. */
+  /** How long a connection stays on a thread after a move, in ms, since moving has a cost. */
   readonly stayMsMin: number;
 }
 
@@ -33,7 +33,7 @@ export class Affinity {
     this.#terms = terms;
   }
 
-  /** The thread where the connection is to go on; undefined: it stays. */
+  /** The thread to which the connection should move; undefined if it stays. */
   get destination(): number | undefined {
     return this.#destination;
   }
@@ -52,7 +52,7 @@ export class Affinity {
     this.#staying = 0;
   }
 
-  /** Like `count`, of a request that says what all later ones concern: one number for each part. */
+  /** Like `count`, for a request that determines the threads of all later ones: one per part. */
   countAll(threads: readonly number[], nowMs: number): void {
     const counts: number[] = [];
     let most = this.#own;

@@ -5,13 +5,13 @@ import type { ConnectionFacts } from "../context.ts";
 import type { MovedLogin } from "../security/login_state.ts";
 import type { AffinityTerms } from "./affinity.ts";
 
-/** What a connection takes along. */
+/** The state that moves with a connection. */
 export interface MovingState {
   /** The number of the thread to which it goes. */
   readonly thread: number;
   /** What `Socket.handOver` returned. */
   readonly handle: number;
-  /** Read by the thread that it leaves, and not used. */
+  /** Bytes that the previous thread has read but not processed. */
   readonly received: Uint8Array;
   /** See `HeldBytes`. */
   readonly sendsMuch: boolean;
@@ -22,7 +22,7 @@ export interface MovedConnection extends MovingState {
   /** The number of its listener in this node. */
   readonly listener: number;
   readonly facts: Omit<ConnectionFacts, "affinity" | "login">;
-  /** Absent: the listener wants none. */
+  /** Absent: the listener does not use SASL. */
   readonly login?: MovedLogin | undefined;
 }
 

@@ -13,9 +13,9 @@ import {
 } from "@odradek/base";
 
 export interface SetupLimits {
-  /** `socket.connection.setup.timeout.ms`: of a first attempt. */
+  /** `socket.connection.setup.timeout.ms`: the timeout of the first attempt. */
   readonly firstMs: number;
-  /** `socket.connection.setup.timeout.max.ms`: what attempts that fail one by one grow to. */
+  /** `socket.connection.setup.timeout.max.ms`: the limit for consecutive failed attempts. */
   readonly mostMs: number;
 }
 
@@ -25,7 +25,7 @@ export interface LimitedOptions {
   readonly limits: SetupLimits;
 }
 
-/** What connects as a transport does, with limits for each address. */
+/** Wraps a transport with a connection setup timeout for each address. */
 export function limitedTransport(
   transport: Pick<Transport, "connect">,
   options: LimitedOptions,
@@ -51,7 +51,7 @@ export function limitedTransport(
   };
 }
 
-/** Doubles with each failure, and differs by a fifth: not all try again at the same time. */
+/** Doubles with each failure, with 20% jitter so that clients do not retry at the same time. */
 export function setupTimeoutMs(
   failures: number,
   { firstMs, mostMs }: SetupLimits,
@@ -71,7 +71,7 @@ export interface Attempt {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Fault "network" if nobody has answered by then. */
+/** Throws Fault "network" if the connection is not established in time. */
 export async function connectWithin(
   timeoutMs: number,
   { transport, clock, address, signal }: Attempt,

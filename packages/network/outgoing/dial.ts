@@ -22,9 +22,9 @@ import { CertificateRefused, isRefusedByPeer, PeerRefused } from "./peer_refused
 export interface NodeRoute {
   /** Connects by TCP, or by TLS over it. */
   readonly transport: Pick<Transport, "connect">;
-  /** How to log in. Absent: there is no login. */
+  /** How to authenticate. Absent: no SASL. */
   readonly sasl?: SaslLogin | undefined;
-  /** Makes this end of a connection, for who wants to hear of its requests. Default: a `Peer`. */
+  /** Creates this end of a connection, for callers that observe its requests. Default: a `Peer`. */
   readonly makePeer?: MakePeer | undefined;
 }
 
@@ -38,9 +38,9 @@ export interface DialOptions extends NodeRoute {
   readonly clientId: string | null;
   /** Limits the time to connect, TLS included. Absent: the transport does. */
   readonly connectTimeoutMs?: number | undefined;
-  /** Limits the wait for each answer until the connection can be used. Default: 10 s. */
+  /** Limits the wait for each response until the connection can be used. Default: 10 s. */
   readonly timeoutMs?: number | undefined;
-  /** Gives up while the connection is being made. */
+  /** Aborts the connection attempt. */
   readonly signal?: AbortSignal | undefined;
   /** As `PeerOptions.reusesMemory`. */
   readonly reusesMemory?: boolean;
@@ -56,8 +56,8 @@ const TIMEOUT_MS = 10_000;
 const AUTHENTICATE_VERSION = 2;
 
 /**
- * Connects to a node of this cluster and logs in. Throws PeerRefused if the node refuses the login,
- * and Fault "network" if it cannot be reached.
+ * Connects to a node of this cluster and authenticates. Throws PeerRefused if authentication fails,
+ * and Fault "network" if the node is unreachable.
  */
 export async function dial(address: Address, options: DialOptions): Promise<Peer> {
   return await connected(address, options, async (peer, timeoutMs) => {
@@ -66,7 +66,7 @@ export async function dial(address: Address, options: DialOptions): Promise<Peer
   });
 }
 
-/** Connects to any node, learns which versions it supports, and logs in. Throws as `dial`. */
+/** Connects to any node, learns which versions it supports, and authenticates. Throws as `dial`. */
 export async function dialAny(address: Address, options: DialOptions): Promise<Dialed> {
   return await connected(address, options, async (peer, timeoutMs) => {
     // A node answers this before the login too, and which versions a login takes depends on it.
@@ -107,8 +107,8 @@ async function connected<T>(
 }
 
 /**
- * In TLS 1.3 a client takes the handshake for done before the server has judged its certificate: it
- * hears so instead of the first answer. Where there is no login, that is after `dial`.
+ * In TLS 1.3 the client completes the handshake before the server validates its certificate, so a
+ * rejection arrives in place of the first response. Without SASL, that is after `dial`.
  */
 export function afterHandshake(error: unknown, address: Address): unknown {
   const { cause } = error as Error;
@@ -139,7 +139,7 @@ function noSasl({ mechanism }: SaslLogin): PeerRefused {
   return new PeerRefused("UNSUPPORTED_SASL_MECHANISM", why);
 }
 
-/** What a node tells where `dial` has failed: why, if it was reached and turned this one away. */
+/** The error for a failed `dial`. It includes the cause if the peer rejected this node. */
 export function cannotReach(address: Address, cause: unknown): Fault {
   const why = isRefusedByPeer(cause) ? `: ${cause.message}` : "";
   return new Fault("network", `Cannot reach ${addressText(address)}${why}`, { cause });

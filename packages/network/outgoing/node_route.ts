@@ -14,7 +14,7 @@ export interface RouteSettings<Config extends object> {
   readonly listener: string;
   /** Undefined: there is no TLS. */
   readonly tls: ((config: Config) => ConnectingSettings) | undefined;
-  /** Undefined: there is no login. */
+  /** Undefined: no SASL. */
   readonly sasl: ConfiguredCredentials | undefined;
 }
 

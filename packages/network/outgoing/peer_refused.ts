@@ -9,21 +9,21 @@ export class PeerRefused extends Fault {
   /** Kafka's name of the error, such as SASL_AUTHENTICATION_FAILED. */
   readonly error: ErrorName;
 
-  /** `detail`: what the node says, or what is wrong with its answer. */
+  /** `detail`: the node's error message, or what is wrong with its response. */
   constructor(error: ErrorName, detail: string = errors[error].message, options?: ErrorOptions) {
     super("network", detail, options);
     this.error = error;
   }
 }
 
-/** A node wants a certificate of this process, or does not trust the one that it shows. */
+/** A node requires a client certificate, or does not trust the one that this process sent. */
 export class CertificateRefused extends Fault {
   constructor(message: string, options?: ErrorOptions) {
     super("configuration", message, options);
   }
 }
 
-/** Whether a node was reached, and does not let this process in: by its login or by TLS. */
+/** Whether a node was reached but rejected this process, by SASL or by TLS. */
 export function isRefusedByPeer(error: unknown): error is Fault {
   return error instanceof PeerRefused || (error instanceof Fault && error.kind === "configuration");
 }

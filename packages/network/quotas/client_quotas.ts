@@ -6,19 +6,19 @@ import type { ConnectionFacts, Principal } from "../context.ts";
 import type { Usage, UsageKind } from "./usage.ts";
 import { UsageAccount, type UsageTable } from "./usage_table.ts";
 
-/** A client, as quotas tell clients apart. */
+/** The identity of a client for quotas. */
 export interface QuotaClient {
   readonly user: string;
   readonly clientId: string;
 }
 
-/** A quota that counts for a client. `user` or `clientId` is empty if all have it together. */
+/** A quota that applies to a client. `user` or `clientId` is empty if all of them share it. */
 export interface ClientLimit extends QuotaClient {
   /** Bytes, percent of a thread, or partitions, a second. */
   readonly limit: number;
 }
 
-/** The quota of a kind that counts for a client; undefined: the client may use what it wants. */
+/** The quota of a kind that applies to a client; undefined if it is unlimited. */
 export type ClientLimits = (kind: UsageKind, client: QuotaClient) => ClientLimit | undefined;
 
 /** What quotas need to know of a request. */
@@ -62,14 +62,14 @@ export class ClientQuotas {
     this.#exempt = new UsageAccount(table, { kind: "ExemptRequest", user: "", clientId: "" });
   }
 
-  /** Sets the quotas that count from now on; undefined: there are none. */
+  /** Sets the quotas that apply from now on; undefined: there are none. */
   follow(limits: ClientLimits | undefined): void {
     this.isOn = limits !== undefined;
     this.#limits = limits ?? (() => undefined);
     this.#forget();
   }
 
-  /** Counts a produce request. Returns for how long its client has to wait, in ms. */
+  /** Counts a produce request. Returns the throttle time in ms. */
   produced(context: QuotaContext, bytes: number): number {
     return this.#count("Produce", context, bytes);
   }
@@ -118,7 +118,7 @@ export class ClientQuotas {
     return Math.min(windowMs, this.#count("Request", context, (workedMs * PERCENT) / S));
   }
 
-  /** How many partitions a client may create and delete before it has used up what it may. */
+  /** How many partitions a client may still create and delete within its quota. */
   changesLeft(context: QuotaContext): number {
     return (
       this.#onChanges(context, ({ bucket }, nowMs) => bucket.fill(nowMs)) ??
@@ -127,8 +127,8 @@ export class ClientQuotas {
   }
 
   /**
-   * Counts partitions that a client has created or deleted. Returns for how long it has to wait, in
-   * ms, if it `isThrottled`: others may have overdrawn their quota without having to wait.
+   * Counts partitions that a client has created or deleted. Returns the throttle time in ms if
+   * `isThrottled`; other clients may exceed their quota without being throttled.
    */
   changed(context: QuotaContext, partitions: number, isThrottled: boolean): number {
     return (
@@ -143,8 +143,8 @@ export class ClientQuotas {
   }
 
   /**
-   * Counts a new connection from an address. Returns 0, or for how long the client has to wait, in
-   * ms: then the connection must not be served, and is not counted.
+   * Counts a new connection from an address. Returns 0, or the throttle time in ms: then the
+   * connection must not be served, and is not counted.
    */
   connected(address: string): number {
     const context = { connection: { principal: NOBODY }, clientId: address };

@@ -12,7 +12,7 @@ export interface RateTerms {
   readonly samples: number;
   /** `quota.window.size.seconds`, in ms. */
   readonly windowMs: number;
-  /** Whether the rate of a short time counts as it is. Default: at least all samples but one do. */
+  /** Whether to divide by the elapsed time alone. Default: by at least all windows but one. */
   readonly isSimple?: boolean;
 }
 
@@ -54,7 +54,7 @@ export class SampledRate {
     cells[at + LAST_MS] = nowMs;
   }
 
-  /** The sum of what counts. */
+  /** The sum of the samples that have not expired. */
   total(nowMs: number): number {
     this.#expire(nowMs);
     let sum = 0;
@@ -80,7 +80,7 @@ export class SampledRate {
     return Math.max(1, elapsedMs + Math.max(0, missing) * windowMs);
   }
 
-  /** How long nothing may come until the rate is down to `limit`, in ms; 0: it is not above. */
+  /** The idle time in ms until the rate falls to `limit`; 0 if it is not above it. */
   excessMs(limit: number, nowMs: number): number {
     const rate = this.perSecond(nowMs);
     return rate <= limit ? 0 : Math.round(((rate - limit) / limit) * this.spanMs(nowMs));

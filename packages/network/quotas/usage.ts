@@ -17,7 +17,7 @@ export const USAGE_KINDS = [
 ] as const;
 export type UsageKind = (typeof USAGE_KINDS)[number];
 
-/** Who uses something. Parts that do not count are empty. */
+/** The entity whose usage is measured. Parts that do not apply are empty. */
 export interface UsageName {
   readonly kind: UsageKind;
   readonly user: string;
@@ -29,7 +29,7 @@ export interface UsageReport extends UsageName {
   readonly perSecond: number;
   /** Below 0: more was changed than the quota allows. */
   readonly tokens: number;
-  /** How long the client had to wait on average, when it had to, in ms. */
+  /** The average throttle time of the client's throttled requests, in ms. */
   readonly throttleMs: number;
 }
 
@@ -49,7 +49,7 @@ const THROTTLES = BUCKET + TokenBucket.CELLS;
 const THROTTLED_MS = THROTTLES + SampledRate.cellsOf(AVERAGE);
 const RATE = THROTTLED_MS + SampledRate.cellsOf(AVERAGE);
 
-/** Returned instead of a result when the place belongs to another name by now. */
+/** Returned instead of a result when the slot belongs to another name by now. */
 export const DISPLACED = Symbol("displaced");
 
 export class Usage {
@@ -62,7 +62,7 @@ export class Usage {
   readonly #cells: Float64Array<SharedArrayBuffer>;
   readonly #lock: SharedLock;
 
-  /** `ints` begins where the place does, which has `bytesOf` bytes for the same terms. */
+  /** `ints` begins at the slot, which has `bytesOf(terms)` bytes. */
   constructor(ints: Int32Array<SharedArrayBuffer>, terms: RateTerms) {
     const { buffer, byteOffset: at } = ints;
     const cells = new Float64Array(buffer, at + CELLS_AT, RATE + SampledRate.cellsOf(terms));
@@ -82,7 +82,7 @@ export class Usage {
     return CELLS_AT + cells * Float64Array.BYTES_PER_ELEMENT;
   }
 
-  /** What the place is used for; undefined: nothing yet. */
+  /** The kind of usage in the slot; undefined if it is unused. */
   static kindAt(ints: Int32Array): UsageKind | undefined {
     return USAGE_KINDS[(ints[KIND] as number) - 1];
   }
@@ -91,12 +91,12 @@ export class Usage {
     return hash.every((word, i) => this.#ints[HASH + i] === word);
   }
 
-  /** Wall clock ms; 0: the place is free. */
+  /** Wall clock ms; 0: the slot is free. */
   get lastUsedMs(): number {
     return this.#cells[USED_MS] as number;
   }
 
-  /** Gives the place to a name, for which nothing is counted yet. */
+  /** Assigns the slot to a name, with no usage yet. */
   begin({ kind, user, clientId }: UsageName, hash: Int32Array, nowMs: number): void {
     const encoder = new TextEncoder();
     const names = [user, clientId].map((name) => encoder.encode(name).subarray(0, NAME_BYTES));
@@ -112,7 +112,7 @@ export class Usage {
     });
   }
 
-  /** Calls `action` while no other thread uses the place, if that still belongs to the hash. */
+  /** Calls `action` while no other thread uses the slot, if that still belongs to the hash. */
   use<Result>(
     hash: Int32Array,
     nowMs: number,
@@ -125,7 +125,7 @@ export class Usage {
     });
   }
 
-  /** The client has to wait. */
+  /** Records a throttle time. */
   throttled(ms: number, nowMs: number): void {
     this.#throttles.add(1, nowMs);
     this.#throttledMs.add(ms, nowMs);

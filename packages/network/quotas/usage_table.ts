@@ -26,14 +26,14 @@ export interface UsageTerms {
   readonly mutations: RateTerms;
   /** `replication.quota.window.*` */
   readonly replication: RateTerms;
-  /** For how many names the table has room, if that takes no more than 64 MiB. */
+  /** The capacity of the table in names, as far as it fits into 64 MiB. */
   readonly places: number;
   readonly secret: Uint8Array;
 }
 
 const SAMPLES: RateTerms = { samples: 11, windowMs: 1000 };
 
-/** Kafka's defaults, and room for few names. */
+/** Kafka's defaults, and capacity for few names. */
 export const DEFAULT_USAGE_TERMS: UsageTerms = {
   clients: SAMPLES,
   mutations: SAMPLES,
@@ -42,7 +42,7 @@ export const DEFAULT_USAGE_TERMS: UsageTerms = {
   secret: new Uint8Array(),
 };
 
-/** What the threads of a node hand to each other. */
+/** The memory that the threads of a node share. */
 export interface UsageMemory {
   readonly terms: UsageTerms;
   readonly cells: SharedArrayBuffer;
@@ -79,7 +79,7 @@ export class UsageTable {
     return new UsageTable({ terms, cells: new SharedArrayBuffer(bytes) });
   }
 
-  /** Those of the last hour. */
+  /** The usages of the last hour. */
   reports(nowMs: number): UsageReport[] {
     const taken = this.#header.slice(LIST, LIST + Atomics.load(this.#header, TAKEN));
     return [...taken].flatMap((number) => {
@@ -99,7 +99,7 @@ export class UsageTable {
     return Int32Array.from({ length: HASH_WORDS }, (_, i) => digest.readInt32LE(i * INT_BYTES));
   }
 
-  /** The place of a name, which it keeps until another one needs it. */
+  /** The slot of a name, which it keeps until another one needs it. */
   find(name: UsageName, hash: Int32Array, nowMs: number): Usage {
     const { terms } = this.memory;
     const first = (hash[0] as number) >>> 0;

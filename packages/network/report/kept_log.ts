@@ -8,7 +8,7 @@ import { QueueWriter } from "../output/queue_writer.ts";
 import { keptLogsToRemove, runsOf } from "./kept_log_files.ts";
 import { KeptLogSink } from "./kept_log_sink.ts";
 
-/** As it is handed to another thread. */
+/** The state to pass to another thread. */
 export interface KeptLogState {
   /** Absolute path of the directory. */
   readonly directory: string;

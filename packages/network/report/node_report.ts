@@ -19,7 +19,7 @@ import {
 } from "../context.ts";
 import { type Endpoint, endpoint } from "../endpoint.ts";
 
-/** Asks the main thread. It answers with an error code instead of throwing. */
+/** Sends the request to the main thread. Failures are returned as error codes, not thrown. */
 export type TellReport = (asked: NodeReportRequest) => Promise<NodeReportResponse>;
 
 /** Sections that hold up the threads, or show their memory. */

@@ -18,18 +18,18 @@ interface AccessRequest {
   readonly operation: Operation;
 }
 
-/** Decides who may do what. Its methods throw Refusal while it does not know its rules yet. */
+/** Authorizes operations. Its methods throw Refusal until it has loaded its ACLs. */
 export interface Authorizer<Decision extends { readonly isAllowed: boolean }> {
   decide(question: AccessRequest & { readonly resource: Resource }): Decision;
   /** Whether the operation is allowed on at least one resource of a type. */
   decideForSome(question: AccessRequest & { readonly type: Resource["type"] }): boolean;
-  /** Another number when its decisions may have changed. */
+  /** Changes whenever its decisions may have changed. */
   revision(): number;
   /** The reason of a decision, for the log. */
   ruleText(decision: Decision): string;
 }
 
-/** Where it is recorded what clients were denied. */
+/** Where denied operations are logged and counted. */
 export interface AccessRecords {
   /** Absent: nothing is logged. */
   readonly lines?: AccessLines | undefined;

@@ -12,11 +12,11 @@ import type { ExchangeStep, LoggedIn, ServerExchange } from "./sasl/mechanism.ts
 /** A mechanism that a listener offers. */
 export interface OfferedMechanism {
   begin(): ServerExchange;
-  /** `connections.max.reauth.ms`; 0: a login lasts as long as its credentials. */
+  /** `connections.max.reauth.ms`; 0: a session lasts as long as its credentials. */
   readonly sessionMsMax: number;
 }
 
-/** How clients of a listener log in. */
+/** How clients of a listener authenticate. */
 export interface OfferedLogins {
   /** By name, such as SCRAM-SHA-512. */
   readonly mechanisms: ReadonlyMap<string, OfferedMechanism>;
@@ -25,7 +25,7 @@ export interface OfferedLogins {
   readonly clock: Clock;
 }
 
-/** What becomes of a request: refused ones get an answer, then the connection closes. */
+/** How a request is treated. "refused": it gets an error response, then the connection closes. */
 export type Admittance = "served" | "refused" | "closed";
 
 type Stage =
@@ -37,7 +37,7 @@ type Stage =
   | "exchange"
   | "over";
 
-/** A login as it goes to another thread. */
+/** The authentication state that moves to another thread. */
 export interface MovedLogin {
   readonly mechanism: string;
   readonly user: string;
@@ -46,9 +46,9 @@ export interface MovedLogin {
 }
 
 export interface LoginStart {
-  /** The login that a connection brings from another thread. */
+  /** The authentication state that a connection brings from another thread. */
   readonly before?: MovedLogin | undefined;
-  /** Told of each login that ends. `why`: what was wrong, without secrets. */
+  /** Called when an authentication completes. `why`: the cause of a failure, without secrets. */
   readonly ended?: (result: LoginResult, why: string) => void;
 }
 
@@ -68,7 +68,7 @@ export class LoginState {
   #user: string | undefined;
   #expiresAtMs = Number.POSITIVE_INFINITY;
   #repeatedAtMs = Number.NEGATIVE_INFINITY;
-  /** Whether a request of the login is being answered. Nothing else is read meanwhile. */
+  /** Whether a SASL request is in progress. Nothing else is read meanwhile. */
   isBusy = false;
 
   constructor(offered: OfferedLogins, { before, ended }: LoginStart = {}) {
@@ -81,7 +81,7 @@ export class LoginState {
     this.#expiresAtMs = offered.clock.monotonic() + before.leftMs;
   }
 
-  /** Whether the client has logged in, and is not about to do so again. */
+  /** Whether the client has authenticated, and is not re-authenticating. */
   get isOver(): boolean {
     return this.#stage === "over";
   }
@@ -95,7 +95,7 @@ export class LoginState {
     return [...this.#offered.mechanisms.keys()];
   }
 
-  /** What becomes of a request of an API now. */
+  /** How a request of an API is treated in the current state. */
   admit(key: number): Admittance {
     if (this.#stage === "over") {
       if (!this.#isExpired || (key === SaslHandshake.key && this.mayBegin)) return "served";
@@ -111,14 +111,14 @@ export class LoginState {
     if (this.#stage === "new") this.#stage = "greeted";
   }
 
-  /** Whether a login may begin: the first, or another one of a session that expires. */
+  /** Whether authentication may begin: initially, or again for a session that expires. */
   get mayBegin(): boolean {
     if (this.#stage !== "over") return this.#stage !== "exchange";
     const isLongAgo = this.#offered.clock.monotonic() - this.#repeatedAtMs >= REPEAT_MS_MIN;
     return this.#expiresAtMs !== Number.POSITIVE_INFINITY && isLongAgo;
   }
 
-  /** Begins a login. Returns false if the mechanism is not offered. */
+  /** Begins authentication. Returns false if the mechanism is not enabled. */
   begin(mechanism: string, sendsBareTokens: boolean): boolean {
     const chosen = this.#offered.mechanisms.get(mechanism);
     if (chosen === undefined) return false;
@@ -131,7 +131,7 @@ export class LoginState {
     return true;
   }
 
-  /** Undefined: no login is under way. */
+  /** Undefined if no authentication is in progress. */
   async step(token: Uint8Array): Promise<ExchangeStep | undefined> {
     if (this.#stage !== "exchange") return undefined;
     const step = await this.#exchange?.step(token);
@@ -146,19 +146,19 @@ export class LoginState {
     return step;
   }
 
-  /** Ms until the client has to log in again; 0: it does not have to. */
+  /** Ms until the client has to re-authenticate; 0: it does not have to. */
   get sessionMs(): number {
     if (this.#expiresAtMs === Number.POSITIVE_INFINITY) return 0;
     return Math.max(0, Math.round(this.#expiresAtMs - this.#offered.clock.monotonic()));
   }
 
-  /** The connection closes without an answer. `why`: empty if somebody else says it. */
+  /** The connection closes without a response. `why`: empty if the cause is logged elsewhere. */
   turnedAway(why = ""): void {
     if (this.isOver) this.#ended?.("expired", why);
     else this.#ended?.(this.#isRepeated ? "failed reauthentication" : "failed authentication", why);
   }
 
-  /** The login fails. Resolves when the client may learn that, since guessing has to be slow. */
+  /** Fails the authentication. Resolves after the delay that slows down password guessing. */
   fail(why: string): Promise<void> {
     const { clock, failureDelayMs } = this.#offered;
     const user = this.#exchange?.user?.slice(0, USER_SHOWN_MAX);
@@ -166,7 +166,7 @@ export class LoginState {
     return new Promise((resolve) => void clock.schedule(failureDelayMs, resolve));
   }
 
-  /** For another thread. Only after a login is over. */
+  /** Exports the state for another thread. Call it only after authentication has completed. */
   takeOut(): MovedLogin {
     const leftMs = this.#expiresAtMs - this.#offered.clock.monotonic();
     return { mechanism: this.#mechanism, user: this.#user ?? "", leftMs };

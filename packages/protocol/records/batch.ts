@@ -13,15 +13,15 @@ import {
 
 export * from "./record_batch.ts";
 
-/** As many bytes tell the size of whatever stands there. */
+/** The number of leading bytes that suffice to read the size of a batch of any format. */
 export const HEAD_BYTES = MESSAGE_BYTES_MIN;
 
-/** Of any format, of which `bytes` hold at least the header. Nothing else is checked. */
+/** Wraps a batch of any format. `bytes` must hold at least the header; nothing else is checked. */
 export function batchOf(bytes: Uint8Array): Batch {
   return isMessageMagic(bytes[MAGIC_AT]) ? new Message(bytes) : new Batch(bytes);
 }
 
-/** Bytes of the batch that begins with `head`, as it says; 0: none of any format does. */
+/** The declared size of the batch that begins with `head`; 0 if it is not a valid batch. */
 export function batchBytes(head: Uint8Array): number {
   const magic = head[MAGIC_AT];
   const isMessage = isMessageMagic(magic);
@@ -32,8 +32,8 @@ export function batchBytes(head: Uint8Array): number {
 }
 
 /**
- * The batches that stand back to back in `bytes`, whole ones only: a last one that is cut off ends
- * the walk, as readers of a fetch expect. Malformed: a length that no batch has.
+ * Iterates over the complete batches in `bytes`. A truncated last batch ends the iteration, as is
+ * normal in a Fetch response. Throws Malformed for an invalid length.
  */
 export function* readBatches(bytes: Uint8Array): Generator<Batch> {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);

@@ -24,7 +24,7 @@ export interface RecordDraft {
 }
 
 export interface BatchOptions {
-  /** Of records that say none. */
+  /** The default for records without a timestamp. */
   readonly timestamp?: number;
   readonly timestampType?: TimestampType;
   readonly baseOffset?: number;
@@ -118,7 +118,7 @@ function writeLength(bytes: Uint8Array, start: number, length: number): number {
   return at;
 }
 
-/** Without its length, which stands before it. */
+/** Encodes a record without its length prefix. */
 export function encodeRecord(
   record: RecordDraft,
   offsetDelta: number,

@@ -23,10 +23,10 @@ import { asBuffer, lz4, plain, snappy, zlib } from "./libraries.ts";
 export const CODECS = ["none", "gzip", "snappy", "lz4", "zstd"] as const;
 export type CodecName = typeof CODECS[number];
 
-/** Largest result of `decompress`: no client could have put more into one piece of memory. */
+/** The largest result of `decompress`: no client can fit more into one buffer. */
 export const DECOMPRESSED_BYTES_MAX = 2_147_483_639;
 
-/** Of a codec's number in the attributes of a batch; undefined for 5-7. */
+/** The name of the codec number in a batch's attributes; undefined for 5-7. */
 export function codecName(codec: number): CodecName | undefined {
   return CODECS[codec];
 }
@@ -34,7 +34,7 @@ export function codecName(codec: number): CodecName | undefined {
 /** Bytes that are none of their codec's. */
 export class WrongCompression extends Malformed {}
 
-/** Malformed if the codec is unknown, the bytes are not its, or the result would be too large. */
+/** Throws Malformed for an unknown codec, invalid input, or a result that is too large. */
 export function decompress(
   codec: number,
   bytes: Uint8Array,
@@ -99,11 +99,11 @@ function inflateSnappy(bytes: Uint8Array, bytesMax: number): Uint8Array | undefi
 }
 
 export interface CompressOptions {
-  /** As the codec counts them; its own default if absent. Snappy and LZ4 have none here. */
+  /** The codec's compression level; its default if absent. Ignored for Snappy and LZ4. */
   readonly level?: number;
 }
 
-/** The bytes as a payload of the codec. */
+/** Compresses bytes into a batch payload. */
 export function compress(
   codec: number,
   bytes: Uint8Array,

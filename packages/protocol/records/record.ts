@@ -23,7 +23,7 @@ export interface LogRecord {
   readonly headers: readonly RecordHeader[];
 }
 
-/** Stands on one record after the other. Its fields are those of the record it stands on. */
+/** Iterates over records without allocating. Its fields describe the current record. */
 export class RecordCursor {
   readonly #reader: Reader;
   offsetDelta = 0;
@@ -34,22 +34,24 @@ export class RecordCursor {
   #keyLength = -1;
   #valueAt = 0;
   #valueLength = -1;
-  /** From the length to the last header. */
+  /** The size of the record, from its length prefix to its last header. */
   sizeBytes = 0;
   #headersAt = 0;
   #headers: HeaderReader | undefined;
 
-  /** Over decompressed records, as `recordBytes` gives them. */
+  /** `records`: decompressed records, as `recordBytes` returns them. */
   constructor(records: Uint8Array) {
     this.#reader = new Reader(records);
   }
 
-  /** Whether bytes are left after the record it stands on. */
+  /** Whether no bytes are left after the current record. */
   get isAtEnd(): boolean {
     return this.#reader.remaining === 0;
   }
 
-  /** Moves to the next record. Malformed if there is none, or its lengths do not fit together. */
+  /**
+   * Moves to the next record. Throws Malformed if there is none, or its lengths are inconsistent.
+   */
   next(): void {
     if (!this.#nextShort()) this.#nextAny();
   }
@@ -142,7 +144,7 @@ export class RecordCursor {
     return this.#reader.bytes.subarray(this.#headersAt, this.#reader.position);
   }
 
-  /** The record's headers; reading them is left to those who want them. */
+  /** The record's headers, decoded on demand. */
   headers(): readonly RecordHeader[] {
     this.#headers ??= new HeaderReader(this.#reader.bytes);
     return this.#headers.read(this.#headersAt);
@@ -168,12 +170,12 @@ function skipHeaders(reader: Reader): void {
   }
 }
 
-/** What takes more is unpacked piece by piece: other threads do that, and little is in memory. */
+/** Larger batches are decompressed incrementally on other threads, to limit memory use. */
 export const AT_ONCE_BYTES_MAX = 4 * 1024 * 1024;
 
 /**
- * As `recordBytes`. Undefined: they take more than `AT_ONCE_BYTES_MAX`, and `readLargeBatch` reads
- * them.
+ * Like `recordBytes`, but returns undefined if the records exceed `AT_ONCE_BYTES_MAX`; use
+ * `readLargeBatch` then.
  */
 export function smallRecordBytes(batch: Batch): Uint8Array | undefined {
   if (batch instanceof Message) return batch.records;
@@ -192,7 +194,7 @@ export function readRecords(batch: Batch, records = recordBytes(batch)): Generat
   return readSome(batch, { records, count: batch.recordCount });
 }
 
-/** So many of them; without a count all that there are, whole ones back to back. */
+/** Reads `count` records, or all of them without a count. The records must be complete. */
 export function* readSome(
   batch: Batch,
   { records, count }: { readonly records: Uint8Array; readonly count?: number },

@@ -12,12 +12,12 @@
 
 import { crc32c } from "../wire/crc32c.ts";
 
-/** Offset and length, before what the length counts. */
+/** Bytes of the offset and length fields, which the batch length excludes. */
 export const LOG_OVERHEAD_BYTES = 12;
-/** Up to the first record. */
+/** Bytes before the first record of a batch. */
 export const BATCH_HEADER_BYTES = 61;
 export const MAGIC = 2;
-/** In all formats. */
+/** Position of the magic byte, which is the same in all formats. */
 export const MAGIC_AT = 16;
 
 const CRC_FROM = 21;
@@ -41,9 +41,9 @@ function int64(view: DataView, at: number): number {
   return view.getInt32(at) * 2 ** 32 + view.getUint32(at + 4);
 }
 
-/** One batch. 64-bit fields come as numbers: exact up to 2^53, as all that brokers give out are. */
+/** One record batch. 64-bit fields are numbers, exact up to 2^53; brokers assign none larger. */
 export class Batch {
-  /** From base offset to last record. */
+  /** The whole batch, from the base offset to the last record. */
   readonly bytes: Uint8Array;
   readonly #view: DataView;
 
@@ -56,11 +56,11 @@ export class Batch {
   get baseOffset(): number {
     return this.#int64(0);
   }
-  /** By which errors name it: that of one of its records, in every format. */
+  /** The offset that error messages cite: that of one of its records, in every format. */
   get headerOffset(): number {
     return this.#int64(0);
   }
-  /** As the header says: the bytes may be fewer or more. */
+  /** The size that the header declares; `bytes` may be shorter or longer. */
   get sizeBytes(): number {
     return LOG_OVERHEAD_BYTES + this.#view.getInt32(8);
   }
@@ -79,7 +79,7 @@ export class Batch {
   get lastOffsetDelta(): number {
     return this.#view.getInt32(23);
   }
-  /** The first record's, or the delete horizon if there is one. */
+  /** The timestamp of the first record, or the delete horizon if there is one. */
   get baseTimestamp(): number {
     return this.#int64(27);
   }
@@ -107,17 +107,17 @@ export class Batch {
   get nextOffset(): number {
     return this.lastOffset + 1;
   }
-  /** Whether its header lets it stand at an offset or behind it. */
+  /** Whether the header is valid for a batch at or after `offset`. */
   isFrom(offset: number): boolean {
     return this.baseOffset >= offset && this.lastOffsetDelta >= 0;
   }
-  /** Sequences go on with 0 after 2147483647. */
+  /** The sequence number of the last record; it wraps to 0 after 2147483647. */
   get lastSequence(): number {
     const { baseSequence, producerId } = this;
     if (producerId === NO_PRODUCER_ID || baseSequence < 0) return NO_SEQUENCE;
     return addToSequence(baseSequence, this.lastOffsetDelta);
   }
-  /** 0 none, 1 gzip, 2 snappy, 3 lz4, 4 zstd; 5-7 mean nothing. */
+  /** 0 none, 1 gzip, 2 snappy, 3 lz4, 4 zstd; 5-7 are undefined. */
   get codec(): number {
     return this.attributes & ATTRIBUTES.codec;
   }
@@ -130,11 +130,13 @@ export class Batch {
   get isControl(): boolean {
     return (this.attributes & ATTRIBUTES.control) !== 0;
   }
-  /** When tombstones of this batch may go, in ms; undefined if compaction has not set it. */
+  /**
+   * When tombstones of this batch may be removed, in ms; undefined if compaction has not set it.
+   */
   get deleteHorizonMs(): number | undefined {
     return (this.attributes & ATTRIBUTES.deleteHorizon) === 0 ? undefined : this.baseTimestamp;
   }
-  /** What follows the header, compressed if the codec says so. */
+  /** The bytes after the header, compressed with the batch's codec. */
   get payload(): Uint8Array {
     return this.bytes.subarray(BATCH_HEADER_BYTES);
   }
@@ -146,11 +148,11 @@ export class Batch {
     return this.computeCrc() === this.crc;
   }
 
-  /** Outside the CRC. */
+  /** The CRC does not cover this field. */
   setBaseOffset(offset: number): void {
     this.#view.setBigInt64(0, BigInt(offset));
   }
-  /** Outside the CRC. */
+  /** The CRC does not cover this field. */
   setLeaderEpoch(epoch: number): void {
     this.#view.setInt32(12, epoch);
   }
@@ -173,8 +175,8 @@ export class Batch {
 }
 
 /**
- * What a walk over batches needs of their headers, by where each begins in the bytes: one object
- * for all of them. As `Batch`, it checks nothing.
+ * Reads header fields by the position of a batch, without allocating per batch. Like `Batch`, it
+ * validates nothing.
  */
 export class BatchHeaders {
   readonly #view: DataView;
@@ -183,7 +185,7 @@ export class BatchHeaders {
     this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   }
 
-  /** Whether it is no batch, but a message of format 0 or 1: the rest then tells nothing. */
+  /** Whether this is a message of format 0 or 1; the other accessors are then meaningless. */
   isMessage(at: number): boolean {
     return this.#view.getUint8(at + MAGIC_AT) < MAGIC;
   }
@@ -201,7 +203,7 @@ export class BatchHeaders {
   }
 }
 
-/** What a batch to be written says of itself; offsets count from 0. */
+/** The header fields of a batch to write; offsets count from 0. */
 export interface BatchHeader {
   readonly baseOffset: number;
   readonly leaderEpoch: number;
@@ -221,7 +223,7 @@ export interface BatchHeader {
   readonly hasDeleteHorizon?: boolean;
 }
 
-/** Writes a header, CRC included, before the payload that already stands in `bytes`. */
+/** Writes a header, CRC included, before the payload that is already in `bytes`. */
 export function writeHeader(bytes: Uint8Array, header: BatchHeader): void {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   view.setBigInt64(0, BigInt(header.baseOffset));

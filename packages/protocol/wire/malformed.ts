@@ -3,7 +3,7 @@
 
 import { Fault } from "@odradek/base";
 
-/** Bytes that are cut off, a length beyond the end, null where none may be. */
+/** Invalid input: truncated bytes, a length beyond the end, or an unexpected null. */
 export class Malformed extends Fault {
   override readonly name = "Malformed";
 

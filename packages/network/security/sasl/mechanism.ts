@@ -1,17 +1,17 @@
 // The server's side of a SASL mechanism: tokens go to and fro until the server knows who the client
 // is. What carries them is not its concern.
 
-/** What a server makes of a client's token. */
+/** The result of processing a client's token. */
 export type ExchangeStep =
-  /** The client must answer `token`. */
+  /** The client must respond to `token`. */
   | { readonly kind: "challenge"; readonly token: Uint8Array }
   | LoggedIn
   /** The connection ends, and the client learns why. Absent: its credentials are bad. */
   | { readonly kind: "failed"; readonly text?: string }
-  /** The token makes no sense: the connection ends without an answer. */
+  /** The token is malformed: the connection closes without a response. */
   | { readonly kind: "malformed"; readonly text: string };
 
-/** The client is who it says. */
+/** A successful authentication. */
 export interface LoggedIn {
   readonly kind: "done";
   /** The last token for the client; it may be empty. */
@@ -24,7 +24,7 @@ export interface LoggedIn {
   readonly isByToken?: boolean | undefined;
 }
 
-/** The server's end of one login. */
+/** The server side of one SASL exchange. */
 export interface ServerExchange {
   /** Who the client says it is, for the log. Absent: it has named no user yet. */
   readonly user?: string | undefined;

@@ -13,18 +13,18 @@ const HASHES = {
   "SCRAM-SHA-512": { name: "sha512", bytes: 64 },
 } as const;
 
-/** How often a password may be hashed. Kafka's tools take the smallest number. */
+/** The allowed iteration counts. Kafka's tools use the minimum. */
 export const SCRAM_ITERATIONS = { min: 4096, max: 16_384 } as const;
 
 const TEXT_BYTES = 17;
 
-/** What makes two equal passwords differ, and guesses slow. */
+/** The salt and the iteration count of a credential. */
 export interface ScramSalting {
   readonly salt: Uint8Array;
   readonly iterations: number;
 }
 
-/** What a broker keeps of a password: enough to check a login, not to log in. */
+/** What a broker stores of a password: enough to verify a client, not to authenticate as it. */
 export interface ScramKeys {
   readonly storedKey: Uint8Array;
   readonly serverKey: Uint8Array;
@@ -47,7 +47,7 @@ export function scramKeyBytes(mechanism: ScramMechanism): number {
   return HASHES[mechanism].bytes;
 }
 
-/** 130 random bits as text: a salt or a nonce, in the form that Kafka's tools give them. */
+/** 130 random bits as a string: a salt or a nonce, in the form that Kafka's tools give them. */
 export function randomText(random: Random): string {
   return scramText(random.bytes(TEXT_BYTES));
 }
@@ -56,7 +56,7 @@ export function randomSalt(random: Random): Uint8Array {
   return new Uint8Array(Buffer.from(randomText(random)));
 }
 
-/** Text that looks as random as its bytes are, of which the first 17 count. */
+/** Encodes the first 17 of some random bytes as a string. */
 export function scramText(bytes: Uint8Array): string {
   const number = BigInt(`0x${Buffer.from(bytes.subarray(0, TEXT_BYTES)).toString("hex")}`);
   return (number >> 6n).toString(36);

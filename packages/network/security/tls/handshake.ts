@@ -19,8 +19,8 @@ import { contextOf, type TlsMaterial } from "./material.ts";
 import { TlsStream, type TlsStreamOptions } from "./tls_stream.ts";
 
 /**
- * There is no TLS with the other end. Of kind "configuration" if it speaks none, or one of the two
- * does not trust the other: another attempt would fail, too.
+ * The TLS handshake failed. The kind is "configuration" if the peer does not use TLS, or one side
+ * does not trust the other: a retry would fail too.
  */
 export class HandshakeFailed extends Fault {}
 

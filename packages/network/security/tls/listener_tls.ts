@@ -7,16 +7,16 @@ import { acceptTls } from "./handshake.ts";
 import { LiveMaterial, type LiveMaterialOptions } from "./live_material.ts";
 
 export interface ListenerTls {
-  /** Rejects if the client is turned away; then the connection has ended. */
+  /** Rejects if the client is not accepted; then the connection has ended. */
   accept(socket: Socket): Promise<Socket>;
-  /** Who the client is, by its certificate. Undefined: it is turned away. */
+  /** The client's principal, from its certificate. Undefined: the client is rejected. */
   principalOf(socket: Socket): Principal | undefined;
 }
 
 export interface ListenerTlsOptions<Config extends object> extends LiveMaterialOptions<Config> {
   /**
-   * The name of a principal, by that in its certificate. Undefined: no rule fits it. Absent:
-   * clients log in by other means.
+   * Maps a certificate's subject to a principal name; undefined if no rule matches. Absent: clients
+   * authenticate by other means.
    */
   readonly mapping?: ((subject: string) => string | undefined) | undefined;
 }

@@ -20,7 +20,7 @@ export interface StoreSettings {
   /** PEM. */
   readonly text?: string | undefined;
   readonly password?: string | undefined;
-  /** Opens the key in the store. Absent: the same. */
+  /** Decrypts the key in the store. Absent: the store's password. */
   readonly keyPassword?: string | undefined;
   readonly keys: {
     readonly store: string;

@@ -20,13 +20,13 @@ export interface TlsMaterial {
   readonly certificates?: string | undefined;
   /** How many other private keys the keystore has. */
   readonly unusedKeys?: number | undefined;
-  /** PEM: whoever signed the other end's certificate. Absent: those whom browsers trust. */
+  /** PEM: the trusted CAs. Absent: the public CAs. */
   readonly trusted?: string | undefined;
   /** TLSv1.2, TLSv1.3. */
   readonly protocols: readonly string[];
-  /** Names of IANA's list. Empty: those of the platform. */
+  /** IANA cipher suite names. Empty: the platform's defaults. */
   readonly ciphers: readonly string[];
-  /** What a listener asks of its clients. */
+  /** Whether a listener requests or requires client certificates. */
   readonly clientAuth: ClientAuth;
 }
 

@@ -27,7 +27,7 @@ export interface ConnectingMaterial extends TlsMaterial {
 
 /**
  * Connects with TLS. Rejects like `transport.connect`, and with HandshakeFailed. The material is
- * asked for at each connection, so that it may change.
+ * fetched for each connection, so that it may change.
  */
 export function tlsConnecting(
   transport: Pick<Transport, "connect">,

@@ -1,6 +1,6 @@
 // What a key store or a trust store holds, whichever format its file has.
 
-/** All texts are PEM, with one certificate after the other. */
+/** All strings are PEM, with one certificate after the other. */
 export interface Store {
   /** The private key, no longer encrypted. Undefined: there is none. */
   readonly key: string | undefined;
