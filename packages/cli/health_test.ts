@@ -53,8 +53,8 @@ test("askHealth tells the reasons, and asks where the node's configuration says"
       assert.equal(await askHealth({ isLive: true, properties }, {}), yes);
       // Its own node has found the port taken.
       await writeFile(properties, `node.id=2\nodradek.metrics.listener=${address}\n`);
-      const line = `not alive: node 1 answers at ${address}, and not node 2; give each node an ` +
-        "odradek.metrics.listener of its own";
+      const line = `not alive: node 1 responds at ${address}, not node 2; give each node ` +
+        "its own odradek.metrics.listener";
       assert.equal(await askHealth({ isLive: true, properties }, {}), { isWell: false, line });
     })
   ));
@@ -68,18 +68,18 @@ test("askHealth takes no other server for a node", async () => {
   server.close();
   assert.equal([isWell, line], [
     false,
-    "not ready: what answers there is no such node (HTTP status 200)",
+    "not ready: the response is not from an Odradek health endpoint (HTTP status 200)",
   ]);
 });
 
 test("askHealth says why nobody answers", async () => {
   const nobody = await askHealth({ isLive: true, url: "127.0.0.1:1" }, {});
-  assert.match(nobody.line, /^not alive: no answer from 127\.0\.0\.1:1: connect ECONNREFUSED/);
+  assert.match(nobody.line, /^not alive: no response from 127\.0\.0\.1:1: connect ECONNREFUSED/);
   assert.not.match(nobody.line, /--url/, "it was given");
   const elsewhere = { KAFKA_ODRADEK_METRICS_LISTENER: "127.0.0.1:1" };
-  assert.match((await askHealth({ isLive: true }, elsewhere)).line, /; --url host:port asks/);
+  assert.match((await askHealth({ isLive: true }, elsewhere)).line, /; use --url host:port to/);
   const off = await askHealth({ isLive: true }, { KAFKA_ODRADEK_METRICS_LISTENER: "" });
-  assert.is(off.line, "Nobody can be asked: odradek.metrics.listener is empty");
+  assert.is(off.line, "Health endpoint disabled: odradek.metrics.listener is empty");
 });
 
 test("readHealthFlags leaves to the program what is wrong, and help", () => {

@@ -69,7 +69,10 @@ test("produce writes one record of its flags, and consume shows it as JSON", asy
   const parts = ["--key", "17", "--value", "paid", "--header", "source=shop"];
   const input = new MemoryTerminal("this is not read\n");
   assert.is(await run(["produce", ...at, ...parts], input), 0);
-  assert.match(String(input.notices[0]), /^Topic flags does not exist yet: a record creates it/);
+  assert.match(
+    String(input.notices[0]),
+    /^Topic flags does not exist yet: the first record creates it/,
+  );
   const terminal = new MemoryTerminal();
   const ends = ["--from-beginning", "--max-messages", "1", "--json"];
   assert.is(await run(["consume", ...at, ...ends], terminal), 0);
@@ -90,7 +93,7 @@ test("produce says that it waits for input that does not come", async ({ node })
   }
   const at = ["--bootstrap-server", node.address, "--topic", "flags"];
   assert.is(await run(["produce", ...at], Object.assign(terminal, { input: late() })), 0);
-  const line = "Waiting for lines on standard input; --value writes a record without it";
+  const line = "Waiting for lines on standard input; use --value to send a single record instead";
   assert.equal(terminal.notices, [line]);
 });
 
@@ -109,7 +112,7 @@ test("consume makes no topic, and says which there is not", async (house) => {
   await Promise.all(cases.map(async ([flags, line]) => {
     const { terminal, code } = consumed(house, ...flags, "--timeout-ms", "2500");
     assert.is(await code, 1);
-    const told = `${line}. Still trying; \`odradek topics --list\` shows what topics there are`;
+    const told = `${line}. Still trying; \`odradek topics --list\` shows the existing topics`;
     assert.equal(terminal.notices, [told]);
     assert.equal(terminal.remarks, ["Processed a total of 0 messages", line]);
   }));

@@ -196,7 +196,7 @@ test("packages that were installed elsewhere start a node and stop it in order",
     const asked = [bin, "health", "--url", "127.0.0.1:1", "--live"];
     const { status, stdout } = spawnSync(process.execPath, asked, { env, encoding: "utf8" });
     assert.is(status, 1);
-    assert.match(stdout, /^not alive: no answer from 127\.0\.0\.1:1: /);
+    assert.match(stdout, /^not alive: no response from 127\.0\.0\.1:1: /);
   } finally {
     await removeFolder(folder);
   }

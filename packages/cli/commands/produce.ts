@@ -95,7 +95,7 @@ async function run(flags: ProduceFlags, terminal: Terminal): Promise<void> {
   checkFixedParts(flags, readerOptions);
   const reader = new LineReader(readerOptions);
   if (flags.lineReader !== undefined && !flags.lineReader.endsWith(LINE_READER)) {
-    throw new Failure(`There is no line reader ${flags.lineReader}, only ${LINE_READER}`);
+    throw new Failure(`Unknown line reader ${flags.lineReader}: only ${LINE_READER} is supported`);
   }
   const clientId = "console-producer";
   const defaults = { terminal, clientId, autoCreateTopics: true };
@@ -138,7 +138,8 @@ function lineLimit({ bufferBytesMax = 0 }: ProducerSettings): LineLimit {
 async function tellOfNewTopic(cluster: Cluster, topic: string, terminal: Terminal): Promise<void> {
   const outcome = (await new Admin(cluster).describeTopics([topic])).get(topic);
   if (!isMissingTopic(outcome)) return;
-  terminal.notice(`Topic ${topic} does not exist yet: a record creates it, if brokers allow that`);
+  terminal.notice(`Topic ${topic} does not exist yet: the first record creates it if ` +
+    "auto.create.topics.enable is true");
 }
 
 async function sendLines(terminal: Terminal, sender: LineSender, lines: ReadLines): Promise<void> {
@@ -155,7 +156,7 @@ async function sendLines(terminal: Terminal, sender: LineSender, lines: ReadLine
   using progress = new ProgressLine(terminal, { unit, total: inputBytes });
   const given = unit === "bytes" ? counted(input, progress) : input;
   let hasRead = false;
-  const notice = "Waiting for lines on standard input; --value writes a record without it";
+  const notice = "Waiting for lines on standard input; use --value to send a single record instead";
   using _ = new Silence(terminal, () => hasRead ? undefined : notice);
   for await (const line of lines(given)) {
     hasRead = true;

@@ -70,16 +70,16 @@ export class PatientCluster extends Cluster {
     this.#failedMs = now;
     const what = isFailing && this.#failure !== undefined
       ? `${failureText(this.#failure)}. Still trying`
-      : `No answer from ${this.#servers} yet`;
+      : `No response from ${this.#servers} yet`;
     return what + this.#remedy(isFailing ? this.#failure : undefined);
   }
 
   #remedy(failure: Error | undefined): string {
     if (failure instanceof BrokerRefused) {
       const isUnknown = failure.error === "UNKNOWN_TOPIC_OR_PARTITION";
-      return isUnknown ? "; `odradek topics --list` shows what topics there are" : "";
+      return isUnknown ? "; `odradek topics --list` shows the existing topics" : "";
     }
     if (this.settings.ofControllers) return "";
-    return `; \`odradek doctor --bootstrap-server ${this.#servers}\` finds out why`;
+    return `; \`odradek doctor --bootstrap-server ${this.#servers}\` diagnoses the cause`;
   }
 }

@@ -11,7 +11,7 @@ import { PatientCluster } from "./patient_cluster.ts";
 
 const test = suite("PatientCluster");
 
-const DOCTOR = "`odradek doctor --bootstrap-server nobody:1` finds out why";
+const DOCTOR = "`odradek doctor --bootstrap-server nobody:1` diagnoses the cause";
 
 function bench({ ofControllers = false } = {}) {
   const clock = new SimulatedClock();
@@ -53,7 +53,7 @@ test("PatientCluster hands on what its clients warn of", () => {
 test("PatientCluster says that an answer does not come", async () => {
   const { clock, terminal, cluster } = bench();
   await clock.runFor(cluster.persist(() => sleep(clock, 5000)));
-  assert.equal(terminal.notices, [`No answer from nobody:1 yet; ${DOCTOR}`]);
+  assert.equal(terminal.notices, [`No response from nobody:1 yet; ${DOCTOR}`]);
 });
 
 test("PatientCluster knows no doctor for controllers", async () => {

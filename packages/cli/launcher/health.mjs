@@ -53,18 +53,18 @@ function readPlace(args, isLive) {
  */
 export async function askHealth({ isLive, url, properties }, env) {
   const { text, node: meant } = url === undefined ? configured(properties, env) : { text: url };
-  if (text === "") return { isWell: false, line: `Nobody can be asked: ${KEY} is empty` };
+  if (text === "") return { isWell: false, line: `Health endpoint disabled: ${KEY} is empty` };
   const address = addressOf(text);
   const what = isLive ? "alive" : "ready";
   if (address === undefined) {
-    return { isWell: false, line: `Cannot ask "${text}": an address is host:port` };
+    return { isWell: false, line: `Invalid address "${text}": expected host:port` };
   }
   try {
     const answer = await get(address, isLive ? "/livez" : "/readyz");
     const { isWell, why, node, addresses = [] } = read(answer);
     if (node !== undefined && meant !== undefined && String(node) !== meant) {
-      const remedy = `give each node an ${KEY} of its own`;
-      const line = `not ${what}: node ${node} answers at ${text}, and not node ${meant}; ${remedy}`;
+      const remedy = `give each node its own ${KEY}`;
+      const line = `not ${what}: node ${node} responds at ${text}, not node ${meant}; ${remedy}`;
       return { isWell: false, line };
     }
     const who = node === undefined ? [] : [`node ${node} at ${addresses.join(", ")}`];
@@ -72,8 +72,8 @@ export async function askHealth({ isLive, url, properties }, env) {
     return { isWell, line };
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
-    const remedy = url === undefined ? "; --url host:port asks another address" : "";
-    return { isWell: false, line: `not ${what}: no answer from ${text}: ${why}${remedy}` };
+    const remedy = url === undefined ? "; use --url host:port to query another address" : "";
+    return { isWell: false, line: `not ${what}: no response from ${text}: ${why}${remedy}` };
   }
 }
 
@@ -118,7 +118,7 @@ async function get({ host, port, isSecure }, path) {
   return await new Promise((resolve, reject) => {
     let text = "";
     const timer = setTimeout(() => {
-      socket.destroy(new Error(`it took longer than ${ANSWER_MS_MAX / 1000} s`));
+      socket.destroy(new Error(`timed out after ${ANSWER_MS_MAX / 1000} s`));
     }, ANSWER_MS_MAX);
     socket.setEncoding("utf8");
     socket.on(isSecure ? "secureConnect" : "connect", () => {
@@ -139,8 +139,8 @@ function read(answer) {
   const status = /^HTTP\/1\.\d (\d+)/.exec(answer)?.[1];
   const body = answer.slice(answer.indexOf("\r\n\r\n") + 4);
   if ((status !== "200" && status !== "503") || !body.startsWith('{"status":')) {
-    const what = status === undefined ? "no HTTP" : `HTTP status ${status}`;
-    return { isWell: false, why: `what answers there is no such node (${what})` };
+    const what = status === undefined ? "not HTTP" : `HTTP status ${status}`;
+    return { isWell: false, why: `the response is not from an Odradek health endpoint (${what})` };
   }
   const { reasons, ...who } = /** @type {Health} */ (JSON.parse(body));
   return { ...who, isWell: status === "200", why: reasons.join("; ") };
