@@ -1,4 +1,4 @@
-// Makes the reference page of all keys, in Markdown, from the tables that the program uses.
+// Generates docs/configuration.md from the configuration tables.
 
 import type { ConfigDefinition } from "./definition.ts";
 import { IGNORED, REFUSED } from "./ignored.ts";
@@ -22,64 +22,76 @@ import { TRANSACTIONS } from "./tables/transactions.ts";
 type Keys = Readonly<Record<string, ConfigDefinition>>;
 
 const SECTIONS: readonly (readonly [string, Keys])[] = [
-  ["Node, quorum, directories", NODE],
+  ["Node, KRaft quorum and log directories", NODE],
   ["Listeners and connections", NETWORK],
   ["Topics and replication", TOPICS],
-  ["Logs", LOG],
-  ["Groups and offsets", GROUPS],
+  ["Log segments, retention and compaction", LOG],
+  ["Consumer groups and offsets", GROUPS],
   ["Share groups", SHARE_GROUPS],
   ["Streams groups", STREAMS_GROUPS],
   ["Transactions", TRANSACTIONS],
   ["Security and quotas", SECURITY],
-  ["SASL", SASL],
+  ["SASL authentication", SASL],
   ["Metrics", METRICS],
   ["Tiered storage", TIERED],
-  ["Keys of Odradek", OWN],
+  ["Odradek-specific keys", OWN],
 ];
 
-const CHANGES: Readonly<Record<ConfigDefinition["scope"], string>> = {
-  "read-only": "at restart",
-  "per-broker": "per broker",
-  "both": "at any time",
+const UPDATE_MODES: Readonly<Record<ConfigDefinition["scope"], string>> = {
+  "read-only": "read-only",
+  "per-broker": "per-broker",
+  "both": "cluster-wide",
 };
 
 const HEAD = `# Configuration
 
-These sources set the value of a key. A later one overrides an earlier one:
+Keys, defaults and validation follow Kafka 4.4. Keys that Odradek accepts but does not use are in
+the [appendix](#appendix-keys-without-effect). An unknown key causes a warning; an invalid value
+prevents startup. \`node scripts/write_configuration.ts\` generates this page.
+
+## Precedence
+
+A later source overrides an earlier one:
 
 1. the defaults below;
-2. a properties file;
-3. the environment: \`KAFKA_NODE_ID\` sets \`node.id\`. After the prefix, \`_\` stands for a
-   dot, \`__\` for an underscore, \`___\` for a dash;
+2. a properties file, such as \`server.properties\`;
+3. environment variables: \`KAFKA_NODE_ID\` sets \`node.id\`. After the prefix, \`_\` stands for a
+   dot, \`__\` for an underscore and \`___\` for a dash;
 4. \`--override key=value\`;
-5. what was set for all brokers while the cluster runs;
-6. what was set for one broker;
-7. for topics: the topic's own value.
+5. a cluster-wide dynamic config;
+6. a per-broker dynamic config;
+7. a topic config.
 
-An unknown key is reported and has no effect. A bad value keeps a node from starting.
+Properties files have Java's syntax, including continuation lines and escapes such as \`\\u00fc\`.
+They may be UTF-8 or UTF-16, with or without a byte-order mark.
 
-A key whose meaning begins with "No effect" is accepted, so that files for Kafka can be used, but
-it changes nothing. At its start a node names those that are set to other values than their
-defaults; \`odradek configs --alter\` and \`odradek topics --create\` name those that they set.
+Without a properties file, and without a variable for \`node.id\`, \`process.roles\` or the quorum,
+a node runs standalone: its id is 1, clients connect to 127.0.0.1:9092, the controller's port is ten
+higher, and data is in \`./data\`. A new group then waits only 100 ms for more members. All other
+variables still apply.
 
-Without a file, and without a variable for \`node.id\`, \`process.roles\` or the quorum, a node
-runs alone: node.id is 1, clients connect to 127.0.0.1:9092, the controller listens ten ports
-above, and the data is in \`./data\`. All other variables still apply. A new group then waits
-only 100 ms for more members.
+## Dynamic configs
 
-A properties file has Java's syntax: a line that ends with a backslash continues on the next one,
-and \`\\u00fc\` is a letter. The file may be UTF-8 or UTF-16, with or without a byte-order mark.
+\`odradek configs --alter\` changes a key at run time if its update mode allows that:
 
-Committed offsets, transactions and the state of share groups are stored in internal topics,
-which are created when a client first needs them. If \`offsets.topic.replication.factor\` (or the
-same key of another internal topic) is set, clients wait until that many brokers are there. If it
-is not set, the topic starts with one replica on each broker, up to three, and gets the missing
-ones, spread over racks, as more brokers join.
+| update mode | meaning |
+| --- | --- |
+| read-only | edit the static configuration and restart the node |
+| per-broker | \`--entity-type brokers --entity-name ID\` |
+| cluster-wide | as per-broker, or \`--entity-type brokers --entity-default\` for all brokers |
 
-## Values from files and variables
+## Internal topics
 
-A value can refer to a file, a variable or a secret of Kubernetes, so that secrets need not stand in
-the configuration:
+Committed offsets, transactions and share group state are stored in internal topics, which are
+created when a client first needs them. If \`offsets.topic.replication.factor\` (or the equivalent
+key of another internal topic) is set, clients wait until that many brokers are available. If it is
+unset, the topic starts with one replica per broker, up to three, and gains the missing replicas,
+spread across racks, as brokers join.
+
+## Config providers
+
+A value can refer to a file, an environment variable or a Kubernetes Secret, which keeps secrets
+out of the configuration:
 
 \`\`\`properties
 config.providers=file,dir,env,kube
@@ -93,28 +105,28 @@ broker.rack=\${env:ZONE}
 ssl.truststore.certificates=\${kube:my-namespace/my-secret:*.crt}
 \`\`\`
 
-| class | refers to | parameter with a limit |
+| class | reads | restricted by |
 | --- | --- | --- |
-| \`FileConfigProvider\` | a key in a properties file | \`allowed.paths\`: list of folders |
-| \`DirectoryConfigProvider\` | a file, without line breaks at its end | the same |
+| \`FileConfigProvider\` | a key in a properties file | \`allowed.paths\`: a list of directories |
+| \`DirectoryConfigProvider\` | a file, without trailing line breaks | \`allowed.paths\` |
 | \`EnvVarConfigProvider\` | a variable | \`allowlist.pattern\`: a regular expression |
-| \`KubernetesSecretConfigProvider\` | a key of a secret | the rights of the pod's service account |
-| \`KubernetesConfigMapConfigProvider\` | a key of a config map | the same |
+| \`KubernetesSecretConfigProvider\` | a key of a Secret | the pod's RBAC permissions |
+| \`KubernetesConfigMapConfigProvider\` | a key of a ConfigMap | the pod's RBAC permissions |
 
-A parameter is set by \`config.providers.<name>.param.<parameter>\`.
+Set a parameter with \`config.providers.<name>.param.<parameter>\`.
 
-References are looked up when a node starts. One that leads to nothing keeps it from starting;
-Kafka would take its text for the value. Files may have 1 MiB. A link in an allowed folder must lead
-to an allowed one. Other Java classes cannot be loaded: a node that refers to one refuses to start.
+References are resolved at startup. An unresolved reference prevents startup, whereas Kafka uses
+it as the literal value. So does a reference to any other provider class. Files are limited to
+1 MiB. A symbolic link in an allowed directory must point into an allowed directory.
 
-Secrets and config maps are read from the API server of Kubernetes, with the service account of
-the pod. Without a namespace they are those of the pod's own. In their keys \`*\` stands for any
-text: the values of all keys that fit are joined. \`KUBERNETES_AUTH_SERVICEACCOUNT_TOKEN\` and
-\`KUBERNETES_CERTS_CA_FILE\` name files with another token and another authority.
+Secrets and ConfigMaps are read from the Kubernetes API server with the pod's service account. The
+namespace defaults to the pod's. In a key, \`*\` is a wildcard, and all matching values are
+concatenated. \`KUBERNETES_AUTH_SERVICEACCOUNT_TOKEN\` and \`KUBERNETES_CERTS_CA_FILE\` name files
+with a different token and CA certificate.
 
-A dynamic configuration can use references too, but only in keys of type password, and only with
-the providers of the node's static configuration. They are looked up each time that they are set,
-so a renewed certificate is used without a restart once its references are set again:
+Dynamic configs can use references too, but only in keys of type password, and only with providers
+from the node's static configuration. They are resolved each time they are set. To load a renewed
+certificate without a restart, set its references again:
 
 \`\`\`properties
 # odradek configs --alter --entity-type brokers --entity-name 1 --add-config-file this.properties
@@ -122,63 +134,96 @@ listener.name.out.ssl.keystore.key=\${kube:my-namespace/my-node:tls.key}
 listener.name.out.ssl.keystore.certificate.chain=\${kube:my-namespace/my-node:tls.crt}
 \`\`\`
 
-As in Kafka's container image, these keys are set by variables, and name a file in
-\`/etc/kafka/secrets\` that holds the password
-of the key or the store:
+As in Kafka's container image, these variables name a file in \`/etc/kafka/secrets\` that contains
+the password of the private key, keystore or truststore:
 
 | key | variable |
 | --- | --- |
 | \`ssl.key.credentials\` | \`KAFKA_SSL_KEY_CREDENTIALS\` |
 | \`ssl.keystore.credentials\` | \`KAFKA_SSL_KEYSTORE_CREDENTIALS\` |
-| \`ssl.truststore.credentials\` | \`KAFKA_SSL_TRUSTSTORE_CREDENTIALS\` |
+| \`ssl.truststore.credentials\` | \`KAFKA_SSL_TRUSTSTORE_CREDENTIALS\` |`;
 
-This page is generated from the tables of the program: \`node scripts/write_configuration.ts\`.`;
+const APPENDIX = `## Appendix: keys without effect
+
+These keys are accepted so that Kafka's configuration files work unchanged, but they change
+nothing. Descriptions give their meaning in Kafka. At startup a node warns about those that differ
+from their defaults, except for ignored keys, which it logs at debug level.
+\`odradek configs --alter\` and \`odradek topics --create\` report those that they set.`;
 
 /** The whole page. Ends with a newline. */
 export function referencePage(): string {
   const parts = [
     HEAD,
-    ...SECTIONS.map(([title, keys]) => `## ${title}\n\n${brokerTable(keys)}`),
-    `## Keys of topics\n\n${childTable(TOPIC_KEYS)}`,
-    `## Keys of groups\n\n${childTable(GROUP_KEYS)}`,
-    `## Refused\n\n${refusedTable()}`,
-    `## Accepted and ignored\n\n${IGNORED.map((name) => `- ${code(name)}`).join("\n")}`,
+    ...keySections(true),
+    "## Rejected settings",
+    "A node does not start if one of these keys selects a feature that Odradek lacks.",
+    refusedTable(),
+    APPENDIX,
+    ...keySections(false),
+    "### Ignored keys",
+    "Other keys that match these names are accepted without validation. `*` is a wildcard.",
+    IGNORED.filter((name) => !hasRow(name)).map((name) => `- ${code(name)}`).join("\n"),
   ];
   return `${parts.join("\n\n")}\n`;
 }
 
-function brokerTable(keys: Keys): string {
-  const rows = Object.values(keys).map((key) => [
+/** One section for each table that has keys with (or, for the appendix, without) an effect. */
+function keySections(hasEffect: boolean): string[] {
+  const section = (title: string, keys: Keys, render: typeof brokerTable): string[] => {
+    const chosen = Object.values(keys).filter((key) => key.hasEffect === hasEffect);
+    if (chosen.length === 0) return [];
+    return [hasEffect ? `## ${title}` : `### ${title} (no effect)`, render(chosen)];
+  };
+  return [
+    ...SECTIONS.flatMap(([title, keys]) => section(title, keys, brokerTable)),
+    ...section("Topic configs", TOPIC_KEYS, childTable),
+    ...section("Group configs", GROUP_KEYS, childTable),
+  ];
+}
+
+function hasRow(name: string): boolean {
+  return SECTIONS.some(([, keys]) => Object.hasOwn(keys, name));
+}
+
+/** The appendix's heading replaces the prefix that DescribeConfigs responses have. */
+function description({ documentation }: ConfigDefinition): string {
+  return documentation.replace(/^No effect\. /, "");
+}
+
+function brokerTable(keys: readonly ConfigDefinition[]): string {
+  const rows = keys.map((key) => [
     code(key.name),
     key.type,
     defaultOf(key),
     limits(key),
-    changes(key),
-    key.documentation,
+    updateMode(key),
+    description(key),
   ]);
-  return markdownTable(["key", "type", "default", "allowed", "changes", "meaning"], rows);
+  const head = ["key", "type", "default", "valid values", "update mode", "description"];
+  return markdownTable(head, rows);
 }
 
-function changes({ scope, applies }: ConfigDefinition): string {
-  if (applies === undefined) return CHANGES[scope];
-  return applies === "restart" ? `${CHANGES[scope]}, at restart` : CHANGES["read-only"];
+function updateMode({ scope, applies }: ConfigDefinition): string {
+  if (applies === undefined) return UPDATE_MODES[scope];
+  return applies === "restart" ? `${UPDATE_MODES[scope]}, after a restart` : "read-only";
 }
 
-function childTable(keys: Keys): string {
-  const rows = Object.values(keys).map((key) => [
+function childTable(keys: readonly ConfigDefinition[]): string {
+  const rows = keys.map((key) => [
     code(key.name),
     key.type,
     defaultOf(key),
     limits(key),
     key.broker === undefined ? "" : code(key.broker),
-    key.documentation,
+    description(key),
   ]);
-  return markdownTable(["key", "type", "default", "allowed", "default of", "meaning"], rows);
+  const head = ["key", "type", "default", "valid values", "broker default", "description"];
+  return markdownTable(head, rows);
 }
 
 function refusedTable(): string {
   const rows = REFUSED.map(({ name, reason, remedy }) => [code(name), reason, remedy]);
-  return markdownTable(["key", "why", "instead"], rows);
+  return markdownTable(["key", "reason", "remedy"], rows);
 }
 
 function defaultOf(key: ConfigDefinition): string {

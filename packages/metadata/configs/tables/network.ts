@@ -6,82 +6,84 @@ export const NETWORK = table({
   // Listeners.
   "listeners": list(["PLAINTEXT://:9092"],
     { importance: "high", scope: "per-broker", applies: "never" },
-    "The addresses to listen on, as NAME://host:port; an empty host is every interface."),
+    "Addresses to listen on, as NAME://host:port. An empty host binds all interfaces."),
   "advertised.listeners": list(null, { importance: "high" },
-    "The addresses that clients and nodes are told to connect to; unset, those of listeners."),
+    "Addresses that clients and other nodes use to connect to this node. Defaults to listeners."),
   "listener.security.protocol.map": string(
     "SASL_SSL:SASL_SSL,PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT",
     { importance: "low", scope: "per-broker", applies: "never" },
     "The security protocol of each listener, as NAME:PROTOCOL."),
   "inter.broker.listener.name": string(null, {},
-    "The listener that brokers speak to each other on."),
+    "Listener for inter-broker traffic, such as replication."),
   "security.inter.broker.protocol": string("PLAINTEXT",
     { oneOf: ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"] },
-    "The protocol of the listener that brokers use among themselves; excludes " +
+    "Security protocol for inter-broker traffic. Cannot be combined with " +
       "inter.broker.listener.name."),
   "early.start.listeners": list(null, { importance: "high" },
-    "Listeners that open before access control lists are loaded: those of a controller, all of " +
-      "which must be there. Others open afterwards."),
+    "Listeners that open before ACLs are loaded. The list must include all controller listeners."),
 
   // Sockets and connections.
   "socket.request.max.bytes": int(104_857_600, { min: 1, importance: "high" },
-    "The largest request that is accepted, in bytes."),
+    "Maximum request size, in bytes."),
   "socket.send.buffer.bytes": int(102_400, { importance: "high", noEffect: true },
-    "Send buffer of each socket, in bytes; the system sizes it."),
+    "Socket send buffer, in bytes; the kernel sizes it."),
   "socket.receive.buffer.bytes": int(102_400, { importance: "high", noEffect: true },
-    "Receive buffer of each socket, in bytes; the system sizes it."),
+    "Socket receive buffer, in bytes; the kernel sizes it."),
   "socket.listen.backlog.size": int(50, { min: 1 },
-    "How many new connections may wait to be accepted. Unset: as many as the system allows."),
+    "Maximum number of connections that wait to be accepted. If unset, the kernel's limit " +
+      "applies."),
   "socket.connection.setup.timeout.ms": long(10_000, {},
-    "How long, in ms, a first attempt to connect to another node may take."),
+    "Timeout, in ms, of the first attempt to connect to another node."),
   "socket.connection.setup.timeout.max.ms": long(30_000, {},
-    "The longest wait, in ms, that repeated attempts to connect grow to."),
+    "Maximum connection timeout, in ms, after repeated attempts."),
   "connections.max.idle.ms": long(600_000, {},
-    "A connection that is silent for this long, in ms, is closed; below 0: never."),
+    "Idle time, in ms, after which a connection is closed; negative: never."),
   "connection.failed.authentication.delay.ms": int(100, { min: 0, importance: "low" },
-    "How long, in ms, a connection stays open after a failed login, against guessing."),
+    "Delay, in ms, before a connection is closed after failed authentication. It slows down " +
+      "password guessing."),
   "max.connections": int(INT_MAX, { min: 0, scope: "both" },
-    "The most connections this broker accepts; also per listener, with its prefix."),
+    "Maximum number of connections to the broker, or to one listener if the key has a listener " +
+      "prefix."),
   "max.connections.per.ip": int(INT_MAX, { min: 0, scope: "both" },
-    "The most connections from one address."),
+    "Maximum number of connections from one IP address."),
   "max.connections.per.ip.overrides": string("", { scope: "both" },
-    "Other limits for single addresses or hosts, as host:count separated by commas."),
+    "Connection limits for specific addresses or hosts, as comma-separated host:count pairs."),
   "max.connection.creation.rate": int(INT_MAX, { min: 0, scope: "both" },
-    "The most new connections per second; also per listener, with its prefix."),
+    "Maximum new connections per second to the broker, or to one listener if the key has a " +
+      "listener prefix."),
 
   // Requests.
   "request.timeout.ms": int(30_000, { importance: "high" },
-    "How long, in ms, a request to another node may take."),
+    "Timeout, in ms, of a request to another node."),
   "queued.max.requests": int(500, { min: 1, importance: "high", noEffect: true },
-    "Requests that may wait to be handled before reading from sockets pauses."),
+    "Number of queued requests at which the node stops reading from sockets."),
   "queued.max.request.bytes": long(-1, {},
-    "Bytes of unanswered requests of all connections, and of answers that their clients have not " +
-      "read, before reading from sockets pauses; -1: a " +
-      "quarter of the memory, at most 1 GiB, but at least two of the largest requests."),
-  "fetch.max.bytes": int(57_671_680, { min: 1024 },
-    "The most bytes that one fetch is answered with."),
+    "Total bytes of in-flight requests and unread responses at which the node stops reading " +
+      "from sockets. -1: a quarter of the memory, at most 1 GiB, but at least twice the maximum " +
+      "request size."),
+  "fetch.max.bytes": int(57_671_680, { min: 1024 }, "Maximum size, in bytes, of a fetch response."),
   "max.incremental.fetch.session.cache.slots": int(1000, { min: 0 },
-    "How many incremental fetch sessions are kept."),
+    "Maximum number of incremental fetch sessions."),
   "max.request.partition.size.limit": int(2000, { min: 1 },
-    "The most partitions that one answer to DescribeTopicPartitions holds."),
+    "Maximum number of partitions in a DescribeTopicPartitions response."),
   "controller.socket.timeout.ms": int(30_000, { noEffect: true },
-    "A timeout of Kafka with ZooKeeper."),
+    "Controller timeout of ZooKeeper-based Kafka."),
 
   // Threads.
   "num.network.threads": int(3, { min: 1, importance: "high", scope: "both", noEffect: true },
-    "Threads for sockets; odradek.reactors sets their number."),
+    "Network threads; use odradek.reactors instead."),
   "num.io.threads": int(8, { min: 1, importance: "high", scope: "both", noEffect: true },
-    "Threads for requests; odradek.reactors sets their number."),
+    "Request handler threads; use odradek.reactors instead."),
   "background.threads": int(10, { min: 1, importance: "high", scope: "both", noEffect: true },
     "Threads for background work."),
 
   // Caches of waiting requests.
   "fetch.purgatory.purge.interval.requests": int(1000, { noEffect: true },
-    "Finished waiters are dropped at once."),
+    "Purge interval of the purgatory; completed operations are removed immediately."),
   "producer.purgatory.purge.interval.requests": int(1000, { noEffect: true },
-    "Finished waiters are dropped at once."),
+    "Purge interval of the purgatory; completed operations are removed immediately."),
   "delete.records.purgatory.purge.interval.requests": int(1, { noEffect: true },
-    "Finished waiters are dropped at once."),
+    "Purge interval of the purgatory; completed operations are removed immediately."),
   "share.fetch.purgatory.purge.interval.requests": int(1000, { noEffect: true },
-    "Finished waiters are dropped at once."),
+    "Purge interval of the purgatory; completed operations are removed immediately."),
 });

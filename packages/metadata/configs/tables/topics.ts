@@ -6,68 +6,68 @@ import { NO_LIMIT, boolean, int, javaClass, long, string, table } from "../defin
 export const TOPICS = table({
   // Creation and deletion.
   "auto.create.topics.enable": boolean(true, { importance: "high" },
-    "Whether a topic is created when a client first asks for it."),
+    "Whether a topic is created automatically when a client first requests its metadata."),
   "delete.topic.enable": boolean(true, { importance: "high" }, "Whether topics may be deleted."),
-  "num.partitions": int(1, { min: 1 }, "Partitions of a new topic if its creator gives no number."),
-  "default.replication.factor": int(1, {},
-    "Replicas of a new topic if its creator gives no number."),
+  "num.partitions": int(1, { min: 1 }, "Default partition count of a new topic."),
+  "default.replication.factor": int(1, {}, "Default replication factor of a new topic."),
   "create.topic.policy.class.name": javaClass(null, { importance: "low" },
-    "A Java class that checks new topics; refused, since Java classes cannot be loaded."),
+    "Java policy class that validates new topics. Rejected if set."),
   "alter.config.policy.class.name": javaClass(null, { importance: "low" },
-    "A Java class that checks changes of configuration; refused, since Java classes cannot be " +
-      "loaded."),
+    "Java policy class that validates config changes. Rejected if set."),
 
   // Safety.
   "min.insync.replicas": int(1, { min: 1, importance: "high", scope: "both" },
-    "Replicas that must have a record before it is acknowledged to a producer with acks=all. " +
-      "For topics without a value of their own the value of the controllers applies."),
+    "Minimum number of in-sync replicas (ISR) for a write with acks=all to succeed. Topics " +
+      "without their own value use the controllers' value."),
   "unclean.leader.election.enable": boolean(false, { importance: "high", scope: "both" },
-    "Whether an out-of-sync replica may lead if no other can; records may then be lost."),
+    "Enables unclean leader election: an out-of-sync replica becomes leader if no other can. " +
+      "This can lose acknowledged records."),
 
   // Followers.
   "replica.lag.time.max.ms": long(30_000, { importance: "high" },
-    "A follower that has not caught up for this long, in ms, is no longer in sync."),
+    "Time, in ms, after which a follower that has not caught up is removed from the ISR."),
   "replica.fetch.wait.max.ms": int(500, { importance: "high" },
-    "How long, in ms, a leader holds a follower's fetch when there is nothing new."),
+    "Maximum time, in ms, that a follower's fetch request waits for new records."),
   "replica.fetch.min.bytes": int(1, { importance: "high" },
-    "Bytes at which a leader answers a follower's fetch before that wait is over."),
+    "Bytes at which a leader responds to a follower's fetch before replica.fetch.wait.max.ms " +
+      "elapses."),
   "replica.fetch.max.bytes": int(1_048_576, { min: 0 },
-    "Bytes that a follower asks for per partition; a larger batch is still sent as a whole."),
+    "Maximum bytes per partition in a follower's fetch. A larger batch is still sent whole."),
   "replica.fetch.response.max.bytes": int(10_485_760, { min: 0 },
-    "Bytes that a follower asks for per fetch; a larger batch is still sent as a whole."),
+    "Maximum bytes in a follower's fetch response. A larger batch is still sent whole."),
   "replica.fetch.backoff.ms": int(1000, { min: 0 },
-    "Pause, in ms, after a failed fetch of a partition."),
+    "Backoff, in ms, after a follower fails to fetch a partition."),
   "replica.socket.timeout.ms": int(30_000, { importance: "high" },
-    "How long, in ms, a follower waits for its leader's answer."),
+    "Timeout, in ms, of a follower's request to its leader."),
   "replica.socket.receive.buffer.bytes": int(65_536, { importance: "high", noEffect: true },
-    "Receive buffer, in bytes, of the connections to leaders; the system sizes it."),
+    "Receive buffer, in bytes, of replication sockets; the kernel sizes it."),
   "replica.high.watermark.checkpoint.interval.ms": long(5000, { importance: "high" },
-    "The longest time, in ms, between two writes of the high watermarks to disk: see " +
+    "Maximum interval, in ms, between checkpoints of the high watermarks. See " +
       "log.flush.offset.checkpoint.interval.ms."),
   "replica.selector.class": string(null, {},
-    "Chooses the replica that a consumer reads from. Unset it is the leader; with Kafka's " +
-      "RackAwareReplicaSelector it is one in the consumer's rack."),
+    "Enables follower fetching: with Kafka's RackAwareReplicaSelector, a consumer fetches " +
+      "from a replica in its own rack. If unset, it fetches from the leader."),
   "num.replica.fetchers": int(1, { min: 1, importance: "high", scope: "both", noEffect: true },
-    "Connections with which a broker copies from each leader."),
+    "Number of replica fetchers per source broker."),
   "follower.fetch.last.tiered.offset.enable": boolean(false, { scope: "both", noEffect: true },
-    "There is no tiered storage."),
+    "Whether a new follower starts at the last tiered offset."),
 
   // Throttles, set while the cluster runs.
   "leader.replication.throttled.rate": long(NO_LIMIT, { min: 0, scope: "both", internal: true },
-    "Bytes per second that throttled replicas may be sent by this broker."),
+    "Replication throttle, in bytes per second, for throttled replicas that this broker leads."),
   "follower.replication.throttled.rate": long(NO_LIMIT, { min: 0, scope: "both", internal: true },
-    "Bytes per second that throttled replicas may fetch on this broker."),
+    "Replication throttle, in bytes per second, for throttled replicas that this broker follows."),
   "replica.alter.log.dirs.io.max.bytes.per.second": long(NO_LIMIT,
     { min: 0, scope: "both", internal: true, noEffect: true },
     "Bytes per second for moving replicas between directories of this broker."),
   "replication.quota.window.num": int(11, { min: 1, importance: "low" },
-    "How many samples the rate of throttled replication is measured over."),
+    "Number of samples over which replication throttles are measured."),
   "replication.quota.window.size.seconds": int(1, { min: 1, importance: "low" },
-    "Length, in s, of a sample of the replication rate."),
+    "Length, in seconds, of a replication throttle sample."),
   "alter.log.dirs.replication.quota.window.num": int(11,
     { min: 1, importance: "low", noEffect: true },
-    "How many samples the rate of moves between directories is measured over."),
+    "Number of samples for the throttle on moves between log directories."),
   "alter.log.dirs.replication.quota.window.size.seconds": int(1,
     { min: 1, importance: "low", noEffect: true },
-    "Length, in s, of a sample of the rate of moves between directories."),
+    "Length, in seconds, of a sample for the throttle on moves between log directories."),
 });

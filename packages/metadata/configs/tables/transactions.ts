@@ -5,46 +5,45 @@ import { boolean, int, short, table } from "../definition.ts";
 export const TRANSACTIONS = table({
   // The log of transactions.
   "transaction.state.log.num.partitions": int(50, { min: 1, importance: "high" },
-    "Partitions of the topic of transactions. It must not be changed later."),
+    "Partition count of `__transaction_state`. Do not change it once the topic exists."),
   "transaction.state.log.replication.factor": short(3, { min: 1, importance: "high" },
-    "Replicas of the topic of transactions. If it is not set, the topic starts with one on " +
-      "each broker, up to this number, and gets more as brokers join."),
+    "Replication factor of `__transaction_state`. If unset, the topic starts with one replica " +
+      "per broker, up to the default, and gains replicas as brokers join."),
   "transaction.state.log.min.isr": int(2, { min: 1, importance: "high" },
-    "In-sync replicas that a write to the topic of transactions needs. If it is not set, one " +
-      "is enough until the topic has all its replicas."),
+    "Minimum ISR size of `__transaction_state`. If unset, one replica is enough until the " +
+      "topic has all its replicas."),
   "transaction.state.log.segment.bytes": int(104_857_600, { min: 1, importance: "high" },
-    "Segment size, in bytes, of the topic of transactions: small, so that it compacts and loads " +
-      "fast."),
+    "Segment size, in bytes, of `__transaction_state`. Small segments speed up compaction and " +
+      "loading."),
   "transaction.state.log.load.buffer.size": int(5_242_880,
     { min: 1, importance: "high" },
-    "Bytes that are read at a time while transactions are loaded; a larger batch is still " +
-      "read as a whole."),
+    "Read size, in bytes, for loading transactions. A larger batch is still read whole."),
 
   // Transactions.
   "transaction.max.timeout.ms": int(900_000, { min: 1, importance: "high" },
-    "The longest transaction, in ms, that a producer may ask for."),
+    "Maximum transaction timeout, in ms, that a producer may request."),
   "transaction.abort.timed.out.transaction.cleanup.interval.ms": int(10_000,
     { min: 1, importance: "low" },
-    "How often, in ms, transactions past their time are aborted."),
+    "How often, in ms, timed-out transactions are aborted."),
   "transaction.remove.expired.transaction.cleanup.interval.ms": int(3_600_000,
     { min: 1, importance: "low" },
-    "How often, in ms, transactional ids that nobody used are forgotten."),
+    "How often, in ms, expired transactional ids are removed."),
   "transactional.id.expiration.ms": int(604_800_000, { min: 1, importance: "high" },
     "How long, in ms, a transactional id is kept after its last use."),
   "transaction.partition.verification.enable": boolean(true, { importance: "low", scope: "both" },
-    "Whether a leader asks the coordinator before it takes the first records of a transaction " +
-      "(KIP-890)."),
+    "Whether a leader verifies a transaction with its coordinator before it appends the first " +
+      "records (KIP-890)."),
   "transaction.two.phase.commit.enable": boolean(false, { importance: "low", noEffect: true },
-    "Whether a transaction may be prepared and left for somebody else to commit (KIP-939)."),
+    "Enables participation in an external two-phase commit (KIP-939)."),
   "add.partitions.to.txn.retry.backoff.ms": int(20, { min: 1, importance: "high" },
-    "The longest wait, in ms, before a refused partition is added to a transaction again."),
+    "Maximum backoff, in ms, between attempts to add a partition to a transaction."),
   "add.partitions.to.txn.retry.backoff.max.ms": int(100, { min: 0, importance: "high" },
-    "How long, in ms, adding a partition to a transaction is tried again."),
+    "Total time, in ms, for which adding a partition to a transaction is retried."),
 
   // Producers.
   "producer.id.expiration.ms": int(86_400_000, { min: 1, importance: "low", scope: "both" },
-    "How long, in ms, a partition remembers a producer after its last batch."),
+    "How long, in ms, a partition keeps a producer's state after its last batch."),
   "producer.id.expiration.check.interval.ms": int(600_000,
     { min: 1, importance: "low", internal: true },
-    "How often, in ms, partitions look for producers to forget."),
+    "How often, in ms, expired producer ids are removed."),
 });
