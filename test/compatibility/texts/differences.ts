@@ -119,7 +119,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     ours: "A failure is one line that says what is wrong, without Java's class names, stack " +
       "traces and log lines.",
-    reason: "People look for that line.",
+    reason: "The cause is easier to find.",
     files: `topics-create-exists topics-create-bad-replication topics-create-zero-partitions
       topics-create-bad-name topics-create-bad-config topics-create-bad-config-value
       topics-describe-unknown topics-alter-fewer topics-delete-unknown configs-alter-bad-config
@@ -138,28 +138,28 @@ export const DIFFERENCES: readonly Difference[] = [
     ]),
   },
   {
-    ours: "Wrong usage is one line; `--help` shows the flags.",
-    reason: "A hundred lines of flags would hide it.",
+    ours: "A usage error is one line; `--help` shows the flags.",
+    reason: "The full usage text would hide the error.",
     files: "topics-create-no-topic topics-no-action acls-add-bad-operation",
     rewrite: errorsOf((err) => err.slice(0, 1)),
   },
   {
     ours: "A line names each setting that was stored but has no effect.",
-    reason: "Otherwise you would wait for an effect that only Kafka has.",
+    reason: "The setting would otherwise be ignored silently.",
     files: "configs-alter-group",
     rewrite: errorsOf((err) => [...err, "Set, but has no effect: share.auto.offset.reset"]),
   },
   {
     ours: "The consumer prints no hint about the newer group protocol (KIP-848).",
-    reason: "That protocol is not built yet.",
+    reason: "That protocol is not implemented.",
     files: `console-consumer-all-fields console-consumer-keys console-consumer-old-property
       console-consumer-group console-consumer-unknown-topic console-consumer-max-messages
       console-consumer-offsets-formatter console-consumer-no-broker`,
     rewrite: errorsOf((err) => err.filter((line) => !line.includes("(KIP-848)"))),
   },
   {
-    ours: "A consumer that ends because of `--timeout-ms` says so.",
-    reason: "This is no error, and the name of Java's exception does not explain it.",
+    ours: "A consumer that exits because of `--timeout-ms` reports that.",
+    reason: "It is not an error, and a Java exception name does not explain it.",
     files: `console-consumer-all-fields console-consumer-keys console-consumer-old-property
       console-consumer-partition-offset console-consumer-group
       console-consumer-offsets-formatter`,
@@ -170,8 +170,8 @@ export const DIFFERENCES: readonly Difference[] = [
     ),
   },
   {
-    ours: "Old spellings of flags work without a warning.",
-    reason: "Runbooks use them, and other programs read what they print.",
+    ours: "Deprecated flags work without a warning.",
+    reason: "Runbooks use them, and scripts parse the output.",
     files: `console-producer-keyed-old-flag console-consumer-old-property
       producer-perf-test-old-flag`,
     rewrite: ({ out, err, code }) => ({
@@ -195,8 +195,8 @@ export const DIFFERENCES: readonly Difference[] = [
     rewrite: ({ out, err }) => ({ out, err, code: 1 }),
   },
   {
-    ours: "If no broker answers, a line says so after a second, and the command fails after 30 s.",
-    reason: "Kafka's tool tries until it is stopped.",
+    ours: "If no broker responds, the command warns after a second and fails after 30 s.",
+    reason: "Kafka's tool retries until it is stopped.",
     files: "topics-list-broker-down",
     rewrite: () => ({
       out: ["Error while executing topic command : Cannot connect to localhost:9092: refused"],
@@ -263,13 +263,13 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     ours: "The type of every group is Classic.",
-    reason: "KIP-848 is not built yet.",
+    reason: "KIP-848 is not implemented.",
     files: "consumer-groups-list-type",
     rewrite: linesOf((line) => line.replace(/Consumer {2}/, "Classic   ")),
   },
   {
-    ours: "Settings, features and versions of Kafka 4.4 are known.",
-    reason: "The recorded tools are of Kafka 4.3.",
+    ours: "Output includes the settings, features and versions of Kafka 4.4.",
+    reason: "The recordings come from Kafka 4.3.",
     files: "features-bad features-describe broker-api-versions",
     rewrite: linesOf((line) =>
       line.replace("versions 7-30", "versions 7-33")
@@ -280,7 +280,7 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     ours: "Settings of Kafka 4.4 are shown.",
-    reason: "The recorded tools are of Kafka 4.3.",
+    reason: "The recordings come from Kafka 4.3.",
     files: "configs-describe-topic-all",
     without: [
       "  errors.deadletterqueue.group.enable=",
@@ -291,20 +291,20 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     ours: "Settings of Kafka 4.4 and Odradek's own are shown; no SASL mechanism is on by default.",
-    reason: "The recorded tools are of Kafka 4.3. GSSAPI, Kafka's default mechanism, is not " +
+    reason: "The recordings come from Kafka 4.3. GSSAPI, Kafka's default mechanism, is not " +
       "supported.",
     files: "configs-describe-broker-all",
     without: [...BROKER_SETTINGS.map((name) => `  ${name}=`), "  odradek."],
   },
   {
-    ours: "Requests for features that are not built yet are UNSUPPORTED.",
+    ours: "Requests for unimplemented features are UNSUPPORTED.",
     reason: "These are the newer group protocols. Two of the requests, and version 6 " +
       "of TxnOffsetCommit, are new in Kafka 4.4.",
     files: "broker-api-versions",
     without: OTHER_APIS.map((name) => `\t${name}(`),
   },
   {
-    ours: "Features that are not built yet are not finalized.",
+    ours: "Unimplemented features are not finalized.",
     reason: "These are the newer group protocols.",
     files: "features-describe",
     rewrite: linesOf((line) =>

@@ -5,7 +5,7 @@ import { namesOf } from "./differences.ts";
 
 export const LATER: Readonly<Record<string, string>> = {
   "client metrics": "kafka-client-metrics-alter kafka-client-metrics-describe",
-  "groups of the newer protocol (KIP-848)": `
+  "KIP-848 consumer groups": `
     kafka-console-consumer-group-848 kafka-consumer-groups-describe-848-verbose
     kafka-consumer-groups-describe-848 kafka-consumer-groups-members-verbose-848
     kafka-consumer-groups-state-verbose-848 kafka-dump-log-offsets-1 kafka-groups-list`,
@@ -15,10 +15,10 @@ export const LATER: Readonly<Record<string, string>> = {
     kafka-share-groups-state`,
   "transactions":
     "kafka-dump-log-transactions-0 kafka-dump-log-transactions-1 kafka-dump-log-transactions-2",
-  "clusters of several nodes": `
+  "multi-node clusters": `
     kafka-topics-describe-one-down kafka-topics-under-replicated
     kafka-metadata-quorum-replication-one-down`,
-  "producing and consuming for verification": "kafka-verifiable-consumer kafka-verifiable-producer",
+  "verifiable clients": "kafka-verifiable-consumer kafka-verifiable-producer",
 };
 
 export function laterFiles(): string[] {

@@ -22,17 +22,17 @@ const TOOLS = namesOf(`acls broker-api-versions client-metrics cluster configs c
 
 function tables(equal: number): string {
   return [
-    `${equal} of the recorded texts are the same, line by line. These differ on purpose:`,
+    `${equal} recorded outputs are identical. These differences are intentional:`,
     "",
-    "| odradek | reason | tools |",
+    "| Odradek | reason | tools |",
     "|---|---|---|",
     ...DIFFERENCES.map(({ ours, reason, files }) =>
       `| ${ours} | ${reason.replaceAll("|", "\\|")} | ${toolsOf(files)} |`
     ),
     "",
-    "These parts are not compared yet:",
+    "These recordings are not compared:",
     "",
-    "| part | tools |",
+    "| feature | tools |",
     "|---|---|",
     ...Object.entries(LATER).map(([part, names]) => `| ${part} | ${toolsOf(names)} |`),
     "",

@@ -1,0 +1,127 @@
+// Generates the API and feature tables of docs/compatibility.md from a node's ApiVersions
+// responses.
+
+import { readFile, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { systemClock } from "@odradek/base";
+import {
+  isBuilt,
+  KRAFT_VERSION,
+  METADATA_VERSION,
+  metadataVersionName,
+} from "@odradek/metadata/features";
+import { Peer, tcpTransport } from "@odradek/network";
+import { askVersions, type NodeVersions } from "@odradek/network/outgoing/node_versions";
+import { API_KEYS, type ApiKey, type ListenerKind } from "@odradek/protocol/apis";
+import {
+  freePort,
+  removeFolder,
+  startProcess,
+  temporaryFolder,
+} from "../../test/integration/processes.ts";
+import { root } from "../checks/sources.ts";
+
+export const PAGE: string = join(root, "docs/compatibility.md");
+
+const BEGIN = "<!-- apis: written by scripts/write_compatibility.ts -->";
+const END = "<!-- end of apis -->";
+const TIMEOUT_MS = 30_000;
+/** Distance between the client port and the controller port of a standalone node. */
+const CONTROLLER_PORT_OFFSET = 10;
+
+type Advertised = Readonly<Record<ListenerKind, NodeVersions>>;
+
+/** Returns the page with up-to-date tables. Starts and stops a node. */
+export async function withCurrentTables(page: string): Promise<string> {
+  const from = page.indexOf(BEGIN);
+  const to = page.indexOf(END);
+  if (from === -1 || to < from) throw new Error(`${PAGE} lacks the lines ${BEGIN} and ${END}`);
+  const advertised = await queryNode();
+  const tables = [...featureSection(advertised.broker), "", ...apiSection(advertised)];
+  return `${page.slice(0, from)}${BEGIN}\n\n${tables.join("\n")}\n\n${page.slice(to)}`;
+}
+
+async function queryNode(): Promise<Advertised> {
+  const dataDir = await temporaryFolder("compatibility");
+  try {
+    const port = await freePort();
+    const controllerPort = port + CONTROLLER_PORT_OFFSET;
+    const node = await startProcess({ port, dataDir, overrides: ["odradek.reactors=1"] });
+    try {
+      return { broker: await versionsAt(port), controller: await versionsAt(controllerPort) };
+    } finally {
+      await node.stop();
+    }
+  } finally {
+    await removeFolder(dataDir);
+  }
+}
+
+async function versionsAt(port: number): Promise<NodeVersions> {
+  const socket = await tcpTransport().connect({ host: "127.0.0.1", port });
+  const peer = new Peer(socket, { clock: systemClock, clientId: "compatibility" });
+  try {
+    return await askVersions(peer, TIMEOUT_MS);
+  } finally {
+    peer.close();
+  }
+}
+
+function featureSection({ supportedFeatures, finalizedFeatures }: NodeVersions): string[] {
+  const rows = [...supportedFeatures].map(([name, [min, max]]) => {
+    const label = (level: number): string =>
+      name === METADATA_VERSION ? `${metadataVersionName(level)}` : `${level}`;
+    let implemented = max;
+    // The quorum implements kraft.version, and its configuration selects the initial level.
+    const isQuorum = name === KRAFT_VERSION;
+    while (!isQuorum && !isBuilt(name, implemented)) implemented--;
+    const initial = isQuorum
+      ? "0 with a static quorum, 1 with a dynamic one"
+      : label(finalizedFeatures.get(name) ?? 0);
+    const range = (last: number): string =>
+      last === min ? label(min) : `${label(min)} to ${label(last)}`;
+    return `| \`${name}\` | ${range(max)} | ${range(implemented)} | ${initial} |`;
+  });
+  return [
+    "## Feature versions",
+    "",
+    "A node accepts some levels that it does not implement, so that it can open Kafka's metadata.",
+    "",
+    "| feature | accepted levels | implemented levels | level of a new cluster |",
+    "|---|---|---|---|",
+    ...rows,
+  ];
+}
+
+function apiSection(advertised: Advertised): string[] {
+  const cell = (api: ApiKey, kind: ListenerKind): string => {
+    const versions = advertised[kind].versions.get(api.key);
+    if (versions !== undefined) return versionRange(versions);
+    return api.listeners.includes(kind) ? "**no**" : "";
+  };
+  const rows = API_KEYS.flatMap((api) => {
+    if (api.versions === undefined) return [];
+    const ours = `${cell(api, "broker")} | ${cell(api, "controller")}`;
+    return [`| ${api.key} | ${api.name} | ${versionRange(api.versions)} | ${ours} |`];
+  });
+  return [
+    "## Protocol APIs and versions",
+    "",
+    "A node advertises these versions; `odradek api-versions` shows them for a running",
+    "cluster. **no** marks an API that Kafka serves on that listener and Odradek does not. As in",
+    "Kafka, Produce versions 0 to 2 are advertised for librdkafka's sake, but rejected.",
+    "",
+    "| key | API | Kafka 4.4 | Odradek broker | Odradek controller |",
+    "|---|---|---|---|---|",
+    ...rows,
+  ];
+}
+
+function versionRange([min, max]: readonly [number, number]): string {
+  return min === max ? `${min}` : `${min}–${max}`;
+}
+
+if (import.meta.main) {
+  await writeFile(PAGE, await withCurrentTables(await readFile(PAGE, "utf8")));
+  console.log("wrote docs/compatibility.md");
+}
