@@ -17,7 +17,7 @@ const CHANGES: readonly Change[] = [
   [/\bEpoch: \d{2,}$/g, "Epoch: N"],
   [/^(HighWatermark: +)\d+/g, "$1N"],
   [/\b[A-Z]{32,50}\b/g, "RANDOM"],
-  [/^(Nothing has come for )\d+/g, "$1N"],
+  [/^(No records received for )\d+/g, "$1N"],
 ];
 
 /** Topics, replicas and rows of brokers 2 and 3, which one node has not. */
