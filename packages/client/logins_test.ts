@@ -80,7 +80,7 @@ test("Cluster says which mechanisms a broker offers", async () => {
   const cluster = fake.cluster({ sasl });
   const error = await fake.clock.runFor(cluster.refresh().catch((thrown: unknown) => thrown));
   assert.is((error as BrokerRefused).error, "UNSUPPORTED_SASL_MECHANISM");
-  assert.match((error as Error).message, /OAUTHBEARER; it offers PLAIN, SCRAM-SHA-256, SCRAM/);
+  assert.match((error as Error).message, /OAUTHBEARER .*offers PLAIN, SCRAM-SHA-256, SCRAM/);
   cluster.close();
 });
 

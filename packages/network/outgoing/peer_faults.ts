@@ -18,7 +18,7 @@ export class RequestTimeout extends Fault {
   readonly address: Address;
 
   constructor(address: Address, timeoutMs: number) {
-    super("network", `No answer from ${addressText(address)} within ${timeoutMs} ms`);
+    super("network", `No response from ${addressText(address)} within ${timeoutMs} ms`);
     this.address = address;
   }
 }

@@ -67,7 +67,7 @@ async function checkRights(namespace: Namespace): Promise<void> {
       () => "done",
       (error: Error) => error.message,
     );
-    assert.match(said, /Not allowed|which permission is missing/, what);
+    assert.match(said, /Not authorized|which permission is missing/, what);
   }
 }
 
