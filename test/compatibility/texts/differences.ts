@@ -47,13 +47,13 @@ const OWN_WORDS: Readonly<Record<string, readonly (readonly [RegExp, string])[]>
   "console-producer-unknown-topic": [[
     /^.*$/,
     'Cannot send to topic nosuch: Cannot use topic "nosuch": ' +
-    "There is no such topic or partition here",
+    "The topic or partition does not exist on this broker",
   ]],
   "console-consumer-unknown-topic": [
     [/^.*Timeout.*$/, ""],
     [
       /^(Processed .*)$/,
-      '$1\nCannot use topic "nosuch": There is no such topic or partition here',
+      '$1\nCannot use topic "nosuch": The topic or partition does not exist on this broker',
     ],
   ],
   "console-consumer-no-broker": [
@@ -62,16 +62,16 @@ const OWN_WORDS: Readonly<Record<string, readonly (readonly [RegExp, string])[]>
   ],
   "consumer-groups-delete-active": [[
     /org\.apache\S+: .*$/,
-    "NON_EMPTY_GROUP: The group has members",
+    "NON_EMPTY_GROUP: The group still has members",
   ]],
   "consumer-groups-delete-unknown": [[
     /org\.apache\S+: .*$/,
-    "GROUP_ID_NOT_FOUND: There is no such group",
+    "GROUP_ID_NOT_FOUND: The group does not exist",
   ]],
   "consumer-groups-describe-unknown": [[/^Error: Executing consumer group .*$/, ""]],
   "transactions-describe-unknown": [[
     /DescribeTransactions request for .*$/,
-    "There is no such transactional id",
+    "The transactional id does not exist",
   ]],
   "leader-election-unknown": [[/org\.apache\S+: /, ""]],
   "reassign-partitions-bad": [[/^(Error: )org\.apache\S+: /, "$1"], [/^(?!Error: ).*$/, ""]],
