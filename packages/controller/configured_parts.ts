@@ -67,7 +67,7 @@ export interface MetadataReplicaOptions {
   readonly lookup?: Lookup;
   /** Limits what all connections of the controller use together. Absent: nothing is limited. */
   readonly bounds?: NodeBounds;
-  /** Gets what the thread counts. Absent: nobody reads it. */
+  /** Receives the thread's counters. Absent if metrics are off. */
   readonly counters?: ThreadCounters;
   readonly logger: Logger;
   /** The log levels of this node, which requests read and change. */

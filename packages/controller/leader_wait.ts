@@ -5,7 +5,7 @@ import { type Clock, NO_NODE, type NodeId, sleep } from "@odradek/base";
 import type { Logger } from "@odradek/network";
 
 export interface LeaderWaitOptions {
-  /** `NO_NODE` while nobody leads. */
+  /** `NO_NODE` while there is no leader. */
   readonly leaderId: () => NodeId;
   /** The voters except this node, as far as it knows them. */
   readonly others: () => readonly NodeId[];

@@ -11,7 +11,7 @@ const test = suite("leader_wait");
 interface Given {
   readonly others: readonly number[];
   readonly failures: ReadonlyMap<NodeId, string>;
-  /** When somebody leads, in ms. */
+  /** When a leader is elected, in ms. */
   readonly leads: (nowMs: number) => boolean;
   readonly untilMs: number;
 }
@@ -37,7 +37,7 @@ async function linesOf({ others, failures, leads, untilMs }: Given): Promise<str
   return lines;
 }
 
-test("a node names the voters that do not answer, until somebody leads", async () => {
+test("a node names the voters that do not respond, until there is a leader", async () => {
   const failures = new Map([[nodeId(3), "Cannot connect to c:9093: refused"]]);
   const leads = (nowMs: number): boolean => nowMs > 40_000;
   assert.equal(await linesOf({ others: [2, 3], failures, leads, untilMs: 60_000 }), [

@@ -1,4 +1,4 @@
-// Takes decisions at intervals that nobody asks for, while this node is the active controller:
+// Takes periodic decisions, which no request triggers, while this node is the active controller:
 // elections, and the removal of delegation tokens that have ended.
 
 import { type Clock, reason, type Timer } from "@odradek/base";
@@ -98,7 +98,7 @@ export class PeriodicDecisions {
       if (count > 0) logger.info(task.done(count));
     } catch (error) {
       if (!(error instanceof Refusal)) throw error;
-      // Whoever is the active controller by now does it.
+      // The new active controller takes the decision.
       logger.warn({ err: error }, `${task.failed}: ${reason(error)}`);
     }
     if (this.#isActive) this.#plan(task, count >= task.countMax ? 0 : task.everyMs);

@@ -1,4 +1,4 @@
-// When decisions are taken that nobody asks for.
+// When periodic decisions are taken.
 
 import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
 import type { ClusterImage } from "@odradek/metadata";

@@ -56,7 +56,7 @@ export interface Parts {
   readonly snapshots: Snapshots;
   readonly incarnationId: Uuid;
   readonly endpoints: readonly EndpointImage[];
-  /** Undefined: nobody logs in to this controller by SCRAM. */
+  /** Undefined if no listener of this controller uses SCRAM. */
   readonly users: StoredUsers | undefined;
 }
 

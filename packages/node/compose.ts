@@ -75,7 +75,7 @@ export function composeNode<Threads extends NodeThreads>(
   };
 }
 
-/** Whoever set a reference was told if it led nowhere. At a later start only the log can tell. */
+/** A client that sets an unresolvable reference gets an error. At a later start it is logged. */
 function lookUpFor({ node: { config }, ports: { clock }, logger }: NodeParts): LookUp {
   const lines = new RareLines(clock, logger);
   return async (texts) => {

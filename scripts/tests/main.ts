@@ -11,7 +11,7 @@ import { count, type Outcome, SUITE_MS_MAX, skipSummary } from "./outcome.ts";
 import { parseSelection, type Selection, selectSuites } from "./selection.ts";
 import { SharedProcess } from "./shared_process.ts";
 
-const CHECKS = ["types", "layers", "style", "lint", "configs"]
+const CHECKS = ["types", "layers", "style", "lint", "configs", "prose/main"]
   .map((name) => `scripts/checks/${name}.ts`);
 /** So many more at a time than there are processors. */
 const BESIDE = 1;

@@ -58,7 +58,7 @@ export class PartitionCore {
   #leadership: Leadership | undefined;
   #highWatermark: number;
   #isGone = false;
-  /** Undefined until somebody uses the partition. */
+  /** Undefined until the partition is first used. */
   #activity: Activity | undefined;
 
   constructor(options: CoreOptions) {
@@ -153,7 +153,7 @@ export class PartitionCore {
     } else this.lead(image);
     this.advance();
     if (!isSameEpoch || before.leader !== image.leader) this.wakeAll();
-    // Nobody has to wait any more for a replica that has dropped out. Its own fetch must end too:
+    // Appends no longer wait for a replica that has left the ISR. Its own fetch must end too:
     // with the next one it may join again.
     else if (before.isr.some((id) => !image.isr.includes(id))) this.wakeAll();
   }
@@ -255,7 +255,7 @@ export class PartitionCore {
     this.wake();
   }
 
-  /** Lowers the high watermark before the log is truncated, so that nobody reads what goes. */
+  /** Lowers the high watermark before the log is truncated, so that fetches skip what goes. */
   beforeCut(offset: number): void {
     this.#highWatermark = Math.min(this.#highWatermark, offset);
   }

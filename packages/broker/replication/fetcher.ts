@@ -50,7 +50,7 @@ export class ReplicaFetcher {
   #connection: LeaderLink | undefined;
   /** Goes on over the next connection. */
   readonly #session = new FetchSession();
-  /** Whether the fetch that is under way lacks a partition that was added since. */
+  /** Whether the fetch in flight lacks a partition that was added since. */
   #isStale = false;
   #isFetching = false;
 
@@ -102,7 +102,7 @@ export class ReplicaFetcher {
     if (followed !== undefined) this.#partitions.name(followed);
   }
 
-  /** Resolves when nothing is under way any more. */
+  /** Resolves when no fetch is in flight. */
   async stop(): Promise<void> {
     this.#stopping.abort(new Fault("in use", "The replica fetcher is stopping"));
     this.#connection?.destroy();

@@ -133,7 +133,7 @@ async function apart<R extends AlteredResource>(
   return { responses: [...own, ...told] };
 }
 
-/** Whoever alters a broker asks it: it alone could say whether it can take the settings. */
+/** Clients send changes of a broker's configs to that broker: only it can validate them. */
 function checkBroker({ resourceType, resourceName: name }: NamedResource, nodeId: number): void {
   if (resourceType !== CONFIG_RESOURCE.broker || name === "" || name === String(nodeId)) return;
   const why = /^-?\d+$/.test(name)

@@ -175,7 +175,7 @@ function answer(
     if (part.call !== undefined) part.outcome = asKnownIn(context.version, outcomes[next++]);
   }
   if (acks === ACKS_NONE) {
-    // Nobody reads an answer: closing is how the client learns of it.
+    // With acks=0 there is no response, so closing the connection reports the error.
     if (parts.some(({ outcome }) => outcome === undefined || isRefused(outcome))) {
       context.closeConnection();
     }

@@ -151,7 +151,7 @@ export class Quorum {
     return this.#feed.hasDelivered;
   }
 
-  /** The leader of this epoch; `NO_NODE`: nobody leads. */
+  /** The leader of this epoch; `NO_NODE` if there is none. */
   get leaderId(): NodeId {
     return this.#raft.state.leaderId;
   }
@@ -230,7 +230,7 @@ export class Quorum {
 
   /**
    * Resolves like `whenCommitted`, for requests that only read. Also rejects if another node may
-   * lead by now, so that nobody reads old state.
+   * lead by now, so that no stale state is returned.
    */
   whenCurrent(endOffset: number): Promise<void> {
     this.#step({ type: "elapsed" });

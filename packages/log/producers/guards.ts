@@ -1,6 +1,6 @@
 // Guards the first batch of each transaction in a partition (KIP-890). The leader first asks the
 // coordinator whether the partition is in the transaction. It takes the batch only if no marker has
-// come meanwhile: a late answer cannot open a transaction that nobody will end.
+// come meanwhile: a late response cannot open a transaction that would hang.
 
 import type { Batch } from "@odradek/protocol/records/batch";
 import { Refusal } from "@odradek/protocol/refusal";

@@ -44,7 +44,7 @@ export class LiveAuthorizer {
     return decide(this.#rulesFor(question), question);
   }
 
-  /** Whether somebody may perform an operation on any resource of a type. Throws as `decide`. */
+  /** Whether a client may perform an operation on any resource of a type. Throws as `decide`. */
   decideForSome(question: Parameters<typeof decideForSome>[1]): boolean {
     return decideForSome(this.#rulesFor(question), question);
   }

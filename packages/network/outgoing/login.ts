@@ -13,7 +13,7 @@ export interface LoginTerms {
   /** The node's, as it was connected to. */
   readonly address: Address;
   readonly clock: Clock;
-  /** Of each answer. */
+  /** Time limit for each response. */
   readonly timeoutMs: number;
   /** The version of SaslAuthenticate. From 1 on a node tells when the login ends. */
   readonly version: number;

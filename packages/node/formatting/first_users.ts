@@ -1,4 +1,4 @@
-// The users that exist when a cluster begins. Without one nobody could log in to make the others.
+// The users that exist when a cluster begins. Without one, no client could create the others.
 
 import { Fault, type Files, reason, systemRandom } from "@odradek/base";
 import { decodeText } from "@odradek/base/texts/decode.mjs";

@@ -155,7 +155,7 @@ class Report {
   async #made(waitMs: number): Promise<ReportPart | undefined> {
     if (this.#isOver) return undefined;
     this.#coming ??= this.#parts.next();
-    // It may fail while nobody waits for it.
+    // It may fail while no request waits for it.
     this.#coming.catch(() => undefined);
     let timer: Timer | undefined;
     const late = new Promise<undefined>((resolve) => {

@@ -65,7 +65,7 @@ export class Pieces {
     return Uint8Array.from(bytes);
   }
 
-  /** Nobody reads on. */
+  /** Stops the source when the reader needs no more. */
   async close(): Promise<void> {
     await this.#source.return?.(undefined);
   }

@@ -7,7 +7,7 @@ import { codecName, type CompressOptions, unreadable, zstdOptions } from "./comp
 import { lz4Blocks, lz4Header, snappyBlocks, snappyLength, xerialHeader } from "./framing.ts";
 import { asBuffer, lz4, plain, snappy, zlib } from "./libraries.ts";
 
-/** Of what is unpacked: a look at the records of a piece stops a thread for no longer than 2 ms. */
+/** Decompressed bytes per piece: validating one blocks a thread for at most 2 ms. */
 const PIECE_BYTES = 256 * 1024;
 /** What another thread makes in one go: each time, this thread must be woken. */
 const INFLATED_BYTES = 1024 * 1024;
@@ -75,7 +75,7 @@ function sized(block: Uint8Array, bytesMax: number): Uint8Array {
 }
 
 export interface PackOptions extends CompressOptions {
-  /** Of the payload: what becomes larger is not made. */
+  /** Size limit of the payload; a larger one is not built. */
   readonly bytesMax: number;
 }
 
@@ -141,7 +141,7 @@ function streamOf(codec: number, level: number | undefined): Transform | undefin
   }
 }
 
-/** Of the input, per block. */
+/** Uncompressed bytes per block. */
 const SNAPPY_BLOCK_BYTES = 32 * 1024;
 const LZ4_BLOCK_BYTES = 64 * 1024;
 

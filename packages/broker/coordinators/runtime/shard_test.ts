@@ -131,7 +131,7 @@ test("Shard decides nothing on what it has dropped in the middle of a decision",
 });
 
 // Ends of transactions have a way in of their own. Nothing else may be written past a coordinator.
-test("Shard reads its partition again when somebody has written past it", async () => {
+test("Shard reads its partition again when another writer has appended past it", async () => {
   const { ask, see, pass, partition, warnings, world } = await shardBench();
   await world.settle(ask(add("a")));
   partition.appendOwn(batchOf([{ key: text("b"), value: text("7") }]), partition.leaderEpoch);

@@ -1,4 +1,4 @@
-// JoinGroup: somebody wants to be a member, or to stay one in the next generation. Rules:
+// JoinGroup: a client joins the group, or rejoins it for the next generation. Rules:
 // coordinators §2; KIP-394 (ids first), KIP-345 (static members), KIP-814 (no needless assignment).
 
 import { assert } from "@odradek/base";

@@ -34,7 +34,7 @@ export function asStored(batch: Batch, config: TopicConfig, now: number): Batch 
 export interface LargeTerms {
   /** Wall clock ms. */
   readonly now: number;
-  /** Lets others be served; rejects if nobody wants the batch any more. */
+  /** Yields to other requests; rejects if the produce request was cancelled. */
   readonly pause: () => Promise<void>;
 }
 

@@ -24,7 +24,7 @@ export function asFollower(
 export interface LogCut {
   /** Records from this offset on are removed. */
   readonly offset: number;
-  /** The epoch of the leader whose log differs. Undefined: whoever leads. */
+  /** The epoch of the leader whose log differs. Undefined: the current leader. */
   readonly leaderEpoch: number | undefined;
   /** Cuts the log. */
   readonly cut: () => Promise<void>;

@@ -49,7 +49,7 @@ export interface AskingOptions {
 }
 
 interface Pending {
-  /** Of a fetch. */
+  /** The calls that a fetch consists of. */
   readonly calls: readonly FetchCall[];
   resolve(value: unknown): void;
   reject(cause: Error): void;
@@ -153,7 +153,7 @@ export class AskedCalls implements HotCalls {
     this.#borrowed.get(lent)?.holder?.destroy(new Fault("disk", why));
   }
 
-  /** Nobody answers any more. */
+  /** No further responses will arrive. */
   end(): void {
     this.#isEnded = true;
     this.#known?.end();

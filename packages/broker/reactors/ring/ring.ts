@@ -83,11 +83,11 @@ export function ringProgress(buffer: SharedArrayBuffer): () => number | undefine
 export class RingWriter {
   readonly #words: SharedWords;
   readonly #size: number;
-  /** Of the frames that are written. */
+  /** End position of the written frames. */
   #end = 0;
   /** As last seen. */
   #freed = 0;
-  /** Of the frame for which there is room. */
+  /** Start of the frame for which space is reserved. */
   #start = 0;
   #lookAt = USED_BYTES;
 
@@ -124,7 +124,7 @@ export class RingWriter {
     this.#words.store(WRITTEN, this.#end);
   }
 
-  /** Whether the reader sleeps: it needs a message then, and nobody else sends it. */
+  /** Whether the reader sleeps. If so, the caller must wake it with a message. */
   mustWake(): boolean {
     return this.#words.load(ASLEEP) === 1 && this.#words.swap(ASLEEP, 0) === 1;
   }
@@ -190,11 +190,11 @@ export class RingReader {
   /** As last seen. */
   #written = 0;
   #freed = 0;
-  /** Of the frame that `take` has found, by which it is given back. */
+  /** Position of the frame that `take` found; used to release it. */
   position = 0;
   /** Where it lies in the buffer. */
   start = 0;
-  /** Of its content; -1: that comes by a message. */
+  /** Length of its content; -1 if the content arrives in a message. */
   length = 0;
 
   constructor(words: SharedWords, buffer: SharedArrayBuffer) {
@@ -243,7 +243,7 @@ export class RingReader {
     this.#words.store(FREED, this.#freed);
   }
 
-  /** Whether the writer waits for room: it needs a message then, and nobody else sends it. */
+  /** Whether the writer waits for space. If so, the caller must wake it with a message. */
   mustWake(): boolean {
     return this.#words.load(STUCK) === 1 && this.#words.swap(STUCK, 0) === 1;
   }

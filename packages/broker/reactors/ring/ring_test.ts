@@ -97,7 +97,7 @@ test("a ring goes on when its positions wrap at 2^32", () => {
   }
 });
 
-test("whoever sleeps or waits for room is woken once", () => {
+test("a sleeping reader or waiting writer is woken once", () => {
   const { write, read, reader, writer } = ends();
   assert.not(writer.mustWake(), "it is awake");
   assert.ok(reader.sleep());
@@ -106,7 +106,7 @@ test("whoever sleeps or waits for room is woken once", () => {
   assert.not(writer.mustWake(), "a message is on its way");
   assert.not(reader.sleep(), "something is there");
   read();
-  assert.not(reader.mustWake(), "nobody waits for room");
+  assert.not(reader.mustWake(), "the writer does not wait for space");
   writer.waitForRoom();
   assert.ok(reader.mustWake());
   assert.not(reader.mustWake());

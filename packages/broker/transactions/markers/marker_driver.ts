@@ -44,7 +44,7 @@ interface Leader {
   underWay: number;
   /** Counts the requests in a row that were not answered. */
   unanswered: number;
-  /** Go with the next request after one that is under way. */
+  /** Sent with the next request, after the one in flight. */
   held: DuePartition[];
   /** Whether a timer looks again who leads these. */
   isWatched: boolean;

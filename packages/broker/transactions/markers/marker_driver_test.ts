@@ -160,13 +160,13 @@ test("MarkerDriver follows a partition to its next leader", async () => {
   await pass(1000);
   const before = asked.length;
   await pass(5000);
-  assert.is(asked.length, before, "nobody is asked while there is no leader");
+  assert.is(asked.length, before, "no request is sent while there is no leader");
   seen.image = clusterImage({ topics: [testTopic(LED(3))] });
   await pass(1010);
   assert.equal([ended, asked.at(-1)?.leader], [[7], 3]);
 });
 
-test("MarkerDriver tries an absent broker once a second, and holds up nobody else", async () => {
+test("MarkerDriver retries an absent broker once a second, and delays no other", async () => {
   const { asked, seen, ended, end, pass } = bench([LED(1), LED(2)]);
   seen.says = (leader) => (leader === 2 ? undefined : "NONE");
   end(7, 0, 1);
@@ -217,7 +217,7 @@ test("MarkerDriver goes on where a partition is past the transaction", async () 
   assert.equal(ended, [7]);
 });
 
-test("MarkerDriver stops for good when there is a later coordinator", async () => {
+test("MarkerDriver stops permanently when there is a later coordinator", async () => {
   const { asked, seen, ended, end, pass } = bench([LED(1), LED(2)]);
   seen.says = (leader) => (leader === 1 ? "TRANSACTION_COORDINATOR_FENCED" : "NOT_ENOUGH_REPLICAS");
   end(7, 0, 1);

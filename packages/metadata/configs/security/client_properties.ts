@@ -33,7 +33,7 @@ export interface ClientSecurity {
 const PROTOCOLS = ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"];
 const JAAS = "sasl.jaas.config";
 const SECTION = "KafkaClient";
-/** Java classes that would do what nobody else can do in their place. */
+/** Java classes that have no built-in replacement. */
 const CLASSES: readonly BrokerConfigName[] = [
   "sasl.client.callback.handler.class",
   "sasl.login.class",
@@ -83,7 +83,7 @@ function refuseClasses(config: ResolvedConfig): void {
 }
 
 async function readLogin(config: ResolvedConfig, sources: ClientSources): Promise<SaslIdentity> {
-  // Kafka's default, Kerberos, is refused: so whoever leaves it out is told to choose.
+  // Kafka's default, Kerberos, is not supported, so the mechanism must be set.
   const mechanism = sources.properties.get("sasl.mechanism")?.trim() ?? "GSSAPI";
   const module = loginModule(mechanism, "sasl.mechanism");
   return readIdentity({

@@ -44,7 +44,7 @@ export type SaslIdentity = PasswordIdentity | TokenIdentity;
 export interface IdentityKeys {
   readonly mechanism: SaslIdentity["mechanism"];
   readonly entry: JaasEntry;
-  /** Returns the name of a key as somebody sets it here, for messages. */
+  /** Returns the name of a key as the user writes it here, for messages. */
   readonly nameOf: (name: BrokerConfigName) => string;
   readonly value: <N extends BrokerConfigName>(name: N) => BrokerConfigValue<N>;
   /** The URLs that may be called. */
@@ -158,7 +158,7 @@ function tokenSource(keys: IdentityKeys): TokenOrigin {
   };
 }
 
-/** Whoever can set the URL must not be able to send secrets wherever he likes. */
+/** A user who can set the URL must not be able to send secrets to any address. */
 function allowedUrl({ value, nameOf, allowedUrls }: IdentityKeys): URL {
   const key = nameOf("sasl.oauthbearer.token.endpoint.url");
   const text = value("sasl.oauthbearer.token.endpoint.url");

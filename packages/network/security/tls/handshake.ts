@@ -1,4 +1,4 @@
-// Handshakes of TLS over connections that are open already. Until one is done, nobody else reads or
+// TLS handshakes over connections that are already open. Until one is done, nothing else reads or
 // writes the connection.
 
 import { isIP } from "node:net";

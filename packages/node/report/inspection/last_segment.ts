@@ -9,7 +9,7 @@ import { scan } from "@odradek/log/segments/scan";
 import { yieldToOthers } from "./priority.ts";
 
 export interface SegmentPart {
-  /** Of the replica. */
+  /** The replica's directory. */
   readonly directory: string;
   readonly baseOffset: number;
   /** Position of a batch. Absent: not more than the last 64 MiB are read. */

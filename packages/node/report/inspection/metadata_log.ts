@@ -23,7 +23,7 @@ import { recordWithoutSecrets } from "./metadata_records.ts";
 export type FoundTexts = readonly (readonly [name: string, text: string])[];
 
 const RECORDS_KEPT = 2000;
-/** Of one file: more would take minutes. */
+/** Size limit for one file: more would take minutes. */
 const BYTES_MAX = 256 << 20;
 const STATE_BYTES_MAX = 1 << 16;
 
@@ -37,7 +37,7 @@ export const readMetadataLog: Job<string, FoundTexts> = {
 class MetadataReading {
   readonly #directory: string;
   readonly #problems: string[] = [];
-  /** Of those that make the state. */
+  /** Counts of the records that make up the state. */
   #counts = new Map<string, number>();
   #state: MetadataState = EMPTY_STATE;
   #lastTimestamp = 0;

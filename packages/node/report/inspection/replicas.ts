@@ -13,7 +13,7 @@ import { yieldToOthers } from "./priority.ts";
 
 export interface ReplicasRequest {
   readonly directory: string;
-  /** Of the replicas' directories within it. */
+  /** Names of the replica directories in it. */
   readonly names: readonly string[];
 }
 

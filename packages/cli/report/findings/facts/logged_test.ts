@@ -42,7 +42,7 @@ test("a voter's changed directory is found in the current and the released wordi
   assert.equal(found.map(({ msg }) => msg).sort(), [current, LOST]);
 });
 
-test("limits that clients met are told, but for those that harm nobody", async () => {
+test("limits that clients reached are reported, except harmless ones", async () => {
   const met = (bound: string): string =>
     JSON.stringify({ level: "warn", time: "2026-12-23T05:00:01Z", bound, msg: `${bound} is met` });
   const log = ["max.connections", "connections.max.idle.ms"].map(met).join("\n");

@@ -1,4 +1,4 @@
-// What somebody logs in with, as programs and configurations give it.
+// A client's SASL credentials, from an application or a configuration.
 
 import { Fault, type Random } from "@odradek/base";
 import { isScramMechanism, type ScramMechanism } from "../scram.ts";
@@ -22,7 +22,7 @@ export interface PasswordCredentials {
   readonly isDelegationToken?: boolean | undefined;
 }
 
-/** A token that says who somebody is. */
+/** A token that identifies a principal. */
 export interface TokenCredentials {
   readonly mechanism: "OAUTHBEARER";
   /** A JSON Web Token, as its issuer wrote it. */

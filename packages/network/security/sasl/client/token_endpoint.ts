@@ -27,7 +27,7 @@ interface Issued {
 const RENEWAL_PART = 0.8;
 /** Refusals that say to come back: too slow, too early, too many. */
 const LATER: ReadonlySet<number> = new Set([408, 425, 429]);
-/** An error that somebody may read. */
+/** How much of the provider's error text a message shows. */
 const SHOWN_CHARACTERS_MAX = 200;
 
 /**
