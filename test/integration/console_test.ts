@@ -122,7 +122,7 @@ test("consume makes no topic, and says which there is not", async (house) => {
 test("consume refuses a partition that there is not, in one line", async (house) => {
   const { terminal, code } = consumed(house, "--topic", "letters", "--partition", "9");
   assert.is(await code, 1);
-  assert.equal(terminal.remarks, ['Topic "letters" has no partition 9: it has 1, from 0 on']);
+  assert.equal(terminal.remarks, ['Topic "letters" has no partition 9: it has 1, numbered from 0']);
 });
 
 test("consume shows a topic that is made while it waits, from its first record", async (house) => {

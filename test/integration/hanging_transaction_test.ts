@@ -86,7 +86,7 @@ test("transactions force-terminate ends an open one, and fences its producer", a
     );
     assert.instance(error, TransactionError);
     assert.is((error as TransactionError).kind, "fenced");
-    assert.match(await ask("force-terminate", "--transactional-id", "biling-1"), "no such");
+    assert.match(await ask("force-terminate", "--transactional-id", "biling-1"), "not exist");
   } finally {
     cluster.close();
     await node.stop();

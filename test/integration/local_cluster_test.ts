@@ -117,7 +117,7 @@ test("odradek start refuses flags of a cluster that do not fit", async () => {
   const REFUSED: readonly (readonly [string[], RegExp])[] = [
     [["--cluster", "none"], /--cluster none: it must be a number from 1 to 9/],
     [["--port", "9092"], /--port requires --cluster/],
-    [["--cluster", "3", "server.properties"], /leave "server\.properties" away/],
+    [["--cluster", "3", "server.properties"], /omit "server\.properties"/],
   ];
   for (const [args, line] of REFUSED) {
     const { code, output } = await failedStart(args);

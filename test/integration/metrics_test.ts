@@ -213,7 +213,7 @@ test("a port for metrics that was asked for and is taken ends the start", async 
   const { code, output } = await failedStart(settings.flatMap((one) => ["--override", one]));
   server.close();
   assert.is(code, 1, output);
-  assert.match(output, new RegExp(`Cannot serve metrics on ${taken}: the port is in use; give `));
+  assert.match(output, new RegExp(`Cannot serve metrics on ${taken}: the port is in use; set `));
   assert.is(output.trim().split("\n").length, 1, output);
 });
 

@@ -132,7 +132,7 @@ test("a broker that does not know the cluster's metadata.version is told so", as
     assert.ok(Date.now() < deadline, node.output());
     await new Promise((resolve) => setTimeout(resolve, 20));
   }
-  assert.match(line, "Refused BrokerRegistration of older at 127.0.0.1: Broker 9 supports ");
+  assert.match(line, "Rejected BrokerRegistration from older at 127.0.0.1: Broker 9 supports ");
   assert.match(line, "metadata.version 7 to 29, but the cluster uses 30");
 });
 

@@ -71,7 +71,7 @@ test("replicas verify finds a changed byte, topics --describe what lacks somethi
   await nodes.restart(3);
   assert.match(
     await verified(),
-    /^plain-0: replica 3 differs from replica 1: it has different content, at offset 1$/m,
+    /^plain-0: replica 3 differs from replica 1: it has other content, at offset 1$/m,
   );
   assert.match(await verified(), /Partitions with inconsistent replicas: 1\nexit 1\n$/);
 });

@@ -241,7 +241,7 @@ test("transactions say what is wrong", async () => {
     [
       forceTerminate,
       { transactionalId: "x" },
-      /^Failed to terminate the transaction of transactional-id `x`: There is no such/,
+      /^Failed to terminate the transaction of transactional-id `x`: .* does not exist/,
     ],
   ];
   for (const [verb, flags, words] of cases) {

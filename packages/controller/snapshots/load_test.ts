@@ -54,7 +54,7 @@ test("loadNewestSnapshot takes the newest that can be read", async () => {
       oldName,
       newName,
     ]],
-    [{ [oldName]: old, [newName]: contradicting() }, 1, bad("no broker 9"), [oldName, newName]],
+    [{ [oldName]: old, [newName]: contradicting() }, 1, bad("Broker 9 with"), [oldName, newName]],
     [{ [newName]: new Uint8Array(99) }, undefined, bad(""), [newName]],
     [{ "leader-epoch-checkpoint": good, "quorum-state": good }, undefined, [], [
       "leader-epoch-checkpoint",

@@ -75,7 +75,8 @@ for (const [i, settings] of CASES.entries()) {
     }
     const leaders = (await nodes.within(replicas()))?.map((one) => one.replicas[0]);
     assert.is(new Set(leaders).size, 3, "each broker is to lead some");
-    const asked = nodes.details.map((line) => /^(\d+) partitions of __consumer_off/.exec(line));
+    const reassigning = /^Reassigning (\d+) partitions of __consumer_offsets/;
+    const asked = nodes.details.map((line) => reassigning.exec(line));
     const count = asked.reduce((sum, found) => sum + Number(found?.[1] ?? 0), 0);
     assert.is(count, 2 * PARTITIONS, "each partition is asked for once as each broker joins");
 
