@@ -107,8 +107,8 @@ export class LogView implements LogBounds {
    * lacks it if its first record has a later epoch.
    */
   withEpochOf({ endOffset: startOffset, epoch }: LogPrefix): LogView {
-    const isKnown = (this.epochs[0]?.epoch ?? Infinity) <= epoch;
-    if (startOffset !== this.startOffset || startOffset === 0 || isKnown) return this;
+    const isMissing = (this.epochs[0]?.epoch ?? epoch) > epoch;
+    if (startOffset !== this.startOffset || startOffset === 0 || !isMissing) return this;
     const epochs = [{ epoch, startOffset }, ...this.epochs];
     return new LogView({ startOffset, endOffset: this.endOffset, epochs });
   }
