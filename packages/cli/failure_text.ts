@@ -15,7 +15,7 @@ export function failureText(error: unknown): string {
 /** Of TLS: the network does not know by which properties a command was told how to connect. */
 const TLS_HINTS: readonly (readonly [RegExp, string])[] = [
   [
-    /speaks TLS, and this end does not$/,
+    /requires TLS, but the client uses plaintext$/,
     "; set security.protocol to SSL or SASL_SSL in the --command-config file",
   ],
   [

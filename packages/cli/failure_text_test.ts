@@ -11,7 +11,10 @@ const test = suite("failure text");
 test("failureText names the property that fixes TLS", () => {
   const said = (message: string): string => failureText(new Fault("configuration", message));
   const untrusted = "No TLS with a:1: the server's certificate is not trusted";
-  assert.match(said("a:1 speaks TLS, and this end does not"), /; set security\.protocol to SSL or/);
+  assert.match(
+    said("a:1 requires TLS, but the client uses plaintext"),
+    /; set security\.protocol to SSL or/,
+  );
   assert.match(said(`${untrusted} (SELF_SIGNED_CERT_IN_CHAIN)`), /; set ssl\.truststore\.location/);
   assert.is(said(`${untrusted} (CERT_HAS_EXPIRED)`), `${untrusted} (CERT_HAS_EXPIRED)`);
   assert.is(said("other"), "other");

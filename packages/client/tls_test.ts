@@ -119,7 +119,10 @@ test("connect says where one side speaks TLS and the other does not", async () =
   const server = createServer((socket) => socket.end(alert)).listen(0, "127.0.0.1");
   await once(server, "listening");
   const secure = server.address() as Address & AddressInfo;
-  assert.match(await attempt(secure, false), /^configuration: .*speaks TLS, and this end does not/);
+  assert.match(
+    await attempt(secure, false),
+    /^configuration: .*requires TLS, but the client uses plaintext/,
+  );
   server.close();
 });
 

@@ -262,7 +262,7 @@ export class Peer implements Receiver {
   }
 
   #wantsTls(): Fault {
-    return new Fault("configuration", `${this.#name} speaks TLS, and this end does not`);
+    return new Fault("configuration", `${this.#name} requires TLS, but the client uses plaintext`);
   }
 
   get #name(): string {

@@ -54,7 +54,7 @@ test("a client that is not let in hears why", async () => {
   assert.match((untrusting as Fault).message, /certificate is not trusted/);
   const open = await refusal({ sasl: login });
   assert.instance(open, Fault);
-  assert.match((open as Fault).message, /speaks TLS, and this end does not/);
+  assert.match((open as Fault).message, /requires TLS, but the client uses plaintext/);
 });
 
 test.run();
