@@ -268,7 +268,7 @@ test("odradek start refuses a directory that holds something else", () =>
     await mkdir(dataDir);
     await writeFile(join(dataDir, "letters.txt"), "dear");
     const args = settings(await freePort(), dataDir);
-    await refuses(args, /it holds "letters\.txt" but no meta\.properties; set log\.dirs/);
+    await refuses(args, /contains "letters\.txt" but no meta\.properties; set log\.dirs/);
   }));
 
 const SECURITY: readonly (readonly [string, RegExp])[] = [
