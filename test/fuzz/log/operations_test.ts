@@ -9,4 +9,7 @@ for (let seed = 1; seed <= 24; seed++) {
   test(`fuzzLog finds nothing wrong (${seed})`, () => fuzzLog({ seed, steps: 60 }));
 }
 
+test("a producer snapshot above the end of a reopened log is not used", () =>
+  fuzzLog({ seed: 429, steps: 150 }));
+
 test.run();
