@@ -80,7 +80,7 @@ export class PlannedFaults {
       return await handle();
     } finally {
       if (fault.kind === "cut") cut(connection);
-      // No client waits for an answer when the connection has ended.
+      // No client waits for a response when the connection has ended.
       else await sleep(clock, fault.ms, signal).catch(() => undefined);
     }
   }

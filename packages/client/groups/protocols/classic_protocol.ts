@@ -99,7 +99,7 @@ export class ClassicProtocol implements MemberProtocol {
   }
 
   /**
-   * Waits for the answer to a join in progress: without it, the group would wait for the member.
+   * Waits for the response to a join in progress, or the group would wait for the member.
    */
   async #named(): Promise<void> {
     const waited = new AbortController();
