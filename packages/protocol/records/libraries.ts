@@ -1,12 +1,10 @@
 // The libraries of the codecs. What most processes never need is loaded when a batch does.
 
-import { createRequire } from "node:module";
 import { native } from "../native.ts";
 import { plainLz4, plainSnappy } from "../plain/libraries.ts";
 
-export const zlib = once(
-  () => createRequire(import.meta.url)("node:zlib") as typeof import("node:zlib"),
-);
+// `createRequire` would need `import.meta.url`, which a CommonJS bundle does not have.
+export const zlib = once(() => process.getBuiltinModule("node:zlib"));
 export const lz4 = once(() => native<typeof plainLz4>("lz4-napi") ?? plainLz4);
 export const snappy = once(() => native<typeof plainSnappy>("snappy") ?? plainSnappy);
 
