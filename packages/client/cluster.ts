@@ -1,6 +1,7 @@
 // A Kafka cluster as programs see it: where they get their producers, consumers and admin client.
 
 import { Admin } from "./admin/admin.ts";
+import { Adopted, type CloseOptions, endsWithin } from "./cluster/adopted.ts";
 import { Connections } from "./cluster/connections.ts";
 import { Consumer, type ReadOptions } from "./consumer/consumer.ts";
 import type { BatchOf } from "./consumer/records/record_batch.ts";
@@ -8,13 +9,19 @@ import { GroupConsumer } from "./groups/group_consumer.ts";
 import type { GroupConsumerOptions } from "./groups/options.ts";
 import { Producer, type ProducerSettings } from "./producer/producer.ts";
 import type { AnyTopic } from "./serdes/topic.ts";
+import { withDefaults } from "./settings.ts";
+
+/** Less than the 30 s that Kubernetes grants a terminating pod by default. */
+const CLOSE_TIMEOUT_MS = 25_000;
 
 /**
  * The connections to a cluster, shared by its producers, consumers and admin client. Most
  * applications create one with `connect`.
  */
 export class Cluster extends Connections {
+  readonly #adopted = new Adopted();
   #admin: Admin | undefined;
+  #closing: Promise<void> | undefined;
 
   get admin(): Admin {
     return (this.#admin ??= new Admin(this));
@@ -32,13 +39,43 @@ export class Cluster extends Connections {
     return new Consumer(this).batches(topics, options);
   }
 
-  /** Creates a producer. Close it before the cluster, so that it flushes pending records. */
+  /** Creates a producer. */
   producer(settings?: ProducerSettings): Producer {
-    return new Producer(this, settings);
+    return this.#adopted.add(new Producer(this, settings), "producers");
   }
 
   /** Creates a group consumer, which joins its group when it starts consuming. */
   consumer(groupId: string, options: Omit<GroupConsumerOptions, "groupId"> = {}): GroupConsumer {
     return new GroupConsumer(this, { ...options, groupId });
+  }
+
+  /**
+   * Closes the consumers that this object has created, then its producers, then the connections.
+   * After `timeoutMs` (default: 25 s) it warns and closes the connections anyway. Every call
+   * returns the same promise.
+   */
+  override close(options: CloseOptions = {}): Promise<void> {
+    const { timeoutMs } = withDefaults({ timeoutMs: CLOSE_TIMEOUT_MS }, options);
+    this.#closing ??= this.#close(timeoutMs);
+    return this.#closing;
+  }
+
+  /**
+   * Closes the connections immediately. Nothing is flushed or committed, and calls in progress
+   * reject with Fault "network".
+   */
+  destroy(): void {
+    this.#closing ??= Promise.resolve();
+    super.close();
+  }
+
+  async #close(timeoutMs: number): Promise<void> {
+    const adopted = this.#adopted;
+    const isInTime = adopted.isEmpty || (await endsWithin(adopted.close(), timeoutMs, this.clock));
+    super.close();
+    if (isInTime) return;
+    const what = `Consumers or producers did not close within ${timeoutMs} ms`;
+    const message = `${what}: pending records fail, and uncommitted records will be redelivered`;
+    this.settings.onWarning({ code: "ODRADEK_CLOSE_TIMEOUT", message });
   }
 }

@@ -95,7 +95,8 @@ export type {
   ClusterTerms,
   Target,
 } from "./cluster/connections.ts";
-export type { Backoff } from "./cluster/backoff.ts";
+export type { CloseOptions } from "./cluster/adopted.ts";
+export type { Backoff, BackoffOptions } from "./cluster/backoff.ts";
 export type { NodeVersions } from "@odradek/network/outgoing/node_versions";
 export type { ClusterView, NodeView, PartitionView, TopicView } from "./cluster/view.ts";
 export * from "./connect.ts";

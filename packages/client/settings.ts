@@ -35,8 +35,9 @@ export function withDefaults<Defaults extends object, Given extends object>(
   const all = { ...defaults } as Record<string, unknown>;
   for (const [name, value] of Object.entries(given)) {
     if (value === undefined) continue;
-    const some = choices[name];
-    if (some?.includes(value) !== true) check(name, value, { usual: all[name], some });
+    const some = Object.hasOwn(choices, name) ? choices[name] : undefined;
+    const usual = Object.hasOwn(defaults, name) ? all[name] : undefined;
+    if (some?.includes(value) !== true) check(name, value, { usual, some });
     const isLong = typeof value === "number" && /Ms(Max)?$/.test(name);
     all[name] = isLong ? Math.min(value, DURATION_MS_MAX) : value;
   }

@@ -13,5 +13,7 @@ export interface ClientTls {
   /** The password of `key`, and of `ca` and `cert` if they are PKCS12, JKS or JCEKS. */
   readonly passphrase?: string | undefined;
   /** Enables hostname verification of broker certificates. Default: true. */
+  readonly verifyHostname?: boolean | undefined;
+  /** @deprecated use `verifyHostname` */
   readonly checksHost?: boolean | undefined;
 }

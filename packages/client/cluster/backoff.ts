@@ -5,6 +5,18 @@ import type { Random } from "@odradek/base";
 import { BrokerRefused } from "../refused.ts";
 
 /** Exponential backoff: doubles with each failure up to the maximum, with ±20 % jitter. */
+export interface BackoffOptions {
+  /** The delay after the first failure. */
+  readonly initialMs?: number;
+  /** The longest delay. */
+  readonly maxMs?: number;
+  /** @deprecated use `initialMs` */
+  readonly firstMs?: number;
+  /** @deprecated use `maxMs` */
+  readonly mostMs?: number;
+}
+
+/** The effective values of `BackoffOptions`: the initial and the longest delay. */
 export interface Backoff {
   readonly firstMs: number;
   readonly mostMs: number;

@@ -69,4 +69,33 @@ test("Cluster.close gives up addresses that say nothing, without a warning", asy
   assert.equal(told, []);
 });
 
+test("a second Producer.close resolves only when the records are written", async () => {
+  const fake = new FakeCluster();
+  fake.addTopic("t", 1);
+  const producer = fake.cluster().producer({ lingerMs: 1000 });
+  let written = 0;
+  for (let i = 0; i < 100; i++) {
+    void producer.send({ topic: "t", value: "v" }).then(() => written++);
+  }
+  void producer.close();
+  await fake.clock.runFor(producer.close());
+  assert.is(written, 100);
+});
+
+test("Cluster.close keeps its deadline, and destroy does not wait", async () => {
+  for (const isAbrupt of [false, true]) {
+    const fake = new FakeCluster();
+    fake.addTopic("t", 1);
+    const codes: string[] = [];
+    const kafka = fake.cluster({ onWarning: ({ code }) => void codes.push(code) });
+    fake.plan("Produce", "NOT_ENOUGH_REPLICAS", 1000);
+    const sent = kafka.producer().send({ topic: "t", value: "v" });
+    const failed = sent.catch((error: unknown) => error);
+    if (isAbrupt) kafka.destroy();
+    await fake.clock.runFor(kafka.close({ timeoutMs: 1000 }), 1001);
+    assert.instance(await fake.clock.runFor(failed, 2000), ClusterClosed);
+    assert.equal(codes, isAbrupt ? [] : ["ODRADEK_CLOSE_TIMEOUT"]);
+  }
+});
+
 test.run();

@@ -10,10 +10,9 @@ import {
   type Transport,
 } from "@odradek/base";
 import type { NodeRoute } from "@odradek/network/outgoing/dial";
-import { type SaslCredentials, saslLogin } from "@odradek/network/security/sasl/client/credentials";
+import { saslLogin } from "@odradek/network/security/sasl/client/credentials";
 import type { SaslLogin } from "@odradek/network/security/sasl/client/exchange";
 import type { AnyApi, Response } from "@odradek/protocol/schema/mod";
-import type { Backoff } from "./backoff.ts";
 import { AnyNode, type Bootstrap } from "./any_node.ts";
 import type { DraftFor, Link } from "./link.ts";
 import { type Lane, type LaneKind, Links } from "./links.ts";
@@ -26,13 +25,17 @@ import {
   type TopicView,
   viewAfter,
 } from "./view.ts";
+import {
+  type ClusterSettings,
+  type ClusterTerms,
+  clusterTerms,
+} from "../options/cluster_options.ts";
+import type { Security } from "../options/security_names.ts";
 import { BrokerRefused } from "../refused.ts";
-import { withDefaults, wrongArgument } from "../settings.ts";
+import { wrongArgument } from "../settings.ts";
 import { withTls } from "../tls.ts";
 import { type ClientMetric, Meter } from "../telemetry/meter.ts";
 import type { TracePropagator } from "../telemetry/trace_headers.ts";
-import type { ClientTls } from "../tls_settings.ts";
-import type { WarningListener } from "../warning.ts";
 
 export interface ClusterPorts {
   readonly transport: Pick<Transport, "connect">;
@@ -40,48 +43,7 @@ export interface ClusterPorts {
   readonly random: Random;
 }
 
-export interface ClusterSettings {
-  readonly clientId?: string;
-  /** Timeout of the first attempt to connect; it doubles with each failure. Default: 10 s. */
-  readonly connectTimeoutMs?: number;
-  /** Upper limit of the doubled `connectTimeoutMs`. Default: 30 s. */
-  readonly connectTimeoutMsMax?: number;
-  /** Timeout of one request, from sending it to its response. Default: 30 s. */
-  readonly requestTimeoutMs?: number;
-  /** Timeout of a call, all its retries included. Default: 60 s. */
-  readonly callTimeoutMs?: number;
-  /** Age at which metadata is refreshed, even if nothing has failed. Default: 5 minutes. */
-  readonly metadataAgeMsMax?: number;
-  /** Time after which a topic that is no longer used is forgotten. Default: 5 minutes. */
-  readonly metadataIdleMsMax?: number;
-  /**
-   * Time without a metadata response after which the client resolves the bootstrap servers again
-   * and reconnects through them (KIP-1102). Default: 5 minutes.
-   */
-  readonly rebootstrapMs?: number;
-  /** Backoff between retries of a call. Default: 100 ms, doubled up to 1 s. */
-  readonly retryBackoff?: Backoff;
-  /** Backoff between attempts to connect to a node. Default: 50 ms, doubled up to 1 s. */
-  readonly reconnectBackoff?: Backoff;
-  /** Creates topics on first use, if the brokers allow it. Default: false. */
-  readonly autoCreateTopics?: boolean;
-  /**
-   * The bootstrap servers are controllers (KIP-919). Requests go to the active controller, which
-   * does not serve topic metadata. Default: false.
-   */
-  readonly ofControllers?: boolean;
-  /** Called for problems that the client retries. By default `connect` emits process warnings. */
-  readonly onWarning?: WarningListener;
-  /** Enables and configures TLS. Default: false. */
-  readonly tls?: boolean | ClientTls | undefined;
-  /** SASL authentication credentials. Default: no SASL. */
-  readonly sasl?: SaslCredentials | undefined;
-  /** Propagates trace context in record headers. Default: only channel subscribers do. */
-  readonly propagator?: TracePropagator | undefined;
-}
-
-/** The effective settings. They omit secrets, so they are safe to log. */
-export type ClusterTerms = Required<Omit<ClusterSettings, "propagator" | "sasl" | "tls">>;
+export type { ClusterSettings, ClusterTerms };
 
 export interface ClusterOptions extends ClusterPorts, ClusterSettings {
   /** Replaces `sasl` with a prepared authenticator, such as one from a configuration file. */
@@ -91,22 +53,6 @@ export interface ClusterOptions extends ClusterPorts, ClusterSettings {
   /** The bootstrap servers, from which the client discovers the other nodes. */
   readonly bootstrap: Bootstrap;
 }
-
-const DEFAULTS = {
-  clientId: "odradek",
-  connectTimeoutMs: 10_000,
-  connectTimeoutMsMax: 30_000,
-  requestTimeoutMs: 30_000,
-  callTimeoutMs: 60_000,
-  metadataAgeMsMax: 300_000,
-  metadataIdleMsMax: 300_000,
-  rebootstrapMs: 300_000,
-  retryBackoff: { firstMs: 100, mostMs: 1000 },
-  reconnectBackoff: { firstMs: 50, mostMs: 1000 },
-  autoCreateTopics: false,
-  ofControllers: false,
-  onWarning: () => undefined,
-} as const satisfies ClusterTerms;
 
 const QUIET_MS = 15_000;
 
@@ -132,6 +78,8 @@ export class Connections implements AsyncDisposable {
   readonly clock: Clock;
   readonly random: Random;
   readonly settings: ClusterTerms;
+  /** Whether connections use TLS and SASL. */
+  readonly security: Security;
   /** How the nodes of the cluster are reached. */
   readonly route: NodeRoute;
   readonly propagator: TracePropagator | undefined;
@@ -144,15 +92,16 @@ export class Connections implements AsyncDisposable {
   #quietUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: ClusterOptions) {
-    const { bootstrap, transport, clock, random, ...rest } = options;
-    const { tls, sasl, login, makePeer, propagator, ...settings } = rest;
+    const { bootstrap, transport, clock, random, login, makePeer, ...settings } = options;
+    const { tls, sasl, propagator } = settings;
     if (propagator !== undefined && typeof propagator?.inject !== "function") {
       throw wrongArgument("propagator", propagator, "{ inject(headers), within(headers, handle) }");
     }
     this.propagator = propagator;
     this.clock = clock;
     this.random = random;
-    this.settings = withDefaults(DEFAULTS, settings);
+    this.security = { tls: Boolean(tls), sasl: Boolean(login ?? sasl) };
+    this.settings = clusterTerms(settings, this.security);
     this.route = {
       transport: tls ? withTls(transport, tls === true ? {} : tls) : transport,
       sasl: login ?? (sasl && saslLogin(sasl, random)),

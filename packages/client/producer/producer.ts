@@ -3,6 +3,7 @@
 import { Fault } from "@odradek/base";
 import { type CodecName, CODECS } from "@odradek/protocol/records/compression";
 import type { CallOptions, Connections } from "../cluster/connections.ts";
+import { checkOptions, type OptionNames } from "../options/check_options.ts";
 import type { AnyTopic, Topic } from "../serdes/topic.ts";
 import { withDefaults, wrongArgument } from "../settings.ts";
 import { TracedIntake } from "../telemetry/traced_intake.ts";
@@ -81,7 +82,45 @@ const DEFAULTS: Required<
   transactionTimeoutMs: 60_000,
 };
 
+const NAMES: OptionNames<ProducerSettings> = {
+  of: "producer()",
+  known: {
+    acks: true,
+    idempotent: true,
+    lingerMs: true,
+    batchBytesMax: true,
+    requestBytesMax: true,
+    compression: true,
+    deliveryTimeoutMs: true,
+    replicationTimeoutMs: true,
+    topicTimeoutMs: true,
+    bufferBytesMax: true,
+    waitingBytesMax: true,
+    partitioner: true,
+    transactionalId: true,
+    transactionTimeoutMs: true,
+  },
+  foreign: {
+    allowAutoTopicCreation: "autoCreateTopics of connect()",
+    batchSize: "batchBytesMax",
+    bufferMemory: "bufferBytesMax",
+    compressionType: "compression",
+    createPartitioner: "partitioner",
+    enableIdempotence: "idempotent",
+    maxBlockMs: "topicTimeoutMs",
+    maxRequestSize: "requestBytesMax",
+    retries: "deliveryTimeoutMs",
+    retry: "deliveryTimeoutMs",
+  },
+};
+
 type Settings = typeof DEFAULTS;
+
+/**
+ * Clusters refer to their producers weakly. Unfinished work refers to the sender, so this map keeps
+ * a producer alive while it has any.
+ */
+const OWNERS = new WeakMap<Sender, Producer>();
 
 /** Batches in flight per partition. Brokers recognize duplicates only among the last five. */
 const IN_FLIGHT_MAX = 5;
@@ -98,10 +137,11 @@ export class Producer implements RecordSender, AsyncDisposable {
   readonly #intake: TracedIntake;
   /** Undefined: the producer has no transactional id. */
   readonly #transactions: Transactions | undefined;
-  #isClosed = false;
+  #closing: Promise<void> | undefined;
 
-  constructor(cluster: Connections, settings: ProducerSettings = {}) {
+  constructor(cluster: Connections, given: ProducerSettings = {}) {
     this.#cluster = cluster;
+    const settings = checkOptions(given, NAMES, cluster);
     const defaults = { ...DEFAULTS, batchBytesMax: usualBatchBytes(settings) };
     const all = withDefaults(defaults, settings, { acks: [-1, 0, 1], compression: CODECS });
     this.#settings = all;
@@ -124,6 +164,7 @@ export class Producer implements RecordSender, AsyncDisposable {
     const { partitioner: choose, batchBytesMax: stickyBytes = STICKY_BYTES } = settings;
     const partitioner = new Partitioner({ random, stickyBytes, choose });
     const sender = this.#sender;
+    OWNERS.set(sender, this);
     this.#intake = new TracedIntake({ cluster, sender, buffer, partitioner, topicTimeoutMs });
     this.#transactions = this.#transactionsOf(settings.transactionalId);
   }
@@ -181,11 +222,14 @@ export class Producer implements RecordSender, AsyncDisposable {
 
   /**
    * Flushes, and accepts no more records. An open transaction is aborted. The shared cluster stays
-   * open.
+   * open. Every call returns the same promise.
    */
-  async close(): Promise<void> {
-    if (this.#isClosed) return;
-    this.#isClosed = true;
+  close(): Promise<void> {
+    this.#closing ??= this.#close();
+    return this.#closing;
+  }
+
+  async #close(): Promise<void> {
     this.#intake.close();
     await this.#transactions?.close();
     await this.flush();

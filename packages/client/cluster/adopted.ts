@@ -1,0 +1,68 @@
+// The producers and consumers that a cluster has created, and closes before its connections.
+
+import type { Clock } from "@odradek/base";
+
+export interface CloseOptions {
+  /** The longest wait for unfinished work, which is then abandoned. */
+  readonly timeoutMs?: number;
+}
+
+/** `close` must be idempotent, and resolve only when the first call has finished. */
+export interface Closable {
+  close(): Promise<void>;
+}
+
+/** Consumers close first, because their handlers may still send records. */
+const STAGES = ["consumers", "producers"] as const;
+type Stage = (typeof STAGES)[number];
+
+interface Entry {
+  readonly resource: WeakRef<Closable>;
+  readonly stage: Stage;
+}
+
+/**
+ * References are weak, so an application that drops idle producers without closing them does not
+ * leak. A resource must be reachable from its own unfinished work.
+ */
+export class Adopted {
+  readonly #entries = new Set<Entry>();
+  readonly #collected = new FinalizationRegistry<Entry>((entry) => this.#entries.delete(entry));
+
+  get isEmpty(): boolean {
+    return this.#entries.size === 0;
+  }
+
+  add<Resource extends Closable>(resource: Resource, stage: Stage): Resource {
+    const entry = { resource: new WeakRef(resource), stage };
+    this.#entries.add(entry);
+    this.#collected.register(resource, entry);
+    return resource;
+  }
+
+  /** Closes all, also those added meanwhile. Never rejects: errors go to the callers of `close`. */
+  async close(): Promise<void> {
+    while (!this.isEmpty) {
+      const all = [...this.#entries];
+      const stage = STAGES.find((one) => all.some((entry) => entry.stage === one));
+      const due = all.filter((entry) => entry.stage === stage);
+      await Promise.allSettled(due.map(async ({ resource }) => await resource.deref()?.close()));
+      for (const entry of due) this.#entries.delete(entry);
+    }
+  }
+}
+
+/** Resolves with false if the timeout passes first. Rejects if the work does. */
+export async function endsWithin(
+  work: Promise<unknown>,
+  timeoutMs: number,
+  clock: Clock,
+): Promise<boolean> {
+  const { promise: timeout, resolve } = Promise.withResolvers<boolean>();
+  const timer = clock.schedule(timeoutMs, () => resolve(false));
+  try {
+    return await Promise.race([work.then(() => true), timeout]);
+  } finally {
+    timer.cancel();
+  }
+}

@@ -1,0 +1,172 @@
+// The options of `connect`, with their defaults and checks.
+
+import type { SaslCredentials } from "@odradek/network/security/sasl/client/credentials";
+import type { Backoff, BackoffOptions } from "../cluster/backoff.ts";
+import { withDefaults } from "../settings.ts";
+import type { TracePropagator } from "../telemetry/trace_headers.ts";
+import type { ClientTls } from "../tls_settings.ts";
+import type { WarningListener } from "../warning.ts";
+import { checkOptions, type OptionContext, type OptionNames } from "./check_options.ts";
+import type { Security } from "./security_names.ts";
+
+export interface ClusterSettings {
+  readonly clientId?: string;
+  /** Timeout of the first attempt to connect; it doubles with each failure. Default: 10 s. */
+  readonly connectTimeoutMs?: number;
+  /** Upper limit of the doubled `connectTimeoutMs`. Default: 30 s. */
+  readonly connectTimeoutMsMax?: number;
+  /** Timeout of one request, from sending it to its response. Default: 30 s. */
+  readonly requestTimeoutMs?: number;
+  /** Timeout of a call, all its retries included. Default: 60 s. */
+  readonly callTimeoutMs?: number;
+  /** Age at which metadata is refreshed, even if nothing has failed. Default: 5 minutes. */
+  readonly metadataAgeMsMax?: number;
+  /** Time after which a topic that is no longer used is forgotten. Default: 5 minutes. */
+  readonly metadataIdleMsMax?: number;
+  /**
+   * Time without a metadata response after which the client resolves the bootstrap servers again
+   * and reconnects through them (KIP-1102). Default: 5 minutes.
+   */
+  readonly rebootstrapMs?: number;
+  /** Backoff between retries of a call. Default: 100 ms, doubled up to 1 s. */
+  readonly retryBackoff?: BackoffOptions;
+  /** Backoff between attempts to connect to a node. Default: 50 ms, doubled up to 1 s. */
+  readonly reconnectBackoff?: BackoffOptions;
+  /** Creates topics on first use, if the brokers allow it. Default: false. */
+  readonly autoCreateTopics?: boolean;
+  /**
+   * The bootstrap servers are controllers (KIP-919). Requests go to the active controller, which
+   * does not serve topic metadata. Default: false.
+   */
+  readonly ofControllers?: boolean;
+  /** Called for problems that the client retries. By default `connect` emits process warnings. */
+  readonly onWarning?: WarningListener;
+  /** Enables and configures TLS. Default: false. */
+  readonly tls?: boolean | ClientTls | undefined;
+  /** SASL authentication credentials. Default: no SASL. */
+  readonly sasl?: SaslCredentials | undefined;
+  /** Propagates trace context in record headers. Default: only channel subscribers do. */
+  readonly propagator?: TracePropagator | undefined;
+}
+
+/** The effective settings. They omit secrets, so they are safe to log. */
+export interface ClusterTerms extends Required<Omit<ClusterSettings, NotInTerms>> {
+  readonly retryBackoff: Backoff;
+  readonly reconnectBackoff: Backoff;
+}
+
+type NotInTerms = "propagator" | "sasl" | "tls" | "retryBackoff" | "reconnectBackoff";
+
+const DEFAULTS = {
+  clientId: "odradek",
+  connectTimeoutMs: 10_000,
+  connectTimeoutMsMax: 30_000,
+  requestTimeoutMs: 30_000,
+  callTimeoutMs: 60_000,
+  metadataAgeMsMax: 300_000,
+  metadataIdleMsMax: 300_000,
+  rebootstrapMs: 300_000,
+  retryBackoff: { firstMs: 100, mostMs: 1000 },
+  reconnectBackoff: { firstMs: 50, mostMs: 1000 },
+  autoCreateTopics: false,
+  ofControllers: false,
+  onWarning: () => undefined,
+} as const satisfies ClusterTerms;
+
+const NAMES: OptionNames<ClusterSettings> = {
+  of: "connect()",
+  known: {
+    clientId: true,
+    connectTimeoutMs: true,
+    connectTimeoutMsMax: true,
+    requestTimeoutMs: true,
+    callTimeoutMs: true,
+    metadataAgeMsMax: true,
+    metadataIdleMsMax: true,
+    rebootstrapMs: true,
+    retryBackoff: true,
+    reconnectBackoff: true,
+    autoCreateTopics: true,
+    ofControllers: true,
+    onWarning: true,
+    tls: true,
+    sasl: true,
+    propagator: true,
+  },
+  foreign: {
+    ssl: "tls",
+    brokers: "the first argument of connect()",
+    bootstrapServers: "the first argument of connect()",
+    connectionTimeout: "connectTimeoutMs",
+    metadataMaxAge: "metadataAgeMsMax",
+    metadataMaxAgeMs: "metadataAgeMsMax",
+    retry: "retryBackoff and callTimeoutMs",
+    retries: "callTimeoutMs",
+    retryBackoffMs: "retryBackoff",
+    allowAutoTopicCreation: "autoCreateTopics",
+    logLevel: "onWarning",
+    logCreator: "onWarning",
+  },
+};
+
+const BACKOFF_NAMES: OptionNames<BackoffOptions>["known"] = {
+  initialMs: true,
+  maxMs: true,
+  firstMs: "initialMs",
+  mostMs: "maxMs",
+};
+
+/** Fills in the defaults. Throws Fault "configuration" for an invalid value. */
+function backoffOf(
+  given: BackoffOptions | undefined,
+  of: "retryBackoff" | "reconnectBackoff",
+  context: OptionContext,
+): Backoff {
+  const usual = DEFAULTS[of];
+  const options = checkOptions(given ?? {}, { of, known: BACKOFF_NAMES }, context);
+  const defaults = {
+    initialMs: usual.firstMs,
+    maxMs: Math.max(usual.mostMs, Number(options.initialMs) || 0),
+  };
+  const { initialMs, maxMs } = withDefaults(defaults, options);
+  return { firstMs: initialMs, mostMs: maxMs };
+}
+
+type KeyOfAny<Union> = Union extends unknown ? keyof Union : never;
+type AnySasl = { readonly [Name in KeyOfAny<SaslCredentials>]?: unknown };
+
+const SASL_NAMES: OptionNames<AnySasl> = {
+  of: "sasl",
+  known: {
+    mechanism: true,
+    username: true,
+    password: true,
+    isDelegationToken: true,
+    token: true,
+    extensions: true,
+  },
+  foreign: { oauthBearerProvider: "token", user: "username" },
+};
+
+/** Throws Fault "configuration" for an invalid option. */
+export function clusterTerms(given: ClusterSettings, security: Security): ClusterTerms {
+  const {
+    tls: _tls,
+    propagator: _propagator,
+    sasl,
+    retryBackoff,
+    reconnectBackoff,
+    ...rest
+  } = given;
+  // The values of unknown options are dropped, because they may be secrets.
+  const known = Object.entries(rest).filter(([name]) => Object.hasOwn(DEFAULTS, name));
+  const settings: ClusterTerms = withDefaults(DEFAULTS, Object.fromEntries(known));
+  const context = { settings, security };
+  checkOptions(given, NAMES, context);
+  if (sasl) checkOptions<AnySasl>(sasl, SASL_NAMES, context);
+  return {
+    ...settings,
+    retryBackoff: backoffOf(retryBackoff, "retryBackoff", context),
+    reconnectBackoff: backoffOf(reconnectBackoff, "reconnectBackoff", context),
+  };
+}
