@@ -32,6 +32,15 @@ export class Slices {
     return ++this.#steps % STEPS_UNWATCHED === 0 && this.isOver;
   }
 
+  /** Runs a computation to its end, with pauses where it yields. Rejects like `pause`. */
+  async run<T>(steps: Generator<unknown, T, undefined>): Promise<T> {
+    for (;;) {
+      const step = steps.next();
+      if (step.done === true) return step.value;
+      if (this.isOver) await this.pause();
+    }
+  }
+
   /** Lets others go on. Rejects with the signal's reason if it aborts. */
   async pause(): Promise<void> {
     // A timer is at least 1 ms long: as long as two slices.

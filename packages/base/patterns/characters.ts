@@ -2,6 +2,11 @@
 
 import { PatternError } from "./pattern_error.ts";
 
+/** Limits the time to compile a pattern. A distinct character or ASCII class costs 1. */
+const COST_MAX = 512;
+/** The cost of a Unicode property, or of case folding a class. */
+const LARGE_CLASS_COST = 16;
+
 /** By their names between `[:` and `:]`. */
 const POSIX: Readonly<Record<string, string>> = {
   alnum: "0-9A-Za-z",
@@ -58,9 +63,26 @@ export function characterSource(character: string): string {
   return `\\u{${(character.codePointAt(0) ?? 0).toString(16)}}`;
 }
 
-/** The expression that exactly one character matches. */
-export function characterTest(source: string, ignoresCase: boolean): RegExp {
-  return new RegExp(`^${source}$`, ignoresCase ? "vi" : "v");
+/** The distinct character tests of one pattern, whose compilation cannot be suspended. */
+export class CharacterTests {
+  readonly #tests = new Map<string, RegExp>();
+  #cost = 0;
+
+  /** The expression that matches exactly one character. Throws PatternError. */
+  get(source: string, ignoresCase: boolean): RegExp {
+    const flags = ignoresCase ? "vi" : "v";
+    let test = this.#tests.get(`${source}/${flags}`);
+    if (test !== undefined) return test;
+    const properties = source.match(/\\p/gi)?.length ?? 0;
+    const isFolded = ignoresCase && source.startsWith("[");
+    this.#cost += 1 + LARGE_CLASS_COST * (properties + Number(isFolded));
+    if (this.#cost > COST_MAX) {
+      throw new PatternError("the pattern has too many different characters and classes");
+    }
+    test = new RegExp(`^${source}$`, flags);
+    this.#tests.set(`${source}/${flags}`, test);
+    return test;
+  }
 }
 
 function isExpression(source: string): boolean {

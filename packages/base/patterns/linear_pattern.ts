@@ -2,10 +2,11 @@
 // proportion to the text's length. JavaScript's own expressions can keep a thread busy for ever.
 //
 // All ways through the expression are followed side by side (Thompson, 1968): for each character
-// there is a set of states, and no state is in it twice.
+// there is a set of states, and no state is in it twice. Transitions between sets are cached, so
+// that a pattern costs one lookup per character once it has seen similar strings.
 
 import { parsePattern } from "./parser.ts";
-import type { PatternPart, PlaceTest } from "./parts.ts";
+import { kindOf, type PatternPart, type PlaceTest } from "./parts.ts";
 import { PatternError } from "./pattern_error.ts";
 
 /** What one character costs at most. */
@@ -19,11 +20,25 @@ interface State {
   next: readonly number[];
 }
 
+/** The states that are active between two characters. */
+interface StateSet {
+  readonly states: readonly number[];
+  /** Cached successors, by the next character and the kind of the one after it. */
+  readonly transitions: Map<string, StateSet>;
+}
+
 const FINAL = 0;
+/** States and transitions in the cache, which is emptied when it has more. */
+const CACHED_MAX = 50_000;
 
 export class LinearPattern {
   readonly #states: State[] = [{ next: [] }];
   readonly #start: number;
+  /** Cached sets by their states. */
+  readonly #sets = new Map<string, StateSet>();
+  /** The sets before the first character, by its kind. */
+  readonly #initial = new Map<string, StateSet>();
+  #cached = 0;
   #steps = 0;
 
   /** `text`: in RE2's syntax. Throws PatternError. */
@@ -40,20 +55,51 @@ export class LinearPattern {
     }
   }
 
-  /** As `matches`, a character at a time, so that a thread can do other things in between. */
-  *match(text: string): Generator<undefined, boolean> {
+  /** Like `matches`, but yields after each character the number of states that it has visited. */
+  *match(text: string): Generator<number, boolean, undefined> {
     const characters = [...text];
-    let states = this.#reach([this.#start], undefined, characters[0]);
-    for (const [i, one] of characters.entries()) {
-      const next = states.flatMap((index) => {
-        const { character, next: after } = this.#states[index] as State;
-        return character?.test(one) === true ? after : [];
-      });
-      if (next.length === 0) return false;
-      states = this.#reach(next, one, characters[i + 1]);
-      yield;
+    let set = this.#initial.get(kindOf(characters[0]));
+    if (set === undefined) {
+      set = this.#setOf(this.#reach([this.#start], undefined, characters[0]));
+      this.#initial.set(kindOf(characters[0]), set);
+      yield set.states.length;
     }
-    return states.includes(FINAL);
+    for (let i = 0; i < characters.length && set.states.length > 0; i++) {
+      const [one, after] = [characters[i] as string, characters[i + 1]];
+      const key = one + kindOf(after);
+      const cached: StateSet | undefined = set.transitions.get(key);
+      const next: StateSet = cached ?? this.#advance(set, one, after);
+      if (cached === undefined) set.transitions.set(key, next);
+      yield cached === undefined ? set.states.length + next.states.length : 1;
+      set = next;
+    }
+    return set.states.includes(FINAL);
+  }
+
+  #advance({ states }: StateSet, one: string, after: string | undefined): StateSet {
+    const next: number[] = [];
+    for (const index of states) {
+      const state = this.#states[index] as State;
+      if (state.character?.test(one) === true) next.push(...state.next);
+    }
+    return this.#setOf(this.#reach(next, one, after));
+  }
+
+  #setOf(states: readonly number[]): StateSet {
+    if (++this.#cached > CACHED_MAX) {
+      this.#sets.clear();
+      this.#initial.clear();
+      this.#cached = 0;
+    }
+    // State numbers are below 2^16, because each step adds at most two states.
+    const key = String.fromCharCode(...states);
+    let set = this.#sets.get(key);
+    if (set === undefined) {
+      set = { states, transitions: new Map() };
+      this.#sets.set(key, set);
+      this.#cached += states.length;
+    }
+    return set;
   }
 
   /** The states between two characters that are reached without another one. */

@@ -48,6 +48,8 @@ test("LinearPattern refuses what RE2 does, and says why", () => {
     ["a)", /missing its \(/],
     ["[a", /missing its \]/],
     ["*a", /\*/],
+    ["{2}", /nothing to repeat/],
+    [Array.from({ length: 40 }, (_, i) => `[\\pL${i}]`).join(""), /too many different/],
     ["a**", /is followed by another quantifier/],
     ["a{2,1}", /invalid repetition count/],
     ["a{1001}", /invalid repetition count/],
@@ -97,7 +99,10 @@ test("LinearPattern agrees with JavaScript", () => {
   fc.assert(
     fc.property(pattern, text, (source, value) => {
       const expected = new RegExp(`^(?:${source})$`, "v").test(value);
-      assert.is(new LinearPattern(source).matches(value), expected);
+      const parsed = new LinearPattern(source);
+      // Transitions that another string has cached must not change the result.
+      parsed.matches(`${value} a`);
+      assert.is(parsed.matches(value), expected);
     }),
     { numRuns: 2000 },
   );

@@ -2,8 +2,8 @@
 // or refers back.
 
 import {
+  CharacterTests,
   characterSource,
-  characterTest,
   escapedClass,
   posixClass,
   unicodeClass,
@@ -24,7 +24,8 @@ const CONTROLS: Readonly<Record<string, string>> = {
   v: "\v",
 };
 
-const REPETITION = /(?<sign>[*+?])|\{(?<min>\d+)(?<comma>,(?<max>\d*))?\}/y;
+/** A count with a leading zero is no count: its braces are literals. */
+const REPETITION = /(?<sign>[*+?])|\{(?<min>0|[1-9]\d*)(?<comma>,(?<max>0|[1-9]\d*|))?\}/y;
 
 interface Flags {
   /** Upper and lower case are the same. */
@@ -45,6 +46,7 @@ export function parsePattern(text: string): PatternPart {
 
 class Parser {
   readonly #text: string;
+  readonly #tests = new CharacterTests();
   #at = 0;
 
   constructor(text: string) {
@@ -77,26 +79,24 @@ class Parser {
 
   /** Undefined: it sets flags. */
   #atom(flags: Flags, depth: number): PatternPart | undefined {
+    const repetition = this.#match(REPETITION);
+    if (repetition !== undefined) throw new PatternError(`${repetition[0]} has nothing to repeat`);
     const next = this.#next();
     switch (next) {
       case "(":
         return this.#group(flags, depth);
       case "[":
-        return character(this.#class(), flags);
+        return this.#character(this.#class(), flags);
       case ".":
-        return character(flags.s ? "[\\s\\S]" : "[^\\n]", flags);
+        return this.#character(flags.s ? "[\\s\\S]" : "[^\\n]", flags);
       case "^":
         return { type: "place", test: flags.m ? PLACES.lineStart : PLACES.start };
       case "$":
         return { type: "place", test: flags.m ? PLACES.lineEnd : PLACES.end };
-      case "*":
-      case "+":
-      case "?":
-        throw new PatternError(`${next} has nothing to repeat`);
       case "\\":
-        return this.#place() ?? character(this.#escape(), flags);
+        return this.#place() ?? this.#character(this.#escape(), flags);
       default:
-        return character(characterSource(next), flags);
+        return this.#character(characterSource(next), flags);
     }
   }
 
@@ -135,7 +135,7 @@ class Parser {
     const end = this.#text.indexOf("\\E", this.#at);
     const text = this.#text.slice(this.#at, end < 0 ? undefined : end);
     this.#at = end < 0 ? this.#text.length : end + 2;
-    return [...text].map((one) => character(characterSource(one), flags));
+    return [...text].map((one) => this.#character(characterSource(one), flags));
   }
 
   /** `\A`, `\z`, `\b` and `\B`, behind the backslash. */
@@ -200,6 +200,10 @@ class Parser {
     return next === "\\" ? this.#escape() : characterSource(next);
   }
 
+  #character(source: string, { i }: Flags): PatternPart {
+    return { type: "character", test: this.#tests.get(source, i) };
+  }
+
   #next(): string {
     const code = this.#text.codePointAt(this.#at);
     if (code === undefined) throw new PatternError("the pattern ends unexpectedly");
@@ -221,10 +225,6 @@ class Parser {
     this.#at += found?.[0].length ?? 0;
     return found;
   }
-}
-
-function character(source: string, { i }: Flags): PatternPart {
-  return { type: "character", test: characterTest(source, i) };
 }
 
 function codeSource(code: number): string {

@@ -19,6 +19,13 @@ export type PlaceTest = (before: string | undefined, after: string | undefined) 
 
 const isWord = (one: string | undefined): boolean => one !== undefined && /^\w$/.test(one);
 
+/** A label that is the same for all characters that no `PlaceTest` distinguishes. */
+export function kindOf(character: string | undefined): string {
+  if (character === undefined) return "$";
+  if (character === "\n") return "n";
+  return isWord(character) ? "w" : " ";
+}
+
 export const PLACES = {
   start: (before) => before === undefined,
   end: (_, after) => after === undefined,

@@ -55,20 +55,11 @@ async function handleListTransactions(
   for (const one of replies.flatMap((reply) => reply.transactions)) {
     if (slices.isOverAfterStep) await slices.pause();
     const { transactionalId: name } = one;
-    if (pattern !== undefined && !(await isMatch(pattern, name, slices))) continue;
+    if (pattern !== undefined && !(await slices.run(pattern.match(name)))) continue;
     if (!hooks.allows(context, "Describe", { type: "TransactionalId", name })) continue;
     transactionStates.push(one);
   }
   return { ...nothing, transactionStates };
-}
-
-async function isMatch(pattern: LinearPattern, text: string, slices: Slices): Promise<boolean> {
-  const matching = pattern.match(text);
-  for (;;) {
-    const { done, value } = matching.next();
-    if (done === true) return value;
-    if (slices.isOver) await slices.pause();
-  }
 }
 
 function isState(name: string): name is TransactionStateName {
