@@ -57,6 +57,10 @@ export interface LogState {
   readonly compactedTo: number | undefined;
   /** Whether the log was closed cleanly and is unchanged since. */
   readonly isAsClosed: boolean;
+  /** As `LogCore.startOffsetMin`. Default: `startOffset`. */
+  readonly startOffsetMin?: number;
+  /** Whether the directory may have files that only a survey at the next start would remove. */
+  readonly hasLeftovers?: boolean;
   /** Undefined: the log has no checkpoints. */
   readonly lowerCheckpoints: LowerCheckpoints | undefined;
 }
@@ -98,7 +102,9 @@ export class LogCore {
     this.#producers = state.producers;
     this.epochs = state.epochs;
     this.#startOffset = state.startOffset;
-    this.startOffsetMin = state.startOffset;
+    this.startOffsetMin = state.startOffsetMin ?? state.startOffset;
+    // The previous thread deletes such files, so this one never learns that they are gone.
+    if (state.hasLeftovers === true) this.doomedFiles = 1;
     this.#endOffset = state.endOffset;
     this.compactedTo = state.compactedTo;
     this.isAsClosed = state.isAsClosed;
@@ -123,6 +129,11 @@ export class LogCore {
   /** The producers, whose object is created at the first use: most idle logs have none. */
   get producers(): ProducerStates {
     return (this.#producers ??= new ProducerStates());
+  }
+
+  /** Whether there are producers or pending transaction verifications. */
+  get hasProducers(): boolean {
+    return this.#producers !== undefined;
   }
 
   get producerCount(): number {

@@ -61,6 +61,16 @@ export class Durability {
     return this.#recoveryPoint;
   }
 
+  /** Whether the log works and has no sync or other file operation in progress. */
+  get isIdle(): boolean {
+    return (this.#failure ?? this.#background ?? this.#ahead ?? this.#flushing) === undefined;
+  }
+
+  /** Whether the next sync has to write the leader epochs. */
+  get areEpochsUnwritten(): boolean {
+    return this.#hasNewEpochs;
+  }
+
   /** Throws the failure if there is one. */
   check(): void {
     if (this.#failure !== undefined) throw this.#failure;

@@ -21,6 +21,7 @@ import { ClosedSegment } from "./scrub/closed_segment.ts";
 import { type Ahead, isOverdue, mustRoll } from "./segments/roll.ts";
 import type { Segment } from "./segments/segment.ts";
 import type { AbortedTransaction } from "./segments/transaction_index.ts";
+import { handOver, type LogHandover } from "./opening/handover.ts";
 import type { Survey } from "./opening/survey.ts";
 import { type Stretch, type StretchRequest, stretchOf } from "./stretches.ts";
 import { truncateFully, truncateTo } from "./truncation.ts";
@@ -322,6 +323,19 @@ export class PartitionLog {
     // An epoch without records is not in the files.
     const epochs = this.epochs.entries.filter(({ startOffset }) => startOffset < endOffset);
     return { segments, endOffset, epochs, producers, recovered: undefined };
+  }
+
+  /** Whether the log works and has no sync or other file operation in progress. */
+  get isIdle(): boolean {
+    return this.#core.durability.isIdle;
+  }
+
+  /**
+   * Returns the state with which another thread continues an idle log. This object then rejects
+   * appends and must be abandoned. After a Fault it is still usable.
+   */
+  handOver(): LogHandover {
+    return handOver(this.#core);
   }
 
   /** Closes the log without writing anything, if it is removed or its disk has failed. */

@@ -11,6 +11,8 @@ export class Activity {
   #writes: WriteQueue | undefined;
   /** Undefined until an append has to be synced. */
   flush: FlushPolicy | undefined;
+  /** As `Mobility.beginRequest`. */
+  requests = 0;
   /** When a consumer last read from this follower, in whole monotonic seconds. */
   readAtS: number | undefined;
 
@@ -32,6 +34,12 @@ export class Activity {
   /** Whether a write has to wait for others now. */
   get isWriteWaiting(): boolean {
     return this.#writes?.isTaken === true;
+  }
+
+  /** Whether a request, a write or a sync is pending. */
+  get isBusy(): boolean {
+    const isWriting = this.isWriteWaiting || this.#writes?.shared !== undefined;
+    return isWriting || this.requests > 0 || this.flush?.isSyncing === true;
   }
 
   /** As `PartitionCore.writeShared`. */

@@ -9,7 +9,7 @@ import type { FsyncPolicy, TopicConfig } from "@odradek/metadata/configs/mod";
 import type { Traffic } from "../figures/traffic.ts";
 import { Activity } from "./activity.ts";
 import type { Moment } from "./replica/in_sync.ts";
-import { Leadership } from "./replica/leadership.ts";
+import { Leadership, type LeadershipHandover } from "./replica/leadership.ts";
 import type { ReplicaCluster } from "./replica/replica_cluster.ts";
 import { FlushPolicy, isAskedFor, isSyncAwaited } from "./writing/flush_policy.ts";
 
@@ -45,7 +45,33 @@ export interface LeaderOffsets {
   readonly logStartOffset: number;
 }
 
-export class PartitionCore {
+/** The replication state of a partition between two reactors. It can be cloned. */
+export interface ReplicaHandover {
+  /** It may be newer than the metadata, after an ISR change. */
+  readonly image: PartitionImage;
+  readonly highWatermark: number;
+  readonly leadership: LeadershipHandover | undefined;
+}
+
+/** The part of a partition that a move to another reactor uses. */
+export interface Mobility {
+  /**
+   * Whether no request, write, sync or ISR change is pending, and a leader has committed its whole
+   * log. No append then waits for the partition.
+   */
+  readonly isQuiescent: boolean;
+  /** Whether a leader has uncommitted records, and too few in-sync replicas to commit them. */
+  readonly isCommitBlocked: boolean;
+  /** Keeps the partition on this reactor until `endRequest`, for asynchronous work on its log. */
+  beginRequest(): void;
+  endRequest(): void;
+  /** Returns the state with which another reactor can `resume` a quiescent partition. */
+  handOver(): ReplicaHandover;
+  /** Continues in the same leader epoch. It takes the place of the first call of `follow`. */
+  resume(handover: ReplicaHandover): void;
+}
+
+export class PartitionCore implements Mobility {
   readonly topic: string;
   readonly topicId: Uuid;
   readonly partition: number;
@@ -178,6 +204,45 @@ export class PartitionCore {
     this.#leadership = undefined;
     this.#activity?.flush?.stop();
     this.wakeAll();
+  }
+
+  get isQuiescent(): boolean {
+    const { log, leadership } = this;
+    if (this.#isGone || !log.isIdle || this.#activity?.isBusy === true) return false;
+    if (leadership === undefined) return true;
+    return !leadership.isChanging && this.#highWatermark === log.endOffset;
+  }
+
+  get isCommitBlocked(): boolean {
+    const isUncommitted = this.#highWatermark < this.log.endOffset;
+    return this.isLeader && isUncommitted && this.inSyncCount < this.inSyncMin;
+  }
+
+  beginRequest(): void {
+    this.activity.requests++;
+  }
+
+  endRequest(): void {
+    this.activity.requests--;
+  }
+
+  handOver(): ReplicaHandover {
+    return {
+      image: this.image as PartitionImage,
+      highWatermark: this.#highWatermark,
+      leadership: this.#leadership?.handOver(this.clock.monotonic(), this.log.endOffset),
+    };
+  }
+
+  resume({ image, leadership }: ReplicaHandover): void {
+    const { nodeId: self, fsync, clock } = this.#surroundings;
+    this.image = image;
+    if (leadership !== undefined) {
+      const nowMs = clock.monotonic();
+      this.#leadership = new Leadership(image, { ...leadership, self, nowMs });
+      this.#leadership.resume(leadership, nowMs);
+    }
+    if (isAskedFor(this.log.config, fsync)) this.flushPolicy.resume();
   }
 
   /** Has the controller asked for the change that `Partition.wantedInSync` returns. */

@@ -12,6 +12,7 @@ import type { Traffic } from "../figures/traffic.ts";
 import {
   type CoreOptions,
   type LeaderOffsets,
+  type Mobility,
   PartitionCore,
   type PartitionSurroundings,
 } from "./core.ts";
@@ -185,6 +186,11 @@ export class Partition {
   /** Ends the use of this replica and wakes everybody who waits for it. See `isGone`. */
   leave(): void {
     this.#core.leave();
+  }
+
+  /** What a move to another reactor needs. */
+  get mobility(): Mobility {
+    return this.#core;
   }
 
   /** Resolves when the writes that have begun have succeeded or failed. */

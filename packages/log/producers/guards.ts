@@ -31,9 +31,19 @@ export type GuardTerms = Pick<TransactionGuard, "raisesEpoch" | "sinceMs">;
  */
 const EPOCHS_MAX = 2;
 
+/** Guards by producer id, the newest last. */
+export type GuardsByProducer = ReadonlyMap<number, readonly TransactionGuard[]>;
+
 export class TransactionGuards {
-  /** By producer id, the newest last. */
-  readonly #guards = new Map<number, readonly TransactionGuard[]>();
+  readonly #guards: Map<number, readonly TransactionGuard[]>;
+
+  constructor(guards?: GuardsByProducer) {
+    this.#guards = new Map(guards);
+  }
+
+  get all(): GuardsByProducer {
+    return this.#guards;
+  }
 
   get({ producerId, producerEpoch }: Omit<FirstBatch, "baseSequence">) {
     return this.#guards.get(producerId)?.find(({ epoch }) => epoch === producerEpoch);

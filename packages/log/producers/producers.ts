@@ -10,6 +10,7 @@ import { Refusal } from "@odradek/protocol/refusal";
 import type { AbortedTransaction } from "../segments/transaction_index.ts";
 import {
   type FirstBatch,
+  type GuardsByProducer,
   type GuardTerms,
   type TransactionGuard,
   TransactionGuards,
@@ -40,6 +41,13 @@ interface FinishedTransaction {
   readonly firstOffset: number;
   /** That of the marker. */
   readonly lastOffset: number;
+}
+
+/** The producers of a log between two threads. Unlike a snapshot file, it has everything. */
+export interface ProducersHandover {
+  readonly states: readonly ProducerState[];
+  readonly finished: readonly FinishedTransaction[];
+  readonly guards: GuardsByProducer | undefined;
 }
 
 export class ProducerStates {
@@ -235,6 +243,17 @@ export class ProducerStates {
     }
     const left = finished.findIndex(({ lastOffset }) => lastOffset >= highWatermark);
     finished.splice(0, left < 0 ? finished.length : left);
+  }
+
+  handOver(): ProducersHandover {
+    return { states: this.all(), finished: this.#finished, guards: this.#guards?.all };
+  }
+
+  static resume({ states, finished, guards }: ProducersHandover): ProducerStates {
+    const resumed = new ProducerStates(states);
+    if (finished.length > 0) resumed.#finished = [...finished];
+    resumed.#guards = guards && new TransactionGuards(guards);
+    return resumed;
   }
 
   /** Removes producer ids that have been idle for `idleMsMax` and have no open transaction. */

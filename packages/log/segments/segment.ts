@@ -16,6 +16,7 @@ import { type FoundParts, SegmentParts, type SegmentPlace } from "./parts.ts";
 import { type BatchPlace, findBatch, findNextBatch, walk } from "./places.ts";
 import { scan } from "./scan.ts";
 import type { TimeEntry } from "./time_index.ts";
+import type { TransactionIndexHandover } from "./transaction_index.ts";
 
 /** What was found out about a segment before it is used: sizes in bytes, timestamps in ms. */
 export interface SegmentState extends Required<FoundParts> {
@@ -283,6 +284,28 @@ export class Segment extends SegmentParts {
       if (!this.#isGone) throw error;
     }
     return new Uint8Array(0);
+  }
+
+  /**
+   * Writes the offset and time entries that are only in memory, and returns what the transaction
+   * index has only there. Fault if the disk fails; the segment then stays usable.
+   */
+  handOverIndexes(): TransactionIndexHandover | undefined {
+    this.writeEntries();
+    return this.transactions.handOver();
+  }
+
+  /**
+   * Opens a `.log` file that another thread has written but not synced. The kernel may forget a
+   * writeback error of a file that is not open (`disk/descriptors.ts`).
+   */
+  holdUnsynced(): void {
+    try {
+      this.file.write([new Uint8Array(0)], this.sizeBytes);
+    } catch (error) {
+      // The next append or sync meets the same fault and reports it.
+      if (!(error instanceof Fault)) throw error;
+    }
   }
 
   /** It belongs to the log no more. Its files are closed later. */

@@ -23,6 +23,13 @@ export interface AbortedTransaction {
   readonly lastStableOffset: number;
 }
 
+/** What an index has only in memory. */
+export interface TransactionIndexHandover {
+  readonly unwritten: readonly AbortedTransaction[];
+  /** Whether the file may have entries that are not synced. */
+  readonly wasChanged: boolean;
+}
+
 export const TRANSACTION_ENTRY_BYTES = 34;
 const VERSION = 0;
 
@@ -107,6 +114,19 @@ export class TransactionIndex {
     const hasNewName = this.#hasNewName;
     this.#hasNewName = false;
     return hasNewName;
+  }
+
+  /** Undefined if all is written and synced. Fault if a failed `spill` fails again. */
+  handOver(): TransactionIndexHandover | undefined {
+    this.#stored?.write();
+    if (this.#unwritten.length === 0 && !this.#wasChanged) return undefined;
+    return { unwritten: this.#unwritten, wasChanged: this.#wasChanged };
+  }
+
+  /** Continues the index of another thread. The constructor's count excludes `unwritten`. */
+  resume({ unwritten, wasChanged }: TransactionIndexHandover): void {
+    this.#unwritten = [...unwritten];
+    this.#wasChanged = wasChanged;
   }
 
   /** Keeps those whose marker lies below an offset. */

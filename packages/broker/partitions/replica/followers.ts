@@ -29,10 +29,14 @@ export function fetchedBy(core: PartitionCore, id: NodeId, report: FollowerRepor
   const isPast = cluster?.isPast(id, report.brokerEpoch) === true;
   if (leadership === undefined || isPast) throw new Refusal("NOT_LEADER_OR_FOLLOWER");
   const fetch = { ...report, nowMs: clock.monotonic(), leaderEndOffset: log.endOffset };
+  const isBehindLast = report.offset < leadership.endOffsetOf(id);
   const hasOtherStart = leadership.fetched(id, fetch, report.leaderEpoch);
   if (leadership.isToJoin(id, core.moment(leadership))) core.requestInSyncChange();
   core.advance();
   if (hasOtherStart) core.wake();
+  // When a follower moves a partition to another fetcher, the old one's last fetch may come late.
+  // The new fetcher's session must then report its offset again.
+  if (isBehindLast) core.wakeFollowers();
 }
 
 /** As `Partition.keptUp`. */
@@ -41,8 +45,8 @@ export function keptUp({ leadership }: PartitionCore, id: NodeId, kept: KeptUp):
 }
 
 /** As `Partition.isSettled`. */
-export function isSettled({ leadership }: PartitionCore, id: NodeId): boolean {
-  return leadership?.isSettled(id) === true;
+export function isSettled({ leadership, highWatermark }: PartitionCore, id: NodeId): boolean {
+  return leadership?.isSettled(id) === true && leadership.endOffsetOf(id) >= highWatermark;
 }
 
 /** As `Partition.isWaitedFor`. */

@@ -52,6 +52,11 @@ export interface LeadershipOptions {
   readonly brokerEpoch: number;
 }
 
+/** A leadership between two threads. Its times are relative to the moment of the handover. */
+export interface LeadershipHandover extends Pick<LeadershipOptions, "startOffset" | "brokerEpoch"> {
+  readonly followers: readonly (readonly [NodeId, Progress])[];
+}
+
 /** One map for all partitions without followers. */
 const NO_FOLLOWERS: ReadonlyMap<NodeId, Progress> = new Map();
 
@@ -85,6 +90,32 @@ export class Leadership {
   /** The number of replicas that may be in sync: those that are, or that were asked for. */
   get inSyncCountMax(): number {
     return maximalSet(this.replicas).length;
+  }
+
+  /** Whether an ISR change or a leader recovery awaits the controller. */
+  get isChanging(): boolean {
+    return this.#change !== undefined || this.#image.isRecovering;
+  }
+
+  /** Requires that no change is in flight. `endOffset`: the log end offset. */
+  handOver(nowMs: number, endOffset: number): LeadershipHandover {
+    const followers = [...this.#followers].map(([id, progress]) => {
+      // A fetch session reports an idle partition's follower as caught up only when it wakes.
+      const isCaughtUp = progress.endOffset === endOffset && this.#image.isr.includes(id);
+      const caughtUpMs = isCaughtUp ? nowMs : progress.caughtUpMs;
+      return [id, shifted({ ...progress, caughtUpMs }, -nowMs)] as const;
+    });
+    return { startOffset: this.startOffset, brokerEpoch: this.#brokerEpoch, followers };
+  }
+
+  /** Continues with the followers' progress from `handOver`. */
+  resume({ followers }: LeadershipHandover, nowMs: number): void {
+    for (const [id, progress] of followers) this.#followers.set(id, shifted(progress, nowMs));
+  }
+
+  /** The offset of a follower's last fetch; -1 if there was none. */
+  endOffsetOf(id: NodeId): number {
+    return this.#followers.get(id)?.endOffset ?? -1;
   }
 
   /** Applies newer metadata of the same leader epoch. */
@@ -204,4 +235,8 @@ export class Leadership {
       this.#followers.set(id, firstProgress(isr.includes(id), nowMs));
     }
   }
+}
+
+function shifted(progress: Progress, ms: number): Progress {
+  return { ...progress, fetchedMs: progress.fetchedMs + ms, caughtUpMs: progress.caughtUpMs + ms };
 }

@@ -50,10 +50,13 @@ export class PartitionAccess {
     partition: Partition,
     action: () => Promise<T>,
   ): Promise<CallOutcome<T>> {
+    partition.mobility.beginRequest();
     try {
       return await action();
     } catch (error) {
       return this.refused(partition, error);
+    } finally {
+      partition.mobility.endRequest();
     }
   }
 

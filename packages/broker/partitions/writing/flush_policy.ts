@@ -63,8 +63,21 @@ export class FlushPolicy {
 
   /** Starts the sync that the high watermark waits for, unless one is pending already. */
   ensureSync(): void {
-    if (this.#flushes > 0 || this.#group !== undefined) return;
+    if (this.isSyncing) return;
     this.after(this.#log.endOffset)?.catch(ignoreFault);
+  }
+
+  /** Whether a sync is in progress, or appends wait for a group sync. */
+  get isSyncing(): boolean {
+    return this.#flushes > 0 || this.#group !== undefined;
+  }
+
+  /** Starts a sync that the previous owner of the log had only scheduled. */
+  resume(): void {
+    const isScheduled = this.#log.config.flushMs < NEVER_MS;
+    if (isScheduled && this.#log.recoveryPoint < this.#log.endOffset) {
+      this.#flush().catch(ignoreFault);
+    }
   }
 
   stop(): void {
