@@ -1,8 +1,10 @@
 // LZ4 blocks: sequences of literals and a copy. A token has both lengths; where its four bits are
 // not enough, bytes are added to them up to the first that is not 255. The last has no copy.
 
+import { Malformed } from "../wire/malformed.ts";
 import { findCopies } from "./copies.ts";
 import { Output } from "./output.ts";
+import { type BlockRange, copy16, MATCH_STEP_BYTES, NOT_DECODED, Workspace } from "./workspace.ts";
 
 const LENGTH_MAX = 15;
 const COPY_MIN = 4;
@@ -32,30 +34,62 @@ function putLength(output: Output, length: number): void {
   output.byte(left);
 }
 
-/** Malformed if the bytes are none, or become more. `before`: what linked blocks may repeat. */
+/**
+ * Throws Malformed if the block is invalid or yields more than `bytesMax`. `before`: the output
+ * that a linked block may refer to.
+ */
 export function uncompressLz4(
   bytes: Uint8Array,
   bytesMax: number,
   before: Uint8Array = new Uint8Array(0),
 ): Uint8Array {
-  const output = new Output(before.length + bytesMax);
-  output.put(before, 0, before.length);
-  let at = 0;
-  const lengthOf = (short: number): number => {
-    let length = short;
-    if (short < LENGTH_MAX) return length;
-    for (let more = 255; more === 255; length += more) more = bytes[at++] ?? 0;
-    return length;
-  };
-  while (at < bytes.length) {
+  const outputStart = before.length;
+  const outputLimit = outputStart + bytesMax;
+  const space = new Workspace(outputLimit, bytes.length);
+  space.bytes.set(before);
+  space.load(bytes);
+  const { inputStart, inputEnd } = space;
+  const range = { inputStart, inputEnd, outputStart, outputLimit, historyStart: 0 };
+  const end = decodeLz4Block(space, range);
+  if (end === NOT_DECODED) throw new Malformed("Cannot read LZ4: a block is corrupt");
+  return space.bytes.slice(outputStart, end);
+}
+
+/** Returns the end of the output, or NOT_DECODED. */
+export function decodeLz4Block(space: Workspace, range: BlockRange): number {
+  const { bytes, view } = space;
+  const { inputEnd, outputLimit, historyStart } = range;
+  let { inputStart: at, outputStart: end } = range;
+  while (at < inputEnd) {
     const token = bytes[at++] as number;
-    const literals = lengthOf(token >>> 4);
-    output.put(bytes, at, literals);
-    at += literals;
-    if (at >= bytes.length) break;
-    const back = (bytes[at] as number) | ((bytes[at + 1] ?? 0) << 8);
+    let length = token >>> 4;
+    if (length < LENGTH_MAX) copy16(view, end, at);
+    else {
+      for (let more = 255; more === 255; length += more) {
+        if (at === inputEnd) return NOT_DECODED;
+        more = bytes[at++] as number;
+      }
+      if (length > inputEnd - at || length > outputLimit - end) return NOT_DECODED;
+      space.copyLiteral(end, at, length);
+    }
+    at += length;
+    end += length;
+    if (at + 2 > inputEnd) return at === inputEnd && end <= outputLimit ? end : NOT_DECODED;
+    const distance = view.getUint16(at, true);
     at += 2;
-    output.copy(back, COPY_MIN + lengthOf(token & LENGTH_MAX));
+    length = COPY_MIN + (token & LENGTH_MAX);
+    for (let more = length === COPY_MIN + LENGTH_MAX ? 255 : 0; more === 255; length += more) {
+      if (at === inputEnd) return NOT_DECODED;
+      more = bytes[at++] as number;
+    }
+    if (distance === 0 || distance > end - historyStart) return NOT_DECODED;
+    if (length > outputLimit - end) return NOT_DECODED;
+    if (length <= 32 && distance >= MATCH_STEP_BYTES) {
+      copy16(view, end, end - distance);
+      copy16(view, end + 16, end + 16 - distance);
+    } else space.copyMatch(end, distance, length);
+    end += length;
   }
-  return output.bytes.subarray(before.length);
+  // A block must end with literals.
+  return NOT_DECODED;
 }

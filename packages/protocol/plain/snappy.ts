@@ -4,10 +4,12 @@
 import { Malformed } from "../wire/malformed.ts";
 import { findCopies } from "./copies.ts";
 import { Output } from "./output.ts";
+import { type BlockRange, copy16, MATCH_STEP_BYTES, NOT_DECODED, Workspace } from "./workspace.ts";
 
 const LITERAL = 0;
 const NEAR_COPY = 1;
 const COPY = 2;
+const FAR_COPY = 3;
 /** Literals up to this length have it in their tag. */
 const SHORT_LITERAL = 60;
 const COPY_MAX = 64;
@@ -41,35 +43,76 @@ function putLiteral(output: Output, bytes: Uint8Array): void {
   output.put(bytes, 0, bytes.length);
 }
 
-/** Malformed if the bytes are none. `length`: what the block says that it becomes. */
+/** Throws Malformed if the block is invalid. `length`: the output length that it declares. */
 export function uncompressSnappy(bytes: Uint8Array, length: number): Uint8Array {
-  const output = new Output(length);
-  let at = bytes.findIndex((byte) => byte < 128) + 1;
-  const number = (width: number): number => {
-    let value = 0;
-    for (let i = 0; i < width; i++) value += (bytes[at++] ?? 0) * 2 ** (8 * i);
-    return value;
-  };
-  while (at < bytes.length) {
-    const tag = bytes[at++] as number;
-    const high = tag >>> 2;
-    switch (tag & 3) {
-      case LITERAL: {
-        const size = 1 + (high < SHORT_LITERAL ? high : number(high - SHORT_LITERAL + 1));
-        output.put(bytes, at, size);
-        at += size;
-        break;
-      }
-      case NEAR_COPY:
-        output.copy(((tag >>> 5) << 8) | number(1), 4 + (high & 7));
-        break;
-      case COPY:
-        output.copy(number(2), 1 + high);
-        break;
-      default:
-        output.copy(number(4), 1 + high);
-    }
-  }
-  if (output.length === length) return output.bytes;
-  throw new Malformed(`Cannot read snappy: ${output.length} bytes instead of ${length}`);
+  const space = new Workspace(length, bytes.length);
+  space.load(bytes);
+  const { inputStart, inputEnd } = space;
+  const range = { inputStart, inputEnd, outputStart: 0, outputLimit: length, historyStart: 0 };
+  if (decodeSnappyBlock(space, range) === length) return space.bytes.slice(0, length);
+  throw new Malformed("Cannot read snappy: a block is corrupt");
 }
+
+/** Returns the end of the output, or NOT_DECODED. */
+export function decodeSnappyBlock(space: Workspace, range: BlockRange): number {
+  const { bytes, view } = space;
+  const { inputEnd, historyStart } = range;
+  let { inputStart: at, outputStart: end } = range;
+  let declared = 0;
+  for (let shift = 0, byte = 0x80; byte >= 0x80; shift += 7) {
+    if (at === inputEnd || shift > 28) return NOT_DECODED;
+    byte = bytes[at++] as number;
+    declared += (byte & 0x7f) * (1 << shift);
+  }
+  if (declared > range.outputLimit - end) return NOT_DECODED;
+  const outputEnd = (end + declared) | 0;
+  while (at < inputEnd) {
+    const tag = bytes[at++] as number;
+    const form = FORMS[tag] as number;
+    let length = form & 0xff;
+    let size = (form >>> 8) & 0xff;
+    // Literals and copies alternate unpredictably, so masks select the source instead of branches.
+    const literalMask = ((tag & 3) - 1) >> 31;
+    const distance = (view.getUint16(at, true) & (0xffff >>> ((tag & 1) << 3))) | (form >>> 16);
+    let from = (at & literalMask) | ((end - distance) & ~literalMask);
+    const isShort = length <= SHORT_BYTES && (end - from) >>> 0 >= MATCH_STEP_BYTES;
+    if (isShort && from >= historyStart && length <= outputEnd - end) {
+      copy16(view, end, from);
+      copy16(view, end + 16, from + 16);
+    } else if (literalMask !== 0) {
+      const width = Math.max(0, (tag >>> 2) + 1 - SHORT_LITERAL);
+      if (width > 0) length = (1 + (view.getInt32(at, true) & (-1 >>> (32 - 8 * width)))) | 0;
+      if (length <= 0 || length > inputEnd - at || length > outputEnd - end) return NOT_DECODED;
+      space.copyLiteral(end, at + width, length);
+      size = width + length;
+    } else {
+      length = (tag & 3) === FAR_COPY ? 1 + (tag >>> 2) : length;
+      if ((tag & 3) === FAR_COPY) from = end - view.getInt32(at, true);
+      if (from >= end || from < historyStart || length > outputEnd - end) return NOT_DECODED;
+      space.copyMatch(end, end - from, length);
+    }
+    at += size;
+    end += length;
+  }
+  return at === inputEnd && end === outputEnd ? end : NOT_DECODED;
+}
+
+/** An element up to this length takes two fixed-size copies. */
+const SHORT_BYTES = 32;
+/** Stands for a length that is not in the table. */
+const OTHER_LENGTH = 0xff;
+
+/** By tag: the output length, the input bytes after the tag << 8, the tag's distance bits << 16. */
+const FORMS = Int32Array.from({ length: 256 }, (_, tag) => {
+  const length = 1 + (tag >>> 2);
+  switch (tag & 3) {
+    case LITERAL:
+      return length | (length << 8);
+    case NEAR_COPY:
+      return (4 + ((tag >>> 2) & 7)) | (1 << 8) | ((tag >>> 5) << 24);
+    case COPY:
+      return length | (2 << 8);
+    default:
+      return OTHER_LENGTH | (4 << 8);
+  }
+});

@@ -68,31 +68,45 @@ export function unreadable(codec: number, cause: unknown): WrongCompression {
   return new WrongCompression(`Cannot decompress ${codecName(codec)}: ${reason(cause)}`, { cause });
 }
 
+/**
+ * Whether the framing shows that the output may exceed `bytesMax`. False does not prove that it
+ * fits. Throws Malformed for invalid framing.
+ */
+export function declaresMore(codec: number, bytes: Uint8Array, bytesMax: number): boolean {
+  switch (codecName(codec)) {
+    case "gzip":
+      return gzipLength(bytes) > bytesMax;
+    case "zstd":
+      return zstdLength(bytes) > bytesMax;
+    case "lz4":
+      return bytes.length * LZ4_RATIO_MAX > bytesMax && lz4BytesMax(bytes) > bytesMax;
+    case "snappy":
+      return snappyBlocks(bytes).reduce((sum, block) => sum + snappyLength(block), 0) > bytesMax;
+    default:
+      return false;
+  }
+}
+
 function inflate(codec: number, bytes: Uint8Array, bytesMax: number): Uint8Array | undefined {
+  if (declaresMore(codec, bytes, bytesMax)) return undefined;
   switch (codecName(codec)) {
     case "none":
       return bytes;
     case "gzip":
-      if (gzipLength(bytes) > bytesMax) return undefined;
       return zlib().gunzipSync(bytes, { maxOutputLength: bytesMax });
     case "zstd":
-      if (zstdLength(bytes) > bytesMax) return undefined;
       return zlib().zstdDecompressSync(bytes, { maxOutputLength: bytesMax });
-    case "lz4": {
-      const isSmall = bytes.length * LZ4_RATIO_MAX <= bytesMax || lz4BytesMax(bytes) <= bytesMax;
-      return isSmall ? lz4().decompressFrameSync(asBuffer(bytes)) : undefined;
-    }
+    case "lz4":
+      return lz4().decompressFrameSync(asBuffer(bytes));
     case "snappy":
-      return inflateSnappy(bytes, bytesMax);
+      return inflateSnappy(bytes);
     default:
       throw new Malformed(`Cannot decompress: unknown codec ${codec}`);
   }
 }
 
-function inflateSnappy(bytes: Uint8Array, bytesMax: number): Uint8Array | undefined {
-  const blocks = snappyBlocks(bytes);
-  if (blocks.reduce((sum, block) => sum + snappyLength(block), 0) > bytesMax) return undefined;
-  const parts = blocks.map((block) =>
+function inflateSnappy(bytes: Uint8Array): Uint8Array {
+  const parts = snappyBlocks(bytes).map((block) =>
     snappy().uncompressSync(asBuffer(block), { asBuffer: true }) as Buffer
   );
   return parts.length === 1 ? parts[0] as Buffer : Buffer.concat(parts);

@@ -6,11 +6,12 @@
 //   LZ4:    04 22 4D 18, FLG, BD, [content size], [dictionary], HC, blocks: size uint32 LE, bytes
 //   zstd:   28 B5 2F FD, FHD, [window], [dictionary], [content size], blocks (RFC 8878)
 
+import { xxh32 } from "../plain/xxh32.ts";
 import { Malformed } from "../wire/malformed.ts";
 import { Reader } from "../wire/reader.ts";
 
-const XERIAL_MAGIC = [0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0x00];
-const XERIAL_HEADER_BYTES = 16;
+export const XERIAL_MAGIC = [0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0x00];
+export const XERIAL_HEADER_BYTES = 16;
 
 export function xerialHeader(): Uint8Array {
   return Uint8Array.of(...XERIAL_MAGIC, 0, 0, 0, 1, 0, 0, 0, 1);
@@ -75,8 +76,8 @@ export function zstdLength(bytes: Uint8Array): number {
   }
 }
 
-const LZ4_MAGIC = 0x184d2204;
-const LZ4_BLOCK_BYTES = [
+export const LZ4_MAGIC = 0x184d2204;
+export const LZ4_BLOCK_BYTES = [
   0,
   0,
   0,
@@ -97,35 +98,13 @@ export function withLz4Checksum(bytes: Uint8Array): Uint8Array {
   const hasContentSize = ((bytes[4] ?? 0) & 0b1000) !== 0;
   const at = 6 + (hasContentSize ? 8 : 0);
   if (bytes.length <= at) return bytes;
-  return bytes.with(at, (shortXxh32(bytes.subarray(4, at)) >>> 8) & 0xff);
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+  return bytes.with(at, (xxh32(view, 4, at) >>> 8) & 0xff);
 }
 
 /** Of a frame of independent blocks, 64 KB at most, without checksums. */
 export function lz4Header(): Uint8Array {
   return withLz4Checksum(Uint8Array.of(0x04, 0x22, 0x4d, 0x18, 0b0110_0000, 0b0100_0000, 0));
-}
-
-/** XXH32 with seed 0 of fewer than 16 bytes. */
-function shortXxh32(bytes: Uint8Array): number {
-  const [prime1, prime2, prime3, prime4, prime5] = XXH32_PRIMES;
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  let hash = prime5 + bytes.length;
-  let at = 0;
-  for (; at + 4 <= bytes.length; at += 4) {
-    hash = Math.imul(rotated(hash + Math.imul(view.getUint32(at, true), prime3), 17), prime4);
-  }
-  for (; at < bytes.length; at++) {
-    hash = Math.imul(rotated(hash + Math.imul(view.getUint8(at), prime5), 11), prime1);
-  }
-  hash = Math.imul(hash ^ (hash >>> 15), prime2);
-  hash = Math.imul(hash ^ (hash >>> 13), prime3);
-  return hash ^ (hash >>> 16);
-}
-
-const XXH32_PRIMES = [0x9e3779b1, 0x85ebca77, 0xc2b2ae3d, 0x27d4eb2f, 0x165667b1] as const;
-
-function rotated(value: number, bits: number): number {
-  return (value << bits) | (value >>> (32 - bits));
 }
 
 export interface Lz4Block {

@@ -1,6 +1,7 @@
-// All records of a batch at one go, if they are plain: short numbers and no headers, as nearly all
-// are. A leader looks at every record that is produced, and a cursor over them takes longer.
+// Validates all records of a batch in one loop, if their varints have at most three bytes, as
+// nearly all do. A leader validates every produced record, and a cursor takes longer.
 
+import { endOfShortHeaders } from "./record_headers.ts";
 import { SHORT_BITS, shortVarint, signed } from "./short_varint.ts";
 
 /** What a leader has to know of them. */
@@ -42,8 +43,8 @@ export function plainRecords(records: Uint8Array, count: number): PlainRecords |
     const valueLength = signed(value);
     at += value >>> SHORT_BITS;
     if (valueLength > 0) at += valueLength;
-    // The last byte counts no headers.
-    if (at + 1 !== end || records[at] !== 0) return undefined;
+    const headersEnd = records[at] === 0 ? at + 1 : endOfShortHeaders(records, at);
+    if (headersEnd !== end || end <= start) return undefined;
     const delta = signed(timestamp);
     if (delta < oldestDelta) oldestDelta = delta;
     if (delta > newestDelta) newestDelta = delta;

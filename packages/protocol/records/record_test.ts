@@ -144,10 +144,10 @@ function surveyed(bytes: Uint8Array, count: number): unknown {
 const SHORT_MAX = 2 ** 20 - 1;
 const isShort = (value: number): boolean => value >= -SHORT_MAX - 1 && value <= SHORT_MAX;
 
-function isPlain({ timestampDelta, offsetDelta, keyLength, valueLength, headers }: Drawn): boolean {
+function isPlain({ timestampDelta, offsetDelta, keyLength, valueLength }: Drawn): boolean {
   const sizeBytes = Math.max(0, keyLength) + Math.max(0, valueLength);
   const numbers = [timestampDelta, offsetDelta, keyLength, valueLength, sizeBytes + 20];
-  return headers === 0 && numbers.every(isShort);
+  return numbers.every(isShort);
 }
 
 const small = fc.integer({ min: -1, max: 200 });
@@ -156,7 +156,7 @@ const plain: fc.Arbitrary<Drawn> = fc.record({
   offsetDelta: fc.nat(SHORT_MAX),
   keyLength: small,
   valueLength: small,
-  headers: fc.constant(0),
+  headers: fc.constantFrom(0, 0, 1, 2),
 });
 const some = fc.array(fc.oneof({ weight: 9, arbitrary: plain }, { weight: 1, arbitrary: drawn }), {
   minLength: 1,

@@ -1,13 +1,16 @@
 // A topic that names a codec stores in it, and nothing but the codec changes.
 
-import { type Batch, BATCH_HEADER_BYTES } from "@odradek/protocol/records/batch";
+import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
+import { nativeDecoders } from "@odradek/log/native/codecs/decoders";
+import { Batch, BATCH_HEADER_BYTES } from "@odradek/protocol/records/batch";
 import { CODECS } from "@odradek/protocol/records/compression";
+import { Decompressor, useDecompressor } from "@odradek/protocol/records/decoding/decompressor";
 import { readRecords } from "@odradek/protocol/records/record";
 import type { TopicCompression } from "@odradek/metadata/configs/mod";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { batchOf, text } from "../../testing/world.ts";
-import { recompress } from "./recompress.ts";
+import { batchOf, settingsOf, text } from "../../testing/world.ts";
+import { asStored, recompress } from "./recompress.ts";
 
 const test = suite("partitions/batches/recompress");
 
@@ -47,6 +50,33 @@ for (const [codec, from] of CODECS.entries()) {
     assert.is(recompress(batch, as("producer")), batch);
   });
 }
+
+test("asStored has the same results and errors with a reused buffer as without", () => {
+  const outcomes = (): unknown[] =>
+    CODECS.flatMap((_, codec) =>
+      ["producer", "uncompressed", "lz4"].flatMap((type) => {
+        const config = settingsOf({ "compression.type": type });
+        const { bytes } = batchOf(records.slice(codec), { codec });
+        const corrupt = new Batch(bytes.with(BATCH_HEADER_BYTES, 0xff));
+        corrupt.updateCrc();
+        return [new Batch(bytes), corrupt].map((batch) => {
+          try {
+            return asStored(batch, config, 1_000_000)?.bytes;
+          } catch (error) {
+            return String(error);
+          }
+        });
+      }),
+    );
+  const expected = outcomes();
+  assert.is(expected.filter((outcome) => outcome instanceof Uint8Array).length, 15);
+  useDecompressor(new Decompressor(new SimulatedClock(), nativeDecoders(assert.unreachable)));
+  try {
+    assert.equal(outcomes(), expected);
+  } finally {
+    useDecompressor(undefined);
+  }
+});
 
 test("recompress keeps the timestamp type", () => {
   const batch = batchOf(records, { timestampType: "LogAppendTime" });

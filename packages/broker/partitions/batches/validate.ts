@@ -10,9 +10,10 @@ import {
   MAGIC,
 } from "@odradek/protocol/records/batch";
 import { codecName, WrongCompression } from "@odradek/protocol/records/compression";
+import { transientRecordBytes } from "@odradek/protocol/records/decoding/decompressor";
 import { checkRecordSizes } from "@odradek/protocol/records/large_batch";
 import { plainRecords } from "@odradek/protocol/records/plain_records";
-import { RecordCursor, smallRecordBytes } from "@odradek/protocol/records/record";
+import { RecordCursor } from "@odradek/protocol/records/record";
 import { Refusal } from "@odradek/protocol/refusal";
 import { Malformed } from "@odradek/protocol/wire/malformed";
 import { RecordChecks, usualTimestamp } from "./record_checks.ts";
@@ -27,7 +28,7 @@ const MAGIC_END = 17;
 
 /** What one look at all records has found. */
 export interface ValidatedRecords {
-  /** As `recordBytes` gives them. */
+  /** Decompressed; valid only until this thread validates the next batch. */
   readonly records: Uint8Array;
   /** -1 if no record has a timestamp. */
   readonly maxTimestamp: number;
@@ -169,7 +170,7 @@ function decompressed(batch: Batch): Uint8Array | undefined {
     throw new Refusal("UNKNOWN_SERVER_ERROR", `Unknown compression codec ${batch.codec}`);
   }
   try {
-    return smallRecordBytes(batch);
+    return transientRecordBytes(batch);
   } catch (error) {
     throw recordsRefused(error);
   }
