@@ -2,7 +2,7 @@
 
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
 import { groupsFold, type GroupTypes } from "../groups/fold.ts";
-import type { GroupSettings } from "../groups/decision_draft.ts";
+import type { GroupSettings } from "../groups/settings.ts";
 import {
   type InternalTopic,
   OFFSETS_TOPIC,

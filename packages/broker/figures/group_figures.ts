@@ -2,7 +2,8 @@
 // immutable: they are gone through a slice at a time, and nobody who is served waits for it.
 
 import type { Clock } from "@odradek/base";
-import type { GroupsState } from "../groups/state.ts";
+import { typeOf } from "../groups/group_types.ts";
+import type { Group, GroupsState } from "../groups/state.ts";
 
 /** Group metrics as parallel arrays, which cross threads faster than objects do. */
 export interface GroupFigures {
@@ -18,17 +19,17 @@ export interface GroupFigures {
 
 export interface GroupFigure {
   readonly id: string;
-  /** The group type: `classic`. */
+  /** The group type, such as `classic`. */
   readonly type: string;
   readonly state: string;
   readonly memberCount: number;
-  /** The generation, which increases with each rebalance. */
+  /** The generation or group epoch, which increases with each rebalance. */
   readonly generation: number;
 }
 
 /** A millisecond's work. */
 const SLICE = 1000;
-const ONLY_OFFSETS = { type: "classic", state: "Empty", members: { size: 0 }, generation: 0 };
+const ONLY_OFFSETS = { state: "Empty", memberCount: 0, epoch: 0 };
 
 export async function groupFigures(
   states: readonly GroupsState[],
@@ -43,8 +44,7 @@ export async function groupFigures(
     const ids = new Set([...state.groups, ...state.offsets].map(([id]) => id));
     for (const id of ids) {
       if (++done % SLICE === 0) await pause();
-      const { type, state: phase, members, generation } = state.groups.get(id) ?? ONLY_OFFSETS;
-      groups.push({ id, type, state: phase, memberCount: members.size, generation });
+      groups.push(figureOf(id, state.groups.get(id)));
       for (const { topic, partition, offset } of state.offsets.get(id)?.committed ?? []) {
         const ofTopic = topics.get(topic) ?? topics.size;
         topics.set(topic, ofTopic);
@@ -62,4 +62,9 @@ export async function groupFigures(
     partitions: column(2),
     offsets: Float64Array.from(numbers, (one) => one[3]),
   };
+}
+
+function figureOf(id: string, group: Group | undefined): GroupFigure {
+  const { state, memberCount, epoch } = group ? typeOf(group).overview(group) : ONLY_OFFSETS;
+  return { id, type: group?.type ?? "classic", state, memberCount, generation: epoch };
 }

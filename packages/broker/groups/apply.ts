@@ -1,27 +1,24 @@
-// One record makes the next version of the state: the only way in which it changes as far as the
-// log tells it, the same on the leader, after a restart, and on whoever leads next.
+// Computes the next state from a record: on the leader, after a restart, and on the next leader.
 
 import { safeInteger, ZERO_UUID } from "@odradek/base";
 import type { GroupRecord } from "@odradek/protocol/schemas/group/mod";
 import type { Place, TransactionOutcome } from "../coordinators/fold.ts";
-import {
-  type ClassicGroup,
-  type ClassicMember,
-  emptyClassicGroup,
-  metadataFor,
-  type OfferedProtocol,
-} from "./classic/group.ts";
-import { subscribedTopics } from "./classic/protocols.ts";
-import type { StoredOffset } from "./offset_table.ts";
+import { emptyClassicGroup } from "./classic/group.ts";
+import { CLASSIC_STORAGE } from "./classic/storage.ts";
+import type { GroupStorage } from "./group_storage.ts";
+import type { StoredOffset } from "./offsets/offset_table.ts";
 import {
   type GroupOffsets,
   withCommitted,
   withDecided,
   withoutOffset,
   withPending,
-} from "./offsets.ts";
-import { applyReservedRecord, withOverwritten } from "./reserved/reserved_group.ts";
+} from "./offsets/group_offsets.ts";
+import { applyReservedRecord, withLeftovers, withoutLeftover } from "./reserved/reserved_group.ts";
 import {
+  type Group,
+  type GroupOfType,
+  groupOf,
   type GroupsState,
   offsetsOf,
   withGroup,
@@ -30,7 +27,18 @@ import {
 } from "./state.ts";
 
 type RecordOf<Type> = Extract<GroupRecord, { readonly type: Type }>;
-type GroupValue = NonNullable<RecordOf<"GroupMetadata">["value"]>;
+
+const STORAGE: {
+  readonly [Type in Group["type"]]: Pick<GroupStorage<GroupOfType<Type>, never>, "tombstones">;
+} = {
+  classic: CLASSIC_STORAGE,
+};
+
+/** The tombstones that delete a group of any type, without its offsets. */
+export function tombstonesOf(group: Group): GroupRecord[] {
+  const storage: Pick<GroupStorage<Group, never>, "tombstones"> = STORAGE[group.type];
+  return storage.tombstones(group);
+}
 
 export function applyGroupRecord(
   state: GroupsState,
@@ -39,7 +47,7 @@ export function applyGroupRecord(
 ): GroupsState {
   switch (record.type) {
     case "GroupMetadata":
-      return applyClassicGroup(withOverwritten(state, record.key.group), record);
+      return applyTypedRecord(state, CLASSIC_STORAGE, record);
     case "OffsetCommit":
       return applyOffset(state, record, place);
     case "LegacyOffsetCommit":
@@ -49,65 +57,27 @@ export function applyGroupRecord(
   }
 }
 
-function applyClassicGroup(
-  state: GroupsState,
-  { key: { group: id }, value }: RecordOf<"GroupMetadata">,
+/**
+ * Applies a record of a group type. If the id belongs to another type, the later record wins, as in
+ * Kafka: compaction during loading can remove the tombstones between the two, and older releases
+ * did not write them. Only the tombstone of a classic group deletes a group of another type.
+ */
+function applyTypedRecord<G extends Group, R extends GroupRecord>(
+  before: GroupsState,
+  storage: GroupStorage<G, R>,
+  record: R,
 ): GroupsState {
-  if (value === null) return withoutGroup(state, id);
-  const known = state.groups.get(id);
-  const members = value.members.map((member): [string, ClassicMember] => [
-    member.memberId,
-    memberOf(member, value.protocol, known?.members.get(member.memberId)),
-  ]);
-  const group: ClassicGroup = {
-    ...known ?? emptyClassicGroup(id, -1),
-    state: members.length === 0 ? "Empty" : "Stable",
-    stateSinceMs: safeInteger(value.currentStateTimestamp),
-    protocolType: value.protocolType === "" ? undefined : value.protocolType,
-    generation: value.generation,
-    protocol: value.protocol,
-    leader: value.leader,
-    members: new Map(members),
-    isInitial: false,
-    hasNewcomer: false,
-  };
-  return withGroup(state, { ...group, subscribed: subscribedTopics(group) });
-}
-
-/** What the log does not tell of a member stays as it is. */
-function memberOf(
-  stored: GroupValue["members"][number],
-  protocol: string | null,
-  known: ClassicMember | undefined,
-): ClassicMember {
-  const { sessionTimeout, rebalanceTimeout, subscription, assignment } = stored;
-  return {
-    id: stored.memberId,
-    instanceId: stored.groupInstanceId,
-    clientId: stored.clientId,
-    clientHost: stored.clientHost,
-    rebalanceTimeoutMs: rebalanceTimeout < 0 ? sessionTimeout : rebalanceTimeout,
-    sessionTimeoutMs: sessionTimeout,
-    protocols: protocolsOf(known, { name: protocol ?? "", metadata: subscription }),
-    // The bytes that were read are somebody else's.
-    assignment: assignment.slice(),
-    joinCall: known?.joinCall,
-    syncCall: known?.syncCall,
-    isNew: known?.isNew ?? false,
-  };
-}
-
-/** The log tells only of the one that was chosen. */
-function protocolsOf(
-  known: ClassicMember | undefined,
-  chosen: OfferedProtocol,
-): readonly OfferedProtocol[] {
-  const before = known === undefined ? undefined : metadataFor(known, chosen.name);
-  const isKnown = before !== undefined && before.length === chosen.metadata.length &&
-    before.every((byte, i) => byte === chosen.metadata[i]) &&
-    known?.protocols.some(({ name }) => name === chosen.name);
-  if (known !== undefined && isKnown) return known.protocols;
-  return [{ name: chosen.name, metadata: chosen.metadata.slice() }];
+  const key: GroupRecord["key"] = record.key;
+  const groupId = "groupId" in key ? key.groupId : key.group;
+  let state = withoutLeftover(before, record);
+  const known = groupOf(state, storage.type, groupId) as G | undefined;
+  if (known === undefined && record.value === null && record.type !== "GroupMetadata") return state;
+  const replaced = known === undefined ? state.groups.get(groupId) : undefined;
+  if (replaced !== undefined || state.reserved.has(groupId)) {
+    state = withLeftovers(state, groupId, replaced === undefined ? [] : tombstonesOf(replaced));
+  }
+  const group = storage.apply(known, record);
+  return group === undefined ? withoutGroup(state, groupId) : withGroup(state, group);
 }
 
 function asOffsetCommit({ key, value }: RecordOf<"LegacyOffsetCommit">): RecordOf<"OffsetCommit"> {
@@ -141,7 +111,7 @@ function applyOffset(
     topicId: value.topicId,
     recordOffset,
   };
-  // Whoever commits without ever joining is a group as well.
+  // A commit without a group creates a simple classic group, which has no record.
   const known = state.groups.has(group)
     ? state
     : withGroup(state, emptyClassicGroup(group, one.committedMs), edit);
@@ -155,10 +125,7 @@ function applyOffset(
 }
 
 /** A transaction that has committed offsets here has ended. */
-export function applyTransactionEnd(
-  state: GroupsState,
-  outcome: TransactionOutcome,
-): GroupsState {
+export function applyTransactionEnd(state: GroupsState, outcome: TransactionOutcome): GroupsState {
   const groups = state.transactions.get(outcome.producerId);
   if (groups === undefined) return state;
   const transactions = new Map(state.transactions);

@@ -1,53 +1,15 @@
-// What groups are asked, by members, by admin clients, and by time; and what they reply. Requests
-// and answers are those of the protocol where one member or group is concerned. All are plain
-// values: they may come from another thread.
+// The commands and queries of a group coordinator, and their replies. All are plain values, since
+// they may come from another thread.
 
 import type { Uuid } from "@odradek/base";
-import type {
-  DescribeGroupsResponse,
-} from "@odradek/protocol/messages/describe_groups";
-import type { HeartbeatRequest } from "@odradek/protocol/messages/heartbeat";
-import type { JoinGroupRequest, JoinGroupResponse } from "@odradek/protocol/messages/join_group";
-import type { LeaveGroupRequest, LeaveGroupResponse } from "@odradek/protocol/messages/leave_group";
+import type { DescribeGroupsResponse } from "@odradek/protocol/messages/describe_groups";
+import type { JoinGroupResponse } from "@odradek/protocol/messages/join_group";
+import type { LeaveGroupResponse } from "@odradek/protocol/messages/leave_group";
 import type { ListGroupsResponse } from "@odradek/protocol/messages/list_groups";
-import type { SyncGroupRequest, SyncGroupResponse } from "@odradek/protocol/messages/sync_group";
+import type { SyncGroupResponse } from "@odradek/protocol/messages/sync_group";
 import type { ErrorName } from "@odradek/protocol/errors";
 import type { ProducerTransaction } from "../coordinators/fold.ts";
-
-export interface JoinGroupCommand {
-  readonly type: "joinGroup";
-  /** Each protocol is there once. */
-  readonly request: JoinGroupRequest;
-  /** Of the request. */
-  readonly version: number;
-  readonly clientId: string;
-  /** `/` and the address. */
-  readonly clientHost: string;
-  /** What makes a new member id unlike all others. */
-  readonly uuid: string;
-}
-
-export interface SyncGroupCommand {
-  readonly type: "syncGroup";
-  readonly request: SyncGroupRequest;
-}
-
-export interface HeartbeatCommand {
-  readonly type: "heartbeat";
-  readonly request: HeartbeatRequest;
-}
-
-export interface AbandonIdCommand {
-  readonly type: "abandonId";
-  readonly groupId: string;
-  readonly memberId: string;
-}
-
-export interface LeaveGroupCommand {
-  readonly type: "leaveGroup";
-  readonly groupId: string;
-  readonly members: LeaveGroupRequest["members"];
-}
+import type { ClassicRequestCommand, ClassicTimerCommand } from "./classic/commands.ts";
 
 export interface OffsetToCommit {
   readonly topic: string;
@@ -63,8 +25,10 @@ export interface CommitOffsetsCommand {
   readonly groupId: string;
   readonly memberId: string;
   readonly instanceId: string | null;
-  /** Or epoch of the member; -1: of nobody. */
+  /** The generation or member epoch; -1: the client is not a member. */
   readonly generation: number;
+  /** Whether the request is an OffsetCommit below version 9, which predates member epochs. */
+  readonly isClassicOnly?: boolean;
   /** -1: as the broker is configured. */
   readonly retentionMs: bigint;
   /** The transaction with whose end the offsets are decided; undefined: they count at once. */
@@ -89,6 +53,8 @@ export interface FetchOffsetsCommand {
   readonly groupId: string;
   /** Undefined: all that there is. */
   readonly topics: readonly PartitionsOfTopic[] | undefined;
+  /** The member that fetches. Absent: the request names none. */
+  readonly member?: { readonly id: string | null; readonly epoch: number } | undefined;
   /** As a command: nothing that a transaction is about to change. */
   readonly requireStable: boolean;
 }
@@ -126,18 +92,14 @@ export interface DeleteGroupCommand {
   readonly groupId: string;
 }
 
-/** What time asks. */
-export type GroupTimerCommand =
-  | { readonly type: "sessionDue"; readonly groupId: string; readonly memberId: string }
-  /** The delay before an empty group's first rebalance; so much more of it may follow. */
-  | {
-    readonly type: "initialJoinDue";
-    readonly groupId: string;
-    readonly delayMs: number;
-    readonly remainingMs: number;
-  }
-  | { readonly type: "joinDue"; readonly groupId: string }
-  | { readonly type: "syncDue"; readonly groupId: string; readonly generation: number };
+/** A member of a group that is coordinated by epochs has missed a deadline. */
+export interface MemberTimeoutCommand {
+  readonly type: "memberTimeout";
+  /** `join` and `sync` are for members that use the classic protocol. */
+  readonly kind: "session" | "rebalance" | "join" | "sync";
+  readonly groupId: string;
+  readonly memberId: string;
+}
 
 /** A topic that is no longer there. */
 export interface DeletedTopic {
@@ -150,36 +112,35 @@ export type GroupChore =
   | { readonly type: "resume"; readonly groupId: string }
   | { readonly type: "expire"; readonly groupId: string }
   | {
-    readonly type: "forgetTopics";
-    readonly groupId: string;
-    readonly topics: readonly DeletedTopic[];
-  };
+      readonly type: "forgetTopics";
+      readonly groupId: string;
+      readonly topics: readonly DeletedTopic[];
+    };
 
 export type RequestCommand =
-  | JoinGroupCommand
-  | SyncGroupCommand
-  | HeartbeatCommand
-  | LeaveGroupCommand
-  | AbandonIdCommand
+  | ClassicRequestCommand
   | CommitOffsetsCommand
   | FetchOffsetsCommand
   | DeleteOffsetsCommand
   | DeleteGroupCommand;
 
-export type GroupCommand = RequestCommand | GroupTimerCommand | GroupChore;
+export type GroupCommand = RequestCommand | ClassicTimerCommand | MemberTimeoutCommand | GroupChore;
+
+/** Work that is too long for a decision. */
+export type GroupEffect = never;
 
 export type GroupQuery =
   | FetchOffsetsCommand
   | { readonly type: "describeGroup"; readonly groupId: string }
   | {
-    readonly type: "listGroups";
-    /** Lower case; empty: all. */
-    readonly states: readonly string[];
-    /** As `states`. */
-    readonly types: readonly string[];
-  };
+      readonly type: "listGroups";
+      /** Lower case; empty: all. */
+      readonly states: readonly string[];
+      /** As `states`. */
+      readonly types: readonly string[];
+    };
 
-/** Undefined members: nobody with that name; versions below 6 see a dead group. */
+/** A group that is missing or not a classic group has the state `Dead`. */
 export type GroupDescription = DescribeGroupsResponse["groups"][number];
 export type GroupListing = ListGroupsResponse["groups"][number];
 

@@ -1,5 +1,4 @@
-// One decision under way: the state as far as it has come, the records so far, and what is to be
-// replied and timed. Decisions write to it; decide.ts opens and closes it.
+// A decision in progress: the state so far, and its records, replies, timers and effects.
 
 import type { ClusterImage } from "@odradek/metadata";
 import type { GroupRecord } from "@odradek/protocol/schemas/group/mod";
@@ -9,21 +8,12 @@ import type {
   Reply,
   TimerChange,
 } from "../coordinators/fold.ts";
-import { applyGroupRecord } from "./apply.ts";
-import type { GroupCommand, GroupReplies } from "./commands.ts";
-import { groupTombstone } from "./records.ts";
+import { applyGroupRecord, tombstonesOf } from "./apply.ts";
+import { groupTombstone } from "./classic/records.ts";
+import type { GroupCommand, GroupEffect, GroupReplies } from "./commands.ts";
 import { reservedTombstones } from "./reserved/reserved_group.ts";
-import { type Group, type GroupsState, withGroup } from "./state.ts";
-
-/** The settings that decisions follow. */
-export interface GroupSettings {
-  readonly initialRebalanceDelayMs: number;
-  /** Members of a classic group. */
-  readonly membersMax: number;
-  /** Characters beside an offset. */
-  readonly metadataLengthMax: number;
-  readonly retentionMs: number;
-}
+import type { GroupSettings } from "./settings.ts";
+import { type Group, type GroupOfType, groupOf, type GroupsState, withGroup } from "./state.ts";
 
 export type GroupReply = GroupReplies[keyof GroupReplies];
 
@@ -33,11 +23,12 @@ export class DecisionDraft {
   readonly image: ClusterImage;
   /** Wall clock ms. */
   readonly now: number;
-  /** Who asked; 0: nobody waits. */
+  /** The number of the caller; 0: no caller waits. */
   readonly call: number;
   readonly records: GroupRecord[] = [];
   readonly replies: Reply<GroupReply>[] = [];
   readonly timers: TimerChange<GroupCommand>[] = [];
+  readonly effects: GroupEffect[] = [];
   /** The transaction of all records; it is set before the first is written. */
   transaction: ProducerTransaction | undefined;
   readonly #nextOffset: number;
@@ -60,17 +51,32 @@ export class DecisionDraft {
     return this.#state.groups.get(id);
   }
 
+  /** Undefined: the id is unknown or belongs to a group of another type. */
+  groupOf<Type extends Group["type"]>(type: Type, id: string): GroupOfType<Type> | undefined {
+    return groupOf(this.#state, type, id);
+  }
+
   /** Adds a record to the decision, and applies it as a replay of the log will. */
   write(record: GroupRecord): void {
-    if (record.type === "GroupMetadata") this.#releaseId(record.key.group);
+    if (record.type === "GroupMetadata") this.#deleteLeftovers(record.key.group);
     this.#append(record);
   }
 
-  /** Deletes the records that another protocol has left under an id, before the id changes type. */
-  #releaseId(groupId: string): void {
+  /**
+   * Deletes all records under an id except its offsets. A decision calls it before it gives the id
+   * to a group of another type.
+   */
+  releaseId(groupId: string): void {
+    const group = this.group(groupId);
+    for (const tombstone of group === undefined ? [] : tombstonesOf(group)) this.write(tombstone);
+    this.#deleteLeftovers(groupId);
+  }
+
+  /** Deletes the records that reserve an id, or that a replaced group has left under it. */
+  #deleteLeftovers(groupId: string): void {
     const reserved = this.#state.reserved.get(groupId);
     if (reserved === undefined) return;
-    const classic = this.group(groupId);
+    const classic = this.groupOf("classic", groupId);
     // Kafka cannot replay these tombstones while it knows the id as a classic group.
     if (reserved.isOverwritten) this.#append(groupTombstone(groupId));
     for (const tombstone of reservedTombstones(groupId, reserved)) this.#append(tombstone);
@@ -84,7 +90,7 @@ export class DecisionDraft {
     this.records.push(record);
   }
 
-  /** What the log does not tell. */
+  /** Changes the part of a group that is not in the log. */
   put(group: Group): void {
     this.#state = withGroup(this.#state, group);
   }

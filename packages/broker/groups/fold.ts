@@ -7,13 +7,15 @@ import type {
   RequestCommand,
   GroupChore,
   GroupCommand,
+  GroupEffect,
   GroupQuery,
   GroupReplies,
 } from "./commands.ts";
 import { answerGroups, decideGroups } from "./decide.ts";
 import { encodeGroupRecord } from "./records.ts";
 import { type GroupsState, NO_GROUPS } from "./state.ts";
-import type { GroupReply, GroupSettings } from "./decision_draft.ts";
+import type { GroupReply } from "./decision_draft.ts";
+import type { GroupSettings } from "./settings.ts";
 
 export interface GroupTypes {
   settings: GroupSettings;
@@ -24,7 +26,7 @@ export interface GroupTypes {
   query: GroupQuery;
   reply: GroupReply;
   replies: GroupReplies;
-  effect: never;
+  effect: GroupEffect;
 }
 
 /** Chores that only delete: what they write may stand in several batches. */
@@ -39,11 +41,11 @@ export const groupsFold: Fold<GroupTypes> = {
   empty: NO_GROUPS,
   decide(state, command, given): Decision<GroupTypes> {
     const draft = decideGroups(state, command, given);
-    const { state: next, records, transaction, replies, timers } = draft;
+    const { state: next, records, transaction, replies, effects, timers } = draft;
     const mayBeSplit = SPLIT.has(command.type);
-    return { state: next, records, transaction, replies, effects: [], timers, mayBeSplit };
+    return { state: next, records, transaction, replies, effects, timers, mayBeSplit };
   },
-  // Who is told less than was committed reads again what is done with.
+  // A stale offset makes the consumer reprocess records.
   mustBeCurrent: ({ type }) => type === "fetchOffsets",
   answer: answerGroups,
   encode: encodeGroupRecord,
@@ -60,7 +62,7 @@ export const groupsFold: Fold<GroupTypes> = {
   },
   *changed({ offsets }, { topics: all }): Generator<GroupChore> {
     const topics = all.flatMap(({ before, after }) =>
-      before !== undefined && after === undefined ? [{ id: before.id, name: before.name }] : []
+      before !== undefined && after === undefined ? [{ id: before.id, name: before.name }] : [],
     );
     if (topics.length === 0) return;
     for (const [groupId] of offsets) yield { type: "forgetTopics", groupId, topics };

@@ -12,6 +12,7 @@ import { type ClassicGroup, metadataFor } from "./classic/group.ts";
 import type { GroupReplies } from "./commands.ts";
 import { groupsFold } from "./fold.ts";
 import { encodeGroupRecord } from "./records.ts";
+import { groupOf } from "./state.ts";
 
 const test = suite("groupsFold");
 
@@ -161,7 +162,7 @@ class Cluster {
 
   #sync({ memberId, generation, instanceId }: Client): void {
     const { bench } = this;
-    const assignments = [...bench.state.groups.get(TEST_GROUP)?.members.keys() ?? []]
+    const assignments = [...bench.classic?.members.keys() ?? []]
       .map((id) => ({ memberId: id, assignment: utf8(`${id} in ${bench.nowMs}`) }));
     const sync = { memberId, generationId: generation, groupInstanceId: instanceId };
     bench.ask(bench.syncCommand({ ...sync, assignments }));
@@ -190,7 +191,7 @@ class Cluster {
   /** Clients read what they were answered, and what all were told must agree. */
   read(): void {
     for (const client of this.clients) this.#readJoin(client);
-    const group = this.bench.state.groups.get(TEST_GROUP);
+    const group = this.bench.classic;
     if (group === undefined || group.generation < this.#generation) {
       // Only a group that was deleted, or has lost a generation that nobody was assigned, is so.
       this.#life++;
@@ -223,10 +224,10 @@ class Cluster {
 }
 
 function check({ bench }: Cluster): void {
-  const group = bench.state.groups.get(TEST_GROUP);
+  const group = bench.classic;
   const replayed = bench.replayed();
   assert.equal(offsetsOf(bench.state), offsetsOf(replayed));
-  const written = replayed.groups.get(TEST_GROUP);
+  const written = groupOf(replayed, "classic", TEST_GROUP);
   assert.is(group === undefined, written === undefined);
   if (group === undefined || written === undefined) return;
   if (group.state === "Stable" || group.state === "Empty") {
@@ -300,7 +301,7 @@ test("groupsFold: nobody waits for ever, and a group without members rests", () 
       bench.pass(1_000_000);
       assert.equal(bench.waiting, []);
       assert.is(bench.due.size, 0);
-      assert.is(bench.state.groups.get(TEST_GROUP)?.members.size ?? 0, 0);
+      assert.is(bench.classic?.members.size ?? 0, 0);
     }),
     { numRuns: 300 },
   );
@@ -317,7 +318,7 @@ test("groupsFold: a member gets one assignment in a generation", () => {
         cluster.carryOut(one);
         cluster.read();
         const { bench } = cluster;
-        const group = bench.state.groups.get(TEST_GROUP);
+        const group = bench.classic;
         if (group?.state !== "Stable") continue;
         for (const { id, assignment } of group.members.values()) {
           const key = `${life} ${group.generation} ${id}`;

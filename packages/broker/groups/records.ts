@@ -1,5 +1,4 @@
-// The records of `__consumer_offsets` that a coordinator of classic groups writes, in the versions
-// of Kafka 4.3.
+// The offset records of `__consumer_offsets`, and the encoding of all its records.
 
 import { type Uuid, ZERO_UUID } from "@odradek/base";
 import {
@@ -8,45 +7,13 @@ import {
 } from "@odradek/protocol/schemas/coordinator";
 import { type GroupRecord, groupRecords } from "@odradek/protocol/schemas/group/mod";
 import type { KeyValue } from "@odradek/protocol/schemas/key_value";
-import { type ClassicGroup, metadataFor } from "./classic/group.ts";
 
-/** 4 differs only by being flexible. */
-const GROUP_VERSION = 3;
 /** Keeps the topic's id. */
 const OFFSET_VERSION = 4;
 /** Keeps when the offset is to go, which a client could say up to OffsetCommit 4. */
 const EXPIRING_OFFSET_VERSION = 1;
-/** Of a record without a value. */
-const TOMBSTONE = { value: null, version: -1 } as const;
-
-export function groupRecord(group: ClassicGroup, stateSinceMs: number): GroupRecord {
-  return {
-    type: "GroupMetadata",
-    key: { group: group.id },
-    version: GROUP_VERSION,
-    value: {
-      protocolType: group.protocolType ?? "",
-      generation: group.generation,
-      protocol: group.protocol,
-      leader: group.leader,
-      currentStateTimestamp: BigInt(stateSinceMs),
-      members: [...group.members.values()].map((member) => ({
-        memberId: member.id,
-        groupInstanceId: member.instanceId,
-        clientId: member.clientId,
-        clientHost: member.clientHost,
-        rebalanceTimeout: member.rebalanceTimeoutMs,
-        sessionTimeout: member.sessionTimeoutMs,
-        subscription: metadataFor(member, group.protocol),
-        assignment: member.assignment,
-      })),
-    },
-  };
-}
-
-export function groupTombstone(group: string): GroupRecord {
-  return { type: "GroupMetadata", key: { group }, ...TOMBSTONE };
-}
+/** The fields of a record without a value. */
+export const TOMBSTONE = { value: null, version: -1 } as const;
 
 export interface OffsetDraft {
   readonly topic: string;

@@ -3,11 +3,12 @@
 
 import { type Edit, PersistentMap } from "@odradek/metadata";
 import type { ClassicGroup } from "./classic/group.ts";
-import { type GroupOffsets, NO_OFFSETS } from "./offsets.ts";
+import { type GroupOffsets, NO_OFFSETS } from "./offsets/group_offsets.ts";
 import type { ReservedGroup } from "./reserved/reserved_group.ts";
 
-/** Of every protocol, by `type`. */
+/** A group of any served type. */
 export type Group = ClassicGroup;
+export type GroupOfType<Type extends Group["type"]> = Extract<Group, { readonly type: Type }>;
 
 export interface GroupsState {
   /** By group id. */
@@ -26,6 +27,16 @@ export const NO_GROUPS: GroupsState = {
   offsets: PersistentMap.empty(),
   transactions: new Map(),
 };
+
+/** Undefined: the id is unknown or belongs to a group of another type. */
+export function groupOf<Type extends Group["type"]>(
+  state: GroupsState,
+  type: Type,
+  groupId: string,
+): GroupOfType<Type> | undefined {
+  const group = state.groups.get(groupId);
+  return group?.type === type ? (group as GroupOfType<Type>) : undefined;
+}
 
 export function offsetsOf(state: GroupsState, groupId: string): GroupOffsets {
   return state.offsets.get(groupId) ?? NO_OFFSETS;
@@ -46,8 +57,6 @@ export function withOffsets(
   edit?: Edit,
 ): GroupsState {
   const isEmpty = offsets.committed.size === 0 && offsets.pending.size === 0;
-  const all = isEmpty
-    ? state.offsets.without(groupId)
-    : state.offsets.with(groupId, offsets, edit);
+  const all = isEmpty ? state.offsets.without(groupId) : state.offsets.with(groupId, offsets, edit);
   return all === state.offsets ? state : { ...state, offsets: all };
 }

@@ -46,12 +46,9 @@ async function describe(
   try {
     authorizeGroup(services, context, { operation: "Describe", groupId });
     const group = await services.groups.query(groupId, { type: "describeGroup", groupId });
-    if (group.groupState !== "Dead" || context.version < NOT_FOUND_SINCE) return group;
-    return {
-      ...group,
-      errorCode: errors.GROUP_ID_NOT_FOUND.code,
-      errorMessage: `Group ${groupId} not found.`,
-    };
+    if (group.groupState !== "Dead") return group;
+    if (context.version < NOT_FOUND_SINCE) return { ...group, errorMessage: null };
+    return { ...group, errorCode: errors.GROUP_ID_NOT_FOUND.code };
   } catch (error) {
     if (error instanceof Refusal) return refused(groupId, error.error);
     throw error;

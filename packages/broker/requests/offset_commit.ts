@@ -14,6 +14,8 @@ import type { Services } from "./services.ts";
 
 type OffsetCommitServices = GroupServices & Pick<Services, "image" | "ownerOf">;
 
+/** The first version that members of consumer and streams groups may use. */
+const MEMBER_EPOCH_SINCE = 9;
 /** From here on a request names topics by id (KIP-516). */
 const BY_ID_SINCE = 10;
 
@@ -39,6 +41,7 @@ async function handleOffsetCommit(
       memberId,
       instanceId: groupInstanceId,
       generation: generationIdOrMemberEpoch,
+      isClassicOnly: context.version < MEMBER_EPOCH_SINCE,
       retentionMs: request.retentionTimeMs,
       offsets,
     });

@@ -10,7 +10,7 @@ import {
   type OffsetFetchResponse,
 } from "@odradek/protocol/messages/offset_fetch";
 import { Refusal } from "@odradek/protocol/refusal";
-import type { FetchedReply } from "../groups/commands.ts";
+import type { FetchedReply, FetchOffsetsCommand } from "../groups/commands.ts";
 import { authorizeGroup, type GroupServices } from "./group_requests.ts";
 import type { Services } from "./services.ts";
 import { resolveTopic } from "./topics.ts";
@@ -31,6 +31,7 @@ interface GroupOffsetsRequest {
   /** Undefined: all. */
   readonly topics: readonly AskedTopic[] | undefined;
   readonly requireStable: boolean;
+  readonly member?: FetchOffsetsCommand["member"];
 }
 
 interface AskedTopic {
@@ -68,8 +69,10 @@ const NOBODY: GroupOffsetsRequest = { groupId: "", topics: undefined, requireSta
 function askedGroups(request: OffsetFetchRequest, version: number): GroupOffsetsRequest[] {
   const { requireStable } = request;
   if (version >= SEVERAL_SINCE) {
-    return request.groups.map(({ groupId, topics }) => ({
+    return request.groups.map(({ groupId, topics, memberId, memberEpoch }) => ({
       groupId,
+      member:
+        memberId === null && memberEpoch < 0 ? undefined : { id: memberId, epoch: memberEpoch },
       topics: topics ?? undefined,
       requireStable,
     }));
@@ -83,7 +86,7 @@ async function fetchGroup(
   context: RequestContext,
   asked: GroupOffsetsRequest,
 ): Promise<GroupAnswer> {
-  const { groupId, topics, requireStable } = asked;
+  const { groupId, topics, requireStable, member } = asked;
   try {
     authorizeGroup(services, context, { operation: "Describe", groupId });
     const parts = topics?.map((topic) => resolve(services, context, topic));
@@ -92,6 +95,7 @@ async function fetchGroup(
       groupId,
       topics: parts?.flatMap(({ wanted }) => (wanted === undefined ? [] : [wanted])),
       requireStable,
+      member,
     } as const;
     const { groups } = services;
     const fetched = requireStable

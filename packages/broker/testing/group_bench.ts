@@ -8,10 +8,11 @@ import { Refusal } from "@odradek/protocol/refusal";
 import type { TransactionOutcome } from "../coordinators/fold.ts";
 import { applyGroupRecord, applyTransactionEnd } from "../groups/apply.ts";
 import type { ClassicGroup } from "../groups/classic/group.ts";
-import type { GroupCommand, GroupReplies, JoinGroupCommand } from "../groups/commands.ts";
+import type { JoinGroupCommand } from "../groups/classic/commands.ts";
+import type { GroupCommand, GroupReplies } from "../groups/commands.ts";
 import { decideGroups } from "../groups/decide.ts";
-import { type GroupsState, NO_GROUPS } from "../groups/state.ts";
-import type { GroupSettings } from "../groups/decision_draft.ts";
+import { groupOf, type GroupsState, NO_GROUPS } from "../groups/state.ts";
+import type { GroupSettings } from "../groups/settings.ts";
 
 export const GROUP_SETTINGS: GroupSettings = {
   initialRebalanceDelayMs: 0,
@@ -109,8 +110,13 @@ export class GroupBench {
     this.nowMs = endMs;
   }
 
+  /** The test group, if it exists and is a classic group. */
+  get classic(): ClassicGroup | undefined {
+    return groupOf(this.state, "classic", TEST_GROUP);
+  }
+
   get group(): ClassicGroup {
-    const group = this.state.groups.get(TEST_GROUP);
+    const group = this.classic;
     if (group === undefined) throw new Error("There is no group");
     return group;
   }

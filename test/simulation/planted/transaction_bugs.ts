@@ -141,7 +141,7 @@ export const TRANSACTION_BUGS: readonly PlantedBug[] = [
   {
     // KIP-447: who is no member any more commits nothing.
     name: "offsets_of_former_members",
-    file: "packages/broker/groups/decide/commit_offsets.ts",
+    file: "packages/broker/groups/classic/group_type.ts",
     text: "  memberOfGeneration(group, { memberId, groupInstanceId: instanceId,",
     instead: "  void ({ group, memberId, instanceId,",
     caughtBy: WHOLE,

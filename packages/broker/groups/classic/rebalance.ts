@@ -1,7 +1,7 @@
 // The two halves of a rebalance: members join until all are there or the time is up, then each gets
 // the new generation and is to come back for its assignment.
 
-import { groupRecord } from "../records.ts";
+import { groupRecord } from "./records.ts";
 import type { DecisionDraft } from "../decision_draft.ts";
 import { joined, joinRefused, syncRefused } from "./answers.ts";
 import {

@@ -1,8 +1,8 @@
 // A static member that comes back (KIP-345): a new process with the same instance id takes over
 // what the old one had, under a new member id. The old one is fenced.
 
-import { groupRecord } from "../records.ts";
-import type { JoinGroupCommand } from "../commands.ts";
+import { groupRecord } from "./records.ts";
+import type { JoinGroupCommand } from "./commands.ts";
 import type { DecisionDraft } from "../decision_draft.ts";
 import { joined, joinRefused, syncRefused } from "./answers.ts";
 import { type ClassicGroup, type ClassicMember, withMember, withoutMember } from "./group.ts";

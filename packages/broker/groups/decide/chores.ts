@@ -2,26 +2,20 @@
 // empty groups go, and so do offsets of deleted topics.
 
 import { ZERO_UUID } from "@odradek/base";
-import type { ClassicGroup } from "../classic/group.ts";
-import { prepareRebalance } from "../classic/rebalance.ts";
-import { renewSession } from "../classic/sessions.ts";
 import type { DeletedTopic, GroupChore } from "../commands.ts";
-import { expiredOffsets } from "../expiry.ts";
-import type { StoredOffset } from "../offset_table.ts";
-import { allOffsets } from "../offsets.ts";
-import { groupTombstone, offsetTombstone } from "../records.ts";
+import { expiredOffsets } from "../offsets/expiry.ts";
+import type { StoredOffset } from "../offsets/offset_table.ts";
+import { allOffsets } from "../offsets/group_offsets.ts";
+import { typeOf } from "../group_types.ts";
+import { offsetTombstone } from "../records.ts";
 import { offsetsOf } from "../state.ts";
 import type { DecisionDraft } from "../decision_draft.ts";
 
 type Chore<Type> = Extract<GroupChore, { readonly type: Type }>;
 
-/** The last heartbeat times are unknown, so each member gets a full session timeout. */
 export function decideResume(draft: DecisionDraft, { groupId }: Chore<"resume">): void {
   const group = draft.group(groupId);
-  if (group === undefined) return;
-  for (const member of group.members.values()) renewSession(draft, groupId, member);
-  // The limit may be another one now.
-  if (group.members.size > draft.settings.membersMax) prepareRebalance(draft, group);
+  if (group !== undefined) typeOf(group).resume(draft, group);
 }
 
 export function decideExpire(draft: DecisionDraft, { groupId }: Chore<"expire">): void {
@@ -31,12 +25,7 @@ export function decideExpire(draft: DecisionDraft, { groupId }: Chore<"expire">)
   for (const one of expiredOffsets(group, offsetsOf(draft.state, groupId), given)) {
     draft.write(offsetTombstone(groupId, one));
   }
-  if (!draft.state.offsets.has(groupId) && isDeserted(group)) draft.write(groupTombstone(groupId));
-}
-
-/** The group has no members, and none are pending. */
-function isDeserted({ state, promised }: ClassicGroup): boolean {
-  return state === "Empty" && promised.size === 0;
+  if (!draft.state.offsets.has(groupId) && typeOf(group).mayExpire(group)) draft.releaseId(groupId);
 }
 
 export function decideForgetTopics(

@@ -3,8 +3,9 @@
 import { errors } from "@odradek/protocol/errors";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { DeleteGroupCommand } from "../commands.ts";
-import { allOffsets } from "../offsets.ts";
-import { groupTombstone, offsetTombstone } from "../records.ts";
+import { allOffsets } from "../offsets/group_offsets.ts";
+import { typeOf } from "../group_types.ts";
+import { offsetTombstone } from "../records.ts";
 import { offsetsOf } from "../state.ts";
 import type { DecisionDraft } from "../decision_draft.ts";
 
@@ -13,10 +14,10 @@ export function decideDeleteGroup(draft: DecisionDraft, { groupId }: DeleteGroup
   const group = draft.group(groupId);
   const exists = group !== undefined || draft.state.reserved.has(groupId);
   if (!exists) throw new Refusal("GROUP_ID_NOT_FOUND");
-  if (group !== undefined && group.state !== "Empty") throw new Refusal("NON_EMPTY_GROUP");
+  if (group !== undefined && !typeOf(group).isEmpty(group)) throw new Refusal("NON_EMPTY_GROUP");
   for (const one of allOffsets(offsetsOf(draft.state, groupId))) {
     draft.write(offsetTombstone(groupId, one));
   }
-  draft.write(groupTombstone(groupId));
+  draft.releaseId(groupId);
   draft.reply(draft.call, { errorCode: errors.NONE.code });
 }

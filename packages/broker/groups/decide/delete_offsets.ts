@@ -2,9 +2,9 @@
 
 import type { ErrorName } from "@odradek/protocol/errors";
 import { Refusal } from "@odradek/protocol/refusal";
-import { isOfConsumers, isSubscribed } from "../classic/protocols.ts";
 import type { DeleteOffsetsCommand } from "../commands.ts";
-import { isUnstable } from "../offsets.ts";
+import { typeOf } from "../group_types.ts";
+import { isUnstable } from "../offsets/group_offsets.ts";
 import { offsetTombstone } from "../records.ts";
 import { offsetsOf } from "../state.ts";
 import type { DecisionDraft } from "../decision_draft.ts";
@@ -16,10 +16,10 @@ export function decideDeleteOffsets(
 ): void {
   const group = draft.group(groupId);
   if (group === undefined) throw new Refusal("GROUP_ID_NOT_FOUND");
-  // What members of other kinds read cannot be known.
-  if (group.state !== "Empty" && !isOfConsumers(group)) throw new Refusal("NON_EMPTY_GROUP");
+  const type = typeOf(group);
+  type.validateOffsetDelete(group);
   const errors = topics.map(({ topic, partitions }): ErrorName => {
-    if (isSubscribed(group, topic)) return "GROUP_SUBSCRIBED_TO_TOPIC";
+    if (type.isSubscribed(group, topic)) return "GROUP_SUBSCRIBED_TO_TOPIC";
     for (const partition of partitions) {
       const offsets = offsetsOf(draft.state, groupId);
       const place = { topic, partition };

@@ -3,11 +3,14 @@
 
 import { type Uuid, ZERO_UUID } from "@odradek/base";
 import type { FetchedOffset, FetchedReply, FetchOffsetsCommand } from "../commands.ts";
-import type { StoredOffset } from "../offset_table.ts";
-import { type GroupOffsets, isUnstable } from "../offsets.ts";
+import { typeOf } from "../group_types.ts";
+import type { StoredOffset } from "../offsets/offset_table.ts";
+import { type GroupOffsets, isUnstable } from "../offsets/group_offsets.ts";
 import { type GroupsState, offsetsOf } from "../state.ts";
 
 export function fetchOffsets(state: GroupsState, command: FetchOffsetsCommand): FetchedReply {
+  const group = state.groups.get(command.groupId);
+  if (group !== undefined) typeOf(group).validateFetch(group, command);
   const offsets = offsetsOf(state, command.groupId);
   if (command.topics === undefined) return { topics: all(offsets, command) };
   const topics = command.topics.map(({ topic, topicId, partitions }) => ({

@@ -10,7 +10,7 @@ type ReservedRecord = Exclude<GroupRecord, { readonly type: ClassicType }>;
 export interface ReservedGroup {
   /** A tombstone for each key that has a value in the log, by record type and key. */
   readonly keys: ReadonlyMap<string, ReservedRecord>;
-  /** An older release wrote a classic record after these, so they are only leftovers. */
+  /** A group of another type was written after these records, so they are only leftovers. */
   readonly isOverwritten: boolean;
 }
 
@@ -22,7 +22,7 @@ interface State {
 export function applyReservedRecord<S extends State>(state: S, record: ReservedRecord): S {
   const { groupId } = record.key;
   const known = state.reserved.get(groupId);
-  const name = `${record.type} ${JSON.stringify(record.key)}`;
+  const name = nameOf(record);
   const isLive = record.value !== null;
   const isOverwritten = !isLive && known?.isOverwritten === true;
   const isSame = isLive === (known?.keys.has(name) ?? false);
@@ -37,11 +37,33 @@ export function applyReservedRecord<S extends State>(state: S, record: ReservedR
   return { ...state, reserved };
 }
 
-/** The state after a classic group's record or tombstone, as far as reserved ids are concerned. */
-export function withOverwritten<S extends State>(state: S, groupId: string): S {
-  const known = state.reserved.get(groupId);
-  if (known === undefined) return state;
-  return { ...state, reserved: state.reserved.with(groupId, { ...known, isOverwritten: true }) };
+/**
+ * The state after a group of another type has taken over an id. The keys of the replaced group,
+ * given as its tombstones, and those that reserved the id may still have values in the log.
+ */
+export function withLeftovers<S extends State>(
+  state: S,
+  groupId: string,
+  tombstones: readonly GroupRecord[],
+): S {
+  const keys = new Map(state.reserved.get(groupId)?.keys);
+  for (const one of tombstones) if (isReservable(one)) keys.set(nameOf(one), one);
+  if (keys.size === 0) return state;
+  return { ...state, reserved: state.reserved.with(groupId, { keys, isOverwritten: true }) };
+}
+
+/** The state after a record of a served group type, which supersedes a leftover with its key. */
+export function withoutLeftover<S extends State>(state: S, record: GroupRecord): S {
+  if (!isReservable(record) || !state.reserved.has(record.key.groupId)) return state;
+  return applyReservedRecord(state, { ...record, value: null });
+}
+
+function isReservable(record: GroupRecord): record is ReservedRecord {
+  return "groupId" in record.key;
+}
+
+function nameOf({ type, key }: ReservedRecord): string {
+  return `${type} ${JSON.stringify(key)}`;
 }
 
 export function hasRecordsOf({ keys }: ReservedGroup, typePrefix: string): boolean {

@@ -8,7 +8,8 @@ import { GroupBench, TEST_GROUP as groupId } from "../../testing/group_bench.ts"
 import { applyGroupRecord } from "../apply.ts";
 import { emptyClassicGroup } from "../classic/group.ts";
 import type { GroupCommand } from "../commands.ts";
-import { encodeGroupRecord, groupRecord, offsetRecord } from "../records.ts";
+import { groupRecord } from "../classic/records.ts";
+import { encodeGroupRecord, offsetRecord } from "../records.ts";
 import { NO_GROUPS } from "../state.ts";
 
 const test = suite("reserved groups");

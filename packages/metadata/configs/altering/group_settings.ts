@@ -81,6 +81,28 @@ export function inheritedOfGroup(name: string, config: ResolvedConfig): string |
   return broker ?? textOf(definition.type, definition.default);
 }
 
+/** A numeric config that a group may override within the broker's range. */
+export interface OverridableSetting {
+  readonly name: GroupConfigName;
+  /** The value for groups that do not override it. */
+  readonly inherited: number;
+  readonly min: number;
+  readonly max: number;
+}
+
+export function overridableSetting(
+  name: GroupConfigName,
+  config: ResolvedConfig,
+): OverridableSetting {
+  const { min, max } = BOUNDS.find((one) => one.name === name) ?? {};
+  return {
+    name,
+    inherited: Number(inheritedOfGroup(name, config)),
+    min: min === undefined ? -Infinity : Number(config.read(min).value),
+    max: max === undefined ? Infinity : Number(config.read(max).value),
+  };
+}
+
 function bounds(kind: (typeof KINDS)[number], key: string): Bounds {
   const [min, max] = [`group.${kind}.min.${key}`, `group.${kind}.max.${key}`];
   return { name: `${kind}.${key}` as GroupConfigName, min, max };

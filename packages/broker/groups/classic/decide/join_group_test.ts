@@ -3,9 +3,9 @@
 import type { ErrorName } from "@odradek/protocol/errors";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { GroupBench, type Joining, TEST_GROUP, textOf } from "../../testing/group_bench.ts";
-import type { ClassicState } from "../classic/group.ts";
-import type { GroupReplies } from "../commands.ts";
+import { GroupBench, type Joining, TEST_GROUP, textOf } from "../../../testing/group_bench.ts";
+import type { ClassicState } from "../group.ts";
+import type { GroupReplies } from "../../commands.ts";
 
 const test = suite("decideJoinGroup");
 
@@ -77,7 +77,7 @@ for (const [name, given, joining, expected, state] of table) {
     const command = bench.joinCommand(joining(given(bench)));
     const answer = bench.answer(command);
     assert.is(answer?.error ?? "waits", expected);
-    assert.is(bench.state.groups.get(TEST_GROUP)?.state ?? "none", state);
+    assert.is(bench.classic?.state ?? "none", state);
   });
 }
 

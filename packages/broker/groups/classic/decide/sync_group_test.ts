@@ -3,8 +3,8 @@
 import type { ErrorName } from "@odradek/protocol/errors";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { GroupBench, TEST_GROUP, textOf, utf8 } from "../../testing/group_bench.ts";
-import type { GroupReplies } from "../commands.ts";
+import { GroupBench, textOf, utf8 } from "../../../testing/group_bench.ts";
+import type { GroupReplies } from "../../commands.ts";
 
 const test = suite("decideSyncGroup");
 
@@ -117,7 +117,7 @@ test("decideSyncGroup drops members that do not come in time, and begins again",
   const [a = "", b = ""] = bench.joined({ sessionMs: 60_000 }, { sessionMs: 60_000 });
   bench.ask(bench.syncCommand({ memberId: a, generationId: 2 }));
   bench.pass(5000);
-  assert.is(bench.state.groups.get(TEST_GROUP)?.state, "PreparingRebalance");
+  assert.is(bench.classic?.state, "PreparingRebalance");
   assert.is(bench.answer(bench.heartbeatCommand(b, 2))?.error, "UNKNOWN_MEMBER_ID");
   assert.is(bench.answer(bench.heartbeatCommand(a, 2))?.error, "REBALANCE_IN_PROGRESS");
 });

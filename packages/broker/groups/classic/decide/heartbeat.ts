@@ -2,14 +2,14 @@
 
 import { errors } from "@odradek/protocol/errors";
 import { Refusal } from "@odradek/protocol/refusal";
-import { memberOfGeneration } from "../classic/membership.ts";
-import { renewSession } from "../classic/sessions.ts";
+import { memberOfGeneration } from "../membership.ts";
+import { renewSession } from "../sessions.ts";
 import type { HeartbeatCommand } from "../commands.ts";
-import type { DecisionDraft } from "../decision_draft.ts";
+import type { DecisionDraft } from "../../decision_draft.ts";
 
 /** Refuses with the errors of Heartbeat. */
 export function decideHeartbeat(draft: DecisionDraft, { request }: HeartbeatCommand): void {
-  const group = draft.group(request.groupId);
+  const group = draft.groupOf("classic", request.groupId);
   if (group === undefined) throw new Refusal("UNKNOWN_MEMBER_ID");
   const member = memberOfGeneration(group, request);
   renewSession(draft, group.id, member);

@@ -3,16 +3,16 @@
 // it; should it come after all, the id is still good.
 
 import { errors } from "@odradek/protocol/errors";
-import { completeIfAllJoined } from "../classic/rebalance.ts";
+import { completeIfAllJoined } from "../rebalance.ts";
 import type { AbandonIdCommand } from "../commands.ts";
-import type { DecisionDraft } from "../decision_draft.ts";
+import type { DecisionDraft } from "../../decision_draft.ts";
 
 export function decideAbandonId(
   draft: DecisionDraft,
   { groupId, memberId }: AbandonIdCommand,
 ): void {
   draft.reply(draft.call, { errorCode: errors.NONE.code });
-  const group = draft.group(groupId);
+  const group = draft.groupOf("classic", groupId);
   if (group?.promised.has(memberId) !== true) return;
   completeIfAllJoined(draft, { ...group, abandoned: new Set(group.abandoned).add(memberId) });
 }

@@ -1,29 +1,24 @@
 // What becomes of a classic group when a time is up.
 
-import {
-  type ClassicGroup,
-  hasEverybodyJoined,
-  withoutMember,
-  withoutMembers,
-} from "../classic/group.ts";
+import { type ClassicGroup, hasEverybodyJoined, withoutMember, withoutMembers } from "../group.ts";
 import {
   completeJoin,
   prepareRebalance,
   rebalanceOrComplete,
   withoutDeparted,
-} from "../classic/rebalance.ts";
-import { awaitFirstJoins, endSession } from "../classic/sessions.ts";
-import type { GroupTimerCommand } from "../commands.ts";
-import type { DecisionDraft } from "../decision_draft.ts";
+} from "../rebalance.ts";
+import { awaitFirstJoins, endSession } from "../sessions.ts";
+import type { ClassicTimerCommand } from "../commands.ts";
+import type { DecisionDraft } from "../../decision_draft.ts";
 
-type Due<Type> = Extract<GroupTimerCommand, { readonly type: Type }>;
+type Due<Type> = Extract<ClassicTimerCommand, { readonly type: Type }>;
 
 /** A member has been silent for too long, or a promised id has not come back. */
 export function decideSessionDue(
   draft: DecisionDraft,
   { groupId, memberId }: Due<"sessionDue">,
 ): void {
-  const group = draft.group(groupId);
+  const group = draft.groupOf("classic", groupId);
   if (group === undefined) return;
   if (group.promised.has(memberId)) {
     return completeOrPut(draft, withoutMember(group, memberId));
@@ -61,13 +56,13 @@ export function decideJoinDue(draft: DecisionDraft, { groupId }: Due<"joinDue">)
 }
 
 function joining(draft: DecisionDraft, groupId: string): ClassicGroup | undefined {
-  const group = draft.group(groupId);
+  const group = draft.groupOf("classic", groupId);
   return group?.state === "PreparingRebalance" ? group : undefined;
 }
 
 /** Members that have not come for their assignment are out. */
 export function decideSyncDue(draft: DecisionDraft, { groupId, generation }: Due<"syncDue">): void {
-  const group = draft.group(groupId);
+  const group = draft.groupOf("classic", groupId);
   if (group === undefined || group.generation !== generation) return;
   const isSyncing = group.state === "CompletingRebalance" || group.state === "Stable";
   if (!isSyncing || group.unsynced.size === 0) return;

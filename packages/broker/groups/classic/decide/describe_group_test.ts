@@ -2,8 +2,9 @@
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { GroupBench, TEST_GROUP, textOf } from "../../testing/group_bench.ts";
-import { describeGroup, listGroups } from "./describe_group.ts";
+import { GroupBench, TEST_GROUP, textOf } from "../../../testing/group_bench.ts";
+import { listGroups } from "../../decide/list_groups.ts";
+import { describeGroup } from "./describe_group.ts";
 
 const test = suite("describeGroup, listGroups");
 

@@ -4,7 +4,7 @@
 import { assert } from "@odradek/base";
 import type { ErrorName } from "@odradek/protocol/errors";
 import { Refusal } from "@odradek/protocol/refusal";
-import { joined, joinRefused } from "../classic/answers.ts";
+import { joined, joinRefused } from "../answers.ts";
 import {
   type ClassicGroup,
   type ClassicMember,
@@ -14,15 +14,16 @@ import {
   without,
   withMember,
   withoutMember,
-} from "../classic/group.ts";
-import { memberNamed } from "../classic/membership.ts";
-import { isSame, supports } from "../classic/protocols.ts";
-import { rebalanceOrComplete } from "../classic/rebalance.ts";
-import { NEWCOMER_JOIN_MS, renewSession } from "../classic/sessions.ts";
-import { takeOver } from "../classic/statics.ts";
+} from "../group.ts";
+import { memberNamed } from "../membership.ts";
+import { isSame, supports } from "../protocols.ts";
+import { rebalanceOrComplete } from "../rebalance.ts";
+import { NEWCOMER_JOIN_MS, renewSession } from "../sessions.ts";
+import { takeOver } from "../statics.ts";
 import type { JoinGroupCommand } from "../commands.ts";
+import { typeOf } from "../../group_types.ts";
 import { groupRecord } from "../records.ts";
-import type { DecisionDraft } from "../decision_draft.ts";
+import type { DecisionDraft } from "../../decision_draft.ts";
 
 /** From here on a newcomer gets its id first, and joins with it. */
 const ID_FIRST_SINCE = 4;
@@ -30,11 +31,16 @@ const ID_FIRST_SINCE = 4;
 export function decideJoinGroup(draft: DecisionDraft, command: JoinGroupCommand): void {
   const { groupId, memberId, protocolType, protocols } = command.request;
   const isNewcomer = memberId === "";
-  if (draft.group(groupId) === undefined) {
+  if (draft.groupOf("classic", groupId) === undefined) {
+    const other = draft.group(groupId);
+    if (other !== undefined && !typeOf(other).isEmpty(other)) {
+      return refuse(draft, "INCONSISTENT_GROUP_PROTOCOL", "");
+    }
     if (!isNewcomer) return refuse(draft, "UNKNOWN_MEMBER_ID", memberId);
+    draft.releaseId(groupId);
     draft.write(groupRecord(emptyClassicGroup(groupId, draft.now), draft.now));
   }
-  const group = draft.group(groupId);
+  const group = draft.groupOf("classic", groupId);
   assert(group !== undefined, "A group exists once its record is written");
   if (!hasRoom(group, memberId, draft.settings.membersMax)) {
     draft.put(withoutMember(group, memberId));

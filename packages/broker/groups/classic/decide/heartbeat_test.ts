@@ -3,7 +3,7 @@
 import type { ErrorName } from "@odradek/protocol/errors";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { GroupBench, TEST_GROUP } from "../../testing/group_bench.ts";
+import { GroupBench } from "../../../testing/group_bench.ts";
 
 const test = suite("decideHeartbeat");
 
@@ -74,7 +74,7 @@ test("decideHeartbeat: a group whose last member is silent is empty, and written
   const bench = new GroupBench();
   bench.stable({ sessionMs: 1000 });
   bench.pass(1000);
-  assert.is(bench.state.groups.get(TEST_GROUP)?.state, "Empty");
+  assert.is(bench.classic?.state, "Empty");
   const { type, value } = bench.log.at(-1) ?? {};
   assert.is(type, "GroupMetadata");
   assert.equal(value, {

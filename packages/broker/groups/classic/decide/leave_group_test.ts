@@ -3,9 +3,9 @@
 import { type ErrorName, errorName } from "@odradek/protocol/errors";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { GroupBench, TEST_GROUP } from "../../testing/group_bench.ts";
-import type { ClassicState } from "../classic/group.ts";
-import type { GroupReplies } from "../commands.ts";
+import { GroupBench } from "../../../testing/group_bench.ts";
+import type { ClassicState } from "../group.ts";
+import type { GroupReplies } from "../../commands.ts";
 
 const test = suite("decideLeaveGroup");
 
@@ -63,7 +63,7 @@ for (const [name, given, leaving, expected, state] of table) {
     const { members = [] } = answer?.body as GroupReplies["leaveGroup"];
     assert.is(answer?.error, "NONE");
     assert.equal(members.map(({ errorCode }) => errorName(errorCode)), expected);
-    assert.is(bench.state.groups.get(TEST_GROUP)?.state ?? "none", state);
+    assert.is(bench.classic?.state ?? "none", state);
   });
 }
 

@@ -3,12 +3,12 @@
 import { type ErrorName, errors } from "@odradek/protocol/errors";
 import type { LeaveGroupResponse } from "@odradek/protocol/messages/leave_group";
 import { Refusal } from "@odradek/protocol/refusal";
-import { type ClassicGroup, memberOfInstance, withoutMember } from "../classic/group.ts";
-import { memberNamed } from "../classic/membership.ts";
-import { completeIfAllJoined, rebalanceOrComplete, withoutDeparted } from "../classic/rebalance.ts";
-import { endSession } from "../classic/sessions.ts";
+import { type ClassicGroup, memberOfInstance, withoutMember } from "../group.ts";
+import { memberNamed } from "../membership.ts";
+import { completeIfAllJoined, rebalanceOrComplete, withoutDeparted } from "../rebalance.ts";
+import { endSession } from "../sessions.ts";
 import type { LeaveGroupCommand } from "../commands.ts";
-import type { DecisionDraft } from "../decision_draft.ts";
+import type { DecisionDraft } from "../../decision_draft.ts";
 
 type Leaving = LeaveGroupCommand["members"][number];
 type LeftMember = NonNullable<LeaveGroupResponse["members"]>[number];
@@ -17,7 +17,7 @@ export function decideLeaveGroup(
   draft: DecisionDraft,
   { groupId, members }: LeaveGroupCommand,
 ): void {
-  let group = draft.group(groupId);
+  let group = draft.groupOf("classic", groupId);
   const answers: LeftMember[] = [];
   let hasLeft = false;
   for (const leaving of members) {

@@ -1,17 +1,17 @@
 // SyncGroup: the leader hands in the assignment, everybody else waits for it (coordinators §2).
 
 import { Refusal } from "@odradek/protocol/refusal";
-import { synced, syncRefused } from "../classic/answers.ts";
-import { type ClassicGroup, NO_BYTES, withMember, withMembers } from "../classic/group.ts";
-import { memberOfGeneration } from "../classic/membership.ts";
-import { endSyncs, renewSession } from "../classic/sessions.ts";
+import { synced, syncRefused } from "../answers.ts";
+import { type ClassicGroup, NO_BYTES, withMember, withMembers } from "../group.ts";
+import { memberOfGeneration } from "../membership.ts";
+import { endSyncs, renewSession } from "../sessions.ts";
 import type { SyncGroupCommand } from "../commands.ts";
 import { groupRecord } from "../records.ts";
-import type { DecisionDraft } from "../decision_draft.ts";
+import type { DecisionDraft } from "../../decision_draft.ts";
 
 /** Refuses with the errors of SyncGroup. */
 export function decideSyncGroup(draft: DecisionDraft, { request }: SyncGroupCommand): void {
-  const group = draft.group(request.groupId);
+  const group = draft.groupOf("classic", request.groupId);
   if (group === undefined || group.state === "Empty") throw new Refusal("UNKNOWN_MEMBER_ID");
   const member = memberOfGeneration(group, request);
   if (

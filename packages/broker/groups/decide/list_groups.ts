@@ -1,0 +1,19 @@
+// ListGroups: the groups of all types, filtered by state and type.
+
+import type { GroupListing, GroupQuery } from "../commands.ts";
+import { typeOf } from "../group_types.ts";
+import type { GroupsState } from "../state.ts";
+
+export function listGroups(
+  { groups }: GroupsState,
+  { states, types }: Extract<GroupQuery, { readonly type: "listGroups" }>,
+): { readonly groups: readonly GroupListing[] } {
+  const listed = [...groups.values()]
+    .filter(({ type }) => types.length === 0 || types.includes(type))
+    .map((group) => {
+      const { protocolType, state } = typeOf(group).overview(group);
+      return { groupId: group.id, protocolType, groupState: state, groupType: group.type };
+    })
+    .filter(({ groupState }) => states.length === 0 || states.includes(groupState.toLowerCase()));
+  return { groups: listed };
+}

@@ -1,0 +1,31 @@
+// Finds the offsets of a group whose retention has passed (KIP-211).
+
+import { typeOf } from "../group_types.ts";
+import type { Group } from "../state.ts";
+import { type GroupOffsets, isUnstable } from "./group_offsets.ts";
+import type { StoredOffset } from "./offset_table.ts";
+
+export interface Retention {
+  /** Wall clock ms. */
+  readonly now: number;
+  readonly retentionMs: number;
+}
+
+/**
+ * Offsets of subscribed topics and those that a transaction is about to change never expire. An
+ * expiration time that an old client has set takes precedence over the retention.
+ */
+export function expiredOffsets(
+  group: Group,
+  offsets: GroupOffsets,
+  { now, retentionMs }: Retention,
+): StoredOffset[] {
+  const type = typeOf(group);
+  const sinceMs = type.retentionStart(group);
+  if (sinceMs === undefined) return [];
+  return [...offsets.committed].filter((one) => {
+    if (type.isSubscribed(group, one.topic)) return false;
+    const isOld = one.expiresMs >= 0 ? now >= one.expiresMs : now - sinceMs(one) >= retentionMs;
+    return isOld && !isUnstable(offsets, one);
+  });
+}
