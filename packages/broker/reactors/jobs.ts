@@ -25,7 +25,9 @@ export interface PooledJobsOptions {
   readonly watched?: WatchedDirectory | undefined;
 }
 
-const IDLE_MS = 5000;
+const INITIAL_IDLE_MS = 5000;
+/** The longest delay of a timer, about 25 days. */
+const IDLE_MS_MAX = 2 ** 31 - 1;
 /** Whoever asks for long jobs has few under way; each has a thread of its own. */
 const LONG_THREADS_MAX = 256;
 
@@ -108,18 +110,25 @@ class Pool {
     await (await this.#starting)?.close();
   }
 
-  /** The library is loaded here. */
+  /** Loads the library on first use. */
   async #start(): Promise<Piscina> {
     const { Piscina } = await import("piscina");
-    this.#started = new Piscina({
+    const pool = new Piscina({
       filename: fileURLToPath(moduleBeside(import.meta.url, "job_worker")),
       name: "runJob",
       minThreads: 0,
       maxThreads: this.#threadsMax,
-      idleTimeout: IDLE_MS,
-      // Its histograms would stay for good, 360 kB each.
+      idleTimeout: INITIAL_IDLE_MS,
+      // Its histograms take 360 kB each and are never freed.
       recordTiming: false,
     });
-    return this.#started;
+    // koffi never frees the call stacks of a thread that has exited: three mappings or more. A new
+    // thread every minute would reach vm.max_map_count in two weeks. Doubling the timeout keeps the
+    // number of idle exits logarithmic in the uptime.
+    pool.on("workerDestroy", () => {
+      pool.options.idleTimeout = Math.min(2 * pool.options.idleTimeout, IDLE_MS_MAX);
+    });
+    this.#started = pool;
+    return pool;
   }
 }

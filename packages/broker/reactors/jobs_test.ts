@@ -1,5 +1,6 @@
 // Jobs on threads of the pool: found by module and name, their arguments and results cloned.
 
+import { mock } from "node:test";
 import { threadId } from "node:worker_threads";
 import { Fault, type Job } from "@odradek/base";
 import { suite } from "uvu";
@@ -71,6 +72,23 @@ test("pooledJobs.run of a job that its module does not export", () =>
     const failed = await pool.run(unknown, {}).catch((error) => error);
     assert.match((failed as Error).message, /exports the job/);
   }));
+
+test("pooledJobs releases an idle thread, but keeps one for a job that recurs", async () => {
+  mock.timers.enable({ apis: ["setTimeout"] });
+  try {
+    await withPool(async (pool) => {
+      const threadIds = new Set<number>();
+      for (let round = 0; round < 8; round++) {
+        threadIds.add((await pool.run(jobs.sumOf, { numbers: [] })).threadId);
+        mock.timers.tick(15_000);
+        if (round === 0) assert.not(pool.hasThreads);
+      }
+      assert.is(threadIds.size, 3);
+    });
+  } finally {
+    mock.timers.reset();
+  }
+});
 
 test("pooledJobs.close of a pool that had nothing to do", () => withPool(() => Promise.resolve()));
 
