@@ -170,9 +170,9 @@ export class Listener implements Entrance {
       ended: (result, why) => {
         counters.loggedIn(this.index, result);
         if (why === "") return;
-        // Clients choose a part of it.
+        // The client controls part of this text, so its length is limited.
         const shown = why.slice(0, LOGGED_LENGTH_MAX);
-        const text = `Login from ${remote.host} on ${name}: ${result}: ${shown}`;
+        const text = `Connection from ${remote.host} on ${name}: ${result}: ${shown}`;
         this.#lines.write(result, { level: "info", fields: { client: remote.host }, text });
       },
     });

@@ -112,7 +112,7 @@ test("a start that fails leaves its reason, but not beside the log of a running 
   );
   assert.match(
     runs[1]?.lastLine ?? "",
-    /^The node ends: Cannot listen on 127\.0\.0\.1:\d+: the port is/,
+    /^The node exits: Cannot listen on 127\.0\.0\.1:\d+: the port is/,
   );
 });
 

@@ -18,7 +18,7 @@ export function keepLastWords(
 ): void {
   const { name, message, stack } = cause instanceof Error ? cause : new Error(String(cause));
   const err = { name, message, stack };
-  keep(ending, { level: "fatal", thread, err, msg: `The node ends: ${message}` });
+  keep(ending, { level: "fatal", thread, err, msg: `The node exits: ${message}` });
 }
 
 /** Does so for uncaught errors on the main thread, until it is disposed of. */

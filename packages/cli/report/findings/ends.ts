@@ -56,7 +56,8 @@ function remedyOf({ end, wasStopping }: NodeRun, isLive: boolean): string {
 export function messageOf(line: LogLine | undefined): string {
   if (line === undefined) return "";
   const { msg, err } = line;
-  const text = msg.replace(/^The node ends: /, "");
+  // Releases up to 0.2.0 log "ends".
+  const text = msg.replace(/^The node (?:exits|ends): /, "");
   return err?.message === undefined || text.includes(err.message)
     ? text
     : `${text}: ${err.message}`;

@@ -36,9 +36,11 @@ const ofReplica = (text: string) => logged(`Replica ${text}`, 5);
 const lostVoter = (id: number, agoMs: number) =>
   logged(`Node ${id} has another directory than the one that votes under this number`, agoMs);
 
+/** The user "d" gets the log line of 0.2.0, so that both formats are tested. */
 const refused = (user: string, agoMs: number) =>
   logged(
-    `Login from 10.0.0.7 on CLIENTS: failed authentication: user ${JSON.stringify(user)}: ` +
+    `${user === "d" ? "Login" : "Connection"} from 10.0.0.7 on CLIENTS: ` +
+      `failed authentication: user ${JSON.stringify(user)}: ` +
       "Authentication failed due to invalid credentials with SASL mechanism SCRAM-SHA-512",
     agoMs,
   );

@@ -9,9 +9,12 @@ import type { LogLine } from "./runs.ts";
 export const LOST_VOTER =
   /^Node (\d+) has (?:a different directory id than|another directory than the one that votes)/;
 
-/** Its groups: the host of the client, the user as JSON if there is one, and why. */
-export const REFUSED_LOGIN =
-  /^Login from (\S+) on \S+: failed (?:re)?authentication: (?:user ("(?:[^"\\]|\\.)*"): )?(.*)$/s;
+/** Captures the client's host, the user as JSON if any, and the reason. 0.2.0 logs "Login". */
+export const REFUSED_LOGIN = new RegExp(
+  String.raw`^(?:Connection|Login) from (\S+) on \S+: failed (?:re)?authentication: ` +
+    String.raw`(?:user ("(?:[^"\\]|\\.)*"): )?(.*)$`,
+  "s",
+);
 
 /** Its groups: principal, operation, host, type and name of the resource. */
 export const DENIED = new RegExp(
