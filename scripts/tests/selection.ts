@@ -9,7 +9,7 @@ export const SLOW_SUITES: readonly RegExp[] = [
   /^test\/integration\/(copying|groups|kill|eligible_leaders|coordinator_failover|voters)_test/,
   /^test\/integration\/(identity|offline_directory|failed_directory)_test/,
   /^test\/integration\/(disks|handlers)\//,
-  /^test\/pages\/durability_page_test/,
+  /^test\/pages\/(durability_page|operations_pages)_test/,
   /^test\/simulation\/cluster\/age\//,
 ];
 
