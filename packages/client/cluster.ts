@@ -8,7 +8,7 @@ import type { BatchOf } from "./consumer/records/record_batch.ts";
 import { GroupConsumer } from "./groups/group_consumer.ts";
 import type { GroupConsumerOptions } from "./groups/options.ts";
 import { Producer, type ProducerSettings } from "./producer/producer.ts";
-import type { AnyTopic } from "./serdes/topic.ts";
+import type { TopicSource } from "./serdes/topic_pattern.ts";
 import { withDefaults } from "./settings.ts";
 
 /** Less than the 30 s that Kubernetes grants a terminating pod by default. */
@@ -32,7 +32,7 @@ export class Cluster extends Connections {
    * BrokerRefused if a broker rejects the fetch, Fault "corrupt" for corrupt records, and Fault
    * "configuration" for invalid options. Network failures are retried.
    */
-  read<T extends AnyTopic>(
+  read<T extends TopicSource>(
     topics: T | readonly T[],
     options?: ReadOptions,
   ): AsyncGenerator<BatchOf<T>, void, undefined> {
@@ -46,7 +46,7 @@ export class Cluster extends Connections {
 
   /** Creates a group consumer, which joins its group when it starts consuming. */
   consumer(groupId: string, options: Omit<GroupConsumerOptions, "groupId"> = {}): GroupConsumer {
-    return new GroupConsumer(this, { ...options, groupId });
+    return this.#adopted.add(new GroupConsumer(this, { ...options, groupId }), "consumers");
   }
 
   /**

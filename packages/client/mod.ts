@@ -110,15 +110,22 @@ export {
   type OffsetQuery,
 } from "./consumer/offsets.ts";
 export * from "./consumer/record.ts";
+export type { BatchReadOptions } from "./consumer/records/batch_options.ts";
+export { headerBytes, headerText } from "./consumer/records/headers.ts";
 export type { BatchOf, RecordBatch, RecordOf } from "./consumer/records/record_batch.ts";
 export type { TopicSelection } from "./consumer/subscribed_topics.ts";
 export * from "./deprecated.ts";
 export { ASSIGNOR_NAMES, type AssignorName } from "./groups/assignors.ts";
 export type { Assignment, Assignor, GroupMember } from "./groups/assignors/assignor.ts";
-export type { AssignedPartition, ConsumerHealth, SeekPosition } from "./groups/consumer_state.ts";
+export type {
+  AssignedPartition,
+  ConsumerHealth,
+  PauseTarget,
+  SeekPosition,
+} from "./groups/consumer_state.ts";
 export * from "./groups/group_consumer.ts";
 export type { CommittedOffset, GroupOffset } from "./groups/offsets.ts";
-export type { GroupConsumerOptions } from "./groups/options.ts";
+export type { ConsumerCloseOptions, GroupConsumerOptions } from "./groups/options.ts";
 export type { Rebalance } from "./groups/rebalancing.ts";
 export { DEAD_LETTER_HEADERS } from "./groups/running/dead_letters.ts";
 export type { RecordOrder } from "./groups/running/partition_work.ts";
@@ -138,6 +145,7 @@ export { SendAllError } from "./producer/sending/send_all_error.ts";
 export { RecordError, type RecordPlace } from "./record_error.ts";
 export { BrokerRefused } from "./refused.ts";
 export type { Content } from "./serdes/content.ts";
+export { RetriableSerdeError } from "./serdes/retriable_serde_error.ts";
 export * from "./serdes/serde.ts";
 export {
   type SchemaIssue,
@@ -162,6 +170,7 @@ export type { RebalanceEvent } from "./telemetry/rebalances.ts";
 export type { SendEvent } from "./telemetry/send_event.ts";
 export type { TraceHeaders, TracePropagator } from "./telemetry/trace_headers.ts";
 export { type AnyTopic, type Topic, topic, type TopicSerdes } from "./serdes/topic.ts";
+export { type TopicPattern, topicPattern, type TopicSource } from "./serdes/topic_pattern.ts";
 export type {
   TransactionScope as Transaction,
   TransactionWork,

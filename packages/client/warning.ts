@@ -15,6 +15,18 @@ export type WarningCode =
   | "ODRADEK_CREDENTIALS_FAILED"
   /** A consumed record is sent with its original `partition`, which bypasses the partitioner. */
   | "ODRADEK_COPIED_PARTITION"
+  /** A handler or serde has failed, and the record is retried. */
+  | "ODRADEK_RETRY"
+  /** A record was written to the dead letter topic. */
+  | "ODRADEK_DEAD_LETTER"
+  /** A record that cannot be deserialized was skipped. */
+  | "ODRADEK_SKIPPED"
+  /** The log does not contain the consumer's position, so `reset` was applied. */
+  | "ODRADEK_OFFSET_RESET"
+  /** A handler has exceeded its timeout, or a dead letter cannot be written yet. */
+  | "ODRADEK_STUCK"
+  /** The group has dropped the member, or its session has expired. */
+  | "ODRADEK_PARTITIONS_LOST"
   /** A broker cannot read a partition. */
   | "ODRADEK_FETCH_FAILED"
   /**

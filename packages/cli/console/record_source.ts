@@ -50,6 +50,8 @@ export function recordSource(
     groupId,
     isolationLevel,
     reset: areNew && reset === "latest" ? "earliest" : reset,
+    // The default of Kafka's tool, which leaves the group open to eager members.
+    assignors: ["range", "cooperative-sticky"],
     ...memberSettings(properties),
   });
   return {

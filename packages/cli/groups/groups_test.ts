@@ -29,7 +29,7 @@ async function bench(hasMember = false): Promise<FakeCluster> {
   for (const partition of [0, 1]) fake.log("t", partition).endOffset = 5;
   fake.group("old").offsets.set("t 0", 1).set("t 1", 4);
   if (hasMember) {
-    const consumer = new GroupConsumer(fake.cluster(), { groupId: "live" });
+    const consumer = new GroupConsumer(fake.cluster(), { groupId: "live", assignors: ["range"] });
     void consumer.consume({ topic: "t" }).next();
   }
   await fake.clock.runUntil(3000);

@@ -83,6 +83,8 @@ async function run(flags: PerfConsumeFlags, terminal: Terminal): Promise<void> {
     `perf-consumer-${Math.floor(Math.random() * 100_000)}`;
   await using consumer = new GroupConsumer(cluster, {
     groupId,
+    // As in Kafka's tool. The rebalance time below assumes that all partitions are revoked.
+    assignors: ["range", "cooperative-sticky"],
     partitionBytesMax: flags.fetchSize,
     reset: flags.fromLatest === true ? "latest" : "earliest",
     onRebalance: ({ type }) => {

@@ -44,7 +44,8 @@ test("Admin.describeGroups tells members and what they read, and who keeps the g
   fake.plan("DescribeGroups", "COORDINATOR_LOAD_IN_PROGRESS");
   const described = await run(admin.describeGroups(["live", "nosuch"]));
   const live = unwrap(described.get("live"));
-  assert.equal([live.state, live.protocol, live.coordinator.id], ["Stable", "range", 2]);
+  assert.equal([live.state, live.coordinator.id], ["Stable", 2]);
+  assert.is(live.protocol, "cooperative-sticky");
   assert.equal(live.members.map(({ assignment }) => assignment), [
     [{ topic: "t", partition: 0 }, { topic: "t", partition: 1 }],
   ]);

@@ -1,8 +1,9 @@
 // The records of one partition in one fetch. They are decoded as they are taken.
 
-import { Fault, type TopicPartition } from "@odradek/base";
+import { Fault, safeInteger, type TopicPartition } from "@odradek/base";
 import { type Batch, MAGIC, readBatches } from "@odradek/protocol/records/batch";
 import { type AbortedRange, visibleBatches } from "./committed.ts";
+import type { FetchedPartition } from "./fetch_request.ts";
 import type { RawRecords } from "./records/raw_records.ts";
 import { type Unpack, unpackedBatches } from "./records/unpacked_batches.ts";
 
@@ -81,6 +82,19 @@ export class Chunk {
     const range = { topic, partition, firstOffset, nextOffset, leaderEpoch, lag };
     return unpackedBatches(range, visibleBatches(this.#batches, aborted), unpack);
   }
+}
+
+/** The chunk in one partition of a fetch response. Throws like the constructor. */
+export function chunkOf(
+  { records, abortedTransactions, highWatermark }: FetchedPartition,
+  request: Pick<ChunkSource, "of" | "offset" | "readableEnd">,
+): Chunk {
+  return new Chunk({
+    ...request,
+    bytes: records ?? new Uint8Array(0),
+    aborted: abortedTransactions ?? [],
+    highWatermark: safeInteger(highWatermark),
+  });
 }
 
 function checkBatch(batch: Batch, { topic, partition }: TopicPartition): void {

@@ -1,16 +1,28 @@
 // The consumer without a group: the caller chooses partitions and offsets. Nothing is committed.
 
+import type { TopicPartition } from "@odradek/base";
 import type { Connections } from "../cluster/connections.ts";
-import { type AnyTopic, topicsByName } from "../serdes/topic.ts";
+import { checkOptions, type OptionNames } from "../options/check_options.ts";
+import type { TopicSource } from "../serdes/topic_pattern.ts";
 import { TracedLoop } from "../telemetry/traced_loop.ts";
 import { checkTopics, type Choices, withDefaults, wrongArgument } from "../settings.ts";
 import { Fetcher } from "./fetcher.ts";
-import type { FetcherOptions } from "./fetch_request.ts";
+import { FETCH_NAMES, type FetcherOptions, FOREIGN_FETCH_NAMES } from "./fetch_request.ts";
 import { Following } from "./following.ts";
+import { readToEnd } from "./positions/read_to_end.ts";
 import type { ConsumerRecord, StartOffset } from "./record.ts";
+import {
+  BATCH_NAMES,
+  type BatchReadOptions,
+  checkBatchOptions,
+  FOREIGN_BATCH_NAMES,
+} from "./records/batch_options.ts";
+import { limitedRecords } from "./records/limited_records.ts";
 import type { RawRecords } from "./records/raw_records.ts";
 import { type BatchOf, batchOf } from "./records/record_batch.ts";
+import { RecordEvents } from "./records/record_events.ts";
 import { SubscribedTopics, type TopicSelection } from "./subscribed_topics.ts";
+import { TopicSet } from "./topic_set.ts";
 
 export interface ConsumeOptions extends Partial<FetcherOptions> {
   /** A topic, a list of topics, or a function that selects topics by name. */
@@ -22,11 +34,16 @@ export interface ConsumeOptions extends Partial<FetcherOptions> {
    * that are added later start at their first record.
    */
   readonly offset?: StartOffset | undefined;
+  /**
+   * "end" ends the iteration at the end offsets that the partitions have when it starts. Default:
+   * it waits for new records.
+   */
+  readonly until?: "end" | undefined;
   /** Ends the iteration, without an error. */
   readonly signal?: AbortSignal | undefined;
 }
 
-export interface ReadOptions extends Omit<ConsumeOptions, "topic" | "offset"> {
+export interface ReadOptions extends Omit<ConsumeOptions, "topic" | "offset">, BatchReadOptions {
   /** The start position in each partition. Default: "earliest". */
   readonly from?: StartOffset;
 }
@@ -46,6 +63,29 @@ export const FETCH_CHOICES: Choices = {
   reset: ["earliest", "latest", "fail"],
 };
 
+const CONSUMER_NAMES: OptionNames<FetcherOptions> = {
+  of: "Consumer",
+  known: FETCH_NAMES,
+  foreign: FOREIGN_FETCH_NAMES,
+};
+
+const CONSUME_NAMES: OptionNames<ConsumeOptions> = {
+  of: "consume()",
+  known: { topic: true, partition: true, offset: true, until: true, signal: true, ...FETCH_NAMES },
+  foreign: { ...FOREIGN_FETCH_NAMES, from: "offset", fromBeginning: 'offset: "earliest"' },
+};
+
+const READ_NAMES: OptionNames<ReadOptions> = {
+  of: "read()",
+  known: { from: true, until: true, partition: true, ...BATCH_NAMES, ...FETCH_NAMES },
+  foreign: {
+    ...FOREIGN_FETCH_NAMES,
+    ...FOREIGN_BATCH_NAMES,
+    offset: "from",
+    fromBeginning: 'from: "earliest" or "latest"',
+  },
+};
+
 /** Consumes partitions without a group. One consumer supports any number of concurrent loops. */
 export class Consumer {
   readonly #cluster: Connections;
@@ -53,7 +93,8 @@ export class Consumer {
 
   constructor(cluster: Connections, defaults: Partial<FetcherOptions> = {}) {
     this.#cluster = cluster;
-    this.#defaults = withDefaults(FETCH_DEFAULTS, defaults, FETCH_CHOICES);
+    const given = checkOptions<Partial<FetcherOptions>>(defaults, CONSUMER_NAMES, cluster);
+    this.#defaults = withDefaults(FETCH_DEFAULTS, given, FETCH_CHOICES);
   }
 
   /**
@@ -61,7 +102,8 @@ export class Consumer {
    * Throws BrokerRefused if a broker rejects the fetch, Fault "corrupt" for corrupt records, and
    * Fault "configuration" for invalid options. Network failures are retried.
    */
-  async *consume(options: ConsumeOptions): AsyncGenerator<ConsumerRecord, void, undefined> {
+  async *consume(given: ConsumeOptions): AsyncGenerator<ConsumerRecord, void, undefined> {
+    const options = checkOptions(given, CONSUME_NAMES, this.#cluster);
     const { signal } = options;
     const traced = new TracedLoop({ cluster: this.#cluster, groupId: undefined });
     try {
@@ -82,19 +124,29 @@ export class Consumer {
    * Like `consume`, but yields batches, which takes a fraction of the CPU time. Starts at the
    * earliest offset by default.
    */
-  async *batches<T extends AnyTopic>(
+  async *batches<T extends TopicSource>(
     topics: T | readonly T[],
-    { from = "earliest", ...options }: ReadOptions = {},
+    given: ReadOptions = {},
   ): AsyncGenerator<BatchOf<T>, void, undefined> {
-    const byName = topicsByName(topics);
-    const all = { ...options, topic: [...byName.keys()], offset: from };
-    const traced = new TracedLoop({ cluster: this.#cluster, groupId: undefined });
+    const cluster = this.#cluster;
+    const sources = new TopicSet(topics);
+    const checked = checkOptions(given, READ_NAMES, cluster);
+    checkBatchOptions(checked);
+    const { from = "earliest", maxRecords, onUndecodable, ...options } = checked;
+    const { signal } = options;
+    const context = { cluster, events: new RecordEvents(cluster), onUndecodable, signal };
+    const all = { ...options, topic: sources.selection(), offset: from };
+    const traced = new TracedLoop({ cluster, groupId: undefined });
     try {
-      for await (const records of this.#fetched(all)) {
-        if (records.isEmpty) continue;
-        traced.beginBatch(records);
-        yield batchOf(records, byName);
-        traced.end();
+      for await (const whole of this.#fetched(all)) {
+        const limited = maxRecords === undefined ? [whole] : limitedRecords(whole, maxRecords);
+        for (const records of limited) {
+          if (signal?.aborted === true) return;
+          if (records.isEmpty) continue;
+          traced.beginBatch(records);
+          yield batchOf<T>(records, sources, context);
+          traced.end();
+        }
       }
     } finally {
       traced.end();
@@ -102,31 +154,38 @@ export class Consumer {
   }
 
   async *#fetched(options: ConsumeOptions): AsyncGenerator<RawRecords, void, undefined> {
-    const { topic, partition, offset = "latest", signal: until, ...settings } = options;
+    const { topic, partition, offset = "latest", until, signal: stop, ...settings } = options;
     checkPlaces(options);
+    const cluster = this.#cluster;
     const all = withDefaults(this.#defaults, settings, FETCH_CHOICES);
-    const fetcher = new Fetcher(this.#cluster, all);
-    const topics = new SubscribedTopics(this.#cluster, topic);
+    const fetcher = new Fetcher(cluster, all);
+    const topics = new SubscribedTopics(cluster, topic);
     const ending = new AbortController();
-    const signal = AbortSignal.any([ending.signal, ...(until === undefined ? [] : [until])]);
+    const signal = AbortSignal.any([ending.signal, ...(stop === undefined ? [] : [stop])]);
     try {
+      let partitions: TopicPartition[];
       if (partition === undefined) {
-        const following = new Following(this.#cluster, fetcher, topics);
+        const following = new Following(cluster, fetcher, topics);
         await following.begin(offset, signal);
-        following.goOn(signal).catch((error: unknown) => ending.abort(error));
+        partitions = following.partitions;
+        if (until === undefined) following.goOn(signal).catch((error) => ending.abort(error));
       } else {
-        for (const name of await topics.names(signal)) {
-          for (const i of [partition].flat()) fetcher.assign({ topic: name, partition: i }, offset);
-        }
+        partitions = (await topics.names(signal)).flatMap((name) =>
+          [...new Set([partition].flat())].map((index) => ({ topic: name, partition: index })),
+        );
+        for (const which of partitions) fetcher.assign(which, offset);
       }
-      for (;;) {
-        for await (const records of (await fetcher.next(signal)).records()) {
-          yield records;
-          signal.throwIfAborted();
-        }
+      const { isolationLevel } = all;
+      const fetched =
+        until === undefined
+          ? readForever(fetcher, signal)
+          : readToEnd({ cluster, fetcher, partitions, isolationLevel, signal });
+      for await (const records of fetched) {
+        yield records;
+        signal.throwIfAborted();
       }
     } catch (error) {
-      if (until?.aborted !== true) throw error;
+      if (stop?.aborted !== true) throw error;
     } finally {
       ending.abort();
       fetcher.close();
@@ -134,8 +193,13 @@ export class Consumer {
   }
 }
 
-function checkPlaces({ topic, partition, offset }: ConsumeOptions): void {
+async function* readForever(fetcher: Fetcher, signal: AbortSignal): AsyncGenerator<RawRecords> {
+  for (;;) yield* (await fetcher.next(signal)).records();
+}
+
+function checkPlaces({ topic, partition, offset, until }: ConsumeOptions): void {
   checkTopics(topic);
+  if (until !== undefined && until !== "end") throw wrongArgument("until", until, '"end"');
   if (partition !== undefined && ![partition].flat().every(isCount)) {
     throw wrongArgument("partition", partition, "a number >= 0, or an array of them");
   }

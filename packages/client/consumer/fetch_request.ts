@@ -36,6 +36,30 @@ export interface FetcherOptions extends FetchSettings {
   readonly reset: "earliest" | "latest" | "fail";
 }
 
+export const FETCH_NAMES = {
+  maxWaitMs: true,
+  minBytes: true,
+  maxBytes: true,
+  partitionBytesMax: true,
+  isolationLevel: true,
+  rack: true,
+  reset: true,
+} as const;
+
+/** The names that kafkajs and the Java client use for the fetch options. */
+export const FOREIGN_FETCH_NAMES = {
+  autoOffsetReset: "reset",
+  maxWaitTimeInMs: "maxWaitMs",
+  fetchMaxWaitMs: "maxWaitMs",
+  fetchMinBytes: "minBytes",
+  fetchMaxBytes: "maxBytes",
+  maxBytesPerPartition: "partitionBytesMax",
+  maxPartitionFetchBytes: "partitionBytesMax",
+  readUncommitted: "isolationLevel",
+  rackId: "rack",
+  clientRack: "rack",
+};
+
 /** Callbacks with which the caller controls or observes fetching. */
 export interface FetcherHooks {
   /** Overrides `reset` per topic. */

@@ -1,8 +1,9 @@
-// Tells the program of partitions that cannot be fetched, and are tried again.
+// Warns of fetches that fail and are retried, and of offset resets.
 
 import type { Connections } from "../cluster/connections.ts";
 import { withPlace } from "./fetch_fate.ts";
 import type { PartitionCursor } from "./fetched.ts";
+import { RecordEvents } from "./records/record_events.ts";
 
 const QUIET_MS = 10_000;
 
@@ -13,6 +14,11 @@ export class FetchWarnings {
 
   constructor(cluster: Connections) {
     this.#cluster = cluster;
+  }
+
+  /** Call it before the position changes. */
+  reset(one: PartitionCursor, to: "earliest" | "latest"): void {
+    new RecordEvents(this.#cluster).reset(one, one.position, to);
   }
 
   /** Warns once for all partitions that fail at the same time. */

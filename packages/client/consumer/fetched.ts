@@ -3,6 +3,7 @@
 import { keyOf, type TopicPartition, type Uuid } from "@odradek/base";
 import type { PartitionView } from "../cluster/view.ts";
 import type { Chunk } from "./chunk.ts";
+import type { FetchSettings } from "./fetch_request.ts";
 import { NearReplica } from "./near_replica.ts";
 import type { StartOffset } from "./record.ts";
 
@@ -76,4 +77,24 @@ export function nextRetryAtMs(some: Iterable<PartitionCursor>, now: number): num
   let dueMs = Number.POSITIVE_INFINITY;
   for (const { retryAtMs } of some) if (retryAtMs > now && retryAtMs < dueMs) dueMs = retryAtMs;
   return dueMs;
+}
+
+export interface FetcherState {
+  readonly nowMs: number;
+  readonly hasReadyChunks: boolean;
+  /** All partitions of the fetcher. */
+  readonly all: Iterable<PartitionCursor>;
+}
+
+/** The settings of one fetch request for these partitions. */
+export function settingsFor(
+  some: readonly PartitionCursor[],
+  settings: FetchSettings,
+  { nowMs, hasReadyChunks, all }: FetcherState,
+): FetchSettings {
+  const rack = some.every(({ near }) => near.isWanted(nowMs)) ? settings.rack : undefined;
+  // Partitions with a ready chunk are not in this request, and must not wait for its response.
+  // Neither must partitions that are retried soon.
+  const limitMs = hasReadyChunks ? 0 : Math.ceil(nextRetryAtMs(all, nowMs) - nowMs);
+  return { ...settings, rack, maxWaitMs: Math.min(settings.maxWaitMs, limitMs) };
 }

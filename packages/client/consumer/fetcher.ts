@@ -6,14 +6,14 @@
 // It goes through all partitions only when half of the ready chunks are taken, and when all are. So
 // the cost of a chunk does not grow with the number of partitions.
 
-import { Fault, keyOf, safeInteger, type TopicPartition } from "@odradek/base";
+import { Fault, keyOf, type TopicPartition } from "@odradek/base";
 import { Fetch } from "@odradek/protocol/messages/fetch";
 import type { Response } from "@odradek/protocol/schema/mod";
 import type { Connections } from "../cluster/connections.ts";
 import { backoffMs } from "../cluster/backoff.ts";
 import type { ClusterView } from "../cluster/view.ts";
 import { refusalOf } from "../refused.ts";
-import { Chunk } from "./chunk.ts";
+import { type Chunk, chunkOf } from "./chunk.ts";
 import { failureAt, type FetchFailure, fetchFateOf } from "./fetch_fate.ts";
 import { FetchWarnings } from "./fetch_warnings.ts";
 import {
@@ -23,13 +23,12 @@ import {
   type FetcherHooks,
   type FetcherOptions,
   type FetchPosition,
-  type FetchSettings,
   fetchVersionMax,
   readableEndIn,
   sessionDraft,
 } from "./fetch_request.ts";
 import { checkPositions, epochIn, isUnchecked } from "./positions/position_check.ts";
-import { type PartitionCursor, isOld, newFetched, nextRetryAtMs } from "./fetched.ts";
+import { type PartitionCursor, isOld, newFetched, nextRetryAtMs, settingsFor } from "./fetched.ts";
 import { findLeaders } from "./positions/leader_search.ts";
 import { type PauseRule, ReadyChunks } from "./ready_chunks.ts";
 import type { StartOffset } from "./record.ts";
@@ -104,6 +103,12 @@ export class Fetcher {
     return this.#partitions.get(keyOf(which))?.end;
   }
 
+  /** The offset of the next fetch, if known. A ready chunk lies before it. */
+  positionOf(which: TopicPartition): number | undefined {
+    const position = this.#partitions.get(keyOf(which))?.position;
+    return typeof position === "number" ? position : undefined;
+  }
+
   /** Withholds a partition's chunks until `letGo`. One chunk is prefetched meanwhile. */
   hold(which: TopicPartition): void {
     const one = this.#partitions.get(keyOf(which));
@@ -170,7 +175,7 @@ export class Fetcher {
     const chunk = this.#ready.shift((one) => this.isStale(one));
     if (chunk === undefined) return undefined;
     (chunk.of as PartitionCursor).isBusy = false;
-    if (this.#ready.length <= this.#fewReady) this.#fetchMore();
+    if (this.#ready.length <= this.#fewReady) this.prefetch();
     return chunk;
   }
 
@@ -186,7 +191,7 @@ export class Fetcher {
   wait(signal?: AbortSignal, untilMs = Number.POSITIVE_INFINITY): Promise<void> {
     const { clock } = this.#cluster;
     const now = clock.monotonic();
-    this.#fetchMore(now);
+    this.prefetch(now);
     const dueMs = Math.min(untilMs, nextRetryAtMs(this.#partitions.values(), now));
     return new Promise((resolve) => {
       const timer = Number.isFinite(dueMs) ? clock.schedule(dueMs - now, () => wake()) : undefined;
@@ -205,7 +210,8 @@ export class Fetcher {
     this.#wake();
   }
 
-  #fetchMore(now = this.#cluster.clock.monotonic()): void {
+  /** Sends fetches for the partitions that have no ready chunk and no fetch in flight. */
+  prefetch(now = this.#cluster.clock.monotonic()): void {
     this.#fewReady = 0;
     const idle = [...this.#partitions.values()].filter(
       (one) => !one.isBusy && now >= one.retryAtMs,
@@ -268,7 +274,11 @@ export class Fetcher {
       one.topicId = view.topics.get(topic)?.topicId;
       return { topic, partition, key, offset: position as number, one };
     });
-    const wish = this.#wishFor(some);
+    const wish = settingsFor(some, this.#options, {
+      nowMs: this.#cluster.clock.monotonic(),
+      hasReadyChunks: this.#ready.length > 0,
+      all: this.#partitions.values(),
+    });
     way.request = wish.maxWaitMs > 0 ? "waiting for records" : "answered at once";
     const ended = this.#fetching?.(node);
     for (const one of some) one.isBusy = true;
@@ -292,21 +302,6 @@ export class Fetcher {
     way.request = undefined;
     ended?.();
     this.#wake();
-  }
-
-  #wishFor(some: readonly PartitionCursor[]): FetchSettings {
-    const now = this.#cluster.clock.monotonic();
-    const { rack, maxWaitMs } = this.#options;
-    return {
-      ...this.#options,
-      rack: some.every(({ near }) => near.isWanted(now)) ? rack : undefined,
-      // Partitions with a ready chunk are not in this request, and must not wait for it. Nor must
-      // those that are tried again soon.
-      maxWaitMs:
-        this.#ready.length > 0
-          ? 0
-          : Math.min(maxWaitMs, Math.ceil(nextRetryAtMs(this.#partitions.values(), now) - now)),
-    };
   }
 
   #take(
@@ -354,14 +349,7 @@ export class Fetcher {
     if (near >= 0) one.near.named(near, this.#cluster.clock.monotonic());
     const readableEnd = readableEndIn(told, this.#options.isolationLevel);
     one.end = readableEnd;
-    const chunk = new Chunk({
-      of: one,
-      offset,
-      bytes: told.records ?? new Uint8Array(0),
-      aborted: told.abortedTransactions ?? [],
-      highWatermark: safeInteger(told.highWatermark),
-      readableEnd,
-    });
+    const chunk = chunkOf(told, { of: one, offset, readableEnd });
     one.fetchCount++;
     if (chunk.isEmpty) return;
     this.#cluster.meter.fetched(one.topic, told.records?.length ?? 0);
@@ -383,6 +371,7 @@ export class Fetcher {
     // A near replica may lag behind or have a damaged disk. Only the leader decides what is lost.
     if (!one.near.failed(clock.monotonic())) {
       if (fate === "lost" && reset !== "fail") {
+        this.#warnings.reset(one, reset);
         one.position = reset;
         one.leaderEpoch = -1;
         return;

@@ -27,6 +27,11 @@ export class Following {
     }
   }
 
+  /** The partitions that are assigned to the fetcher. */
+  get partitions(): TopicPartition[] {
+    return [...this.#known.values()].flat();
+  }
+
   /** Looks for new partitions whenever the metadata are old, until the signal aborts. */
   async goOn(signal: AbortSignal): Promise<void> {
     const { clock, settings } = this.#cluster;

@@ -20,6 +20,8 @@ export class SubscribedTopics {
 
   /** Whether it is the same selection. */
   isOf(topics: TopicSelection): boolean {
+    const isPattern = typeof topics === "function" || typeof this.#topics === "function";
+    if (isPattern) return topics === this.#topics;
     return [topics].flat().join(",") === [this.#topics].flat().join(",");
   }
 

@@ -1,18 +1,30 @@
-// Commits the offsets of a member: at intervals, before it gives up partitions, and when the
-// program asks for it.
+// Commits the offsets of a member: at intervals, before it gives up partitions, and on request.
+// Commits never use the member's own connection, where they would queue behind a join.
 
-import { type Clock, Fault } from "@odradek/base";
+import { Fault, sleep } from "@odradek/base";
+import type { Connections } from "../cluster/connections.ts";
+import type { RecordEvents } from "../consumer/records/record_events.ts";
 import type { RecordPlace } from "../record_error.ts";
 import { BrokerRefused } from "../refused.ts";
 import type { HeldPartitions } from "./held_partitions.ts";
-import type { Membership } from "./membership.ts";
+import { type Membership, NotOwner } from "./membership.ts";
 import { commitOffsets, type GroupOffset } from "./offsets.ts";
 
 /** Timeout of an automatic commit, which holds up the next record. */
 const PASSING_MS_MAX = 5000;
+/** Backoff of a commit that has crossed a join. The new generation arrives within a round trip. */
+const CROSSED_BACKOFF_MS = 50;
+
+/** Errors that a rebalance causes. The rebalance itself is reported. */
+const REBALANCE_ERRORS: ReadonlySet<string> = new Set([
+  "REBALANCE_IN_PROGRESS",
+  "ILLEGAL_GENERATION",
+  "UNKNOWN_MEMBER_ID",
+]);
 
 export interface CommitsOptions {
-  readonly clock: Clock;
+  readonly cluster: Connections;
+  readonly events: RecordEvents;
   readonly held: HeldPartitions;
   readonly membership: Membership;
   /** Time between automatic commits; false: only the program commits. */
@@ -35,7 +47,7 @@ export class Commits {
 
   /** Restarts the interval, as after a commit. */
   restart(): void {
-    this.#lastMs = this.#options.clock.monotonic();
+    this.#lastMs = this.#options.cluster.clock.monotonic();
   }
 
   /** Monotonic ms of the next automatic commit; infinite: there is nothing to commit. */
@@ -50,11 +62,16 @@ export class Commits {
    * the first record that the program still works on.
    */
   async inPassing(inHand?: RecordPlace): Promise<void> {
-    const { autoCommitMs, membership } = this.#options;
-    if (autoCommitMs === false || membership.isLost) return;
+    const { autoCommitMs, membership, events } = this.#options;
     this.restart();
-    const timeoutMs = PASSING_MS_MAX;
-    await passing(() => this.commitAll({ timeoutMs }, inHand));
+    if (autoCommitMs === false || membership.isLost) return;
+    try {
+      await this.commitAll({ timeoutMs: PASSING_MS_MAX }, inHand);
+    } catch (error) {
+      if (!isPassing(error)) throw error;
+      if (!(error instanceof BrokerRefused) || REBALANCE_ERRORS.has(error.error)) return;
+      events.warn("ODRADEK_REFUSED", `Auto-commit failed with ${error.error}: ${error.message}`);
+    }
   }
 
   /** Commits all that is read. Throws as `commit`. `inHand`: as for `inPassing`. */
@@ -62,7 +79,7 @@ export class Commits {
     const { held } = this.#options;
     // A transaction that is under way may commit more, and this must not set the group back.
     if (held.settling !== undefined) {
-      return this.exclusively(() => this.#commit(held.uncommitted(), options));
+      return this.exclusively(() => this.#prepare(held.uncommitted(), options)());
     }
     return this.commit(held.uncommitted(inHand), options);
   }
@@ -72,7 +89,7 @@ export class Commits {
    * back. Throws BrokerRefused if the partitions are no longer assigned to the member.
    */
   commit(offsets: readonly GroupOffset[], options: CommitOptions = {}): Promise<void> {
-    return this.exclusively(() => this.#commit(offsets, options));
+    return this.exclusively(this.#prepare(offsets, options));
   }
 
   /** Runs an action that commits by itself, after earlier commits and before later ones. */
@@ -82,21 +99,45 @@ export class Commits {
     return acting;
   }
 
-  async #commit(offsets: readonly GroupOffset[], options: CommitOptions): Promise<void> {
+  /** Copies the offsets, and binds them to the current assignment of their partitions. */
+  #prepare(offsets: readonly GroupOffset[], options: CommitOptions): () => Promise<void> {
+    const { held } = this.#options;
+    const copies = offsets.map((offset) => held.withEpoch({ ...offset }));
+    const assignments = copies.map((offset) => held.get(offset));
+    // In a later generation the coordinator would accept offsets of partitions that have moved.
+    const isOwner = (): boolean =>
+      copies.every((one, i) => assignments[i] === undefined || assignments[i] === held.get(one));
+    return () => this.#commit(copies, isOwner, options);
+  }
+
+  async #commit(
+    offsets: readonly GroupOffset[],
+    isOwner: () => boolean,
+    options: CommitOptions,
+  ): Promise<void> {
     if (offsets.length === 0) return;
-    const { held, membership } = this.#options;
-    const { coordinator } = membership;
-    const known = offsets.map((offset) => held.withEpoch(offset));
-    try {
-      await coordinator.persist(async () => {
-        if (membership.isLost) throw notOurs(coordinator.key);
-        const outcomes = [...await commitOffsets(coordinator, known, membership.committer)];
-        for (const [offset, outcome] of outcomes) if (outcome === true) held.committed(offset);
-        for (const [, outcome] of outcomes) if (outcome !== true) throw outcome;
-      }, options);
-    } catch (error) {
-      membership.note(error);
-      throw error;
+    const { cluster, held, membership } = this.#options;
+    const { clock } = cluster;
+    const { aside } = membership;
+    const deadlineMs = clock.monotonic() + (options.timeoutMs ?? cluster.settings.callTimeoutMs);
+    let sentAs = membership.committer;
+    const attempt = async (): Promise<void> => {
+      if (membership.isLost || !isOwner()) throw notOurs(aside.key);
+      sentAs = membership.committer;
+      const outcomes = [...await commitOffsets(aside, offsets, sentAs)];
+      for (const [offset, outcome] of outcomes) if (outcome === true) held.committed(offset);
+      for (const [, outcome] of outcomes) if (outcome !== true) throw outcome;
+    };
+    for (;;) {
+      try {
+        return await aside.persist(attempt, { timeoutMs: deadlineMs - clock.monotonic() });
+      } catch (error) {
+        if (clock.monotonic() >= deadlineMs || !membership.hasCrossedJoin(error, sentAs)) {
+          membership.note(error, sentAs);
+          throw error;
+        }
+      }
+      await sleep(clock, CROSSED_BACKOFF_MS);
     }
   }
 }
@@ -107,7 +148,7 @@ export class Commits {
  */
 export function notOurs(groupId: string): BrokerRefused {
   const what = `Cannot commit for group "${groupId}": the partitions were reassigned`;
-  return new BrokerRefused("UNKNOWN_MEMBER_ID", what);
+  return new NotOwner("UNKNOWN_MEMBER_ID", what);
 }
 
 /** Ignores refusals and network failures of `action`. */
@@ -115,8 +156,10 @@ export async function passing(action: () => Promise<void>): Promise<void> {
   try {
     await action();
   } catch (error) {
-    const isPassing = error instanceof BrokerRefused ||
-      (error instanceof Fault && error.kind === "network");
-    if (!isPassing) throw error;
+    if (!isPassing(error)) throw error;
   }
+}
+
+function isPassing(error: unknown): boolean {
+  return error instanceof BrokerRefused || (error instanceof Fault && error.kind === "network");
 }

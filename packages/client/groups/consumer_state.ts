@@ -2,6 +2,8 @@
 
 import type { TopicPartition } from "@odradek/base";
 import type { StartOffset } from "../consumer/record.ts";
+import { type AnyTopic, isTopic } from "../serdes/topic.ts";
+import { wrongArgument } from "../settings.ts";
 
 /** A partition assigned to this member. Its fields are undefined until they are known. */
 export interface AssignedPartition extends TopicPartition {
@@ -16,6 +18,30 @@ export interface SeekPosition extends Partial<TopicPartition> {
   readonly offset: StartOffset;
 }
 
+/** A whole topic, or one partition. */
+export type PauseTarget =
+  AnyTopic | string | { readonly topic: string; readonly partition?: number | undefined };
+
+/** Matches the partitions of these targets. Throws Fault "configuration" for an invalid target. */
+export function pauseRuleOf(
+  targets: PauseTarget | readonly PauseTarget[],
+): (which: TopicPartition) => boolean {
+  // Undefined stands for all partitions.
+  const byTopic = new Map<string, Set<number | undefined>>();
+  for (const target of [targets].flat()) {
+    const named = isTopic(target) ? target.name : target;
+    const { topic, partition } = typeof named === "string" ? { topic: named } : { ...named };
+    if (typeof topic !== "string" || (partition !== undefined && !Number.isInteger(partition))) {
+      throw wrongArgument("partitions", target, "a topic, its name, or { topic, partition }");
+    }
+    byTopic.set(topic, (byTopic.get(topic) ?? new Set<number | undefined>()).add(partition));
+  }
+  return ({ topic, partition }) => {
+    const partitions = byTopic.get(topic);
+    return partitions !== undefined && (partitions.has(undefined) || partitions.has(partition));
+  };
+}
+
 export type ConsumerHealth =
   /** The application is not consuming. */
   | "idle"
@@ -24,6 +50,8 @@ export type ConsumerHealth =
   | "reading"
   /** Processing is taking too long. Other members own the partitions until it finishes. */
   | "late"
+  /** A handler ignores its timeout, or a serde or a dead letter write keeps failing. */
+  | "stuck"
   /** No broker is responding. The consumer keeps retrying. */
   | "unreachable"
   /** The consumer is closed, or an error has stopped it. */

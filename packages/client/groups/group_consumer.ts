@@ -4,22 +4,32 @@
 // A program that does not ask for more in time loses its partitions, and others continue with the
 // records in its hands.
 
-import { Fault, keyOf, type TopicPartition } from "@odradek/base";
+import { Fault } from "@odradek/base";
 import type { Connections } from "../cluster/connections.ts";
 import { checkStart } from "../consumer/consumer.ts";
 import { Fetcher } from "../consumer/fetcher.ts";
 import type { ConsumerRecord } from "../consumer/record.ts";
+import { type BatchReadOptions, checkBatchOptions } from "../consumer/records/batch_options.ts";
 import { decodedRecord } from "../consumer/records/decoding.ts";
 import { type BatchOf, batchOf, type RecordOf } from "../consumer/records/record_batch.ts";
+import { RecordEvents } from "../consumer/records/record_events.ts";
 import type { TopicSelection } from "../consumer/subscribed_topics.ts";
-import { type AnyTopic, topicsByName } from "../serdes/topic.ts";
+import { TopicSet } from "../consumer/topic_set.ts";
+import { checkOptions, type OptionNames } from "../options/check_options.ts";
+import type { TopicSource } from "../serdes/topic_pattern.ts";
 import { wrongArgument } from "../settings.ts";
 import { tracedHandler } from "../telemetry/traced_handler.ts";
 import { TracedLoop } from "../telemetry/traced_loop.ts";
 import { assignorOf } from "./assignors.ts";
 import { Commits, notOurs, passing } from "./commits.ts";
-import { type GroupReading, READING } from "./group_reading.ts";
-import type { AssignedPartition, ConsumerHealth, SeekPosition } from "./consumer_state.ts";
+import { type GroupReading, READING, SINK, type SinkOption } from "./group_reading.ts";
+import {
+  type AssignedPartition,
+  type ConsumerHealth,
+  type PauseTarget,
+  pauseRuleOf,
+  type SeekPosition,
+} from "./consumer_state.ts";
 import { Handling } from "./handling.ts";
 import { HeldPartitions } from "./held_partitions.ts";
 import { eachBatch, eachRecord, type LoopParts } from "./member_loops.ts";
@@ -27,6 +37,9 @@ import { MemberReader } from "./member_reader.ts";
 import { Membership } from "./membership.ts";
 import type { GroupOffset } from "./offsets.ts";
 import {
+  BATCHES_NAMES,
+  type ConsumerCloseOptions,
+  closeSettings,
   consumerSettings,
   type GroupConsumerOptions,
   type GroupConsumerSettings,
@@ -35,6 +48,7 @@ import { LEAVE_MS_MAX, Rebalancing } from "./rebalancing.ts";
 import { RecordRun } from "./running/record_run.ts";
 import type { HandlerContext } from "./running/record_task.ts";
 import { type RunOptions, runSettings } from "./running/run_options.ts";
+import { within } from "./running/within.ts";
 
 export interface GroupConsumeOptions {
   /** A topic, a list of topics, or a function that selects topics by name. */
@@ -42,6 +56,17 @@ export interface GroupConsumeOptions {
   /** Ends the iteration, without an error. */
   readonly signal?: AbortSignal | undefined;
 }
+
+const CONSUME_NAMES: OptionNames<GroupConsumeOptions> = {
+  of: "consume()",
+  known: { topic: true, signal: true },
+  foreign: { topics: "topic", fromBeginning: 'reset: "earliest" or "latest" in consumer()' },
+};
+
+/** The default of `maxRecords`, as for Kafka's `max.poll.records`. */
+const BATCH_RECORDS_MAX = 500;
+/** How long `close` waits for each of its requests, including retries. */
+const CLOSE_STEP_MS_MAX = 5000;
 
 /** A member of a consumer group. It joins when it starts consuming, and leaves on `close`. */
 export class GroupConsumer implements AsyncDisposable {
@@ -58,11 +83,15 @@ export class GroupConsumer implements AsyncDisposable {
   readonly #closing = new AbortController();
   readonly #settings: GroupConsumerSettings;
   readonly #metered: Disposable;
+  readonly #events: RecordEvents;
+  #closed: Promise<void> | undefined;
   #run: RecordRun | undefined;
   #running: Promise<void> | undefined;
 
   constructor(cluster: Connections, options: GroupConsumerOptions) {
-    const all = consumerSettings(options);
+    const all = consumerSettings(options, cluster);
+    const events = new RecordEvents(cluster, all.groupId);
+    this.#events = events;
     this.#settings = all;
     const { autoCommitMs, instanceId = null, rebalanceTimeoutMs } = all;
     const assignors = all.assignors.map(assignorOf);
@@ -74,16 +103,16 @@ export class GroupConsumer implements AsyncDisposable {
       { ...all, assignors, instanceId },
       {
         changed: () => this.#reader.interrupt(),
-        sharing: () => void commits.inPassing(handling.place),
+        sharing: () => this.#commitInBackground(),
+        lost: (why) => this.#rebalancing.lost(why),
         lateMs: () => handling.sinceMs + rebalanceTimeoutMs,
         late: () => this.#rebalancing.giveWay(),
       },
     );
-    const commits = new Commits({ clock: cluster.clock, held, membership, autoCommitMs });
+    const commits = new Commits({ cluster, events, held, membership, autoCommitMs });
     this.#rebalancing = new Rebalancing({
       ...all,
-      ...{ cluster, fetcher, held, membership, commits, handling },
-      onRebalance: all.onRebalance ?? all.rebalanced,
+      ...{ cluster, events, fetcher, held, membership, commits, handling },
     });
     const rebalancing = this.#rebalancing;
     const parts = { cluster, fetcher, membership, rebalancing, commits, handling };
@@ -116,6 +145,7 @@ export class GroupConsumer implements AsyncDisposable {
     if (!this.#reader.isReading) return "idle";
     if (this.#rebalancing.isGivingWay) return "late";
     if (membership.isCutOff) return "unreachable";
+    if (this.#run?.isStuck === true) return "stuck";
     return membership.mustJoin ? "joining" : "reading";
   }
 
@@ -139,12 +169,13 @@ export class GroupConsumer implements AsyncDisposable {
   }
 
   /**
-   * Pauses these partitions (default: all) until the result is disposed, even if they are assigned
-   * later. The member stays in its group.
+   * Pauses these topics or partitions (default: all) until the result is disposed, even if they are
+   * assigned later. No handler starts for them, not even a retry. The member stays in its group.
    */
-  pause(partitions?: TopicPartition | readonly TopicPartition[]): Disposable {
-    const keys = partitions && new Set([partitions].flat().map(keyOf));
-    const pause = this.#fetcher.pause((which) => keys === undefined || keys.has(keyOf(which)));
+  pause(partitions?: PauseTarget | readonly PauseTarget[]): Disposable {
+    const pause = this.#fetcher.pause(
+      partitions === undefined ? () => true : pauseRuleOf(partitions),
+    );
     return {
       [Symbol.dispose]: () => {
         pause[Symbol.dispose]();
@@ -160,52 +191,70 @@ export class GroupConsumer implements AsyncDisposable {
    * BrokerRefused if a broker or the coordinator rejects the client, with FENCED_INSTANCE_ID if
    * another member has taken its `instanceId`. Throws Fault "corrupt" for corrupt records, and
    * Fault "configuration" for an invalid topic. Network failures are retried.
+   *
+   * @deprecated use `run` or `batches`, which do not commit a record whose processing has failed
    */
-  consume({ topic, signal }: GroupConsumeOptions): AsyncGenerator<ConsumerRecord, void, undefined> {
+  consume(options: GroupConsumeOptions): AsyncGenerator<ConsumerRecord, void, undefined> {
+    const { topic, signal } = checkOptions(options, CONSUME_NAMES, this.#loop.cluster);
     return eachRecord(this.#loop, { topic, signal: this.#signalOf(signal) });
   }
 
   /**
-   * Like `consume`, but yields batches, which takes a fraction of the CPU time. A batch counts as
-   * processed when the loop advances. If the loop exits first, the batch is redelivered unless
-   * `commit` is called.
+   * Yields batches of the assigned partitions until the signal aborts, the loop exits, or the
+   * consumer is closed. A batch counts as processed when the loop advances. If the loop exits
+   * first, the batch is redelivered unless `commit` is called. Only one loop can run at a time.
+   *
+   * Throws BrokerRefused if a broker or the coordinator rejects the client, Fault "corrupt" for
+   * corrupt records, and Fault "configuration" for invalid arguments. Network failures are retried.
    */
-  async *batches<T extends AnyTopic>(
+  async *batches<T extends TopicSource>(
     topics: T | readonly T[],
-    { signal }: { readonly signal?: AbortSignal | undefined } = {},
+    options: BatchReadOptions = {},
   ): AsyncGenerator<BatchOf<T>, void, undefined> {
-    const byName = topicsByName(topics);
-    const options = { topic: [...byName.keys()], signal: this.#signalOf(signal) };
-    for await (const records of eachBatch(this.#loop, options)) {
-      yield batchOf(records, byName);
+    const { cluster } = this.#loop;
+    const sources = new TopicSet(topics);
+    checkBatchOptions(checkOptions(options, BATCHES_NAMES, cluster));
+    const { maxRecords = BATCH_RECORDS_MAX, onUndecodable } = options;
+    const signal = this.#signalOf(options.signal);
+    const context = { cluster, events: this.#events, onUndecodable, signal };
+    const topic = sources.selection();
+    for await (const records of eachBatch(this.#loop, { topic, signal, maxRecords })) {
+      yield batchOf<T>(records, sources, context);
     }
   }
 
   /**
    * Calls the handler for each record, up to `concurrency` at a time. Resolves when the signal
-   * aborts or the consumer is closed. A record counts as processed when its handler succeeds or it
-   * is dead-lettered. Offsets are committed up to the first unprocessed record. The member keeps
-   * its partitions however long handlers take.
+   * aborts or the consumer is closed. A record counts as processed when it is dead-lettered, or its
+   * handler returns while the member owns the partition and without having seen its signal abort.
+   * Offsets are committed up to the first unprocessed record.
    *
-   * Throws like `consume`. Without `deadLetters`, throws RecordError if a record fails permanently.
+   * Throws like `batches`. Throws RecordError if a record fails permanently and cannot be
+   * dead-lettered.
    */
-  async run<T extends AnyTopic>(
+  async run<T extends TopicSource>(
     topics: T | readonly T[],
     handler: (record: RecordOf<T>, context: HandlerContext) => unknown,
     options: RunOptions = {},
   ): Promise<void> {
-    const byName = topicsByName(topics);
+    const sources = new TopicSet(topics);
     if (typeof handler !== "function") throw wrongArgument("handler", handler, "a function");
+    const { cluster } = this.#loop;
     const { groupId, partitionBytesMax, rebalanceTimeoutMs, autoCommitMs } = this.#settings;
+    const context = { cluster, topics: sources.named, usualTimeoutMs: rebalanceTimeoutMs };
+    const settings = runSettings(options, context);
     const run = new RecordRun({
-      ...runSettings(options, { topics: byName, usualTimeoutMs: rebalanceTimeoutMs }),
+      ...settings,
       ...this.#loop,
-      ...{ groupId, heldBackBytesMax: partitionBytesMax, commits: this.#commits },
+      ...{ groupId, rebalanceTimeoutMs, commits: this.#commits, events: this.#events },
+      heldBackBytesMax: partitionBytesMax,
+      sink: (options as SinkOption)[SINK],
       member: autoCommitMs === false ? undefined : this,
-      decode: (record) => decodedRecord(record, byName.get(record.topic) as AnyTopic),
-      handle: tracedHandler(this.#loop.cluster, groupId, handler),
+      isSubscribed: (topic) => topic !== settings.deadLetters && sources.get(topic) !== undefined,
+      decode: (record) => decodedRecord(record, sources.get(record.topic) as TopicSource),
+      handle: tracedHandler(cluster, groupId, handler),
     });
-    this.#reader.begin([...byName.keys()]);
+    this.#reader.begin(sources.selection(settings.deadLetters));
     this.#run = run;
     this.#running = run.run(this.#signalOf(options.signal));
     try {
@@ -229,28 +278,53 @@ export class GroupConsumer implements AsyncDisposable {
   /**
    * Commits all processed records and leaves the group. With `commit: false` or `autoCommitMs:
    * false` it only leaves. The shared cluster stays open. It waits for the handlers of `run`, so a
-   * handler must not await it.
+   * handler must not await it. Apart from that it takes at most 15 s. Later calls return the
+   * promise of the first.
    */
-  async close({ commit = true }: { readonly commit?: boolean } = {}): Promise<void> {
-    if (this.#closing.signal.aborted) return;
-    this.#closing.abort();
-    this.#metered[Symbol.dispose]();
-    await this.#rebalancing.gaveWay();
-    if (this.#running !== undefined) {
-      // The process may be killed before all handlers have ended.
-      if (commit) await this.#commits.inPassing();
-      // The caller that runs it hears of its failure.
-      await this.#running.catch(() => undefined);
+  close(options: ConsumerCloseOptions = {}): Promise<void> {
+    try {
+      return (this.#closed ??= this.#close(closeSettings(options, this.#loop.cluster)));
+    } catch (error) {
+      return Promise.reject(error);
     }
-    if (commit) await this.#commits.inPassing(this.#handling.unfinished);
-    // If that fails, the group drops the member after its session timeout.
-    await passing(() => this.#membership.leave(LEAVE_MS_MAX));
-    this.#membership.close();
-    this.#fetcher.close();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.close();
+  }
+
+  async #close({ commit, drainTimeoutMs }: Required<ConsumerCloseOptions>): Promise<void> {
+    const { clock } = this.#loop.cluster;
+    const step = (action: Promise<void>) => within(clock, CLOSE_STEP_MS_MAX, action);
+    this.#closing.abort();
+    this.#metered[Symbol.dispose]();
+    try {
+      const leaving = step(this.#rebalancing.gaveWay());
+      await Promise.all([leaving, this.#drain(commit, drainTimeoutMs)]);
+      if (commit) await step(this.#commits.inPassing(this.#handling.unfinished));
+      // If that fails, the group drops the member after its session timeout.
+      await step(passing(() => this.#membership.leave(LEAVE_MS_MAX)));
+    } finally {
+      this.#membership.close();
+      this.#fetcher.close();
+    }
+  }
+
+  /** Waits for the handlers of `run`. */
+  async #drain(commit: boolean, timeoutMs: number): Promise<void> {
+    const run = this.#run;
+    if (run === undefined) return;
+    // The process may be killed before all handlers have returned.
+    if (commit) this.#commitInBackground();
+    const timer = this.#loop.cluster.clock.schedule(timeoutMs, () => run.abandon());
+    // The caller of `run` gets its error.
+    await this.#running?.catch(() => undefined);
+    timer.cancel();
+  }
+
+  #commitInBackground(): void {
+    // An error that is not transient also fails the next commit, which is awaited.
+    this.#commits.inPassing(this.#handling.place).catch(() => undefined);
   }
 
   #signalOf(until: AbortSignal | undefined): AbortSignal {
@@ -261,16 +335,27 @@ export class GroupConsumer implements AsyncDisposable {
   #readingOf({ groupId, autoCommitMs }: GroupConsumerSettings): GroupReading {
     const held = this.#held;
     const membership = this.#membership;
+    const handling = this.#handling;
     const { signal: closing } = this.#closing;
+    // The identity under which a transaction has last sent offsets.
+    let sentAs = membership.committer;
     return {
       coordinator: membership.aside,
       get isClosed() {
         return closing.aborted;
       },
+      get deliveries() {
+        return handling.deliveries;
+      },
+      get isProcessing() {
+        return handling.isDelivered;
+      },
+      positions: () => held.uncommitted(),
       commitsItself: autoCommitMs !== false,
       committer: () => {
         if (membership.isLost) throw notOurs(groupId);
-        return membership.committer;
+        sentAs = membership.committer;
+        return sentAs;
       },
       offsets: () => {
         if (this.#run === undefined) return held.uncommitted();
@@ -281,7 +366,7 @@ export class GroupConsumer implements AsyncDisposable {
       committed: (offsets) => {
         for (const offset of offsets) held.committed(offset);
       },
-      refused: (error) => membership.note(error),
+      refused: (error) => membership.note(error, sentAs),
       goBack: () => {
         this.#rebalancing.goBack();
         this.#reader.interrupt();

@@ -100,11 +100,11 @@ test("GroupConsumer.consume reads all partitions alone, and commits now and then
 
 test("GroupConsumer shares partitions with members that come, and gets them back", async () => {
   const b = bench();
-  const first = b.read();
+  const first = b.read({ assignors: ["range"] });
   await b.pass(3000);
   await b.write("abcd");
   await b.pass(1000);
-  const second = b.read();
+  const second = b.read({ assignors: ["range"] });
   await b.pass(4000);
   assert.equal([held(first), held(second)], [[0, 1], [2, 3]]);
   assert.equal(first.rebalances, ["assigned 0,1,2,3", "revoked 0,1,2,3", "assigned 0,1"]);

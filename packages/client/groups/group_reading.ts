@@ -2,7 +2,9 @@
 // programs have no use for it.
 
 import type { Coordinator } from "../cluster/coordinator.ts";
+import type { ConsumerRecord } from "../consumer/record.ts";
 import type { Committer, GroupOffset } from "./offsets.ts";
+import type { DeadLetter } from "./running/dead_letters.ts";
 
 export const READING: unique symbol = Symbol("reading");
 
@@ -13,6 +15,12 @@ export interface GroupReading {
   readonly isClosed: boolean;
   /** Whether the consumer also commits by itself, outside of transactions. */
   readonly commitsItself: boolean;
+  /** The number of batches or records that `batches` and `consume` have yielded. */
+  readonly deliveries: number;
+  /** Whether the body of such a loop is running. */
+  readonly isProcessing: boolean;
+  /** Like `offsets`, but also during `run`, where they end at the first unprocessed record. */
+  positions(): GroupOffset[];
   /** Throws BrokerRefused if the partitions are other members' now. */
   committer(): Committer;
   /** The uncommitted offsets of all records that the loop has received, including the last. */
@@ -21,7 +29,7 @@ export interface GroupReading {
   withEpoch(offset: GroupOffset): GroupOffset;
   /** A transaction has committed these offsets. */
   committed(offsets: readonly GroupOffset[]): void;
-  /** The group has refused them. */
+  /** The coordinator has rejected them. An error of an earlier generation is ignored. */
   refused(error: unknown): void;
   /** Reads on from the committed offsets: what was read since comes again. */
   goBack(): void;
@@ -30,4 +38,22 @@ export interface GroupReading {
 /** A consumer whose offsets a transaction can commit. */
 export interface GroupReader {
   readonly [READING]: GroupReading;
+}
+
+/** The key of an internal option of `run`, with which a caller commits the results itself. */
+export const SINK: unique symbol = Symbol("sink");
+
+/**
+ * Both methods are called synchronously, in the tick in which the record becomes processed, and
+ * never after `onRebalance` has reported the partition as revoked or lost. An error fails the run.
+ */
+export interface RecordSink {
+  /** `result` is what the handler has returned or resolved with. */
+  done(record: ConsumerRecord, result: unknown): void;
+  /** Replaces the write to the topic `deadLetters`. */
+  deadLetter(letter: DeadLetter): void;
+}
+
+export interface SinkOption {
+  readonly [SINK]?: RecordSink | undefined;
 }

@@ -1,25 +1,47 @@
-// Remembers which record, batch or rebalance the program works on, and since when. Until the
-// program asks for the next record, the member cannot join or commit.
+// Tracks the record, batch or rebalance listener that the application is processing. A loop cannot
+// join or commit until the application requests the next record; `run` can.
 
 import type { TopicPartition } from "@odradek/base";
+import type { Chunk } from "../consumer/chunk.ts";
 import type { RecordPlace } from "../record_error.ts";
 
-const nothing = (): Promise<void> => Promise.resolve();
+/** Why the handlers of a partition stop. */
+export type StopCause =
+  /** Running handlers finish, and their records count as processed. */
+  | "drain"
+  /** Like "drain", but a seek has already replaced the position to commit. */
+  | "seek"
+  /** The handlers' signals abort. */
+  | "revoked"
+  /** The signals abort, and no running handler counts as successful. */
+  | "lost";
+
+/** The handlers of `run`, which keep working during a rebalance. */
+export interface ConcurrentHandlers {
+  /** Accepts fetched records. */
+  take(chunk: Chunk): void;
+  /** Starts no more handlers for the partitions until they are assigned to the fetcher again. */
+  halt(partitions: readonly TopicPartition[], cause: StopCause): void;
+  /** Like `halt`, and waits for the running handlers. */
+  stop(partitions: readonly TopicPartition[], cause: StopCause): Promise<void>;
+}
 
 export class Handling {
   /** The position of the first record being processed; undefined if there is none. */
   place: RecordPlace | undefined;
-  /**
-   * Ends the program's work on partitions before they are given up, if it works on many records at
-   * the same time. `reason`: they are another member's; undefined: the program itself ends.
-   */
-  stop: (partitions: readonly TopicPartition[], reason?: unknown) => Promise<void> = nothing;
-  /** Monotonic ms; infinite: the program waits for us. */
+  /** Set while `run` is active. */
+  handlers: ConcurrentHandlers | undefined;
+  /** Monotonic ms at which processing started; infinite: the application is waiting. */
   sinceMs = Number.POSITIVE_INFINITY;
-  /** Whether `place` counts as done if the program asks for nothing more. */
+  /** Whether `place` counts as processed if the loop exits. */
   isDoneAtEnd = false;
 
-  /** The first record that must come again if the program asks for nothing more. */
+  /** The number of records or batches that loops have yielded. */
+  deliveries = 0;
+  /** Whether the body of a loop holds a record or batch. A seek does not change it. */
+  isDelivered = false;
+
+  /** The first record that must be redelivered if the loop exits. */
   get unfinished(): RecordPlace | undefined {
     return this.isDoneAtEnd ? undefined : this.place;
   }
@@ -29,7 +51,15 @@ export class Handling {
     this.place = place;
   }
 
+  /** A loop yields a record, or a batch that starts at `place`. */
+  deliver(nowMs: number, place: RecordPlace): void {
+    this.begin(nowMs, place);
+    this.deliveries++;
+    this.isDelivered = true;
+  }
+
   end(): void {
+    this.isDelivered = false;
     this.sinceMs = Number.POSITIVE_INFINITY;
     this.place = undefined;
   }

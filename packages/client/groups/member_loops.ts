@@ -6,6 +6,7 @@
 // else get the last one again and again.
 
 import type { ConsumerRecord } from "../consumer/record.ts";
+import { ChunkTurns } from "../consumer/records/chunk_turns.ts";
 import type { RawRecords } from "../consumer/records/raw_records.ts";
 import type { TopicSelection } from "../consumer/subscribed_topics.ts";
 import type { TracedLoop } from "../telemetry/traced_loop.ts";
@@ -24,6 +25,10 @@ export interface LoopOptions {
   readonly signal: AbortSignal;
 }
 
+export interface BatchLoopOptions extends LoopOptions {
+  readonly maxRecords: number;
+}
+
 export async function* eachRecord(
   { cluster: { clock }, reader, fetcher, held: all, handling, traced }: LoopParts,
   { topic, signal }: LoopOptions,
@@ -39,7 +44,7 @@ export async function* eachRecord(
       for await (const some of chunk.records()) {
         for (const record of some) {
           all.handOut(held, record.offset + 1, record.leaderEpoch);
-          handling.begin(nowMs, record);
+          handling.deliver(nowMs, record);
           traced.beginRecord(record);
           yield record;
           traced.end();
@@ -67,31 +72,42 @@ export async function* eachRecord(
 
 export async function* eachBatch(
   { cluster: { clock }, reader, fetcher, held: all, handling, traced }: LoopParts,
-  { topic: topics, signal }: LoopOptions,
+  { topic: topics, signal, maxRecords }: BatchLoopOptions,
 ): AsyncGenerator<RawRecords, void, undefined> {
   reader.begin(topics);
   handling.isDoneAtEnd = false;
+  const turns = new ChunkTurns(fetcher, maxRecords);
   try {
     for (;;) {
-      const chunk = await reader.next(signal);
-      const held = chunk && all.get(chunk);
-      if (chunk === undefined || held === undefined) continue;
-      for await (const records of chunk.records()) {
-        const { topic, partition, firstOffset: offset, nextOffset, leaderEpoch } = records;
-        if (records.isEmpty) {
-          all.handOut(held, nextOffset, leaderEpoch);
-          continue;
-        }
-        all.handOut(held, nextOffset, leaderEpoch);
-        handling.begin(clock.monotonic(), { topic, partition, offset });
-        traced.beginBatch(records);
-        yield records;
-        traced.end();
-        handling.end();
-        if (fetcher.isPaused(chunk)) fetcher.readOn(chunk, nextOffset, leaderEpoch);
-        else if (reader.isSomethingDue(clock.monotonic(), signal)) await reader.attend(signal);
-        if (fetcher.isStale(chunk)) break;
+      const open = turns.current(clock.monotonic());
+      if (open === undefined) {
+        const chunk = await reader.next(signal);
+        if (chunk !== undefined) turns.add(chunk);
+        continue;
       }
+      const { chunk } = open;
+      const next = await open.batches.next();
+      if (reader.isSomethingDue(clock.monotonic(), signal)) await reader.attend(signal);
+      const held = fetcher.isStale(chunk) ? undefined : all.get(chunk);
+      if (next.done === true || held === undefined) {
+        turns.finish();
+        continue;
+      }
+      const records = next.value;
+      const { topic, partition, firstOffset: offset, nextOffset, leaderEpoch } = records;
+      if (fetcher.isPaused(chunk)) {
+        // The rest is fetched again when the pause has ended.
+        fetcher.readOn(chunk, offset, held.leaderEpoch);
+        turns.finish();
+        continue;
+      }
+      all.handOut(held, nextOffset, leaderEpoch);
+      if (records.isEmpty) continue;
+      handling.deliver(clock.monotonic(), { topic, partition, offset });
+      traced.beginBatch(records);
+      yield records;
+      traced.end();
+      handling.end();
     }
   } catch (error) {
     if (!signal.aborted) throw reader.failed(error);

@@ -2,14 +2,14 @@
 // for more: all earlier records are processed by then, so that their offsets can be committed and
 // their partitions given up.
 
-import { Fault } from "@odradek/base";
+import { Fault, unlessAborted } from "@odradek/base";
 import type { Connections } from "../cluster/connections.ts";
 import type { Chunk } from "../consumer/chunk.ts";
 import type { Fetcher } from "../consumer/fetcher.ts";
 import { SubscribedTopics, type TopicSelection } from "../consumer/subscribed_topics.ts";
 import { checkTopics } from "../settings.ts";
 import type { Commits } from "./commits.ts";
-import type { Handling } from "./handling.ts";
+import type { ConcurrentHandlers, Handling } from "./handling.ts";
 import type { Membership } from "./membership.ts";
 import type { Rebalancing } from "./rebalancing.ts";
 
@@ -69,6 +69,7 @@ export class MemberReader {
   end(): void {
     const { cluster, handling } = this.#options;
     this.#isReading = false;
+    handling.isDelivered = false;
     handling.begin(cluster.clock.monotonic(), handling.place);
   }
 
@@ -92,19 +93,58 @@ export class MemberReader {
   async attend(signal: AbortSignal): Promise<void> {
     const { cluster, handling, rebalancing, commits } = this.#options;
     handling.end();
-    if (cluster.clock.monotonic() >= this.#breathDueMs) await this.#breathe();
-    signal.throwIfAborted();
-    await rebalancing.settle(this.#topics as SubscribedTopics, signal);
-    if (cluster.clock.monotonic() >= commits.dueMs) await commits.inPassing();
+    if (cluster.clock.monotonic() >= this.#breathDueMs) await this.#breathe(signal);
+    // The response to the commit may show that the member has lost its partitions.
+    do {
+      signal.throwIfAborted();
+      if (rebalancing.isDue) {
+        const settling = rebalancing.settle(this.#topics as SubscribedTopics, signal);
+        const { handlers } = handling;
+        await (handlers === undefined ? settling : this.#feedDuring(settling, handlers, signal));
+      }
+      if (cluster.clock.monotonic() >= commits.dueMs) {
+        await unlessAborted(commits.inPassing(), signal);
+      }
+    } while (rebalancing.isDue);
   }
 
-  /** The next records; undefined: there are none yet, or something else was due first. */
+  /** Keeps fetching and committing the partitions that the member retains during a rebalance. */
+  async #feedDuring(
+    settling: Promise<void>,
+    handlers: ConcurrentHandlers,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { cluster, commits, fetcher, rebalancing } = this.#options;
+    let isSettled = false;
+    const settled = (): void => {
+      isSettled = true;
+      this.interrupt();
+    };
+    settling.then(settled, settled);
+    try {
+      while (!isSettled && !signal.aborted) {
+        const chunk = rebalancing.mayDeliver ? fetcher.take() : undefined;
+        if (chunk !== undefined) handlers.take(chunk);
+        else if (cluster.clock.monotonic() < commits.dueMs)
+          await fetcher.wait(signal, commits.dueMs);
+        else await unlessAborted(commits.inPassing(), signal);
+      }
+    } finally {
+      await settling;
+    }
+  }
+
+  /** The next records for a loop; undefined: call it again. `run` gets them by `take`. */
   async next(signal: AbortSignal): Promise<Chunk | undefined> {
-    const { cluster, commits, fetcher } = this.#options;
+    const { cluster, commits, fetcher, handling } = this.#options;
     const { clock } = cluster;
     if (this.isSomethingDue(clock.monotonic(), signal)) await this.attend(signal);
     const ready = fetcher.take();
-    if (ready !== undefined) return ready;
+    if (ready !== undefined) {
+      // The handlers take it synchronously, so that no seek or loss can come in between.
+      handling.handlers?.take(ready);
+      return handling.handlers === undefined ? ready : undefined;
+    }
     if (this.isSomethingDue(clock.monotonic(), signal)) return undefined;
     // Topics are only looked for when the member takes a breath.
     const lookMs = Math.max(this.#topics?.dueMs ?? 0, this.#breathDueMs);
@@ -113,12 +153,13 @@ export class MemberReader {
   }
 
   /** Records that lie ready, and a program that never waits, would keep all timers from running. */
-  async #breathe(): Promise<void> {
+  async #breathe(signal: AbortSignal): Promise<void> {
     const { cluster, membership } = this.#options;
     const { clock } = cluster;
     await new Promise<void>((resolve) => clock.soon(resolve));
     const topics = this.#topics as SubscribedTopics;
-    if (clock.monotonic() >= topics.dueMs && (await topics.haveChanged())) membership.rejoin();
+    const isDue = clock.monotonic() >= topics.dueMs;
+    if (isDue && (await unlessAborted(topics.haveChanged(), signal))) membership.rejoin();
     this.#breathDueMs = clock.monotonic() + BREATH_MS;
   }
 }

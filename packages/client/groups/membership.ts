@@ -1,21 +1,23 @@
-// The life of one member of a group: it joins, shows that it is alive, and leaves.
+// The lifecycle of a group member: it joins, sends heartbeats, and leaves. The requests themselves
+// are behind `MemberProtocol`.
 //
 //  join ─▶ assigned, heartbeats ─▶ leave
 //   ▲                │
 //   └────────────────┘ rebalance, or the member is dropped
 //
-// It joins only when the reader says so, which knows when partitions can be given up. A reader that
-// asks for no record for too long is told: heartbeats alone do not show that records are processed.
+// The reader decides when to join, because it knows when partitions can be given up. Only a
+// response to a request of the current generation changes the membership.
 
-import { sleep, type TopicPartition, unlessAborted } from "@odradek/base";
+import { reason, type TopicPartition, unlessAborted } from "@odradek/base";
 import type { Connections } from "../cluster/connections.ts";
 import { Coordinator } from "../cluster/coordinator.ts";
 import type { Lane } from "../cluster/links.ts";
-import { BrokerRefused, mayRetry } from "../refused.ts";
+import { BrokerRefused, ClusterClosed, mayRetry } from "../refused.ts";
 import type { Assignor } from "./assignors/assignor.ts";
 import type { Committer } from "./offsets.ts";
 import { AssignorProtocol } from "./protocols/assignor_protocol.ts";
 import { ClassicProtocol, type ClassicProtocolOptions } from "./protocols/classic_protocol.ts";
+import { HeartbeatTimer } from "./protocols/heartbeats.ts";
 import type { MemberProtocol, MemberSubscription } from "./protocols/member_protocol.ts";
 
 type OwnOptions = "coordinator" | "aside" | "embedded";
@@ -33,11 +35,16 @@ export interface AssignmentReader {
   changed(): void;
   /** A rebalance has begun: others may get the partitions before the next record is asked for. */
   sharing(): void;
+  /** Other members may own the partitions already. */
+  lost(why: string): void;
   /** Monotonic ms at which the program is late; infinite: it waits for records. */
   lateMs(): number;
   /** The program is late. No heartbeat follows. */
   late(): void;
 }
+
+/** The client's own rejection of a commit. Unlike a broker's, it says nothing about the member. */
+export class NotOwner extends BrokerRefused {}
 
 export class Membership {
   readonly coordinator: Coordinator;
@@ -45,7 +52,7 @@ export class Membership {
   readonly aside: Coordinator;
   readonly #cluster: Connections;
   readonly #protocol: MemberProtocol;
-  readonly #heartbeatMs: number;
+  readonly #heartbeats: HeartbeatTimer;
   readonly #reader: AssignmentReader;
   readonly #lane: Lane;
   #mustJoin = true;
@@ -53,11 +60,12 @@ export class Membership {
   #failure: Error | undefined;
   /** Whether the last request has got no answer. */
   #isCutOff = false;
-  #beating = new AbortController();
+  /** The number of joins in progress, including any that the reader has stopped waiting for. */
+  #joinCount = 0;
+  #hasLeft = false;
 
   constructor(cluster: Connections, options: MembershipOptions, reader: AssignmentReader) {
     this.#cluster = cluster;
-    this.#heartbeatMs = options.heartbeatMs;
     this.#reader = reader;
     this.#lane = cluster.newLane("member");
     const coordinator = new Coordinator(cluster, options.groupId, { lane: this.#lane });
@@ -66,6 +74,18 @@ export class Membership {
     this.aside = aside;
     const embedded = new AssignorProtocol(cluster, options.assignors);
     this.#protocol = new ClassicProtocol({ ...options, coordinator, aside, embedded });
+    const { heartbeatMs, sessionTimeoutMs } = options;
+    this.#heartbeats = new HeartbeatTimer({
+      ...{ clock: cluster.clock, heartbeatMs, sessionTimeoutMs },
+      send: (signal) => this.#heartbeat(signal),
+      lateMs: () => reader.lateMs(),
+      late: () => reader.late(),
+      expired: () => {
+        if (this.#isLost) return;
+        this.#isCutOff = true;
+        this.lose(`no heartbeat succeeded within sessionTimeoutMs (${sessionTimeoutMs} ms)`);
+      },
+    });
   }
 
   /** Whether it must join before it reads on. Throws an error that ends the membership. */
@@ -105,105 +125,145 @@ export class Membership {
   }
 
   /**
-   * Joins, and returns the assigned partitions. Undefined: the group has dropped the member, which
-   * must join again without its partitions. Throws BrokerRefused if the group refuses the member.
+   * Joins, and returns the assigned partitions. Undefined: the member must give up its partitions
+   * and join again, because it was dropped or the group needs an eager assignor. Throws
+   * BrokerRefused if the group rejects the member.
    */
   async join(
     subscription: MemberSubscription,
     signal: AbortSignal,
   ): Promise<TopicPartition[] | undefined> {
-    this.#stopBeating();
+    signal.throwIfAborted();
+    this.#hasLeft = false;
+    // A member that keeps partitions during the join needs heartbeats to notice that it lost them.
+    if (subscription.owned.length === 0) this.#heartbeats.stop();
     for (;;) {
-      const trying = this.coordinator.persist(() => this.#tryJoin(subscription), {
-        signal,
-        timeoutMs: Number.POSITIVE_INFINITY,
-      });
-      const assigned = await unlessAborted(trying, signal);
-      if (assigned === undefined) {
-        if (this.#isLost && subscription.owned.length > 0) return undefined;
-        continue;
-      }
+      this.#joinCount++;
+      const joining = this.coordinator
+        .persist(() => this.#tryJoin(subscription), { signal, timeoutMs: Number.POSITIVE_INFINITY })
+        .finally(() => this.#joinCount--);
+      const assigned = await unlessAborted(joining, signal);
+      if (this.#mustGiveUp(subscription)) return undefined;
+      if (assigned === undefined) continue;
       this.#mustJoin = false;
       this.#isLost = false;
-      this.#beating = new AbortController();
-      void this.#beat(this.#beating.signal);
       return assigned;
     }
   }
 
-  /** Notices by an error that the member has to join again, or was dropped. */
-  note(error: unknown): void {
-    if (!(error instanceof BrokerRefused)) return;
-    const standing = this.#protocol.standingAfter(error);
-    if (standing === "dropped") this.lose();
-    else if (standing === "rebalancing") this.rejoin();
+  /** Applies the error of a request that was sent as `sentAs`, unless that is outdated. */
+  note(error: unknown, sentAs: Committer): void {
+    if (!(error instanceof BrokerRefused) || error instanceof NotOwner) return;
+    if (this.#isCurrent(sentAs)) this.#apply(error);
   }
 
-  /** Marks the member as dropped: it must join before it reads on. */
-  lose(): void {
+  /** Whether a request failed only because it crossed a join, so that a retry can succeed. */
+  hasCrossedJoin(error: unknown, sentAs: Committer): boolean {
+    const isOfGeneration = error instanceof BrokerRefused && GENERATION_ERRORS.has(error.error);
+    return isOfGeneration && !this.#isLost && !this.#isCurrent(sentAs);
+  }
+
+  /** Marks the member as dropped. `why` is reported, unless the member has left by itself. */
+  lose(why?: string): void {
+    const isNew = !this.#isLost;
     this.#isLost = true;
     this.#protocol.dropped();
+    if (isNew && why !== undefined) this.#reader.lost(why);
     this.rejoin();
   }
 
   /** Leaves the group, so that others get its partitions at once. A static member keeps them. */
   async leave(timeoutMs: number): Promise<void> {
-    this.#stopBeating();
+    this.#hasLeft = true;
+    this.#heartbeats.stop();
     await this.#protocol.leave(timeoutMs);
   }
 
   /** Stops the heartbeats, and closes the member's connection. */
   close(): void {
-    this.#stopBeating();
+    this.#hasLeft = true;
+    this.#heartbeats.stop();
     this.#cluster.closeLane(this.#lane);
   }
 
-  #stopBeating(): void {
-    this.#beating.abort();
+  /** During a join, the coordinator may be in a generation that the member has not learned yet. */
+  #isCurrent({ memberId, generation }: Committer): boolean {
+    const now = this.committer;
+    return this.#joinCount === 0 && memberId === now.memberId && generation === now.generation;
+  }
+
+  /** Returns false if the error says nothing about the membership. */
+  #apply(error: BrokerRefused): boolean {
+    const standing = this.#protocol.standingAfter(error);
+    if (standing === "dropped") this.lose(`the coordinator responded with ${error.error}`);
+    else if (standing === "rebalancing") this.rejoin();
+    return standing !== "member";
+  }
+
+  #mustGiveUp({ owned }: MemberSubscription): boolean {
+    return owned.length > 0 && (this.#isLost || !this.isCooperative);
   }
 
   /** Undefined: the member must try again, with a new id or in a new generation. */
   async #tryJoin(subscription: MemberSubscription): Promise<TopicPartition[] | undefined> {
+    if (this.#mustGiveUp(subscription)) return undefined;
     try {
       const assigned = await this.#protocol.join(subscription);
       this.#isCutOff = false;
+      if (assigned !== undefined && !this.#hasLeft) this.#heartbeats.start();
       return assigned;
     } catch (error) {
       this.#isCutOff = !(error instanceof BrokerRefused);
-      if (!(error instanceof BrokerRefused)) throw error;
-      if (this.#protocol.standingAfter(error) === "member") throw error;
-      this.note(error);
-      return undefined;
+      if (error instanceof BrokerRefused && this.#apply(error)) return undefined;
+      throw error;
     }
   }
 
-  /** Sends heartbeats until the next join. */
-  async #beat(signal: AbortSignal): Promise<void> {
-    const { clock } = this.#cluster;
-    for (;;) {
-      try {
-        const leftMs = Math.max(0, this.#reader.lateMs() - clock.monotonic());
-        await sleep(clock, Math.min(this.#heartbeatMs, leftMs), signal);
-        if (clock.monotonic() >= this.#reader.lateMs()) return this.#reader.late();
-        // A coordinator that has dropped the member has nothing new to say.
-        if (!this.#isLost && (await this.#protocol.beat())) this.rejoin();
-        this.#isCutOff = false;
-      } catch (error) {
-        if (signal.aborted) return;
-        this.#isCutOff = !(error instanceof BrokerRefused);
-        this.coordinator.note(error);
-        const wasStable = !this.#mustJoin;
-        this.note(error);
-        if (wasStable && this.#mustJoin && !this.#isLost) this.#reader.sharing();
-        if (this.#mustJoin || mayRetry(error)) continue;
-        // After any other error, the next heartbeat may succeed.
-        if (error instanceof BrokerRefused && !ENDS.has(error.error)) continue;
-        this.#failure = error as Error;
-        return this.#reader.changed();
-      }
+  /** Returns whether the coordinator has renewed the session. */
+  async #heartbeat(signal: AbortSignal): Promise<boolean> {
+    // A coordinator that has dropped the member has nothing new to report.
+    if (this.#isLost) return false;
+    const sentAs = this.committer;
+    try {
+      const mustRejoin = await this.#protocol.beat();
+      if (signal.aborted) return false;
+      this.#isCutOff = false;
+      if (mustRejoin && this.#isCurrent(sentAs)) this.rejoin();
+      return true;
+    } catch (error) {
+      if (!signal.aborted) this.#heartbeatFailed(error, sentAs);
+      return error instanceof BrokerRefused && error.error === "REBALANCE_IN_PROGRESS";
     }
   }
+
+  #heartbeatFailed(error: unknown, sentAs: Committer): void {
+    const name = error instanceof BrokerRefused ? error.error : undefined;
+    this.#isCutOff = name === undefined;
+    this.coordinator.note(error);
+    this.aside.note(error);
+    const wasStable = !this.#mustJoin;
+    this.note(error, sentAs);
+    // An unknown member id is unknown in every generation, so this also holds during a join.
+    if (name === "UNKNOWN_MEMBER_ID" && sentAs.memberId === this.committer.memberId) {
+      this.lose(`the coordinator responded with ${name}`);
+    }
+    if (wasStable && this.#mustJoin && !this.#isLost) this.#reader.sharing();
+    const isClosed = error instanceof ClusterClosed;
+    if ((this.#mustJoin && !isClosed) || mayRetry(error)) return;
+    // After any other error, the next heartbeat may succeed.
+    if (name !== undefined && !ENDS.has(name)) return;
+    this.#failure = error as Error;
+    this.#heartbeats.stop();
+    // No heartbeat follows, and another instance may own the partitions already.
+    if (!isClosed) this.lose(reason(error));
+    this.#reader.changed();
+  }
 }
+
+const GENERATION_ERRORS: ReadonlySet<string> = new Set([
+  "ILLEGAL_GENERATION",
+  "REBALANCE_IN_PROGRESS",
+]);
 
 /** Errors that end the membership. */
 const ENDS: ReadonlySet<string> = new Set([

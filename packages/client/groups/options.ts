@@ -1,8 +1,18 @@
 // The options of a group consumer, with their defaults.
 
 import { FETCH_CHOICES, FETCH_DEFAULTS } from "../consumer/consumer.ts";
-import type { FetcherOptions } from "../consumer/fetch_request.ts";
-import { withDefaults, wrongArgument } from "../settings.ts";
+import {
+  FETCH_NAMES,
+  type FetcherOptions,
+  FOREIGN_FETCH_NAMES,
+} from "../consumer/fetch_request.ts";
+import {
+  BATCH_NAMES,
+  type BatchReadOptions,
+  FOREIGN_BATCH_NAMES,
+} from "../consumer/records/batch_options.ts";
+import { checkOptions, type OptionContext, type OptionNames } from "../options/check_options.ts";
+import { DURATION_MS_MAX, withDefaults, wrongArgument } from "../settings.ts";
 import { ASSIGNOR_NAMES, type AssignorName } from "./assignors.ts";
 import type { Assignor } from "./assignors/assignor.ts";
 import type { Rebalance } from "./rebalancing.ts";
@@ -16,7 +26,8 @@ export interface GroupConsumerOptions extends Partial<FetcherOptions> {
   readonly instanceId?: string | undefined;
   /**
    * Partition assignors in order of preference: Kafka's by name, or custom ones. All members of a
-   * group must have one in common. Default: "range", then "cooperative-sticky".
+   * group must have one in common. Rebalances are cooperative if both the first assignor and
+   * the group's choice are. Default: "cooperative-sticky", then "range".
    */
   readonly assignors?: readonly (AssignorName | Assignor)[];
   /** Time without a heartbeat after which the group drops the member. Default: 45 s. */
@@ -44,15 +55,83 @@ export type GroupConsumerSettings = GroupConsumerOptions &
   FetcherOptions;
 
 const DEFAULTS: Pick<GroupConsumerSettings, Defaulted> = {
-  assignors: ["range", "cooperative-sticky"],
+  assignors: ["cooperative-sticky", "range"],
   sessionTimeoutMs: 45_000,
   rebalanceTimeoutMs: 300_000,
   heartbeatMs: 3000,
   autoCommitMs: 5000,
 };
 
+const NAMES: OptionNames<GroupConsumerOptions> = {
+  of: "consumer()",
+  known: {
+    groupId: true,
+    instanceId: true,
+    assignors: true,
+    sessionTimeoutMs: true,
+    rebalanceTimeoutMs: true,
+    heartbeatMs: true,
+    autoCommitMs: true,
+    onRebalance: true,
+    rebalanced: "onRebalance",
+    ...FETCH_NAMES,
+  },
+  foreign: {
+    ...FOREIGN_FETCH_NAMES,
+    autoCommit: "autoCommitMs: false",
+    enableAutoCommit: "autoCommitMs: false",
+    autoCommitInterval: "autoCommitMs",
+    autoCommitIntervalMs: "autoCommitMs",
+    fromBeginning: 'reset: "earliest" or "latest"',
+    groupInstanceId: "instanceId",
+    heartbeatInterval: "heartbeatMs",
+    heartbeatIntervalMs: "heartbeatMs",
+    maxPollIntervalMs: "rebalanceTimeoutMs",
+    maxPollRecords: "maxRecords in batches()",
+    partitionAssigners: "assignors",
+    partitionAssignmentStrategy: "assignors",
+    allowAutoTopicCreation: "autoCreateTopics in connect()",
+    retry: "retry in run()",
+  },
+};
+
+export const BATCHES_NAMES: OptionNames<BatchReadOptions> = {
+  of: "batches()",
+  known: BATCH_NAMES,
+  foreign: FOREIGN_BATCH_NAMES,
+};
+
+export interface ConsumerCloseOptions {
+  /** Whether to commit the processed records. Default: true. */
+  readonly commit?: boolean;
+  /**
+   * How long to wait for the handlers of `run`. Then their signals abort, and their records go to
+   * the next member. Default: `rebalanceTimeoutMs`, or the run's `timeoutMs` if that is longer.
+   */
+  readonly drainTimeoutMs?: number;
+}
+
+const CLOSE_NAMES: OptionNames<ConsumerCloseOptions> = {
+  of: "close()",
+  known: { commit: true, drainTimeoutMs: true },
+  foreign: { timeoutMs: "drainTimeoutMs" },
+};
+
 /** Throws Fault "configuration" for an invalid option. */
-export function consumerSettings(options: GroupConsumerOptions): GroupConsumerSettings {
+export function closeSettings(
+  given: ConsumerCloseOptions,
+  cluster: OptionContext,
+): Required<ConsumerCloseOptions> {
+  const defaults = { commit: true, drainTimeoutMs: DURATION_MS_MAX };
+  return withDefaults(defaults, checkOptions(given, CLOSE_NAMES, cluster));
+}
+
+/** Throws Fault "configuration" for an invalid option. */
+export function consumerSettings(
+  given: GroupConsumerOptions,
+  cluster: OptionContext,
+): GroupConsumerSettings {
+  const options = checkOptions(given, NAMES, cluster);
   const member = withDefaults(DEFAULTS, options, { autoCommitMs: [false] });
   checkMember(member);
   return { ...member, ...withDefaults(FETCH_DEFAULTS, member, FETCH_CHOICES) };

@@ -2,10 +2,12 @@
 // program asks for no record within `rebalanceTimeoutMs` (Kafka's `max.poll.interval.ms`), the
 // member leaves the group, and joins again when the program asks.
 
-import { Fault, keyOf, type TopicPartition } from "@odradek/base";
+import { Fault, keyOf, type TopicPartition, unlessAborted } from "@odradek/base";
 import type { Connections } from "../cluster/connections.ts";
 import type { Fetcher } from "../consumer/fetcher.ts";
+import { AddedPartitions } from "../consumer/positions/added_partitions.ts";
 import type { StartOffset } from "../consumer/record.ts";
+import type { RecordEvents } from "../consumer/records/record_events.ts";
 import type { SubscribedTopics } from "../consumer/subscribed_topics.ts";
 import { tellRebalance } from "../telemetry/rebalances.ts";
 import { type Commits, passing } from "./commits.ts";
@@ -17,8 +19,6 @@ import { fetchOffsets } from "./offsets.ts";
 
 /** How long leaving may take. */
 export const LEAVE_MS_MAX = 5000;
-
-const TAKEN_AWAY = new DOMException("The partition was revoked", "AbortError");
 
 /** A change of the partitions that are assigned to a member. */
 export interface Rebalance {
@@ -37,6 +37,7 @@ export interface SoughtPosition extends TopicPartition {
 export interface RebalancingOptions {
   readonly cluster: Connections;
   readonly groupId: string;
+  readonly events: RecordEvents;
   readonly rebalanceTimeoutMs: number;
   readonly autoCommitMs: number | false;
   readonly reset: "earliest" | "latest" | "fail";
@@ -51,6 +52,7 @@ export interface RebalancingOptions {
 export class Rebalancing {
   readonly #options: RebalancingOptions;
   readonly #missing: MissingTopics;
+  readonly #added: AddedPartitions;
   #givingWay: Promise<void> | undefined;
   /** Partitions go back to their committed offsets before the next record. */
   #mustGoBack = false;
@@ -62,6 +64,7 @@ export class Rebalancing {
   constructor(options: RebalancingOptions) {
     this.#options = options;
     this.#missing = new MissingTopics(options);
+    this.#added = new AddedPartitions(options.cluster);
   }
 
   /**
@@ -79,14 +82,18 @@ export class Rebalancing {
     return this.#givingWay !== undefined;
   }
 
+  /** Whether handlers may get records while a rebalance is in progress. */
+  get mayDeliver(): boolean {
+    return !this.#options.membership.isLost && this.#givingWay === undefined && !this.#mustGoBack;
+  }
+
   /** Has partitions read from other positions, before the next record. */
   seek(positions: readonly SoughtPosition[]): void {
     this.#sought = [...this.#sought, ...positions];
     const { held: all, handling } = this.#options;
-    // Handlers that are at work know better how far they are.
-    if (all.settling !== undefined) return;
-    // The program may end before it asks for another record.
     for (const { offset, ...which } of positions) {
+      handling.handlers?.halt([which], typeof offset === "number" ? "seek" : "drain");
+      // The application may close the consumer before it requests another record.
       const held = all.get(which);
       if (held === undefined || typeof offset !== "number") continue;
       all.moveTo(held, offset);
@@ -102,12 +109,25 @@ export class Rebalancing {
     for (const which of all.all) {
       const { offset = fetcher.startOf(which), leaderEpoch = -1 } = all.get(which) ?? {};
       if (offset !== undefined) fetcher.readOn(which, offset, leaderEpoch);
+      else fetcher.letGo(which);
     }
+  }
+
+  /** Stops the handlers immediately: the member may be waiting for a join or a commit. */
+  lost(why: string): void {
+    const { held, handling, events } = this.#options;
+    const partitions = held.all;
+    if (partitions.length === 0) return;
+    handling.handlers?.halt(partitions, "lost");
+    const effect = "Records that were not committed may be processed again";
+    events.warn("ODRADEK_PARTITIONS_LOST", `Lost all assigned partitions: ${why}. ${effect}`);
   }
 
   /** Has all partitions read again from their committed offsets, before the next record. */
   goBack(): void {
+    const { held, handling } = this.#options;
     this.#mustGoBack = true;
+    handling.handlers?.halt(held.all, "lost");
   }
 
   /** Joins until the member has an assignment. */
@@ -128,27 +148,39 @@ export class Rebalancing {
         continue;
       }
       if (this.#mustGoBack) {
-        this.#mustGoBack = false;
-        const { held, handling } = this.#options;
-        const partitions = held.all;
-        await handling.stop(partitions, TAKEN_AWAY);
-        for (const which of partitions) held.remove(which);
-        await this.#assign(partitions, signal);
+        await this.#rewind(signal);
         continue;
       }
-      if (this.#givingWay !== undefined) await this.#comeBack();
+      if (this.#givingWay !== undefined) await this.#comeBack(signal);
       await this.#rejoin(topics, signal);
+    }
+  }
+
+  /** Moves all partitions back to their committed offsets. */
+  async #rewind(signal: AbortSignal): Promise<void> {
+    const { held, handling, fetcher } = this.#options;
+    const partitions = held.all;
+    this.#mustGoBack = false;
+    await handling.handlers?.stop(partitions, "lost");
+    for (const which of partitions) held.remove(which);
+    try {
+      await this.#assign(partitions, signal);
+    } finally {
+      // After an error, the next join assigns them again.
+      for (const which of partitions) if (held.get(which) === undefined) fetcher.unassign(which);
     }
   }
 
   async #reposition(): Promise<void> {
     const { held: all, fetcher, handling } = this.#options;
     const sought = this.#sought;
+    await handling.handlers?.stop(sought, "drain");
+    // A handler has called `seek` meanwhile: its partition must be stopped, too.
+    if (sought !== this.#sought) return;
     this.#sought = [];
     for (const { offset, ...which } of sought) {
       const held = all.get(which);
       if (held === undefined) continue;
-      await handling.stop([which]);
       all.moveTo(held, typeof offset === "number" ? offset : undefined);
       fetcher.assign(which, offset);
     }
@@ -173,15 +205,16 @@ export class Rebalancing {
       `the application did not poll within rebalanceTimeoutMs (${ms} ms)` +
       (last === undefined ? "" : ` after the record in ${last}`);
     this.#warn(`Giving up the partitions of group "${groupId}": ${why}`);
+    handling.handlers?.halt(this.#options.held.all, "lost");
     await commits.inPassing(handling.place);
     await passing(() => membership.leave(LEAVE_MS_MAX));
     membership.lose();
   }
 
-  async #comeBack(): Promise<void> {
+  async #comeBack(signal: AbortSignal): Promise<void> {
     const { groupId, cluster } = this.#options;
     const silentMs = Math.round(cluster.clock.monotonic() - this.#silentSinceMs);
-    await this.#givingWay;
+    await unlessAborted(this.gaveWay(), signal);
     this.#givingWay = undefined;
     this.#warn(`Rejoining group "${groupId}" after ${silentMs} ms`);
   }
@@ -191,46 +224,56 @@ export class Rebalancing {
   }
 
   async #rejoin(subscribed: SubscribedTopics, signal: AbortSignal): Promise<void> {
-    const { held, membership } = this.#options;
-    await this.#giveUp();
-    const topics = await subscribed.names(signal);
+    const { held, membership, reset } = this.#options;
+    await this.#giveUp(signal);
+    const topics = await unlessAborted(subscribed.names(signal), signal);
+    if (reset === "latest") await this.#added.update(subscribed, topics, signal);
     const owned = held.all;
     const assigned = await membership.join({ topics, owned }, signal);
     if (assigned === undefined) return;
-    const kept = new Set(assigned.map(textOf));
-    const revoked = owned.filter((which) => !kept.has(textOf(which)));
+    const kept = new Set(assigned.map(keyOf));
+    const revoked = owned.filter((which) => !kept.has(keyOf(which)));
     if (revoked.length > 0) {
-      await this.#revoke(revoked);
-      // Now that they are free, the others may get them.
+      await this.#revoke(revoked, signal);
+      // The second rebalance gives them to their new owners.
       membership.rejoin();
     }
-    await this.#take(
-      assigned.filter((which) => held.get(which) === undefined),
-      signal,
-    );
-    await this.#missing.tell(topics);
+    if (membership.isLost) return;
+    const added = assigned.filter((which) => held.get(which) === undefined);
+    await this.#take(added, signal);
+    await unlessAborted(this.#missing.tell(topics), signal);
   }
 
   /** Gives up the partitions that the member cannot keep during the rebalance. */
-  async #giveUp(): Promise<void> {
+  async #giveUp(signal: AbortSignal): Promise<void> {
     const { held, membership, commits, handling } = this.#options;
     const owned = held.all;
-    if (membership.isLost || !membership.isCooperative) await handling.stop(owned, TAKEN_AWAY);
-    if (membership.isLost) {
+    if (!membership.isLost) {
+      if (!membership.isCooperative) await handling.handlers?.stop(owned, "revoked");
+      await unlessAborted(commits.inPassing(), signal);
+    }
+    if (membership.isLost) await this.#lose(owned);
+    else if (!membership.isCooperative) {
+      await this.#tell("revoked", owned);
       this.#drop(owned);
-      await this.#tell("lost", owned);
-    } else {
-      await commits.inPassing();
-      if (!membership.isCooperative) await this.#revoke(owned);
     }
   }
 
-  async #revoke(partitions: readonly TopicPartition[]): Promise<void> {
+  /** Gives up the partitions that a cooperative rebalance moves. */
+  async #revoke(partitions: readonly TopicPartition[], signal: AbortSignal): Promise<void> {
     const { membership, commits, handling } = this.#options;
-    if (membership.isCooperative) await handling.stop(partitions, TAKEN_AWAY);
+    await handling.handlers?.stop(partitions, "revoked");
+    // The next `#giveUp` reports all partitions as lost.
+    if (membership.isLost) return;
     await this.#tell("revoked", partitions);
-    if (membership.isCooperative) await commits.inPassing();
+    await unlessAborted(commits.inPassing(), signal);
     this.#drop(partitions);
+  }
+
+  async #lose(partitions: readonly TopicPartition[]): Promise<void> {
+    await this.#options.handling.handlers?.stop(partitions, "lost");
+    this.#drop(partitions);
+    await this.#tell("lost", partitions);
   }
 
   #drop(partitions: readonly TopicPartition[]): void {
@@ -245,9 +288,18 @@ export class Rebalancing {
   }
 
   async #take(partitions: readonly TopicPartition[], signal: AbortSignal): Promise<void> {
-    if (partitions.length > 0) await this.#assign(partitions, signal);
-    this.#options.held.forgetLost();
-    await this.#tell("assigned", partitions);
+    const { fetcher, held, handling } = this.#options;
+    // No handler starts on the new partitions before the listener has returned.
+    const keys = new Set(partitions.map(keyOf));
+    const pause = fetcher.pause((which) => keys.has(keyOf(which)));
+    try {
+      if (partitions.length > 0) await this.#assign(partitions, signal);
+      held.forgetLost();
+      await this.#tell("assigned", partitions);
+      handling.handlers?.halt(this.#sought, "drain");
+    } finally {
+      pause[Symbol.dispose]();
+    }
   }
 
   /** Starts to read partitions from their committed offsets. */
@@ -258,14 +310,15 @@ export class Rebalancing {
       membership: { coordinator },
       commits,
     } = this.#options;
-    const committed = await coordinator.persist(
+    const fetching = coordinator.persist(
       () => fetchOffsets(coordinator, partitions, { requireStable: true }),
       { signal, timeoutMs: Number.POSITIVE_INFINITY },
     );
+    const committed = await unlessAborted(fetching, signal);
     commits.restart();
-    const offsets = new Map(committed.map((one) => [textOf(one), one]));
+    const offsets = new Map(committed.map((one) => [keyOf(one), one]));
     for (const which of partitions) {
-      const { offset, leaderEpoch } = held.add(which, offsets.get(textOf(which)));
+      const { offset, leaderEpoch } = held.add(which, offsets.get(keyOf(which)));
       // A member that goes back has begun somewhere, maybe with the latest record of that time.
       const start = offset ?? fetcher.startOf(which) ?? this.#startOf(which);
       fetcher.assign(which, start, leaderEpoch);
@@ -274,6 +327,7 @@ export class Rebalancing {
 
   #startOf({ topic, partition }: TopicPartition): StartOffset {
     const { reset, groupId } = this.#options;
+    if (reset === "latest" && this.#added.has({ topic, partition })) return "earliest";
     if (reset !== "fail") return reset;
     const what = `Cannot start consuming ${topic}-${partition}`;
     throw new Fault("configuration", `${what}: group "${groupId}" has no committed offset for it`);
@@ -288,8 +342,4 @@ export class Rebalancing {
     await onRebalance({ type, partitions });
     handling.end();
   }
-}
-
-function textOf({ topic, partition }: TopicPartition): string {
-  return `${topic} ${partition}`;
 }

@@ -2,6 +2,7 @@
 
 import type { RecordHeader } from "@odradek/protocol/records/record";
 import { wrongArgument } from "../settings.ts";
+import { builtInDecoder } from "./built_in.ts";
 import type { Content } from "./content.ts";
 import { isPromise } from "./is_promise.ts";
 import { checked, type StandardSchema } from "./standard_schema.ts";
@@ -20,6 +21,10 @@ export interface SerdeContext {
  */
 export interface Serde<T> {
   encode(value: T, about: SerdeContext): Content | Promise<Content>;
+  /**
+   * `bytes` is a Buffer that shares memory with the fetch response. Throw RetriableSerdeError if
+   * the record may be valid but cannot be deserialized now.
+   */
   decode(bytes: Uint8Array, about: SerdeContext): T | Promise<T>;
 }
 
@@ -28,13 +33,13 @@ const utf8 = new TextDecoder("utf-8", { ignoreBOM: true });
 /** UTF-8 strings. Invalid bytes are decoded as U+FFFD. */
 export const text: Serde<string> = {
   encode: (value) => value,
-  decode: (bytes) => utf8.decode(bytes),
+  decode: builtInDecoder((bytes) => utf8.decode(bytes)),
 };
 
 /** Raw bytes, unchanged. */
 export const bytes: Serde<Uint8Array> = {
   encode: (value) => value,
-  decode: (value) => value,
+  decode: builtInDecoder((value) => value),
 };
 
 /** A JSON serde without validation: values have type `T` only if producers respect it. */
@@ -47,7 +52,10 @@ export function json<T = unknown>(): Serde<T>;
 export function json<T>(schema: StandardSchema<T>): Serde<T>;
 export function json<T>(schema?: StandardSchema<T>): Serde<T> {
   if (schema === undefined) {
-    return { encode: textOf, decode: (value) => JSON.parse(utf8.decode(value)) as T };
+    return {
+      encode: textOf,
+      decode: builtInDecoder((value) => JSON.parse(utf8.decode(value)) as T),
+    };
   }
   if (typeof schema?.["~standard"]?.validate !== "function") {
     throw wrongArgument("schema", schema, "a Standard Schema, such as one of Zod or Valibot");
@@ -58,7 +66,7 @@ export function json<T>(schema?: StandardSchema<T>): Serde<T> {
       const read = checked(JSON.parse(content), schema);
       return isPromise(read) ? read.then(() => content) : content;
     },
-    decode: (value) => checked(JSON.parse(utf8.decode(value)), schema),
+    decode: builtInDecoder((value) => checked(JSON.parse(utf8.decode(value)), schema)),
   };
 }
 

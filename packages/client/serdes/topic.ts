@@ -24,10 +24,10 @@ export type AnyTopic = Topic<unknown, unknown>;
  * Declares a topic and its serdes: `topic("orders", { value: json<Order>() })`. It does not create
  * the topic. Throws Fault "configuration" for an invalid name or serde.
  */
-export function topic<K = string, V = Uint8Array>(
-  name: string,
+export function topic<K = string, V = Uint8Array, Name extends string = string>(
+  name: Name,
   serdes: TopicSerdes<K, V> = {},
-): Topic<K, V> {
+): Topic<K, V> & { readonly name: Name } {
   if (typeof name !== "string" || name === "") {
     throw wrongArgument("topic", name, "a non-empty string");
   }

@@ -40,6 +40,16 @@ class Count {
   }
 }
 
+/** The counters of events that an operator should know of, by name and help text. */
+const CONSUMER_COUNTERS = {
+  retried: ["retried_records", "Failed attempts to process a record that were retried"],
+  deadLettered: ["dead_letters", "Records written to a dead letter topic"],
+  skipped: ["skipped_records", "Records skipped because they could not be deserialized"],
+  reset: ["offset_resets", "Positions reset because the log no longer contained them"],
+} as const;
+
+export type ConsumerEvent = keyof typeof CONSUMER_COUNTERS;
+
 export class Meter {
   /** Nothing is counted before the first look. */
   isOn = false;
@@ -50,6 +60,7 @@ export class Meter {
   readonly #sentBytes = new Count();
   readonly #givenUpRecords = new Count();
   readonly #fetchedBytes = new Count();
+  readonly #consumerEvents = new Map<string, Count>();
   readonly #members = new Set<MeteredMember>();
 
   /** Counts a request to a broker that has ended. */
@@ -72,6 +83,13 @@ export class Meter {
 
   fetched(topic: string, bytes: number): void {
     if (this.isOn) this.#fetchedBytes.add(topic, bytes);
+  }
+
+  /** These events are rare, so they are counted even before the first `read`. */
+  consumerEvent(event: ConsumerEvent, topic: string): void {
+    const count = this.#consumerEvents.get(event) ?? new Count();
+    this.#consumerEvents.set(event, count);
+    count.add(topic, 1);
   }
 
   /** Shows the partitions of a group consumer until the result is disposed. */
@@ -102,6 +120,9 @@ export class Meter {
       ),
       counter("fetched_bytes", "Bytes in fetched batches", this.#fetchedBytes.values("topic")),
       gauge("lag_records", "Consumer lag in offsets", this.#lags()),
+      ...Object.entries(CONSUMER_COUNTERS).map(([event, [name, help]]) =>
+        counter(name, help, this.#consumerEvents.get(event)?.values("topic") ?? []),
+      ),
     ];
   }
 

@@ -85,6 +85,7 @@ function offsetCommit(broker: FakeBroker, request: Request<typeof OffsetCommit>)
   const [code, group] = attempt(() => {
     const found = of(broker, groupId, "OffsetCommit");
     if (generation >= 0 || found.members.size > 0) found.check(memberId, generation);
+    if (found.state === "Syncing") throw new Refusal("REBALANCE_IN_PROGRESS");
     return found;
   });
   return {

@@ -8,8 +8,6 @@ import type { SyncGroup } from "@odradek/protocol/messages/sync_group";
 import type { Request } from "@odradek/protocol/schema/mod";
 import { Refusal } from "@odradek/protocol/refusal";
 
-const REBALANCE_MS = 2000;
-
 interface FakeMember {
   readonly id: string;
   readonly instanceId: string | null;
@@ -43,6 +41,8 @@ export class FakeGroup {
   rebalanceTimeoutMs = 0;
   state: "Empty" | "Joining" | "Syncing" | "Stable" = "Empty";
   protocol = "";
+  /** How long a rebalance waits for members to rejoin. */
+  rebalanceMs = 2000;
   #leader = "";
   #nextId = 1;
   #assignments = new Map<string, Uint8Array>();
@@ -65,6 +65,11 @@ export class FakeGroup {
 
   join(request: Request<typeof JoinGroup>): JoinAnswer | Promise<JoinAnswer> {
     const { memberId, groupInstanceId: instanceId, protocols } = request;
+    const others = [...this.members.values()].filter(({ id }) => id !== memberId);
+    const isShared = protocols.some(({ name }) =>
+      others.every((one) => one.protocols.some((other) => other.name === name))
+    );
+    if (!isShared) return refused("INCONSISTENT_GROUP_PROTOCOL", memberId);
     const isDynamic = memberId === "" && instanceId === null;
     if (isDynamic) return refused("MEMBER_ID_REQUIRED", `member-${this.#nextId++}`);
     this.rebalanceTimeoutMs = request.rebalanceTimeoutMs;
@@ -127,7 +132,7 @@ export class FakeGroup {
     this.state = "Joining";
     for (const go of this.#syncing.splice(0)) go();
     const { generation } = this;
-    this.#clock.schedule(REBALANCE_MS, () => {
+    this.#clock.schedule(this.rebalanceMs, () => {
       if (this.state === "Joining" && this.generation === generation) this.#complete();
     });
   }

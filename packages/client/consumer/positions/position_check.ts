@@ -79,6 +79,7 @@ export async function checkPositions(
         const message =
           `Read ${place} up to offset ${position}, but ${why}. Resuming from ` +
           (isFound ? `${end.endOffset}` : `its ${reset} offset`);
+        cluster.meter.consumerEvent("reset", one.topic);
         cluster.settings.onWarning({ code: "ODRADEK_TRUNCATED", message });
       }
       one.checkedEpoch = epochIn(view, one);

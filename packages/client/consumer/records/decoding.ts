@@ -1,8 +1,10 @@
 // Makes keys and values of the bytes that were fetched, by the serdes of their topic.
 
 import { Fault } from "@odradek/base";
+import { asBuffer } from "@odradek/protocol/records/libraries";
 import type { RecordHeader } from "@odradek/protocol/records/record";
 import { RecordError } from "../../record_error.ts";
+import { isBuiltInDecoder } from "../../serdes/built_in.ts";
 import { isPromise } from "../../serdes/is_promise.ts";
 import { bytes as asBytes, type Serde, type SerdeContext } from "../../serdes/serde.ts";
 import type { ConsumerRecord } from "../record.ts";
@@ -37,7 +39,9 @@ function decoded<T>(
   if (bytes === null) return null;
   if ((serde as unknown) === asBytes) return bytes as T;
   try {
-    const value = serde.decode(bytes, new PartContext(record, part === "key"));
+    // Libraries such as Avro decoders require a Buffer. The built-in serdes save its allocation.
+    const input = isBuiltInDecoder(serde.decode) ? bytes : asBuffer(bytes);
+    const value = serde.decode(input, new PartContext(record, part === "key"));
     return isPromise(value) ? value.catch((error) => unreadable(record, part, error)) : value;
   } catch (error) {
     return unreadable(record, part, error);

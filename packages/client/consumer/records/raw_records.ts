@@ -48,7 +48,8 @@ export class RawRecords implements FetchedRange, Iterable<ConsumerRecord> {
   get size(): number {
     const { topic, partition, firstOffset } = this;
     return this.batches.reduce((size, unpacked) => {
-      if (unpacked.batch.baseOffset >= firstOffset) return size + unpacked.count;
+      const isWhole = unpacked.isTrimmed === true || unpacked.batch.baseOffset >= firstOffset;
+      if (isWhole) return size + unpacked.count;
       const begun = new RecordWalk(
         { topic, partition, firstOffset, batches: [unpacked] },
         AS_BYTES,

@@ -1,14 +1,21 @@
-// Records of one partition as programs get them from `batches` and `read`.
+// Records of one partition, as `batches` and `read` yield them.
 
-import type { AnyTopic, Topic } from "../../serdes/topic.ts";
-import { decodedRecord, type RecordSerdes } from "./decoding.ts";
-import type { RawRecords } from "./raw_records.ts";
+import { sleep } from "@odradek/base";
+import { backoffMs } from "../../cluster/backoff.ts";
+import type { Connections } from "../../cluster/connections.ts";
+import { RecordError } from "../../record_error.ts";
+import { isRetriableSerdeFailure } from "../../serdes/retriable_serde_error.ts";
+import type { TopicSource } from "../../serdes/topic_pattern.ts";
 import type { ConsumerRecord } from "../record.ts";
+import type { BatchReadOptions } from "./batch_options.ts";
+import { decodedNow, decodedRecord, type RecordSerdes } from "./decoding.ts";
+import type { RawRecords } from "./raw_records.ts";
+import type { RecordEvents } from "./record_events.ts";
 
 /**
  * Records of one partition, in order. Each iteration deserializes them again. Use `for await` if a
- * serde is asynchronous; otherwise `for` is faster. Both throw RecordError at a record that cannot
- * be deserialized.
+ * serde is asynchronous; otherwise `for` is faster. Without `onUndecodable`, both throw RecordError
+ * at a record that cannot be deserialized.
  */
 export interface RecordBatch<K = string, V = Uint8Array>
   extends Iterable<ConsumerRecord<K, V>>,
@@ -21,24 +28,38 @@ export interface RecordBatch<K = string, V = Uint8Array>
   readonly nextOffset: number;
   /** Consumer lag: the number of offsets after this batch when it was fetched. */
   readonly lag: number;
-  /** The number of records. */
+  /** The number of records, including those that `onUndecodable` skips. */
   readonly size: number;
 }
 
+/** Gives `topic` the literal type of the topic's name, so that comparing it narrows a union. */
+type WithName<Value, T> = T extends { readonly name: infer Name }
+  ? string extends Name
+    ? Value
+    : Value & { readonly topic: Name }
+  : Value;
+
 /** The batch type of a topic, or the union for several topics. */
-export type BatchOf<T extends AnyTopic> =
-  T extends Topic<infer K, infer V> ? RecordBatch<K, V> : never;
+export type BatchOf<T extends TopicSource> =
+  T extends RecordSerdes<infer K, infer V> ? WithName<RecordBatch<K, V>, T> : never;
 
 /** The record type of a topic, or the union for several topics. */
-export type RecordOf<T extends AnyTopic> =
-  T extends Topic<infer K, infer V> ? ConsumerRecord<K, V> : never;
+export type RecordOf<T extends TopicSource> =
+  T extends RecordSerdes<infer K, infer V> ? WithName<ConsumerRecord<K, V>, T> : never;
 
-/** The records as a batch of their topic, which is among these. */
-export function batchOf<T extends AnyTopic>(
+/** How the batches of one loop handle deserialization errors. */
+export interface DecodingContext extends Pick<BatchReadOptions, "onUndecodable" | "signal"> {
+  readonly cluster: Connections;
+  readonly events: RecordEvents;
+}
+
+/** Wraps the records with the serdes of their topic, which must be in `topics`. */
+export function batchOf<T extends TopicSource>(
   records: RawRecords,
-  topics: ReadonlyMap<string, T>,
+  topics: { get(name: string): TopicSource | undefined },
+  context?: DecodingContext,
 ): BatchOf<T> {
-  const batch = new TypedBatch(records, topics.get(records.topic) as T);
+  const batch = new TypedBatch(records, topics.get(records.topic) as TopicSource, context);
   // The compiler does not see that the topic's own types are those of its serdes.
   return batch as unknown as BatchOf<T>;
 }
@@ -51,8 +72,11 @@ export class TypedBatch<K, V> implements RecordBatch<K, V> {
   readonly lag: number;
   readonly #records: RawRecords;
   readonly #serdes: RecordSerdes<K, V>;
+  readonly #context: DecodingContext | undefined;
+  /** The last offset passed to `onUndecodable`. A second iteration does not report it again. */
+  #skippedOffset = -1;
 
-  constructor(records: RawRecords, serdes: RecordSerdes<K, V>) {
+  constructor(records: RawRecords, serdes: RecordSerdes<K, V>, context?: DecodingContext) {
     this.topic = records.topic;
     this.partition = records.partition;
     this.firstOffset = records.firstOffset;
@@ -60,6 +84,7 @@ export class TypedBatch<K, V> implements RecordBatch<K, V> {
     this.lag = records.lag;
     this.#records = records;
     this.#serdes = serdes;
+    this.#context = context;
   }
 
   get size(): number {
@@ -67,10 +92,69 @@ export class TypedBatch<K, V> implements RecordBatch<K, V> {
   }
 
   [Symbol.iterator](): IterableIterator<ConsumerRecord<K, V>, undefined> {
-    return this.#records.walk(this.#serdes);
+    if (this.#context?.onUndecodable === undefined) return this.#records.walk(this.#serdes);
+    return this.#decodable();
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<ConsumerRecord<K, V>, void, undefined> {
-    for (const record of this.#records) yield await decodedRecord(record, this.#serdes);
+    for (const record of this.#records) {
+      let decoded: ConsumerRecord<K, V> | undefined;
+      try {
+        decoded = await decodedRecord(record, this.#serdes);
+      } catch (error) {
+        decoded = await this.#recover(record, error);
+      }
+      if (decoded !== undefined) yield decoded;
+    }
+  }
+
+  *#decodable(): Generator<ConsumerRecord<K, V>, undefined> {
+    for (const record of this.#records) {
+      let decoded: ConsumerRecord<K, V>;
+      try {
+        const key = decodedNow(this.#serdes.key, record, "key");
+        decoded = { ...record, key, value: decodedNow(this.#serdes.value, record, "value") };
+      } catch (error) {
+        this.#skip(record, error);
+        continue;
+      }
+      yield decoded;
+    }
+    return undefined;
+  }
+
+  /** Retries a RetriableSerdeError for `callTimeoutMs`. Undefined: the record is skipped. */
+  async #recover(
+    record: ConsumerRecord,
+    failure: unknown,
+  ): Promise<ConsumerRecord<K, V> | undefined> {
+    if (this.#context === undefined) throw failure;
+    const { cluster, events, signal } = this.#context;
+    const { clock, random, settings } = cluster;
+    const deadlineMs = clock.monotonic() + settings.callTimeoutMs;
+    let error = failure;
+    for (let attempt = 1; isRetriableSerdeFailure(error); attempt++) {
+      if (clock.monotonic() >= deadlineMs || signal?.aborted === true) throw error;
+      events.retried(record, attempt, (error as RecordError).cause);
+      await sleep(clock, backoffMs(attempt, settings.retryBackoff, random));
+      try {
+        return await decodedRecord(record, this.#serdes);
+      } catch (next) {
+        error = next;
+      }
+    }
+    this.#skip(record, error);
+    return undefined;
+  }
+
+  /** Reports a skipped record. Rethrows the error if the record must not be skipped. */
+  #skip(record: ConsumerRecord, error: unknown): void {
+    const { onUndecodable, events } = this.#context ?? {};
+    const isInvalid = error instanceof RecordError && !isRetriableSerdeFailure(error);
+    if (onUndecodable === undefined || !isInvalid) throw error;
+    if (record.offset <= this.#skippedOffset) return;
+    onUndecodable(error, record);
+    this.#skippedOffset = record.offset;
+    events?.skipped(error);
   }
 }

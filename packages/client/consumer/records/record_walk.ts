@@ -13,6 +13,8 @@ export interface UnpackedBatch {
   readonly batch: Batch;
   readonly records: Uint8Array;
   readonly count: number;
+  /** True if `records` is known to contain nothing before the requested offset. */
+  readonly isTrimmed?: boolean;
 }
 
 export interface WalkedRange extends TopicPartition {

@@ -1,4 +1,9 @@
 // Members that share partitions by the assignors of this client, in the format of Kafka's clients.
+//
+// A member that prefers a cooperative assignor but also lists eager ones follows its group: it
+// rebalances cooperatively after the group has chosen a cooperative assignor. While it keeps
+// partitions it offers only cooperative assignors, because an eager one would give those partitions
+// to other members immediately.
 
 import type { TopicPartition } from "@odradek/base";
 import type { Connections } from "../../cluster/connections.ts";
@@ -19,6 +24,8 @@ export class AssignorProtocol implements EmbeddedProtocol {
   readonly #leading: Leading;
   /** The last assignment, for sticky assignors, also after the member has lost it. */
   #given: LastAssignment = NOTHING_GIVEN;
+  /** The assignor of the last generation; undefined before the first, and after a fallback. */
+  #chosen: Assignor | undefined;
 
   /** `assignors`: by preference. */
   constructor(cluster: Connections, assignors: readonly Assignor[]) {
@@ -27,18 +34,26 @@ export class AssignorProtocol implements EmbeddedProtocol {
   }
 
   get isCooperative(): boolean {
-    return this.#assignors.every(({ isCooperative }) => isCooperative);
+    if (this.#assignors.every(({ isCooperative }) => isCooperative)) return true;
+    return this.#assignors[0]?.isCooperative === true && this.#chosen?.isCooperative === true;
   }
 
   offers({ topics, owned }: MemberSubscription, generation: number): OfferedAssignor[] {
-    return this.#assignors.map((assignor) => {
+    const safe = this.#assignors.filter(({ isCooperative }) => isCooperative || owned.length === 0);
+    return safe.map((assignor) => {
       const userData = assignor.userData?.(this.#given) ?? null;
       const metadata = encodeSubscription({ topics, owned, generation, userData });
       return { name: assignor.name, metadata };
     });
   }
 
-  joined(): void {
+  fallBackToEager({ owned }: MemberSubscription): boolean {
+    this.#chosen = undefined;
+    return owned.length > 0 && !this.isCooperative;
+  }
+
+  joined({ protocolName }: JoinedGroup): void {
+    this.#chosen = this.#assignors.find(({ name }) => name === protocolName);
     this.#leading.end();
   }
 

@@ -32,6 +32,7 @@ export interface ClassicProtocolOptions {
 type Joined = Response<typeof JoinGroup>;
 
 const MEMBER_ID_REQUIRED = errorCode("MEMBER_ID_REQUIRED");
+const INCONSISTENT_GROUP_PROTOCOL = errorCode("INCONSISTENT_GROUP_PROTOCOL");
 /** Time for an answer beyond the rebalance timeout. */
 const JOIN_GRACE_MS = 5000;
 /** The longest that a member which leaves waits for its name. */
@@ -45,6 +46,8 @@ export class ClassicProtocol implements MemberProtocol {
   #generation = -1;
   /** The first join, whose answer names the member. */
   #naming: Promise<unknown> = Promise.resolve();
+  /** The number of joins that occupy the member's own connection. */
+  #joinCount = 0;
 
   constructor(options: ClassicProtocolOptions) {
     this.#options = options;
@@ -60,13 +63,24 @@ export class ClassicProtocol implements MemberProtocol {
   }
 
   async join(subscription: MemberSubscription): Promise<TopicPartition[] | undefined> {
+    this.#joinCount++;
+    try {
+      return await this.#join(subscription);
+    } finally {
+      this.#joinCount--;
+    }
+  }
+
+  async #join(subscription: MemberSubscription): Promise<TopicPartition[] | undefined> {
+    const { embedded } = this.#options;
     const joining = this.#askToJoin(subscription);
     if (this.#memberId === "") this.#naming = joining;
     const joined = await joining;
     if (joined.errorCode === MEMBER_ID_REQUIRED) return undefined;
+    const isInconsistent = joined.errorCode === INCONSISTENT_GROUP_PROTOCOL;
+    if (isInconsistent && embedded.fallBackToEager?.(subscription) === true) return undefined;
     throwIfRefused(joined.errorCode);
     this.#generation = joined.generationId;
-    const { embedded } = this.#options;
     embedded.joined(joined);
     const isLeader = joined.leader === joined.memberId;
     const isAssigning = isLeader && !joined.skipAssignment;
@@ -75,7 +89,8 @@ export class ClassicProtocol implements MemberProtocol {
   }
 
   async beat(): Promise<boolean> {
-    const { coordinator, instanceId } = this.#options;
+    const { instanceId } = this.#options;
+    const coordinator = this.#joinCount > 0 ? this.#options.aside : this.#options.coordinator;
     const answer = await coordinator.ask(Heartbeat, {
       groupId: coordinator.key,
       generationId: this.#generation,

@@ -39,6 +39,11 @@ export interface EmbeddedProtocol {
   readonly isCooperative: boolean;
   /** By preference. `generation`: the last one of the member; -1: none. */
   offers(subscription: MemberSubscription, generation: number): OfferedAssignor[];
+  /**
+   * Called when the group supports none of the offers. Returns true if the member has more to offer
+   * once it has given up its partitions; `isCooperative` is then false.
+   */
+  fallBackToEager?(subscription: MemberSubscription): boolean;
   /** The member is in a new generation, which it may lead. */
   joined(group: JoinedGroup): void;
   /** Shares the partitions. Throws what ends the membership. */

@@ -31,7 +31,10 @@ export interface MemberProtocol {
    * to join with, so the member must try again. Throws BrokerRefused and Fault "network".
    */
   join(subscription: MemberSubscription): Promise<TopicPartition[] | undefined>;
-  /** Shows that the member is alive. Returns whether it should join again. Throws as `join`. */
+  /**
+   * Sends a heartbeat, also while a join is in progress. Returns whether the member should join
+   * again. Throws like `join`.
+   */
   beat(): Promise<boolean>;
   /** Leaves the group, so that others get its partitions at once. Throws as `join`. */
   leave(timeoutMs: number): Promise<void>;

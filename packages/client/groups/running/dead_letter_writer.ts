@@ -1,32 +1,44 @@
-// Writes dead letters: those that come while others are written go together.
+// Writes dead letters. Those that arrive during a write are batched into the next one.
 
 import { createTopics } from "../../admin/topics.ts";
+import type { Connections } from "../../cluster/connections.ts";
+import type { RecordEvents } from "../../consumer/records/record_events.ts";
 import { Producer } from "../../producer/producer.ts";
 import type { ProducerRecord } from "../../producer/record.ts";
-import { BrokerRefused } from "../../refused.ts";
+import { BrokerRefused, ClusterClosed } from "../../refused.ts";
 import type { Commits } from "../commits.ts";
 import type { GroupReader } from "../group_reading.ts";
+import { isRetriable } from "./dead_letter_retries.ts";
 import { type DeadLetter, sendLetter } from "./dead_letters.ts";
 import { LetterTransactions, type LetterTransactionsOptions } from "./letter_transactions.ts";
 
 export interface DeadLetterWriterOptions extends Omit<LetterTransactionsOptions, "member"> {
   readonly commits: Commits;
+  readonly events: RecordEvents;
   /** The member; undefined: only the program commits. */
   readonly member: GroupReader | undefined;
 }
 
 interface WaitingLetter extends DeadLetter {
-  resolve(): void;
-  reject(error: unknown): void;
+  readonly resolve: () => void;
+  readonly reject: (error: unknown) => void;
 }
+
+/** How long the first dead letter waits for a transaction coordinator. */
+const COORDINATOR_MS_MAX = 10_000;
+/** How long dead letters are written without transactions before the next check. */
+const RECHECK_MS = 60_000;
 
 export class DeadLetterWriter {
   readonly #options: DeadLetterWriterOptions;
   #waiting: WaitingLetter[] = [];
   #isWriting = false;
   #isCreated = false;
-  /** Undefined: the program commits, or the brokers do not let this client have transactions. */
-  #transactions: LetterTransactions | undefined;
+  #isClosed = false;
+  /** Undefined: auto-commit is disabled. */
+  readonly #transactions: LetterTransactions | undefined;
+  /** Monotonic ms at which to try transactions again; undefined: they are available. */
+  #recheckMs: number | undefined;
   #producer: Producer | undefined;
 
   constructor({ member, ...options }: DeadLetterWriterOptions) {
@@ -43,6 +55,7 @@ export class DeadLetterWriter {
   }
 
   async close(): Promise<void> {
+    this.#isClosed = true;
     await Promise.all([this.#transactions?.close(), this.#producer?.close()]);
   }
 
@@ -51,9 +64,10 @@ export class DeadLetterWriter {
     this.#isWriting = true;
     for (let some = this.#take(); some.length > 0; some = this.#take()) {
       const error = await this.#failureOf(some);
+      // A permanent error may be caused by one record, which must not fail the others.
+      const isShared = error === undefined || some.length === 1 || isRetriable(error);
       for (const one of some) {
-        // One that cannot be written must not keep the others back.
-        const own = error === undefined || some.length === 1 ? error : await this.#failureOf([one]);
+        const own = isShared ? error : await this.#failureOf([one]);
         if (own === undefined) one.resolve();
         else one.reject(own);
       }
@@ -67,41 +81,76 @@ export class DeadLetterWriter {
     return some;
   }
 
-  /** Writes letters. Undefined: they are written. */
-  async #failureOf(letters: readonly DeadLetter[]): Promise<unknown> {
+  /** Writes the letters, and returns the error that they share, if any. */
+  async #failureOf(letters: readonly WaitingLetter[]): Promise<unknown> {
+    const { cluster, topic } = this.#options;
     try {
-      if (!this.#isCreated) await this.#create();
-      // A commit at the same time could set the group back.
-      await this.#options.commits.exclusively(() => this.#write(letters));
+      if (!this.#isCreated) await createDeadLetterTopic(cluster, topic);
+      this.#isCreated = true;
+      const transactions = await this.#availableTransactions();
+      if (transactions === undefined) await this.#writePlain(letters);
+      else {
+        // A concurrent commit could move the group's offsets back.
+        await this.#options.commits.exclusively(() => {
+          this.#checkWanted(letters);
+          return transactions.write(letters);
+        });
+      }
       return undefined;
     } catch (error) {
       return error;
     }
   }
 
-  async #write(letters: readonly DeadLetter[]): Promise<void> {
-    try {
-      if (this.#transactions !== undefined) return await this.#transactions.write(letters);
-    } catch (error) {
-      if (!(error instanceof BrokerRefused && NO_TRANSACTIONS.has(error.error))) throw error;
-      this.#transactions = undefined;
+  /** Fails the batch retriably if a record was given up. The retry contains only the others. */
+  #checkWanted(letters: readonly DeadLetter[]): void {
+    if (this.#isClosed) throw new ClusterClosed();
+    if (letters.some(({ isCancelled }) => isCancelled?.() === true)) {
+      throw new BrokerRefused("REBALANCE_IN_PROGRESS", "The partition was revoked");
     }
-    const producer = (this.#producer ??= new Producer(this.#options.cluster));
-    const send = (record: ProducerRecord) => producer.send(record);
-    await Promise.all(letters.map((letter) => sendLetter(letter, this.#options, send)));
   }
 
-  async #create(): Promise<void> {
-    const topic = { name: this.#options.topic };
-    const outcome = (await createTopics(this.#options.cluster, [topic])).get(topic);
-    const isThere = !(outcome instanceof BrokerRefused) || outcome.error === "TOPIC_ALREADY_EXISTS";
-    // Who may write to a topic need not be allowed to create it.
-    if (!isThere && !outcome.error.endsWith("AUTHORIZATION_FAILED")) throw outcome;
-    this.#isCreated = true;
+  async #availableTransactions(): Promise<LetterTransactions | undefined> {
+    const { cluster, events } = this.#options;
+    const transactions = this.#transactions;
+    const isFirst = this.#recheckMs === undefined;
+    if (cluster.clock.monotonic() < (this.#recheckMs ?? Number.NEGATIVE_INFINITY)) return undefined;
+    try {
+      await transactions?.prepare(isFirst ? COORDINATOR_MS_MAX : 0);
+      this.#recheckMs = undefined;
+      return transactions;
+    } catch (error) {
+      const isUnavailable = error instanceof BrokerRefused && NO_TRANSACTIONS.has(error.error);
+      if (!isUnavailable || transactions?.isUncertain === true) throw error;
+      this.#recheckMs = cluster.clock.monotonic() + RECHECK_MS;
+      const what = "Writing dead letters without a transaction, so a crash may duplicate one";
+      if (isFirst) events.warn("ODRADEK_REFUSED", `${what}: ${error.message}`);
+      return undefined;
+    }
   }
+
+  /** Settles each letter by itself: one may be written although another fails. */
+  async #writePlain(letters: readonly WaitingLetter[]): Promise<void> {
+    this.#checkWanted(letters);
+    const producer = (this.#producer ??= new Producer(this.#options.cluster));
+    const send = (record: ProducerRecord) => producer.send(record);
+    await Promise.all(
+      letters.map((one) => sendLetter(one, this.#options, send).then(one.resolve, one.reject)),
+    );
+  }
+}
+
+/** Creates the topic unless it exists. Throws BrokerRefused and Fault "network". */
+export async function createDeadLetterTopic(cluster: Connections, name: string): Promise<void> {
+  const topic = { name };
+  const outcome = (await createTopics(cluster, [topic])).get(topic);
+  if (!(outcome instanceof BrokerRefused) || outcome.error === "TOPIC_ALREADY_EXISTS") return;
+  // A client that may write to the topic need not have the permission to create it.
+  if (!outcome.error.endsWith("AUTHORIZATION_FAILED")) throw outcome;
 }
 
 const NO_TRANSACTIONS: ReadonlySet<string> = new Set([
   "TRANSACTIONAL_ID_AUTHORIZATION_FAILED",
   "UNSUPPORTED_VERSION",
+  "COORDINATOR_NOT_AVAILABLE",
 ]);

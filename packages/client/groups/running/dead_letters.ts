@@ -9,7 +9,7 @@ import { headerTexts } from "../../telemetry/trace_headers.ts";
 
 /**
  * The headers added to a dead letter; their values are strings. Kafka's share groups write the same
- * headers, except for the timestamp (KIP-1191).
+ * headers, except for the timestamp, class and stack (KIP-1191).
  */
 export const DEAD_LETTER_HEADERS = {
   topic: "__dlq.errors.topic",
@@ -21,6 +21,10 @@ export const DEAD_LETTER_HEADERS = {
   /** The number of handler attempts; 0 if the record could not be deserialized. */
   deliveryCount: "__dlq.errors.delivery.count",
   message: "__dlq.errors.message",
+  /** The error's class, such as TypeError. */
+  errorClass: "__dlq.errors.class",
+  /** The stack traces of the error and its causes. */
+  stack: "__dlq.errors.stack",
 } as const;
 
 const NAMES: ReadonlySet<string> = new Set(Object.values(DEAD_LETTER_HEADERS));
@@ -33,6 +37,10 @@ export interface HandlerFailure {
 export interface DeadLetter {
   readonly record: ConsumerRecord;
   readonly failure: HandlerFailure;
+  /** Omits the stack header, to fit the topic's size limit. */
+  readonly omitsStack?: boolean;
+  /** Returns true once the member has given up the record, which must then not be written. */
+  readonly isCancelled?: () => boolean;
 }
 
 export interface LetterWay {
@@ -54,29 +62,65 @@ export function sendLetter(
   return propagator.within(headerTexts(letter.record.headers), write);
 }
 
-function deadLetterOf(
-  { record, failure }: DeadLetter,
+/** The record to write to the dead letter topic. */
+export function deadLetterOf(
+  { record, failure, omitsStack = false }: DeadLetter,
   { topic: to, groupId: group }: LetterWay,
 ): ProducerRecord {
   const { topic, partition, offset, timestamp, key, value } = record;
   const { error, deliveryCount } = failure;
-  const message = reason(error);
-  const reasons = { topic, partition, offset, timestamp, group, deliveryCount, message };
-  const added = Object.entries(DEAD_LETTER_HEADERS).map(([name, header]) => ({
-    key: header,
-    value: String(reasons[name as keyof typeof reasons]),
-  }));
+  const values: Record<keyof typeof DEAD_LETTER_HEADERS, string | number | undefined> = {
+    ...{ topic, partition, offset, timestamp, group, deliveryCount },
+    message: shortened(reason(error)),
+    errorClass: error instanceof Error ? classOf(error) : undefined,
+    stack: error instanceof Error && !omitsStack ? stackOf(error) : undefined,
+  };
+  const added = Object.entries(DEAD_LETTER_HEADERS).flatMap(([name, header]) => {
+    const content = values[name as keyof typeof values];
+    return content === undefined ? [] : [{ key: header, value: String(content) }];
+  });
   // A record that was sent again and failed again tells of the last time.
   const own = record.headers.filter((header) => !NAMES.has(header.key));
   return { topic: to, key, value, headers: [...own, ...added] };
 }
 
+/** Limits on what an error adds to a dead letter. */
+const TEXT_LENGTH_MAX = 2000;
+const CAUSES_MAX = 4;
+
+function shortened(text: string): string {
+  const fits = text.length <= TEXT_LENGTH_MAX || isWithoutValue(text);
+  return fits ? text : `${text.slice(0, TEXT_LENGTH_MAX)}…`;
+}
+
+/** Subclasses of Error often leave `name` unchanged. */
+function classOf(error: Error): string {
+  return error.name === "Error" ? error.constructor.name : error.name;
+}
+
+function stackOf(error: Error): string {
+  const traces: string[] = [];
+  for (let one: unknown = error; one !== undefined && traces.length <= CAUSES_MAX; ) {
+    traces.push(shortened((one instanceof Error && one.stack) || reason(one)));
+    one = one instanceof Error ? one.cause : undefined;
+  }
+  return traces.join("\nCaused by: ");
+}
+
 const WITHOUT_VALUE = " (without its value, which is too large for this topic)";
 
-/** For a record that is too large with the headers. Who looks for the value finds it by them. */
-export function withoutValue({ record, failure }: DeadLetter): DeadLetter {
-  const error = `${reason(failure.error)}${WITHOUT_VALUE}`;
-  return { record: { ...record, value: null }, failure: { ...failure, error } };
+/** Drops the value of a record that is too large. The headers still locate the original. */
+export function withoutValue(letter: DeadLetter): DeadLetter {
+  const { record, failure } = letter;
+  const error = `${shortened(reason(failure.error))}${WITHOUT_VALUE}`;
+  return { ...letter, record: { ...record, value: null }, failure: { ...failure, error } };
+}
+
+/** Drops the stack trace, and then the value. Undefined if there is nothing left to drop. */
+export function smallerLetter(letter: DeadLetter): DeadLetter | undefined {
+  const hasStack = letter.failure.error instanceof Error && letter.omitsStack !== true;
+  if (hasStack) return { ...letter, omitsStack: true };
+  return letter.record.value === null ? undefined : withoutValue(letter);
 }
 
 /** Whether a dead letter with this message was written by `withoutValue`. */

@@ -2,8 +2,10 @@
 // there once, whatever is killed or cut off.
 
 import { keyOf } from "@odradek/base";
+import { Coordinator } from "../../cluster/coordinator.ts";
 import type { ConsumerRecord } from "../../consumer/record.ts";
 import { Producer } from "../../producer/producer.ts";
+import { ClusterClosed } from "../../refused.ts";
 import { TransactionError } from "../../transactions/transaction_error.ts";
 import { type GroupReader, type GroupReading, READING } from "../group_reading.ts";
 import { fetchOffsets, type GroupOffset } from "../offsets.ts";
@@ -31,6 +33,7 @@ export class LetterTransactions {
   readonly #transactionalId: string;
   readonly #reader: GroupReader;
   #producer: Producer | undefined;
+  #isClosed = false;
   #uncertain: UncertainTransaction | undefined;
   /** Letters that turned out to be written, by partition and offset of their records. */
   readonly #written = new Set<string>();
@@ -40,6 +43,28 @@ export class LetterTransactions {
     const own = options.cluster.random.below(2 ** 48).toString(36);
     this.#transactionalId = `${options.groupId}-dead-letters-${own}`;
     this.#reader = goingOn(options.member[READING]);
+  }
+
+  /** Whether the outcome of the last transaction is unknown. */
+  get isUncertain(): boolean {
+    return this.#uncertain !== undefined;
+  }
+
+  /**
+   * Gets a producer id, which can be slow and needs no lock. Throws BrokerRefused if the cluster
+   * has no transaction coordinator after `timeoutMs`, and otherwise like `write`.
+   */
+  async prepare(timeoutMs: number): Promise<void> {
+    if (this.#producer !== undefined) return;
+    const { cluster } = this.#options;
+    const coordinator = new Coordinator(cluster, this.#transactionalId, { of: "transaction" });
+    await coordinator.persist(() => coordinator.node(), { timeoutMs });
+    try {
+      await this.#open().transaction(() => undefined);
+    } catch (error) {
+      await this.#discard();
+      throw error;
+    }
   }
 
   /** Throws TransactionError, BrokerRefused and Fault. */
@@ -54,10 +79,7 @@ export class LetterTransactions {
   }
 
   async #write(letters: readonly DeadLetter[]): Promise<void> {
-    const producer = (this.#producer ??= new Producer(this.#options.cluster, {
-      transactionalId: this.#transactionalId,
-      transactionTimeoutMs: TRANSACTION_MS_MAX,
-    }));
+    const producer = this.#open();
     try {
       if (this.#uncertain !== undefined) await this.#ascertain(producer, this.#uncertain);
       const left = letters.filter((letter) => !this.#written.delete(idOf(letter)));
@@ -65,12 +87,25 @@ export class LetterTransactions {
     } catch (error) {
       if (error instanceof TransactionError && error.kind === "aborted") throw error;
       // The next producer of the same id has the coordinator end what this one has left open.
-      await this.close();
+      await this.#discard();
       throw error;
     }
   }
 
-  async close(): Promise<void> {
+  close(): Promise<void> {
+    this.#isClosed = true;
+    return this.#discard();
+  }
+
+  #open(): Producer {
+    if (this.#isClosed) throw new ClusterClosed();
+    return (this.#producer ??= new Producer(this.#options.cluster, {
+      transactionalId: this.#transactionalId,
+      transactionTimeoutMs: TRANSACTION_MS_MAX,
+    }));
+  }
+
+  async #discard(): Promise<void> {
     const producer = this.#producer;
     this.#producer = undefined;
     await producer?.close();
@@ -129,6 +164,9 @@ function goingOn(own: GroupReading): GroupReader {
       return own.isClosed;
     },
     commitsItself: false,
+    deliveries: 0,
+    isProcessing: false,
+    positions: () => [],
     committer: () => own.committer(),
     offsets: () => [],
     withEpoch: (offset) => offset,

@@ -19,16 +19,24 @@ export type PartitionTask = RecordTask<PartitionWork>;
 export class PartitionWork {
   readonly held: Held;
   readonly order: RecordOrder;
-  /** The number of tasks that handlers work on now. */
+  /** The number of asynchronous handlers and dead letter writes in progress. */
   running = 0;
-  /** Tasks that wait for their next try. */
+  /** Tasks in their retry backoff. */
   readonly waiting = new Set<PartitionTask>();
-  /** Whether some of the present records were handed out. */
-  isBegun = false;
-  /** Whether the dispatcher has it among those with records to hand out. */
+  /** Tasks that occupy their lane and can start. */
+  readonly ready: PartitionTask[] = [];
+  /** Tasks that wait for a serde or a dead letter write, with the monotonic ms since when. */
+  readonly blocked = new Map<PartitionTask, number>();
+  /** Whether it is in the dispatcher's queue. */
   isListed = false;
-  /** The partition is another member's, or the program has ended: nothing more is begun. */
+  /** Monotonic ms at which its turn in that queue ends; undefined: the turn has not started. */
+  turnEndMs: number | undefined;
+  /** No more handlers start. */
   isStopped = false;
+  /** Another member may own the partition, so handlers that return now do not count. */
+  isLost = false;
+  /** A seek has replaced the position, so the progress of this work is not committed. */
+  isSuperseded = false;
   /** Memory that is taken by records which cannot be handled yet. */
   heldBackBytes = 0;
   /** Offsets of records that are not done, with their leader epochs. A map keeps their order. */
@@ -46,7 +54,7 @@ export class PartitionWork {
   #endEpoch = -1;
   /** What another member, or this one before, has done behind the committed offset. */
   #ahead: DoneAhead | undefined;
-  #ended: (() => void) | undefined;
+  #idle: PromiseWithResolvers<void> | undefined;
 
   constructor(held: Held, order: RecordOrder) {
     this.held = held;
@@ -65,7 +73,6 @@ export class PartitionWork {
   begin(records: RawRecords): void {
     this.#nextOffset ??= records.firstOffset;
     this.#records = records[Symbol.iterator]();
-    this.isBegun = false;
     this.#endOffset = records.nextOffset;
     this.#endEpoch = records.leaderEpoch;
   }
@@ -83,7 +90,6 @@ export class PartitionWork {
         return undefined;
       }
       const { value: record } = next;
-      this.isBegun = true;
       if (record.offset < (this.#nextOffset ?? 0)) this.#goBack();
       this.#nextOffset = record.offset + 1;
       this.#leaderEpoch = record.leaderEpoch;
@@ -132,20 +138,19 @@ export class PartitionWork {
     if (this.isOpenRecord(record)) this.#open.delete(record.offset);
   }
 
-  /** Ends a task whose record is done. Returns the next task of its lane, which keeps the lane. */
-  end({ record, lane }: PartitionTask): PartitionTask | undefined {
+  /** Ends a task whose record is processed. The next task of its lane becomes ready. */
+  end({ record, lane }: PartitionTask): void {
     this.close(record);
     this.#isTaken = false;
-    if (lane === undefined) return undefined;
+    if (lane === undefined) return;
     const next = this.#lanes.get(lane)?.shift();
-    if (next !== undefined) this.heldBackBytes -= next.sizeBytes;
-    else this.#lanes.delete(lane);
-    return next;
+    if (next === undefined) return void this.#lanes.delete(lane);
+    this.heldBackBytes -= next.sizeBytes;
+    this.ready.push(next);
   }
 
   /** Whether another record could begin, if handlers are free. */
   isOpenTo(heldBackBytesMax: number): boolean {
-    if (this.isStopped) return false;
     if (this.order === "partition") return !this.#isTaken;
     return this.heldBackBytes < heldBackBytesMax && this.#open.size < OPEN_MAX;
   }
@@ -165,16 +170,22 @@ export class PartitionWork {
     return { offset, leaderEpoch, note: encodeDoneAhead({ open, end }) };
   }
 
-  /** Begins nothing more. Resolves when no handler works on the partition any longer. */
-  async stop(): Promise<void> {
+  /** Starts no more handlers, and cancels the pending retries. */
+  stop(): void {
     this.isStopped = true;
     for (const { timer } of this.waiting) timer?.cancel();
-    if (this.running > 0) await new Promise<void>((resolve) => (this.#ended = resolve));
   }
 
-  /** A handler has ended, whatever came of it. */
+  /** Resolves when nothing is running on the stopped partition. */
+  async idle(): Promise<void> {
+    if (this.running === 0) return;
+    this.#idle ??= Promise.withResolvers();
+    await this.#idle.promise;
+  }
+
+  /** A handler or dead letter write has ended, successfully or not. */
   left(): void {
-    if (--this.running === 0) this.#ended?.();
+    if (--this.running === 0) this.#idle?.resolve();
   }
 
   /** Keys with the same hash share a lane, which costs nothing but a little time. */

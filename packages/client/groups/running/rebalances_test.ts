@@ -186,7 +186,7 @@ class World {
     isAlive = false;
     for (const lane of busy) this.#busy.delete(lane);
     busy.clear();
-    cluster.close();
+    cluster.destroy();
   }
 }
 

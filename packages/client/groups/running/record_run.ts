@@ -1,32 +1,47 @@
-// Runs a program's handler over the records of a member. Handlers work while the member reads on,
-// commits and rebalances. Those at work on a partition end before it goes to another member.
+// Runs the application's handler over the records of a member. Handlers keep working while the
+// member fetches, commits and rebalances. Those of a partition end before it is given up.
 
-import { keyOf, sleep, type TopicPartition } from "@odradek/base";
-import { type Backoff, backoffMs } from "../../cluster/backoff.ts";
+import { setMaxListeners } from "node:events";
+import { keyOf, type Timer, type TopicPartition, unlessAborted } from "@odradek/base";
 import type { Connections } from "../../cluster/connections.ts";
 import type { Chunk } from "../../consumer/chunk.ts";
 import type { Fetcher } from "../../consumer/fetcher.ts";
 import type { ConsumerRecord } from "../../consumer/record.ts";
 import type { RawRecords } from "../../consumer/records/raw_records.ts";
+import type { RecordEvents } from "../../consumer/records/record_events.ts";
 import { RecordError } from "../../record_error.ts";
-import { BrokerRefused } from "../../refused.ts";
-import { TransactionError } from "../../transactions/transaction_error.ts";
 import type { Commits } from "../commits.ts";
-import type { GroupReader } from "../group_reading.ts";
-import type { Handling } from "../handling.ts";
+import type { GroupReader, RecordSink } from "../group_reading.ts";
+import type { ConcurrentHandlers, Handling, StopCause } from "../handling.ts";
 import type { HeldPartitions } from "../held_partitions.ts";
 import type { MemberReader } from "../member_reader.ts";
 import type { GroupOffset } from "../offsets.ts";
+import { writeDeadLetter } from "./dead_letter_retries.ts";
 import { DeadLetterWriter } from "./dead_letter_writer.ts";
-import { type DeadLetter, type HandlerFailure, withoutValue } from "./dead_letters.ts";
+import type { HandlerFailure } from "./dead_letters.ts";
 import { Dispatcher } from "./dispatcher.ts";
 import { type PartitionTask, PartitionWork } from "./partition_work.ts";
 import type { HandlerContext } from "./record_task.ts";
 import type { RunSettings } from "./run_options.ts";
+import { within } from "./within.ts";
+
+/** How long a run that is stopping waits for the dead letters in progress. */
+const DEAD_LETTER_GRACE_MS = 5000;
+/** The time after which a record that waits for a serde or its dead letter counts as stuck. */
+const STUCK_MS = 5000;
+
+const ABORT_MESSAGES: Partial<Record<StopCause, string>> = {
+  revoked: "The partition was revoked",
+  lost: "The partition was lost",
+};
 
 export interface RecordRunOptions extends RunSettings {
   readonly cluster: Connections;
   readonly groupId: string;
+  readonly rebalanceTimeoutMs: number;
+  readonly events: RecordEvents;
+  readonly sink: RecordSink | undefined;
+  readonly isSubscribed: (topic: string) => boolean;
   /** Memory for records of a partition that have to wait. */
   readonly heldBackBytesMax: number;
   readonly decode: (record: ConsumerRecord) => unknown;
@@ -46,7 +61,7 @@ interface Source {
   readonly records: AsyncIterator<RawRecords>;
 }
 
-export class RecordRun {
+export class RecordRun implements ConcurrentHandlers {
   readonly #options: RecordRunOptions;
   readonly #dispatcher: Dispatcher;
   readonly #deadLetters: DeadLetterWriter | undefined;
@@ -54,12 +69,20 @@ export class RecordRun {
   readonly #sources = new Map<string, Source>();
   readonly #works = new Map<string, PartitionWork>();
   readonly #failing = new AbortController();
+  /** Aborts when the run stops waiting for its handlers. */
+  readonly #abandoning = new AbortController();
+  /** Aborts when the run stops waiting for its dead letters. */
+  readonly #closingDeadLetters = new AbortController();
+  /** Stopped partitions whose handlers are no longer awaited, but still running. */
+  #abandonedCount = 0;
 
   constructor(options: RecordRunOptions) {
     const { deadLetters: topic } = options;
     this.#options = options;
+    // Each dead letter in progress listens to it.
+    setMaxListeners(0, this.#closingDeadLetters.signal, this.#abandoning.signal);
     this.#deadLetters =
-      topic === undefined
+      topic === undefined || options.sink !== undefined
         ? undefined
         : new DeadLetterWriter({
             ...options,
@@ -73,9 +96,24 @@ export class RecordRun {
       ...options,
       isPaused: ({ held }) => options.fetcher.isPaused(held),
       exhausted: (work) => void this.#goOn(work),
-      bury: (task, failure) => this.#bury(task, failure),
+      serdeTimeoutMs: options.rebalanceTimeoutMs,
+      deadLetter: (task, failure) => this.#deadLetter(task, failure),
       failed: (error) => this.#failing.abort(error),
     });
+  }
+
+  /** Whether a handler ignores its timeout, or a serde or a dead letter blocks a record. */
+  get isStuck(): boolean {
+    if (this.#abandonedCount > 0 || this.#dispatcher.hasOverdue) return true;
+    const beforeMs = this.#options.cluster.clock.monotonic() - STUCK_MS;
+    return [...this.#works.values()].some(({ blocked }) =>
+      [...blocked.values()].some((sinceMs) => sinceMs <= beforeMs),
+    );
+  }
+
+  /** Aborts the signals of the running handlers, and stops waiting for them. */
+  abandon(): void {
+    this.#abandoning.abort();
   }
 
   /** A pause has ended: records that were fetched before can be handed out. */
@@ -85,31 +123,43 @@ export class RecordRun {
 
   /** Resolves when the signal has aborted, or throws what ends the run, after all handlers. */
   async run(until: AbortSignal): Promise<void> {
-    const { reader, held, handling } = this.#options;
+    const { cluster, reader, held, handling } = this.#options;
     const failing = this.#failing.signal;
     const signal = AbortSignal.any([until, failing]);
-    // Handlers that return at once would else get all records that were fetched.
-    signal.addEventListener("abort", () => this.#dispatcher.end(), { once: true });
-    handling.stop = (partitions, reason) => this.#stop(partitions, reason);
+    let grace: Timer | undefined;
+    const end = (): void => {
+      this.#dispatcher.end();
+      grace ??= cluster.clock.schedule(DEAD_LETTER_GRACE_MS, () =>
+        this.#closingDeadLetters.abort(),
+      );
+    };
+    // Synchronous handlers would otherwise process everything that is fetched.
+    signal.addEventListener("abort", end, { once: true });
+    handling.handlers = this;
     held.settling = () => this.#settle();
     try {
-      for (;;) {
-        const chunk = await reader.next(signal);
-        if (chunk !== undefined) this.#take(chunk);
-      }
+      for (;;) await reader.next(signal);
     } catch (error) {
       if (failing.aborted) throw failing.reason;
       if (!until.aborted) throw error;
     } finally {
-      await this.#stop(held.all);
+      signal.removeEventListener("abort", end);
+      end();
+      await this.stop(held.all, "drain");
       held.settling = undefined;
+      handling.handlers = undefined;
       this.#dispatcher.close();
-      await this.#deadLetters?.close();
+      // An unacknowledged dead letter has failed already, and its record is not committed.
+      const closing = this.#deadLetters?.close() ?? Promise.resolve();
+      await unlessAborted(closing, this.#closingDeadLetters.signal).catch(() => undefined);
+      grace?.cancel();
     }
   }
 
-  #take(chunk: Chunk): void {
-    const { fetcher, held: all, order } = this.#options;
+  take(chunk: Chunk): void {
+    const { fetcher, held: all, order, isSubscribed } = this.#options;
+    // A partition of the previous loop's topics stays assigned until the rebalance completes.
+    if (!isSubscribed(chunk.topic)) return fetcher.hold(chunk);
     const held = all.get(chunk);
     if (held === undefined) return;
     const key = keyOf(chunk);
@@ -141,21 +191,60 @@ export class RecordRun {
     }
   }
 
-  /** Waits until no handler works on the partitions any longer. */
-  async #stop(partitions: readonly TopicPartition[], reason?: unknown): Promise<void> {
-    const works = partitions.flatMap((which) => this.#works.get(keyOf(which)) ?? []);
-    await Promise.all(works.map((work) => this.#dispatcher.stop(work, reason)));
+  halt(partitions: readonly TopicPartition[], cause: StopCause): void {
+    for (const which of partitions) this.#options.fetcher.hold(which);
+    const works = this.#worksOf(partitions);
+    for (const work of works) {
+      work.stop();
+      work.isLost ||= cause === "lost";
+      work.isSuperseded ||= cause === "seek";
+    }
+    const message = ABORT_MESSAGES[cause];
+    if (message === undefined) return;
+    this.#dispatcher.abort(new Set(works), new DOMException(message, "AbortError"));
+  }
+
+  async stop(partitions: readonly TopicPartition[], cause: StopCause): Promise<void> {
+    const { cluster, rebalanceTimeoutMs, timeoutMs } = this.#options;
+    this.halt(partitions, cause);
+    const works = this.#worksOf(partitions);
+    // A handler whose signal has not aborted is entitled to its whole timeout.
+    const waitMs = Math.max(rebalanceTimeoutMs, cause in ABORT_MESSAGES ? 0 : timeoutMs);
+    const idle = Promise.all(works.map((work) => work.idle()));
+    const waiting = unlessAborted(idle, this.#abandoning.signal).catch(() => undefined);
+    await within(cluster.clock, waitMs, waiting);
     this.#settle();
-    for (const { held } of works) {
-      this.#works.delete(keyOf(held));
-      this.#sources.delete(keyOf(held));
+    for (const work of works) {
+      this.#works.delete(keyOf(work.held));
+      this.#sources.delete(keyOf(work.held));
+      if (work.running > 0) void this.#abandonWork(work);
     }
   }
 
-  /** Notes how far the work is done. */
+  #worksOf(partitions: readonly TopicPartition[]): PartitionWork[] {
+    return partitions.flatMap((which) => this.#works.get(keyOf(which)) ?? []);
+  }
+
+  /** Keeps the partition paused, also for later loops, until its handlers have returned. */
+  async #abandonWork(work: PartitionWork): Promise<void> {
+    const { fetcher, events } = this.#options;
+    const { topic, partition } = work.held;
+    const pause = fetcher.pause((which) => which.topic === topic && which.partition === partition);
+    work.isLost = true;
+    this.#abandonedCount++;
+    const reason = new DOMException("The consumer has stopped waiting", "AbortError");
+    this.#dispatcher.abort(new Set([work]), reason);
+    const what = `No longer waiting for the handlers of ${topic}-${partition}`;
+    events.warn("ODRADEK_STUCK", `${what}: their records will be processed again`);
+    await work.idle();
+    this.#abandonedCount--;
+    pause[Symbol.dispose]();
+  }
+
+  /** Copies the progress of the handlers to the positions that are committed. */
   #settle(): void {
     for (const work of this.#works.values()) {
-      const progressed = work.progress();
+      const progressed = work.isSuperseded ? undefined : work.progress();
       if (progressed !== undefined) this.#options.held.progress(work.held, progressed);
     }
   }
@@ -173,45 +262,25 @@ export class RecordRun {
     });
   }
 
-  async #bury({ work, record }: PartitionTask, failure: HandlerFailure): Promise<void> {
+  async #deadLetter({ work, record }: PartitionTask, failure: HandlerFailure): Promise<void> {
     const { error, deliveryCount } = failure;
-    const deadLetters = this.#deadLetters;
-    if (deadLetters === undefined) {
+    const { deadLetters: topic, events } = this.#options;
+    const writer = this.#deadLetters;
+    if (writer === undefined || topic === undefined) {
       if (error instanceof RecordError) throw error;
       throw new RecordError(`The handler failed ${deliveryCount} times on`, record, error);
     }
-    const { clock, random } = this.#options.cluster;
-    let letter: DeadLetter = { record, failure };
-    for (let failures = 1; ; failures++) {
-      try {
-        return await deadLetters.write(letter);
-      } catch (error) {
-        if (work.isStopped) throw error;
-        const refusal = refusalIn(error);
-        if (refusal === "MESSAGE_TOO_LARGE" && letter.record.value !== null) {
-          letter = withoutValue(letter);
-          continue;
-        }
-        if (FINAL.has(refusal) || refusal.endsWith("AUTHORIZATION_FAILED")) {
-          throw new RecordError("Cannot write a dead letter for", record, error);
-        }
-        await sleep(clock, backoffMs(failures, BURIAL_BACKOFF, random));
-      }
-    }
+    // The first attempt may complete after a stop, as long as the member owns the partition.
+    let attempts = 0;
+    const isCancelled = (): boolean => work.isLost || (work.isStopped && attempts > 0);
+    await writeDeadLetter(
+      { record, failure, isCancelled },
+      {
+        ...this.#options,
+        write: (letter) => writer.write(letter).finally(() => attempts++),
+        signal: this.#closingDeadLetters.signal,
+      },
+    );
+    events.deadLettered(record, topic, error);
   }
 }
-
-const BURIAL_BACKOFF: Backoff = { firstMs: 100, mostMs: 1000 };
-
-/** Kafka's name of what the brokers have refused with, if they have. */
-function refusalIn(error: unknown): string {
-  const refusal = error instanceof TransactionError ? error.cause : error;
-  return refusal instanceof BrokerRefused ? refusal.error : "";
-}
-
-/** Refusals of dead letters that no other try would change. */
-const FINAL: ReadonlySet<string> = new Set([
-  "INVALID_TOPIC_EXCEPTION",
-  "POLICY_VIOLATION",
-  "MESSAGE_TOO_LARGE",
-]);

@@ -6,8 +6,8 @@ import type { ConsumerRecord } from "../../consumer/record.ts";
 /** The second argument of a handler. */
 export interface HandlerContext {
   /**
-   * Aborts when the partition goes to another member, which will handle the record again, and when
-   * the handler takes longer than `timeoutMs`.
+   * Aborts when the member loses the partition or the attempt exceeds `timeoutMs`. If the handler
+   * has read it, the record is then processed again, even if the handler returns normally.
    */
   readonly signal: AbortSignal;
   /** The number of earlier failed attempts for this record. */
@@ -22,7 +22,13 @@ export class RecordTask<Work> implements HandlerContext {
   /** As it was fetched. */
   record: ConsumerRecord;
   failures = 0;
-  /** Monotonic ms at which the present try began. */
+  /** The number of times that a serde has thrown RetriableSerdeError. */
+  decodingFailures = 0;
+  /** Identifies the current attempt, so that the result of an abandoned one is ignored. */
+  attempt = 0;
+  /** Whether the current attempt has exceeded its timeout. */
+  isOverdue = false;
+  /** Monotonic ms at which the current attempt started. */
   sinceMs = 0;
   /** The timer for the next attempt. */
   timer: Timer | undefined;
@@ -47,8 +53,18 @@ export class RecordTask<Work> implements HandlerContext {
     this.#aborting?.abort(reason);
   }
 
-  /** Gets ready for the next try. */
+  /** Whether the signal has aborted and the handler has read it. */
+  get isInterrupted(): boolean {
+    return this.#aborted !== undefined && this.#aborting !== undefined;
+  }
+
+  get abortReason(): unknown {
+    return this.#aborted?.reason;
+  }
+
+  /** Prepares the next attempt. */
   renew(): void {
+    this.isOverdue = false;
     this.#aborting = undefined;
     this.#aborted = undefined;
   }

@@ -1,13 +1,19 @@
-// How a program wants its records to be handled.
+// The options of `run`, with their defaults.
 
-import type { Backoff } from "../../cluster/backoff.ts";
+import type { Backoff, BackoffOptions } from "../../cluster/backoff.ts";
+import { checkOptions, type OptionContext, type OptionNames } from "../../options/check_options.ts";
+import { type AnyTopic, isTopic } from "../../serdes/topic.ts";
 import { withDefaults, wrongArgument } from "../../settings.ts";
 import type { RecordOrder } from "./partition_work.ts";
 
-export interface RetryOptions extends Partial<Backoff> {
+export interface RetryOptions extends BackoffOptions {
   /** Maximum number of attempts per record, including the first. Default: 10. */
-  readonly tries?: number;
+  readonly maxAttempts?: number;
   /** Whether to retry after this error. Default: always. */
+  readonly shouldRetry?: (error: unknown) => boolean;
+  /** @deprecated use `maxAttempts` */
+  readonly tries?: number;
+  /** @deprecated use `shouldRetry` */
   readonly isWorthwhile?: (error: unknown) => boolean;
 }
 
@@ -25,39 +31,105 @@ export interface RunOptions {
    */
   readonly retry?: RetryOptions;
   /**
-   * The dead letter topic for records that fail permanently; it is created if missing. Headers give
-   * the reason, as in Kafka's share groups (KIP-1191). Default: none, so `run` throws RecordError.
+   * The dead letter topic for records that fail permanently; it is created if missing. Records keep
+   * their bytes, and headers give the reason, as in Kafka's share groups (KIP-1191). Default: none,
+   * so `run` throws RecordError.
    *
    * The dead letter and the offset commit are one transaction, whose id starts with the group id.
-   * If ACLs deny that, or with `autoCommitMs: false`, a crash may duplicate a dead letter.
+   * Without transactions, or with `autoCommitMs: false`, a crash may duplicate a dead letter.
    */
-  readonly deadLetters?: string;
-  /** Timeout of one attempt, after which it counts as failed. Default: `rebalanceTimeoutMs`. */
+  readonly deadLetters?: string | AnyTopic;
+  /** How long writing a dead letter is retried before `run` throws RecordError. Default: 60 s. */
+  readonly deadLetterTimeoutMs?: number;
+  /** Timeout of one attempt, which aborts the handler's signal. Default: `rebalanceTimeoutMs`. */
   readonly timeoutMs?: number;
+  /**
+   * What follows a timeout. "wait": the next attempt starts after the handler has returned.
+   * "abandon": the attempt fails immediately, so two handlers may run for one key. Default: "wait".
+   */
+  readonly onTimeout?: "wait" | "abandon";
   /** Stops the run, without an error, once the running handlers have finished. */
   readonly signal?: AbortSignal | undefined;
 }
 
-export interface RunSettings {
-  readonly concurrency: number;
-  readonly order: RecordOrder;
-  readonly tries: number;
+export interface RetrySettings {
+  readonly maxAttempts: number;
   readonly backoff: Backoff;
-  readonly isWorthwhile: (error: unknown) => boolean;
-  readonly deadLetters: string | undefined;
-  readonly timeoutMs: number;
+  readonly shouldRetry: (error: unknown) => boolean;
 }
 
-const DEFAULTS = { concurrency: 1, order: "partition" as RecordOrder };
+export interface RunSettings extends RetrySettings {
+  readonly concurrency: number;
+  readonly order: RecordOrder;
+  readonly deadLetters: string | undefined;
+  readonly deadLetterTimeoutMs: number;
+  readonly timeoutMs: number;
+  readonly onTimeout: "wait" | "abandon";
+}
+
+const DEFAULTS: Pick<RunSettings, "concurrency" | "order" | "deadLetterTimeoutMs" | "onTimeout"> = {
+  concurrency: 1,
+  order: "partition",
+  deadLetterTimeoutMs: 60_000,
+  onTimeout: "wait",
+};
+
+const CHOICES = { order: ["partition", "key"], onTimeout: ["wait", "abandon"] };
+
 const RETRY_DEFAULTS = {
-  tries: 10,
-  firstMs: 100,
-  mostMs: 30_000,
-  isWorthwhile: (_: unknown): boolean => true,
+  maxAttempts: 10,
+  initialMs: 100,
+  maxMs: 30_000,
+  shouldRetry: (_: unknown): boolean => true,
+};
+
+const RUN_NAMES: OptionNames<RunOptions> = {
+  of: "run()",
+  known: {
+    concurrency: true,
+    order: true,
+    retry: true,
+    deadLetters: true,
+    deadLetterTimeoutMs: true,
+    timeoutMs: true,
+    onTimeout: true,
+    signal: true,
+  },
+  foreign: {
+    partitionsConsumedConcurrently: "concurrency",
+    autoCommit: "autoCommitMs: false in consumer()",
+    autoCommitInterval: "autoCommitMs in consumer()",
+    fromBeginning: 'reset: "earliest" or "latest" in consumer()',
+    retries: "retry: { maxAttempts }",
+    maxAttempts: "retry: { maxAttempts }",
+    dlq: "deadLetters",
+    deadLetterTopic: "deadLetters",
+  },
+};
+
+const RETRY_NAMES: OptionNames<RetryOptions> = {
+  of: "retry",
+  known: {
+    maxAttempts: true,
+    initialMs: true,
+    maxMs: true,
+    shouldRetry: true,
+    tries: "maxAttempts",
+    firstMs: "initialMs",
+    mostMs: "maxMs",
+    isWorthwhile: "shouldRetry",
+  },
+  foreign: {
+    retries: "maxAttempts",
+    attempts: "maxAttempts",
+    initialRetryTime: "initialMs",
+    maxRetryTime: "maxMs",
+  },
 };
 
 export interface RunContext {
-  /** Those that are read. */
+  readonly cluster: OptionContext;
+  /** The topics that are consumed by name. */
   readonly topics: ReadonlyMap<string, unknown>;
   readonly usualTimeoutMs: number;
 }
@@ -65,30 +137,46 @@ export interface RunContext {
 /** Throws Fault "configuration" for an invalid option. */
 export function runSettings(
   options: RunOptions,
-  { topics, usualTimeoutMs }: RunContext,
+  { cluster, topics, usualTimeoutMs }: RunContext,
 ): RunSettings {
-  const { retry = {}, deadLetters, signal: _, ...others } = options;
-  const defaults = { ...DEFAULTS, timeoutMs: usualTimeoutMs };
-  const all = withDefaults(defaults, others, { order: ["partition", "key"] });
-  if (typeof retry !== "object" || retry === null) {
-    throw wrongArgument("retry", retry, "{ tries, firstMs, mostMs, isWorthwhile }");
-  }
-  const { tries, firstMs, mostMs, isWorthwhile } = withDefaults(RETRY_DEFAULTS, retry);
-  if (!(all.concurrency >= 1)) {
-    throw wrongArgument("concurrency", all.concurrency, "a number >= 1");
-  }
-  if (!(tries >= 1)) throw wrongArgument("tries", tries, "a number >= 1");
-  checkDeadLetters(deadLetters, topics);
-  return { ...all, tries, isWorthwhile, deadLetters, backoff: { firstMs, mostMs } };
+  const { retry, deadLetters, signal: _, ...others } = checkOptions(options, RUN_NAMES, cluster);
+  const all = withDefaults({ ...DEFAULTS, timeoutMs: usualTimeoutMs }, others, CHOICES);
+  const { concurrency, order, deadLetterTimeoutMs, timeoutMs, onTimeout } = all;
+  if (!(concurrency >= 1)) throw wrongArgument("concurrency", concurrency, "a number >= 1");
+  return {
+    ...{ concurrency, order, deadLetterTimeoutMs, timeoutMs, onTimeout },
+    ...retrySettings(retry, cluster),
+    deadLetters: deadLetterTopicOf(deadLetters, topics),
+  };
 }
 
-function checkDeadLetters(name: unknown, topics: RunContext["topics"]): void {
-  if (name === undefined) return;
-  if (typeof name !== "string" || name === "") {
-    throw wrongArgument("deadLetters", name, "a topic name");
+/** Throws Fault "configuration" for an invalid option. */
+export function retrySettings(
+  retry: RetryOptions | undefined,
+  cluster: OptionContext,
+): RetrySettings {
+  if (retry !== undefined && (typeof retry !== "object" || retry === null)) {
+    throw wrongArgument("retry", retry, "{ maxAttempts, initialMs, maxMs, shouldRetry }");
   }
-  // Each letter would be handled, fail and be written again, for ever.
+  const given = checkOptions(retry ?? {}, RETRY_NAMES, cluster);
+  const { maxAttempts, initialMs, maxMs, shouldRetry } = withDefaults(RETRY_DEFAULTS, given);
+  if (!(maxAttempts >= 1)) throw wrongArgument("maxAttempts", maxAttempts, "a number >= 1");
+  return { maxAttempts, shouldRetry, backoff: { firstMs: initialMs, mostMs: maxMs } };
+}
+
+/** The name in the option `deadLetters`. Throws Fault "configuration" if it is invalid. */
+export function deadLetterTopicOf(
+  given: RunOptions["deadLetters"],
+  topics: RunContext["topics"],
+): string | undefined {
+  if (given === undefined) return undefined;
+  const name = isTopic(given) ? given.name : given;
+  if (typeof name !== "string" || name === "") {
+    throw wrongArgument("deadLetters", given, "a topic or its name");
+  }
+  // Each dead letter would be consumed, fail and be written again, forever.
   if (topics.has(name)) {
     throw wrongArgument("deadLetters", name, "a topic other than those consumed");
   }
+  return name;
 }

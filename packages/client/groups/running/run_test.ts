@@ -203,7 +203,11 @@ test("GroupConsumer.run dead-letters a permanent failure and continues", async (
   assert.ok(letter);
   const read = (bytes: Uint8Array | null): string => Buffer.from(bytes ?? []).toString();
   assert.equal([read(letter.key), read(letter.value)], ["a", "a"]);
-  assert.equal(Object.fromEntries(letter.headers.map(({ key, value }) => [key, read(value)])), {
+  const { "__dlq.errors.stack": stack, ...headers } = Object.fromEntries(
+    letter.headers.map(({ key, value }) => [key, read(value)]),
+  );
+  assert.match(stack ?? "", /^Error: no such customer\n/);
+  assert.equal(headers, {
     "__dlq.errors.topic": "t",
     "__dlq.errors.partition": "0",
     "__dlq.errors.offset": "0",
@@ -211,6 +215,7 @@ test("GroupConsumer.run dead-letters a permanent failure and continues", async (
     "__dlq.errors.group": "g",
     "__dlq.errors.delivery.count": "3",
     "__dlq.errors.message": "no such customer",
+    "__dlq.errors.class": "Error",
   });
 });
 
@@ -274,7 +279,7 @@ test("GroupConsumer.run does not try again what cannot be decoded", async () => 
   assert.equal(b.fake.log("dead").values(), ["x"]);
 });
 
-test("GroupConsumer.run gives up a handler that does not end", async () => {
+test("GroupConsumer.run can abandon a handler that does not end", async () => {
   const b = new Bench();
   b.write("abc");
   const log: string[] = [];
@@ -283,7 +288,7 @@ test("GroupConsumer.run gives up a handler that does not end", async () => {
     signal.addEventListener("abort", () => log.push(`aborted ${value}`));
     await new Promise(() => undefined);
   };
-  void b.run(handle, { timeoutMs: 2000 });
+  void b.run(handle, { timeoutMs: 2000, onTimeout: "abandon" });
   await b.pass(8000);
   assert.equal([log, b.committed], [["a", "aborted b", "b", "c"], 3]);
 });
@@ -336,7 +341,7 @@ test("GroupConsumer.close commits what is done before it waits for handlers", as
   const closing = b.consumer.close();
   await b.pass(500);
   assert.is(b.committed, 1);
-  // The handler that never ends is given up after `timeoutMs`.
+  // The handler that never ends is abandoned after `rebalanceTimeoutMs`.
   await b.fake.clock.runFor(closing);
   assert.is(b.fake.group("g").members.size, 0);
 });
@@ -363,9 +368,9 @@ test("GroupConsumer.run refuses options by name", async () => {
   const cases: [object, RegExp][] = [
     [{ concurrency: 0 }, /^Invalid concurrency 0: expected a number >= 1$/],
     [{ order: "time" }, /^Invalid order "time": expected one of "partition", "key"$/],
-    [{ retry: { tries: 0 } }, /^Invalid tries 0: expected a number >= 1$/],
-    [{ retry: 3 }, /^Invalid retry 3: expected \{ tries, /],
-    [{ deadLetters: letters }, /^Invalid deadLetters .*: expected a topic name$/],
+    [{ retry: { maxAttempts: 0 } }, /^Invalid maxAttempts 0: expected a number >= 1$/],
+    [{ retry: 3 }, /^Invalid retry 3: expected \{ maxAttempts, /],
+    [{ deadLetters: 7 }, /^Invalid deadLetters 7: expected a topic or its name$/],
     [{ deadLetters: "t" }, /^Invalid deadLetters "t": expected a topic other than those consumed$/],
   ];
   for (const [options, message] of cases) {
