@@ -7,6 +7,7 @@ export const RequestHeader = schema({
   name: "RequestHeader",
   versions: [1, 2],
   flexibleSince: 2,
+  isFrequent: true,
   fields: {
     requestApiKey: int16,
     requestApiVersion: int16,
@@ -26,6 +27,7 @@ export const ResponseHeader = schema({
   name: "ResponseHeader",
   versions: [0, 1],
   flexibleSince: 1,
+  isFrequent: true,
   fields: { correlationId: int32 },
 });
 export type ResponseHeader = MessageOf<typeof ResponseHeader>;

@@ -75,6 +75,7 @@ export const Fetch = api({
   name: "Fetch",
   versions: [4, 18],
   flexibleSince: 12,
+  isFrequent: true,
   request: {
     /** Only set in the metadata quorum. */
     clusterId: string.since(12).nullable().default(null).tag(0).ignorable(),

@@ -47,6 +47,7 @@ export const Produce = api({
   name: "Produce",
   versions: [3, 13],
   flexibleSince: 9,
+  isFrequent: true,
   request: {
     /** null: not transactional. */
     transactionalId: string.nullable().default(null),

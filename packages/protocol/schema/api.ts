@@ -41,6 +41,8 @@ export interface SchemaDefinition<S extends Shape> {
   readonly versions: VersionBounds;
   /** First version with compact lengths and tagged fields (KIP-482). Default: none. */
   readonly flexibleSince?: number;
+  /** Whether the message is on the data path, so that generated codecs pay off. Default: false. */
+  readonly isFrequent?: boolean | undefined;
   readonly fields: S;
 }
 
@@ -65,6 +67,7 @@ export function schema<S extends Shape>(
     return (codecs[version] = type.compile({
       version,
       flexible: version >= flexibleSince,
+      isGenerated: definition.isFrequent === true,
     }));
   };
   return {
@@ -107,6 +110,8 @@ export interface ApiDefinition<Req extends Shape, Res extends Shape> {
   readonly name: string;
   readonly versions: VersionBounds;
   readonly flexibleSince?: number;
+  /** As `SchemaDefinition.isFrequent`. */
+  readonly isFrequent?: boolean;
   readonly request: Req;
   readonly response: Res;
 }
@@ -115,7 +120,7 @@ export interface ApiDefinition<Req extends Shape, Res extends Shape> {
 export function api<Req extends Shape, Res extends Shape>(
   definition: ApiDefinition<Req, Res>,
 ): Api<Req, Res> {
-  const { key, name, versions } = definition;
+  const { key, name, versions, isFrequent } = definition;
   const flexible = definition.flexibleSince === undefined
     ? {}
     : { flexibleSince: definition.flexibleSince };
@@ -123,12 +128,14 @@ export function api<Req extends Shape, Res extends Shape>(
     name: `${name}Request`,
     versions,
     ...flexible,
+    isFrequent,
     fields: definition.request,
   });
   const response = schema({
     name: `${name}Response`,
     versions,
     ...flexible,
+    isFrequent,
     fields: definition.response,
   });
   return {

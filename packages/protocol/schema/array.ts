@@ -1,8 +1,10 @@
 // Arrays: a count, and elements of one type.
 
 import { Malformed } from "../wire/malformed.ts";
+import type { Reader } from "../wire/reader.ts";
 import { type Codec, type Form, type Type, Unsupported } from "./codec.ts";
 import { Field } from "./field.ts";
+import { generatedArray } from "./generated.ts";
 import { compactLengths, int32Lengths } from "./primitives.ts";
 import { type Draft, type Decoded, type Shape, struct } from "./struct.ts";
 
@@ -43,17 +45,20 @@ function arrayCodec<Read, Write>(
   form: Form,
 ): Codec<Read[], readonly Write[]> {
   const lengths = form.flexible ? compactLengths : int32Lengths;
+  const { bytesMin } = lengths;
+  const readCount = (reader: Reader): number => {
+    const count = lengths.read(reader);
+    if (count * element.bytesMin <= reader.remaining) return count;
+    throw new Malformed(`Cannot read ${count} elements: ${reader.remaining} bytes left`);
+  };
+  const generated = form.isGenerated && generatedArray({ bytesMin, element, lengths, readCount });
+  if (generated) return generated as Codec<Read[], readonly Write[]>;
   return {
-    bytesMin: lengths.bytesMin,
+    bytesMin,
     read(reader) {
-      const count = lengths.read(reader);
-      // Kafka reads any negative count as null. The struct refuses null where it is not allowed.
+      const count = readCount(reader);
+      // Kafka reads any negative count as null. The struct rejects null where it is not allowed.
       if (count < 0) return null as unknown as Read[];
-      if (count * element.bytesMin > reader.remaining) {
-        throw new Malformed(
-          `Cannot read ${count} elements: ${reader.remaining} bytes left`,
-        );
-      }
       const elements: Read[] = [];
       for (let i = 0; i < count; i++) {
         const one = element.read(reader);

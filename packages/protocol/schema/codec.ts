@@ -7,6 +7,8 @@ import type { Writer } from "../wire/writer.ts";
 export interface Form {
   readonly version: number;
   readonly flexible: boolean;
+  /** Whether structs and arrays get generated code (`generated.ts`). Default: false. */
+  readonly isGenerated?: boolean;
 }
 
 /** Reads and writes the values of a type in one version. */

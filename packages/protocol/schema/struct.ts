@@ -6,6 +6,13 @@ import type { Reader } from "../wire/reader.ts";
 import type { Writer } from "../wire/writer.ts";
 import { type Codec, type Form, type Type, Unsupported } from "./codec.ts";
 import { type AnyField, Field } from "./field.ts";
+import {
+  type AnyCodec,
+  generatedStruct,
+  type Step,
+  type StructPlan,
+  type Values,
+} from "./generated.ts";
 
 /** The fields of a struct, in wire order. */
 export type Shape = Readonly<Record<string, AnyField>>;
@@ -59,7 +66,7 @@ export function structType<S extends Shape>(shape: S): StructType<S> {
     equals: (value, other) =>
       sameFields(entries, value as Values, other as Values),
     compile(form) {
-      const key = `${form.version} ${form.flexible}`;
+      const key = `${form.version} ${form.flexible} ${form.isGenerated === true}`;
       let codec = compiled.get(key);
       if (codec === undefined) {
         codec = structCodec(entries, form) as unknown as Codec<
@@ -72,9 +79,6 @@ export function structType<S extends Shape>(shape: S): StructType<S> {
     },
   };
 }
-
-type Values = Record<string, unknown>;
-type AnyCodec = Codec<unknown, unknown>;
 
 function sameFields(
   entries: [string, AnyField][],
@@ -101,49 +105,57 @@ function isValue(field: AnyField, value: unknown, other: unknown): boolean {
   return (field.type as unknown as Type<unknown, unknown>).equals(value, other);
 }
 
-/** A field in one version. */
-interface Step {
-  readonly name: string;
-  readonly field: AnyField;
-  /** Undefined: the version does not have the field. */
-  readonly codec: AnyCodec | undefined;
-  readonly nullable: boolean;
+function structCodec(entries: [string, AnyField][], form: Form): AnyCodec {
+  const plan = planOf(entries, form);
+  return (form.isGenerated === true ? generatedStruct(plan) : undefined) ?? interpreted(plan);
 }
 
-function structCodec(entries: [string, AnyField][], form: Form): AnyCodec {
+function planOf(entries: [string, AnyField][], form: Form): StructPlan {
   const steps = entries.map(([name, field]) => step(name, field, form));
-  const plain = steps.filter((s) =>
-    s.codec !== undefined && s.field.place.tag === undefined
-  );
+  const plain = steps.filter((s) => s.codec !== undefined && s.field.place.tag === undefined);
   const tagged = steps
     .filter((s) => s.codec !== undefined && s.field.place.tag !== undefined)
     .sort((a, b) => Number(a.field.place.tag) - Number(b.field.place.tag));
-  const absent = steps.filter((s) =>
-    s.codec === undefined && !s.field.place.ignorable
-  );
+  const absent = steps.filter((s) => s.codec === undefined && !s.field.place.ignorable);
+  const plainBytes = plain.reduce((sum, s) => sum + (s.codec?.bytesMin ?? 0), 0);
+  return {
+    bytesMin: Math.max(1, plainBytes + (form.flexible ? 1 : 0)),
+    isFlexible: form.flexible,
+    steps,
+    plain,
+    tagged,
+    absent,
+    checkAbsent(draft) {
+      for (const one of absent) refuseAbsent(one, draft[one.name], form);
+    },
+    readTagged(reader, message, count) {
+      for (let i = 0; i < count; i++) readTag(reader, tagged, message);
+    },
+    writeTagged: (writer, draft) => writeTagged(writer, tagged, draft),
+  };
+}
+
+function interpreted(plan: StructPlan): AnyCodec {
+  const { bytesMin, isFlexible, steps, plain } = plan;
   // All fields in the order of the shape: a copy of it gives every message of a kind one hidden
   // class, and leaves only the fields that the version has to be set.
   const empty: Values = Object.fromEntries(
-    entries.map(([name, field]) => [name, field.defaultValue]),
-  );
-  const plainBytes = plain.reduce(
-    (sum, s) => sum + (s.codec?.bytesMin ?? 0),
-    0,
+    steps.map(({ name, field }) => [name, field.defaultValue]),
   );
   return {
-    bytesMin: Math.max(1, plainBytes + (form.flexible ? 1 : 0)),
+    bytesMin,
     read(reader) {
       // Not a spread: V8 does that slowly where one place in the code sees many shapes.
       const message = Object.assign({}, empty);
       for (const one of plain) message[one.name] = readStep(reader, one);
-      if (form.flexible) readTagged(reader, tagged, message);
+      if (isFlexible) plan.readTagged(reader, message, reader.uvarint() >>> 0);
       return message;
     },
     write(writer, draft) {
       const values = draft as Values;
-      for (const one of absent) refuseAbsent(one, values[one.name], form);
+      plan.checkAbsent(values);
       for (const one of plain) writeStep(writer, one, values[one.name]);
-      if (form.flexible) writeTagged(writer, tagged, values);
+      if (isFlexible) plan.writeTagged(writer, values);
     },
   };
 }
@@ -210,27 +222,18 @@ function refuseAbsent({ name, field }: Step, value: unknown, form: Form): void {
   throw new Unsupported(`Version ${form.version} has no field ${name}`);
 }
 
-function readTagged(
-  reader: Reader,
-  tagged: readonly Step[],
-  message: Values,
-): void {
-  const count = reader.uvarint() >>> 0;
-  for (let i = 0; i < count; i++) {
-    const tag = reader.uvarint() >>> 0;
-    const size = reader.uvarint() >>> 0;
-    if (size > reader.remaining) {
-      throw new Malformed(
-        `Cannot read tag ${tag}: ${size} bytes, ${reader.remaining} left`,
-      );
-    }
-    const end = reader.position + size;
-    const known = tagged.find((one) => one.field.place.tag === tag);
-    if (known !== undefined) message[known.name] = readStep(reader, known);
-    else reader.skip(size);
-    if (reader.position !== end) {
-      throw new Malformed(`Cannot read tag ${tag}: not ${size} bytes long`);
-    }
+function readTag(reader: Reader, tagged: readonly Step[], message: Values): void {
+  const tag = reader.uvarint() >>> 0;
+  const size = reader.uvarint() >>> 0;
+  if (size > reader.remaining) {
+    throw new Malformed(`Cannot read tag ${tag}: ${size} bytes, ${reader.remaining} left`);
+  }
+  const end = reader.position + size;
+  const known = tagged.find((one) => one.field.place.tag === tag);
+  if (known !== undefined) message[known.name] = readStep(reader, known);
+  else reader.skip(size);
+  if (reader.position !== end) {
+    throw new Malformed(`Cannot read tag ${tag}: not ${size} bytes long`);
   }
 }
 
