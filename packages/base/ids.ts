@@ -49,9 +49,22 @@ export function offset(value: number): Offset {
 export function safeInteger(value: bigint): number {
   if (value > MAX_SAFE) return Number.MAX_SAFE_INTEGER;
   if (value < MIN_SAFE) return Number.MIN_SAFE_INTEGER;
-  return Number(value);
+  int64Bytes.setBigInt64(0, value);
+  const high = int64Bytes.getInt32(0);
+  const low = int64Bytes.getInt32(4);
+  return high === low >> 31 ? low : high * WORD + (low >>> 0);
 }
 
+/** Converts a safe integer to an int64 of the protocol. */
+export function int64Of(value: number): bigint {
+  int64Bytes.setInt32(0, Math.floor(value / WORD));
+  int64Bytes.setInt32(4, value);
+  return int64Bytes.getBigInt64(0);
+}
+
+/** V8 compiles conversions through a DataView, whereas `Number` and `BigInt` call its runtime. */
+const int64Bytes = new DataView(new ArrayBuffer(8));
+const WORD = 2 ** 32;
 const MAX_SAFE = BigInt(Number.MAX_SAFE_INTEGER);
 const MIN_SAFE = BigInt(Number.MIN_SAFE_INTEGER);
 

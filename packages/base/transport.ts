@@ -39,6 +39,8 @@ export interface Socket {
   write(parts: readonly Uint8Array[], leases?: readonly Lease[]): boolean;
   /** Bytes that are written and not yet taken by the peer or the kernel. */
   readonly pendingBytes: number;
+  /** Whether the socket still refers to written parts. Absent: it may. */
+  readonly holdsParts?: boolean;
   /** Stops input until `resume`. */
   pause(): void;
   resume(): void;

@@ -46,6 +46,8 @@ export interface ConnectionOptions {
 /** A connection with more than that of an unfinished request is not moved: it is copied twice. */
 const MOVED_BYTES_MAX = 1024 * 1024;
 const NOTHING = new Uint8Array(0);
+/** Queues a microtask without the async resource that `queueMicrotask` creates. */
+const RESOLVED = Promise.resolve();
 
 interface WaitingRequest {
   readonly opened: Opened;
@@ -303,11 +305,13 @@ export class Connection implements Receiver {
     if (this.#isCutting || this.#isFlushPlanned) return;
     // Several answers that become ready together leave together.
     this.#isFlushPlanned = true;
-    queueMicrotask(() => {
-      this.#isFlushPlanned = false;
-      this.#goOn();
-    });
+    void RESOLVED.then(this.#plannedFlush);
   }
+
+  readonly #plannedFlush = (): void => {
+    this.#isFlushPlanned = false;
+    this.#goOn();
+  };
 
   /** Sends the finished answers up to the first that is missing, or until the client is behind. */
   #flush(): void {

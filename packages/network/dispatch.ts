@@ -90,7 +90,7 @@ export class Dispatch {
   /** Throws Malformed; the connection then closes without a response, as in Kafka. */
   open(frame: Uint8Array): Opened {
     const reader = new Reader(frame);
-    const header = RequestHeader.read(reader, 1);
+    const header = RequestHeader.codec(1).read(reader);
     const {
       requestApiKey: key,
       requestApiVersion: version,
@@ -98,16 +98,14 @@ export class Dispatch {
       clientId,
     } = header;
     const endpoint = this.#endpoints.get(key);
-    const name = apiName(key);
     if (endpoint === undefined) {
-      throw new Malformed(`Cannot serve ${name}: not enabled on this listener`);
+      throw new Malformed(`Cannot serve ${apiName(key)}: not enabled on this listener`);
     }
-    const [min, max] = endpoint.versions;
+    const { 0: min, 1: max } = endpoint.versions;
     const isUnknownVersion = version < min || version > max;
     if (isUnknownVersion && endpoint.unknownVersion === undefined) {
-      throw new Malformed(
-        `Cannot serve ${name} version ${version}: supported versions are ${min} to ${max}`,
-      );
+      const supported = `supported versions are ${min} to ${max}`;
+      throw new Malformed(`Cannot serve ${apiName(key)} version ${version}: ${supported}`);
     }
     if (!isUnknownVersion && endpoint.api.requestHeaderVersion(version) === 2) {
       skipTags(reader);

@@ -33,6 +33,8 @@ export class AnswerWriter {
   readonly #logger: Logger;
   readonly #stall = new Stall();
   #isBacklogged = false;
+  /** When the last response was encoded, in monotonic ms. */
+  #encodedMs = 0;
 
   constructor(options: AnswerWriterOptions) {
     this.queue = new AnswerQueue(options.unreadBytesMax);
@@ -71,8 +73,9 @@ export class AnswerWriter {
       for (const lease of leases) lease.release();
       return 0;
     }
-    const nowMs = this.#clock.monotonic();
+    const nowMs = this.#encodedMs;
     const isTaken = this.#socket.write(writer.finish(), leases);
+    if (this.#socket.holdsParts === false) writer.discard();
     if (length >= LARGE_BYTES) this.#turns.count(this.#clock.monotonic());
     const { pendingBytes } = this.#socket;
     if (pendingBytes > 0) this.#held.unread.wrote(length, leases);
@@ -85,7 +88,9 @@ export class AnswerWriter {
     const start = writer.length;
     try {
       if (outcome.answer !== undefined) writeFrame(writer, slot.opened, outcome);
-      const [bytes, nowMs] = [writer.length - start, this.#clock.monotonic()];
+      const bytes = writer.length - start;
+      const nowMs = this.#clock.monotonic();
+      this.#encodedMs = nowMs;
       this.#dispatch.counters.requests.answered(slot, bytes, nowMs);
       const { requests } = this.#logger;
       if (requests?.isOn === true) writeRequestLine(requests, slot, { bytes, nowMs });

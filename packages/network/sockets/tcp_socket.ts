@@ -181,16 +181,28 @@ export class TcpSocket implements Socket {
       for (const lease of leases) lease.release();
       return true;
     }
+    if (parts.length === 1) socket.write(parts[0] as Uint8Array);
+    else {
+      socket.cork();
+      for (const part of parts) socket.write(part);
+      socket.uncork();
+    }
+    // Usually the kernel has taken everything at once.
+    if (socket.writableLength === 0) for (const lease of leases) lease.release();
+    else if (leases.length > 0) this.#releaseWhenSent(socket, leases);
+    return socket.writableLength <= BACKLOG_BYTES;
+  }
+
+  #releaseWhenSent(socket: net.Socket, leases: readonly Lease[]): void {
     for (const lease of leases) {
       lease.holder = this;
       this.#leases.add(lease);
     }
-    const sent = leases.length === 0 ? undefined : () => this.#release(leases);
-    const last = parts.length - 1;
-    if (last > 0) socket.cork();
-    parts.forEach((part, i) => (i === last ? socket.write(part, sent) : socket.write(part)));
-    if (last > 0) socket.uncork();
-    return socket.writableLength <= BACKLOG_BYTES;
+    socket.write(NOTHING, () => this.#release(leases));
+  }
+
+  get holdsParts(): boolean {
+    return this.#cover !== undefined || (this.#socket?.writableLength ?? 0) > 0;
   }
 
   get pendingBytes(): number {

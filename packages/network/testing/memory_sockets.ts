@@ -112,6 +112,10 @@ export class MemorySocket implements Socket {
     return this.pendingBytes <= BACKLOG_BYTES;
   }
 
+  get holdsParts(): boolean {
+    return this.#pending !== undefined && this.#pending.length > 0;
+  }
+
   /** Writes and their leases wait until `unblock`, as if the other side's buffers were full. */
   block(): void {
     this.#pending ??= [];

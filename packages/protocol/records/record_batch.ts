@@ -10,6 +10,7 @@
 //
 // Attributes: bits 0-2 codec, 3 LogAppendTime, 4 transactional, 5 control, 6 delete horizon.
 
+import { int16At, int32At, int64At, setInt32At, setInt64At } from "../wire/big_endian.ts";
 import { crc32c } from "../wire/crc32c.ts";
 
 /** Bytes of the offset and length fields, which the batch length excludes. */
@@ -45,59 +46,57 @@ function int64(view: DataView, at: number): number {
 export class Batch {
   /** The whole batch, from the base offset to the last record. */
   readonly bytes: Uint8Array;
-  readonly #view: DataView;
 
   /** `bytes` hold at least a header. Nothing is checked: see `readBatches`. */
   constructor(bytes: Uint8Array) {
     this.bytes = bytes;
-    this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   }
 
   get baseOffset(): number {
-    return this.#int64(0);
+    return int64At(this.bytes, 0);
   }
   /** The offset that error messages cite: that of one of its records, in every format. */
   get headerOffset(): number {
-    return this.#int64(0);
+    return int64At(this.bytes, 0);
   }
   /** The size that the header declares; `bytes` may be shorter or longer. */
   get sizeBytes(): number {
-    return LOG_OVERHEAD_BYTES + this.#view.getInt32(8);
+    return LOG_OVERHEAD_BYTES + int32At(this.bytes, 8);
   }
   get leaderEpoch(): number {
-    return this.#view.getInt32(12);
+    return int32At(this.bytes, 12);
   }
   get magic(): number {
-    return this.#view.getInt8(16);
+    return ((this.bytes[MAGIC_AT] as number) << 24) >> 24;
   }
   get crc(): number {
-    return this.#view.getUint32(17);
+    return int32At(this.bytes, 17) >>> 0;
   }
   get attributes(): number {
-    return this.#view.getInt16(21);
+    return int16At(this.bytes, 21);
   }
   get lastOffsetDelta(): number {
-    return this.#view.getInt32(23);
+    return int32At(this.bytes, 23);
   }
   /** The timestamp of the first record, or the delete horizon if there is one. */
   get baseTimestamp(): number {
-    return this.#int64(27);
+    return int64At(this.bytes, 27);
   }
   get maxTimestamp(): number {
-    return this.#int64(35);
+    return int64At(this.bytes, 35);
   }
   get producerId(): number {
-    return this.#int64(43);
+    return int64At(this.bytes, 43);
   }
   get producerEpoch(): number {
-    return this.#view.getInt16(51);
+    return int16At(this.bytes, 51);
   }
   get baseSequence(): number {
-    return this.#view.getInt32(53);
+    return int32At(this.bytes, 53);
   }
   /** 0 in batches that compaction has emptied. */
   get recordCount(): number {
-    return this.#view.getInt32(57);
+    return int32At(this.bytes, 57);
   }
 
   get lastOffset(): number {
@@ -150,27 +149,22 @@ export class Batch {
 
   /** The CRC does not cover this field. */
   setBaseOffset(offset: number): void {
-    this.#view.setBigInt64(0, BigInt(offset));
+    setInt64At(this.bytes, 0, offset);
   }
   /** The CRC does not cover this field. */
   setLeaderEpoch(epoch: number): void {
-    this.#view.setInt32(12, epoch);
+    setInt32At(this.bytes, 12, epoch);
   }
   /** Changes the CRC: call `updateCrc` after the last such change. */
   setMaxTimestamp(type: TimestampType, timestamp: number): void {
     const rest = this.attributes & ~ATTRIBUTES.logAppendTime;
-    this.#view.setInt16(
-      21,
-      type === "CreateTime" ? rest : rest | ATTRIBUTES.logAppendTime,
-    );
-    this.#view.setBigInt64(35, BigInt(timestamp));
+    const attributes = type === "CreateTime" ? rest : rest | ATTRIBUTES.logAppendTime;
+    this.bytes[21] = attributes >> 8;
+    this.bytes[22] = attributes;
+    setInt64At(this.bytes, 35, timestamp);
   }
   updateCrc(): void {
-    this.#view.setUint32(17, this.computeCrc());
-  }
-
-  #int64(at: number): number {
-    return int64(this.#view, at);
+    setInt32At(this.bytes, 17, this.computeCrc());
   }
 }
 

@@ -2,6 +2,7 @@
 // anything is allocated; views are handed out, never copies.
 
 import { type Uuid, uuidFromBytes, ZERO_UUID } from "@odradek/base";
+import { int16At, int32At } from "./big_endian.ts";
 import { Malformed } from "./malformed.ts";
 
 const utf8 = new TextDecoder("utf-8", { ignoreBOM: true });
@@ -18,16 +19,16 @@ const knownUuids: Uuid[] = Array.from({ length: KNOWN_UUIDS }, () => ZERO_UUID);
 const knownWords = Array.from({ length: KNOWN_UUIDS }, () => new Int32Array(4));
 /** Of a varlong whose value fits into 32 bits for sure. */
 const SHORT_VARINT_BYTES = 4;
+/** Converts eight bytes to a bigint or a float. */
+const eightBytes = new DataView(new ArrayBuffer(8));
 
 export class Reader {
   readonly bytes: Uint8Array;
-  readonly #view: DataView;
   position: number;
   readonly end: number;
 
   constructor(bytes: Uint8Array, position = 0, end = bytes.length) {
     this.bytes = bytes;
-    this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
     this.position = position;
     this.end = end;
   }
@@ -37,31 +38,38 @@ export class Reader {
   }
 
   int8(): number {
-    return this.#view.getInt8(this.#take(1));
+    return ((this.bytes[this.#take(1)] as number) << 24) >> 24;
   }
 
   int16(): number {
-    return this.#view.getInt16(this.#take(2));
+    return int16At(this.bytes, this.#take(2));
   }
 
   uint16(): number {
-    return this.#view.getUint16(this.#take(2));
+    return this.int16() & 0xffff;
   }
 
   int32(): number {
-    return this.#view.getInt32(this.#take(4));
+    return int32At(this.bytes, this.#take(4));
   }
 
   uint32(): number {
-    return this.#view.getUint32(this.#take(4));
+    return this.int32() >>> 0;
   }
 
   int64(): bigint {
-    return this.#view.getBigInt64(this.#take(8));
+    return this.#eightBytes().getBigInt64(0);
   }
 
   float64(): number {
-    return this.#view.getFloat64(this.#take(8));
+    return this.#eightBytes().getFloat64(0);
+  }
+
+  #eightBytes(): DataView {
+    const at = this.#take(8);
+    eightBytes.setInt32(0, int32At(this.bytes, at));
+    eightBytes.setInt32(4, int32At(this.bytes, at + 4));
+    return eightBytes;
   }
 
   /** LEB128, at most 5 bytes, as the 32-bit integer that Kafka makes of it. */
@@ -114,12 +122,12 @@ export class Reader {
 
   uuid(): Uuid {
     const at = this.#take(16);
-    const view = this.#view;
+    const { bytes } = this;
     // Random, most of them, in every part.
-    const slot = view.getInt32(at) & (KNOWN_UUIDS - 1);
+    const slot = int32At(bytes, at) & (KNOWN_UUIDS - 1);
     const words = knownWords[slot] as Int32Array;
     for (let i = 0; i < 4; i++) {
-      if (words[i] !== view.getInt32(at + 4 * i)) return this.#newUuid(at, slot);
+      if (words[i] !== int32At(bytes, at + 4 * i)) return this.#newUuid(at, slot);
     }
     return knownUuids[slot] as Uuid;
   }
@@ -127,7 +135,7 @@ export class Reader {
   #newUuid(at: number, slot: number): Uuid {
     const uuid = uuidFromBytes(this.bytes.subarray(at, at + 16));
     const words = knownWords[slot] as Int32Array;
-    for (let i = 0; i < 4; i++) words[i] = this.#view.getInt32(at + 4 * i);
+    for (let i = 0; i < 4; i++) words[i] = int32At(this.bytes, at + 4 * i);
     knownUuids[slot] = uuid;
     return uuid;
   }

@@ -3,6 +3,7 @@
 
 import { type Uuid, writeUuid } from "@odradek/base";
 import { copyBytes, isMapped } from "@odradek/base/mapped_memory";
+import { setInt32At } from "./big_endian.ts";
 
 const utf8 = new TextEncoder();
 
@@ -12,12 +13,16 @@ const SLAB_BYTES = 64 * 1024;
 const SLAB_ROOM_BYTES = 512;
 /** Up to this it costs less to copy bytes than to send them as a part of their own. */
 const COPIED_BYTES_MAX = 1024;
+/** The same limit for a slab that is reused, where a copy costs no allocation. */
+const REUSED_COPIED_BYTES_MAX = 16 * 1024;
 
 /**
- * Memory that one writer after another fills, never at the same time and never twice: an
- * allocation outside of the heap costs more than to write a small message.
+ * Memory that one writer after another fills, because an allocation outside of the heap costs more
+ * than writing a small message. Bytes are only overwritten after `Writer.discard`.
  */
 export class Slab {
+  /** Whether the last message was discarded, as the next one probably will be. */
+  isReused = false;
   bytes: Uint8Array = new Uint8Array(0);
   view: DataView = new DataView(this.bytes.buffer);
   used = 0;
@@ -40,6 +45,8 @@ export class Writer {
   #length = 0;
   /** Where the part that is being written begins in `#bytes`. */
   #partStart = 0;
+  /** Where the first byte of this writer is in the memory of the slab. */
+  #start = 0;
   #parts: Uint8Array[] = [];
   #partsLength = 0;
   /** Above 0: a length is to be written before what is written now. */
@@ -57,6 +64,7 @@ export class Writer {
     this.#view = memory.view;
     this.#length = memory.used;
     this.#partStart = memory.used;
+    this.#start = memory.used;
   }
 
   /** Bytes written so far, referred ones included. */
@@ -148,7 +156,9 @@ export class Writer {
       const at = this.#room(bytes.length);
       return copyBytes(bytes, this.#bytes, at);
     }
-    if (bytes.length <= COPIED_BYTES_MAX && !isMapped(bytes)) return this.copy(bytes);
+    const free = this.#slab?.isReused === true ? this.#bytes.length - this.#length : 0;
+    const copiedMax = Math.max(COPIED_BYTES_MAX, Math.min(free, REUSED_COPIED_BYTES_MAX));
+    if (bytes.length <= copiedMax && !isMapped(bytes)) return this.copy(bytes);
     this.#endPart();
     this.#parts.push(bytes);
     this.#partsLength += bytes.length;
@@ -177,7 +187,7 @@ export class Writer {
     let start = 0;
     for (const part of this.#parts) {
       if (position < start + part.length) {
-        return setInt32(part, position - start, value);
+        return setInt32At(part, position - start, value);
       }
       start += part.length;
     }
@@ -188,7 +198,17 @@ export class Writer {
   finish(): Uint8Array[] {
     this.#endPart();
     if (this.#slab?.bytes === this.#bytes) this.#slab.used = this.#length;
+    if (this.#slab !== undefined) this.#slab.isReused = false;
     return this.#parts;
+  }
+
+  /** Lets the next writer overwrite the finished parts. Call it only if nothing refers to them. */
+  discard(): void {
+    const slab = this.#slab;
+    // Another writer may have continued behind them.
+    if (slab?.bytes !== this.#bytes || slab.used !== this.#length) return;
+    slab.used = this.#start;
+    slab.isReused = true;
   }
 
   /** As `finish`, as one array: copies if there is more than one part. */
@@ -238,6 +258,7 @@ export class Writer {
     this.#view = slab.view;
     this.#length = 0;
     this.#partStart = 0;
+    this.#start = 0;
   }
 
   /** Ended parts keep the old buffer, and may wait there until they are sent. */
@@ -257,13 +278,6 @@ function uvarintBytes(value: number): number {
   let bytes = 1;
   for (let rest = value >>> 7; rest > 0; rest >>>= 7) bytes++;
   return bytes;
-}
-
-function setInt32(bytes: Uint8Array, at: number, value: number): void {
-  new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength).setInt32(
-    at,
-    value,
-  );
 }
 
 /** UTF-8 bytes of a text. */

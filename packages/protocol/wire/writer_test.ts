@@ -241,4 +241,34 @@ test("Writer keeps parts in a slab from the next writers, though it outgrows it"
   assert.equal(begin, new Uint8Array(100).fill(1));
 });
 
+test("Writer.discard frees its part of the slab, unless another writer has followed", () => {
+  const slab = new Slab();
+  const written = (byte: number) => {
+    const writer = new Writer(slab);
+    writer.int8(byte);
+    return { writer, part: writer.finish()[0] as Uint8Array };
+  };
+  const kept = written(1);
+  const discarded = written(2);
+  discarded.writer.discard();
+  const next = written(3);
+  assert.is(next.part.byteOffset, discarded.part.byteOffset);
+  kept.writer.discard();
+  written(4);
+  assert.equal([...kept.part, ...next.part], [1, 3]);
+});
+
+test("Writer.refer copies larger records only while the slab is being reused", () => {
+  const slab = new Slab();
+  const partsOf = (isDiscarded: boolean): number => {
+    const writer = new Writer(slab);
+    writer.int8(1);
+    writer.refer(new Uint8Array(4096));
+    const { length } = writer.finish();
+    if (isDiscarded) writer.discard();
+    return length;
+  };
+  assert.equal([true, true, false, false].map(partsOf), [2, 1, 1, 2]);
+});
+
 test.run();
