@@ -17,7 +17,7 @@ export interface FetchWish {
   /** A follower's high watermark, if it wants to hear of a higher one at once (KIP-1166). */
   readonly highWatermark?: number | undefined;
   /** The start of a follower's log. */
-  readonly logStartOffset?: number;
+  readonly logStartOffset?: number | undefined;
 }
 
 export interface FetchTerms {
@@ -48,7 +48,7 @@ export interface Fetched {
   /** Where the client's log differs from this one. There are no records then. */
   readonly diverging: EpochEnd | undefined;
   /** The replica that the consumer should ask instead. There are no records then. */
-  readonly nearer?: NodeId;
+  readonly nearer?: NodeId | undefined;
 }
 
 /**
@@ -67,59 +67,55 @@ export function fetchFrom(
   if (terms.replicaId < 0 && !partition.isLeader) partition.readAsFollower();
   if (wish.fetchOffset < log.startOffset) throw new Refusal("OFFSET_OUT_OF_RANGE");
   const diverging = divergence(partition, wish);
-  if (diverging !== undefined) {
-    const none = { lease: undefined, sizeBytes: 0, aborted: undefined };
-    return { ...stateOf(partition), ...none, diverging };
-  }
+  if (diverging !== undefined) return { ...withoutRecords(partition), diverging };
   if (wish.fetchOffset > log.endOffset) throw new Refusal("OFFSET_OUT_OF_RANGE");
   if (terms.replicaId >= 0) acknowledge(partition, wish, terms);
-  const state = stateOf(partition);
+  const fetched = withoutRecords(partition);
   if (terms.rack) {
     const { rack, listener = "" } = terms;
-    const nearer = partition.nearerReplica({ rack, listener }, wish.fetchOffset);
-    const none = { lease: undefined, sizeBytes: 0, aborted: undefined, diverging };
-    if (nearer !== undefined) return { ...state, ...none, nearer };
+    fetched.nearer = partition.nearerReplica({ rack, listener }, wish.fetchOffset);
   }
-  if (isHeldBack(partition, terms)) {
-    return { ...state, lease: undefined, sizeBytes: 0, aborted: undefined, diverging };
-  }
+  if (fetched.nearer !== undefined || isHeldBack(partition, terms)) return fetched;
   const bytesMax = Math.min(wish.bytesMax, terms.bytesLeft);
   if (bytesMax < 0) {
     throw new Refusal("UNKNOWN_SERVER_ERROR", `Invalid fetch size limit of ${bytesMax} bytes`);
   }
-  const read = {
+  const slice = log.read({
     offset: wish.fetchOffset,
     upTo: boundOf(partition, terms),
     bytesMax,
     minOneBatch: terms.minOneBatch,
     isOnlySent: true,
     listsAborted: terms.isReadCommitted,
+  });
+  const withRecords = ({ lease, sizeBytes, aborted }: LogSlice): Fetched => {
+    if (terms.replicaId >= 0) terms.throttle?.moved(partition, sizeBytes);
+    fetched.lease = lease;
+    fetched.sizeBytes = sizeBytes;
+    if (terms.isReadCommitted) fetched.aborted = aborted ?? [];
+    return fetched;
   };
-  const { isReadCommitted, replicaId, throttle } = terms;
-  const answer = ({ lease, sizeBytes, aborted }: LogSlice): Fetched => {
-    if (replicaId >= 0) throttle?.moved(partition, sizeBytes);
-    return {
-      highWatermark: state.highWatermark,
-      lastStableOffset: state.lastStableOffset,
-      logStartOffset: state.logStartOffset,
-      lease,
-      sizeBytes,
-      aborted: isReadCommitted ? (aborted ?? []) : undefined,
-      diverging,
-    };
+  return slice instanceof Promise ? slice.then(withRecords) : withRecords(slice);
+}
+
+/** The offsets are those from before the read, which may have to wait for the disk. */
+function withoutRecords(partition: Partition): { -readonly [Key in keyof Fetched]: Fetched[Key] } {
+  return {
+    highWatermark: partition.highWatermark,
+    lastStableOffset: partition.lastStableOffset,
+    logStartOffset: partition.log.startOffset,
+    lease: undefined,
+    sizeBytes: 0,
+    aborted: undefined,
+    diverging: undefined,
+    nearer: undefined,
   };
-  const slice = log.read(read);
-  return slice instanceof Promise ? slice.then(answer) : answer(slice);
 }
 
 /** Whether a follower gets nothing now, because replication has used up its share (KIP-73). */
 function isHeldBack(partition: Partition, { replicaId, throttle }: FetchTerms): boolean {
   return replicaId >= 0 && throttle !== undefined && throttle.holdsBack(partition) &&
     !partition.isWaitedFor(nodeId(replicaId));
-}
-
-function stateOf({ highWatermark, lastStableOffset, log }: Partition) {
-  return { highWatermark, lastStableOffset, logStartOffset: log.startOffset };
 }
 
 /** Notes that the follower has everything below the offset that it fetches. */

@@ -34,7 +34,7 @@ export class RecordsRefusal extends Refusal {
 export type CallOutcome<T> = T | Refused;
 
 export function isRefused<T extends object>(outcome: CallOutcome<T>): outcome is Refused {
-  return "refused" in outcome;
+  return (outcome as Partial<Refused>).refused !== undefined;
 }
 
 export function codeOf({ refused }: Refused): number {

@@ -54,7 +54,7 @@ export interface FetchAnswer {
   readonly aborted: readonly AbortedTransaction[] | undefined;
   readonly diverging: EpochEnd | undefined;
   /** The replica that the client should ask instead. */
-  readonly nearer?: NodeId;
+  readonly nearer?: NodeId | undefined;
 }
 
 export interface WaitTerms extends FetchTerms {

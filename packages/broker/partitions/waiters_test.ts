@@ -1,5 +1,6 @@
 // Waiting for partitions: until it is there, the time is up, or nobody wants it any more.
 
+import { getEventListeners } from "node:events";
 import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
@@ -139,6 +140,42 @@ test("Waiters.wake wakes all, also those that come and go meanwhile", () => {
   partition.waiters.wake();
   assert.equal(woken, ["a", "b", "late", "c"]);
   assert.is(partition.waiters.size, 1);
+});
+
+test("Waiters.wake skips removed waiters, also in a nested wake, and keeps the order", () => {
+  const waiters = new Waiters();
+  const looks: string[] = [];
+  const watcher = (name: string, then = (): void => undefined) => ({
+    look() {
+      looks.push(name);
+      then();
+    },
+  });
+  const [b, c, d] = [watcher("b"), watcher("c"), watcher("d")];
+  const a = watcher("a", () => {
+    waiters.remove(a);
+    waiters.remove(c);
+    waiters.wake();
+  });
+  for (const one of [a, b, c, d]) waiters.add(one);
+  waiters.wake();
+  assert.equal(looks.splice(0), ["a", "b", "d", "b", "d"]);
+  waiters.remove(b);
+  waiters.remove(b);
+  waiters.add(c);
+  waiters.wake();
+  assert.equal(looks, ["d", "c"]);
+  assert.is(waiters.size, 2);
+});
+
+test("waitFor adds one listener to a signal, which ends all its waits", async () => {
+  const client = new AbortController();
+  const waits = [0, 1, 2].map(() => waiting({ signal: client.signal }));
+  for (const { begin } of waits) begin();
+  assert.is(getEventListeners(client.signal, "abort").length, 1);
+  client.abort();
+  await waits[0]?.clock.runUntil(0);
+  assert.equal(waits.map(({ state }) => state.end), ["aborted", "aborted", "aborted"]);
 });
 
 test.run();

@@ -58,6 +58,7 @@ export class Serving {
   readonly #quotaFollower: QuotaFollower;
   readonly #listeners: Listeners;
   readonly #self: SelfConnections;
+  readonly #sessions: SessionCache;
 
   constructor(options: ServingOptions) {
     this.#options = options;
@@ -76,6 +77,18 @@ export class Serving {
     const quotas = new ClientQuotas(this.#bounds.node.usage, clock);
     this.#quotas = quotas;
     this.#quotaFollower = new QuotaFollower({ quotas, lookup, logger });
+    this.#sessions = new SessionCache({
+      clock,
+      random,
+      slots: node.config.value("max.incremental.fetch.session.cache.slots"),
+      bounds: this.#bounds,
+      others: {
+        surrender: (sessionId, owner) => services.sessions.surrender(sessionId, owner),
+        giveSlot: (isFollower) => services.sessions.giveSlot(isFollower),
+      },
+      reactor: options.reactor.index,
+      reactors: neighbours.length,
+    });
     const services = this.#reachAll();
     this.coordinators = services.coordinators;
     const relocation = relocationBy(options.reactor, services.connections);
@@ -138,7 +151,7 @@ export class Serving {
   }
 
   #makeDispatch(
-    { partitions, sessions, coordinators }: ReactorServices,
+    { partitions, coordinators }: ReactorServices,
     doConnectionsMove: boolean,
   ): Dispatch {
     const { reactor, config, metadata, controller } = this.#options;
@@ -169,7 +182,7 @@ export class Serving {
       },
       image,
       partitions,
-      sessions,
+      sessions: this.#sessions,
       ...(doConnectionsMove && { ownerOf: (id, partition) => ownerOf(id, partition, count) }),
       groups: new Coordinators(GROUPS, { service: coordinators, image }),
       transactions: new Coordinators(TRANSACTIONS, { service: coordinators, image }),
@@ -217,12 +230,7 @@ export class Serving {
   /** Its own partitions and sessions, and by way of the neighbours all others. */
   #reachAll(): ReactorServices {
     const { reactor, metadata, partitions, coordinators } = this.#options;
-    const {
-      index,
-      neighbours,
-      ports: { clock, random },
-      broker: { node },
-    } = reactor;
+    const { neighbours } = reactor;
     const own: Served = {
       metadata: {
         get endOffset() {
@@ -231,20 +239,11 @@ export class Serving {
         until: (endOffset) => metadata.until(endOffset),
       },
       partitions,
-      sessions: new SessionCache({
-        clock,
-        random,
-        slots: node.config.value("max.incremental.fetch.session.cache.slots"),
-        bounds: this.#bounds,
-        slotOfOthers: (isFollower) => services.sessions.giveSlot(isFollower),
-        reactor: index,
-        reactors: neighbours.length,
-      }),
+      sessions: this.#sessions,
       coordinators,
       connections: { take: (connection) => this.#listeners.take(connection) },
     };
     for (const neighbour of neighbours) neighbour?.serve(own);
-    const services = routed(own, neighbours);
-    return services;
+    return routed(own, neighbours);
   }
 }

@@ -5,9 +5,10 @@ import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
 import fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { isRefused } from "../partitions/refused.ts";
+import { isRefused, type Refused } from "../partitions/refused.ts";
+import type { Session } from "../sessions/session.ts";
 import { testUuid } from "../testing/images.ts";
-import { answerAtOnce, sessionCache } from "../testing/session_caches.ts";
+import { emptyRead, sessionCache } from "../testing/session_caches.ts";
 import { FetchSession, type SessionPart, type Wish } from "./fetch_session.ts";
 
 const test = suite("replication/fetch_session");
@@ -109,18 +110,19 @@ test("FetchSession and SessionCache agree on what is read, whatever is lost betw
           session.failed();
           break;
         }
-        const opened = cache.open(requestOf(part));
-        if (isRefused(opened)) {
+        const request = requestOf(part);
+        const opened = cache.open(request) as Session | Refused | undefined;
+        if (opened !== undefined && isRefused(opened)) {
           assert.not.ok(session.answered(opened.refused, 0));
           continue;
         }
-        const read = opened.partitions.map((one) => `${one.partition}@${one.fetchOffset}`).sort();
+        const partitions = opened?.toRead().map(({ asked }) => asked) ?? request.partitions;
+        const read = partitions.map((one) => `${one.partition}@${one.fetchOffset}`).sort();
         const expect = [...unique].map(([partition, offset]) => `${partition}@${offset}`).sort();
         assert.equal(read, expect);
-        const told = opened.partitions.map(() => NOTHING_NEW);
-        const { sessionId } = opened.session === "none"
-          ? { sessionId: 0 }
-          : answerAtOnce(cache, opened, told, true);
+        const outcomes = partitions.map(() => emptyRead());
+        const id = opened?.id ?? (cache.create(request, outcomes) as number);
+        const sessionId = opened?.size === 0 ? 0 : id;
         if (fate === "not answered") session.failed();
         else assert.ok(session.answered("NONE", sessionId));
         break;
@@ -128,14 +130,6 @@ test("FetchSession and SessionCache agree on what is read, whatever is lost betw
     }
   }));
 });
-
-const NOTHING_NEW = {
-  hasRecords: false,
-  hasError: false,
-  isUrgent: false,
-  highWatermark: 0,
-  logStartOffset: 0,
-};
 
 function requestOf({ sessionId, sessionEpoch, topics, forgottenTopicsData }: SessionPart) {
   const partitions = topics.flatMap(({ topicId = testUuid(1), partitions: all }) =>

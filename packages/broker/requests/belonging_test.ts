@@ -1,4 +1,4 @@
-// What requests tell their connection, and that no fetch makes a session which would stay behind.
+// What requests tell their connection about the owners of their partitions.
 
 import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
 import { configOf } from "@odradek/metadata/configs/mod";
@@ -65,15 +65,11 @@ function bench() {
   return { affinity, sessions, fetch };
 }
 
-test("Fetch makes no session if its connection goes to another reactor", async () => {
+test("Fetch creates a session although its connection moves to another reactor", async () => {
   const { affinity, sessions, fetch } = bench();
-  assert.is(await fetch(0, 0, 1, 2, 3, 4), 0);
-  assert.is(affinity.destination, 1);
-  assert.is(sessions.count, 0);
-  // It could not leave: the client is not to fetch in full for ever.
-  affinity.stay(0);
   assert.ok((await fetch(0, 0, 1, 2, 3, 4)) > 0);
-  assert.is(affinity.destination, undefined);
+  assert.is(affinity.destination, 1);
+  assert.is(sessions.count, 1);
 });
 
 test("Fetch makes a session where the partitions belong to several reactors", async () => {

@@ -1,168 +1,102 @@
-// Fetch: what the request, or its session, names is read (`fetch_reading.ts`), and answered with
-// views of the logs. Rules: protocol §7.
+// Fetch: opens the request's session, reads its partitions (`fetch_reading.ts`), and builds the
+// response (`fetch_answer.ts`).
 
-import { idKeyOf, keyOf, safeInteger } from "@odradek/base";
-import { type Endpoint, endpoint, type RequestContext } from "@odradek/network";
+import { type Endpoint, endpoint } from "@odradek/network";
 import { errors } from "@odradek/protocol/errors";
 import { Fetch, type FetchRequest, type FetchResponse } from "@odradek/protocol/messages/fetch";
 import type { Refusal } from "@odradek/protocol/refusal";
 import { codeOf, isRefused } from "../partitions/refused.ts";
 import type { MaybePromise } from "../partitions/service.ts";
-import { NO_SESSION, type SessionPartition } from "../sessions/fetch_sessions.ts";
-import { countFetch, movesFor } from "./belonging.ts";
-import { fetchAnswer, toldOf } from "./fetch_answer.ts";
-import { withheld } from "./fetch_quota.ts";
+import type { Session, SessionEntry } from "../sessions/session.ts";
 import {
-  FETCH_BY_ID_SINCE,
-  type FetchPart,
-  type FetchQuestion,
-  FetchReading,
+  NEW_SESSION_EPOCH,
+  NO_SESSION_EPOCH,
+  type SessionRequest,
+} from "../sessions/session_request.ts";
+import { countFetch, countOwner, movesFor } from "./belonging.ts";
+import { fetchAnswer } from "./fetch_answer.ts";
+import { withheld } from "./fetch_quota.ts";
+import { type FetchPart, FetchReading } from "./fetch_reading.ts";
+import {
   type FetchServices,
-  READ_COMMITTED,
+  type IncomingFetch,
+  incomingFetch,
   replicaOf,
-} from "./fetch_reading.ts";
+  sessionRequestOf,
+} from "./fetch_request.ts";
+
+const NO_SESSION = 0;
 
 export function fetchEndpoint(services: FetchServices): Endpoint {
   return endpoint(Fetch, {
     // There are no byte fields that could be a view of the buffer.
     readsInPlace: true,
-    isOfFollower: (request, version) => replicaOf(request, { version }) >= 0,
-    handle: (request, context) => handleFetch({ services, request, context }),
+    isOfFollower: (request, version) => replicaOf(request, version) >= 0,
+    handle: (request, context) => handleFetch(incomingFetch(services, request, context)),
     refuse: (request, refusal) => refuseFetch(request, refusal),
   });
 }
 
-/** What was asked for without a session, and is there, is answered without a promise. */
-function handleFetch(question: FetchQuestion): MaybePromise<FetchResponse> {
-  const { request } = question;
-  const asked = partitionsOf(question);
-  const { sessionId, sessionEpoch } = request;
-  const asksForNone = sessionId === NO_SESSION.sessionId &&
-    sessionEpoch === NO_SESSION.sessionEpoch;
-  if (!asksForNone) return fetchInSession(question, asked);
-  const done = (parts: readonly FetchPart[]): FetchResponse => {
-    countFetch(question.services, question.context, parts);
-    const nothing = withheld(question, parts, 0);
-    if (nothing !== undefined) return nothing;
-    return answerOf(question, { sessionId: 0, parts });
-  };
-  const parts = new FetchReading(question).read(asked);
-  return parts instanceof Promise ? parts.then(done) : done(parts);
+function handleFetch(fetch: IncomingFetch): MaybePromise<FetchResponse> {
+  const { sessionId, sessionEpoch } = fetch.request;
+  if (sessionId === NO_SESSION && sessionEpoch === NO_SESSION_EPOCH) return fullFetch(fetch);
+  const request = sessionRequestOf(fetch);
+  return andThen(fetch.services.sessions.open(request), (session) => {
+    if (session === undefined) return fullFetch(fetch, request);
+    if (!isRefused(session)) return incrementalFetch(fetch, session);
+    return { errorCode: codeOf(session), sessionId: NO_SESSION, responses: [] };
+  });
 }
 
-/** A session that the client ends may be another reactor's: it is told even where none is asked. */
-async function fetchInSession(
-  question: FetchQuestion,
-  partitions: readonly SessionPartition[],
-): Promise<FetchResponse> {
-  const { services: { sessions }, request, context } = question;
-  const { sessionId, sessionEpoch } = request;
-  const usesIds = context.version >= FETCH_BY_ID_SINCE;
-  const forgotten = request.forgottenTopicsData.flatMap(({ topic, topicId, partitions: indexes }) =>
-    indexes.map((partition) => ({ topic, topicId, partition }))
-  );
-  const reading = new FetchReading(question);
-  const { reader } = reading;
-  const names = { partitions, forgotten, reader, owner: sessionOwner(context) };
-  const opened = await sessions.open({ sessionId, sessionEpoch, usesIds, ...names });
-  if (isRefused(opened)) return { errorCode: codeOf(opened), sessionId: 0, responses: [] };
-  const session = reader === undefined ? undefined : sessions.find?.(opened.sessionId);
-  const parts = await reading.read(opened.partitions, session);
-  const nothing = withheld(question, parts, opened.sessionId);
-  if (nothing !== undefined) return nothing;
-  const hasNone = opened.session === "none" ||
-    (opened.session === "new" && !deservesSession(question, parts));
-  if (hasNone) return answerOf(question, { sessionId: 0, parts });
-  const read = { ...opened, partitions: parts.map(({ asked }) => asked) };
-  const told = await sessions.answer(read, parts.map(toldOf), usesIds);
-  if (session !== undefined) reading.rest(parts, session);
-  return answerOf(question, { ...told, parts });
+/** Responds for all partitions of the request, and creates a session of them if it wants one. */
+function fullFetch(fetch: IncomingFetch, request?: SessionRequest): MaybePromise<FetchResponse> {
+  const { services, context, limits } = fetch;
+  return andThen(new FetchReading(fetch, undefined).read(), (parts) => {
+    const wantsSession = request?.sessionEpoch === NEW_SESSION_EPOCH;
+    if (wantsSession) movesFor(services, context, parts);
+    else countFetch(services, context, parts);
+    const throttled = withheld(fetch, parts, NO_SESSION);
+    if (throttled !== undefined) return throttled;
+    // A follower's session evicts those of consumers, so claiming a replica id is not enough.
+    const isImpostor = limits.replicaId >= 0 && parts.some(isDenied);
+    if (!wantsSession || isImpostor) return fetchAnswer(fetch, parts, NO_SESSION);
+    const outcomes = parts.map(({ outcome }) => outcome);
+    const created = services.sessions.create(request, outcomes);
+    return andThen(created, (sessionId) => fetchAnswer(fetch, parts, sessionId));
+  });
 }
 
-/** Everything about a client that ACLs depend on. It may use its session on any connection. */
-function sessionOwner({ connection: { clientAddress, principal } }: RequestContext): string {
-  return `${clientAddress} ${principal.type}:${principal.name}`;
-}
-
-function deservesSession(
-  { services, request, context }: FetchQuestion,
-  parts: readonly FetchPart[],
-): boolean {
-  // A follower's session evicts those of consumers, so claiming a replica id is not enough.
-  if (replicaOf(request, context) >= 0 && parts.some(isDenied)) return false;
-  // A session stays with the reactor that created it, so the connection has to stay too.
-  return !movesFor(services, context, parts);
+/** Reads only the partitions that have changed, and responds for those that have news. */
+function incrementalFetch(fetch: IncomingFetch, session: Session): MaybePromise<FetchResponse> {
+  // The session has ended, because the request has removed its last partition.
+  if (session.size === 0) return fetchAnswer(fetch, [], NO_SESSION);
+  const reading = new FetchReading(fetch, session);
+  return andThen(reading.read(), (parts) => {
+    countOwner(fetch.services, fetch.context, parts);
+    const throttled = withheld(fetch, parts, session.id);
+    if (throttled !== undefined) return throttled;
+    const news: FetchPart[] = [];
+    for (const part of parts) {
+      if (session.report(part.entry as SessionEntry, part.outcome)) news.push(part);
+      reading.rest(part);
+    }
+    return fetchAnswer(fetch, news, session.id);
+  });
 }
 
 function isDenied({ outcome }: FetchPart): boolean {
   return isRefused(outcome) && outcome.refused === "TOPIC_AUTHORIZATION_FAILED";
 }
 
-/** `included`: which parts the client hears of; all if it says nothing. */
-function answerOf(
-  { services, request, context }: FetchQuestion,
-  { sessionId, included, parts }: {
-    readonly sessionId: number;
-    readonly included?: readonly boolean[];
-    readonly parts: readonly FetchPart[];
-  },
-): FetchResponse {
-  for (const { outcome } of parts) {
-    if (!isRefused(outcome) && outcome.lease !== undefined) context.hold(outcome.lease);
-  }
-  const told = included === undefined ? parts : parts.filter((_, i) => included[i] ?? true);
-  return fetchAnswer(told, {
-    sessionId,
-    isReadCommitted: request.isolationLevel === READ_COMMITTED,
-    isFollower: replicaOf(request, context) >= 0,
-    image: services.image(),
-    context,
-  });
+/** Like `then`, but a fetch that need not wait gets its response without a promise. */
+function andThen<T, R>(
+  value: MaybePromise<T>,
+  next: (value: T) => MaybePromise<R>,
+): MaybePromise<R> {
+  return value instanceof Promise ? value.then(next) : next(value);
 }
 
-/** Each once, where it stood first, as it was asked for last. */
-function partitionsOf({ services, request, context }: FetchQuestion): SessionPartition[] {
-  const usesIds = context.version >= FETCH_BY_ID_SINCE;
-  const isFollower = replicaOf(request, context) >= 0;
-  const all: SessionPartition[] = [];
-  for (const { topic: name, topicId, partitions } of request.topics) {
-    const topic = usesIds ? services.image().topics.get(topicId)?.name ?? "" : name;
-    for (const one of partitions) {
-      const asked = {
-        topic,
-        topicId,
-        partition: one.partition,
-        leaderEpoch: one.currentLeaderEpoch,
-        fetchOffset: safeInteger(one.fetchOffset),
-        lastFetchedEpoch: one.lastFetchedEpoch,
-        bytesMax: one.partitionMaxBytes,
-      };
-      all.push(isFollower ? { ...asked, ...ofFollower(one) } : asked);
-    }
-  }
-  if (all.length === 1) return all;
-  const partitions = new Map<string, SessionPartition>();
-  for (const one of all) {
-    partitions.set(usesIds ? idKeyOf(one) : keyOf(one), one);
-  }
-  return [...partitions.values()];
-}
-
-type AskedPartition = FetchRequest["topics"][number]["partitions"][number];
-
-function ofFollower({ highWatermark, logStartOffset }: AskedPartition) {
-  return {
-    highWatermark: watermarkOf(highWatermark),
-    logStartOffset: safeInteger(logStartOffset),
-  };
-}
-
-/** A follower that knows none has none; the largest number: it does not take part (KIP-1166). */
-function watermarkOf(told: bigint): number | undefined {
-  return told > Number.MAX_SAFE_INTEGER ? undefined : Math.max(Number(told), 0);
-}
-
-/** Before version 7 there is no place for it but at each partition. */
+/** Versions before 7 have no top-level error code, so each partition gets it too. */
 function refuseFetch({ topics }: FetchRequest, { code }: Refusal): FetchResponse {
   return {
     errorCode: code,

@@ -5,19 +5,20 @@
 import type { FetchResponse } from "@odradek/protocol/messages/fetch";
 import { errors } from "@odradek/protocol/errors";
 import { isRefused } from "../partitions/refused.ts";
-import { type FetchPart, type FetchQuestion, replicaOf } from "./fetch_reading.ts";
+import type { FetchPart } from "./fetch_reading.ts";
+import type { IncomingFetch } from "./fetch_request.ts";
 
 /** Fields of an answer that come once, and of each partition, without names and records. */
 const [ANSWER_BYTES, PARTITION_BYTES] = [20, 50];
 
 /** The answer that a client gets instead of what was read; undefined: it has a right to that. */
 export function withheld(
-  { services: { quotas }, request, context }: FetchQuestion,
+  { services: { quotas }, limits, context }: IncomingFetch,
   parts: readonly FetchPart[],
   sessionId: number,
 ): FetchResponse | undefined {
   // Followers have no quota: see `replication/throttle.ts`.
-  if (quotas?.isOn !== true || replicaOf(request, context) >= 0) return undefined;
+  if (quotas?.isOn !== true || limits.replicaId >= 0) return undefined;
   // A read stops at this limit, except for its first batch.
   const bytesMax = quotas.fetchBytesMax(context);
   const isOversized = parts.some(

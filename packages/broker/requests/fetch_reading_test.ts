@@ -276,14 +276,14 @@ for (const [name, replicaId] of [["consumer", CONSUMER], ["follower", FOLLOWER]]
     for (let i = 0; i < 2; i++) await fetch();
     reads.length = 0;
     assert.is(await fetch(), "");
-    assert.equal(reads, [0, 0], "at the beginning, and when the time was up");
+    assert.equal(reads, []);
     reads.length = 0;
     clock.schedule(100, () => {
       move(made, ["append", 77], [2]);
       if (replicaId === CONSUMER) move(made, ["follow", 77], [2]);
     });
     assert.ok((await fetch()).startsWith("77: 1 of "));
-    assert.equal(reads, [0, 1]);
+    assert.equal(reads, [1]);
     reads.length = 0;
     await fetch();
     assert.ok(reads.every((count) => count <= 1), `${reads}`);
@@ -328,7 +328,7 @@ test("Fetch reads everything again where a session gets another reader", async (
   await fetch({ sessionId, sessionEpoch: 4, isolationLevel: 1 });
   await fetch({ sessionId, sessionEpoch: 5, isolationLevel: 1 });
   await fetch({ sessionId, sessionEpoch: 6, isolationLevel: 1, minBytes: 2 });
-  assert.equal(reads, [0, 2, 0, 2]);
+  assert.equal(reads, [2, 2]);
 });
 
 const BARE = { maxWaitMs: 0, minBytes: 1, topics: [] };

@@ -40,3 +40,16 @@ export function perTopic<Topic, Answer>(
     return [topic, own];
   });
 }
+
+/** Up to this many items, comparing all pairs is cheaper than a set. */
+const COMPARED_MAX = 16;
+
+/** Whether two items have the same key. Valid requests rarely name anything twice. */
+export function hasRepeats<T>(items: readonly T[], keyOf: (item: T) => string | number): boolean {
+  if (items.length > COMPARED_MAX) return new Set(items.map(keyOf)).size < items.length;
+  for (let i = 1; i < items.length; i++) {
+    const key = keyOf(items[i] as T);
+    for (let j = 0; j < i; j++) if (keyOf(items[j] as T) === key) return true;
+  }
+  return false;
+}

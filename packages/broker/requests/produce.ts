@@ -1,6 +1,7 @@
 // Produce: each partition's batch is judged and appended for itself; the answer is sent when all of
 // them have what their acks ask for.
 
+import { int64Of } from "@odradek/base";
 import type { ClusterImage, TopicImage } from "@odradek/metadata";
 import { type Endpoint, endpoint, type RequestContext } from "@odradek/network";
 import { errors } from "@odradek/protocol/errors";
@@ -16,8 +17,9 @@ import type { AppendAnswer, AppendCall, Outcomes } from "../partitions/service.t
 import { onlyBatch } from "../partitions/batches/validate.ts";
 import { countOwner } from "./belonging.ts";
 import { nodeEndpoints } from "./nodes.ts";
+import { hasRepeats } from "./per_partition.ts";
 import type { Services } from "./services.ts";
-import { isInternalTopic, requirePartition, resolveTopic } from "./topics.ts";
+import { isInternalTopic, requirePartition, resolveTopic, type TopicError } from "./topics.ts";
 
 type Topic = ProduceRequest["topicData"][number];
 type TopicAnswer = ProduceResponse["responses"][number];
@@ -41,7 +43,7 @@ export function produceEndpoint(services: ProduceServices): Endpoint {
     advertised: [0, Produce.versions[1]],
     overlaps: true,
     readsInPlace: true,
-    handle: (request, context) => handleProduce(services, request, context),
+    handle: (request, context) => handleProduce({ services, request, context }),
     refuse: (request, refusal) => refuseAll(request, refusal),
   });
 }
@@ -50,63 +52,81 @@ export function produceEndpoint(services: ProduceServices): Endpoint {
 interface Part {
   readonly topic: Topic;
   readonly index: number;
-  readonly records: Uint8Array | null;
-  /** Undefined: it has its outcome already. */
+  /** The append to perform; undefined if validation has already failed. */
   call: AppendCall | undefined;
   outcome: CallOutcome<AppendAnswer> | undefined;
 }
 
-function handleProduce(
-  services: ProduceServices,
-  request: ProduceRequest,
-  context: RequestContext,
-) {
-  const parts = uniqueParts(request);
-  for (const part of parts) prepare(services, request, { part, context });
+/** A request with everything that the steps of its handler share. */
+interface IncomingProduce {
+  readonly services: ProduceServices;
+  readonly request: ProduceRequest;
+  readonly context: RequestContext;
+}
+
+function handleProduce(produce: IncomingProduce) {
+  const { services, request, context } = produce;
+  const parts: Part[] = [];
+  const calls: AppendCall[] = [];
+  for (const topic of withoutRepeats(request.topicData)) {
+    if (topic.partitionData.length === 0) continue;
+    const resolved = writableTopic(produce, topic);
+    for (const { index, records } of topic.partitionData) {
+      const part: Part = { topic, index, call: undefined, outcome: undefined };
+      prepare(produce, part, { resolved, records });
+      parts.push(part);
+      if (part.call !== undefined) calls.push(part.call);
+    }
+  }
   if (request.transactionalId !== null) checkProducer(parts);
-  const calls = parts.map(({ call }) => call).filter((call) => call !== undefined);
   countOwner(services, context, parts);
   const terms = { timeoutMs: request.timeoutMs };
   const outcomes = calls.length === 0 ? [] : services.partitions.append(calls, terms);
-  const image = services.image();
-  if (!(outcomes instanceof Promise)) return answer(request, parts, { outcomes, image, context });
-  return outcomes.then((settled) => answer(request, parts, { outcomes: settled, image, context }));
+  if (!(outcomes instanceof Promise)) return answer(produce, parts, outcomes);
+  return outcomes.then((settled) => answer(produce, parts, settled));
 }
 
-/** A partition that is there twice counts with its last batch, where it stood first. */
-function uniqueParts({ topicData }: ProduceRequest): Part[] {
-  const parts: Part[] = [];
-  for (const topic of topicData) {
-    for (const { index, records } of topic.partitionData) {
-      parts.push({ topic, index, records, call: undefined, outcome: undefined });
-    }
-  }
-  // Most requests have one: no key needs to be made for it.
-  if (parts.length === 1) return parts;
-  const unique = new Map<string, Part>();
-  for (const part of parts) unique.set(`${topicKey(part.topic)} ${part.index}`, part);
-  return [...unique.values()];
+/** Merges repeated topics. A repeated partition keeps its first position, and its last batch. */
+function withoutRepeats(topics: readonly Topic[]): readonly Topic[] {
+  const isRepeating =
+    hasRepeats(topics, topicKey) ||
+    topics.some(({ partitionData }) => hasRepeats(partitionData, ({ index }) => index));
+  if (!isRepeating) return topics;
+  return Array.from(Map.groupBy(topics, topicKey).values(), (same) => {
+    const all = same.flatMap(({ partitionData }) => partitionData);
+    const partitionData = [...new Map(all.map((one) => [one.index, one])).values()];
+    return { ...(same[0] as Topic), partitionData };
+  });
 }
 
+/** A version has either names or ids. */
 function topicKey({ topicId, name }: Topic): string {
-  return `${topicId} ${name}`;
+  return name === "" ? topicId : name;
 }
 
-/** Sets the part's call, or its outcome. Refuses the whole request for a transactional batch. */
+function writableTopic(
+  { services, context }: IncomingProduce,
+  { name, topicId }: Topic,
+): TopicImage | TopicError {
+  const id = context.version >= BY_ID_SINCE ? topicId : undefined;
+  return resolveTopic(services, context, { operation: "Write", name, id });
+}
+
+/** Sets the part's call or its outcome. Rejects the whole request for a transactional batch. */
 function prepare(
-  services: ProduceServices,
-  { acks, transactionalId }: ProduceRequest,
-  { part, context }: { readonly part: Part; readonly context: RequestContext },
+  { services, request: { acks, transactionalId }, context }: IncomingProduce,
+  part: Part,
+  given: { readonly resolved: TopicImage | TopicError; readonly records: Uint8Array | null },
 ): void {
   let batch: Batch | undefined;
   let problem: unknown;
   try {
-    batch = onlyBatch(part.records, context.version);
+    batch = onlyBatch(given.records, context.version);
   } catch (error) {
     problem = error;
   }
   try {
-    const topic = writableTopic(services, part, context);
+    const topic = requirePartition(given.resolved, part.index);
     if (batch === undefined) throw problem;
     checkAcks(acks);
     if (isInternalTopic(topic.name) && context.clientId !== ADMIN_CLIENT) {
@@ -142,15 +162,6 @@ function checkProducer(parts: readonly Part[]): void {
   if (producers.size > 1) throw new Refusal("INVALID_PRODUCER_ID_MAPPING");
 }
 
-function writableTopic(
-  services: ProduceServices,
-  { topic: { name, topicId }, index }: Part,
-  context: RequestContext,
-): TopicImage {
-  const id = context.version >= BY_ID_SINCE ? topicId : undefined;
-  return requirePartition(resolveTopic(services, context, { operation: "Write", name, id }), index);
-}
-
 function checkAcks(acks: number): void {
   if (acks !== ACKS_NONE && acks !== 1 && acks !== -1) {
     throw new Refusal("INVALID_REQUIRED_ACKS", `Invalid acks ${acks}: expected 0, 1 or -1`);
@@ -158,17 +169,9 @@ function checkAcks(acks: number): void {
 }
 
 function answer(
-  { acks }: ProduceRequest,
+  { services, request: { acks }, context }: IncomingProduce,
   parts: readonly Part[],
-  {
-    outcomes,
-    image,
-    context,
-  }: {
-    readonly outcomes: Outcomes<AppendAnswer>;
-    readonly image: ClusterImage;
-    readonly context: RequestContext;
-  },
+  outcomes: Outcomes<AppendAnswer>,
 ): ProduceResponse | undefined {
   let next = 0;
   for (const part of parts) {
@@ -182,14 +185,24 @@ function answer(
     return undefined;
   }
   const leaders: number[] = [];
-  const partitions = parts.map(({ index, call, outcome }) => {
-    const leader = newLeader(call, outcome, image);
-    const partition = partitionAnswer(index, outcome);
-    if (leader === undefined || context.version < LEADERS_SINCE) return partition;
-    leaders.push(leader.leaderId);
-    return { ...partition, currentLeader: leader };
-  });
-  const responses = perTopic(parts, partitions);
+  const responses: TopicAnswer[] = [];
+  const image = services.image();
+  let lastTopic: Topic | undefined;
+  let partitionResponses: PartitionAnswer[] = [];
+  for (const { topic, index, call, outcome } of parts) {
+    let partition = partitionAnswer(index, outcome);
+    const leader = context.version < LEADERS_SINCE ? undefined : newLeader(call, outcome, image);
+    if (leader !== undefined) {
+      leaders.push(leader.leaderId);
+      partition = { ...partition, currentLeader: leader };
+    }
+    if (topic === lastTopic) partitionResponses.push(partition);
+    else {
+      lastTopic = topic;
+      partitionResponses = [partition];
+      responses.push({ name: topic.name, topicId: topic.topicId, partitionResponses });
+    }
+  }
   if (leaders.length === 0) return { responses };
   return { responses, nodeEndpoints: nodeEndpoints(leaders, image, context.connection) };
 }
@@ -204,24 +217,7 @@ function asKnownIn(
   return { ...outcome, refused: "INVALID_TXN_STATE" };
 }
 
-function perTopic(parts: readonly Part[], answers: readonly PartitionAnswer[]): TopicAnswer[] {
-  const [first] = parts;
-  if (first !== undefined && parts.length === 1) {
-    const { name, topicId } = first.topic;
-    return [{ name, topicId, partitionResponses: answers }];
-  }
-  const topics = new Map<string, TopicAnswer & { partitionResponses: PartitionAnswer[] }>();
-  for (const [i, { topic: asked }] of parts.entries()) {
-    const { name, topicId } = asked;
-    const key = topicKey(asked);
-    const topic = topics.get(key) ?? { name, topicId, partitionResponses: [] };
-    topic.partitionResponses.push(answers[i] as PartitionAnswer);
-    topics.set(key, topic);
-  }
-  return [...topics.values()];
-}
-
-/** Whom to ask instead, where this broker does not lead (KIP-951). */
+/** The current leader, if this broker does not lead (KIP-951). */
 function newLeader(
   call: AppendCall | undefined,
   outcome: CallOutcome<AppendAnswer> | undefined,
@@ -243,9 +239,9 @@ function partitionAnswer(
     return {
       index,
       errorCode: errors.NONE.code,
-      baseOffset: BigInt(outcome.baseOffset),
-      logAppendTimeMs: BigInt(outcome.logAppendTimeMs),
-      logStartOffset: BigInt(outcome.logStartOffset),
+      baseOffset: int64Of(outcome.baseOffset),
+      logAppendTimeMs: int64Of(outcome.logAppendTimeMs),
+      logStartOffset: int64Of(outcome.logStartOffset),
       recordErrors: [],
     };
   }

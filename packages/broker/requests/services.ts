@@ -17,7 +17,7 @@ import type { ControllerLink } from "../controller_link.ts";
 import type { LogDirectory } from "../partitions/log_directories.ts";
 import type { PartitionService } from "../partitions/service.ts";
 import type { ProducerIds } from "../producer_ids.ts";
-import type { FetchSessions } from "../sessions/fetch_sessions.ts";
+import type { SessionCache } from "../sessions/session_cache.ts";
 import type { TransactionTypes } from "../transactions/types.ts";
 
 /** The log directories of this broker, as requests see them. */
@@ -38,7 +38,7 @@ export interface Services {
   readonly partitions: PartitionService;
   readonly controller: ControllerLink;
   readonly producerIds: ProducerIds;
-  readonly sessions: FetchSessions;
+  readonly sessions: SessionCache;
   /** The reactor that owns a partition, by number. Absent: connections do not move to it. */
   readonly ownerOf?: (topicId: Uuid, partition: number) => number;
   readonly groups: Coordinators<GroupTypes>;

@@ -1,190 +1,240 @@
-// One fetch session: the partitions that its client reads, and what it was told of each. A fetch
-// costs as much as there is to read:
+// One fetch session (KIP-227): the partitions that a client reads, and what it last received for
+// each. A fetch only visits the partitions that have changed:
 //
-// | a partition is | because                                             | it is read      |
-// |----------------|-----------------------------------------------------|-----------------|
-// | awake          | it was named, has moved, or may not rest            | with each fetch |
-// | pending        | it rests, but something is to be told, or may be    | as if awake     |
-// | at rest        | the client has everything, and knows that it has    | not             |
+// | state   | meaning                                                   | read by a fetch |
+// |---------|-----------------------------------------------------------|-----------------|
+// | awake   | it was named, has new records, or may not rest            | yes             |
+// | pending | it has no records, but the client has outdated offsets    | yes             |
+// | resting | the client has everything                                 | no              |
 //
-// A fetch that waits is woken by the first, not by the second. Where nobody puts partitions to
-// rest, all are awake.
+// A waiting fetch ends when a partition becomes awake, but not when it becomes pending. An entry
+// that is not awake watches its partition (`partitions/replica/rest.ts`), and wakes on new records,
+// a new leader epoch, and when the partition is deleted or leaves this reactor.
 
-import { idKeyOf, keyOf } from "@odradek/base";
+import { type CallOutcome, isRefused } from "../partitions/refused.ts";
 import type { Rest, Sleeper } from "../partitions/replica/rest.ts";
-import type { Waking } from "../partitions/service.ts";
+import type { FetchAnswer, Waking } from "../partitions/service.ts";
 import { Waiters } from "../partitions/waiters.ts";
-import type { SessionPartition, SessionRequest, PartitionReport } from "./session_request.ts";
+import {
+  isSameReader,
+  type PartitionName,
+  type SessionPartition,
+  type SessionReader,
+  type SessionRequest,
+} from "./session_request.ts";
 
-const NOTHING_TOLD = -1;
+const NOT_REPORTED = -1;
 
-export type SessionOptions = Pick<Session, "usesIds" | "isFollower" | "owner">;
+/** A session as a plain value, from which it is created or moved to another reactor. */
+export interface SessionSnapshot {
+  readonly id: number;
+  /** The epoch that the next request must have. */
+  readonly epoch: number;
+  readonly usesIds: boolean;
+  readonly isFollower: boolean;
+  /** See `SessionRequest.owner`. */
+  readonly owner: string;
+  /** In the order in which they are read. */
+  readonly partitions: readonly SessionPartition[];
+}
 
 export class Session {
   readonly id: number;
   readonly usesIds: boolean;
-  /** A follower's: all that it reads is read again and again. */
   readonly isFollower: boolean;
-  /** See `SessionRequest.owner`. */
-  readonly owner: string | undefined;
-  /** That the next request must name. */
-  epoch = 1;
+  readonly owner: string;
+  /** The epoch that the next request must have. */
+  epoch: number;
   /** Monotonic ms. */
   lastUsedMs = 0;
-  readonly #entries = new Map<string, Entry>();
-  readonly #awake = new Set<Entry>();
-  readonly #pending = new Set<Entry>();
+  /** By topic id or name, and partition. */
+  readonly #topics = new Map<string, Map<number, SessionEntry>>();
+  /** All awake and pending entries, and those that have stopped being so since the last read. */
+  #listed: SessionEntry[] = [];
   readonly #waiters = new Waiters();
+  #size = 0;
+  #restingCount = 0;
   #turns = 0;
-  /** How often one was woken. */
-  #wakings = 0;
-  /** For whom partitions rest. */
-  #reader: string | undefined;
-  #isOver = false;
+  #wakeups = 0;
+  #reader: SessionReader | undefined;
+  #hasEnded = false;
 
-  constructor(id: number, { usesIds, isFollower, owner }: SessionOptions) {
+  constructor({ id, epoch, usesIds, isFollower, owner, partitions }: SessionSnapshot) {
     this.id = id;
+    this.epoch = epoch;
     this.usesIds = usesIds;
     this.isFollower = isFollower;
     this.owner = owner;
+    for (const partition of partitions) this.#name(partition);
   }
 
   get size(): number {
-    return this.#entries.size;
+    return this.#size;
   }
 
-  /** Whether there are partitions that need not be read. */
+  /** Whether some partitions are not awake. */
   get hasRest(): boolean {
-    return this.#awake.size < this.#entries.size;
+    return this.#restingCount > 0;
   }
 
-  /** What a request names is read from now on, as it says; what it forgets is not. */
+  get snapshot(): SessionSnapshot {
+    const { id, epoch, usesIds, isFollower, owner } = this;
+    const entries = this.#entries().sort(byTurn);
+    return { id, epoch, usesIds, isFollower, owner, partitions: entries.map((one) => one.asked) };
+  }
+
+  /** Applies an incremental request. */
   follow({ partitions, forgotten, reader }: SessionRequest): void {
-    // What is quiet for one reader may not be for another.
-    if (reader !== this.#reader) this.#wakeAll();
-    this.#reader = reader;
-    for (const partition of partitions) this.name(partition);
+    if (!isSameReader(reader, this.#reader)) {
+      this.#wakeAll();
+      this.#reader = reader;
+    }
+    for (const partition of partitions) this.#name(partition);
     for (const partition of forgotten) this.#forget(partition);
   }
 
-  name(partition: SessionPartition): void {
-    const key = this.#keyOf(partition);
-    let entry = this.#entries.get(key);
-    if (entry === undefined) {
-      entry = new Entry(this, partition, this.#turns++);
-      this.#entries.set(key, entry);
+  /** The entries that a fetch has to read. Those that had records most recently come last. */
+  toRead(): readonly SessionEntry[] {
+    const entries: SessionEntry[] = [];
+    let isSorted = true;
+    let turn = -1;
+    for (const entry of this.#listed) {
+      if (entry.state === "pending") this.#rouse(entry);
+      entry.isListed = entry.state === "awake";
+      if (!entry.isListed) continue;
+      isSorted &&= turn < entry.turn;
+      turn = entry.turn;
+      entries.push(entry);
     }
-    this.#rouse(entry);
-    entry.partition = partition;
+    this.#listed = isSorted ? entries : entries.sort(byTurn);
+    return entries.slice();
   }
 
-  #forget(partition: Named): void {
-    const key = this.#keyOf(partition);
-    const entry = this.#entries.get(key);
-    if (entry === undefined) return;
-    this.#rouse(entry);
-    this.#awake.delete(entry);
-    this.#entries.delete(key);
-  }
-
-  /** In the order in which they are read: what had records comes last. */
-  toRead(): SessionPartition[] {
-    for (const entry of this.#pending) this.#rouse(entry);
-    return [...this.#awake].sort((a, b) => a.turn - b.turn).map(({ partition }) => partition);
-  }
-
-  /** Remembers what the client is told of a partition, and whether there is anything to tell. */
-  tell(partition: Named, told: PartitionReport): boolean {
-    const entry = this.#entries.get(this.#keyOf(partition));
-    if (entry === undefined) return true;
-    const { hasRecords, hasError, isUrgent, highWatermark, logStartOffset } = told;
-    const isNews = hasRecords || hasError || isUrgent || entry.highWatermark !== highWatermark ||
-      entry.logStartOffset !== logStartOffset;
-    if (hasRecords) entry.turn = this.#turns++;
-    // After an error the partition is told again, whatever it has.
-    entry.highWatermark = hasError ? NOTHING_TOLD : highWatermark;
-    entry.logStartOffset = logStartOffset;
-    return isNews;
+  /** Records the result of a read. Returns whether the response has to include the partition. */
+  report(entry: SessionEntry, outcome: CallOutcome<FetchAnswer>): boolean {
+    if (!isRefused(outcome) && outcome.sizeBytes > 0) entry.turn = this.#turns++;
+    return entry.report(outcome) || this.#hasEnded || entry.state === "forgotten";
   }
 
   /**
-   * A read for this reader found nothing, or it was told what a read found: it may rest, if `begin`
-   * lets it. Whether it does; if not, it is read again.
+   * Lets an entry rest after a read of `asked` has found nothing, if `watch` returns a watcher for
+   * it. Returns whether it rests.
    */
-  rest(partition: SessionPartition, begin: (sleeper: Sleeper) => Rest | undefined): boolean {
-    const entry = this.#entries.get(this.#keyOf(partition));
-    // It may have been named anew meanwhile, by another connection.
-    if (this.#isOver || this.#reader === undefined || entry?.partition !== partition) return false;
-    entry.rest ??= begin(entry);
-    if (entry.rest === undefined) return false;
-    this.#awake.delete(entry);
+  rest(
+    entry: SessionEntry,
+    asked: SessionPartition,
+    watch: (sleeper: Sleeper) => Rest | undefined,
+  ): boolean {
+    // Another connection may have named or forgotten it meanwhile.
+    const isCurrent = entry.asked === asked && entry.state !== "forgotten";
+    if (this.#hasEnded || this.#reader === undefined || !isCurrent) return false;
+    if (entry.rest === undefined) {
+      entry.rest = watch(entry);
+      if (entry.rest === undefined) return false;
+      this.#restingCount++;
+    }
     entry.moved(entry.rest);
     return true;
   }
 
-  /** For a fetch that waits: awake as soon as one of those at rest has woken. */
+  /** For a fetch that waits: awake as soon as a resting partition has woken. */
   nextWaking(): Waking {
-    const before = this.#wakings;
-    return { waiters: this.#waiters, isAwake: () => this.#wakings !== before };
+    const before = this.#wakeups;
+    return { waiters: this.#waiters, isAwake: () => this.#wakeups !== before };
   }
 
-  /** No watcher outlives it. A fetch that waits still reads everything. */
+  /** Removes all watchers. A fetch that is waiting reads all partitions, and responds. */
   end(): void {
-    this.#isOver = true;
+    this.#hasEnded = true;
     this.#wakeAll();
     this.#woken();
   }
 
-  /** By its partition: there may be something to fetch. */
-  wake(entry: Entry): void {
+  /** Called by an entry whose partition may have something to fetch. */
+  wake(entry: SessionEntry): void {
     this.#rouse(entry);
     this.#woken();
   }
 
-  /** By its partition: there is something to tell, or not any more. */
-  pend(entry: Entry, isPending: boolean): void {
-    if (isPending) this.#pending.add(entry);
-    else this.#pending.delete(entry);
+  /** Called by an entry that has become pending. */
+  list(entry: SessionEntry): void {
+    if (!entry.isListed) this.#listed.push(entry);
+    entry.isListed = true;
+  }
+
+  #name(asked: SessionPartition): void {
+    const key = this.usesIds ? asked.topicId : asked.topic;
+    let topic = this.#topics.get(key);
+    if (topic === undefined) this.#topics.set(key, (topic = new Map()));
+    let entry = topic.get(asked.partition);
+    if (entry === undefined) {
+      entry = new SessionEntry(this, asked, this.#turns++);
+      topic.set(asked.partition, entry);
+      this.#size++;
+    }
+    this.#rouse(entry);
+    entry.asked = asked;
+  }
+
+  #forget({ topic: name, topicId, partition }: PartitionName): void {
+    const key = this.usesIds ? topicId : name;
+    const topic = this.#topics.get(key);
+    const entry = topic?.get(partition);
+    if (topic === undefined || entry === undefined) return;
+    this.#rouse(entry);
+    entry.state = "forgotten";
+    this.#size--;
+    topic.delete(partition);
+    if (topic.size === 0) this.#topics.delete(key);
+  }
+
+  #entries(): SessionEntry[] {
+    return [...this.#topics.values()].flatMap((topic) => [...topic.values()]);
   }
 
   #woken(): void {
-    this.#wakings++;
+    this.#wakeups++;
     this.#waiters.wake();
   }
 
   #wakeAll(): void {
-    if (!this.hasRest) return;
-    for (const entry of this.#entries.values()) this.#rouse(entry);
+    if (this.hasRest) for (const entry of this.#entries()) this.#rouse(entry);
   }
 
-  #rouse(entry: Entry): void {
-    entry.rest?.end();
-    entry.rest = undefined;
-    this.#pending.delete(entry);
-    this.#awake.add(entry);
-  }
-
-  #keyOf(partition: Named): string {
-    return this.usesIds ? idKeyOf(partition) : keyOf(partition);
+  #rouse(entry: SessionEntry): void {
+    const { rest } = entry;
+    if (rest !== undefined) {
+      entry.rest = undefined;
+      this.#restingCount--;
+      rest.end();
+    }
+    entry.state = "awake";
+    this.list(entry);
   }
 }
 
-type Named = Pick<SessionPartition, "topic" | "topicId" | "partition">;
+function byTurn(a: SessionEntry, b: SessionEntry): number {
+  return a.turn - b.turn;
+}
 
-/** One partition of a session, and what the client was told of it last. */
-class Entry implements Sleeper {
-  partition: SessionPartition;
+/** One partition of a session. Only the session changes it. */
+export class SessionEntry implements Sleeper {
+  /** The partition as the client named it last. */
+  asked: SessionPartition;
+  /** Its position in the order of reads. */
   turn: number;
-  /** Of a partition that has just come into the session, whatever it has is news. */
-  highWatermark = NOTHING_TOLD;
-  logStartOffset = NOTHING_TOLD;
-  /** Undefined: it is awake. */
+  state: "awake" | "pending" | "resting" | "forgotten" = "awake";
+  isListed = false;
+  /** The watcher of a pending or resting entry. */
   rest: Rest | undefined;
   readonly #session: Session;
+  /** The offsets in the last response. */
+  #highWatermark = NOT_REPORTED;
+  #logStartOffset = NOT_REPORTED;
 
-  constructor(session: Session, partition: SessionPartition, turn: number) {
+  constructor(session: Session, asked: SessionPartition, turn: number) {
     this.#session = session;
-    this.partition = partition;
+    this.asked = asked;
     this.turn = turn;
   }
 
@@ -192,13 +242,34 @@ class Entry implements Sleeper {
     return this.#session.lastUsedMs;
   }
 
+  /** Remembers the offsets of a result. Returns whether it has news for the client. */
+  report(outcome: CallOutcome<FetchAnswer>): boolean {
+    if (isRefused(outcome)) {
+      // The client also has to learn that the error is over.
+      this.#highWatermark = NOT_REPORTED;
+      return true;
+    }
+    const { highWatermark, logStartOffset, sizeBytes, diverging, nearer } = outcome;
+    const isKnown = this.#isReported(highWatermark, logStartOffset);
+    this.#highWatermark = highWatermark;
+    this.#logStartOffset = logStartOffset;
+    if (!isKnown || sizeBytes > 0 || diverging !== undefined || nearer !== undefined) return true;
+    // A follower ignores a high watermark above its log end, so it may need the same one again.
+    const { highWatermark: ofFollower, fetchOffset } = this.asked;
+    return ofFollower !== undefined && ofFollower < Math.min(highWatermark, fetchOffset);
+  }
+
   moved({ partition: { highWatermark, log }, mayGoOn }: Rest): void {
-    const isTold = this.highWatermark === highWatermark && this.logStartOffset === log.startOffset;
-    this.#session.pend(this, !isTold || !mayGoOn);
+    const isPending = !mayGoOn || !this.#isReported(highWatermark, log.startOffset);
+    this.state = isPending ? "pending" : "resting";
+    if (isPending) this.#session.list(this);
   }
 
   wake(): void {
-    this.rest = undefined;
     this.#session.wake(this);
+  }
+
+  #isReported(highWatermark: number, logStartOffset: number): boolean {
+    return this.#highWatermark === highWatermark && this.#logStartOffset === logStartOffset;
   }
 }

@@ -1,19 +1,14 @@
-// The fetch sessions that one reactor keeps. Their ids tell which reactor that is. All reactors of
-// a node share its slots. When all are taken, one of this reactor's sessions makes room, or else
-// one of another reactor's.
+// The fetch sessions of one reactor. All reactors of a node share the slots: when all are taken, a
+// session of this reactor is evicted, or else one of another. A request for a session that another
+// reactor has moves the session here.
 
 import type { Clock, Random } from "@odradek/base";
 import type { ThreadBounds } from "@odradek/network";
 import type { Refused } from "../partitions/refused.ts";
-import type { MaybePromise } from "../partitions/service.ts";
-import type {
-  FetchSessions,
-  OpenedFetch,
-  SessionAnswer,
-  SessionRequest,
-  PartitionReport,
-} from "./fetch_sessions.ts";
-import { Session } from "./session.ts";
+import type { FetchAnswer, MaybePromise, Outcomes } from "../partitions/service.ts";
+import type { FetchSessions } from "./fetch_sessions.ts";
+import { Session, type SessionSnapshot } from "./session.ts";
+import { NEW_SESSION_EPOCH, NO_SESSION_EPOCH, type SessionRequest } from "./session_request.ts";
 
 export interface SessionCacheOptions {
   readonly clock: Clock;
@@ -22,27 +17,27 @@ export interface SessionCacheOptions {
   readonly slots: number;
   /** Counts the sessions of the node. Told of clients that got none: they fetch in full. */
   readonly bounds: Pick<ThreadBounds, "met" | "node">;
-  /** Asks the other reactors for a slot: see `FetchSessions.giveSlot`. */
-  readonly slotOfOthers: (isFollower: boolean) => MaybePromise<boolean>;
-  /** Ids are this, modulo `reactors`. */
+  /** The sessions of the other reactors. */
+  readonly others: FetchSessions;
+  /** New ids are this, modulo `reactors`, so that no two reactors choose the same. */
   readonly reactor: number;
   readonly reactors: number;
 }
 
-const FULL_WITHOUT_SESSION = -1;
-const FULL_WITH_NEW_SESSION = 0;
 const EPOCH_MAX = 0x7fff_ffff;
-/** Unused for so long, a session may make room for another. */
+/** A session that was unused for this long may be evicted. */
 const EVICTABLE_MS = 120_000;
-/** Asking the others wakes them, and who has no session asks for one with each fetch. */
-const ASK_AGAIN_MS = 1000;
+/**
+ * The backoff after a failed search for a slot. A search visits all sessions of all reactors, and
+ * a client without a session requests one with each fetch.
+ */
+const SEARCH_AGAIN_MS = 1000;
 
 export class SessionCache implements FetchSessions {
   readonly #options: SessionCacheOptions;
-  /** The least recently used first. */
   readonly #sessions = new Map<number, Session>();
-  /** When the others may be asked again, for a follower (true) and for a consumer. Monotonic ms. */
-  readonly #askAgainMs = new Map<boolean, number>();
+  /** The end of that backoff for followers (true) and for consumers, in monotonic ms. */
+  readonly #searchAgainMs = new Map<boolean, number>();
 
   constructor(options: SessionCacheOptions) {
     this.#options = options;
@@ -52,115 +47,109 @@ export class SessionCache implements FetchSessions {
     return this.#sessions.size;
   }
 
-  open(request: SessionRequest): OpenedFetch | Refused {
-    const { sessionId, sessionEpoch, partitions, owner } = request;
-    // Another client could otherwise learn a session's topics, or change the offsets that a parked
-    // follower fetch reports, and with them the high watermark.
-    const found = this.#sessions.get(sessionId);
-    const session = found?.owner === owner ? found : undefined;
-    if (sessionEpoch === FULL_WITHOUT_SESSION || sessionEpoch === FULL_WITH_NEW_SESSION) {
+  /**
+   * Applies an incremental request to its session, and returns that. For a full fetch, ends the
+   * session that it names and returns undefined.
+   */
+  open(request: SessionRequest): MaybePromise<Session | Refused | undefined> {
+    const { sessionId, owner } = request;
+    const { reactors, others } = this.#options;
+    const session = this.#find(sessionId, owner);
+    if (session !== undefined || sessionId <= 0 || reactors === 1) {
+      return this.#open(session, request);
+    }
+    return Promise.resolve(others.surrender(sessionId, owner)).then((snapshot) =>
+      this.#open(snapshot && this.#add(snapshot), request),
+    );
+  }
+
+  /**
+   * Creates a session for a full fetch, whose response has these outcomes. Returns its id, or 0 if
+   * there is no slot.
+   */
+  create(request: SessionRequest, outcomes: Outcomes<FetchAnswer>): MaybePromise<number> {
+    const { usesIds, owner, partitions } = request;
+    // Only followers report their log start offsets.
+    const isFollower = partitions[0]?.logStartOffset !== undefined;
+    const create = (hasSlot: boolean): number => {
+      if (!hasSlot) {
+        this.#tellFull();
+        return 0;
+      }
+      const id = this.#newId();
+      const entries = this.#add({ id, epoch: 1, usesIds, isFollower, owner, partitions }).toRead();
+      outcomes.forEach((outcome, i) => entries[i]?.report(outcome));
+      return id;
+    };
+    const hasSlot = this.#takeSlot(isFollower);
+    return hasSlot instanceof Promise ? hasSlot.then(create) : create(hasSlot);
+  }
+
+  surrender(sessionId: number, owner: string): SessionSnapshot | undefined {
+    const session = this.#find(sessionId, owner);
+    if (session !== undefined) this.#remove(session);
+    return session?.snapshot;
+  }
+
+  giveSlot(isFollower: boolean): boolean {
+    const nowMs = this.#options.clock.monotonic();
+    let evicted: Session | undefined;
+    for (const session of this.#sessions.values()) {
+      const isUnused = nowMs - session.lastUsedMs >= EVICTABLE_MS;
+      const mayGo = isUnused || (isFollower && !session.isFollower);
+      if (mayGo && session.lastUsedMs < (evicted?.lastUsedMs ?? Infinity)) evicted = session;
+    }
+    if (evicted !== undefined) this.#remove(evicted);
+    return evicted !== undefined;
+  }
+
+  /**
+   * Another client must not find a session. It could learn the session's topics, or change the
+   * offsets that a waiting follower fetch reports, and with them the high watermark.
+   */
+  #find(sessionId: number, owner: string): Session | undefined {
+    const session = this.#sessions.get(sessionId);
+    return session?.owner === owner ? session : undefined;
+  }
+
+  #open(session: Session | undefined, request: SessionRequest): Session | Refused | undefined {
+    const { sessionEpoch } = request;
+    if (sessionEpoch === NO_SESSION_EPOCH || sessionEpoch === NEW_SESSION_EPOCH) {
       this.#end(session);
-      return sessionEpoch === FULL_WITHOUT_SESSION
-        ? { session: "none", sessionId: 0, partitions }
-        : { session: "new", sessionId: 0, partitions, owner };
+      return undefined;
     }
     if (session === undefined) return { refused: "FETCH_SESSION_ID_NOT_FOUND" };
     if (session.epoch !== sessionEpoch) return { refused: "INVALID_FETCH_SESSION_EPOCH" };
     if (session.usesIds !== request.usesIds) return { refused: "FETCH_SESSION_TOPIC_ID_ERROR" };
-    return this.#next(session, request);
-  }
-
-  #next(session: Session, request: SessionRequest): OpenedFetch {
     session.follow(request);
-    if (session.size === 0) {
-      this.#end(session);
-      return { session: "none", sessionId: 0, partitions: [] };
-    }
     session.epoch = epochAfter(session.epoch);
-    this.#touch(session);
-    return { session: "next", sessionId: session.id, partitions: session.toRead() };
+    session.lastUsedMs = this.#options.clock.monotonic();
+    if (session.size === 0) this.#end(session);
+    return session;
   }
 
-  find(sessionId: number): Session | undefined {
-    return this.#sessions.get(sessionId);
+  /** Adds a session that has a slot. */
+  #add(snapshot: SessionSnapshot): Session {
+    // The reactor that chose the id of a moved session may have chosen it again.
+    this.#end(this.#sessions.get(snapshot.id));
+    const session = new Session(snapshot);
+    session.lastUsedMs = this.#options.clock.monotonic();
+    this.#sessions.set(session.id, session);
+    return session;
   }
 
-  answer(
-    opened: OpenedFetch,
-    told: readonly PartitionReport[],
-    usesIds: boolean,
-  ): MaybePromise<SessionAnswer> {
-    if (opened.session === "new") return this.#make(opened, told, usesIds);
-    const session = this.#sessions.get(opened.sessionId);
-    const all = told.map(() => true);
-    // Evicted while the fetch waited: the client hears everything, and of the loss next time.
-    if (session === undefined) return { sessionId: opened.sessionId, included: all };
-    const included = opened.partitions.map((partition, i) =>
-      session.tell(partition, told[i] as PartitionReport)
-    );
-    return { sessionId: session.id, included };
-  }
-
-  giveSlot(isFollower: boolean): boolean {
-    const { clock } = this.#options;
-    const [oldest] = this.#sessions.values();
-    const isUnused = oldest !== undefined && clock.monotonic() - oldest.lastUsedMs >= EVICTABLE_MS;
-    const consumer = this.#sessions.values().find((session) => !session.isFollower);
-    const evicted = isUnused ? oldest : isFollower ? consumer : undefined;
-    if (evicted === undefined) return false;
-    this.#remove(evicted);
-    return true;
-  }
-
-  #make(
-    opened: OpenedFetch,
-    told: readonly PartitionReport[],
-    usesIds: boolean,
-  ): MaybePromise<SessionAnswer> {
-    // Only followers tell where their logs begin.
-    const isFollower = opened.partitions[0]?.logStartOffset !== undefined;
-    const answer = (hasSlot: boolean): SessionAnswer => {
-      if (hasSlot) return this.#begin(opened, told, { usesIds, isFollower });
-      this.#tellFull();
-      return { sessionId: 0, included: told.map(() => true) };
-    };
-    const hasSlot = this.#takeSlot(isFollower);
-    return hasSlot instanceof Promise ? hasSlot.then(answer) : answer(hasSlot);
-  }
-
-  #begin(
-    { partitions, owner }: OpenedFetch,
-    told: readonly PartitionReport[],
-    { usesIds, isFollower }: Pick<Session, "usesIds" | "isFollower">,
-  ): SessionAnswer {
-    const session = new Session(this.#newId(), { usesIds, isFollower, owner });
-    for (const partition of partitions) session.name(partition);
-    // It reads them in their order, also those that had records.
-    partitions.forEach((partition, i) => {
-      session.tell(partition, { ...told[i] as PartitionReport, hasRecords: false });
-    });
-    this.#touch(session);
-    return { sessionId: session.id, included: told.map(() => true) };
-  }
-
-  /** Who follows very many partitions must not fetch them in full: a consumer makes room. */
   #takeSlot(isFollower: boolean): MaybePromise<boolean> {
-    const { slots, bounds } = this.#options;
-    if (bounds.node.takeFetchSession(slots) || this.giveSlot(isFollower)) return true;
-    return this.#askOthers(isFollower);
-  }
-
-  #askOthers(isFollower: boolean): MaybePromise<boolean> {
-    const { clock, slotOfOthers } = this.#options;
+    const { slots, bounds, clock, reactors, others } = this.#options;
+    if (bounds.node.takeFetchSession(slots)) return true;
     const nowMs = clock.monotonic();
-    if (nowMs < (this.#askAgainMs.get(isFollower) ?? 0)) return false;
-    this.#askAgainMs.set(isFollower, nowMs + ASK_AGAIN_MS);
-    const answered = (isGiven: boolean): boolean => {
-      if (isGiven) this.#askAgainMs.delete(isFollower);
+    if (nowMs < (this.#searchAgainMs.get(isFollower) ?? 0)) return false;
+    if (this.giveSlot(isFollower)) return true;
+    this.#searchAgainMs.set(isFollower, nowMs + SEARCH_AGAIN_MS);
+    if (reactors === 1) return false;
+    return Promise.resolve(others.giveSlot(isFollower)).then((isGiven) => {
+      if (isGiven) this.#searchAgainMs.delete(isFollower);
       return isGiven;
-    };
-    const given = slotOfOthers(isFollower);
-    return given instanceof Promise ? given.then(answered) : answered(given);
+    });
   }
 
   #tellFull(): void {
@@ -190,12 +179,6 @@ export class SessionCache implements FetchSessions {
   #remove(session: Session): void {
     this.#sessions.delete(session.id);
     session.end();
-  }
-
-  #touch(session: Session): void {
-    session.lastUsedMs = this.#options.clock.monotonic();
-    this.#sessions.delete(session.id);
-    this.#sessions.set(session.id, session);
   }
 }
 

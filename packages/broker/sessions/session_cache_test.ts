@@ -1,20 +1,17 @@
 // Fetch sessions as KIP-227 has them: what a request opens, and what its answer tells.
 
-import { seededRandom } from "@odradek/base";
+import { nodeId, seededRandom } from "@odradek/base";
 import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
 import { NodeBounds } from "@odradek/network";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { isRefused, type Refused } from "../partitions/refused.ts";
+import { type CallOutcome, isRefused } from "../partitions/refused.ts";
+import type { FetchAnswer } from "../partitions/service.ts";
 import { testUuid } from "../testing/images.ts";
-import { answerAtOnce, sessionCache } from "../testing/session_caches.ts";
-import type {
-  OpenedFetch,
-  SessionPartition,
-  SessionRequest,
-  PartitionReport,
-} from "./fetch_sessions.ts";
+import { emptyRead, sessionCache } from "../testing/session_caches.ts";
+import { Session, type SessionEntry } from "./session.ts";
 import { epochAfter, type SessionCache, type SessionCacheOptions } from "./session_cache.ts";
+import type { SessionPartition, SessionRequest } from "./session_request.ts";
 
 const test = suite("sessions/session_cache");
 
@@ -28,8 +25,8 @@ interface Bench {
   readonly cache: SessionCache;
   /** A session of these partitions; its id. */
   make(...partitions: readonly SessionPartition[]): number;
-  /** The next step of a session; the partitions that it reads. */
-  step(sessionId: number, sessionEpoch: number, more?: Partial<SessionRequest>): OpenedFetch;
+  /** The next step of a session; the session. */
+  step(sessionId: number, sessionEpoch: number, more?: Partial<SessionRequest>): Session;
 }
 
 function bench(options: Partial<SessionCacheOptions> = {}, node = NodeBounds.of()): Bench {
@@ -46,10 +43,8 @@ function bench(options: Partial<SessionCacheOptions> = {}, node = NodeBounds.of(
     clock,
     met,
     cache,
-    make(...partitions) {
-      const opened = taken(cache.open(request({ partitions })));
-      return answerAtOnce(cache, opened, partitions.map(() => told()), true).sessionId;
-    },
+    make: (...partitions) =>
+      cache.create(request({ partitions }), partitions.map(() => emptyRead())) as number,
     step: (sessionId, sessionEpoch, more) =>
       taken(cache.open(request({ sessionId, sessionEpoch, ...more }))),
   };
@@ -74,37 +69,32 @@ function partition(index: number, more: Partial<SessionPartition> = {}): Session
   };
 }
 
-/** Nothing new. */
-function told(more: Partial<PartitionReport> = {}): PartitionReport {
-  const nothing = { hasRecords: false, hasError: false, isUrgent: false };
-  return { ...nothing, highWatermark: 5, logStartOffset: 0, ...more };
+const FAILED = { refused: "NOT_LEADER_OR_FOLLOWER" } as const;
+const NOT_FOUND = { refused: "FETCH_SESSION_ID_NOT_FOUND" };
+
+function taken(opened: unknown): Session {
+  assert.instance(opened, Session);
+  return opened as Session;
 }
 
-function taken(opened: OpenedFetch | Refused): OpenedFetch {
-  assert.not(isRefused(opened), JSON.stringify(opened));
-  return opened as OpenedFetch;
-}
+const toRead = (session: Session): SessionPartition[] => session.toRead().map(({ asked }) => asked);
+const indexes = (session: Session): number[] => toRead(session).map((one) => one.partition);
 
-const indexes = ({ partitions }: OpenedFetch): number[] => partitions.map((one) => one.partition);
+/** For each partition that is read, whether the response includes it with this outcome. */
+function included(session: Session, ...outcomes: CallOutcome<FetchAnswer>[]): boolean[] {
+  const entries = session.toRead();
+  return outcomes.map((outcome, i) => session.report(entries[i] as SessionEntry, outcome));
+}
 
 // What requests open.
 
-test("SessionCache.open of a fetch without a session", () => {
-  const { cache } = bench();
-  const partitions = [partition(0)];
-  const opened = cache.open(request({ sessionEpoch: -1, partitions }));
-  assert.equal(opened, { session: "none", sessionId: 0, partitions });
-});
-
-test("SessionCache makes a session of a full fetch, and tells all of it", () => {
-  const { cache } = bench();
-  const partitions = [partition(0), partition(1)];
-  const opened = taken(cache.open(request({ partitions })));
-  assert.equal(opened, { session: "new", sessionId: 0, partitions, owner: "alice" });
+test("SessionCache.open of a full fetch has no session, until one is created", () => {
+  const { cache, make } = bench();
+  for (const sessionEpoch of [-1, 0]) {
+    assert.is(cache.open(request({ sessionEpoch, partitions: [partition(0)] })), undefined);
+  }
   assert.is(cache.count, 0);
-  const { sessionId, included } = answerAtOnce(cache, opened, [told(), told()], true);
-  assert.ok(sessionId > 0);
-  assert.equal(included, [true, true]);
+  assert.ok(make(partition(0), partition(1)) > 0);
   assert.is(cache.count, 1);
 });
 
@@ -112,14 +102,13 @@ test("SessionCache.open goes on with what the session names, with what has chang
   const { make, step } = bench();
   const id = make(partition(0), partition(1));
   const first = step(id, 1);
-  assert.is(first.session, "next");
-  assert.is(first.sessionId, id);
-  assert.equal(first.partitions, [partition(0), partition(1)]);
+  assert.is(first.id, id);
+  assert.equal(toRead(first), [partition(0), partition(1)]);
   const changed = partition(1, { fetchOffset: 70, bytesMax: 9 });
   const second = step(id, 2, { partitions: [changed, partition(2)] });
-  assert.equal(second.partitions, [partition(0), changed, partition(2)]);
+  assert.equal(toRead(second), [partition(0), changed, partition(2)]);
   const third = step(id, 3, { forgotten: [partition(0)], partitions: [partition(4)] });
-  assert.equal(third.partitions, [changed, partition(2), partition(4)]);
+  assert.equal(toRead(third), [changed, partition(2), partition(4)]);
 });
 
 test("SessionCache.open names topics by id or by name, as the session does", () => {
@@ -128,15 +117,15 @@ test("SessionCache.open names topics by id or by name, as the session does", () 
     const nameless = { topic: "", topicId: testUuid(1) };
     const named = { topic: "t", topicId: testUuid(77) };
     const same = usesIds ? nameless : named;
-    const full = taken(cache.open(request({ usesIds, partitions: [partition(0)] })));
-    const { sessionId } = answerAtOnce(cache, full, [told()], usesIds);
+    const full = request({ usesIds, partitions: [partition(0)] });
+    const sessionId = cache.create(full, [emptyRead()]) as number;
     const next = request({
       sessionId,
       sessionEpoch: 1,
       usesIds,
       partitions: [partition(0, { ...same, fetchOffset: 9 })],
     });
-    assert.equal(taken(cache.open(next)).partitions.map((one) => one.fetchOffset), [9]);
+    assert.equal(toRead(taken(cache.open(next))).map((one) => one.fetchOffset), [9]);
     const forgotten = [{ ...same, partition: 0 }, { ...same, partition: 8 }];
     const last = taken(
       cache.open({ ...next, sessionEpoch: 2, partitions: [partition(1)], forgotten }),
@@ -160,7 +149,7 @@ for (const [name, more, error] of REFUSED) {
   test(`SessionCache.open with ${name}: ${error ?? "goes on"}`, () => {
     const { cache, make } = bench();
     const sessionId = make(partition(0));
-    const opened = cache.open(request({ sessionId, sessionEpoch: 1, ...more }));
+    const opened = cache.open(request({ sessionId, sessionEpoch: 1, ...more })) as object;
     assert.is(isRefused(opened) ? opened.refused : undefined, error);
   });
 }
@@ -172,17 +161,16 @@ test("SessionCache.open refuses a step that was made already", () => {
   assert.equal(cache.open(request({ sessionId, sessionEpoch: 1 })), {
     refused: "INVALID_FETCH_SESSION_EPOCH",
   });
-  assert.is(step(sessionId, 2).session, "next");
+  assert.ok(step(sessionId, 2));
 });
 
 for (const sessionEpoch of [0, -1]) {
   test(`SessionCache.open with epoch ${sessionEpoch} ends the session that it names`, () => {
     const { cache, make } = bench();
     const sessionId = make(partition(0));
-    const opened = taken(cache.open(request({ sessionId, sessionEpoch })));
-    assert.is(opened.session, sessionEpoch === 0 ? "new" : "none");
+    assert.is(cache.open(request({ sessionId, sessionEpoch })), undefined);
     assert.is(cache.count, 0);
-    assert.ok(isRefused(cache.open(request({ sessionId, sessionEpoch: 1 }))));
+    assert.equal(cache.open(request({ sessionId, sessionEpoch: 1 })), NOT_FOUND);
   });
 }
 
@@ -190,7 +178,7 @@ test("SessionCache.open ends a session of which nothing is left", () => {
   const { cache, make, step } = bench();
   const id = make(partition(0));
   const opened = step(id, 1, { forgotten: [partition(0)] });
-  assert.equal(opened, { session: "none", sessionId: 0, partitions: [] });
+  assert.is(opened.size, 0);
   assert.is(cache.count, 0);
 });
 
@@ -198,72 +186,70 @@ test("epochAfter the largest int is 1", () => {
   assert.equal([1, 2, EPOCH_MAX - 1, EPOCH_MAX].map(epochAfter), [2, 3, EPOCH_MAX, 1]);
 });
 
-// What answers tell.
+// What responses include.
 
-const NEWS: readonly [name: string, told: PartitionReport, isTold: boolean][] = [
-  ["nothing new", told(), false],
-  ["records", told({ hasRecords: true }), true],
-  ["an error", told({ hasError: true, highWatermark: -1, logStartOffset: -1 }), true],
-  ["what must be told once", told({ isUrgent: true }), true],
-  ["another high watermark", told({ highWatermark: 6 }), true],
-  ["another start", told({ logStartOffset: 1 }), true],
+const NEWS: readonly [name: string, outcome: CallOutcome<FetchAnswer>, isIncluded: boolean][] = [
+  ["nothing new", emptyRead(), false],
+  ["records", emptyRead({ sizeBytes: 70 }), true],
+  ["an error", FAILED, true],
+  ["a diverging epoch", emptyRead({ diverging: { epoch: 1, endOffset: 2 } }), true],
+  ["a preferred replica", emptyRead({ nearer: nodeId(2) }), true],
+  ["another high watermark", emptyRead({ highWatermark: 6 }), true],
+  ["another start", emptyRead({ logStartOffset: 1 }), true],
 ];
 
-for (const [name, news, isTold] of NEWS) {
-  test(`SessionCache.answer of ${name} is ${isTold ? "told" : "left out"}`, () => {
-    const { cache, make, step } = bench();
+for (const [name, news, isIncluded] of NEWS) {
+  test(`Session.report of ${name} is ${isIncluded ? "included" : "left out"}`, () => {
+    const { make, step } = bench();
     const id = make(partition(0), partition(1));
-    const opened = step(id, 1);
-    const answer = answerAtOnce(cache, opened, [told(), news], true);
-    assert.equal(answer, { sessionId: id, included: [false, isTold] });
+    assert.equal(included(step(id, 1), emptyRead(), news), [false, isIncluded]);
   });
 }
 
-test("SessionCache.answer tells a change once", () => {
-  const { cache, make, step } = bench();
-  const id = make(partition(0));
-  const tells = (epoch: number, news: PartitionReport) =>
-    answerAtOnce(cache, step(id, epoch), [news], true).included[0];
-  assert.is(tells(1, told({ highWatermark: 9 })), true);
-  assert.is(tells(2, told({ highWatermark: 9 })), false);
+test("Session.report repeats a high watermark that the follower could not apply before", () => {
+  const { make, step } = bench();
+  const follower = (highWatermark: number) => partition(0, { fetchOffset: 5, highWatermark });
+  const id = make(follower(3));
+  assert.equal(included(step(id, 1), emptyRead()), [true]);
+  assert.equal(included(step(id, 2, { partitions: [follower(5)] }), emptyRead()), [false]);
 });
 
-test("SessionCache.answer tells after an error what there is, even if it is as before", () => {
-  const { cache, make, step } = bench();
+test("Session.report includes a change once", () => {
+  const { make, step } = bench();
   const id = make(partition(0));
-  const failed = told({ hasError: true, highWatermark: -1, logStartOffset: -1 });
-  const tells = (epoch: number, news: PartitionReport) =>
-    answerAtOnce(cache, step(id, epoch), [news], true).included[0];
-  assert.is(tells(1, failed), true);
-  assert.is(tells(2, failed), true, "and errors as long as they last");
-  assert.is(tells(3, told()), true);
-  assert.is(tells(4, told()), false);
+  assert.equal(included(step(id, 1), emptyRead({ highWatermark: 9 })), [true]);
+  assert.equal(included(step(id, 2), emptyRead({ highWatermark: 9 })), [false]);
 });
 
-test("SessionCache.answer tells of a partition that began with an error when it is over", () => {
+test("Session.report includes each error, and the unchanged offsets after it", () => {
+  const { make, step } = bench();
+  const id = make(partition(0));
+  const outcomes = [FAILED, FAILED, emptyRead(), emptyRead()];
+  const all = outcomes.flatMap((outcome, i) => included(step(id, i + 1), outcome));
+  assert.equal(all, [true, true, true, false]);
+});
+
+test("Session.report includes a partition that began with an error when that is over", () => {
   const { cache, step } = bench();
-  const opened = taken(cache.open(request({ partitions: [partition(0)] })));
-  const failed = told({ hasError: true, highWatermark: 5 });
-  const { sessionId } = answerAtOnce(cache, opened, [failed], true);
-  assert.equal(answerAtOnce(cache, step(sessionId, 1), [told()], true).included, [true]);
+  const sessionId = cache.create(request({ partitions: [partition(0)] }), [FAILED]) as number;
+  assert.equal(included(step(sessionId, 1), emptyRead()), [true]);
 });
 
-test("SessionCache.answer tells of a partition that has come into the session", () => {
-  const { cache, make, step } = bench();
+test("Session.report includes a partition that has come into the session", () => {
+  const { make, step } = bench();
   const id = make(partition(0));
-  const opened = step(id, 1, { partitions: [partition(1)] });
-  assert.equal(answerAtOnce(cache, opened, [told(), told()], true).included, [false, true]);
-  assert.equal(answerAtOnce(cache, step(id, 2), [told(), told()], true).included, [false, false]);
+  const session = step(id, 1, { partitions: [partition(1)] });
+  assert.equal(included(session, emptyRead(), emptyRead()), [false, true]);
+  assert.equal(included(step(id, 2), emptyRead(), emptyRead()), [false, false]);
 });
 
-test("SessionCache reads last what had records, so that all get their turn", () => {
-  const { cache, make, step } = bench();
+test("Session reads last what had records, so that all get their turn", () => {
+  const { make, step } = bench();
   const id = make(partition(0), partition(1), partition(2));
-  const opened = step(id, 1);
-  answerAtOnce(cache, opened, [told({ hasRecords: true }), told(), told()], true);
+  included(step(id, 1), emptyRead({ sizeBytes: 70 }), emptyRead(), emptyRead());
   const next = step(id, 2);
   assert.equal(indexes(next), [1, 2, 0]);
-  answerAtOnce(cache, next, [told({ hasRecords: true }), told(), told()], true);
+  included(next, emptyRead({ sizeBytes: 70 }), emptyRead(), emptyRead());
   assert.equal(indexes(step(id, 3)), [2, 0, 1]);
 });
 
@@ -286,9 +272,9 @@ test("SessionCache lets a follower have the place of a consumer, never of a foll
   assert.is(make(partition(2)), 0, "a consumer pushes nobody out");
   const third = make(follower(3));
   assert.ok(third > 0);
-  assert.ok(isRefused(cache.open(request({ sessionId: second, sessionEpoch: 1 }))));
+  assert.equal(cache.open(request({ sessionId: second, sessionEpoch: 1 })), NOT_FOUND);
   await clock.runUntil(1000);
-  assert.is(step(first, 1).session, "next");
+  assert.ok(step(first, 1));
   assert.is(make(follower(4)), 0);
 });
 
@@ -297,14 +283,14 @@ test("SessionCache makes room by the one that was not used for the longest time"
   const [first, second] = [make(partition(0)), make(partition(1))];
   await clock.runUntil(1000);
   step(first, 1);
-  await clock.runUntil(EVICTABLE_MS - 1);
+  await clock.runUntil(EVICTABLE_MS - 1000);
   assert.is(make(partition(2)), 0, "it was used less than two minutes ago");
   await clock.runUntil(EVICTABLE_MS);
   const third = make(partition(2));
   assert.ok(third > 0);
   assert.is(cache.count, 2);
-  assert.ok(isRefused(cache.open(request({ sessionId: second, sessionEpoch: 1 }))));
-  assert.is(step(first, 2).session, "next");
+  assert.equal(cache.open(request({ sessionId: second, sessionEpoch: 1 })), NOT_FOUND);
+  assert.ok(step(first, 2));
 });
 
 /** Three reactors of a node, which ask each other for slots in a later turn. */
@@ -320,17 +306,19 @@ function reactorsWith(slots: number) {
       reactor,
       reactors: 3,
       bounds: { met: (bound) => void met.push(bound), node },
-      slotOfOthers: async (isFollower) => {
-        asked.push(reactor);
-        await Promise.resolve();
-        return caches.some((one, i) => i !== reactor && one.giveSlot(isFollower));
+      others: {
+        surrender: (...args) => caches.map((one) => one.surrender(...args)).find(Boolean),
+        giveSlot: async (isFollower) => {
+          asked.push(reactor);
+          await Promise.resolve();
+          return caches.some((one, i) => i !== reactor && one.giveSlot(isFollower));
+        },
       },
     })
   );
   const make = async (reactor: number, more: Partial<SessionPartition> = {}): Promise<number> => {
     const cache = caches[reactor] as SessionCache;
-    const opened = taken(cache.open(request({ partitions: [partition(0, more)] })));
-    return (await cache.answer(opened, [told()], true)).sessionId;
+    return await cache.create(request({ partitions: [partition(0, more)] }), [emptyRead()]);
   };
   const counts = () => [...caches.map(({ count }) => count), node.fetchSessions];
   return { caches, clock, met, asked, make, counts };
@@ -382,14 +370,29 @@ test("SessionCache asks the other reactors once a second while they have no slot
   assert.is(met.length, 4);
 });
 
-test("SessionCache.answer of a session that was evicted meanwhile tells everything", async () => {
-  const { cache, clock, make, step } = bench({ slots: 1 });
+test("SessionCache moves a session to the reactor that gets its next request", async () => {
+  const { caches, make, counts } = reactorsWith(1);
+  const sessionId = await make(0, { fetchOffset: 7 });
+  const open = (reactor: number, more: Partial<SessionRequest>) =>
+    caches[reactor]?.open(request({ sessionId, ...more }));
+  assert.equal(await open(1, { sessionEpoch: 1, owner: "mallory" }), NOT_FOUND);
+  assert.equal(counts(), [1, 0, 0, 1]);
+  const moved = taken(await open(1, { sessionEpoch: 1, partitions: [partition(1)] }));
+  assert.equal(toRead(moved), [partition(0, { fetchOffset: 7 }), partition(1)]);
+  assert.equal(counts(), [0, 1, 0, 1]);
+  assert.equal(indexes(taken(await open(2, { sessionEpoch: 2 }))), [0, 1]);
+  assert.equal(counts(), [0, 0, 1, 1]);
+  assert.is(await open(0, { sessionEpoch: -1 }), undefined);
+  assert.equal(counts(), [0, 0, 0, 0]);
+});
+
+test("Session.report of a session that was evicted meanwhile includes everything", async () => {
+  const { clock, make, step } = bench({ slots: 1 });
   const id = make(partition(0));
   const opened = step(id, 1);
   await clock.runUntil(EVICTABLE_MS);
   make(partition(1));
-  const answer = answerAtOnce(cache, opened, [told()], true);
-  assert.equal(answer, { sessionId: id, included: [true] });
+  assert.equal(included(opened, emptyRead()), [true]);
 });
 
 test("SessionCache gives ids that tell whose they are, and never 0", () => {

@@ -1,10 +1,10 @@
-// What a session hears: which partitions a fetch names, and what its answer says of them.
+// The parts of a Fetch request that concern its session, as plain values.
 
 import type { Uuid } from "@odradek/base";
 
 /** A partition as a fetch names it: by topic name, or by id where the request has ids. */
 export interface SessionPartition {
-  /** If it was named by id, what it was called then; empty: there was no such topic. */
+  /** With an id: the topic's name at the time of the request, or empty if it was unknown. */
   readonly topic: string;
   readonly topicId: Uuid;
   readonly partition: number;
@@ -14,8 +14,31 @@ export interface SessionPartition {
   readonly bytesMax: number;
   /** The follower's high watermark; undefined if it was not sent. */
   readonly highWatermark?: number | undefined;
-  /** The follower's log start offset. */
-  readonly logStartOffset?: number;
+  /** The follower's log start offset; undefined for a consumer. */
+  readonly logStartOffset?: number | undefined;
+}
+
+export type PartitionName = Pick<SessionPartition, "topic" | "topicId" | "partition">;
+
+/** Everything besides its offset that decides whether a partition has something for a client. */
+export interface SessionReader {
+  readonly replicaId: number;
+  readonly brokerEpoch: number;
+  readonly isReadCommitted: boolean;
+  readonly mayReadFollower: boolean;
+  /** `Hooks.revision`: after a change of the ACLs, all partitions are authorized again. */
+  readonly aclRevision: number;
+}
+
+export function isSameReader(a: SessionReader | undefined, b: SessionReader | undefined): boolean {
+  if (a === undefined || b === undefined) return a === b;
+  return (
+    a.replicaId === b.replicaId &&
+    a.brokerEpoch === b.brokerEpoch &&
+    a.isReadCommitted === b.isReadCommitted &&
+    a.mayReadFollower === b.mayReadFollower &&
+    a.aclRevision === b.aclRevision
+  );
 }
 
 export interface SessionRequest {
@@ -26,17 +49,12 @@ export interface SessionRequest {
   readonly owner: string;
   /** All partitions of a full fetch; the new and changed ones of an incremental fetch. */
   readonly partitions: readonly SessionPartition[];
-  readonly forgotten: readonly Pick<SessionPartition, "topic" | "topicId" | "partition">[];
-  /** By whom and how it is read, where partitions may rest; undefined: all are read each time. */
-  readonly reader?: string | undefined;
+  readonly forgotten: readonly PartitionName[];
+  /** Undefined: no partition may be skipped. */
+  readonly reader?: SessionReader | undefined;
 }
 
-/** What an answer says of one partition, as far as a session remembers it. */
-export interface PartitionReport {
-  readonly hasRecords: boolean;
-  readonly hasError: boolean;
-  /** Something that must be told once, such as a diverging epoch. */
-  readonly isUrgent: boolean;
-  readonly highWatermark: number;
-  readonly logStartOffset: number;
-}
+/** The epoch of a full fetch that wants no session. */
+export const NO_SESSION_EPOCH = -1;
+/** The epoch of a full fetch that wants a new session. */
+export const NEW_SESSION_EPOCH = 0;

@@ -7,9 +7,10 @@ import type { Partition } from "../partitions/partition.ts";
 import { Rest } from "../partitions/replica/rest.ts";
 import { waitFor } from "../partitions/waiters.ts";
 import { testUuid } from "../testing/images.ts";
+import { emptyRead } from "../testing/session_caches.ts";
 import { batchOf, openPartition, simulatedWorld } from "../testing/world.ts";
-import type { SessionPartition, PartitionReport } from "./fetch_sessions.ts";
 import { Session } from "./session.ts";
+import type { SessionPartition } from "./session_request.ts";
 
 const test = suite("sessions/session");
 
@@ -22,6 +23,7 @@ const NOTHING = {
   owner: "alice",
 };
 const TERMS = { replicaId: -1, isReadCommitted: false };
+const READER = { ...TERMS, brokerEpoch: -1, mayReadFollower: true, aclRevision: 0 };
 
 function named(partition: number, fetchOffset = 0): SessionPartition {
   const wish = { leaderEpoch: -1, fetchOffset, lastFetchedEpoch: -1, bytesMax: 1000 };
@@ -32,25 +34,23 @@ function named(partition: number, fetchOffset = 0): SessionPartition {
 async function bench() {
   const world = simulatedWorld();
   const partitions: Partition[] = [];
-  const session = new Session(1, { usesIds: true, isFollower: false, owner: "alice" });
-  session.follow({ ...NOTHING, reader: "me", partitions: [0, 1, 2].map((one) => named(one)) });
+  const session = new Session({ ...NOTHING, id: 1, epoch: 1, isFollower: false });
+  session.follow({ ...NOTHING, reader: READER, partitions: [0, 1, 2].map((one) => named(one)) });
   for (const partition of [0, 1, 2]) partitions.push(await openPartition(world, { partition }));
   const [zero, one, two] = partitions as [Partition, Partition, Partition];
   /** All that are read find nothing, and are told or not. */
   const restAll = (isTold = true): void => {
-    for (const asked of session.toRead()) {
+    for (const entry of session.toRead()) {
+      const { asked } = entry;
       const partition = partitions[asked.partition] as Partition;
-      if (isTold) session.tell(asked, told(partition));
-      session.rest(asked, (sleeper) => Rest.of(partition, asked, { terms: TERMS, sleeper }));
+      const { highWatermark, log } = partition;
+      const read = emptyRead({ highWatermark, logStartOffset: log.startOffset });
+      if (isTold) session.report(entry, read);
+      session.rest(entry, asked, (sleeper) => Rest.of(partition, asked, { terms: TERMS, sleeper }));
     }
   };
-  const read = (): number[] => session.toRead().map(({ partition }) => partition);
+  const read = (): number[] => session.toRead().map(({ asked }) => asked.partition);
   return { session, zero, one, two, restAll, read };
-}
-
-function told({ highWatermark, log }: Partition, hasRecords = false): PartitionReport {
-  const { startOffset: logStartOffset } = log;
-  return { hasRecords, hasError: false, isUrgent: false, highWatermark, logStartOffset };
 }
 
 test("Session reads what has moved, and what is named", async () => {
@@ -60,13 +60,13 @@ test("Session reads what has moved, and what is named", async () => {
   assert.equal(read(), []);
   await one.append(batchOf(["a"]), 1);
   assert.equal(read(), [1]);
-  session.follow({ ...NOTHING, reader: "me", partitions: [named(0)] });
+  session.follow({ ...NOTHING, reader: READER, partitions: [named(0)] });
   assert.equal(read(), [0, 1], "in the order in which they came into it");
 });
 
 test("Session reads at rest what it has not told", async () => {
   const { session, one, restAll, read } = await bench();
-  session.follow({ ...NOTHING, reader: "me", partitions: [named(1, 1)] });
+  session.follow({ ...NOTHING, reader: READER, partitions: [named(1, 1)] });
   await one.append(batchOf(["a"]), 1);
   restAll(false);
   const waking = session.nextWaking();
@@ -108,11 +108,42 @@ test("Session that has ended lets nobody rest, and reads everything", async () =
 
 test("Session wakes all for another reader, and each time where nothing may rest", async () => {
   const { session, restAll, read } = await bench();
-  for (const reader of ["you", undefined, undefined]) {
+  for (const reader of [
+    { ...READER, aclRevision: 1 },
+    READER,
+    { ...READER, isReadCommitted: true },
+    READER,
+    { ...READER, mayReadFollower: false },
+    READER,
+    { ...READER, replicaId: 2 },
+    { ...READER, replicaId: 2, brokerEpoch: 8 },
+    undefined,
+    undefined,
+  ]) {
     restAll();
     session.follow({ ...NOTHING, reader });
     assert.equal(read(), [0, 1, 2]);
   }
+});
+
+test("Session reads a partition again that has left this reactor", async () => {
+  const { session, one, restAll, read } = await bench();
+  restAll();
+  const waking = session.nextWaking();
+  one.leave();
+  assert.ok(waking.isAwake());
+  assert.equal(read(), [1]);
+  assert.is(one.waiters.size, 0);
+});
+
+test("Session does not let an entry rest that another connection has changed", async () => {
+  const { session, read } = await bench();
+  const before = session.toRead().map((entry) => ({ entry, asked: entry.asked }));
+  session.follow({ ...NOTHING, reader: READER, partitions: [named(0, 7)], forgotten: [named(1)] });
+  for (const { entry, asked } of before.slice(0, 2)) {
+    assert.not(session.rest(entry, asked, () => assert.unreachable() as never));
+  }
+  assert.equal(read(), [0, 2]);
 });
 
 test.run();

@@ -76,8 +76,8 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
     // A record is safe when its own leader says so, not when that is none any more.
     name: "old_leader_answers",
     file: "packages/broker/partitions/serving/committed.ts",
-    text: "  if (!isLed()) throw access.notLed(partition.topicId);\n",
-    instead: "  if (!isLed()) return;\n",
+    text: `    if (result === "not led") throw access.notLed(this.#target.partition.topicId);\n`,
+    instead: `    if (result === "not led") return;\n`,
     caughtBy: ["history", "high_watermark", "in_sync", "replicas", "compaction"],
   },
   {
@@ -166,7 +166,7 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
     name: "moved_partition_stays_at_rest",
     file: "packages/broker/sessions/session.ts",
     text: "    this.#rouse(entry);\n    this.#woken();\n",
-    instead: "    entry.rest = undefined;\n    this.#woken();\n",
+    instead: "    entry.rest?.end();\n    this.#woken();\n",
     caughtBy: ["history", "liveness"],
   },
   {

@@ -33,6 +33,7 @@ export class Rest implements Watcher {
   readonly #terms: FetchTerms;
   readonly #sleeper: Sleeper;
   readonly #leaderEpoch: number;
+  #hasEnded = false;
 
   private constructor(partition: Partition, wish: FetchWish, { terms, sleeper }: RestWish) {
     this.partition = partition;
@@ -65,6 +66,8 @@ export class Rest implements Watcher {
   }
 
   end(): void {
+    if (this.#hasEnded) return;
+    this.#hasEnded = true;
     this.#watched.waiters.remove(this);
     this.#tellLeader();
   }

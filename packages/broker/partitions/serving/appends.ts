@@ -6,7 +6,7 @@ import type { ErrorName } from "@odradek/protocol/errors";
 import { Batch } from "@odradek/protocol/records/batch";
 import { claimSpace, fullVolumeFault } from "../writing/free_space.ts";
 import type { Appended, Partition } from "../partition.ts";
-import { attemptAsync, type CallOutcome, isRefused, type Refused, refusedBy } from "../refused.ts";
+import { type CallOutcome, isRefused, type Refused, refusedBy } from "../refused.ts";
 import type {
   AppendAnswer,
   AppendCall,
@@ -17,7 +17,7 @@ import type {
 } from "../service.ts";
 import { SharedAppend } from "../writing/shared_write.ts";
 import { type GatheringTerms, WriteTurn } from "../writing/write_turn.ts";
-import { untilCommitted } from "./committed.ts";
+import { CommitWait, whenDecided } from "./committed.ts";
 import type { PartitionAccess } from "./partition_access.ts";
 import { TransactionEntry, type TransactionEntryOptions } from "./transaction_entry.ts";
 
@@ -45,9 +45,19 @@ interface WantedAppend {
   readonly leaderEpoch: number;
 }
 
-/** A function returns the outcome once the turn of the event loop is over. */
-type AppendResult =
-  MaybePromise<CallOutcome<AppendAnswer>> | (() => MaybePromise<CallOutcome<AppendAnswer>>);
+/** An append that is in the log, and that the in-sync replicas do not have yet. */
+class Uncommitted extends CommitWait {
+  readonly appended: Appended;
+
+  constructor({ partition, leaderEpoch }: WantedAppend, appended: Appended) {
+    super({ partition, leaderEpoch, nextOffset: appended.nextOffset });
+    this.appended = appended;
+  }
+}
+
+type WrittenResult = MaybePromise<CallOutcome<AppendAnswer>> | Uncommitted;
+/** A function returns the result once the turn of the event loop is over. */
+type AppendResult = WrittenResult | (() => WrittenResult);
 
 export interface AppendsOptions {
   readonly clock: Clock;
@@ -82,11 +92,36 @@ export class Appends {
     const results = calls.map((call) => this.#answer(call, terms));
     const { over } = this.#turn;
     const areDone = over === undefined || results.every((result) => typeof result !== "function");
-    if (areDone) return together(results as MaybePromise<CallOutcome<AppendAnswer>>[]);
-    // One promise for all that wait for the end of the turn, so that their answers leave together.
-    return over.then(() =>
-      together(results.map((result) => (typeof result === "function" ? result() : result))),
-    );
+    if (areDone) return this.#commit(results as WrittenResult[], terms);
+    // All that wait for the end of the turn share a promise, so their responses leave together.
+    return over.then(() => {
+      const written = results.map((result) => (typeof result === "function" ? result() : result));
+      return this.#commit(written, terms);
+    });
+  }
+
+  /** Waits for the in-sync replicas, with one timer and one promise for all appends. */
+  #commit(
+    results: readonly WrittenResult[],
+    { timeoutMs }: Pick<AppendTerms, "timeoutMs">,
+  ): MaybePromise<Outcomes<AppendAnswer>> {
+    const waits = results.filter((result) => result instanceof Uncommitted);
+    if (waits.length === 0) return together(results as MaybePromise<CallOutcome<AppendAnswer>>[]);
+    this.waiting += waits.length;
+    const terms = { timeoutMs, clock: this.#clock };
+    return new Promise<void>((resolve) => whenDecided(waits, terms, resolve)).then(() => {
+      this.waiting -= waits.length;
+      return together(results.map((one) => (one instanceof Uncommitted ? this.#result(one) : one)));
+    });
+  }
+
+  #result(wait: Uncommitted): CallOutcome<AppendAnswer> {
+    try {
+      wait.check(this.#access);
+      return wait.appended;
+    } catch (error) {
+      return refusedBy(error);
+    }
   }
 
   #answer(call: AppendCall, terms: AppendTerms): AppendResult {
@@ -121,9 +156,9 @@ export class Appends {
     terms: AppendTerms,
   ): Promise<CallOutcome<AppendAnswer>> {
     const result = this.#append(partition, call, terms);
-    if (typeof result !== "function") return await result;
-    await this.#turn.over;
-    return await result();
+    if (typeof result === "function") await this.#turn.over;
+    const [outcome] = await this.#commit([typeof result === "function" ? result() : result], terms);
+    return outcome as CallOutcome<AppendAnswer>;
   }
 
   #append(partition: Partition, call: AppendCall, { timeoutMs }: AppendTerms): AppendResult {
@@ -150,7 +185,7 @@ export class Appends {
     }
   }
 
-  #written(wanted: WantedAppend, shared: SharedAppend): MaybePromise<CallOutcome<AppendAnswer>> {
+  #written(wanted: WantedAppend, shared: SharedAppend): WrittenResult {
     try {
       return this.#finish(wanted, shared.result);
     } catch (error) {
@@ -166,35 +201,20 @@ export class Appends {
     return withLogStart(refused, partition);
   }
 
-  #finish(
-    wanted: WantedAppend,
-    appended: Appended | Promise<Appended>,
-  ): MaybePromise<CallOutcome<AppendAnswer>> {
+  #finish(wanted: WantedAppend, appended: Appended | Promise<Appended>): WrittenResult {
     const { partition, acks } = wanted;
     if (!(appended instanceof Promise)) {
       const isDone = acks !== ACKS_ALL || (isLed(wanted) && isCommitted(partition, appended));
-      return isDone ? appended : attemptAsync(() => this.#commit(wanted, appended));
+      return isDone ? appended : new Uncommitted(wanted, appended);
     }
     return this.#access
       .attempt(partition, async () => {
         const done = await appended;
-        return acks === ACKS_ALL ? await this.#commit(wanted, done) : done;
+        if (acks !== ACKS_ALL) return done;
+        const [outcome] = await this.#commit([new Uncommitted(wanted, done)], wanted);
+        return outcome as CallOutcome<AppendAnswer>;
       })
       .then((outcome) => (isRefused(outcome) ? withLogStart(outcome, partition) : outcome));
-  }
-
-  /** Resolves when the in-sync replicas have the batch. */
-  async #commit(wanted: WantedAppend, appended: Appended): Promise<AppendAnswer> {
-    const { timeoutMs } = wanted;
-    const { nextOffset } = appended;
-    this.waiting++;
-    try {
-      const terms = { timeoutMs, clock: this.#clock };
-      await untilCommitted(this.#access, { ...wanted, nextOffset }, terms);
-    } finally {
-      this.waiting--;
-    }
-    return appended;
   }
 }
 

@@ -3,11 +3,11 @@
 
 import { type Clock, Fault } from "@odradek/base";
 import type { Throttle } from "../../replication/throttle.ts";
-import { bytesFor } from "../fetch.ts";
+import { bytesFor, type FetchTerms } from "../fetch.ts";
 import type { Partition } from "../partition.ts";
 import type { Partitions } from "../partitions.ts";
 import type { FetchCall, WaitTerms } from "../service.ts";
-import { type Waitable, waitFor } from "../waiters.ts";
+import { type Waitable, whenReady } from "../waiters.ts";
 
 export interface DataWaitsOptions {
   readonly partitions: Partitions;
@@ -33,27 +33,24 @@ export class DataWaits {
   }
 
   /** As `PartitionService.waitForData`. Also resolves when the client has gone. */
-  async untilReady(calls: readonly FetchCall[], terms: WaitTerms): Promise<void> {
+  untilReady(calls: readonly FetchCall[], terms: WaitTerms): Promise<void> {
     const { clock, throttle } = this.#options;
-    const { resting, bytesMin, timeoutMs, signal } = terms;
+    const { replicaId, isReadCommitted, resting, bytesMin, timeoutMs, signal } = terms;
+    const isFollower = replicaId >= 0;
     const watched = this.#watch(calls);
-    const throttled = { ...terms, throttle };
+    const reader = isFollower ? { replicaId, isReadCommitted, throttle } : terms;
+    const waitables = waitablesOf(watched, terms);
+    const isReady = (): boolean =>
+      resting?.isAwake() === true || bytesForAll(watched, reader) >= bytesMin;
     this.waiting++;
-    const end = await waitFor({
-      waitables: waitablesOf(watched, terms),
-      isReady: () =>
-        resting?.isAwake() === true ||
-        watched.some(({ partition, leaderEpoch }) => partition.leaderEpoch !== leaderEpoch) ||
-        bytesForAll(watched, throttled) >= bytesMin,
-      timeoutMs,
-      clock,
-      signal,
-    });
-    this.waiting--;
-    // Other appends of the same turn go to the follower in the same answer.
-    if (end === "ready" && terms.replicaId >= 0) {
-      await new Promise<void>((resolve) => clock.soon(resolve));
-    }
+    return new Promise((resolve) =>
+      whenReady({ waitables, isReady, timeoutMs, clock, signal }, (end) => {
+        this.waiting--;
+        // Other appends of the same turn go to the follower in the same response.
+        if (end === "ready" && isFollower) clock.soon(resolve);
+        else resolve();
+      }),
+    );
   }
 
   /** Leaves out partitions that are not here. The next fetch will refuse them. */
@@ -80,14 +77,17 @@ function waitablesOf(
   return waitables;
 }
 
-function bytesForAll(watched: readonly WatchedCall[], terms: WaitTerms): number {
-  return watched.reduce((sum, { call, partition }) => {
-    return sum + bytesOrFault(partition, call, terms);
-  }, 0);
+function bytesForAll(watched: readonly WatchedCall[], terms: FetchTerms): number {
+  let sum = 0;
+  for (const { call, partition, leaderEpoch } of watched) {
+    if (partition.leaderEpoch !== leaderEpoch) return Number.POSITIVE_INFINITY;
+    sum += bytesOrFault(partition, call, terms);
+  }
+  return sum;
 }
 
 /** Ends the wait if the disk fails. The next fetch will report it. */
-function bytesOrFault(partition: Partition, call: FetchCall, terms: WaitTerms): number {
+function bytesOrFault(partition: Partition, call: FetchCall, terms: FetchTerms): number {
   try {
     return bytesFor(partition, call, terms);
   } catch (error) {

@@ -3,14 +3,14 @@
 
 import type { Traffic } from "../../figures/traffic.ts";
 import type { Throttle } from "../../replication/throttle.ts";
-import { type Fetched, fetchFrom } from "../fetch.ts";
+import { type Fetched, type FetchTerms, fetchFrom } from "../fetch.ts";
 import type { Partition } from "../partition.ts";
 import { type CallOutcome, isRefused, refusedBy } from "../refused.ts";
 import type { FetchAnswer, FetchCall, FetchLimits, MaybePromise, Outcomes } from "../service.ts";
 import type { PartitionAccess } from "./partition_access.ts";
 
 /** What the calls of a fetch that have no answer yet may still use. */
-interface RemainingLimits extends FetchLimits {
+interface RemainingLimits extends FetchTerms {
   bytesLeft: number;
   minOneBatch: boolean;
 }
@@ -27,8 +27,17 @@ export class Fetches {
 
   /** Returns a promise only if bytes have to be read from the disk. */
   answer(calls: readonly FetchCall[], limits: FetchLimits): MaybePromise<Outcomes<FetchAnswer>> {
-    const throttle = this.#throttle;
-    const left = { ...limits, bytesLeft: limits.bytesMax, minOneBatch: true, throttle };
+    const left: RemainingLimits = {
+      replicaId: limits.replicaId,
+      brokerEpoch: limits.brokerEpoch ?? -1,
+      isReadCommitted: limits.isReadCommitted,
+      mayReadFollower: limits.mayReadFollower === true,
+      rack: limits.rack ?? "",
+      listener: limits.listener ?? "",
+      throttle: this.#throttle,
+      bytesLeft: limits.bytesMax,
+      minOneBatch: true,
+    };
     return this.#answerRest(calls, left, []);
   }
 
@@ -71,7 +80,7 @@ export class Fetches {
 }
 
 /** Counts the bytes of an answer as sent to a consumer or to a follower. */
-function counted(fetched: Fetched, traffic: Traffic, { replicaId }: FetchLimits): Fetched {
+function counted(fetched: Fetched, traffic: Traffic, { replicaId }: FetchTerms): Fetched {
   if (replicaId < 0) traffic.bytesOut += fetched.sizeBytes;
   else traffic.replicationBytesOut += fetched.sizeBytes;
   return fetched;

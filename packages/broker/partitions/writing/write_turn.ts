@@ -15,7 +15,7 @@ const LARGE_BYTES = 32 * 1024;
 
 /** Says when batches are gathered. */
 export interface GatheringTerms {
-  /** Fewer batches in a turn are written at once. */
+  /** Coalescing stops unless it saves as many writes per turn as this many batches in one log. */
   readonly batchesMin: number;
   /** So many of those are written before another turn is tried. */
   readonly batchesBetween: number;
@@ -105,15 +105,17 @@ export class WriteTurn {
 
   #end(): void {
     this.#write();
-    this.#partitions = [];
     this.#count();
+    this.#partitions = [];
     this.#over?.resolve();
     this.#over = undefined;
   }
 
   #count(): void {
     const { batchesMin, batchesBetween } = this.#terms;
-    this.#batchesUsual += (this.#batchCount - this.#batchesUsual) / TURNS;
+    // Batches for different partitions need a write each, so coalescing them gains nothing.
+    const batches = Math.max(0, this.#batchCount - this.#partitions.length + 1);
+    this.#batchesUsual += (batches - this.#batchesUsual) / TURNS;
     this.#batchCount = 0;
     if (this.#batchesUsual >= batchesMin) return;
     this.#isGathering = false;

@@ -164,4 +164,16 @@ test("WriteTurn gathers only while turns bring many batches", async () => {
   assert.equal(await atOnce(1), [true]);
 });
 
+test("WriteTurn stops gathering if each batch of a turn is for another partition", async () => {
+  const { world, service } = await opened({ gathering: { batchesMin: 2, batchesBetween: 2 } });
+  const isAtOnce: boolean[] = [];
+  for (let turn = 0; turn < 3; turn++) {
+    await world.clock.runUntil(world.clock.monotonic() + 1);
+    const answer = service.append([call(ALPHA, "a"), call(BETA, "b")], TERMS);
+    isAtOnce.push(!(answer instanceof Promise));
+    await world.settle(answer);
+  }
+  assert.equal(isAtOnce, [false, true, false]);
+});
+
 test.run();

@@ -13,7 +13,6 @@ import {
   firstOfOthers,
   namedReactor,
   onePartition,
-  oneSession,
   type Route,
   trimmed,
 } from "./routes.ts";
@@ -71,9 +70,8 @@ const CALLS: CallTable = {
     located: { route: eachPartition() },
   },
   sessions: {
-    open: { route: oneSession() },
-    answer: { route: oneSession() },
-    giveSlot: { route: firstOfOthers },
+    surrender: { route: firstOfOthers() },
+    giveSlot: { route: firstOfOthers() },
   },
   coordinators: {
     ask: { route: onePartition() },

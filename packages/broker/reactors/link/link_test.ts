@@ -15,7 +15,7 @@ import { type FakeAnswers, fakePartitions, fetchedBytes } from "../../testing/fa
 import { testUuid } from "../../testing/images.ts";
 import { isRefused } from "../../partitions/refused.ts";
 import type { AppendCall, FetchAnswer, FetchCall, WaitTerms } from "../../partitions/service.ts";
-import type { FetchSessions, SessionRequest } from "../../sessions/fetch_sessions.ts";
+import type { FetchSessions } from "../../sessions/fetch_sessions.ts";
 import type { Served } from "./exchange.ts";
 import { type HotLink, ReactorLink } from "./link.ts";
 
@@ -389,34 +389,21 @@ test("ReactorLink leaves to a link for hot calls what nearly each request asks",
 // Sessions and coordinators.
 
 test("ReactorLink.sessions asks the other reactor's sessions", async () => {
-  const opened = { session: "next", sessionId: 8, partitions: [] } as const;
-  const got: unknown[] = [];
+  const snapshot = {
+    id: 8,
+    epoch: 3,
+    usesIds: true,
+    isFollower: false,
+    owner: "a",
+    partitions: [],
+  };
   const sessions: FetchSessions = {
-    open(request) {
-      got.push(request);
-      return request.sessionEpoch === 9 ? { refused: "FETCH_SESSION_ID_NOT_FOUND" } : opened;
-    },
-    answer(...args) {
-      got.push(args);
-      return Promise.resolve({ sessionId: 8, included: [true] });
-    },
+    surrender: (id, owner) => (id === 8 && owner === "a" ? snapshot : undefined),
     giveSlot: (isFollower) => isFollower,
   };
   await between({ sessions }, async ({ near }) => {
-    const request: SessionRequest = {
-      sessionId: 8,
-      sessionEpoch: 1,
-      usesIds: true,
-      owner: "alice",
-      partitions: [],
-      forgotten: [],
-    };
-    assert.equal(await near.sessions.open(request), opened);
-    const refused = await near.sessions.open({ ...request, sessionEpoch: 9 });
-    assert.equal(refused, { refused: "FETCH_SESSION_ID_NOT_FOUND" });
-    const answer = await near.sessions.answer(opened, [], true);
-    assert.equal(answer, { sessionId: 8, included: [true] });
-    assert.equal(got, [request, { ...request, sessionEpoch: 9 }, [opened, [], true]]);
+    assert.equal(await near.sessions.surrender(8, "a"), snapshot);
+    assert.is(await near.sessions.surrender(8, "b"), undefined);
     assert.is(await near.sessions.giveSlot(true), true);
     assert.is(await near.sessions.giveSlot(false), false);
   });
@@ -528,7 +515,7 @@ for (const who of ["near", "far"] as const) {
       bench[who].close();
       await failure(waiting);
       await failure(bench.near.partitions.producers([]));
-      await failure(bench.near.sessions.open({} as SessionRequest));
+      await failure(bench.near.sessions.giveSlot(true));
       // No other thread has a view of it.
       await bench.near.letGo(8192);
     });

@@ -20,7 +20,7 @@ import { type FakeAnswers, fakePartitions, fetchedBytes } from "../../testing/fa
 import { testUuid } from "../../testing/images.ts";
 import { ownedPartitions } from "../../testing/owned.ts";
 import { batchOf, simulatedWorld } from "../../testing/world.ts";
-import type { FetchSessions, SessionRequest } from "../../sessions/fetch_sessions.ts";
+import type { FetchSessions } from "../../sessions/fetch_sessions.ts";
 import type { ReactorServices } from "./calls.ts";
 import { routedOver } from "./routed.ts";
 
@@ -258,20 +258,17 @@ async function isEndedBy(clock: SimulatedClock, wait: () => Promise<void>): Prom
   return clock.monotonic() - start < terms({}).timeoutMs;
 }
 
-// Sessions stay with the reactor that made them, wherever the request arrives.
+// Sessions move to the reactor at which their requests arrive.
 
 /** Three reactors, of which the second is this one; each says that it was asked. */
 function sessionsBench() {
   const asked: string[] = [];
   const all = [0, 1, 2].map((reactor) => {
     const sessions: FetchSessions = {
-      open: ({ sessionId }) => {
-        asked.push(`open ${sessionId} of ${reactor}`);
-        return { session: "none", sessionId, partitions: [] };
-      },
-      answer: ({ sessionId }) => {
-        asked.push(`answer ${sessionId} of ${reactor}`);
-        return { sessionId, included: [] };
+      surrender: (id, owner) => {
+        asked.push(`session of ${reactor}`);
+        const snapshot = { id, owner, epoch: 1, usesIds: true, isFollower: false, partitions: [] };
+        return id === reactor ? snapshot : undefined;
       },
       giveSlot: (isFollower) => {
         asked.push(`slot of ${reactor}`);
@@ -283,31 +280,13 @@ function sessionsBench() {
   return { asked, sessions: routedOver(all, { own: 1, ownerOf: ownerOf(3) }).sessions };
 }
 
-const request = (sessionId: number): SessionRequest => ({
-  sessionId,
-  sessionEpoch: 1,
-  usesIds: true,
-  owner: "alice",
-  partitions: [],
-  forgotten: [],
+test("routedOver asks the other reactors for a session until one has it", async () => {
+  const { asked, sessions } = sessionsBench();
+  assert.is((await sessions.surrender(2, "alice"))?.id, 2);
+  assert.equal(asked.splice(0), ["session of 2"]);
+  assert.is(await sessions.surrender(7, "alice"), undefined);
+  assert.equal(asked, ["session of 2", "session of 0"]);
 });
-
-for (const [sessionId, owner] of [
-  [0, 1],
-  [-4, 1],
-  [3, 0],
-  [4, 1],
-  [5, 2],
-  [2 ** 31 - 1, 1],
-]) {
-  test(`routedOver finds session ${sessionId} with reactor ${owner}`, async () => {
-    const { asked, sessions } = sessionsBench();
-    const id = sessionId ?? 0;
-    await sessions.open(request(id));
-    await sessions.answer({ session: "next", sessionId: id, partitions: [] }, [], true);
-    assert.equal(asked, [`open ${id} of ${owner}`, `answer ${id} of ${owner}`]);
-  });
-}
 
 test("routedOver asks the other reactors for a slot until one gives it", async () => {
   const { asked, sessions } = sessionsBench();

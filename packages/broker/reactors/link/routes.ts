@@ -80,17 +80,6 @@ export function onePartition<
   };
 }
 
-/**
- * For calls whose first argument names a fetch session. A session stays with the reactor that made
- * it, and its id says which. Calls on new sessions and on invalid ids stay with this reactor.
- */
-export function oneSession<Call extends AnyCall>(): Route<Call> {
-  return ({ count, own }, ask, args) => {
-    const [{ sessionId }] = args as unknown as [{ readonly sessionId: number }];
-    return ask(sessionId > 0 ? sessionId % count : own, args);
-  };
-}
-
 /** For calls whose first argument names the reactor, by the number of its thread. */
 export function namedReactor<Call extends AnyCall>(): Route<Call> {
   return (_, ask, args) => {
@@ -99,15 +88,18 @@ export function namedReactor<Call extends AnyCall>(): Route<Call> {
   };
 }
 
-type Plea = (...args: never[]) => MaybePromise<boolean>;
-
-/** For calls on the other reactors, one after the other, until one of them returns true. */
-export const firstOfOthers: Route<Plea> = async ({ count, own }, ask, args) => {
-  for (let i = 1; i < count; i++) {
-    if (await ask((own + i) % count, args)) return true;
-  }
-  return false;
-};
+/**
+ * For calls on the other reactors, one after the other, until a result is neither false nor
+ * undefined. Returns the last result.
+ */
+export function firstOfOthers<Call extends AnyCall>(): Route<Call> {
+  const route = async ({ count, own }: ReactorCircle, ask: (reactor: number) => unknown) => {
+    let result: unknown;
+    for (let i = 1; i < count && !result; i++) result = await ask((own + i) % count);
+    return result;
+  };
+  return (circle, ask, args) => route(circle, (reactor) => ask(reactor, args)) as ReturnType<Call>;
+}
 
 /** For calls on all reactors, which return lists. */
 export function everyReactor<
