@@ -16,7 +16,7 @@ export type AnyCodec = Codec<unknown, unknown>;
 export type Values = Record<string, unknown>;
 
 /** A field in one version. */
-export interface Step {
+export interface FieldStep {
   readonly name: string;
   readonly field: AnyField;
   /** Undefined: the version does not have the field. */
@@ -29,12 +29,12 @@ export interface StructPlan {
   readonly bytesMin: number;
   readonly isFlexible: boolean;
   /** All fields, in the order of the declaration. */
-  readonly steps: readonly Step[];
+  readonly steps: readonly FieldStep[];
   /** The fields that every message has, in wire order. */
-  readonly plain: readonly Step[];
-  readonly tagged: readonly Step[];
+  readonly plain: readonly FieldStep[];
+  readonly tagged: readonly FieldStep[];
   /** The fields that the version lacks, and that must therefore have their default. */
-  readonly absent: readonly Step[];
+  readonly absent: readonly FieldStep[];
   readonly checkAbsent: (draft: Values) => void;
   readonly readTagged: (reader: Reader, message: Values, count: number) => void;
   readonly writeTagged: (writer: Writer, draft: Values) => void;
@@ -69,8 +69,8 @@ function structReader({ steps, plain, isFlexible }: StructPlan): string {
 }
 
 function structWriter({ steps, plain, tagged, absent, isFlexible }: StructPlan): string {
-  const given = (step: Step): string => `draft[${JSON.stringify(step.name)}]`;
-  const isAnySet = (some: readonly Step[]): string =>
+  const given = (step: FieldStep): string => `draft[${JSON.stringify(step.name)}]`;
+  const isAnySet = (some: readonly FieldStep[]): string =>
     some
       .map(
         (one) => `(${given(one)} !== undefined && ${given(one)} !== default${steps.indexOf(one)})`,

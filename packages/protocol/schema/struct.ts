@@ -9,7 +9,7 @@ import { type AnyField, Field } from "./field.ts";
 import {
   type AnyCodec,
   generatedStruct,
-  type Step,
+  type FieldStep,
   type StructPlan,
   type Values,
 } from "./generated.ts";
@@ -160,7 +160,7 @@ function interpreted(plan: StructPlan): AnyCodec {
   };
 }
 
-function step(name: string, field: AnyField, form: Form): Step {
+function step(name: string, field: AnyField, form: Form): FieldStep {
   const nullable = field.isNullable(form.version);
   if (!field.has(form.version)) {
     return { name, field, codec: undefined, nullable };
@@ -195,7 +195,7 @@ function presentOr(codec: AnyCodec, field: AnyField): AnyCodec {
 
 function readStep(
   reader: Reader,
-  { name, field, codec, nullable }: Step,
+  { name, field, codec, nullable }: FieldStep,
 ): unknown {
   if (codec === undefined) return field.defaultValue;
   const value = codec.read(reader);
@@ -207,7 +207,7 @@ function readStep(
 
 function writeStep(
   writer: Writer,
-  { name, field, codec, nullable }: Step,
+  { name, field, codec, nullable }: FieldStep,
   given: unknown,
 ): void {
   const value = given === undefined ? field.defaultValue : given;
@@ -217,12 +217,12 @@ function writeStep(
   codec?.write(writer, value);
 }
 
-function refuseAbsent({ name, field }: Step, value: unknown, form: Form): void {
+function refuseAbsent({ name, field }: FieldStep, value: unknown, form: Form): void {
   if (isDefault(field, value)) return;
   throw new Unsupported(`Version ${form.version} has no field ${name}`);
 }
 
-function readTag(reader: Reader, tagged: readonly Step[], message: Values): void {
+function readTag(reader: Reader, tagged: readonly FieldStep[], message: Values): void {
   const tag = reader.uvarint() >>> 0;
   const size = reader.uvarint() >>> 0;
   if (size > reader.remaining) {
@@ -239,7 +239,7 @@ function readTag(reader: Reader, tagged: readonly Step[], message: Values): void
 
 function writeTagged(
   writer: Writer,
-  tagged: readonly Step[],
+  tagged: readonly FieldStep[],
   values: Values,
 ): void {
   let count = 0;
