@@ -1,6 +1,7 @@
 // The producers and consumers that a cluster has created, and closes before its connections.
 
 import type { Clock } from "@odradek/base";
+import { DURATION_MS_MAX } from "../settings.ts";
 
 export interface CloseOptions {
   /** The longest wait for unfinished work, which is then abandoned. */
@@ -58,6 +59,8 @@ export async function endsWithin(
   timeoutMs: number,
   clock: Clock,
 ): Promise<boolean> {
+  // The longest duration means no limit, and its timer would keep the process alive.
+  if (timeoutMs >= DURATION_MS_MAX) return await work.then(() => true);
   const { promise: timeout, resolve } = Promise.withResolvers<boolean>();
   const timer = clock.schedule(timeoutMs, () => resolve(false));
   try {

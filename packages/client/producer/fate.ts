@@ -19,7 +19,11 @@ export type Fate =
   | "given up";
 
 /** The broker does not know the producer any more, or knows a newer one. */
-const IDENTITY_LOST: readonly ErrorName[] = ["UNKNOWN_PRODUCER_ID", "INVALID_PRODUCER_EPOCH"];
+const IDENTITY_LOST: readonly ErrorName[] = [
+  "UNKNOWN_PRODUCER_ID",
+  "INVALID_PRODUCER_EPOCH",
+  "INVALID_PRODUCER_ID_MAPPING",
+];
 /** The batch is too large for the topic or for a segment. */
 const TOO_LARGE: readonly ErrorName[] = ["MESSAGE_TOO_LARGE", "RECORD_LIST_TOO_LARGE"];
 /** A single record spoils its batch. */

@@ -41,7 +41,7 @@ export class BatchOutcomes {
     const refusal = refusalOf(answer.errorCode, answer.errorMessage);
     if (refusal !== undefined) return this.failed(sent, refusal, recordRefusals(answer));
     sent.queue.succeeded(sent.batch);
-    this.#cluster.meter.sent(sent.batch);
+    if (!sent.batch.isSettled) this.#cluster.meter.sent(sent.batch);
     sent.batch.resolve(answer);
   }
 
@@ -53,12 +53,14 @@ export class BatchOutcomes {
     const isOneMissing = queue.isOneMissingBefore(batch);
     const { recordCount, isShared, sequence } = batch;
     const isTransactional = sequence?.isTransactional === true;
-    switch (fateOf(error, { isOneMissing, recordCount, isShared, isTransactional })) {
+    const fate = fateOf(error, { isOneMissing, recordCount, isShared, isTransactional });
+    // A batch that has expired in flight must not be divided: its records have their outcome.
+    switch (batch.isSettled && (fate === "split" || fate === "halved") ? "given up" : fate) {
       case "delivered":
         queue.succeeded(batch);
         return batch.resolve();
       case "given up":
-        this.#cluster.meter.gaveUp(batch);
+        if (!batch.isSettled) this.#cluster.meter.gaveUp(batch);
         // Its sender hears of it before those of batches that are given up because of it.
         batch.reject(notWritten(batch, error), ofRecords);
         queue.givenUp(batch);

@@ -33,6 +33,8 @@ const EPOCH_MAX = 32767;
 /** How much larger batches may become after each that was taken. */
 const GROWTH = 1 + 1 / 1024;
 
+const isUnsettled = ({ isSettled }: PendingBatch): boolean => !isSettled;
+
 export class PartitionQueue {
   readonly topic: string;
   readonly partition: number;
@@ -81,6 +83,18 @@ export class PartitionQueue {
   /** The one that would be sent next. */
   get first(): PendingBatch | undefined {
     return this.#waiting[0];
+  }
+
+  /** The oldest batch that has been sent, and whose records have no outcome yet. */
+  get firstSent(): PendingBatch | undefined {
+    return this.#failed.find(isUnsettled) ?? this.#inFlight.find(isUnsettled);
+  }
+
+  /** Removes the records of cancelled calls from the batch that would be sent next. */
+  dropCancelled(): void {
+    while (this.first?.hasCancelled === true) {
+      this.#waiting.splice(0, 1, ...this.first.withoutCancelled());
+    }
   }
 
   /** Whether it waits for no more records. */

@@ -138,10 +138,23 @@ export class PendingBatch {
     return this.#divide(this.sizeBytes / 2, (_last, _bytes, i) => i === middle);
   }
 
+  /** Whether it has records of a cancelled call, and no broker can have them. */
+  get hasCancelled(): boolean {
+    if (this.sequence !== undefined || this.isUncertain) return false;
+    if (this.#callCount === 1) return this.#lastCall?.isOver === true;
+    return this.#calls.some(({ isOver }) => isOver === true);
+  }
+
+  /** A batch with the records of the calls that are not cancelled; none if there are none. */
+  withoutCancelled(): PendingBatch[] {
+    return this.#divide(this.sizeBytes, () => false, true);
+  }
+
   /** `isNext`: whether the record at `i` begins another batch. */
   #divide(
     expectedBytes: number,
     isNext: (last: PendingBatch, bytes: number, i: number) => boolean,
+    dropsCancelled = false,
   ): PendingBatch[] {
     const parts: PendingBatch[] = [];
     const form = new RecordForm();
@@ -149,6 +162,7 @@ export class PendingBatch {
     const { baseTimestamp, recordCount } = this.#writer;
     for (let i = 0; i < recordCount; i++) {
       cursor.next();
+      if (dropsCancelled && this.#calls[i]?.isOver === true) continue;
       const { key, value, timestampDelta } = cursor;
       const headers = cursor.headers();
       form.fill({ key, value, headers, timestamp: baseTimestamp + timestampDelta });
@@ -214,7 +228,7 @@ export class PendingBatch {
 
   /** All as the broker tells them; -1: not told. */
   resolve({ baseOffset, logAppendTimeMs, logStartOffset }: AnsweredBatch = UNTOLD): void {
-    if (!this.#settle()) return;
+    if (!this.#settle()) return this.#markSettled();
     const { topic, partition } = this;
     const offset = safeInteger(baseOffset);
     const written = {
@@ -237,11 +251,29 @@ export class PendingBatch {
 
   /** `ofRecords`: what the broker says of some of them, by their place in the batch. */
   reject(error: Error, ofRecords?: ReadonlyMap<number, Error>): void {
+    this.#fail(error, ofRecords);
+    this.#markSettled();
+  }
+
+  /** Whether its records have their outcome, or are in other batches. */
+  get isSettled(): boolean {
+    return this.#isSettled;
+  }
+
+  /**
+   * Fails its records while it is in flight. `settled` of a transactional batch still waits for the
+   * response: an abort that overtook the batch would leave it to the next transaction.
+   */
+  expire(error: Error): void {
+    this.#fail(error);
+    if (this.sequence?.isTransactional !== true) this.#markSettled();
+  }
+
+  #fail(error: Error, ofRecords?: ReadonlyMap<number, Error>): void {
     if (!this.#settle()) return;
     this.#calls.forEach((call, i) =>
       call.failed(this.#indexes[i] as number, ofRecords?.get(i) ?? error)
     );
-    this.#markSettled();
   }
 
   /** False: its records have their outcome already, or are in other batches. */

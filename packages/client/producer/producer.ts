@@ -2,10 +2,11 @@
 
 import { Fault } from "@odradek/base";
 import { type CodecName, CODECS } from "@odradek/protocol/records/compression";
+import { type CloseOptions, endsWithin } from "../cluster/adopted.ts";
 import type { CallOptions, Connections } from "../cluster/connections.ts";
 import { checkOptions, type OptionNames } from "../options/check_options.ts";
 import type { AnyTopic, Topic } from "../serdes/topic.ts";
-import { withDefaults, wrongArgument } from "../settings.ts";
+import { DURATION_MS_MAX, withDefaults, wrongArgument } from "../settings.ts";
 import { TracedIntake } from "../telemetry/traced_intake.ts";
 import type { TransactionWork } from "../transactions/transaction.ts";
 import { Transactions } from "../transactions/transactions.ts";
@@ -202,7 +203,7 @@ export class Producer implements RecordSender, AsyncDisposable {
   /**
    * Runs a callback in a transaction, commits when it returns, and returns its value. If it throws,
    * the transaction is aborted and the error is rethrown. A producer's transactions run
-   * sequentially, so a nested one waits until the outer one times out.
+   * sequentially. A nested call rejects with Fault "configuration".
    *
    * Throws TransactionError if a record or offset could not be written; its `kind` says whether the
    * producer is still usable. Throws BrokerRefused or Fault "network" if the transaction cannot
@@ -222,18 +223,31 @@ export class Producer implements RecordSender, AsyncDisposable {
 
   /**
    * Flushes, and accepts no more records. An open transaction is aborted. The shared cluster stays
-   * open. Every call returns the same promise.
+   * open. After `timeoutMs` the remaining records fail; by default only their own timeouts apply.
+   * Every call returns the same promise.
    */
-  close(): Promise<void> {
-    this.#closing ??= this.#close();
+  close(options: CloseOptions = {}): Promise<void> {
+    const { timeoutMs } = withDefaults({ timeoutMs: DURATION_MS_MAX }, options);
+    this.#closing ??= this.#close(timeoutMs);
     return this.#closing;
   }
 
-  async #close(): Promise<void> {
+  async #close(timeoutMs: number): Promise<void> {
+    const { clock, settings } = this.#cluster;
     this.#intake.close();
+    try {
+      if (await endsWithin(this.#finish(), timeoutMs, clock)) return;
+    } finally {
+      this.#intake.abandon(new Fault("network", "The producer is closed"));
+      this.#sender.close();
+    }
+    const message = `A producer did not close within ${timeoutMs} ms: its pending records fail`;
+    settings.onWarning({ code: "ODRADEK_CLOSE_TIMEOUT", message });
+  }
+
+  async #finish(): Promise<void> {
     await this.#transactions?.close();
     await this.flush();
-    this.#sender.close();
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -29,7 +29,7 @@ export interface SenderOptions extends ProduceSettings {
   readonly inFlightMax: number;
   /** Ms from the first record of a batch to its answer, with all tries. */
   readonly deliveryTimeoutMs: number;
-  /** When a batch is given up, in monotonic ms. Default: by `deliveryTimeoutMs`. */
+  /** When a waiting batch is given up, in monotonic ms. Default: by `deliveryTimeoutMs`. */
   readonly lateAtMs?: (batch: PendingBatch) => number;
 }
 
@@ -234,6 +234,7 @@ export class Sender {
     const sent: SentBatch[] = [];
     let bytes = 0;
     for (const queue of queues) {
+      queue.dropCancelled();
       const size = queue.first?.sizeBytes ?? 0;
       const fits = sent.length === 0 || bytes + size <= this.#options.requestBytesMax;
       if (!fits || !queue.maySend(link, this.#identity)) continue;
@@ -259,6 +260,7 @@ export class Sender {
 
   #giveUpLate(queues: readonly PartitionQueue[], now: number): void {
     for (const queue of queues) {
+      this.#expireSent(queue, now);
       for (let { first } = queue; first !== undefined; { first } = queue) {
         if (now < this.#lateAtMs(first)) break;
         const error = first.lastFailure ?? late(first, this.#options.deliveryTimeoutMs);
@@ -267,13 +269,28 @@ export class Sender {
     }
   }
 
+  /** The batches keep their place in the queue, because their responses decide the sequences. */
+  #expireSent(queue: PartitionQueue, now: number): void {
+    while (now >= this.#sentLateAtMs(queue)) {
+      const batch = queue.firstSent as PendingBatch;
+      const error = late(batch, this.#options.deliveryTimeoutMs);
+      this.#cluster.meter.gaveUp(batch);
+      batch.expire(error);
+      this.#spoil(error);
+    }
+  }
+
+  #sentLateAtMs({ firstSent }: PartitionQueue): number {
+    return (firstSent?.createdMs ?? Number.POSITIVE_INFINITY) + this.#options.deliveryTimeoutMs;
+  }
+
   #lateAtMs(batch: PendingBatch): number {
     const { lateAtMs, deliveryTimeoutMs } = this.#options;
     return lateAtMs?.(batch) ?? batch.createdMs + deliveryTimeoutMs;
   }
 
   #giveUp(queue: PartitionQueue, batch: PendingBatch, error: Error): void {
-    this.#cluster.meter.gaveUp(batch);
+    if (!batch.isSettled) this.#cluster.meter.gaveUp(batch);
     batch.reject(notWritten(batch, error));
     queue.givenUp(batch);
     this.#spoil(error);
@@ -299,6 +316,7 @@ export class Sender {
     let nextMs = Number.POSITIVE_INFINITY;
     for (const queue of queues) {
       const { first, retryAtMs } = queue;
+      nextMs = Math.min(nextMs, this.#sentLateAtMs(queue));
       if (first === undefined) continue;
       const dueMs = Math.max(retryAtMs, first.createdMs + this.#options.lingerMs);
       const lateMs = this.#lateAtMs(first);

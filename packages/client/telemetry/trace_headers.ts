@@ -3,6 +3,7 @@
 
 import type { RecordHeader } from "@odradek/protocol/records/record";
 import type { HeaderContent } from "../producer/record.ts";
+import { isCollection } from "../producer/sending/is_collection.ts";
 
 /** Header values as strings, by name. */
 export type TraceHeaders = Record<string, string>;
@@ -34,9 +35,9 @@ export function withTrace<R>(record: R, added: Readonly<TraceHeaders>): R {
 /** As `withTrace`, for each when it is asked for, unless they are there already. */
 export function withTraces<R>(records: Iterable<R>, added: Readonly<TraceHeaders>): Iterable<R> {
   if (Object.keys(added).length === 0) return records;
-  if (Array.isArray(records)) return records.map((record: R) => withTrace(record, added));
   const isIterable = typeof records === "object" && Symbol.iterator in (records ?? {});
-  return isIterable ? each(records, added) : records;
+  if (!isIterable) return records;
+  return isCollection(records) ? [...each(records, added)] : each(records, added);
 }
 
 function* each<R>(records: Iterable<R>, added: Readonly<TraceHeaders>): Generator<R> {

@@ -1,10 +1,11 @@
-// A call of `sendAll`: takes its records one after the other as there is room for them, and has one
-// promise for all.
+// A call of `sendAll`, with one promise for all its records. An iterator is read as buffer space
+// becomes free. A collection is read completely before the call returns.
 
 import type { Clock } from "@odradek/base";
 import type { AnyTopic } from "../../serdes/topic.ts";
 import { wrongArgument } from "../../settings.ts";
 import type { OffsetRange } from "../record.ts";
+import { isCollection } from "./is_collection.ts";
 import { type AnyRecord, OutgoingRecord } from "./outgoing_record.ts";
 import { SendAllError } from "./send_all_error.ts";
 import { memoryOf, WAITING_CALL_BYTES } from "./send_buffer.ts";
@@ -18,21 +19,22 @@ export interface BulkSendOptions {
   readonly clock: Clock;
 }
 
-/** Records that slow serdes convert at the same time. */
+/** Records of an iterator that asynchronous serdes convert concurrently. */
 const AHEAD_MAX = 256;
-/** Records that are looked at to guess the size of all. */
-const SAMPLE_COUNT = 16;
 
 export class BulkSend implements EndableCall {
   readonly promise: Promise<OffsetRange[]>;
   record: OutgoingRecord | undefined;
   pending: Promise<void> | undefined;
-  readonly #options: BulkSendOptions;
+  readonly #options: Omit<BulkSendOptions, "records">;
+  readonly #isCollection: boolean;
   readonly #iterator: Iterator<AnyRecord>;
   /** Filled again for each record, unless serdes need time. */
   #own = new OutgoingRecord();
   /** Records that are converted, last to first. */
   #ahead: OutgoingRecord[] = [];
+  /** Approximate memory of the records that were read ahead. */
+  #aheadBytes = 0;
   #takenCount = 0;
   /** Records without an outcome, and one for those that may still come. */
   #openCount = 1;
@@ -47,11 +49,11 @@ export class BulkSend implements EndableCall {
   #reject!: (error: unknown) => void;
 
   /** Throws Fault "configuration" unless `records` are iterable. */
-  constructor(options: BulkSendOptions) {
-    const { records } = options;
+  constructor({ records, ...options }: BulkSendOptions) {
     const isIterable = typeof records === "object" && Symbol.iterator in (records ?? {});
     if (!isIterable) throw wrongArgument("records", records, "an iterable of { key, value }");
     this.#options = options;
+    this.#isCollection = isCollection(records);
     this.#iterator = records[Symbol.iterator]();
     this.promise = new Promise((resolve, reject) => {
       this.#resolve = resolve;
@@ -60,15 +62,18 @@ export class BulkSend implements EndableCall {
     this.advance();
   }
 
-  /** What an iterator makes one after the other takes no memory before. */
   get waitingBytes(): number {
-    const { records } = this.#options;
-    if (!Array.isArray(records)) return WAITING_CALL_BYTES;
-    const step = Math.max(1, Math.floor(records.length / SAMPLE_COUNT));
-    let bytes = 0;
-    let count = 0;
-    for (let i = 0; i < records.length; i += step, count++) bytes += memoryOf(records[i] ?? {});
-    return count === 0 ? 0 : (bytes / count) * records.length;
+    return WAITING_CALL_BYTES + this.#aheadBytes;
+  }
+
+  get isOver(): boolean {
+    return this.#isOver;
+  }
+
+  own(): void {
+    if (this.record === undefined) return;
+    if (this.#isCollection) this.#readAhead(undefined);
+    else this.record.own();
   }
 
   advance(): void {
@@ -79,7 +84,7 @@ export class BulkSend implements EndableCall {
       const record = this.#own;
       const pending = this.#take(record, source.value);
       if (pending === "failed") continue;
-      if (pending !== undefined) return this.#convertAhead(pending);
+      if (pending !== undefined) return this.#readAhead(pending);
       this.record = record;
     }
   }
@@ -108,12 +113,7 @@ export class BulkSend implements EndableCall {
     this.record = undefined;
     if (record !== undefined) this.failed(record.index, error);
     for (const { index } of this.#ahead.splice(0)) this.failed(index, error);
-    const { records } = this.#options;
-    if (this.#isDrained) return;
-    if (Array.isArray(records)) {
-      for (let i = this.#takenCount; i < records.length; i++) this.#failures.set(i, error);
-    }
-    this.#drained();
+    if (!this.#isDrained) this.#drained();
   }
 
   end(reason: unknown): void {
@@ -155,40 +155,44 @@ export class BulkSend implements EndableCall {
     }
   }
 
-  /** Has serdes that need time convert many records at once. Their order stays. */
-  #convertAhead(first: Promise<void>): void {
-    const converting = [this.#settled(this.#own, first)];
+  /**
+   * Takes over the current record and those after it, in order: all of a collection, or AHEAD_MAX
+   * of an iterator. `first` is the pending serialization of the current record.
+   */
+  #readAhead(first: Promise<void> | undefined): void {
+    const countMax = this.#isCollection ? Number.POSITIVE_INFINITY : AHEAD_MAX;
+    const records: (OutgoingRecord | undefined)[] = [];
+    const converting: Promise<void>[] = [];
+    const keep = (record: OutgoingRecord, pending: Promise<void> | undefined): void => {
+      const at = records.push(record) - 1;
+      const drop = (error: unknown): void => {
+        records[at] = undefined;
+        this.failed(record.index, error);
+      };
+      if (pending === undefined) record.own();
+      else converting.push(pending.catch(drop));
+      this.#aheadBytes += memoryOf(pending === undefined ? record : (record.source ?? record));
+    };
+    keep(this.#own, first);
     this.#own = new OutgoingRecord();
-    while (converting.length < AHEAD_MAX) {
+    this.record = undefined;
+    while (records.length < countMax) {
       const source = this.#pull();
       if (source === undefined) break;
       const record = new OutgoingRecord();
       const pending = this.#take(record, source.value);
-      if (pending !== "failed") converting.push(this.#settled(record, pending));
+      if (pending !== "failed") keep(record, pending);
     }
-    if (this.#isOver) return;
-    const converted = Promise.all(converting).then((records) => {
+    const resume = (): void => {
       if (this.#isOver) return;
       this.pending = undefined;
       this.#ahead = records.filter((one) => one !== undefined).reverse();
       this.advance();
-    });
+    };
+    if (converting.length === 0 || this.#isOver) return resume();
     // A serde that hangs must not hold up others once the call has ended.
     const ended = new Promise<void>((resolve) => (this.#markEnd = resolve));
-    this.pending = Promise.race([converted, ended]);
-  }
-
-  async #settled(
-    record: OutgoingRecord,
-    pending: Promise<void> | undefined,
-  ): Promise<OutgoingRecord | undefined> {
-    try {
-      await pending;
-      return record;
-    } catch (error) {
-      this.failed(record.index, error);
-      return undefined;
-    }
+    this.pending = Promise.race([Promise.all(converting).then(resume), ended]);
   }
 
   #drained(): void {

@@ -81,6 +81,11 @@ export class Intake {
     this.#isClosed = true;
   }
 
+  /** Fails the records that are in no batch yet, and those that open streams still write. */
+  abandon(error: Error): void {
+    for (const topic of this.#topics.values()) topic.abandon(error);
+  }
+
   /** Resolves when the records of all calls so far are in batches, or given up. */
   async passed(): Promise<void> {
     await Promise.all([...this.#topics.values()].map((topic) => topic.passed()));

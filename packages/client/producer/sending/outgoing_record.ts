@@ -41,7 +41,7 @@ export class OutgoingRecord {
   headers: readonly HeaderContent[] = NO_HEADERS;
   timestamp = 0;
   partition: number | undefined;
-  /** As the program has passed it. */
+  /** The record as the application passed it, for a custom partitioner. */
   source: AnyRecord | undefined;
 
   /**
@@ -61,16 +61,45 @@ export class OutgoingRecord {
     const keyContent = encoded(topic, key, { isKey: true, headers, key });
     const valueContent = encoded(topic, value, { isKey: false, headers, key });
     if (isPromise(keyContent) || isPromise(valueContent)) {
-      return this.#await(keyContent, valueContent);
+      this.key = isPromise(keyContent) ? null : keyContent;
+      this.value = isPromise(valueContent) ? null : valueContent;
+      this.own();
+      return this.#await(
+        isPromise(keyContent) ? keyContent.then(copyOf) : this.key,
+        isPromise(valueContent) ? valueContent.then(copyOf) : this.value,
+      );
     }
     this.key = keyContent;
     this.value = valueContent;
     return undefined;
   }
 
+  /**
+   * Copies what the caller can still change. Only a record that waits needs it: the others are
+   * copied into a batch before their call returns.
+   */
+  own(): void {
+    const { key, value, source } = this;
+    this.key = copyOf(key);
+    this.value = copyOf(value);
+    if (this.headers.length === 0) this.headers = NO_HEADERS;
+    else this.headers = this.headers.map((one) => ({ key: one.key, value: copyOf(one.value) }));
+    if (source === undefined) return;
+    const copy: { -readonly [Name in keyof AnyRecord]: AnyRecord[Name] } = { ...source };
+    if (source.key !== undefined) copy.key = source.key === key ? this.key : source.key;
+    copy.value = source.value === value ? this.value : source.value;
+    if (source.headers !== undefined) copy.headers = this.headers;
+    this.source = copy;
+  }
+
   async #await(key: Content | Promise<Content>, value: Content | Promise<Content>): Promise<void> {
     [this.key, this.value] = await Promise.all([key, value]);
   }
+}
+
+/** Strings are immutable. `Buffer.from` allocates small copies from a pool, which is faster. */
+function copyOf(content: Content): Content {
+  return typeof content === "object" && content !== null ? Buffer.from(content) : content;
 }
 
 interface Part {

@@ -22,9 +22,9 @@ export interface RecordSender {
     options?: CallOptions,
   ): Promise<Delivery>;
   /**
-   * Sends many records, and resolves with their offset ranges when all are written. It reads the
-   * iterable as buffer space becomes free, so a generator works, and an array must not change
-   * meanwhile. Rejects with SendAllError if some records cannot be written.
+   * Sends many records, and resolves with their offset ranges when all are written. An array
+   * or Set is serialized before the call returns, so the caller may reuse it. An iterator is read
+   * as buffer space becomes free. Rejects with SendAllError if some records cannot be written.
    */
   sendAll<K, V>(
     topic: Topic<K, V>,

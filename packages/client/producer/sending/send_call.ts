@@ -21,6 +21,8 @@ export interface WrittenBatch {
 
 /** A call that has brought records into batches. It is told what becomes of each. */
 export interface BatchedCall {
+  /** Whether the call was cancelled or has timed out, so that its unsent records are dropped. */
+  readonly isOver?: boolean;
   /** So many records, from the one at `at` on, are in the log with their batch. */
   written(batch: WrittenBatch, at: number, count: number): void;
   /** A record cannot be written. `index`: its number within the call. */
@@ -35,6 +37,8 @@ export interface SendCall extends BatchedCall {
   readonly pending: Promise<void> | undefined;
   /** About what it takes in memory while it waits. */
   readonly waitingBytes: number;
+  /** Called once if the call must wait: it copies what the caller can still change. */
+  own?(): void;
   /** Goes on to the next record: the present one is in a batch, or cannot be written. */
   advance(): void;
   /** None of its records waits any more. */
@@ -46,7 +50,7 @@ export interface SendCall extends BatchedCall {
 /** A call whose promise may end before its records do. */
 export interface EndableCall extends SendCall {
   readonly promise: Promise<unknown>;
-  /** Rejects the promise. What is in no batch is not written. */
+  /** Rejects the promise. Records that have not been sent are not written. */
   end(reason: unknown): void;
 }
 
@@ -81,6 +85,14 @@ export class SingleSend implements EndableCall {
     } catch (error) {
       this.#reject(error);
     }
+  }
+
+  get isOver(): boolean {
+    return this.#isOver;
+  }
+
+  own(): void {
+    this.record?.own();
   }
 
   advance(): void {

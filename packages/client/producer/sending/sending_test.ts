@@ -308,7 +308,7 @@ test("Producer.sendAll ends when the generator of its records aborts it", async 
   const sent = errorOf(producer.sendAll(texts, records(), { signal: stop.signal }));
   assert.is(((await fake.clock.runFor(sent)) as Error).message, "enough");
   await fake.clock.runFor(producer.close());
-  assert.equal(fake.log("t").values(), ["a"]);
+  assert.equal(fake.log("t").values(), []);
   assert.ok(hasCleaned);
 });
 

@@ -43,6 +43,9 @@ export class TopicIntake {
   #isDraining = false;
   /** Why the last call could not learn of the topic. */
   #refusal: unknown;
+  /** The error of all further calls, once the producer has closed. */
+  #closedBy: Error | undefined;
+  #hasWarned = false;
 
   constructor(topic: string, options: IntakeOptions) {
     this.#topic = topic;
@@ -64,8 +67,13 @@ export class TopicIntake {
 
   /** Takes the records of a call. `signal`: aborts when they are not needed any more. */
   take(call: SendCall, signal?: AbortSignal): void {
+    if (this.#closedBy !== undefined) {
+      call.giveUp(this.#closedBy);
+      return call.entered?.();
+    }
     if (!this.#isDraining && this.#fill(call)) return call.entered?.();
     const { buffer, cluster } = this.#options;
+    call.own?.();
     const bytes = call.waitingBytes;
     try {
       buffer.hold(bytes);
@@ -75,6 +83,14 @@ export class TopicIntake {
     }
     this.#waiting.push({ call, sinceMs: cluster.clock.monotonic(), bytes, signal });
     if (!this.#isDraining) void this.#drain();
+  }
+
+  /** Fails the records that are in no batch yet, and all later ones. */
+  abandon(error: Error): void {
+    this.#closedBy = error;
+    for (const { call } of [...this.#round, ...this.#waiting]) {
+      if (call.record !== undefined || call.pending !== undefined) call.giveUp(error);
+    }
   }
 
   async #drain(): Promise<void> {
@@ -126,13 +142,22 @@ export class TopicIntake {
       record.partition = partitioner.partition(topic, form, record.source);
       // The program's own may send something itself, such as a line of its log.
       if (partitioner.isOwn) form.fill(record);
-    }
+    } else if (!this.#hasWarned) this.#warnIfConsumed(record);
     const { partition } = record;
     if (topic.partitions[partition] === undefined) return false;
     const batch = sender.queue(topic.name, partition).batchFor(form.bytesMax, nowMs);
     batch.add(form, call, record.index);
     sender.wake();
     return true;
+  }
+
+  /** A consumed record is a valid argument, but its `partition` bypasses the partitioner. */
+  #warnIfConsumed({ source }: OutgoingRecord): void {
+    if (source?.partition === undefined || !("offset" in source)) return;
+    this.#hasWarned = true;
+    const what = `A consumed record is sent to topic ${this.#topic} with its original partition`;
+    const message = `${what}. Pass only { key, value, headers } to partition by key`;
+    this.#options.cluster.settings.onWarning({ code: "ODRADEK_COPIED_PARTITION", message });
   }
 
   /** Waits for what the next record of a call needs. If that does not come, gives records up. */
