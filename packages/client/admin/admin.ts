@@ -12,6 +12,7 @@ import {
   type OffsetQuery,
 } from "../consumer/offsets.ts";
 import type { CommittedOffset, GroupOffset } from "../groups/offsets.ts";
+import { owning } from "../options/owning.ts";
 import { type Acl, type AclFilter, createAcls, deleteAcls, describeAcls } from "./security/acls.ts";
 import {
   alterConfigs,
@@ -137,18 +138,18 @@ export class Admin {
     topics: readonly NewTopic[],
     options?: CreateOptions,
   ): Promise<Map<NewTopic, Outcome<CreatedTopic>>> {
-    return createTopics(this.#cluster, topics, options);
+    return owning(createTopics)(this.#cluster, topics, options);
   }
 
   deleteTopics(names: readonly string[]): Promise<Map<string, Outcome<true>>> {
-    return deleteTopics(this.#cluster, names);
+    return owning(deleteTopics)(this.#cluster, names);
   }
 
   createPartitions(
     topics: readonly NewPartitions[],
     options?: CreateOptions,
   ): Promise<Map<NewPartitions, Outcome<true>>> {
-    return createPartitions(this.#cluster, topics, options);
+    return owning(createPartitions)(this.#cluster, topics, options);
   }
 
   /** All topics, sorted by name. */
@@ -161,7 +162,7 @@ export class Admin {
     names: readonly string[],
     options?: DescribeTopicsOptions,
   ): Promise<Map<string, Outcome<DescribedTopic>>> {
-    return describeTopics(this.#cluster, names, options);
+    return owning(describeTopics)(this.#cluster, names, options);
   }
 
   /** Looks up partition offsets by timestamp, or by one of `OFFSET_TIMES`. */
@@ -169,20 +170,21 @@ export class Admin {
     queries: readonly Q[],
     options?: OffsetOptions,
   ): Promise<Map<Q, Outcome<FoundOffset>>> {
-    const ask = (items: readonly Q[]) => askOffsets(this.#cluster, items, options);
-    return settle(this.#cluster, { items: queries, ask });
+    const list = (items: readonly Q[], own: OffsetOptions | undefined) =>
+      settle(this.#cluster, { items, ask: (some) => askOffsets(this.#cluster, some, own) });
+    return owning(list)(queries, options);
   }
 
   /** Deletes records from the start of partitions. Returns the new log start offsets. */
   deleteRecords(cuts: readonly RecordsToDelete[]): Promise<Map<RecordsToDelete, Outcome<number>>> {
-    return deleteRecords(this.#cluster, cuts);
+    return owning(deleteRecords)(this.#cluster, cuts);
   }
 
   describeConfigs(
     resources: readonly ConfigResource[],
     options?: DescribeConfigsOptions,
   ): Promise<Map<ConfigResource, Outcome<ConfigEntry[]>>> {
-    return describeConfigs(this.#cluster, resources, options);
+    return owning(describeConfigs)(this.#cluster, resources, options);
   }
 
   /** Alters configurations incrementally. Each resource's change is atomic. */
@@ -190,21 +192,21 @@ export class Admin {
     changes: readonly ConfigChange[],
     options?: AlterOptions,
   ): Promise<Map<ConfigChange, Outcome<true>>> {
-    return alterConfigs(this.#cluster, changes, options);
+    return owning(alterConfigs)(this.#cluster, changes, options);
   }
 
   /** Lists the resources of these types that have a configuration. */
   listConfigResources(types: readonly ConfigResource["type"][]): Promise<ConfigResource[]> {
-    return listConfigResources(this.#cluster, types);
+    return owning(listConfigResources)(this.#cluster, types);
   }
 
   /** The quotas of entities that have exactly the types in the filter. */
   describeQuotas(filter: QuotaFilter): Promise<DescribedQuota[]> {
-    return describeQuotas(this.#cluster, filter);
+    return owning(describeQuotas)(this.#cluster, filter);
   }
 
   alterQuotas(changes: readonly QuotaChange[]): Promise<Map<QuotaChange, Outcome<true>>> {
-    return alterQuotas(this.#cluster, changes);
+    return owning(alterQuotas)(this.#cluster, changes);
   }
 
   /** The SCRAM credentials of all users, or of one; empty if there is no such user. */
@@ -213,7 +215,7 @@ export class Admin {
   }
 
   alterScramUser(change: ScramChange): Promise<void> {
-    return alterScramUser(this.#cluster, change);
+    return owning(alterScramUser)(this.#cluster, change);
   }
 
   /** The log directories of one broker, with their replicas. */
@@ -222,7 +224,7 @@ export class Admin {
   }
 
   describeCluster(options?: DescribeClusterOptions): Promise<DescribedCluster> {
-    return describeCluster(this.#cluster, options);
+    return owning(describeCluster)(this.#cluster, options);
   }
 
   describeQuorum(): Promise<DescribedQuorum> {
@@ -231,12 +233,12 @@ export class Admin {
 
   /** Adds a controller to the quorum, and resolves when the change is committed (KIP-853). */
   addVoter(voter: NewVoter): Promise<void> {
-    return addVoter(this.#cluster, voter);
+    return owning(addVoter)(this.#cluster, voter);
   }
 
   /** Removes a controller from the quorum, and resolves when the change is committed. */
   removeVoter(voter: VoterKey): Promise<void> {
-    return removeVoter(this.#cluster, voter);
+    return owning(removeVoter)(this.#cluster, voter);
   }
 
   /** Runs a leader election for these partitions, or for all that need one (KIP-460). */
@@ -244,12 +246,12 @@ export class Admin {
     type: ElectionType,
     partitions: readonly TopicPartition[] | "all",
   ): Promise<ElectedPartition[]> {
-    return electLeaders(this.#cluster, type, partitions);
+    return owning(electLeaders)(this.#cluster, type, partitions);
   }
 
   /** Lists the reassignments in progress, for these partitions or for all. */
   listReassignments(partitions: readonly TopicPartition[] | "all"): Promise<Reassignment[]> {
-    return listReassignments(this.#cluster, partitions);
+    return owning(listReassignments)(this.#cluster, partitions);
   }
 
   /** Starts or cancels partition reassignments (KIP-455). */
@@ -257,14 +259,14 @@ export class Admin {
     reassignments: readonly R[],
     options?: ReassignOptions,
   ): Promise<Map<R, Outcome<true>>> {
-    return alterReassignments(this.#cluster, reassignments, options);
+    return owning(alterReassignments)(this.#cluster, reassignments, options);
   }
 
   /** Starts moving replicas between the log directories of their brokers (KIP-113). */
   alterReplicaLogDirs<M extends ReplicaMove>(
     moves: readonly M[],
   ): Promise<Map<M, Outcome<true>>> {
-    return alterReplicaLogDirs(this.#cluster, moves);
+    return owning(alterReplicaLogDirs)(this.#cluster, moves);
   }
 
   /** Removes a decommissioned broker from the cluster metadata. */
@@ -277,7 +279,7 @@ export class Admin {
     changes: readonly FeatureChange[],
     options?: { readonly validateOnly?: boolean },
   ): Promise<void> {
-    return updateFeatures(this.#cluster, changes, options);
+    return owning(updateFeatures)(this.#cluster, changes, options);
   }
 
   /** The API versions and features that a node supports; by default, an arbitrary node. */
@@ -287,51 +289,51 @@ export class Admin {
 
   /** Lists the ACLs that match the filter. Default: all ACLs. */
   describeAcls(filter?: AclFilter): Promise<Required<Acl>[]> {
-    return describeAcls(this.#cluster, filter);
+    return owning(describeAcls)(this.#cluster, filter);
   }
 
   /** Creates ACLs. An existing ACL is left unchanged. */
   createAcls<A extends Acl>(acls: readonly A[]): Promise<Map<A, Outcome<true>>> {
-    return createAcls(this.#cluster, acls);
+    return owning(createAcls)(this.#cluster, acls);
   }
 
   /** Deletes the ACLs that match each filter, and returns them. */
   deleteAcls<F extends AclFilter>(
     filters: readonly F[],
   ): Promise<Map<F, Outcome<Required<Acl>[]>>> {
-    return deleteAcls(this.#cluster, filters);
+    return owning(deleteAcls)(this.#cluster, filters);
   }
 
   /** Creates a delegation token, with which clients authenticate as its owner (KIP-48). */
   createDelegationToken(token?: NewDelegationToken): Promise<DelegationToken> {
-    return createDelegationToken(this.#cluster, token);
+    return owning(createDelegationToken)(this.#cluster, token);
   }
 
   /** Renews a delegation token. Returns the new expiry time in epoch ms. */
   renewDelegationToken(hmac: Uint8Array, periodMs?: number): Promise<number> {
-    return renewDelegationToken(this.#cluster, hmac, periodMs);
+    return owning(renewDelegationToken)(this.#cluster, hmac, periodMs);
   }
 
   /** Expires a token after `periodMs`, or immediately if negative. Returns the new expiry time. */
   expireDelegationToken(hmac: Uint8Array, periodMs?: number): Promise<number> {
-    return expireDelegationToken(this.#cluster, hmac, periodMs);
+    return owning(expireDelegationToken)(this.#cluster, hmac, periodMs);
   }
 
   /** Lists the tokens of these owners, or all tokens that the caller may describe. */
   describeDelegationTokens(owners?: readonly string[]): Promise<DelegationToken[]> {
-    return describeDelegationTokens(this.#cluster, owners);
+    return owning(describeDelegationTokens)(this.#cluster, owners);
   }
 
   listGroups(filter?: GroupFilter): Promise<ListedGroup[]> {
-    return listGroups(this.#cluster, filter);
+    return owning(listGroups)(this.#cluster, filter);
   }
 
   describeGroups(groupIds: readonly string[]): Promise<Map<string, Outcome<DescribedGroup>>> {
-    return describeGroups(this.#cluster, groupIds);
+    return owning(describeGroups)(this.#cluster, groupIds);
   }
 
   deleteGroups(groupIds: readonly string[]): Promise<Map<string, Outcome<true>>> {
-    return deleteGroups(this.#cluster, groupIds);
+    return owning(deleteGroups)(this.#cluster, groupIds);
   }
 
   /** The offsets that a group has committed; empty if there is no such group. */
@@ -344,23 +346,23 @@ export class Admin {
     groupId: string,
     offsets: readonly O[],
   ): Promise<Map<O, Outcome<true>>> {
-    return alterGroupOffsets(this.#cluster, groupId, offsets);
+    return owning(alterGroupOffsets)(this.#cluster, groupId, offsets);
   }
 
   deleteGroupOffsets<P extends TopicPartition>(
     groupId: string,
     partitions: readonly P[],
   ): Promise<Map<P, Outcome<true>>> {
-    return deleteGroupOffsets(this.#cluster, groupId, partitions);
+    return owning(deleteGroupOffsets)(this.#cluster, groupId, partitions);
   }
   listTransactions(filter?: TransactionFilter): Promise<ListedTransaction[]> {
-    return listTransactions(this.#cluster, filter);
+    return owning(listTransactions)(this.#cluster, filter);
   }
 
   describeTransactions(
     transactionalIds: readonly string[],
   ): Promise<Map<string, Outcome<DescribedTransaction>>> {
-    return describeTransactions(this.#cluster, transactionalIds);
+    return owning(describeTransactions)(this.#cluster, transactionalIds);
   }
 
   /** Aborts the open transaction of a transactional id, and fences its producer. */
@@ -373,11 +375,11 @@ export class Admin {
     partitions: readonly P[],
     options?: DescribeProducersOptions,
   ): Promise<Map<P, Outcome<DescribedProducer[]>>> {
-    return describeProducers(this.#cluster, partitions, options);
+    return owning(describeProducers)(this.#cluster, partitions, options);
   }
 
   /** Aborts a hanging transaction, one that its coordinator no longer tracks, in one partition. */
   abortTransaction(hanging: HangingTransaction): Promise<void> {
-    return abortTransaction(this.#cluster, hanging);
+    return owning(abortTransaction)(this.#cluster, hanging);
   }
 }

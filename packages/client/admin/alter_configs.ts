@@ -3,6 +3,8 @@
 import { IncrementalAlterConfigs } from "@odradek/protocol/messages/incremental_alter_configs";
 import { ListConfigResources } from "@odradek/protocol/messages/list_config_resources";
 import type { Connections } from "../cluster/connections.ts";
+import { validateOnlyNames } from "../options/admin_names.ts";
+import { checkOptions, type OptionNames } from "../options/check_options.ts";
 import { noAnswer, refusalOf, throwIfRefused } from "../refused.ts";
 import { type ConfigResource, RESOURCE_TYPES, targetKey, targetOf } from "./configs.ts";
 import { isNotYetDone, type Outcome, settle } from "./outcome.ts";
@@ -23,14 +25,23 @@ export interface AlterOptions {
   readonly validateOnly?: boolean;
 }
 
+const CHANGE: OptionNames<ConfigChange> = {
+  of: "a change in alterConfigs()",
+  known: { type: true, name: true, set: true, unset: true, append: true, subtract: true },
+  foreign: { configEntries: "set", configs: "set", delete: "unset" },
+};
+
 const [SET, DELETE, APPEND, SUBTRACT] = [0, 1, 2, 3];
 
 /** Each change is made as a whole or not at all. */
 export function alterConfigs(
   cluster: Connections,
   changes: readonly ConfigChange[],
-  { validateOnly = false }: AlterOptions = {},
+  options: AlterOptions = {},
 ): Promise<Map<ConfigChange, Outcome<true>>> {
+  const names = validateOnlyNames("alterConfigs()");
+  const { validateOnly = false } = checkOptions(options, names, cluster);
+  for (const one of changes) checkOptions(one, CHANGE, cluster);
   const ask = async (items: readonly ConfigChange[]) => {
     const outcomes = new Map<ConfigChange, Outcome<true>>();
     for (const [target, some] of Map.groupBy(items, targetKey)) {

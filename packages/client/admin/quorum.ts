@@ -9,6 +9,8 @@ import { UnregisterBroker } from "@odradek/protocol/messages/unregister_broker";
 import { UpdateFeatures } from "@odradek/protocol/messages/update_features";
 import type { Response } from "@odradek/protocol/schema/mod";
 import type { Connections } from "../cluster/connections.ts";
+import { validateOnlyNames } from "../options/admin_names.ts";
+import { checkOptions } from "../options/check_options.ts";
 import { noAnswer, throwIfRefused } from "../refused.ts";
 
 export interface QuorumReplica {
@@ -155,8 +157,10 @@ export const UPGRADE_TYPES = { upgrade: 1, "safe downgrade": 2, "unsafe downgrad
 export async function updateFeatures(
   cluster: Connections,
   changes: readonly FeatureChange[],
-  { validateOnly = false }: { readonly validateOnly?: boolean } = {},
+  options: { readonly validateOnly?: boolean } = {},
 ): Promise<void> {
+  const names = validateOnlyNames("updateFeatures()");
+  const { validateOnly = false } = checkOptions(options, names, cluster);
   await cluster.persist(async () => {
     const answer = await cluster.ask("any", UpdateFeatures, {
       featureUpdates: changes.map(({ feature, level, way }) => ({

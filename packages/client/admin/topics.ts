@@ -6,6 +6,8 @@ import { CreateTopics } from "@odradek/protocol/messages/create_topics";
 import { DeleteRecords } from "@odradek/protocol/messages/delete_records";
 import { DeleteTopics } from "@odradek/protocol/messages/delete_topics";
 import type { Connections } from "../cluster/connections.ts";
+import { validateOnlyNames } from "../options/admin_names.ts";
+import { checkOptions, type OptionNames } from "../options/check_options.ts";
 import { BrokerRefused, noAnswer, refusalOf } from "../refused.ts";
 import { isNotYetDone, type Outcome, settle } from "./outcome.ts";
 
@@ -37,11 +39,28 @@ export interface CreateOptions {
   readonly validateOnly?: boolean;
 }
 
+const NEW_TOPIC: OptionNames<NewTopic> = {
+  of: "a topic in createTopics()",
+  known: { name: true, partitions: true, replicationFactor: true, replicas: true, configs: true },
+  foreign: {
+    topic: "name",
+    numPartitions: "partitions",
+    replicaAssignment: "replicas",
+    configEntries: "configs",
+  },
+};
+
 export function createTopics(
   cluster: Connections,
   topics: readonly NewTopic[],
-  { validateOnly = false }: CreateOptions = {},
+  options: CreateOptions = {},
 ): Promise<Map<NewTopic, Outcome<CreatedTopic>>> {
+  const names = validateOnlyNames("createTopics()");
+  const { validateOnly = false } = checkOptions(options, names, cluster);
+  // `{ ...topic("orders"), partitions: 3 }` is a valid argument, so serdes are not reported.
+  for (const one of topics) {
+    checkOptions<NewTopic>({ ...one, ...{ key: undefined, value: undefined } }, NEW_TOPIC, cluster);
+  }
   const timeoutMs = cluster.settings.requestTimeoutMs;
   const ask = async (items: readonly NewTopic[]) => {
     const draft = { topics: items.map(creatable), timeoutMs, validateOnly };
@@ -98,11 +117,20 @@ export interface NewPartitions {
   readonly replicas?: readonly (readonly number[])[] | undefined;
 }
 
+const NEW_PARTITIONS: OptionNames<NewPartitions> = {
+  of: "a topic in createPartitions()",
+  known: { name: true, partitions: true, replicas: true },
+  foreign: { topic: "name", count: "partitions", assignments: "replicas" },
+};
+
 export function createPartitions(
   cluster: Connections,
   topics: readonly NewPartitions[],
-  { validateOnly = false }: CreateOptions = {},
+  options: CreateOptions = {},
 ): Promise<Map<NewPartitions, Outcome<true>>> {
+  const names = validateOnlyNames("createPartitions()");
+  const { validateOnly = false } = checkOptions(options, names, cluster);
+  for (const one of topics) checkOptions(one, NEW_PARTITIONS, cluster);
   const timeoutMs = cluster.settings.requestTimeoutMs;
   const ask = async (items: readonly NewPartitions[]) => {
     const enlarged = items.map(({ name, partitions, replicas }) => ({

@@ -10,6 +10,7 @@ import { CreateAcls } from "@odradek/protocol/messages/create_acls";
 import { DeleteAcls } from "@odradek/protocol/messages/delete_acls";
 import { DescribeAcls } from "@odradek/protocol/messages/describe_acls";
 import type { Connections } from "../../cluster/connections.ts";
+import { checkOptions, type OptionNames } from "../../options/check_options.ts";
 import { noAnswer, refusalOf, throwIfRefused } from "../../refused.ts";
 import { isNotYetDone, type Outcome, settle } from "../outcome.ts";
 
@@ -81,11 +82,26 @@ export interface AclFilter extends Partial<Omit<Acl, "patternType">> {
   readonly patternType?: keyof typeof PATTERN_TYPES;
 }
 
+const NAMES: OptionNames<AclFilter> = {
+  of: "an ACL",
+  known: {
+    resourceType: true,
+    resourceName: true,
+    patternType: true,
+    principal: true,
+    host: true,
+    operation: true,
+    permission: true,
+  },
+  foreign: { resourcePatternType: "patternType", permissionType: "permission" },
+};
+
 /** The rules that a filter selects. */
 export function describeAcls(
   cluster: Connections,
   filter: AclFilter = {},
 ): Promise<Required<Acl>[]> {
+  checkOptions(filter, NAMES, cluster);
   return cluster.persist(async () => {
     const answer = await cluster.ask("any", DescribeAcls, numbersOf(filter));
     throwIfRefused(answer.errorCode, answer.errorMessage);
@@ -100,6 +116,7 @@ export function createAcls<A extends Acl>(
   cluster: Connections,
   acls: readonly A[],
 ): Promise<Map<A, Outcome<true>>> {
+  for (const acl of acls) checkOptions<AclFilter>(acl, NAMES, cluster);
   const ask = async (items: readonly A[]) => {
     const { results } = await cluster.ask("any", CreateAcls, {
       creations: items.map(({ patternType = "literal", host = "*", ...acl }) => ({
@@ -128,6 +145,7 @@ export function deleteAcls<F extends AclFilter>(
   cluster: Connections,
   filters: readonly F[],
 ): Promise<Map<F, Outcome<Required<Acl>[]>>> {
+  for (const filter of filters) checkOptions<AclFilter>(filter, NAMES, cluster);
   const ask = async (items: readonly F[]) => {
     const { filterResults } = await cluster.ask("any", DeleteAcls, {
       filters: items.map(numbersOf),
