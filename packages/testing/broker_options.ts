@@ -9,10 +9,26 @@ export interface TestBrokerOptions {
   readonly topics?: readonly (string | TestTopic)[];
   /** Kafka broker configuration, such as `{ "auto.create.topics.enable": false }`. */
   readonly config?: BrokerConfig;
+  /** Requires TLS, with a new self-signed certificate; "mutual" also requires a client's. */
+  readonly tls?: boolean | "mutual";
+  /**
+   * Requires SASL. The users authenticate with PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512. OAUTHBEARER
+   * accepts the unsigned tokens of `broker.token`.
+   */
+  readonly sasl?: { readonly users: Readonly<Record<string, string>> };
   /** Brokers that share a clock advance together. Default: a new clock. */
   readonly clock?: TestClock;
   /** Called with each line of the broker's log. Default: the log is discarded. */
   readonly log?: (line: string) => void;
+}
+
+/** PEM strings, named as in the TLS options of Node.js, kafkajs and `@odradek/client`. */
+export interface TestTls {
+  /** The certificate that clients must trust. */
+  readonly ca: string;
+  /** With `tls: "mutual"`, the client certificate. Its subject is `CN=client`. */
+  readonly cert?: string;
+  readonly key?: string;
 }
 
 export interface TestTopic {

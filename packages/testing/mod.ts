@@ -3,8 +3,8 @@
 export type { ApiName } from "@odradek/protocol/apis";
 export type { ErrorName } from "@odradek/protocol/errors";
 export { BrokerFailed } from "./broker_failed.ts";
-export type { BrokerConfig, TestBrokerOptions, TestTopic } from "./broker_options.ts";
+export type { BrokerConfig, TestBrokerOptions, TestTls, TestTopic } from "./broker_options.ts";
 export { startBroker } from "./start_broker.ts";
 export type { TestBroker } from "./test_broker.ts";
 export { TestClock } from "./time/test_clock.ts";
-export type { TestRecord } from "./topic_records.ts";
+export type { RecordsOptions, TestRecord } from "./topic_records.ts";

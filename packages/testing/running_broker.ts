@@ -2,20 +2,24 @@
 
 import { addressText } from "@odradek/base";
 import { type Cluster, type ClusterSettings, connect } from "@odradek/client";
+import { unsecuredToken } from "@odradek/network/security/sasl/client/unsecured_token";
 import type { ApiName } from "@odradek/protocol/apis";
 import type { ErrorName } from "@odradek/protocol/errors";
 import type { BrokerFailure } from "./broker_failed.ts";
+import type { TestTls } from "./broker_options.ts";
 import type { PlannedFaults } from "./planned_faults.ts";
+import { clientSecurity, type ListenerSecurity } from "./security/listener_security.ts";
 import type { TestBroker } from "./test_broker.ts";
 import type { TestClock } from "./time/test_clock.ts";
 import type { TestTransport } from "./test_transport.ts";
-import { recordsOf, type TestRecord } from "./topic_records.ts";
+import { awaitRecords, type RecordsOptions, recordsOf, type TestRecord } from "./topic_records.ts";
 
 export interface RunningParts {
   readonly clock: TestClock;
   readonly transport: TestTransport;
   readonly faults: PlannedFaults;
   readonly failure: BrokerFailure;
+  readonly security: ListenerSecurity;
   /** Stops the node. */
   readonly stop: () => Promise<void>;
 }
@@ -23,6 +27,7 @@ export interface RunningParts {
 export class RunningBroker implements TestBroker {
   readonly address: string;
   readonly clock: TestClock;
+  readonly tls: TestTls | undefined;
   readonly #parts: RunningParts;
   #closing: Promise<void> | undefined;
 
@@ -30,15 +35,22 @@ export class RunningBroker implements TestBroker {
     this.#parts = parts;
     this.address = addressText(parts.transport.address);
     this.clock = parts.clock;
+    this.tls = parts.security.tls;
   }
 
-  records(topic: string): Promise<TestRecord[]> {
+  records(topic: string, options: RecordsOptions = {}): Promise<TestRecord[]> {
     const { transport, clock } = this.#parts;
-    return recordsOf(topic, { socket: transport.connectInProcess(), clock });
+    const read = () => recordsOf(topic, { socket: transport.connectInProcess(), clock });
+    return options.count === undefined ? read() : awaitRecords(topic, read, options);
+  }
+
+  token(user: string, { lifetimeMs = 3_600_000 } = {}): string {
+    const lifetimeSeconds = lifetimeMs / 1000;
+    return unsecuredToken({ claims: { sub: user }, lifetimeSeconds }, this.clock);
   }
 
   connect(settings?: ClusterSettings): Cluster {
-    return connect(this.address, settings);
+    return connect(this.address, { ...clientSecurity(this.#parts.security), ...settings });
   }
 
   refuse(api: ApiName, error: ErrorName, times = 1): void {
@@ -49,7 +61,11 @@ export class RunningBroker implements TestBroker {
     this.#parts.faults.plan(api, { kind: "delay", ms }, times);
   }
 
-  cut(api?: ApiName, times = 1): void {
+  cut(api?: ApiName, times?: number): void {
+    this.disconnect(api, times);
+  }
+
+  disconnect(api?: ApiName, times = 1): void {
     if (api === undefined) this.#parts.transport.cutAll();
     else this.#parts.faults.plan(api, { kind: "cut" }, times);
   }

@@ -4,6 +4,8 @@
 import { Fault } from "@odradek/base";
 import { type NodeConfig, readNodeConfig } from "@odradek/metadata/configs/mod";
 import type { BrokerConfig } from "./broker_options.ts";
+import type { ListenerSecurity } from "./security/listener_security.ts";
+import { INTERNAL_PORT } from "./test_transport.ts";
 
 const HOURS = 3_600_000;
 
@@ -28,15 +30,25 @@ const DEFAULTS: BrokerConfig = {
 const OWN = /^(process\.roles|(node|broker)\.id|(advertised\.)?listeners|(metadata\.)?log\.dirs?)$/;
 
 /** Throws Fault "configuration", with the remedy, for a key or value that a node would not take. */
-export function readSettings(port: number, config: BrokerConfig): NodeConfig {
+export function readSettings(
+  port: number,
+  config: BrokerConfig,
+  security: ListenerSecurity,
+): NodeConfig {
   const own = Object.keys(config).find((key) => OWN.test(key));
   if (own !== undefined) {
     throw new Fault("configuration", `Cannot set ${own}: the test broker manages this key`);
   }
+  const { protocol } = security;
+  const isSecured = protocol !== "PLAINTEXT";
+  const internal = isSecured ? `PLAINTEXT://127.0.0.1:${INTERNAL_PORT},` : "";
+  const map = `${protocol}:${protocol},PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT`;
   const all: BrokerConfig = {
     ...DEFAULTS,
+    ...(isSecured && { "listener.security.protocol.map": map }),
+    ...security.config,
     ...config,
-    listeners: `PLAINTEXT://127.0.0.1:${port},CONTROLLER://127.0.0.1:1`,
+    listeners: `${protocol}://127.0.0.1:${port},${internal}CONTROLLER://127.0.0.1:1`,
     "log.dirs": "/data",
   };
   const { node, warnings } = readNodeConfig({

@@ -17,6 +17,8 @@ import { makeTopics } from "./first_topics.ts";
 import { guardedClock } from "./time/guarded_clock.ts";
 import { PlannedFaults } from "./planned_faults.ts";
 import { promptFetches } from "./prompt_fetches.ts";
+import { type ListenerSecurity, listenerSecurity } from "./security/listener_security.ts";
+import { createScramUsers } from "./security/scram_users.ts";
 import { readSettings } from "./settings.ts";
 import { RunningBroker } from "./running_broker.ts";
 import type { TestBroker } from "./test_broker.ts";
@@ -29,6 +31,8 @@ import { TestTransport } from "./test_transport.ts";
  */
 export async function startBroker(options: TestBrokerOptions = {}): Promise<TestBroker> {
   const { port = 0, topics = [], config = {}, clock = new TestClock(), log } = options;
+  checkNames(options);
+  const security = listenerSecurity(options);
   const failure = new BrokerFailure(() => transport.close());
   const transport = await TestTransport.open(port, failure);
   const guarded = guardedClock(clock, failure);
@@ -37,13 +41,17 @@ export async function startBroker(options: TestBrokerOptions = {}): Promise<Test
   const awake = setInterval(() => undefined, AWAKE_MS);
   let node: ComposedNode<OneThread> | undefined;
   try {
-    node = await compose({ transport, clock: guarded, faults, failure, config, log });
+    node = await compose({ transport, clock: guarded, faults, failure, config, security, log });
     await node.start();
     if (topics.length > 0) {
       await makeTopics(topics, { socket: transport.connectInProcess(), clock: guarded });
     }
+    if (security.users.size > 0) {
+      const socket = transport.connectInProcess();
+      await createScramUsers(security.users, { socket, clock: guarded });
+    }
     failure.check();
-    return new RunningBroker({ clock, transport, faults, failure, stop: node.stop });
+    return new RunningBroker({ clock, transport, faults, failure, security, stop: node.stop });
   } catch (error) {
     await transport.close();
     await node?.stop();
@@ -54,6 +62,15 @@ export async function startBroker(options: TestBrokerOptions = {}): Promise<Test
 }
 
 const AWAKE_MS = 60_000;
+const NAMES = ["port", "topics", "config", "tls", "sasl", "clock", "log"];
+
+function checkNames(options: TestBrokerOptions): void {
+  for (const name of Object.keys(options).filter((one) => !NAMES.includes(one))) {
+    const what = `Unknown option "${name}" of startBroker() is ignored`;
+    const kind = { type: "OdradekWarning", code: "ODRADEK_UNKNOWN_OPTION" };
+    process.emitWarning(`${what}: expected ${NAMES.join(", ")}`, kind);
+  }
+}
 
 interface Composed {
   readonly transport: TestTransport;
@@ -61,12 +78,13 @@ interface Composed {
   readonly faults: PlannedFaults;
   readonly failure: BrokerFailure;
   readonly config: BrokerConfig;
+  readonly security: ListenerSecurity;
   readonly log: TestBrokerOptions["log"];
 }
 
 async function compose(options: Composed): Promise<ComposedNode<OneThread>> {
-  const { transport, clock, faults, failure, config, log } = options;
-  const node = readSettings(transport.address.port, config);
+  const { transport, clock, faults, failure, config, security, log } = options;
+  const node = readSettings(transport.address.port, config, security);
   const files = memoryFiles(clock);
   const logger = brokerLog(log, failure);
   const ports = { files, clock, random: systemRandom, transport };

@@ -230,4 +230,17 @@ test("an idle broker sets at most three timers a second, so that time skips quic
   assert.ok(timers < 3 * 3600, `${timers} timers in an hour`);
 });
 
+test("records waits for a topic and its records, until its timeout", async () => {
+  await using broker = await startBroker();
+  const missing = await failureOf(broker.records("t", { count: 1, timeoutMs: 0 }));
+  assert.is(missing.message, 'Waited 0 ms for 1 records in topic "t": it does not exist');
+  const waiting = broker.records("t", { count: 2, timeoutMs: MINUTE });
+  await using kafka = broker.connect({ autoCreateTopics: true });
+  const producer = kafka.producer();
+  for (const value of ["a", "b"]) await producer.send({ topic: "t", value });
+  assert.is((await waiting).length, 2);
+  const few = await failureOf(broker.records("t", { count: 3, timeoutMs: 20 }));
+  assert.match(few.message, /it has 2$/);
+});
+
 test.run();

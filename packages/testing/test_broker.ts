@@ -3,22 +3,29 @@
 import type { Cluster, ClusterSettings } from "@odradek/client";
 import type { ApiName } from "@odradek/protocol/apis";
 import type { ErrorName } from "@odradek/protocol/errors";
+import type { TestTls } from "./broker_options.ts";
 import type { TestClock } from "./time/test_clock.ts";
-import type { TestRecord } from "./topic_records.ts";
+import type { RecordsOptions, TestRecord } from "./topic_records.ts";
 
 export interface TestBroker {
   /** `host:port`, for a client's `bootstrap.servers`. */
   readonly address: string;
   /** The broker's clock, which the test can advance. */
   readonly clock: TestClock;
+  /** The TLS options for clients; undefined without the option `tls`. */
+  readonly tls: TestTls | undefined;
   /**
    * Returns a topic's committed records, partition by partition. Throws Fault "configuration" if
-   * the topic does not exist.
+   * the topic does not exist. With `count`, it first waits for the topic and for that many records,
+   * and throws if they do not arrive in time.
    */
-  records(topic: string): Promise<TestRecord[]>;
+  records(topic: string, options?: RecordsOptions): Promise<TestRecord[]>;
+  /** Returns an unsigned OAUTHBEARER token for any user. Default lifetime: one hour. */
+  token(user: string, options?: { readonly lifetimeMs?: number }): string;
   /**
    * Returns a client for test setup and assertions. It is a bundled copy with its own classes, so
-   * code that imports `@odradek/client` must use that package's `connect(address)`.
+   * code that imports `@odradek/client` must use that package's `connect(address)`. By default it
+   * uses the broker's TLS options, and authenticates as the first user.
    */
   connect(settings?: ClusterSettings): Cluster;
   /**
@@ -32,6 +39,8 @@ export interface TestBroker {
    * Closes all connections; clients may reconnect. With an API: executes its next requests, and
    * closes the connection of each instead of responding.
    */
+  disconnect(api?: ApiName, times?: number): void;
+  /** @deprecated use `disconnect` */
   cut(api?: ApiName, times?: number): void;
   /** Stops the broker and discards its data. Throws BrokerFailed after an internal error. */
   close(): Promise<void>;

@@ -19,6 +19,12 @@ import type { BrokerFailure } from "./broker_failed.ts";
 /** All connections are read into it, one after the other. */
 const READ_BUFFER_BYTES = 64 * 1024;
 
+/**
+ * Identifies the plaintext listener for connections within the process, if the one for clients
+ * requires TLS or SASL. No socket is bound to it.
+ */
+export const INTERNAL_PORT = 2;
+
 export class TestTransport implements Transport {
   /** Where clients reach the broker. */
   readonly address: Address;
@@ -28,6 +34,7 @@ export class TestTransport implements Transport {
   readonly #byFacts = new WeakMap<ConnectionFacts, Socket>();
   /** Undefined: the broker does not listen, and a connecting client has to wait. */
   #accept: ((socket: Socket) => void) | undefined;
+  #acceptInternal: ((socket: Socket) => void) | undefined;
   #waiting: Socket[] = [];
 
   private constructor(server: net.Server, address: Address, failure: Pick<BrokerFailure, "guard">) {
@@ -59,6 +66,7 @@ export class TestTransport implements Transport {
 
   /** For the address of clients; to any other no client ever connects. */
   async listen(address: Address, accept: (socket: Socket) => void): Promise<Listening> {
+    if (address.port === INTERNAL_PORT) this.#acceptInternal = accept;
     if (address.port !== this.address.port) return { address, close: async () => undefined };
     this.#accept = accept;
     // A node first tries its address, and turns away who comes: that is over by then.
@@ -80,7 +88,7 @@ export class TestTransport implements Transport {
   connectInProcess(): Socket {
     if (this.#accept === undefined) throw new Fault("network", "The broker is not listening");
     const [near, far] = localSockets();
-    this.#accept(far);
+    (this.#acceptInternal ?? this.#accept)(far);
     return near;
   }
 
@@ -89,7 +97,8 @@ export class TestTransport implements Transport {
 
   /** Ends all connections at once. Others may follow. */
   cutAll(): void {
-    for (const socket of [...this.#sockets, ...this.#waiting]) socket.destroy();
+    for (const socket of [...this.#sockets]) socket.destroy();
+    this.#sockets.clear();
     this.#waiting = [];
   }
 
@@ -101,6 +110,8 @@ export class TestTransport implements Transport {
   }
 
   #take(socket: Socket): void {
+    // It has no receiver until its TLS handshake is complete.
+    this.#sockets.add(socket);
     this.#watch(socket);
     if (this.#accept === undefined) this.#waiting.push(socket);
     else this.#accept(socket);
@@ -111,7 +122,6 @@ export class TestTransport implements Transport {
     const receive = socket.receive.bind(socket);
     const { guard } = this.#failure;
     socket.receive = (receiver: Receiver) => {
-      this.#sockets.add(socket);
       if (receiver instanceof Connection) this.#byFacts.set(receiver.facts, socket);
       receive({
         received: guard((bytes: Uint8Array) => receiver.received(bytes)),

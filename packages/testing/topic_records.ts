@@ -21,6 +21,15 @@ export interface TestRecord {
   readonly headers: Readonly<Record<string, string | null>>;
 }
 
+export interface RecordsOptions {
+  /** Waits until the topic has at least this many committed records. Default: does not wait. */
+  readonly count?: number;
+  /** The longest wait, in real time. Default: 4 s, which is within the test timeout of Jest. */
+  readonly timeoutMs?: number;
+}
+
+const WAIT_MS = 4000;
+const POLL_MS = 10;
 const TIMEOUT_MS = 30_000;
 const METADATA_VERSION = 9;
 /** The last version that names topics. */
@@ -53,13 +62,45 @@ export async function recordsOf(
   }
 }
 
+class MissingTopic extends Fault {}
+
+/** Repeats `read` until it returns enough records. A missing topic counts as empty. */
+export async function awaitRecords(
+  topic: string,
+  read: () => Promise<TestRecord[]>,
+  { count = 0, timeoutMs = WAIT_MS }: RecordsOptions,
+): Promise<TestRecord[]> {
+  for (const [name, value] of Object.entries({ count, timeoutMs })) {
+    if (typeof value === "number" && value >= 0) continue;
+    throw new RangeError(`Invalid ${name} ${value}: expected a number >= 0`);
+  }
+  const deadlineMs = performance.now() + timeoutMs;
+  for (;;) {
+    const records = await read().catch((error: unknown) => {
+      if (!(error instanceof MissingTopic)) throw error;
+    });
+    if ((records?.length ?? 0) >= count) return records ?? [];
+    if (performance.now() >= deadlineMs) {
+      const found = records === undefined ? "it does not exist" : `it has ${records.length}`;
+      throw new Error(`Waited ${timeoutMs} ms for ${count} records in topic "${topic}": ${found}`);
+    }
+    await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+  }
+}
+
 async function partitionsOf(name: string, peer: Peer): Promise<number> {
   const body = { topics: [{ name }], allowAutoTopicCreation: false };
   const request = { version: METADATA_VERSION, body };
   const answer = await peer.ask(Metadata, request, { timeoutMs: TIMEOUT_MS });
   const { errorCode = 0, partitions = [] } = answer.topics[0] ?? {};
   if (errorCode === 0) return partitions.length;
-  throw new Fault("configuration", `Cannot read topic "${name}": ${errorName(errorCode)}`);
+  const error = errorName(errorCode);
+  // A topic that is being created has no leader yet.
+  const isMissing = error === "UNKNOWN_TOPIC_OR_PARTITION" || error === "LEADER_NOT_AVAILABLE";
+  throw new (isMissing ? MissingTopic : Fault)(
+    "configuration",
+    `Cannot read topic "${name}": ${error}`,
+  );
 }
 
 async function* recordsIn(

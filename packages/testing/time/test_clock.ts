@@ -54,12 +54,17 @@ export class TestClock implements Clock {
    * Advances the clock, and resolves when all timers due by then have run. Clients keep their own
    * clocks, so group members miss their heartbeats.
    */
-  pass(ms: number): Promise<void> {
+  advance(ms: number): Promise<void> {
     if (!(ms >= 0 && ms < Number.POSITIVE_INFINITY)) {
       throw new RangeError(`Cannot advance the clock by ${ms} ms: expected a number >= 0`);
     }
     this.#passing = this.#passing.then(() => this.#pass(ms));
     return this.#passing;
+  }
+
+  /** @deprecated use `advance` */
+  pass(ms: number): Promise<void> {
+    return this.advance(ms);
   }
 
   async #pass(ms: number): Promise<void> {
