@@ -174,4 +174,55 @@ test("connect refuses credentials that are missing or unknown, and shows none", 
   );
 });
 
+const FAILURES: Readonly<Record<string, () => Promise<string>>> = {
+  "vault is down": () => Promise.reject(new Error("vault is down")),
+  "no result within 30000 ms": () => new Promise(() => undefined),
+};
+
+for (const [why, fail] of Object.entries(FAILURES)) {
+  test(`a secret's function is retried after: ${why}`, async () => {
+    const fake = nodes();
+    const { clock } = fake;
+    let failures = 1;
+    const warnings: string[] = [];
+    const password = () => (failures-- > 0 ? fail() : "secret");
+    const cluster = fake.cluster({
+      sasl: { mechanism: "PLAIN", username: "alice", password },
+      onWarning: ({ code, message }) => void warnings.push(`${code} ${message}`),
+    });
+    const producer = cluster.producer();
+    await clock.runFor(producer.send({ topic: "t", value: "first connection" }));
+    const records = new Consumer(cluster).consume({ topic: "t", partition: 0, offset: 1 });
+    const next = records.next();
+    await clock.runUntil(clock.monotonic() + 1000);
+    // The consumer's re-authentication fails, and then the producer's.
+    failures = 1;
+    await clock.runUntil(clock.monotonic() + 2 * SESSION_MS);
+    failures = 1;
+    await clock.runFor(producer.send({ topic: "t", value: "after" }));
+    assert.is((await clock.runFor(next)).value?.offset, 1);
+    const expected = `ODRADEK_CREDENTIALS_FAILED Cannot get the SASL password: ${why}.`;
+    assert.ok(warnings.includes(`${expected} Still trying.`), warnings.join("\n"));
+    cluster.destroy();
+  });
+}
+
+test("a secret's function that returns no string is a configuration error", async () => {
+  const fake = nodes();
+  const password = (() => ({ value: "secret" })) as never;
+  const cluster = fake.cluster({ sasl: { mechanism: "PLAIN", username: "alice", password } });
+  const error = await fake.clock.runFor(
+    cluster.refresh().catch((thrown: unknown) => thrown),
+    1000,
+  );
+  assert.match(String(error), /sasl.password returned a value of type object: expected a string$/);
+});
+
+test("OAUTHBEARER sends the extensions with the token", async () => {
+  const sasl = { mechanism: "OAUTHBEARER", token: () => "t", extensions: { pool: "p" } } as const;
+  const exchange = nodes().cluster({ sasl }).route.sasl?.begin({ host: "broker", port: 1 });
+  const sent = new TextDecoder().decode(await exchange?.step(new Uint8Array(0)));
+  assert.is(sent, "n,,\x01auth=Bearer t\x01pool=p\x01\x01");
+});
+
 test.run();

@@ -10,7 +10,6 @@ import {
   type Transport,
 } from "@odradek/base";
 import type { NodeRoute } from "@odradek/network/outgoing/dial";
-import { saslLogin } from "@odradek/network/security/sasl/client/credentials";
 import type { SaslLogin } from "@odradek/network/security/sasl/client/exchange";
 import type { AnyApi, Response } from "@odradek/protocol/schema/mod";
 import { AnyNode, type Bootstrap } from "./any_node.ts";
@@ -30,6 +29,7 @@ import {
   type ClusterTerms,
   clusterTerms,
 } from "../options/cluster_options.ts";
+import { loginOf } from "../options/credentials.ts";
 import type { Security } from "../options/security_names.ts";
 import { BrokerRefused } from "../refused.ts";
 import { wrongArgument } from "../settings.ts";
@@ -104,7 +104,7 @@ export class Connections implements AsyncDisposable {
     this.settings = clusterTerms(settings, this.security);
     this.route = {
       transport: tls ? withTls(transport, tls === true ? {} : tls) : transport,
-      sasl: login ?? (sasl && saslLogin(sasl, random)),
+      sasl: login ?? (sasl && loginOf(sasl, { clock, random, settings: this.settings })),
       makePeer,
     };
     this.#links = new Links({

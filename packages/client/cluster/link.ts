@@ -57,6 +57,8 @@ export class Link {
   readonly #meter: Meter | undefined;
   /** Whether the broker serves this client: it has answered, or taken a login. */
   #isIn: boolean;
+  /** Monotonic ms of the last response, or of the last request that has none. */
+  #usedMs: number;
 
   private constructor(
     peer: Peer,
@@ -71,6 +73,7 @@ export class Link {
     },
   ) {
     this.clock = to.clock;
+    this.#usedMs = to.clock.monotonic();
     this.#peer = peer;
     this.offer = offer;
     this.address = to.address;
@@ -124,6 +127,7 @@ export class Link {
         ? this.#askSeen(api, request, { timeoutMs })
         : this.#peer.ask(api, request, { timeoutMs }));
       this.#isIn = true;
+      this.#usedMs = this.clock.monotonic();
       return answer;
     } catch (error) {
       throw this.#isIn || this.#peer.isOpen ? error : withDoubt(error);
@@ -133,6 +137,13 @@ export class Link {
   /** Sends a request that has no answer. Throws as `ask`. */
   tell<A extends AnyApi>(api: A, draft: DraftFor<A>, versionMax?: number): void {
     this.#peer.tell(api, this.#request(api, draft, this.versionOf(api, versionMax)));
+    this.#usedMs = this.clock.monotonic();
+  }
+
+  /** Closes the connection if it has been idle for longer. It does not wait for the other side. */
+  closeIfIdle(idleTimeoutMs: number): void {
+    if (!this.isOpen || this.askedCount > 0) return;
+    if (this.clock.monotonic() - this.#usedMs > idleTimeoutMs) this.#peer.destroy();
   }
 
   close(): void {

@@ -27,6 +27,8 @@ export interface LinksOptions extends LinkOptions {
   readonly random: Random;
   /** Upper limit of `connectTimeoutMs`, which doubles with each failure. */
   readonly connectTimeoutMsMax: number;
+  /** Idle time after which a connection is not used again. */
+  readonly idleTimeoutMs: number;
   readonly reconnectBackoff: Backoff;
   readonly onWarning: WarningListener;
 }
@@ -56,6 +58,7 @@ export class Links {
   /** The open connection to an address; undefined: there is none. */
   current(address: Address, lane: Lane = "requests"): Link | undefined {
     const link = this.#slots.get(keyOf(address, lane))?.link;
+    link?.closeIfIdle(this.#options.idleTimeoutMs);
     return link?.isOpen === true ? link : undefined;
   }
 
@@ -66,6 +69,7 @@ export class Links {
   open(address: Destination, lane: Lane = "requests"): Promise<Link> {
     if (this.#closing.signal.aborted) return Promise.reject(new ClusterClosed());
     const slot = this.#slot(keyOf(address, lane));
+    slot.link?.closeIfIdle(this.#options.idleTimeoutMs);
     if (slot.link?.isOpen === true) return Promise.resolve(slot.link);
     if (slot.opening !== undefined) return slot.opening;
     if (this.#options.clock.monotonic() < slot.retryAtMs) {

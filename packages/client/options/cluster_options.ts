@@ -1,12 +1,12 @@
 // The options of `connect`, with their defaults and checks.
 
-import type { SaslCredentials } from "@odradek/network/security/sasl/client/credentials";
 import type { Backoff, BackoffOptions } from "../cluster/backoff.ts";
 import { withDefaults } from "../settings.ts";
 import type { TracePropagator } from "../telemetry/trace_headers.ts";
 import type { ClientTls } from "../tls_settings.ts";
 import type { WarningListener } from "../warning.ts";
 import { checkOptions, type OptionContext, type OptionNames } from "./check_options.ts";
+import type { ClientCredentials } from "./credentials.ts";
 import type { Security } from "./security_names.ts";
 
 export interface ClusterSettings {
@@ -19,6 +19,11 @@ export interface ClusterSettings {
   readonly requestTimeoutMs?: number;
   /** Timeout of a call, all its retries included. Default: 60 s. */
   readonly callTimeoutMs?: number;
+  /**
+   * A connection that has been idle for longer is replaced before its next use, because load
+   * balancers and NAT gateways drop idle connections silently. Default: 3 minutes.
+   */
+  readonly idleTimeoutMs?: number;
   /** Age at which metadata is refreshed, even if nothing has failed. Default: 5 minutes. */
   readonly metadataAgeMsMax?: number;
   /** Time after which a topic that is no longer used is forgotten. Default: 5 minutes. */
@@ -44,7 +49,7 @@ export interface ClusterSettings {
   /** Enables and configures TLS. Default: false. */
   readonly tls?: boolean | ClientTls | undefined;
   /** SASL authentication credentials. Default: no SASL. */
-  readonly sasl?: SaslCredentials | undefined;
+  readonly sasl?: ClientCredentials | undefined;
   /** Propagates trace context in record headers. Default: only channel subscribers do. */
   readonly propagator?: TracePropagator | undefined;
 }
@@ -63,6 +68,7 @@ const DEFAULTS = {
   connectTimeoutMsMax: 30_000,
   requestTimeoutMs: 30_000,
   callTimeoutMs: 60_000,
+  idleTimeoutMs: 180_000,
   metadataAgeMsMax: 300_000,
   metadataIdleMsMax: 300_000,
   rebootstrapMs: 300_000,
@@ -81,6 +87,7 @@ const NAMES: OptionNames<ClusterSettings> = {
     connectTimeoutMsMax: true,
     requestTimeoutMs: true,
     callTimeoutMs: true,
+    idleTimeoutMs: true,
     metadataAgeMsMax: true,
     metadataIdleMsMax: true,
     rebootstrapMs: true,
@@ -97,6 +104,7 @@ const NAMES: OptionNames<ClusterSettings> = {
     ssl: "tls",
     brokers: "the first argument of connect()",
     bootstrapServers: "the first argument of connect()",
+    connectionsMaxIdleMs: "idleTimeoutMs",
     connectionTimeout: "connectTimeoutMs",
     metadataMaxAge: "metadataAgeMsMax",
     metadataMaxAgeMs: "metadataAgeMsMax",
@@ -133,7 +141,7 @@ function backoffOf(
 }
 
 type KeyOfAny<Union> = Union extends unknown ? keyof Union : never;
-type AnySasl = { readonly [Name in KeyOfAny<SaslCredentials>]?: unknown };
+type AnySasl = { readonly [Name in KeyOfAny<ClientCredentials>]?: unknown };
 
 const SASL_NAMES: OptionNames<AnySasl> = {
   of: "sasl",
@@ -144,6 +152,11 @@ const SASL_NAMES: OptionNames<AnySasl> = {
     isDelegationToken: true,
     token: true,
     extensions: true,
+    tokenEndpoint: true,
+    clientId: true,
+    clientSecret: true,
+    scope: true,
+    urlEncode: true,
   },
   foreign: { oauthBearerProvider: "token", user: "username" },
 };
