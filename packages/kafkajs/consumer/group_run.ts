@@ -32,6 +32,8 @@ export class GroupRun {
   #joins = 0;
   /** Sought while the member joins. */
   readonly #soughtEarly = new Map<string, number>();
+  /** The partition count of each topic when this run first saw it. */
+  readonly #firstCounts = new Map<string, number>();
   #reading: Reading | undefined;
   #consuming: Promise<void> = Promise.resolve();
   #pausing: Disposable | undefined;
@@ -181,17 +183,19 @@ export class GroupRun {
   }
 
   async #join(reading: Reading): Promise<void> {
-    const { session, topics, terms } = this.#options;
+    const { session, terms } = this.#options;
     const { member, reader } = reading;
     const { signal } = this.#stopping;
+    this.#noteCounts();
     const assigned = await member.join(signal);
     const starts = await startsOf(assigned, {
       cluster: session.cluster,
       coordinator: member.coordinator,
       isolationLevel: isolationLevelOf(terms),
-      resetOf: (topic) => (topics.get(topic) === true ? "earliest" : "latest"),
+      resetOf: (which) => this.#resetOf(which),
       signal,
     });
+    this.#noteCounts();
     this.#assigned = assigned;
     for (const { start, leaderEpoch, isNew, ...which } of starts) {
       const next = typeof start === "number" ? start : undefined;
@@ -203,6 +207,18 @@ export class GroupRun {
     this.#soughtEarly.clear();
     this.#joins++;
     member.begun();
+  }
+
+  #noteCounts(): void {
+    for (const [name, { partitions }] of this.#options.session.cluster.view.topics) {
+      if (!this.#firstCounts.has(name)) this.#firstCounts.set(name, partitions.length);
+    }
+  }
+
+  /** All messages of a partition that was added during the run are new, so none is skipped. */
+  #resetOf({ topic, partition }: TopicPartition): "earliest" | "latest" {
+    const isAdded = partition >= (this.#firstCounts.get(topic) ?? Number.POSITIVE_INFINITY);
+    return isAdded || this.#options.topics.get(topic) === true ? "earliest" : "latest";
   }
 
   #applyPauses(): void {

@@ -13,7 +13,7 @@ import { type CompressionCodec, ownCodec } from "../compression/codecs.ts";
 import { KafkaJSNonRetriableError } from "../errors/errors.ts";
 import { kafkajsErrorOf } from "../errors/kafkajs_error_of.ts";
 import type { Message, ProducerBatch, RecordMetadata, TopicMessages } from "../types/producer.ts";
-import { fillForm } from "./message_form.ts";
+import { fillForm, ownedTopic } from "./message_form.ts";
 import type { MessagePlacing } from "./message_placing.ts";
 import { SentMessages } from "./sent_messages.ts";
 
@@ -54,7 +54,7 @@ export class MessageWriter {
     const placed: Placed[] = [];
     for (const one of topics) {
       const known = this.#place(one);
-      if (known === undefined) return this.#sendLater(sender, topics, batch);
+      if (known === undefined) return this.#sendLater(sender, topics.map(ownedTopic), { ...batch });
       placed.push(known);
     }
     return this.#send(sender, placed, batch);

@@ -16,7 +16,7 @@ import type {
 import { batchOf, checkedTopics } from "./checked_batch.ts";
 import { MessageWriter } from "./message_writer.ts";
 import { messagePlacing, type MessagePlacing } from "./message_placing.ts";
-import { Senders } from "./senders.ts";
+import { BACKLOG_BYTES, Senders } from "./senders.ts";
 import { OwnTransactions } from "./transactions.ts";
 
 const CLOSE_MS_MAX = 30_000;
@@ -90,6 +90,7 @@ class OpenProducer {
   readonly #senders: Senders;
   readonly #writer: MessageWriter;
   #transactions: OwnTransactions | undefined;
+  #hasWarned = false;
 
   constructor(session: KafkaSession, config: ProducerConfig, choice: MessagePlacing) {
     const { cluster, retry } = session;
@@ -102,7 +103,17 @@ class OpenProducer {
 
   /** Rejects as the client does. */
   send(batch: ProducerBatch, topics: readonly TopicMessages[]): Promise<RecordMetadata[]> {
-    return this.#writer.send(this.#senders.of(batch.acks ?? -1), topics, batch);
+    return this.#send(this.#senders.of(batch.acks ?? -1), topics, batch);
+  }
+
+  #send(...call: Parameters<MessageWriter["send"]>): Promise<RecordMetadata[]> {
+    if (!this.#hasWarned && this.#senders.hasBacklog) {
+      this.#hasWarned = true;
+      const what = `More than ${BACKLOG_BYTES / 2 ** 20} MiB of messages are unacknowledged`;
+      const remedy = "Await earlier calls of send, or the process may run out of memory";
+      this.#session.logger.namespace("Producer").warn(`${what}. ${remedy}`);
+    }
+    return this.#writer.send(...call);
   }
 
   transactions(transactionalId: string): OwnTransactions {
@@ -114,7 +125,7 @@ class OpenProducer {
       transactionalId,
       transactionTimeoutMs: this.#config.transactionTimeout ?? 60_000,
       sender,
-      send: async (batch) => await this.#writer.send(sender, checkedTopics(batch, true), batch),
+      send: async (batch) => await this.#send(sender, checkedTopics(batch, true), batch),
       errorOf: (error) => this.errorOf(error),
       commits: groupCommits,
     });

@@ -12,6 +12,9 @@ const UNANSWERED_BATCH_BYTES = 16_384;
 /** Brokers recognize duplicates only among the last five batches. */
 const IN_FLIGHT_MAX = 5;
 
+/** As in kafkajs, unacknowledged messages have no limit. Above this size the producer warns. */
+export const BACKLOG_BYTES = 256 * 1024 * 1024;
+
 export interface SendersOptions {
   readonly isIdempotent: boolean;
   /** How long a batch may wait for another try, in ms. */
@@ -22,10 +25,19 @@ export class Senders {
   readonly #cluster: Cluster;
   readonly #options: SendersOptions;
   readonly #all = new Map<number, Sender>();
+  readonly #buffer = new SendBuffer({
+    bytesMax: BACKLOG_BYTES,
+    waitingBytesMax: Number.POSITIVE_INFINITY,
+  });
 
   constructor(cluster: Cluster, options: SendersOptions) {
     this.#cluster = cluster;
     this.#options = options;
+  }
+
+  /** Whether the unacknowledged messages exceed BACKLOG_BYTES. */
+  get hasBacklog(): boolean {
+    return !this.#buffer.hasRoom;
   }
 
   of(acks: number): Sender {
@@ -39,19 +51,18 @@ export class Senders {
 
   make(acks: number): Sender {
     const { isIdempotent, patienceMs } = this.#options;
-    const limit = Number.POSITIVE_INFINITY;
     return new Sender(this.#cluster, {
       acks: acks as -1 | 0 | 1,
       codec: 0,
       timeoutMs: 0,
-      buffer: new SendBuffer({ bytesMax: limit, waitingBytesMax: limit }),
+      buffer: this.#buffer,
       // What is sent again is not written twice, also for programs that do not ask for it.
       isIdempotent: acks === -1 && (isIdempotent || "where allowed"),
       lingerMs: 0,
       batchBytesMax: acks === 0 ? UNANSWERED_BATCH_BYTES : BATCH_BYTES_MAX,
       requestBytesMax: BATCH_BYTES_MAX,
       inFlightMax: IN_FLIGHT_MAX,
-      deliveryTimeoutMs: limit,
+      deliveryTimeoutMs: Number.POSITIVE_INFINITY,
       lateAtMs: (batch) => lateAtMs(batch, patienceMs),
     });
   }

@@ -91,4 +91,18 @@ test("a batch that is resolved too late moves no offset of another member", asyn
   await b.run(second.disconnect());
 });
 
+test("an added partition is consumed from its start, also without fromBeginning", async () => {
+  const b = bench({ metadataMaxAge: 10_000 });
+  await b.write("o");
+  const consumer = await b.open({}, false);
+  const handled: string[] = [];
+  await b.run(consumer.run({ eachMessage: noting(handled) }));
+  const added = b.fake.addTopic("spare", 1).partitions;
+  (b.fake.topics.get("orders")?.partitions as unknown[]).push(...added);
+  await b.write("a", 1);
+  await b.pass(30_000);
+  assert.equal(handled, ["1:0 a"]);
+  await b.run(consumer.disconnect());
+});
+
 test.run();

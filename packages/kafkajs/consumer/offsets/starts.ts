@@ -12,7 +12,7 @@ export interface StartsOptions {
   readonly cluster: Connections;
   readonly coordinator: Coordinator;
   readonly isolationLevel: IsolationLevel;
-  readonly resetOf: (topic: string) => "earliest" | "latest";
+  readonly resetOf: (which: TopicPartition) => "earliest" | "latest";
   readonly signal: AbortSignal;
 }
 
@@ -35,7 +35,7 @@ export async function startsOf(
   const others = partitions.filter((which) => !known.has(keyOf(which)));
   const ends = await endsOf(
     cluster,
-    others.filter(({ topic }) => resetOf(topic) === "latest"),
+    others.filter((which) => resetOf(which) === "latest"),
     {
       isolationLevel,
     },
@@ -43,7 +43,7 @@ export async function startsOf(
   return partitions.map(({ topic, partition }) => {
     const key = keyOf({ topic, partition });
     const { offset, leaderEpoch = -1 } = known.get(key) ?? {};
-    const start = offset ?? ends.get(key) ?? resetOf(topic);
+    const start = offset ?? ends.get(key) ?? resetOf({ topic, partition });
     return { topic, partition, start, leaderEpoch, isNew: offset === undefined && ends.has(key) };
   });
 }
