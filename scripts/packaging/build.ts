@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { root } from "../checks/sources.ts";
 import { bundle } from "./bundle.ts";
 import { writePackageNotices, writeRootNotices } from "./notices.ts";
-import { joinPackage, ONE_FILE } from "./one_file.ts";
+import { joinPackage, ONE_FILE, writeCommonJs } from "./one_file.ts";
 import { gatherPackages } from "./root_package.ts";
 import { workspaceSbom } from "./sbom.ts";
 
@@ -39,6 +39,10 @@ export async function build({ isChecked = false } = {}): Promise<void> {
       await cp(join(output, name), dist, { recursive: true, filter });
       await writePackageNotices(sbom, name);
     }
+    // For loaders that cannot require an ES module, such as Jest. Node.js can, so `import` and
+    // `require` share their classes there.
+    const commonJs = join(root, "packages", "client", "dist", "cjs");
+    await writeCommonJs("client", { compiled: output, dist: commonJs });
     await bundle();
     await gatherPackages((await packageNames()).filter((name) => !(name in ONE_FILE)));
     await writeRootNotices(sbom, Object.keys(ONE_FILE).map((name) => `@odradek/${name}`));

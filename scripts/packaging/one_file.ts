@@ -28,16 +28,38 @@ const OPTIONAL = ["@node-rs/crc32", "lz4-napi", "snappy"];
 /** Only logins with signed tokens need it, which no such package offers. */
 const UNREACHED = ["jose"];
 
+/** Node.js 20 would otherwise fail later, with a TypeError about a missing built-in. */
+function bannerOf(name: string): string {
+  const what = `@odradek/${name} requires Node.js 22.15 or newer, found `;
+  return [
+    '"use strict";',
+    'if (((v) => v[0] * 1000 + Number(v[1]))(process.versions.node.split(".")) < 22015)',
+    `  throw new Error("${what}" + process.versions.node);`,
+    'const moduleUrl = require("node:url").pathToFileURL(__filename).href;',
+  ].join("\n");
+}
+
 /**
  * Returns the names of the packages whose code is in the file. `compiled` is the compiler's output
  * folder.
  */
 export async function joinPackage(name: string, compiled: string): Promise<string[]> {
+  const dist = join(root, "packages", name, "dist");
+  const bundled = await writeCommonJs(name, { compiled, dist });
+  const { entry = "mod", writeEntries = writeBothEntries } = ONE_FILE[name] ?? {};
+  await writeEntries(dist, createRequire(import.meta.url)(join(dist, `${entry}.js`)) as object);
+  return bundled;
+}
+
+/**
+ * Writes a package with its dependencies as one CommonJS file, and its types, into `dist`. Returns
+ * as `joinPackage`.
+ */
+export async function writeCommonJs(name: string, { compiled, dist }: Folders): Promise<string[]> {
   const source = join(root, "packages", name);
-  const dist = join(source, "dist");
   await rm(dist, { recursive: true, force: true });
   await mkdir(dist, { recursive: true });
-  const { globals, entry = "mod", writeEntries = writeBothEntries } = ONE_FILE[name] ?? {};
+  const { globals, entry = "mod" } = ONE_FILE[name] ?? {};
   const { metafile } = await build({
     absWorkingDir: root,
     metafile: true,
@@ -53,13 +75,16 @@ export async function joinPackage(name: string, compiled: string): Promise<strin
     minifySyntax: true,
     minifyWhitespace: true,
     define: { "import.meta.url": "moduleUrl" },
-    banner: { js: 'const moduleUrl = require("node:url").pathToFileURL(__filename).href;' },
+    banner: { js: bannerOf(name) },
+    // Node.js prints the source line of an uncaught error.
+    lineLimit: 200,
+    // Jest supports `import()` only with an experimental flag.
+    supported: { "dynamic-import": false },
     external: [...OPTIONAL, ...UNREACHED],
     logLevel: "error",
   });
   await writeFile(join(dist, "package.json"), '{ "type": "commonjs" }\n');
   await gatherTypes(name, { compiled, dist });
-  await writeEntries(dist, createRequire(import.meta.url)(join(dist, `${entry}.js`)) as object);
   return [...new Set(Object.keys(metafile.inputs).flatMap(packageOf))].sort();
 }
 

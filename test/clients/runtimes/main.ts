@@ -1,5 +1,6 @@
 // Packs @odradek/client as it would be published, installs it in empty projects, with its native
 // libraries and without, and runs its integration tests there on each runtime of JavaScript.
+// On Node.js it also loads the client with `require`, under Jest and from esbuild bundles.
 
 import { spawn } from "node:child_process";
 import { dirname, join } from "node:path";
@@ -14,6 +15,7 @@ import { removeFolder, temporaryFolder } from "../../integration/processes.ts";
 import { CLIENT_PACKAGES, installProject, pack } from "../../packaging/packed.ts";
 import { runCommand } from "../run_command.ts";
 import { type Broker, startOwn, startReference } from "./brokers.ts";
+import { JEST_PACKAGES, type Loader, writeLoaders } from "./loaders.ts";
 import { installRuntime, type Runtime, RUNTIMES } from "./runtimes.ts";
 
 const SUITES = fileURLToPath(new URL("../../integration/client/suites.ts", import.meta.url));
@@ -43,10 +45,12 @@ async function main(): Promise<number> {
       : startReference(dirname(values.kafka)));
     for (const [i, { name, flags }] of PROJECTS.entries()) {
       const project = join(folder, `project-${i}`);
-      await installProject(project, tarballs, flags);
+      await installProject(project, [...tarballs, ...(i === 0 ? JEST_PACKAGES : [])], flags);
       await writeSuites(join(project, "suites.mjs"));
+      // Jest itself needs an optional native package. The bundles cover the plain codecs.
+      const loaders = i === 0 ? await writeLoaders(project) : [];
       for (const runtime of wanted) {
-        if (!(await tryOne(runtime, { name, project, broker }))) failed++;
+        if (!(await tryOne(runtime, { name, project, broker, loaders }))) failed++;
       }
     }
   } finally {
@@ -73,10 +77,12 @@ interface Trial {
   readonly name: string;
   readonly project: string;
   readonly broker: Broker;
+  readonly loaders: readonly Loader[];
 }
 
 /** Whether nothing went wrong. A runtime that is not to be had is told, and no failure. */
-async function tryOne(runtime: Runtime, { name, project, broker }: Trial): Promise<boolean> {
+async function tryOne(runtime: Runtime, trial: Trial): Promise<boolean> {
+  const { name, loaders } = trial;
   let executable: string;
   try {
     executable = await installRuntime(runtime);
@@ -86,23 +92,30 @@ async function tryOne(runtime: Runtime, { name, project, broker }: Trial): Promi
   }
   const version = (await runCommand(executable, ["--version"])).trim().split("\n")[0];
   const beganMs = performance.now();
-  const { code, output } = await runSuites([executable, ...runtime.flags], { project, broker });
+  const { code, output } = await runProgram([executable, ...runtime.flags, "suites.mjs"], trial);
   const { passed, failed } = count(SUITES, output, code);
   const seconds = ((performance.now() - beganMs) / 1000).toFixed(0);
   const verdict = failed === 0 ? "ok  " : "FAIL";
   const title = `${runtime.name} (${version})${name}`;
   console.log(`${verdict} ${title}: ${passed} passed, ${failed} failed (${seconds} s)`);
   if (failed > 0) console.log(output.trimEnd().replaceAll(/^/gm, "     "));
-  return failed === 0;
+  let isOk = failed === 0;
+  for (const loader of runtime.name.startsWith("Node") ? loaders : []) {
+    const ended = await runProgram([executable, ...loader.args], trial);
+    console.log(`${ended.code === 0 ? "ok  " : "FAIL"} ${title}: ${loader.name}`);
+    if (ended.code !== 0) console.log(ended.output.trimEnd().replaceAll(/^/gm, "     "));
+    isOk &&= ended.code === 0;
+  }
+  return isOk;
 }
 
 /** The process has to end by itself: a client that is closed leaves nothing open. */
-function runSuites(
-  [command = "", ...flags]: readonly string[],
+function runProgram(
+  [command = "", ...args]: readonly string[],
   { project, broker }: Pick<Trial, "project" | "broker">,
 ): Promise<{ readonly code: number | null; readonly output: string }> {
   const env = { ...process.env, ...environmentOf(broker) };
-  const child = spawn(command, [...flags, "suites.mjs"], { cwd: project, env });
+  const child = spawn(command, args, { cwd: project, env });
   let output = "";
   for (const stream of [child.stdout, child.stderr]) {
     stream.setEncoding("utf8").on("data", (text: string) => (output += text));
