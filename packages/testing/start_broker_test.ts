@@ -2,7 +2,7 @@
 
 import { Fault, systemClock } from "@odradek/base";
 import { type RecordSender, unwrap } from "@odradek/client";
-import type { BrokerRefused } from "@odradek/client/refused";
+import type { BrokerRefused } from "@odradek/client/internal";
 import { Peer, tcpTransport } from "@odradek/network";
 import { FindCoordinator } from "@odradek/protocol/messages/find_coordinator";
 import { JoinGroup } from "@odradek/protocol/messages/join_group";

@@ -1,7 +1,7 @@
 // What clients have written to a topic, for a test to look at.
 
 import { type Clock, Fault, type Socket } from "@odradek/base";
-import { visibleBatches } from "@odradek/client/consumer/committed";
+import { visibleBatches } from "@odradek/client/internal";
 import { Peer } from "@odradek/network";
 import { errorName } from "@odradek/protocol/errors";
 import { Fetch } from "@odradek/protocol/messages/fetch";

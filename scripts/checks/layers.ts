@@ -29,6 +29,12 @@ const PACKAGES: Readonly<Record<string, readonly string[]>> = {
   testing: ["base", "protocol", "network", "log", "metadata", "broker", "client", "node"],
 };
 
+/**
+ * Packages that use only the client's declared entries. The node and the CLI load single modules.
+ */
+const USE_CLIENT_ENTRIES = ["kafkajs", "testing"];
+const DEEP_CLIENT_IMPORT = /^@odradek\/client\/(?!internal$|testing\/)/;
+
 /** Where a library of npm may be imported: a prefix of the path, or a pattern. */
 const LIBRARIES: Readonly<Record<string, readonly RegExp[]>> = {
   "msgpackr": [/^packages\/broker\/reactors\/ring\/packed\.ts$/],
@@ -106,6 +112,8 @@ function checkImports(path: string, code: string): string[] {
     if (sibling !== undefined) {
       if (!PACKAGES[owner]?.includes(sibling)) {
         problems.push(`${path}: may not import ${target}`);
+      } else if (USE_CLIENT_ENTRIES.includes(owner) && DEEP_CLIENT_IMPORT.test(target)) {
+        problems.push(`${path}: imports ${target}; use @odradek/client/internal`);
       }
     } else if (target.startsWith("node:")) {
       if (PURE.some((pure) => pure.test(path))) {

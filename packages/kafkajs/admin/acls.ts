@@ -1,7 +1,6 @@
 // Creates, describes and deletes ACLs.
 
-import type { Cluster } from "@odradek/client/cluster";
-import { throwIfRefused } from "@odradek/client/refused";
+import { type Cluster, throwIfRefused } from "@odradek/client/internal";
 import { CreateAcls } from "@odradek/protocol/messages/create_acls";
 import { DeleteAcls } from "@odradek/protocol/messages/delete_acls";
 import { DescribeAcls } from "@odradek/protocol/messages/describe_acls";

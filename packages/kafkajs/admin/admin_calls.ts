@@ -1,7 +1,6 @@
 // How the calls of an admin client reach the cluster, and when they are repeated.
 
-import type { Target } from "@odradek/client/cluster/connections";
-import type { Cluster } from "@odradek/client/cluster";
+import type { Cluster, Target } from "@odradek/client/internal";
 import { afterRetries } from "../connection/retrying.ts";
 import type { KafkaSession } from "../connection/session.ts";
 import { KafkaJSConnectionError, type KafkaJSError } from "../errors/errors.ts";

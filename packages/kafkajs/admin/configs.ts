@@ -1,8 +1,6 @@
 // Describes and replaces configurations. Each broker answers for its own, any for the others.
 
-import type { Target } from "@odradek/client/cluster/connections";
-import type { Cluster } from "@odradek/client/cluster";
-import { throwIfRefused } from "@odradek/client/refused";
+import { type Cluster, type Target, throwIfRefused } from "@odradek/client/internal";
 import { AlterConfigs } from "@odradek/protocol/messages/alter_configs";
 import { DescribeConfigs } from "@odradek/protocol/messages/describe_configs";
 import type { ConfigEntries, DescribeConfigResponse } from "../types/admin/configs.ts";

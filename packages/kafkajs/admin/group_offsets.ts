@@ -1,10 +1,13 @@
 // The offsets that groups have committed: reads them, and sets them for groups without members.
 
-import type { Cluster } from "@odradek/client/cluster";
-import { Coordinator } from "@odradek/client/cluster/coordinator";
-import { OFFSET_TIMES } from "@odradek/client/consumer/offsets";
-import { commitOffsets } from "@odradek/client/groups/offsets";
-import { BrokerRefused, throwIfRefused } from "@odradek/client/refused";
+import {
+  BrokerRefused,
+  type Cluster,
+  commitOffsets,
+  Coordinator,
+  OFFSET_TIMES,
+  throwIfRefused,
+} from "@odradek/client/internal";
 import { OffsetFetch } from "@odradek/protocol/messages/offset_fetch";
 import { soughtOffset } from "../consumer/checked_offsets.ts";
 import { describeGroup } from "../consumer/describe_group.ts";

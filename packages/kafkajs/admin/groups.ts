@@ -1,7 +1,10 @@
 // Lists, describes and deletes groups.
 
-import { deleteGroups as deleteEach, listGroups as listAll } from "@odradek/client/admin/groups";
-import { BrokerRefused } from "@odradek/client/refused";
+import {
+  BrokerRefused,
+  deleteGroups as deleteEach,
+  listGroups as listAll,
+} from "@odradek/client/internal";
 import { describeGroup } from "../consumer/describe_group.ts";
 import { KafkaJSDeleteGroupsError } from "../errors/admin_errors.ts";
 import { protocolError } from "../errors/protocol_errors.ts";

@@ -1,8 +1,6 @@
 // What brokers tell of topics and of the cluster.
 
-import type { Target } from "@odradek/client/cluster/connections";
-import type { Cluster } from "@odradek/client/cluster";
-import { throwIfRefused } from "@odradek/client/refused";
+import { type Cluster, type Target, throwIfRefused } from "@odradek/client/internal";
 import { Metadata } from "@odradek/protocol/messages/metadata";
 import type { Response } from "@odradek/protocol/schema/mod";
 import type { Admin, ITopicMetadata } from "../types/admin/admin.ts";

@@ -1,7 +1,6 @@
 // Moves partitions to other brokers, and shows the moves in progress.
 
-import type { Cluster } from "@odradek/client/cluster";
-import { throwIfRefused } from "@odradek/client/refused";
+import { type Cluster, throwIfRefused } from "@odradek/client/internal";
 import { AlterPartitionReassignments } from "@odradek/protocol/messages/alter_partition_reassignments";
 import { ListPartitionReassignments } from "@odradek/protocol/messages/list_partition_reassignments";
 import { KafkaJSAlterPartitionReassignmentsError } from "../errors/admin_errors.ts";

@@ -1,7 +1,6 @@
 // Deletes the oldest messages of partitions.
 
-import { deleteRecords } from "@odradek/client/admin/topics";
-import { BrokerRefused } from "@odradek/client/refused";
+import { BrokerRefused, deleteRecords } from "@odradek/client/internal";
 import { afterRetries } from "../connection/retrying.ts";
 import { KafkaJSDeleteTopicRecordsError } from "../errors/admin_errors.ts";
 import {

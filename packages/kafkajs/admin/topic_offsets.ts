@@ -1,8 +1,6 @@
 // The offsets at which partitions begin and end, or that belong to a time.
 
-import type { Cluster } from "@odradek/client/cluster";
-import { askOffsets, OFFSET_TIMES } from "@odradek/client/consumer/offsets";
-import { BrokerRefused } from "@odradek/client/refused";
+import { askOffsets, BrokerRefused, type Cluster, OFFSET_TIMES } from "@odradek/client/internal";
 import type { KafkaJSError } from "../errors/errors.ts";
 import type { Admin } from "../types/admin/admin.ts";
 import type { AdminCalls } from "./admin_calls.ts";

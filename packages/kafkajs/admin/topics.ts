@@ -1,8 +1,7 @@
 // Creates and deletes topics, and adds partitions.
 
 import { sleep, ZERO_UUID } from "@odradek/base";
-import type { Cluster } from "@odradek/client/cluster";
-import { BrokerRefused, throwIfRefused } from "@odradek/client/refused";
+import { BrokerRefused, type Cluster, throwIfRefused } from "@odradek/client/internal";
 import { CreatePartitions } from "@odradek/protocol/messages/create_partitions";
 import { CreateTopics } from "@odradek/protocol/messages/create_topics";
 import { DeleteTopics } from "@odradek/protocol/messages/delete_topics";

@@ -1,15 +1,15 @@
 // Lets a program's partition assigners take the place of the client's own in a group.
 
 import { reason, type TopicPartition } from "@odradek/base";
-import type { Connections } from "@odradek/client/cluster/connections";
-import type {
-  EmbeddedProtocol,
-  EncodedAssignment,
-  JoinedGroup,
-  OfferedAssignor,
-} from "@odradek/client/groups/protocols/embedded_protocol";
-import type { MemberSubscription } from "@odradek/client/groups/protocols/member_protocol";
-import { BrokerRefused } from "@odradek/client/refused";
+import {
+  BrokerRefused,
+  type Connections,
+  type EmbeddedProtocol,
+  type EncodedAssignment,
+  type JoinedGroup,
+  type MemberSubscription,
+  type OfferedAssignor,
+} from "@odradek/client/internal";
 import { asBuffer } from "@odradek/protocol/records/libraries";
 import { KafkaJSNonRetriableError } from "../errors/errors.ts";
 import type { Assigner, Assignment } from "../types/assigners.ts";

@@ -1,9 +1,7 @@
 // The cluster as partition assigners see it: kafkajs gives them the object that it works with
 // itself, and this one has the same functions over the client's metadata.
 
-import { Coordinator } from "@odradek/client/cluster/coordinator";
-import type { TopicView } from "@odradek/client/cluster/view";
-import { askOffsets, OFFSET_TIMES } from "@odradek/client/consumer/offsets";
+import { askOffsets, Coordinator, OFFSET_TIMES, type TopicView } from "@odradek/client/internal";
 import type { KafkaSession } from "../connection/session.ts";
 import { KafkaJSNotImplemented } from "../errors/errors.ts";
 import { kafkajsErrorOf } from "../errors/kafkajs_error_of.ts";

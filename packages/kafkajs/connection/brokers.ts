@@ -1,7 +1,7 @@
 // The addresses that programs give, as a list or by a function.
 
 import { type Address, reason } from "@odradek/base";
-import { parseAddresses } from "@odradek/client/addresses";
+import { parseAddresses } from "@odradek/client/internal";
 import { KafkaJSConnectionError, KafkaJSNonRetriableError } from "../errors/errors.ts";
 import type { KafkaConfig } from "../types/kafka.ts";
 

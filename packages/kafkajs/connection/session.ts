@@ -2,8 +2,7 @@
 // often it tries again.
 
 import { type Address, type Socket, systemClock, systemRandom } from "@odradek/base";
-import { Cluster } from "@odradek/client/cluster";
-import type { ClusterPorts } from "@odradek/client/cluster/connections";
+import { Cluster, type ClusterPorts } from "@odradek/client/internal";
 import type { PeerOptions } from "@odradek/network/peer";
 import { KafkaJSError } from "../errors/errors.ts";
 import { kafkajsErrorOf } from "../errors/kafkajs_error_of.ts";

@@ -1,6 +1,6 @@
 // Checks what programs give to `seek`, `commitOffsets`, `pause` and `resume`.
 
-import type { GroupOffset } from "@odradek/client/groups/offsets";
+import type { GroupOffset } from "@odradek/client/internal";
 import { KafkaJSNonRetriableError } from "../errors/errors.ts";
 import type { TopicPartitionOffset, TopicPartitionOffsetAndMetadata } from "../types/offsets.ts";
 import type { PauseSelection } from "./paused_partitions.ts";

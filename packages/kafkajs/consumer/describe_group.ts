@@ -1,8 +1,11 @@
 // Describes groups as kafkajs does: what their members have said to each other comes as bytes.
 
-import type { Connections } from "@odradek/client/cluster/connections";
-import { Coordinator } from "@odradek/client/cluster/coordinator";
-import { BrokerRefused, throwIfRefused } from "@odradek/client/refused";
+import {
+  BrokerRefused,
+  type Connections,
+  Coordinator,
+  throwIfRefused,
+} from "@odradek/client/internal";
 import { DescribeGroups } from "@odradek/protocol/messages/describe_groups";
 import { asBuffer } from "@odradek/protocol/records/libraries";
 import type { ConsumerGroupState, GroupDescription } from "../types/groups.ts";

@@ -3,7 +3,7 @@
 // while.
 
 import { keyOf, sleep, type TopicPartition } from "@odradek/base";
-import type { GroupOffset } from "@odradek/client/groups/offsets";
+import type { GroupOffset } from "@odradek/client/internal";
 import { KafkaJSError } from "../errors/errors.ts";
 import { CONSUMER_EVENTS } from "../events/names.ts";
 import type { TopicPartitions } from "../types/offsets.ts";

@@ -2,9 +2,7 @@
 // the same time if the program wants that, of each in order. More is fetched meanwhile.
 
 import { keyOf } from "@odradek/base";
-import type { Chunk } from "@odradek/client/consumer/chunk";
-import type { Fetcher } from "@odradek/client/consumer/fetcher";
-import type { StartOffset } from "@odradek/client/consumer/record";
+import type { Chunk, Fetcher, StartOffset } from "@odradek/client/internal";
 import type { Handle, HandlingParts } from "./handling/handling.ts";
 import type { PartitionProgress } from "./offsets/partition_progress.ts";
 import { unpackOwn } from "./records/own_codec.ts";

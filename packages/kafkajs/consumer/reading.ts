@@ -1,8 +1,7 @@
 // Puts together what a consumer reads with: a member of the group, the fetcher, what hands messages
 // to the program, and what commits them.
 
-import { Fetcher } from "@odradek/client/consumer/fetcher";
-import type { IsolationLevel } from "@odradek/client/consumer/record";
+import { Fetcher, type IsolationLevel } from "@odradek/client/internal";
 import type { KafkaSession } from "../connection/session.ts";
 import type { Assigner } from "../types/assigners.ts";
 import type { Logger } from "../types/logging.ts";

@@ -1,6 +1,6 @@
 // The topics that a program subscribes to, and where to begin with each.
 
-import { BrokerRefused } from "@odradek/client/refused";
+import { BrokerRefused } from "@odradek/client/internal";
 import type { KafkaSession } from "../connection/session.ts";
 import { KafkaJSNonRetriableError } from "../errors/errors.ts";
 import { kafkajsErrorOf } from "../errors/kafkajs_error_of.ts";

@@ -2,7 +2,7 @@
 // next try. What goes on in between begins anew.
 
 import type { Random } from "@odradek/base";
-import { BrokerRefused } from "@odradek/client/refused";
+import { BrokerRefused } from "@odradek/client/internal";
 import { isRetriable, type RetryTerms, varied } from "../connection/retrying.ts";
 import {
   type KafkaJSError,

@@ -1,7 +1,7 @@
 // Translates what the client throws into the errors of kafkajs.
 
 import { addressText, Fault, Unreached } from "@odradek/base";
-import { BrokerRefused, ClusterClosed } from "@odradek/client/refused";
+import { BrokerRefused, ClusterClosed } from "@odradek/client/internal";
 import { ConnectionEnded } from "@odradek/network/outgoing/peer_faults";
 import {
   KafkaJSConnectionClosedError,

@@ -1,7 +1,7 @@
 // What programs load from files inside kafkajs, by the path in its `src`. The build writes a file
 // for each (scripts/packaging/kafkajs_entry.ts).
 
-import { murmur2 } from "@odradek/client/producer/murmur2";
+import { murmur2 } from "@odradek/client/internal";
 import { AssignerProtocol } from "../assigners/assigner_protocol.ts";
 import { CompressionCodecs } from "../compression/codecs.ts";
 import { plainOrTlsSockets } from "../connection/transport.ts";

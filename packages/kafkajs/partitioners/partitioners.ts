@@ -1,7 +1,7 @@
 // The partitioners that programs choose from.
 
 import { systemRandom } from "@odradek/base";
-import { murmur2 } from "@odradek/client/producer/murmur2";
+import { murmur2 } from "@odradek/client/internal";
 import type { ICustomPartitioner, Message } from "../types/producer.ts";
 import { legacyMurmur2 } from "./legacy_murmur2.ts";
 

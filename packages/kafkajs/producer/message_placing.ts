@@ -2,8 +2,7 @@
 // does without making an object for each message.
 
 import { systemRandom } from "@odradek/base";
-import type { PartitionView, TopicView } from "@odradek/client/cluster/view";
-import { murmur2 } from "@odradek/client/producer/murmur2";
+import { murmur2, type PartitionView, type TopicView } from "@odradek/client/internal";
 import type { RecordForm } from "@odradek/protocol/records/writing/record_form";
 import { Partitioners } from "../partitioners/partitioners.ts";
 import type { PartitionMetadata } from "../types/cluster.ts";

@@ -1,12 +1,15 @@
 // Puts messages into the batches of a sender. All messages of a call are there before the sender
 // looks, so that those for one partition travel together.
 
-import type { Cluster } from "@odradek/client/cluster";
-import type { TopicView } from "@odradek/client/cluster/view";
-import type { PartitionQueue } from "@odradek/client/producer/partition_queue";
-import type { BatchTerms, PendingBatch } from "@odradek/client/producer/pending_batch";
-import type { Sender } from "@odradek/client/producer/sender";
-import { BrokerRefused } from "@odradek/client/refused";
+import {
+  type BatchTerms,
+  BrokerRefused,
+  type Cluster,
+  type PartitionQueue,
+  type PendingBatch,
+  type Sender,
+  type TopicView,
+} from "@odradek/client/internal";
 import { asBuffer } from "@odradek/protocol/records/libraries";
 import { RecordForm } from "@odradek/protocol/records/writing/record_form";
 import { type CompressionCodec, ownCodec } from "../compression/codecs.ts";

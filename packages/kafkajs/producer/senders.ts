@@ -1,9 +1,6 @@
 // The senders of a producer: one for each value of `acks` that is used, and one for transactions.
 
-import type { Cluster } from "@odradek/client/cluster";
-import type { PendingBatch } from "@odradek/client/producer/pending_batch";
-import { Sender } from "@odradek/client/producer/sender";
-import { SendBuffer } from "@odradek/client/producer/sending/send_buffer";
+import { type Cluster, type PendingBatch, SendBuffer, Sender } from "@odradek/client/internal";
 
 /** Kafka's default for the largest batch that a topic takes, less a little. */
 const BATCH_BYTES_MAX = 1_048_576;

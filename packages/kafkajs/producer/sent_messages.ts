@@ -1,6 +1,6 @@
 // A call of `send` or `sendBatch` while its messages are on their way.
 
-import type { WrittenBatch } from "@odradek/client/producer/sending/send_call";
+import type { WrittenBatch } from "@odradek/client/internal";
 import type { RecordMetadata } from "../types/producer.ts";
 
 /** Messages for a partition are in one batch, unless they are too many: then the first counts. */

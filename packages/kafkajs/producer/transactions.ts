@@ -1,12 +1,15 @@
 // The transactions of a producer: one at a time, and each ends when the program says so.
 
 import { sleep } from "@odradek/base";
-import type { Cluster } from "@odradek/client/cluster";
-import { Coordinator } from "@odradek/client/cluster/coordinator";
-import { NOBODY } from "@odradek/client/groups/offsets";
-import type { Sender } from "@odradek/client/producer/sender";
-import { BrokerRefused, mayRetry } from "@odradek/client/refused";
-import { TransactionSession } from "@odradek/client/transactions/session";
+import {
+  BrokerRefused,
+  type Cluster,
+  Coordinator,
+  mayRetry,
+  NOBODY,
+  type Sender,
+  TransactionSession,
+} from "@odradek/client/internal";
 import type { TransactionCommit, GroupCommits } from "../connection/group_commits.ts";
 import { KafkaJSError, KafkaJSNonRetriableError } from "../errors/errors.ts";
 import type { Offsets, PartitionOffset } from "../types/offsets.ts";

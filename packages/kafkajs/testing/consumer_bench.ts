@@ -1,7 +1,6 @@
 // Consumers against fake brokers in simulated time.
 
-import { text } from "@odradek/client/serdes/serde";
-import { topic } from "@odradek/client/serdes/topic";
+import { text, topic } from "@odradek/client/internal";
 import { FakeCluster } from "@odradek/client/testing/fake_cluster";
 import { createConsumer } from "../consumer/consumer.ts";
 import type { ConsumerConfig, EachMessagePayload } from "../types/consumer.ts";

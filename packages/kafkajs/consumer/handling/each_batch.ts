@@ -1,7 +1,7 @@
 // Gives a program's `eachBatch` many messages at a time. The program may say which it has
 // processed.
 
-import type { GroupOffset } from "@odradek/client/groups/offsets";
+import type { GroupOffset } from "@odradek/client/internal";
 import type { EachBatchPayload } from "../../types/consumer.ts";
 import type { Offsets } from "../../types/offsets.ts";
 import { topicOffsets } from "../offsets/partition_progress.ts";

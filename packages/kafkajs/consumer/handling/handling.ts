@@ -1,7 +1,7 @@
 // What the handlers of a consumer work with.
 
 import type { Clock } from "@odradek/base";
-import type { RawRecords } from "@odradek/client/consumer/records/raw_records";
+import type { RawRecords } from "@odradek/client/internal";
 import type { Events } from "../../events/events.ts";
 import { CONSUMER_EVENTS } from "../../events/names.ts";
 import type { IBatchProcessEvent } from "../../types/consumer_events.ts";

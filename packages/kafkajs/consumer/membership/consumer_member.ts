@@ -2,11 +2,15 @@
 // it throws are errors of kafkajs.
 
 import { type TopicPartition, unlessAborted } from "@odradek/base";
-import { Coordinator } from "@odradek/client/cluster/coordinator";
-import type { Lane } from "@odradek/client/cluster/links";
-import { commitOffsets, type Committer, type GroupOffset } from "@odradek/client/groups/offsets";
-import { ClassicProtocol } from "@odradek/client/groups/protocols/classic_protocol";
-import { BrokerRefused } from "@odradek/client/refused";
+import {
+  BrokerRefused,
+  ClassicProtocol,
+  commitOffsets,
+  type Committer,
+  Coordinator,
+  type GroupOffset,
+  type Lane,
+} from "@odradek/client/internal";
 import { AssignerAgreement } from "../../assigners/assigner_agreement.ts";
 import type { KafkaSession } from "../../connection/session.ts";
 import { type KafkaJSError, KafkaJSNonRetriableError } from "../../errors/errors.ts";

@@ -2,7 +2,7 @@
 // the partitions go to other members.
 
 import type { Clock } from "@odradek/base";
-import type { GroupOffset } from "@odradek/client/groups/offsets";
+import type { GroupOffset } from "@odradek/client/internal";
 import type { ConsumerMember } from "../membership/consumer_member.ts";
 import { mustJoinAfter } from "../membership/rejoining.ts";
 import type { AssignedProgress } from "./partition_progress.ts";

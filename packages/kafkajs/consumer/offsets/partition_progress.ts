@@ -1,7 +1,7 @@
 // How far the partitions of a member are read and committed.
 
 import { keyOf, type TopicPartition } from "@odradek/base";
-import type { GroupOffset } from "@odradek/client/groups/offsets";
+import type { GroupOffset } from "@odradek/client/internal";
 import type { TopicOffsets } from "../../types/offsets.ts";
 
 export type PartitionBegin = Pick<PartitionProgress, "next" | "isNew">;

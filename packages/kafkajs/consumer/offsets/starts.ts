@@ -2,11 +2,15 @@
 // as the program has subscribed to the topic.
 
 import { keyOf, type TopicPartition } from "@odradek/base";
-import type { Connections } from "@odradek/client/cluster/connections";
-import type { Coordinator } from "@odradek/client/cluster/coordinator";
-import { askOffsets, OFFSET_TIMES } from "@odradek/client/consumer/offsets";
-import type { IsolationLevel, StartOffset } from "@odradek/client/consumer/record";
-import { fetchOffsets } from "@odradek/client/groups/offsets";
+import {
+  askOffsets,
+  type Connections,
+  type Coordinator,
+  fetchOffsets,
+  type IsolationLevel,
+  OFFSET_TIMES,
+  type StartOffset,
+} from "@odradek/client/internal";
 
 export interface StartsOptions {
   readonly cluster: Connections;

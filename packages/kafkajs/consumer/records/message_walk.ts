@@ -1,8 +1,7 @@
 // Makes messages of fetched records, each when it is asked for. A consumer spends most of its time
 // here, so nothing is made that a message does not have.
 
-import type { RawRecords } from "@odradek/client/consumer/records/raw_records";
-import type { UnpackedBatch } from "@odradek/client/consumer/records/record_walk";
+import type { RawRecords, UnpackedBatch } from "@odradek/client/internal";
 import { RecordCursor } from "@odradek/protocol/records/record";
 import { asBuffer } from "@odradek/protocol/records/libraries";
 import type { IHeaders } from "../../types/producer.ts";

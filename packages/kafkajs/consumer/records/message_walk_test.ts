@@ -1,6 +1,6 @@
 // Messages that are made of fetched records.
 
-import { RawRecords } from "@odradek/client/consumer/records/raw_records";
+import { RawRecords } from "@odradek/client/internal";
 import { Batch } from "@odradek/protocol/records/batch";
 import { buildBatch } from "@odradek/protocol/records/builder";
 import { suite } from "uvu";
