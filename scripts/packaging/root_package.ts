@@ -8,6 +8,7 @@ import { root } from "../checks/sources.ts";
 const folder = join(root, "dist", "package");
 /** `import … from "odradek/client"`: what a package exports may not lie in node_modules itself. */
 const CLIENT = 'export * from "./node_modules/@odradek/client/dist/mod.js";\n';
+const COMMON_JS = 'module.exports = require("./node_modules/@odradek/client/dist/cjs/mod.js");\n';
 
 /** Of packages that were built. */
 export async function gatherPackages(names: readonly string[]): Promise<void> {
@@ -23,5 +24,6 @@ export async function gatherPackages(names: readonly string[]): Promise<void> {
     }
   }
   await writeFile(join(folder, "client.js"), CLIENT);
+  await writeFile(join(folder, "client.cjs"), COMMON_JS);
   await writeFile(join(folder, "client.d.ts"), CLIENT);
 }

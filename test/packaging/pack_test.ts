@@ -99,6 +99,10 @@ test("npm pack of the root has the command, and the client for programs", async 
     const program = 'import { connect } from "odradek/client"; console.log(typeof connect);';
     const args = ["--input-type=module", "--eval", program];
     assert.is(run(process.execPath, args, folder), "function\n");
+    // Like Jest, Node.js with this flag cannot require an ES module.
+    const name = 'typeof require("odradek/client").connect';
+    const required = ["--no-experimental-require-module", "--print", name];
+    assert.is(run(process.execPath, required, folder), "function\n");
   } finally {
     await removeFolder(folder);
   }

@@ -10,6 +10,7 @@ import { Consumer } from "../consumer/consumer.ts";
 import { GroupConsumer } from "../groups/group_consumer.ts";
 import { Producer } from "../producer/producer.ts";
 import { ClusterClosed } from "../refused.ts";
+import { topic } from "../serdes/topic.ts";
 import { FakeCluster } from "../testing/fake_cluster.ts";
 
 const test = suite("cluster/closing");
@@ -80,6 +81,29 @@ test("a second Producer.close resolves only when the records are written", async
   void producer.close();
   await fake.clock.runFor(producer.close());
   assert.is(written, 100);
+});
+
+test("Cluster.close closes its consumers, then its producers", async () => {
+  const fake = new FakeCluster();
+  fake.addTopic("in", 1);
+  fake.addTopic("out", 1);
+  const kafka = fake.cluster();
+  const producer = kafka.producer({ lingerMs: 60_000 });
+  const sends = [producer.send({ topic: "in", value: "v" })];
+  await fake.clock.runFor(producer.flush());
+  const started = Promise.withResolvers<void>();
+  const running = kafka.consumer("g").run(topic("in"), async () => {
+    started.resolve();
+    await sleep(fake.clock, 1000);
+    sends.push(producer.send({ topic: "out", value: "v" }));
+  });
+  await fake.clock.runFor(started.promise);
+  assert.is(kafka.close(), kafka.close());
+  await fake.clock.runFor(Promise.all([kafka.close(), running]), 5000);
+  assert.is((await Promise.all(sends)).length, 2);
+  assert.ok(fake.asked.includes("LeaveGroup"));
+  const [committed] = await fake.clock.runFor(fake.cluster().admin.listGroupOffsets("g"));
+  assert.is(committed?.offset, 1);
 });
 
 test("Cluster.close keeps its deadline, and destroy does not wait", async () => {

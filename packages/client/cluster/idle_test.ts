@@ -34,4 +34,8 @@ test("a connection that waits for a response is not idle", async () => {
   cluster.destroy();
 });
 
+test("an idleTimeoutMs that a new connection could not meet is rejected", () => {
+  assert.throws(() => new FakeCluster().cluster({ idleTimeoutMs: 0 }), /expected a number >= 1000/);
+});
+
 test.run();

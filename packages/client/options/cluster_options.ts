@@ -1,7 +1,7 @@
 // The options of `connect`, with their defaults and checks.
 
 import type { Backoff, BackoffOptions } from "../cluster/backoff.ts";
-import { withDefaults } from "../settings.ts";
+import { withDefaults, wrongArgument } from "../settings.ts";
 import type { TracePropagator } from "../telemetry/trace_headers.ts";
 import type { ClientTls } from "../tls_settings.ts";
 import type { WarningListener } from "../warning.ts";
@@ -21,7 +21,7 @@ export interface ClusterSettings {
   readonly callTimeoutMs?: number;
   /**
    * A connection that has been idle for longer is replaced before its next use, because load
-   * balancers and NAT gateways drop idle connections silently. Default: 3 minutes.
+   * balancers and NAT gateways drop idle connections silently. At least 1 s. Default: 3 minutes.
    */
   readonly idleTimeoutMs?: number;
   /** Age at which metadata is refreshed, even if nothing has failed. Default: 5 minutes. */
@@ -78,6 +78,9 @@ const DEFAULTS = {
   ofControllers: false,
   onWarning: () => undefined,
 } as const satisfies ClusterTerms;
+
+/** With less, a new connection could expire before its first request. */
+const IDLE_MS_MIN = 1000;
 
 const NAMES: OptionNames<ClusterSettings> = {
   of: "connect()",
@@ -174,6 +177,9 @@ export function clusterTerms(given: ClusterSettings, security: Security): Cluste
   // The values of unknown options are dropped, because they may be secrets.
   const known = Object.entries(rest).filter(([name]) => Object.hasOwn(DEFAULTS, name));
   const settings: ClusterTerms = withDefaults(DEFAULTS, Object.fromEntries(known));
+  if (settings.idleTimeoutMs < IDLE_MS_MIN) {
+    throw wrongArgument("idleTimeoutMs", settings.idleTimeoutMs, `a number >= ${IDLE_MS_MIN}`);
+  }
   const context = { settings, security };
   checkOptions(given, NAMES, context);
   if (sasl) checkOptions<AnySasl>(sasl, SASL_NAMES, context);

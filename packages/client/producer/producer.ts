@@ -172,7 +172,7 @@ export class Producer implements RecordSender, AsyncDisposable {
 
   send(record: ProducerRecord): Promise<Delivery>;
   send<K, V>(
-    topic: Topic<K, V>,
+    topic: Topic<unknown, unknown, K, V>,
     record: TypedRecord<NoInfer<K>, NoInfer<V>>,
     options?: CallOptions,
   ): Promise<Delivery>;
@@ -182,7 +182,7 @@ export class Producer implements RecordSender, AsyncDisposable {
   }
 
   sendAll<K, V>(
-    topic: Topic<K, V>,
+    topic: Topic<unknown, unknown, K, V>,
     records: Iterable<TypedRecord<NoInfer<K>, NoInfer<V>>>,
     options?: CallOptions,
   ): Promise<OffsetRange[]> {
@@ -195,7 +195,7 @@ export class Producer implements RecordSender, AsyncDisposable {
    * and closes when all records are written. It fails at the first record that cannot be written;
    * earlier and later ones may be written. Throws Fault "configuration" for an invalid topic.
    */
-  stream<K, V>(topic: Topic<K, V>): WritableStream<TypedRecord<K, V>> {
+  stream<K, V>(topic: Topic<unknown, unknown, K, V>): WritableStream<TypedRecord<K, V>> {
     if (this.#transactions !== undefined) throw onlyInTransactions();
     return this.#intake.stream(topic as AnyTopic);
   }

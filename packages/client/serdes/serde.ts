@@ -5,7 +5,7 @@ import { wrongArgument } from "../settings.ts";
 import { builtInDecoder } from "./built_in.ts";
 import type { Content } from "./content.ts";
 import { isPromise } from "./is_promise.ts";
-import { checked, type StandardSchema } from "./standard_schema.ts";
+import { checked, type SchemaWithInput, type StandardSchema } from "./standard_schema.ts";
 
 /** Context for a serde: which key or value it is converting. */
 export interface SerdeContext {
@@ -17,10 +17,11 @@ export interface SerdeContext {
 
 /**
  * A serializer and deserializer for keys or values of one type. Both methods may return a promise,
- * for example to query a schema registry. Neither is called for a null key or a tombstone.
+ * for example to query a schema registry. Neither is called for a null key or a tombstone. `Input`
+ * is the type that producers pass, if it is wider than the type that consumers get.
  */
-export interface Serde<T> {
-  encode(value: T, about: SerdeContext): Content | Promise<Content>;
+export interface Serde<T, Input = T> {
+  encode(value: Input, about: SerdeContext): Content | Promise<Content>;
   /**
    * `bytes` is a Buffer that shares memory with the fetch response. Throw RetriableSerdeError if
    * the record may be valid but cannot be deserialized now.
@@ -47,8 +48,11 @@ export function json<T = unknown>(): Serde<T>;
 /**
  * A JSON serde that validates with a schema, such as one from Zod, Valibot or ArkType. Consumers
  * get the schema's output. Producers validate too, so they write nothing that cannot be read. Both
- * fail with SchemaMismatch.
+ * fail with SchemaMismatch. Producers may also pass the schema's input, and so omit defaults.
  */
+export function json<T, Input>(
+  schema: StandardSchema<T> & SchemaWithInput<Input>,
+): Serde<T, unknown extends Input ? T : T | Input>;
 export function json<T>(schema: StandardSchema<T>): Serde<T>;
 export function json<T>(schema?: StandardSchema<T>): Serde<T> {
   if (schema === undefined) {

@@ -12,6 +12,11 @@ export interface StandardSchema<Output = unknown> {
   };
 }
 
+/** A schema that declares its input type. The property exists only in the types. */
+export interface SchemaWithInput<Input> {
+  readonly "~standard": { readonly types?: { readonly input: Input } | undefined };
+}
+
 export type SchemaResult<Output> =
   | { readonly value: Output; readonly issues?: undefined }
   | { readonly issues: readonly SchemaIssue[] };

@@ -2,8 +2,10 @@
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { FakeCluster } from "../testing/fake_cluster.ts";
 import { json, type SerdeContext } from "./serde.ts";
 import { SchemaMismatch, type SchemaResult, type StandardSchema } from "./standard_schema.ts";
+import { topic } from "./topic.ts";
 
 const test = suite("serdes/standard_schema");
 
@@ -61,6 +63,22 @@ test("json waits for schemas that take time", async () => {
 
 test("json refuses what is no schema", () => {
   assert.throws(() => json({ type: "object" } as never), /expected a Standard Schema, such as/);
+});
+
+test("producers may omit a field that has a default, and consumers get it", async () => {
+  const schema: StandardSchema<{ total: number }> & {
+    "~standard": { types?: { input: { total?: number } } | undefined };
+  } = schemaBy((value) => ({ value: { total: 1, ...(value as object) } }));
+  const orders = topic("t", { value: json(schema) });
+  const fake = new FakeCluster();
+  fake.addTopic("t", 1);
+  const producer = fake.cluster().producer();
+  await fake.clock.runFor(producer.send(orders, { value: {} }));
+  // @ts-expect-error: the input type still applies
+  await fake.clock.runFor(producer.sendAll(orders, [{ value: { total: "2" } }]));
+  const { value: batch } = await fake.clock.runFor(fake.cluster().read(orders).next());
+  const totals: (number | undefined)[] = [...(batch ?? [])].map(({ value }) => value?.total);
+  assert.is(totals[0], 1);
 });
 
 test.run();

@@ -4,17 +4,18 @@
 import { wrongArgument } from "../settings.ts";
 import { bytes, type Serde, text } from "./serde.ts";
 
-export interface Topic<K = string, V = Uint8Array> {
+/** Consumers get `K` and `V`. Producers pass `KeyInput` and `ValueInput`. */
+export interface Topic<K = string, V = Uint8Array, KeyInput = K, ValueInput = V> {
   readonly name: string;
-  readonly key: Serde<K>;
-  readonly value: Serde<V>;
+  readonly key: Serde<K, KeyInput>;
+  readonly value: Serde<V, ValueInput>;
 }
 
-export interface TopicSerdes<K, V> {
+export interface TopicSerdes<K, V, KeyInput = K, ValueInput = V> {
   /** Default: `text`. */
-  readonly key?: Serde<K>;
+  readonly key?: Serde<K, KeyInput>;
   /** Default: `bytes`. */
-  readonly value?: Serde<V>;
+  readonly value?: Serde<V, ValueInput>;
 }
 
 /** Any topic, for parameters that take several of different types. */
@@ -24,16 +25,24 @@ export type AnyTopic = Topic<unknown, unknown>;
  * Declares a topic and its serdes: `topic("orders", { value: json<Order>() })`. It does not create
  * the topic. Throws Fault "configuration" for an invalid name or serde.
  */
-export function topic<K = string, V = Uint8Array, Name extends string = string>(
+export function topic<
+  K = string,
+  V = Uint8Array,
+  Name extends string = string,
+  KeyInput = K,
+  ValueInput = V,
+>(
   name: Name,
-  serdes: TopicSerdes<K, V> = {},
-): Topic<K, V> & { readonly name: Name } {
+  serdes: TopicSerdes<K, V, KeyInput, ValueInput> = {},
+): Topic<K, V, KeyInput, ValueInput> & { readonly name: Name } {
   if (typeof name !== "string" || name === "") {
     throw wrongArgument("topic", name, "a non-empty string");
   }
   // Without a serde, the type parameters have their defaults.
-  const { key = text as Serde<unknown> as Serde<K>, value = bytes as Serde<unknown> as Serde<V> } =
-    serdes;
+  const {
+    key = text as Serde<unknown> as Serde<K, KeyInput>,
+    value = bytes as Serde<unknown> as Serde<V, ValueInput>,
+  } = serdes;
   checkSerde("key", key);
   checkSerde("value", value);
   return { name, key, value };

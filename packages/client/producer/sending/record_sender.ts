@@ -17,7 +17,7 @@ export interface RecordSender {
    * record in flight may still be written.
    */
   send<K, V>(
-    topic: Topic<K, V>,
+    topic: Topic<unknown, unknown, K, V>,
     record: TypedRecord<NoInfer<K>, NoInfer<V>>,
     options?: CallOptions,
   ): Promise<Delivery>;
@@ -27,7 +27,7 @@ export interface RecordSender {
    * as buffer space becomes free. Rejects with SendAllError if some records cannot be written.
    */
   sendAll<K, V>(
-    topic: Topic<K, V>,
+    topic: Topic<unknown, unknown, K, V>,
     records: Iterable<TypedRecord<NoInfer<K>, NoInfer<V>>>,
     options?: CallOptions,
   ): Promise<OffsetRange[]>;
