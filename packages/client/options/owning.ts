@@ -8,11 +8,13 @@ const DEPTH_MAX = 4;
  * with a Map, keys that are copies are replaced by the caller's objects.
  */
 export function owning<Call extends (...args: never[]) => Promise<unknown>>(call: Call): Call {
-  const owned = async (...args: never[]): Promise<unknown> => {
+  const owned = (...args: never[]): Promise<unknown> => {
     const originals = new Map<unknown, unknown>();
-    const result = await call(...(args.map((one) => copyOf(one, DEPTH_MAX, originals)) as never[]));
-    if (!(result instanceof Map)) return result;
-    return new Map([...result].map(([key, value]) => [originals.get(key) ?? key, value]));
+    const copies = args.map((one) => copyOf(one, DEPTH_MAX, originals));
+    return call(...(copies as never[])).then((result) => {
+      if (!(result instanceof Map)) return result;
+      return new Map([...result].map(([key, value]) => [originals.get(key) ?? key, value]));
+    });
   };
   return owned as Call;
 }
