@@ -7,6 +7,7 @@ import { CompactionShare } from "@odradek/log/compaction/share";
 import { bulkShare, diskFiles } from "@odradek/log/disk/files";
 import { ForeignWindows } from "@odradek/log/disk/foreign_windows";
 import { windowShare } from "@odradek/log/disk/windows";
+import { nativeDecoders } from "@odradek/log/native/codecs/decoders";
 import { duplicate } from "@odradek/log/native/duplicate";
 import { trimMemory } from "@odradek/log/native/trim";
 import { limitUnsent } from "@odradek/log/native/unsent";
@@ -31,6 +32,7 @@ import {
   tcpTransport,
   ThreadCounters,
 } from "@odradek/network";
+import { Decompressor, useDecompressor } from "@odradek/protocol/records/decoding/decompressor";
 import type { LogDirectory } from "./partitions/log_directories.ts";
 import { handleOf, reactorDiskWatch } from "./reactors/handle.ts";
 import { type PooledJobs, pooledJobsByDirectory } from "./reactors/jobs.ts";
@@ -98,6 +100,8 @@ function host(data: ReactorThreadOptions): void {
   const clock = systemClock;
   const counters = new ThreadCounters(data.counters);
   const connectController = portConnector(data.controller);
+  const logger = createLogger(data.logging);
+  useDecompressor(new Decompressor(clock, nativeDecoders((message) => logger.warn(message))));
   const { jobs, disks } = diskWorkOf(data, node);
   const reactor = new Reactor({
     index,
@@ -118,11 +122,7 @@ function host(data: ReactorThreadOptions): void {
       fatal,
     },
     shared: sharedWithAll(data),
-    diagnostics: {
-      logger: createLogger(data.logging),
-      loggers: new LogLevels(data.logging.levels),
-      counters,
-    },
+    diagnostics: { logger, loggers: new LogLevels(data.logging.levels), counters },
   });
   data.feed.on("message", (message: FeedMessage) => feed(reactor, message));
   assert(parentPort !== null, "A reactor's host runs on a thread of its own");
