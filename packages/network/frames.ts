@@ -2,26 +2,23 @@
 // `request_frames.ts`, and clients in `peer.ts`.
 //
 // A frame that arrives whole is passed on as a view of the received bytes. One that arrives in
-// pieces is gathered in memory that grows with it, so that a claimed size alone costs nothing.
-//
-// The connections of a server share that memory. To allocate, zero and unmap a megabyte takes
-// longer than to handle the request in it.
+// pieces is assembled in a buffer that grows with it, so that a declared size alone costs nothing.
+// The connections of a server reuse these buffers (`incoming/spare_buffers.ts`).
 
 import { Malformed } from "@odradek/protocol/wire/malformed";
+import { allocate, allocateReusable, free, type SpareBuffers } from "./incoming/spare_buffers.ts";
+
+export { SpareBuffers } from "./incoming/spare_buffers.ts";
 
 const SIZE_BYTES = 4;
-/** First allocation for a frame in pieces; doubles as the bytes come. */
+/** The first buffer of a frame in pieces. It doubles until `DOUBLED_BYTES_MAX` have arrived. */
 const GATHER_BYTES_MIN = 16 * 1024;
+const DOUBLED_BYTES_MAX = 64 * 1024;
 /**
- * From then on a frame gets another one of as much each time, and is joined when it is whole: to
- * copy 40 MB takes 30 ms, and nobody else is served meanwhile.
+ * After that it grows by this factor, so that only a small part of a frame is copied again. Pages
+ * that have not been written yet take no memory.
  */
-const GATHER_BYTES_MAX = 1024 * 1024;
-
-/** Bounds all spare buffers together. */
-const SPARE_BYTES_MAX = 8 * 1024 * 1024;
-/** A spare buffer that is larger by more than this is kept for larger frames. */
-const SPARE_FACTOR_MAX = 8;
+const GROWTH = 16;
 
 /**
  * Takes a frame without its size. `isShared`: the bytes are good during the call only. False: no
@@ -31,32 +28,6 @@ export type FrameTaker = (frame: Uint8Array, isShared: boolean) => unknown;
 
 /** Thrown for a frame that is larger than `bytesMax`. */
 export class TooLarge extends Malformed {}
-
-/** Keeps the memory of frames that are done for the next ones. */
-export class SpareBuffers {
-  readonly #spares: Uint8Array[] = [];
-  #bytes = 0;
-
-  /** The smallest that is large enough; undefined if there is none, or it is far too large. */
-  take(bytesMin: number): Uint8Array | undefined {
-    let best: Uint8Array | undefined;
-    for (const spare of this.#spares) {
-      const fits = spare.length >= bytesMin && spare.length <= bytesMin * SPARE_FACTOR_MAX;
-      if (fits && spare.length < (best?.length ?? Number.POSITIVE_INFINITY)) best = spare;
-    }
-    if (best === undefined) return undefined;
-    this.#spares.splice(this.#spares.indexOf(best), 1);
-    this.#bytes -= best.length;
-    return best;
-  }
-
-  give(buffer: Uint8Array): void {
-    // What is not kept goes at once: collecting garbage would let it pile up.
-    if (this.#bytes + buffer.length > SPARE_BYTES_MAX) return void free(buffer);
-    this.#spares.push(buffer);
-    this.#bytes += buffer.length;
-  }
-}
 
 export class FrameCutter {
   /** Limits the size of the next frames. */
@@ -71,9 +42,8 @@ export class FrameCutter {
   #frameBytes = -1;
   #gathered: Uint8Array = NONE;
   #gatheredLength = 0;
-  /** Earlier buffers of the same frame, which are full. */
-  #before = NONE_BEFORE;
-  #beforeBytes = 0;
+  /** Whether `#gathered` was used before, so that all its pages may be resident. */
+  #isSpare = false;
   #hasStopped = false;
 
   /**
@@ -87,9 +57,11 @@ export class FrameCutter {
     this.#isLent = spares !== undefined && !isGiven;
   }
 
-  /** Memory that the frame takes that has not come whole yet: at most twice what has come. */
+  /** The memory of an incomplete frame: a spare buffer, or at most twice what has arrived. */
   get heldBytes(): number {
-    return this.#beforeBytes + this.#gathered.length;
+    const { length } = this.#gathered;
+    if (this.#isSpare) return length;
+    return Math.min(length, Math.max(DOUBLED_BYTES_MAX, this.#gatheredLength));
   }
 
   /** Size of the frame that has begun and not come whole; 0: there is none. */
@@ -99,7 +71,7 @@ export class FrameCutter {
 
   /** What has not come yet of that frame. */
   get missingBytes(): number {
-    return this.unfinishedBytes - this.#beforeBytes - this.#gatheredLength;
+    return this.unfinishedBytes - this.#gatheredLength;
   }
 
   /**
@@ -125,14 +97,9 @@ export class FrameCutter {
     const hasSize = this.#frameBytes >= 0;
     const sizeLength = hasSize ? SIZE_BYTES : this.#sizeLength;
     const size = hasSize ? this.#frameBytes : this.#size << (8 * (SIZE_BYTES - sizeLength));
-    const bytes = new Uint8Array(sizeLength + this.#beforeBytes + this.#gatheredLength);
+    const bytes = new Uint8Array(sizeLength + this.#gatheredLength);
     for (let at = 0; at < sizeLength; at++) bytes[at] = size >>> (8 * (SIZE_BYTES - 1 - at));
-    let at = sizeLength;
-    for (const one of this.#before) {
-      bytes.set(one, at);
-      at += one.length;
-    }
-    bytes.set(this.#gathered.subarray(0, this.#gatheredLength), at);
+    bytes.set(this.#gathered.subarray(0, this.#gatheredLength), sizeLength);
     this.#frameBytes = -1;
     this.#sizeLength = 0;
     this.end();
@@ -141,7 +108,6 @@ export class FrameCutter {
 
   /** The rest of a frame will not come. */
   end(): void {
-    for (const one of this.#before) free(one);
     free(this.#gathered);
     this.#startAnew();
   }
@@ -149,8 +115,6 @@ export class FrameCutter {
   #startAnew(): void {
     this.#gathered = NONE;
     this.#gatheredLength = 0;
-    this.#before = NONE_BEFORE;
-    this.#beforeBytes = 0;
   }
 
   #readSize(bytes: Uint8Array, start: number): number {
@@ -177,12 +141,13 @@ export class FrameCutter {
       this.#hasStopped = take(bytes.subarray(at, at + size), true) === false;
       return at + size;
     }
-    const piece = bytes.subarray(at, at + size - this.#beforeBytes - this.#gatheredLength);
+    const piece = bytes.subarray(at, at + size - this.#gatheredLength);
     this.#gather(piece, size);
-    if (this.#beforeBytes + this.#gatheredLength === size) {
-      const gathered = this.#join(size);
+    if (this.#gatheredLength === size) {
+      const gathered = this.#gathered;
       this.#frameBytes = -1;
       this.#startAnew();
+      this.#spares?.lend(gathered);
       this.#hasStopped = take(gathered.subarray(0, size), this.#isLent) === false;
       if (this.#isLent) this.#spares?.give(gathered);
     }
@@ -190,53 +155,37 @@ export class FrameCutter {
   }
 
   #gather(piece: Uint8Array, size: number): void {
-    let left = piece;
-    while (left.length > 0) {
-      const length = this.#gatheredLength;
-      if (length === this.#gathered.length) this.#grow(length + left.length, size);
-      const part = left.subarray(0, this.#gathered.length - this.#gatheredLength);
-      this.#gathered.set(part, this.#gatheredLength);
-      this.#gatheredLength += part.length;
-      left = left.subarray(part.length);
-    }
+    const needed = this.#gatheredLength + piece.length;
+    if (needed > this.#gathered.length) this.#grow(needed, size);
+    this.#gathered.set(piece, this.#gatheredLength);
+    this.#gatheredLength = needed;
   }
 
-  /** What has been gathered is full: there are so many bytes with those that have come. */
   #grow(needed: number, size: number): void {
-    const gathered = this.#gathered;
-    if (gathered.length >= GATHER_BYTES_MAX) {
-      this.#before = [...this.#before, gathered];
-      this.#beforeBytes += gathered.length;
-      this.#gathered = new Uint8Array(Math.min(size - this.#beforeBytes, GATHER_BYTES_MAX));
-      this.#gatheredLength = 0;
-      return;
+    const old = this.#gathered;
+    const spares = this.#spares;
+    // The frame's size, or the smallest of 1/16, 1/256 and so on of it that suffices.
+    let planned = size;
+    while (planned >= GROWTH * Math.max(needed, DOUBLED_BYTES_MAX)) {
+      planned = Math.ceil(planned / GROWTH);
     }
-    const length = Math.max(needed, GATHER_BYTES_MIN, gathered.length * 2);
-    this.#gathered = this.#spares?.take(size) ?? new Uint8Array(Math.min(size, length));
-    this.#gathered.set(gathered);
-    free(gathered);
+    const spare = spares?.take(planned);
+    this.#isSpare = spare !== undefined;
+    if (spare !== undefined) this.#gathered = spare;
+    else if (needed < DOUBLED_BYTES_MAX) {
+      this.#gathered = allocate(Math.min(size, Math.max(needed, GATHER_BYTES_MIN, 2 * old.length)));
+    } else this.#gathered = spares === undefined ? allocate(planned) : allocateReusable(planned);
+    this.#gathered.set(old.subarray(0, this.#gatheredLength));
+    this.#discard(old);
   }
 
-  #join(size: number): Uint8Array {
-    if (this.#beforeBytes === 0) return this.#gathered;
-    const whole = new Uint8Array(size);
-    let at = 0;
-    for (const one of [...this.#before, this.#gathered]) {
-      whole.set(one, at);
-      at += one.length;
-      free(one);
-    }
-    return whole;
+  #discard(buffer: Uint8Array): void {
+    if (this.#spares === undefined || buffer.length < DOUBLED_BYTES_MAX) free(buffer);
+    else this.#spares.give(buffer);
   }
 }
 
-const NONE_BEFORE: readonly Uint8Array[] = [];
 const NONE = new Uint8Array(0);
-
-/** Nobody sees the buffer any more: its memory goes back now, not when garbage is collected. */
-function free({ buffer, length }: Uint8Array): void {
-  if (length > 0) (buffer as ArrayBuffer).transfer(0);
-}
 
 /** A copy of both. */
 export function joined(first: Uint8Array, second: Uint8Array): Uint8Array {

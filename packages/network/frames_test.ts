@@ -1,10 +1,12 @@
 // Frames out of a stream that is cut anywhere, and the memory of those that came in pieces.
 
+import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
 import { Malformed } from "@odradek/protocol/wire/malformed";
 import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { FrameCutter, SpareBuffers } from "./frames.ts";
+import { type Retained, retain, TRIM_MS } from "./incoming/spare_buffers.ts";
 
 const test = suite("frames");
 
@@ -86,22 +88,65 @@ test("FrameCutter holds for a frame at most twice what has come of it, and says 
   assert.is(cutter.heldBytes, 0);
 });
 
-test("FrameCutter joins a large frame, and copies nothing of it before it is whole", () => {
-  const content = Uint8Array.from({ length: 5_000_000 }, (_, i) => i % 251);
+test("FrameCutter assembles a large frame, and counts at most twice what has arrived", () => {
+  const content = Buffer.alloc(5_000_000, "a pattern of odd length");
   const stream = framed(content);
   for (const cutter of [new FrameCutter(1e8), new FrameCutter(1e8, new SpareBuffers())]) {
     const taken: boolean[] = [];
-    let held = 0;
-    for (let at = 0; at < stream.length; at += 300_001) {
-      cutter.feed(stream.subarray(at, at + 300_001), (frame) => {
-        taken.push(frame.length === content.length && frame.every((byte, i) => byte === i % 251));
-      });
-      assert.ok(cutter.heldBytes - held <= 1024 * 1024 + 300_001, `${held} ${cutter.heldBytes}`);
-      held = cutter.heldBytes;
+    for (let at = 0; at < stream.length; at += 30_001) {
+      cutter.feed(stream.subarray(at, at + 30_001), (frame) => taken.push(content.equals(frame)));
+      assert.ok(cutter.heldBytes <= 2 * (at + 30_001), `${cutter.heldBytes} at ${at}`);
     }
     assert.equal(taken, [true]);
-    assert.is(held, 0);
+    assert.is(cutter.heldBytes, 0);
   }
+});
+
+test("a declared size alone takes no large spare buffer", () => {
+  const spares = new SpareBuffers();
+  spares.give(new Uint8Array(6_000_000));
+  const cutter = new FrameCutter(1e8, spares);
+  cutter.feed(framed(new Uint8Array(5_000_000)).subarray(0, 10), () => undefined);
+  assert.is(cutter.heldBytes, 16 * 1024);
+});
+
+test("retain keeps the buffer of a frame from later frames until its last release", () => {
+  const cutter = new FrameCutter(1e6, new SpareBuffers());
+  const read = (value: number, take: (frame: Uint8Array) => void): void => {
+    const frame = framed(new Uint8Array(100_000).fill(value));
+    cutter.feed(frame.subarray(0, 70_000), take);
+    cutter.feed(frame.subarray(70_000), take);
+  };
+  const kept: Retained[] = [];
+  read(1, (frame) => {
+    kept.push(retain(frame.subarray(0, 50_000)), retain(frame.subarray(50_000)));
+    assert.ok(kept.every(({ bytes }) => bytes.buffer === frame.buffer));
+  });
+  const [first, second] = kept as [Retained, Retained];
+  first.release();
+  read(2, () => undefined);
+  assert.ok(second.bytes.every((byte) => byte === 1));
+  second.release();
+  read(3, (frame) => assert.is(frame.buffer, second.bytes.buffer));
+});
+
+test("retain copies other bytes, into buffers that it reuses", () => {
+  const source = new Uint8Array(100_000);
+  const [first, second] = [1, 2].map((value) => retain(source.fill(value))) as [Retained, Retained];
+  assert.equal([first.bytes[0], second.bytes[0], first.bytes.length], [1, 2, 100_000]);
+  first.release();
+  assert.is(retain(source).bytes.buffer, first.bytes.buffer);
+});
+
+test("SpareBuffers with a clock keeps more under load, and frees that later", async () => {
+  const clock = new SimulatedClock();
+  const spares = new SpareBuffers(clock);
+  const buffers = Array.from({ length: 14 }, () => new Uint8Array(4 * 1024 * 1024));
+  const kept = (): number => buffers.filter(({ length }) => length > 0).length;
+  for (const buffer of buffers) spares.give(buffer);
+  assert.is(kept(), 12);
+  await clock.runUntil(TRIM_MS);
+  assert.is(kept(), 2);
 });
 
 test("SpareBuffers gives the smallest that fits, and none that is far too large", () => {

@@ -72,7 +72,7 @@ const SILENCE_CHECK_MS = 10_000;
 export class Listener implements Entrance {
   readonly #options: ListenerOptions;
   readonly #connections = new Set<Connection>();
-  readonly #spares = new SpareBuffers();
+  readonly #spares: SpareBuffers;
   readonly #limits: ConnectionLimits;
   readonly #bounds: ThreadBounds;
   readonly #handshakes: Handshakes | undefined;
@@ -85,6 +85,7 @@ export class Listener implements Entrance {
 
   constructor(options: ListenerOptions) {
     this.#options = options;
+    this.#spares = new SpareBuffers(options.clock);
     const { name, securityProtocol, limits, clock, logger, shared, tls, login } = options;
     // Without them it would be open to everybody.
     const hasTls = tls !== undefined || !securityProtocol.endsWith("SSL");

@@ -81,7 +81,7 @@ export class Peer implements Receiver {
     this.#clock = options.clock;
     this.#clientId = options.clientId;
     this.#throttled = new ThrottledTime(options.clock);
-    this.#spares = options.reusesMemory === true ? new SpareBuffers() : undefined;
+    this.#spares = options.reusesMemory === true ? new SpareBuffers(options.clock) : undefined;
     const bytesMax = options.responseBytesMax ?? RESPONSE_BYTES_MAX;
     this.#cutter = new FrameCutter(bytesMax, this.#spares, { isGiven: true });
     socket.receive(this);
