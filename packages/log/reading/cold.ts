@@ -3,10 +3,12 @@
 // cold byte, and the caller repeats it from the start once those bytes are loaded. So a lookup
 // always sees one state of the log, and must have no side effect before its last read.
 
-import type { DataFile } from "@odradek/base";
+import { type DataFile, Fault } from "@odradek/base";
 
 /** Bytes that are loaded at a time, since readers go on sequentially. */
 const READ_AHEAD_BYTES = 4 * 1024 * 1024;
+/** A read of this size is likely that of a consumer or follower that is catching up. */
+const LARGE_READ_BYTES = 64 * 1024;
 
 /** The bytes that a lookup needs. It is thrown, but is no Error: a stack trace is expensive. */
 export class ColdBytes {
@@ -46,8 +48,31 @@ export function withoutBlocking<T>(lookup: () => T): T | ColdBytes {
 
 /** Abandons the current non-blocking lookup if the bytes are not in memory. */
 export function requireWarm(file: DataFile, position: number, length: number): void {
-  if (mayBlock || file.isInMemory(position, length)) return;
-  throw new ColdBytes(file, position, length);
+  if (mayBlock) return;
+  if (!file.isInMemory(position, length)) throw new ColdBytes(file, position, length);
+  if (length >= LARGE_READ_BYTES) prefetch(file, position + length, length);
+}
+
+const prefetching = new WeakSet<DataFile>();
+
+/**
+ * Loads the bytes after a large read while the client processes it, unless those of the next two
+ * reads are in memory. Otherwise the disk and the client would wait for each other.
+ */
+function prefetch(file: DataFile, position: number, readBytes: number): void {
+  const length = Math.min(file.size - position, 4 * readBytes, READ_AHEAD_BYTES);
+  if (length <= 0 || prefetching.has(file)) return;
+  if (file.isInMemory(position + Math.floor(length / 2), 1)) return;
+  prefetching.add(file);
+  void file
+    .warm(position, length)
+    .catch(ignoreFault)
+    .finally(() => prefetching.delete(file));
+}
+
+/** The read that needs the bytes reports the fault. */
+function ignoreFault(error: unknown): void {
+  if (!(error instanceof Fault)) throw error;
 }
 
 /** Fills `target` from the file. Throws Fault if the disk fails. */
