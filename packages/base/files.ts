@@ -40,6 +40,17 @@ export interface DataFile {
    * Throws Fault "disk full" or "disk"; then nothing at or after `position` counts as written.
    */
   write(parts: readonly Uint8Array[], position: number): void;
+  /** Whether a write of this length would block the thread for long enough to `stage` it first. */
+  isWriteSlow(length: number): boolean;
+  /**
+   * Writes the parts behind the end on another thread, without changing `size`. A `write` of the
+   * same arrays then takes no time; any other write, `unstage` and `close` remove them. After a
+   * crash they may be in the file. Nothing else may be written until this settles. Fails as
+   * `write`.
+   */
+  stage(parts: readonly Uint8Array[]): Promise<void>;
+  /** Removes staged bytes, if there are any. Throws Fault "disk" if that fails. */
+  unstage(): void;
   /**
    * Written bytes for a socket, mapped where that is possible. Only the kernel and `copyBytes` may
    * read them. Sending bytes that are not in memory blocks this thread: `warm` them first.

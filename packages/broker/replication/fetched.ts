@@ -3,6 +3,7 @@
 
 import { Fault } from "@odradek/base";
 import { type PartitionLog, truncationFor } from "@odradek/log";
+import { pin } from "@odradek/network/incoming/spare_buffers";
 import { type Batch, MAGIC, readBatches } from "@odradek/protocol/records/batch";
 import {
   claimSpace,
@@ -10,6 +11,7 @@ import {
   isExhausted,
   isFullFor,
 } from "../partitions/writing/free_space.ts";
+import { isAppendSlow, whenStaged } from "../partitions/writing/staging.ts";
 import type { Partition } from "../partitions/partition.ts";
 
 export interface FetchedRecords {
@@ -54,9 +56,26 @@ function store(partition: Partition, fetched: FetchedRecords): Promise<void> | u
     if (!goesOn || log.mustRoll(batches)) {
       return appendAll(log, batches, () => partition.isFollowerIn(leaderEpoch));
     }
+    if (isAppendSlow(log, fetched.records.length)) {
+      return stageAndAppend(partition, fetched, batches);
+    }
     log.append(batches);
     return undefined;
   });
+}
+
+async function stageAndAppend(
+  partition: Partition,
+  { records, leaderEpoch }: FetchedRecords,
+  batches: readonly Batch[],
+): Promise<void> {
+  const { log } = partition;
+  // The fetcher keeps the response until this settles, but a write to a hung disk outlasts that.
+  const release = pin(records);
+  await whenStaged(log, batches, () => {
+    if (partition.isFollowerIn(leaderEpoch)) log.append(batches);
+  });
+  release?.();
 }
 
 /** Internal topics and transaction markers may use the reserve of a full volume. */

@@ -4,7 +4,7 @@
 import { close, closeSync, ftruncateSync, openSync, read, readSync } from "node:fs";
 import { rename } from "node:fs/promises";
 import { promisify } from "node:util";
-import { assert, type Clock, type DataFile, Fault, type Lease, sleep } from "@odradek/base";
+import { assert, type Clock, type DataFile, Fault, type Lease } from "@odradek/base";
 import type { Kernel } from "../native/kernel.ts";
 import { tryRead } from "../native/read.ts";
 import { currentSize } from "../native/size.ts";
@@ -12,21 +12,14 @@ import { syncContent, syncContentNow } from "../native/sync.ts";
 import type { DescriptorPool, Reopenable } from "./descriptors.ts";
 import { diskFault, isShortage, onDisk, onDiskAsync } from "./errors.ts";
 import { type Residency, wholeBlocks } from "./residency.ts";
-import {
-  type BeforeUnmap,
-  Window,
-  windowFor,
-  type WindowLease,
-  type WindowPool,
-} from "./windows.ts";
-import { writeAll } from "./write_all.ts";
+import { type BeforeUnmap, endLeasesAbove, Window, windowFor, type WindowPool } from "./windows.ts";
+import { writeAll, writeAllAsync } from "./write_all.ts";
 
 const readAsync = promisify(read);
 const closeAsync = promisify(close);
 
-/** How long truncation waits for readers before their connections are destroyed. */
-const LEASES_MS_MAX = 1000;
-const LEASES_CHECK_MS = 5;
+/** A write of this size takes several times as long as handing it to another thread. */
+const SLOW_WRITE_BYTES = 128 * 1024;
 
 /** What all files of a thread share. */
 export interface DiskContext {
@@ -64,6 +57,8 @@ export class DiskFile implements DataFile, Reopenable {
   /** Resumes `close` after the last of those operations. */
   #resumeClose: (() => void) | undefined;
   #isUnsynced = false;
+  /** The parts that the file has behind `size`. They keep the descriptor open. */
+  #staged: readonly Uint8Array[] | "in progress" | undefined;
 
   constructor(path: string, size: number, context: DiskContext) {
     this.#path = path;
@@ -80,7 +75,7 @@ export class DiskFile implements DataFile, Reopenable {
   }
 
   get isBusy(): boolean {
-    return this.#waiting > 0;
+    return this.#waiting > 0 || this.#staged !== undefined;
   }
 
   get isUnsynced(): boolean {
@@ -88,19 +83,64 @@ export class DiskFile implements DataFile, Reopenable {
   }
 
   write(parts: readonly Uint8Array[], position: number): void {
-    // Else what was cut off would be zeros, and never be missed.
-    this.#checkSize();
-    const fd = this.#descriptor();
-    this.#markUnsynced(true);
-    try {
-      onDisk("write", this.path, () => writeAll(fd, parts, position));
-    } catch (error) {
-      // The file has exactly the bytes that were taken, also after half a write.
-      onDisk("truncate", this.path, () => ftruncateSync(fd, this.#size));
-      throw error;
+    if (this.#staged === undefined || !this.#takeStaged(parts, position)) {
+      // Otherwise the truncated bytes would become zeros, and nothing would report the loss.
+      this.#checkSize();
+      const fd = this.#descriptor();
+      this.#markUnsynced(true);
+      try {
+        onDisk("write", this.path, () => writeAll(fd, parts, position));
+      } catch (error) {
+        this.#truncateToSize(fd);
+        throw error;
+      }
     }
     const length = parts.reduce((sum, part) => sum + part.length, 0);
     this.#size = Math.max(this.#size, position + length);
+  }
+
+  isWriteSlow(length: number): boolean {
+    return length >= SLOW_WRITE_BYTES;
+  }
+
+  async stage(parts: readonly Uint8Array[]): Promise<void> {
+    this.unstage();
+    this.#checkSize();
+    const fd = this.#descriptor();
+    this.#staged = "in progress";
+    await this.#waitFor(async () => {
+      try {
+        await onDiskAsync("write", this.path, () => writeAllAsync(fd, parts, this.#size));
+        this.#staged = parts;
+      } catch (error) {
+        this.#staged = undefined;
+        this.#truncateToSize(fd);
+        throw error;
+      }
+    });
+  }
+
+  unstage(): void {
+    const { path } = this;
+    assert(this.#staged !== "in progress", "A file has one write in progress", { path });
+    if (this.#staged === undefined) return;
+    this.#staged = undefined;
+    this.#truncateToSize(this.#fd as number);
+  }
+
+  /** Returns whether exactly this write is staged. Otherwise removes what is. */
+  #takeStaged(parts: readonly Uint8Array[], position: number): boolean {
+    const staged = this.#staged;
+    const isStaged = typeof staged === "object" && staged.length === parts.length &&
+      position === this.#size && staged.every((part, i) => part === parts[i]);
+    if (isStaged) this.#staged = undefined;
+    else this.unstage();
+    this.#markUnsynced(true);
+    return isStaged;
+  }
+
+  #truncateToSize(fd: number): void {
+    onDisk("truncate", this.path, () => ftruncateSync(fd, this.#size));
   }
 
   view(position: number, length: number): Lease {
@@ -237,7 +277,7 @@ export class DiskFile implements DataFile, Reopenable {
 
   async truncate(size: number): Promise<void> {
     this.#size = Math.min(this.#size, size);
-    await this.#awaitLeasesAbove(size);
+    await endLeasesAbove(this.#windows, { path: this.path, size }, this.#context.clock);
     for (
       const window of this.#windows.filter((one) => one.base + one.length > size)
     ) {
@@ -268,11 +308,15 @@ export class DiskFile implements DataFile, Reopenable {
     for (const window of this.#windows) this.#context.windows.drop(window);
     this.#windows = NONE;
     const fd = this.#fd;
-    this.#fd = undefined;
     this.#context.descriptors.closed(this);
     if (fd === undefined) return;
-    if (this.#context.mayWait) closeSync(fd);
-    else await onDiskAsync("close", this.path, () => closeAsync(fd));
+    try {
+      this.unstage();
+    } finally {
+      this.#fd = undefined;
+      if (this.#context.mayWait) closeSync(fd);
+      else await onDiskAsync("close", this.path, () => closeAsync(fd));
+    }
   }
 
   /** Its descriptor, without waiting. Windows stay: they need none. */
@@ -345,24 +389,5 @@ export class DiskFile implements DataFile, Reopenable {
     const bytes = new Uint8Array(length);
     this.readSync(bytes, position);
     return { bytes, release: () => undefined };
-  }
-
-  async #awaitLeasesAbove(size: number): Promise<void> {
-    const above = (): WindowLease[] =>
-      this.#windows.flatMap((window) => [...window.leases])
-        .filter((lease) => lease.position + lease.bytes.length > size);
-    const { clock } = this.#context;
-    const deadline = clock.monotonic() + LEASES_MS_MAX;
-    while (above().length > 0 && clock.monotonic() < deadline) {
-      await sleep(clock, LEASES_CHECK_MS);
-    }
-    const cause = new Fault(
-      "disk",
-      `Bytes of "${this.path}" were truncated while they were read`,
-    );
-    for (const lease of above()) {
-      lease.holder?.destroy(cause);
-      lease.release();
-    }
   }
 }

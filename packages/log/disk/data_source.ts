@@ -74,6 +74,15 @@ export class DataSource implements DataFile, AsyncDisposable {
   write(): never {
     throw new Bug("A read-only source cannot be written");
   }
+  isWriteSlow(): boolean {
+    return false;
+  }
+  stage(): never {
+    throw new Bug("A read-only source cannot be written");
+  }
+  unstage(): never {
+    throw new Bug("A read-only source cannot be written");
+  }
   sync(): never {
     throw new Bug("A read-only source cannot be written");
   }

@@ -3,7 +3,7 @@
 // one, so that a batch that begins in it lies in it whole. All are as long as that, however short
 // the file still is: address space costs nothing, and a file that grows keeps its window.
 
-import { assert, type Lease, type MappedPlace } from "@odradek/base";
+import { assert, type Clock, Fault, type Lease, type MappedPlace, sleep } from "@odradek/base";
 import { map, type Mapping, PAGE_BYTES, unmap } from "../native/mapping.ts";
 
 const STRIDE_BYTES = 64 * 1024 * 1024;
@@ -131,6 +131,29 @@ export function windowFor(position: number, length: number): WindowPlace | undef
   const base = position - (position % STRIDE_BYTES);
   const window = STRIDE_BYTES + OVERLAP_BYTES;
   return position + length - base > window ? undefined : { base, length: window };
+}
+
+/** How long truncation waits for readers before their connections are destroyed. */
+const LEASES_MS_MAX = 1000;
+const LEASES_CHECK_MS = 5;
+
+/** Waits for the leases of bytes beyond a file's new size, and ends those that take too long. */
+export async function endLeasesAbove(
+  windows: readonly Window[],
+  { path, size }: { readonly path: string; readonly size: number },
+  clock: Clock,
+): Promise<void> {
+  const above = (): WindowLease[] =>
+    windows
+      .flatMap((window) => [...window.leases])
+      .filter((lease) => lease.position + lease.bytes.length > size);
+  const deadline = clock.monotonic() + LEASES_MS_MAX;
+  while (above().length > 0 && clock.monotonic() < deadline) await sleep(clock, LEASES_CHECK_MS);
+  const cause = new Fault("disk", `Bytes of "${path}" were truncated while they were read`);
+  for (const lease of above()) {
+    lease.holder?.destroy(cause);
+    lease.release();
+  }
 }
 
 /** All windows of one thread. */

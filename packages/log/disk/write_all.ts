@@ -1,6 +1,9 @@
 // Parts that lie one after another in a file, written by as few calls as can be.
 
-import { writeSync, writevSync } from "node:fs";
+import { write, writeSync, writevSync } from "node:fs";
+import { promisify } from "node:util";
+
+const writeAsync = promisify(write);
 
 export function writeAll(
   fd: number,
@@ -23,6 +26,21 @@ export function writeAll(
       writePart(fd, part.subarray(done), position + at + done);
     }
     at += part.length;
+  }
+}
+
+/** Like `writeAll`, on the process's thread pool. */
+export async function writeAllAsync(
+  fd: number,
+  parts: readonly Uint8Array[],
+  position: number,
+): Promise<void> {
+  let start = position;
+  for (const part of joinedWhereAdjacent(parts)) {
+    for (let at = 0; at < part.length; ) {
+      at += (await writeAsync(fd, part, at, part.length - at, start + at)).bytesWritten;
+    }
+    start += part.length;
   }
 }
 

@@ -34,6 +34,18 @@ export class MemoryFile implements DataFile {
     this.#file.modifiedMs = this.#context.now();
   }
 
+  isWriteSlow(): boolean {
+    return false;
+  }
+
+  stage(): Promise<void> {
+    return Promise.resolve();
+  }
+
+  unstage(): void {
+    // Only `write` changes the content.
+  }
+
   view(position: number, length: number): Lease {
     const { path, size } = this;
     const isWithin = position >= 0 && position + length <= size;

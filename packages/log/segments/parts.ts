@@ -103,7 +103,7 @@ export class SegmentParts {
     return this.#log?.size ?? this.#found.log;
   }
 
-  protected get file(): DataFile {
+  get file(): DataFile {
     return (this.#log ??= this.open("log"));
   }
 

@@ -37,6 +37,10 @@ export class SimulatedDisk {
   isFull = false;
   /** Ms that every operation may take, but write and view. */
   latencyMsMax = 1;
+  /** The bytes at the end of files that the running process has staged, and may still remove. */
+  readonly stagedBytes = new Map<FileNode, number>();
+  /** Decides which appends are staged first. */
+  isWriteSlow: (length: number) => boolean = () => false;
 
   constructor({ clock, random }: SimulatedDiskOptions) {
     this.#clock = clock;
@@ -139,6 +143,7 @@ export class SimulatedDisk {
   #unmount(): void {
     this.#mounted = undefined;
     this.#locks.clear();
+    this.stagedBytes.clear();
   }
 }
 

@@ -1,7 +1,15 @@
 // A file in the memory of a simulated disk, and what it has to remember so that a loss of power can
 // take back what was not synced.
 
-import { type Clock, type DataFile, Fault, type Files, type Lease, sleep } from "@odradek/base";
+import {
+  assert,
+  type Clock,
+  type DataFile,
+  Fault,
+  type Files,
+  type Lease,
+  sleep,
+} from "@odradek/base";
 import { type MemoryContent, put } from "../memory/file_tree.ts";
 import type { Access, SimulatedFaults } from "./simulated_faults.ts";
 
@@ -24,6 +32,8 @@ export interface Mounted extends Pick<Files, "rename"> {
   readonly disk: {
     readonly faults: SimulatedFaults;
     readonly clock: Clock;
+    readonly stagedBytes: Map<FileNode, number>;
+    readonly isWriteSlow: (length: number) => boolean;
     delay(mounted: Mounted, access?: Access, path?: string): Promise<void>;
     checkSpace(path: string, growthBytes: number): void;
     assertMounted(mounted: Mounted): void;
@@ -46,6 +56,9 @@ export class SimulatedFile implements DataFile {
   #evictions = 0;
   /** The end position of each lease that is not released yet. */
   readonly #leases = new Map<Lease, number>();
+  /** The parts that the node has behind `size`. */
+  #staged: readonly Uint8Array[] = [];
+  #isStaging = false;
 
   constructor(path: string, node: FileNode, files: Mounted) {
     this.path = path;
@@ -54,13 +67,60 @@ export class SimulatedFile implements DataFile {
   }
 
   get size(): number {
-    return this.#node.size;
+    return this.#node.size - lengthOf(this.#staged);
   }
 
   write(pieces: readonly Uint8Array[], position: number): void {
+    this.#files.disk.assertMounted(this.#files);
+    const staged = this.#staged;
+    const isStaged =
+      position === this.size &&
+      staged.length === pieces.length &&
+      staged.every((part, i) => part === pieces[i]);
+    if (isStaged && staged.length > 0) this.#setStaged([]);
+    else {
+      this.unstage();
+      this.#put(pieces, position);
+    }
+  }
+
+  isWriteSlow(length: number): boolean {
+    return this.#files.disk.isWriteSlow(length);
+  }
+
+  /** Reads the parts late and returns later still, as another thread would. */
+  async stage(parts: readonly Uint8Array[]): Promise<void> {
     const { disk } = this.#files;
-    disk.assertMounted(this.#files);
-    const length = pieces.reduce((sum, piece) => sum + piece.length, 0);
+    this.unstage();
+    this.#isStaging = true;
+    try {
+      await disk.delay(this.#files, "write", this.path);
+      this.#put(parts, this.size);
+      this.#setStaged(parts);
+      await disk.delay(this.#files);
+    } finally {
+      this.#isStaging = false;
+    }
+  }
+
+  unstage(): void {
+    assert(!this.#isStaging, "A file has one write in progress", { path: this.path });
+    if (this.#staged.length === 0) return;
+    this.#files.disk.assertMounted(this.#files);
+    this.#cut(this.size);
+    this.#setStaged([]);
+  }
+
+  #setStaged(parts: readonly Uint8Array[]): void {
+    const { stagedBytes } = this.#files.disk;
+    this.#staged = parts;
+    if (parts.length === 0) stagedBytes.delete(this.#node);
+    else stagedBytes.set(this.#node, lengthOf(parts));
+  }
+
+  #put(pieces: readonly Uint8Array[], position: number): void {
+    const { disk } = this.#files;
+    const length = lengthOf(pieces);
     disk.faults.check("write", this.path);
     disk.checkSpace(this.path, position + length - this.#node.size);
     const bytes = new Uint8Array(length);
@@ -83,7 +143,7 @@ export class SimulatedFile implements DataFile {
   }
 
   #bytesAt(position: number, length: number): Uint8Array {
-    if (position + length > this.#node.size) {
+    if (position + length > this.size) {
       throw new Fault("disk", `A view beyond the end of "${this.path}"`);
     }
     return this.#node.content.subarray(position, position + length);
@@ -119,7 +179,7 @@ export class SimulatedFile implements DataFile {
     await this.#files.disk.delay(this.#files, "read", this.path);
     return this.#node.content.slice(
       position,
-      Math.min(this.#node.size, position + length),
+      Math.min(this.size, position + length),
     );
   }
 
@@ -134,6 +194,10 @@ export class SimulatedFile implements DataFile {
   async truncate(size: number): Promise<void> {
     if (this.#leasesAbove(size).length > 0) await this.#endLeasesAbove(size);
     await this.#files.disk.delay(this.#files, "write", this.path);
+    this.#cut(size);
+  }
+
+  #cut(size: number): void {
     const node = this.#node;
     const old = node.content.slice(size, node.size);
     const undo: Undo = {
@@ -171,7 +235,12 @@ export class SimulatedFile implements DataFile {
 
   async close(): Promise<void> {
     await this.#files.disk.delay(this.#files);
+    if (!this.#isStaging) this.unstage();
   }
+}
+
+function lengthOf(parts: readonly Uint8Array[]): number {
+  return parts.reduce((sum, part) => sum + part.length, 0);
 }
 
 function pagesOf(start: number, end: number): number[] {

@@ -9,9 +9,16 @@ import {
   type WatchedDirectory,
 } from "./directory_operations.ts";
 
+/** Writes into the page cache use the CPU, so more of them would compete with the reactors. */
+const WRITES_MAX = 2;
+/** Leaves threads of the pool to writes and syncs while many partitions are read from disk. */
+const WARMS_MAX = 8;
+
 export class DirectoryGuard {
   readonly operations: DirectoryOperations;
   readonly #gates: Readonly<Record<OperationClass, Gate>> | undefined;
+  /** Large transfers pass one of these before `run`, so that they hold up no other operation. */
+  readonly transfers = { stage: atMost(WRITES_MAX), warm: atMost(WARMS_MAX) } as const;
   /** The `reject` of each promise that has not settled. */
   readonly #pending = new Set<(fault: Fault) => void>();
 

@@ -60,6 +60,31 @@ test("DiskWatch closes a file only after its queued operations", async () => {
   assert.equal(calls, ["sync", "sync", "close"]);
 });
 
+test("DiskWatch limits and counts large transfers, and fails them if the disk hangs", async () => {
+  const calls: string[] = [];
+  const call = (name: string) => () => {
+    calls.push(name);
+    return never();
+  };
+  const [stage, warm, unstage] = ["stage", "warm", "unstage"].map(call);
+  const file = { path: "/a/log", stage, warm, unstage };
+  const directory = watchedDirectory("/a", 1);
+  const disks = new DiskWatch([directory], { index: 0, count: 1, awaitsSyncs: false });
+  const watched = disks.files({ known: () => file } as never).known(file.path, 0);
+  const pending = Array.from({ length: 20 }, () => [watched.stage([]), watched.warm(0, 1)]);
+  const operations = new DirectoryOperations(directory);
+  const inFlight = (["foreground", "read"] as const).map((kind) => {
+    operations.nextGeneration(kind);
+    return operations.previousInFlight(kind);
+  });
+  assert.equal(inFlight, [2, 8]);
+  operations.markHung();
+  disks.abortHung();
+  assert.equal(new Set(await Promise.all(pending.flat().map(kindOf))), new Set(["disk"]));
+  watched.unstage();
+  assert.is(calls.length, 10);
+});
+
 test("directoryIndexOf finds the innermost directory, by whole names", () => {
   const directories = [{ path: "/data" }, { path: "/data/meta" }, { path: "/data1" }];
   const paths = ["/data", "/data/t-0/x", "/data/meta/x", "/data1/x", "/data10/x", ""];

@@ -47,6 +47,19 @@ export class WatchedFile implements DataFile {
     }
   }
 
+  isWriteSlow(length: number): boolean {
+    return this.#file.isWriteSlow(length);
+  }
+
+  stage(parts: readonly Uint8Array[]): Promise<void> {
+    return this.#transfer("stage", () => this.#file.stage(parts));
+  }
+
+  /** In a hung directory a staged write may still be in progress, and truncating could block. */
+  unstage(): void {
+    if (!this.#watch.guard.operations.isHung) this.#file.unstage();
+  }
+
   view(position: number, length: number): Lease {
     this.#watch.guard.check();
     return this.#file.view(position, length);
@@ -62,7 +75,7 @@ export class WatchedFile implements DataFile {
   }
 
   warm(position: number, length: number): Promise<void> {
-    return this.#run("read", () => this.#file.warm(position, length));
+    return this.#transfer("warm", () => this.#file.warm(position, length));
   }
 
   read(position: number, length: number): Promise<Uint8Array> {
@@ -103,12 +116,23 @@ export class WatchedFile implements DataFile {
   }
 
   #run<T>(kind: OperationClass, work: () => Promise<T>, syncBytes = 0): Promise<T> {
+    return this.#tracked((start) => this.#watch.guard.run(kind, start, syncBytes), work);
+  }
+
+  #transfer(name: "stage" | "warm", work: () => Promise<void>): Promise<void> {
+    const { guard, changes } = this.#watch;
+    const kind = name === "stage" ? changes : "read";
+    return this.#tracked((start) => guard.transfers[name](() => guard.run(kind, start)), work);
+  }
+
+  /** Lets `close` wait for work that `run` does not start at once. */
+  #tracked<T>(run: (start: () => Promise<T>) => Promise<T>, work: () => Promise<T>): Promise<T> {
     let hasStarted = false;
     const start = (): Promise<T> => {
       hasStarted = true;
       return work();
     };
-    const result = this.#watch.guard.run(kind, start, syncBytes);
+    const result = run(start);
     if (hasStarted) return result;
     this.#queued ??= new Set();
     this.#queued.add(result);

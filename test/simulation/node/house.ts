@@ -37,6 +37,8 @@ export class House {
     this.name = options.name ?? HOST;
     const { clock } = this.world;
     this.disk = new SimulatedDisk({ clock, random: this.world.chance() });
+    // A third of the appends are staged, however small they are.
+    this.disk.isWriteSlow = (length) => length % 3 === 0;
   }
 
   /** Another process over what is on the disk. */

@@ -8,6 +8,7 @@ import { lookupSkipsRecord } from "./lookup_skips_record.ts";
 import { producersForgotten } from "./producers_forgotten.ts";
 import { segmentDirectoryNotSynced } from "./segment_directory_not_synced.ts";
 import { sequenceOffByOne } from "./sequence_off_by_one.ts";
+import { stagedNotRetained } from "./staged_not_retained.ts";
 import { timeLookupOffByOne } from "./time_lookup_off_by_one.ts";
 import { tornTailKept } from "./torn_tail_kept.ts";
 import type { PlantedBug } from "./planted_bug.ts";
@@ -23,6 +24,7 @@ export const NODE_BUGS: readonly PlantedBug[] = [
   producersForgotten,
   segmentDirectoryNotSynced,
   sequenceOffByOne,
+  stagedNotRetained,
   timeLookupOffByOne,
   tornTailKept,
 ];

@@ -157,7 +157,8 @@ export class DiskLog {
   #read(segment: Segment): void {
     const file = this.#found(segment);
     if (file?.kind !== "file") return;
-    const bytes = file.content.subarray(segment.readBytes, file.size);
+    const size = file.size - (this.#disk.stagedBytes.get(file) ?? 0);
+    const bytes = file.content.subarray(segment.readBytes, size);
     if (bytes.length === 0) return;
     try {
       for (const batch of readBatches(bytes)) {
@@ -168,7 +169,7 @@ export class DiskLog {
     } catch (error) {
       if (!(error instanceof Malformed)) throw error;
     }
-    const left = file.size - segment.readBytes;
+    const left = size - segment.readBytes;
     if (left > 0) this.#problem = `${left} bytes of ${this.#path}/${segment.name} are no batch`;
   }
 

@@ -76,6 +76,8 @@ export class Machine<P extends Program> {
     this.#random = world.chance();
     this.name = name;
     this.disk = new SimulatedDisk({ clock: world.clock, random: world.chance() });
+    // A third of the appends are staged, however small they are.
+    this.disk.isWriteSlow = (length) => length % 3 === 0;
   }
 
   /** The program, while it serves. */

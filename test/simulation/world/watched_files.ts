@@ -59,6 +59,19 @@ class WatchedFile implements DataFile {
     this.#watch("written", this.path);
   }
 
+  isWriteSlow(length: number): boolean {
+    return this.#file.isWriteSlow(length);
+  }
+
+  stage(parts: readonly Uint8Array[]): Promise<void> {
+    this.#watch("stage", this.path);
+    return this.#file.stage(parts);
+  }
+
+  unstage(): void {
+    this.#file.unstage();
+  }
+
   view(position: number, length: number): Lease {
     return this.#file.view(position, length);
   }

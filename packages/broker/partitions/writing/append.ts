@@ -7,8 +7,8 @@ import { AtOnce } from "../batches/at_once.ts";
 import { asStored, largeAsStored } from "../batches/recompress.ts";
 import type { PartitionCore } from "../core.ts";
 import { checkInSync, checkLeader } from "../replica/checks.ts";
-import { type Appended, type Appending, appendedBefore } from "./appended.ts";
-import { copyOf, inTurn, takingTime } from "./in_turn.ts";
+import { type Appending, appendedBefore } from "./appended.ts";
+import { copyOf, inTurn, type InLog, type Storing, takingTime } from "./in_turn.ts";
 import type { SharedAppend } from "./shared_write.ts";
 import { store, synced } from "./store.ts";
 import type { WriteTurn } from "./write_turn.ts";
@@ -53,11 +53,11 @@ function admitted(
   return asStored(batch, core.config, core.clock.now());
 }
 
-function appendAdmitted(core: PartitionCore, batch: Batch, stored: Batch | undefined): Appending {
+function appendAdmitted(core: PartitionCore, batch: Batch, stored: Batch | undefined): Storing {
   return stored === undefined ? appendLarge(core, copyOf(batch)) : appendOnce(core, batch, stored);
 }
 
-async function appendLarge(core: PartitionCore, batch: Batch): Promise<Appended> {
+async function appendLarge(core: PartitionCore, batch: Batch): Promise<InLog> {
   const { clock } = core;
   const stored = await takingTime(core, (checkLed) => {
     const pause = async (): Promise<void> => {
@@ -71,10 +71,10 @@ async function appendLarge(core: PartitionCore, batch: Batch): Promise<Appended>
 }
 
 /** Appends `stored`, which was made from `batch`, unless the producer has sent `batch` before. */
-function appendOnce(core: PartitionCore, batch: Batch, stored: Batch): Appending {
+function appendOnce(core: PartitionCore, batch: Batch, stored: Batch): Storing {
   const repeated = batch.producerId >= 0 ? core.log.producers.check(batch) : undefined;
   if (repeated === undefined) return store(core, stored);
-  return synced(core, appendedBefore(repeated, core.log));
+  return { result: synced(core, appendedBefore(repeated, core.log)) };
 }
 
 /** As `Partition.appendOwn`. */

@@ -1,25 +1,44 @@
-// Keeps a leader's appends in the order in which they came. Some take time, because a new segment
-// has to be created first or a large batch is checked in pieces. Later appends then wait for them.
+// Keeps a leader's appends in arrival order. Some take time: they roll a segment, validate a large
+// batch in pieces, or write on another thread. Later appends then wait for them.
 
+import { retain } from "@odradek/network/incoming/spare_buffers";
 import { Batch } from "@odradek/protocol/records/batch";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { PartitionCore } from "../core.ts";
+import type { Appending } from "./appended.ts";
 
-/** Calls `append` at once, or with a copy of the batch when earlier writes are done. */
-export function inTurn<T>(
+/** A batch is in the log. Its result may still wait for a sync, but later appends do not. */
+export interface InLog {
+  readonly result: Appending;
+}
+
+export type Storing = InLog | Promise<InLog>;
+
+/** Calls `append` at once, or with a retained batch when earlier writes are done. */
+export function inTurn(
   core: PartitionCore,
   batch: Batch,
-  append: (batch: Batch) => T | Promise<T>,
-): T | Promise<T> {
+  append: (batch: Batch) => Storing,
+): Appending {
   if (core.isWriteWaiting) {
-    const kept = copyOf(batch);
-    return core.activity.writes.take(async () => await append(kept));
+    const { bytes, release } = retain(batch.bytes);
+    const appendKept = async (): Promise<InLog> => {
+      try {
+        return await append(new Batch(bytes));
+      } finally {
+        release();
+      }
+    };
+    return core.activity.writes.take(appendKept).then(resultOf);
   }
   core.writeShared();
-  const appended = append(batch);
-  // Others need not wait for an append that is in the log and only waits for a sync.
-  const isToWaitFor = appended instanceof Promise && core.activity.writes.takesTime;
-  return isToWaitFor ? core.activity.writes.hold(appended) : appended;
+  const stored = append(batch);
+  if (stored instanceof Promise) return core.activity.writes.hold(stored).then(resultOf);
+  return stored.result;
+}
+
+function resultOf({ result }: InLog): Appending {
+  return result;
 }
 
 /**
@@ -32,18 +51,12 @@ export async function takingTime<T>(
   work: (checkLed: () => void) => Promise<T>,
 ): Promise<T> {
   const { leaderEpoch } = core;
-  const { writes } = core.activity;
   const checkLed = (): void => {
     if (!core.isLeaderIn(leaderEpoch)) throw new Refusal("NOT_LEADER_OR_FOLLOWER");
   };
-  writes.takesTime = true;
-  try {
-    const done = await work(checkLed);
-    checkLed();
-    return done;
-  } finally {
-    writes.takesTime = false;
-  }
+  const done = await work(checkLed);
+  checkLed();
+  return done;
 }
 
 /** Copies a batch that has to wait, because the buffer that it is in is used again. */

@@ -8,8 +8,6 @@ export class WriteQueue {
   shared: SharedWrite | undefined;
   /** The last of the writes that wait, until it is done. */
   #last: Promise<unknown> | undefined;
-  /** Whether the write that has begun takes time, so that the next ones wait for it. */
-  takesTime = false;
 
   /** Whether a write that comes now has to wait. */
   get isTaken(): boolean {

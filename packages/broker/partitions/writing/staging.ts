@@ -1,0 +1,34 @@
+// Writes large appends on another thread: the kernel allocates their pages, and makes the writer
+// sleep when too many are dirty. The bytes are first staged behind the end of the segment, where
+// readers do not look. The append itself is then the usual synchronous one, without the write.
+
+import type { DataFile } from "@odradek/base";
+import type { PartitionLog } from "@odradek/log";
+import type { Batch } from "@odradek/protocol/records/batch";
+
+export function isAppendSlow(log: PartitionLog, sizeBytes: number): boolean {
+  return activeFile(log).isWriteSlow(sizeBytes);
+}
+
+/**
+ * Stages the batches, then calls `append`, and removes them unless it has appended them. The caller
+ * must hold the partition's write queue, and keep the bytes valid. Throws Fault if the disk fails.
+ */
+export async function whenStaged<T>(
+  log: PartitionLog,
+  batches: readonly Batch[],
+  append: () => T,
+): Promise<T> {
+  if (log.failure !== undefined) throw log.failure;
+  const file = activeFile(log);
+  await file.stage(batches.map((batch) => batch.bytes));
+  try {
+    return append();
+  } finally {
+    file.unstage();
+  }
+}
+
+function activeFile({ segments }: PartitionLog): DataFile {
+  return (segments[segments.length - 1] as (typeof segments)[number]).file;
+}

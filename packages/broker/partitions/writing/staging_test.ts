@@ -1,0 +1,113 @@
+// Appends that are written on another thread: their order, and what can happen meanwhile.
+
+import { Fault, sleep } from "@odradek/base";
+import { Refusal } from "@odradek/protocol/refusal";
+import { suite } from "uvu";
+import * as assert from "uvu/assert";
+import { takeFetched } from "../../replication/fetched.ts";
+import { partitionImage } from "../../testing/images.ts";
+import {
+  batchOf,
+  openPartition,
+  type PartitionWish,
+  simulatedWorld,
+  valuesIn,
+} from "../../testing/world.ts";
+
+const test = suite("partitions/writing/staging");
+
+const LARGE = "x".repeat(40_000);
+const FILE = `/data/t-0/${"0".repeat(20)}.log`;
+const FOLLOWED = { replicas: [2, 1], leader: 2, leaderEpoch: 5 };
+
+async function opened(options: PartitionWish = {}) {
+  const world = simulatedWorld();
+  world.disk.isWriteSlow = (length) => length > LARGE.length;
+  const partition = await openPartition(world, options);
+  const file = () => world.disk.find(FILE) as { size: number; unsynced: readonly unknown[] };
+  const failureOf = (result: unknown): Promise<unknown> =>
+    world.settle(Promise.resolve(result).catch((error: unknown) => error));
+  return { world, partition, file, failureOf };
+}
+
+test("later appends wait for a large one, whose buffer may be reused at once", async () => {
+  const { world, partition, file } = await opened();
+  const values = [`${LARGE}0`, "small", `${LARGE}2`];
+  const batches = values.map((value) => batchOf([value]));
+  const results = batches.map(async (batch) => await partition.append(batch, 1));
+  for (const { bytes } of batches) bytes.fill(0xff);
+  assert.is(partition.log.endOffset, 0);
+  const offsets = (await world.settle(Promise.all(results))).map(({ baseOffset }) => baseOffset);
+  assert.equal(offsets, [0, 1, 2]);
+  assert.is(file().unsynced.length, 3, "each is written once");
+  assert.equal(await valuesIn(world, partition.log), values);
+});
+
+test("a write that the disk delays holds up no other partition and no read", async () => {
+  const { world, partition } = await opened();
+  const other = await openPartition(world, { partition: 1 });
+  await partition.append(batchOf(["first"]), 1);
+  const resume = world.disk.faults.hang(FILE, ["write"]);
+  const result = partition.append(batchOf([LARGE]), 1);
+  assert.not.instance(other.append(batchOf(["small"]), 1), Promise);
+  await world.settle(sleep(world.clock, 1000));
+  assert.equal(await valuesIn(world, partition.log), ["first"]);
+  resume();
+  assert.is((await world.settle(result)).baseOffset, 1);
+});
+
+test("a retry of a batch that is still being written is a duplicate", async () => {
+  const { world, partition } = await opened();
+  const producer = { producerId: 7, producerEpoch: 0, baseSequence: 0 };
+  const results = [1, 2].map(async () => await partition.append(batchOf([LARGE], producer), 1));
+  const offsets = (await world.settle(Promise.all(results))).map(({ baseOffset }) => baseOffset);
+  assert.equal([offsets, partition.log.endOffset], [[0, 0], 1]);
+});
+
+for (const image of [FOLLOWED, { leaderEpoch: 5 }]) {
+  test(`a change to ${JSON.stringify(image)} during the write removes the batch`, async () => {
+    const { partition, file, failureOf } = await opened();
+    const result = partition.append(batchOf([LARGE]), 1);
+    partition.follow(partitionImage(image));
+    const error = await failureOf(result);
+    assert.is(error instanceof Refusal && error.error, "NOT_LEADER_OR_FOLLOWER");
+    assert.equal([partition.log.endOffset, file().size], [0, 0]);
+  });
+}
+
+test("a full disk fails the append, and the next one gets its offset", async () => {
+  const { world, partition, failureOf } = await opened();
+  const result = partition.append(batchOf([LARGE]), 1);
+  world.disk.isFull = true;
+  const error = await failureOf(result);
+  assert.is(error instanceof Fault && error.kind, "disk full");
+  world.disk.isFull = false;
+  assert.is((await world.settle(partition.append(batchOf([LARGE]), 1))).baseOffset, 0);
+});
+
+test("queued appends do not wait for the sync of the one before", async () => {
+  const { world, partition } = await opened({ fsync: { kind: "always" } });
+  const resume = world.disk.faults.hang(FILE, ["sync"]);
+  const results = [1, 2, 3].map(async () => await partition.append(batchOf([LARGE]), 1));
+  await world.settle(sleep(world.clock, 1000));
+  assert.equal([partition.log.endOffset, partition.highWatermark], [3, 0]);
+  resume();
+  await world.settle(Promise.all(results));
+  assert.is(partition.highWatermark, 3);
+});
+
+for (const isElected of [false, true]) {
+  test(`a follower ${isElected ? "that is elected drops" : "appends"} what it stages`, async () => {
+    const { world, partition, file } = await opened({ image: FOLLOWED });
+    const { bytes: records } = batchOf([LARGE], { leaderEpoch: 5 });
+    const offsets = { fetchOffset: 0, highWatermark: 1, logStartOffset: 0 };
+    const taken = takeFetched(partition, { ...offsets, leaderEpoch: 5, records });
+    assert.is(partition.log.endOffset, 0);
+    if (isElected)
+      partition.follow(partitionImage({ replicas: [2, 1], leader: 1, leaderEpoch: 6 }));
+    await world.settle(taken);
+    assert.equal([partition.highWatermark, file().size], isElected ? [0, 0] : [1, records.length]);
+  });
+}
+
+test.run();
