@@ -13,7 +13,7 @@ import type { EpochEnd, LeaderEpochs } from "./epochs.ts";
 import { type ProducerStates, replay } from "./producers/producers.ts";
 import { writeSnapshot } from "./producers/snapshot_files.ts";
 import { ColdBytes, warmFor, withoutBlocking } from "./reading/cold.ts";
-import { abortedBetween, bytesBetween, readSlice } from "./reading/lookups.ts";
+import { abortedBetween, bytesBetween, readSlice, readTail } from "./reading/lookups.ts";
 import type { LogSlice, ReadRequest } from "./reads.ts";
 import { deleteRemovedFiles, expired, removeFirst } from "./removal.ts";
 import { roll } from "./rolling.ts";
@@ -171,6 +171,10 @@ export class PartitionLog {
    * be loaded from disk; it rejects with OFFSET_OUT_OF_RANGE if the offset has left the log.
    */
   read(request: ReadRequest): LogSlice | Promise<LogSlice> {
+    return readTail(this.#core, request) ?? this.readFiles(request);
+  }
+
+  private readFiles(request: ReadRequest): LogSlice | Promise<LogSlice> {
     const slice = withoutBlocking(() => readSlice(this.#core, request));
     if (!(slice instanceof ColdBytes)) return slice;
     return warmFor(this, slice).then(() => {

@@ -8,7 +8,25 @@ import { type ByteRange, findRange, leaseOf, type LogSlice, type ReadRequest } f
 import type { Segment } from "../segments/segment.ts";
 import type { AbortedTransaction } from "../segments/transaction_index.ts";
 
-const NOTHING: LogSlice = { lease: undefined, sizeBytes: 0 };
+const NOTHING: LogSlice = { lease: undefined, sizeBytes: 0, aborted: undefined };
+const NONE_ABORTED: readonly AbortedTransaction[] = [];
+
+/**
+ * Serves a fetch at the end of the log from memory (`tail.ts`). Returns undefined if `readSlice`
+ * has to. Unlike the lookups below, it never reads a file.
+ */
+export function readTail(core: LogCore, request: ReadRequest): LogSlice | undefined {
+  const { active } = core.list;
+  if (request.isOnlySent !== true || request.offset < active.baseOffset) return undefined;
+  active.keepTail();
+  if (request.offset >= request.upTo) return NOTHING;
+  // An aborted transaction is listed in the segment of its marker, which follows its records.
+  if (active.isGone || (request.listsAborted === true && active.abortedCount > 0)) return undefined;
+  const sizeBytes = active.findInTail(request);
+  if (sizeBytes === 0 || sizeBytes > request.bytesMax) return undefined;
+  const lease = active.leaseFromTail();
+  return lease && { lease, sizeBytes, aborted: request.listsAborted ? NONE_ABORTED : undefined };
+}
 
 /**
  * Finds the bytes and their aborted transactions in one step. Otherwise compaction could remove the
@@ -65,6 +83,8 @@ export function abortedBetween(
 /** The bytes from the batch that holds `offset` to the one that holds `upTo`, in one segment. */
 export function bytesBetween(core: LogCore, offset: number, upTo: number): number {
   const segment = core.segments[core.list.indexOf(offset)];
+  const inMemory = segment?.findInTail({ offset, upTo }) ?? 0;
+  if (inMemory > 0) return inMemory;
   const first = segment?.isGone === false ? segment.locate(offset) : undefined;
   if (segment === undefined || first === undefined) return 0;
   if (upTo >= core.endOffset) return segment.sizeBytes - first.position;

@@ -103,6 +103,10 @@ export class SegmentParts {
     return this.#log?.size ?? this.#found.log;
   }
 
+  protected get files(): Files {
+    return this.#files;
+  }
+
   get file(): DataFile {
     return (this.#log ??= this.open("log"));
   }

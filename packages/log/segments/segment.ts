@@ -12,6 +12,7 @@ import {
 } from "@odradek/protocol/records/batch";
 import { Chunks } from "../reading/chunks.ts";
 import { requireWarm, whenWarm } from "../reading/cold.ts";
+import { NO_ENTRY, type TailRange, TailRing } from "../reading/tail.ts";
 import { type FoundParts, SegmentParts, type SegmentPlace } from "./parts.ts";
 import { type BatchPlace, findBatch, findNextBatch, walk } from "./places.ts";
 import { scan } from "./scan.ts";
@@ -45,6 +46,10 @@ export class Segment extends SegmentParts {
   #firstTimestamp: number | undefined;
   #isGone = false;
   #chunks: Chunks | undefined;
+  /** Undefined until a fetch reads this as the active segment. Appends are copied from then on. */
+  #tail: TailRing | undefined;
+  /** The address of the last batch in `#tail`. */
+  #lastEntry = NO_ENTRY;
 
   /** `known`: what is not in it was not looked for. */
   constructor(
@@ -108,7 +113,23 @@ export class Segment extends SegmentParts {
     for (const batch of batches) {
       this.note(batch, position, indexIntervalBytes);
       position += batch.bytes.length;
+      if (this.#tail !== undefined) this.#lastEntry = this.#tail.add(this.#lastEntry, batch);
     }
+  }
+
+  /** Keeps the next appends in memory, because a fetch will probably read them. */
+  keepTail(): void {
+    this.#tail ??= TailRing.of(this.files);
+  }
+
+  /** The size of a range if all of it is in memory, otherwise 0. */
+  findInTail(range: TailRange): number {
+    return this.#tail?.find(this.#lastEntry, range) ?? 0;
+  }
+
+  /** As `TailRing.leaseFound`, after `findInTail`. */
+  leaseFromTail(): Lease | undefined {
+    return this.#tail?.leaseFound();
   }
 
   private note(batch: Batch, position: number, indexIntervalBytes: number): void {
@@ -176,6 +197,7 @@ export class Segment extends SegmentParts {
 
   /** Must be called after bytes of the `.log` file were truncated or overwritten. */
   dropCachedBytes(): void {
+    this.#lastEntry = NO_ENTRY;
     this.#chunks?.clear();
   }
 
