@@ -5,6 +5,7 @@ import type { Clock } from "@odradek/base";
 import type { AnyTopic } from "../../serdes/topic.ts";
 import { wrongArgument } from "../../settings.ts";
 import type { OffsetRange } from "../record.ts";
+import { HeldRecords } from "./held_records.ts";
 import { isCollection } from "./is_collection.ts";
 import { type AnyRecord, OutgoingRecord } from "./outgoing_record.ts";
 import { SendAllError } from "./send_all_error.ts";
@@ -17,6 +18,8 @@ export interface BulkSendOptions {
   readonly topic: AnyTopic;
   readonly records: Iterable<AnyRecord>;
   readonly clock: Clock;
+  /** Whether a custom partitioner needs the records as they were passed. */
+  readonly needsSources: boolean;
 }
 
 /** Records of an iterator that asynchronous serdes convert concurrently. */
@@ -31,8 +34,8 @@ export class BulkSend implements EndableCall {
   readonly #iterator: Iterator<AnyRecord>;
   /** Filled again for each record, unless serdes need time. */
   #own = new OutgoingRecord();
-  /** Records that are converted, last to first. */
-  #ahead: OutgoingRecord[] = [];
+  /** The records that were read ahead; undefined if there are none. */
+  #ahead: HeldRecords | undefined;
   /** Approximate memory of the records that were read ahead. */
   #aheadBytes = 0;
   #takenCount = 0;
@@ -77,7 +80,7 @@ export class BulkSend implements EndableCall {
   }
 
   advance(): void {
-    this.record = this.#ahead.pop();
+    this.record = this.#shift();
     while (this.record === undefined && !this.#isDrained) {
       const source = this.#pull();
       if (source === undefined) return;
@@ -112,7 +115,9 @@ export class BulkSend implements EndableCall {
     const { record } = this;
     this.record = undefined;
     if (record !== undefined) this.failed(record.index, error);
-    for (const { index } of this.#ahead.splice(0)) this.failed(index, error);
+    for (let one = this.#shift(); one !== undefined; one = this.#shift()) {
+      this.failed(one.index, error);
+    }
     if (!this.#isDrained) this.#drained();
   }
 
@@ -121,7 +126,7 @@ export class BulkSend implements EndableCall {
     this.#reject(reason);
     this.record = undefined;
     this.pending = undefined;
-    this.#ahead = [];
+    this.#ahead = undefined;
     if (!this.#isDrained) this.#drained();
     this.#markEnd?.();
   }
@@ -161,38 +166,53 @@ export class BulkSend implements EndableCall {
    */
   #readAhead(first: Promise<void> | undefined): void {
     const countMax = this.#isCollection ? Number.POSITIVE_INFINITY : AHEAD_MAX;
-    const records: (OutgoingRecord | undefined)[] = [];
+    const held = new HeldRecords();
     const converting: Promise<void>[] = [];
-    const keep = (record: OutgoingRecord, pending: Promise<void> | undefined): void => {
-      const at = records.push(record) - 1;
-      const drop = (error: unknown): void => {
-        records[at] = undefined;
-        this.failed(record.index, error);
-      };
-      if (pending === undefined) record.own();
-      else converting.push(pending.catch(drop));
-      this.#aheadBytes += memoryOf(pending === undefined ? record : (record.source ?? record));
+    const hold = (pending: Promise<void> | undefined): void => {
+      const { index } = this.#own;
+      if (pending !== undefined) converting.push(this.#orFail(pending, index));
+      this.#hold(held, pending === undefined);
     };
-    keep(this.#own, first);
-    this.#own = new OutgoingRecord();
     this.record = undefined;
-    while (records.length < countMax) {
+    hold(first);
+    for (let count = 1; count < countMax; count++) {
       const source = this.#pull();
       if (source === undefined) break;
-      const record = new OutgoingRecord();
-      const pending = this.#take(record, source.value);
-      if (pending !== "failed") keep(record, pending);
+      const pending = this.#take(this.#own, source.value);
+      if (pending !== "failed") hold(pending);
     }
     const resume = (): void => {
       if (this.#isOver) return;
       this.pending = undefined;
-      this.#ahead = records.filter((one) => one !== undefined).reverse();
+      this.#ahead = held;
       this.advance();
     };
     if (converting.length === 0 || this.#isOver) return resume();
     // A serde that hangs must not hold up others once the call has ended.
     const ended = new Promise<void>((resolve) => (this.#markEnd = resolve));
     this.pending = Promise.race([Promise.all(converting).then(resume), ended]);
+  }
+
+  /** Moves the current record into the queue. */
+  #hold(held: HeldRecords, isSerialized: boolean): void {
+    const record = this.#own;
+    this.#aheadBytes += memoryOf(isSerialized ? record : (record.source ?? record));
+    if (isSerialized && !this.#options.needsSources && !record.isConsumed) return held.pack(record);
+    if (isSerialized) record.own();
+    held.keep(record);
+    this.#own = new OutgoingRecord();
+  }
+
+  #orFail(pending: Promise<void>, index: number): Promise<void> {
+    return pending.catch((error: unknown) => this.failed(index, error));
+  }
+
+  /** The next record that was read ahead, and that its serdes have not rejected. */
+  #shift(): OutgoingRecord | undefined {
+    for (;;) {
+      const record = this.#ahead?.shift();
+      if (record === undefined || !this.#failures.has(record.index)) return record;
+    }
   }
 
   #drained(): void {

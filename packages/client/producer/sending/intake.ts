@@ -58,7 +58,8 @@ export class Intake {
     this.#throwIfClosed();
     checkTopic(topic);
     const { clock } = this.#options.cluster;
-    const call = new BulkSend({ topic, records, clock });
+    const needsSources = this.#options.partitioner.isOwn;
+    const call = new BulkSend({ topic, records, clock, needsSources });
     this.#take(call, topic, terms);
     return await call.promise;
   }

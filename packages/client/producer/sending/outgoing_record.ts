@@ -74,6 +74,11 @@ export class OutgoingRecord {
     return undefined;
   }
 
+  /** Whether it is a consumed record that still has its original partition. */
+  get isConsumed(): boolean {
+    return this.source?.partition !== undefined && "offset" in this.source;
+  }
+
   /**
    * Copies what the caller can still change. Only a record that waits needs it: the others are
    * copied into a batch before their call returns.

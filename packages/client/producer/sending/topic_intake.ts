@@ -142,7 +142,7 @@ export class TopicIntake {
       record.partition = partitioner.partition(topic, form, record.source);
       // The program's own may send something itself, such as a line of its log.
       if (partitioner.isOwn) form.fill(record);
-    } else if (!this.#hasWarned) this.#warnIfConsumed(record);
+    } else if (!this.#hasWarned && record.isConsumed) this.#warnOfPartition();
     const { partition } = record;
     if (topic.partitions[partition] === undefined) return false;
     const batch = sender.queue(topic.name, partition).batchFor(form.bytesMax, nowMs);
@@ -152,8 +152,7 @@ export class TopicIntake {
   }
 
   /** A consumed record is a valid argument, but its `partition` bypasses the partitioner. */
-  #warnIfConsumed({ source }: OutgoingRecord): void {
-    if (source?.partition === undefined || !("offset" in source)) return;
+  #warnOfPartition(): void {
     this.#hasWarned = true;
     const what = `A consumed record is sent to topic ${this.#topic} with its original partition`;
     const message = `${what}. Pass only { key, value, headers } to partition by key`;
