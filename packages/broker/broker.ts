@@ -49,6 +49,12 @@ export interface ReactorHandle {
    * directories are released first.
    */
   checkpointMark(): Promise<number>;
+  /**
+   * On the first reactor: resolves when no partition is between two reactors. None moves until each
+   * such call has had its `resumeMoves`.
+   */
+  suspendMoves(): Promise<void>;
+  resumeMoves(): Promise<void>;
   stopListening(): Promise<void>;
   /** Closes the logs. `checkpoints` still reports them afterwards. */
   stop(): Promise<void>;
@@ -111,10 +117,7 @@ export class Broker {
     this.#checkpoints = new CheckpointFiles({
       directories,
       files,
-      gather: () => {
-        this.#hasChangedFiles = true;
-        return Promise.all(reactors.map((reactor) => reactor.checkpoints()));
-      },
+      gather: () => this.#gatherCheckpoints(),
       marks: () => Promise.all(reactors.map((reactor) => reactor.checkpointMark())),
     });
     this.#marks = new IncarnationMarks(options);
@@ -190,6 +193,19 @@ export class Broker {
     this.#unreadBytes = 0;
   }
 
+  /** A partition that moved meanwhile could be reported by two reactors, or by none. */
+  async #gatherCheckpoints(): Promise<readonly (readonly CheckpointLines[])[]> {
+    const { reactors } = this.#options;
+    this.#hasChangedFiles = true;
+    const mover = reactors.length > 1 ? reactors[0] : undefined;
+    await mover?.suspendMoves();
+    try {
+      return await Promise.all(reactors.map((reactor) => reactor.checkpoints()));
+    } finally {
+      await mover?.resumeMoves();
+    }
+  }
+
   /** Removes stale checkpoints of an earlier replica before one with the same name is created. */
   forget(entry: CheckpointEntry): Promise<void> {
     return this.#checkpoints.forget(entry);
@@ -239,6 +255,7 @@ export class Broker {
     this.#stopping.abort(new Fault("in use", "The broker is stopping"));
     await this.#background;
     if (controlledShutdown && this.brokerEpoch >= 0) await this.#lifecycle.leave(LEAVE_MS_MAX);
+    if (reactors.length > 1) await reactors[0]?.suspendMoves();
     await Promise.all(reactors.map((reactor) => reactor.stopListening()));
     await Promise.all(reactors.map((reactor) => reactor.stop()));
     await this.#checkpoints.write();

@@ -9,6 +9,7 @@ import { ForeignWindows } from "@odradek/log/disk/foreign_windows";
 import { windowShare } from "@odradek/log/disk/windows";
 import { nativeDecoders } from "@odradek/log/native/codecs/decoders";
 import { duplicate } from "@odradek/log/native/duplicate";
+import { threadTimes } from "@odradek/log/native/process/thread_times";
 import { trimMemory } from "@odradek/log/native/trim";
 import { limitUnsent } from "@odradek/log/native/unsent";
 import type { WatchedDirectory } from "@odradek/log/watch/directory_operations";
@@ -40,6 +41,7 @@ import { EndsReader, EndsWriter } from "./reactors/lending/ends_board.ts";
 import { ReactorLink } from "./reactors/link/link.ts";
 import { RingPolling } from "./reactors/ring/polling.ts";
 import { portLink } from "./reactors/ring/port_link.ts";
+import { LoadBoard, type LoadTotals } from "./reactors/moves/load_board.ts";
 import { BrokerEpoch, MetadataProgress } from "./reactors/progress.ts";
 import { Reactor } from "./reactors/reactor.ts";
 import type { SharedByReactors } from "./reactors/reactor_options.ts";
@@ -55,7 +57,9 @@ export interface ReactorThreadOptions {
   readonly watched: readonly WatchedDirectory[];
   readonly progress: SharedArrayBuffer;
   readonly brokerEpoch: SharedArrayBuffer;
-  /** Files that it may have open. */
+  /** `loadMemory` of the node. */
+  readonly loads: SharedArrayBuffer;
+  /** Its share of the files that the node's logs may have open. */
   readonly descriptorsMax: number;
   /** `NodeBounds` of the node. */
   readonly bounds: NodeBoundsMemory;
@@ -103,12 +107,14 @@ function host(data: ReactorThreadOptions): void {
   const logger = createLogger(data.logging);
   useDecompressor(new Decompressor(clock, nativeDecoders((message) => logger.warn(message))));
   const { jobs, disks } = diskWorkOf(data, node);
-  const reactor = new Reactor({
+  const loads = new LoadBoard(data.loads, clock);
+  const usage = { syncMs: 0, isGathered: (): boolean => reactor.isGathered };
+  const reactor: Reactor = new Reactor({
     index,
     neighbours: links,
     broker: { node, clusterId, incarnationId: data.incarnationId, directories },
     ports: {
-      files: disks.files(filesOf(data, { others, counters })),
+      files: disks.files(filesOf(data, { others, counters, usage })),
       clock,
       random: systemRandom,
       jobs: disks.jobs(jobs),
@@ -121,13 +127,15 @@ function host(data: ReactorThreadOptions): void {
       tellReport: (asked) => main.ask("tellReport", asked),
       fatal,
     },
-    shared: sharedWithAll(data),
+    shared: { ...sharedWithAll(data), loads: () => loads.read() },
     diagnostics: { logger, loggers: new LogLevels(data.logging.levels), counters },
   });
   data.feed.on("message", (message: FeedMessage) => feed(reactor, message));
   assert(parentPort !== null, "A reactor's host runs on a thread of its own");
   const rest = collectAtRest({ clock, trim: trimMemory, ...workOf(jobs, counters) });
-  const pulse = startPulse(clock, counters);
+  const pulse = startPulse(clock, counters, () => {
+    if (others.length > 0) loads.publish(index, loadTotals(reactor, counters, usage));
+  });
   const handle = handleOf(reactor, directories, disks);
   const main = portCalls(parentPort, {
     ...handle,
@@ -172,23 +180,41 @@ function workOf(jobs: PooledJobs, { requests }: ThreadCounters) {
   return { hasHelpers: () => jobs.hasThreads, answered: () => requests.answeredCount };
 }
 
+interface DiskUsage {
+  /** The duration of all syncs, divided by the number that may run at once. */
+  syncMs: number;
+  readonly isGathered: () => boolean;
+}
+
+function loadTotals(reactor: Reactor, { requests }: ThreadCounters, usage: DiskUsage): LoadTotals {
+  return {
+    ...threadTimes(),
+    syncs: usage.syncMs,
+    requests: requests.answeredCount,
+    crossings: reactor.crossings,
+  };
+}
+
 /** Its part of what the node may have open and under way. */
 function filesOf(
   { links, descriptorsMax, directories }: ReactorThreadOptions,
-  { others, counters }: {
+  { others, counters, usage }: {
     readonly others: readonly ReactorLink[];
     readonly counters: ThreadCounters;
+    readonly usage: DiskUsage;
   },
 ) {
+  const bulkMax = bulkShare(links.length);
   return diskFiles({
     synced: (path, ms) => {
       const directory = directories.findIndex((one) => path.startsWith(`${one.path}/`));
       counters.synced(Math.max(0, directory), ms);
+      usage.syncMs += ms / bulkMax;
     },
     clock: systemClock,
-    bulkMax: bulkShare(links.length),
+    bulkMax,
     windowsMax: windowShare(links.length),
-    descriptorsMax,
+    descriptorsMax: () => descriptorsMax * (usage.isGathered() ? links.length : 1),
     beforeUnmap: async (window) => {
       await Promise.all(others.map((link) => link.letGo(window)));
     },

@@ -56,6 +56,26 @@ export class MetadataFeed {
     return this.#state.image;
   }
 
+  /** Whether exactly the metadata below an offset is applied, and no more is being applied. */
+  isSettledAt(endOffset: number): boolean {
+    return !this.#isApplying && this.#applied.endOffset === endOffset;
+  }
+
+  /**
+   * Applies nothing while `work` runs, which gets the applied offset. Returns undefined without
+   * running it if metadata is being applied, since that can take long.
+   */
+  async whilePaused<T>(work: (endOffset: number) => Promise<T>): Promise<T | undefined> {
+    if (this.#isApplying) return undefined;
+    this.#isApplying = true;
+    try {
+      return await work(this.#applied.endOffset);
+    } finally {
+      this.#isApplying = false;
+      if (this.#state.image !== this.#applied) void this.#apply();
+    }
+  }
+
   /** Committed batches, in order, each once. */
   follow(bytes: Uint8Array, endOffset: number): void {
     try {

@@ -102,6 +102,8 @@ export class OneThread implements NodeThreads {
       checkpoints: () => call(() => handle.checkpoints()),
       checkpointMark: () => call(() => handle.checkpointMark()),
       closedLogs: () => call(() => handle.closedLogs()),
+      suspendMoves: () => call(() => handle.suspendMoves()),
+      resumeMoves: () => call(() => handle.resumeMoves()),
       stopListening: () => call(() => handle.stopListening()),
       stop: () => call(() => handle.stop()).finally(unlink),
     };

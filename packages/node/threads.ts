@@ -6,6 +6,7 @@ import { assert } from "@odradek/base";
 import type { CheckpointEntry, ReactorHandle, ToldReactor } from "@odradek/broker";
 import type { FeedMessage, ReactorThreadOptions } from "@odradek/broker/main";
 import { endsMemory } from "@odradek/broker/reactors/lending/ends_board";
+import { loadMemory } from "@odradek/broker/reactors/moves/load_board";
 import type { QuorumThreadOptions } from "@odradek/controller/main";
 import {
   type LoggingOptions,
@@ -21,7 +22,7 @@ import { connectReactors, type ReactorRings } from "./reactor_ways.ts";
 
 type Shared = Pick<ReactorThreadOptions, "progress" | "brokerEpoch" | "bounds" | "compactionShare">;
 /** The options in which the reactors differ. */
-type Own = "index" | "links" | "ends" | "controller" | "feed" | "fed" | "logging" | "counters";
+type Own = "index" | "links" | "ends" | "controller" | "feed" | "logging" | "counters";
 
 export interface ThreadsOptions {
   readonly hosts: Hosts;
@@ -32,7 +33,7 @@ export interface ThreadsOptions {
     QuorumThreadOptions,
     "local" | "followers" | "fed" | "logging" | "counters"
   >;
-  readonly reactor: Omit<ReactorThreadOptions, keyof Shared | Own>;
+  readonly reactor: Omit<ReactorThreadOptions, keyof Shared | Own | "fed" | "loads">;
   /** The memory that the main thread and all reactors share. */
   readonly shared: Shared;
   /** Counters by the name of the thread. */
@@ -66,6 +67,7 @@ export function startThreads(options: ThreadsOptions): Threads {
   const ends = Array.from({ length: count }, () => endsMemory());
   const links = connectReactors(ends, options.rings);
   const fed = new SharedArrayBuffer(8);
+  const loads = loadMemory(count);
   const workers = new Workers(options);
   const local = ways.map(({ port2 }) => port2);
   const followers = feeds.map(({ port2 }) => port2);
@@ -85,6 +87,7 @@ export function startThreads(options: ThreadsOptions): Threads {
       controller,
       feed,
       fed,
+      loads,
     };
     const linkPorts = own.flatMap((way) => (way === null ? [] : [way.port, way.ringPort]));
     const ports = [...linkPorts, controller, feed] as MessagePort[];
@@ -163,6 +166,8 @@ function reactorHandle(
     checkpointMark: () => calls.ask("checkpointMark"),
     figures: (knownMark) => calls.ask("figures", knownMark),
     groupFigures: () => calls.ask("groupFigures"),
+    suspendMoves: () => calls.ask("suspendMoves"),
+    resumeMoves: () => calls.ask("resumeMoves"),
     stopListening: () => calls.ask("stopListening"),
     stop,
   };

@@ -59,6 +59,7 @@ link.serve({
   sessions: {} as never,
   coordinators: {} as never,
   connections: {} as never,
+  moves: {} as never,
 });
 
 const ref = { topicId: testUuid(1), partition: 3 };

@@ -103,7 +103,11 @@ async function main(args: string[]): Promise<number> {
   // Clients warn of every node that a fault has stopped.
   process.removeAllListeners("warning");
   const folder = await temporaryFolder("soak");
-  await using nodes = await ThreeNodes.start({ overrides: [`odradek.reactors=${reactors}`] });
+  await using nodes = await ThreeNodes.start({
+    overrides: [`odradek.reactors=${reactors}`],
+    // Under this load the others gather their partitions on one reactor, and hardly use the rings.
+    overridesOf: (id) => (id === 1 ? ["odradek.reactor.balancing.enable=false"] : []),
+  });
   for (const signal of ["SIGINT", "SIGTERM"] as const) {
     process.once(signal, () => {
       const cleanups = [nodes[Symbol.asyncDispose](), removeFolder(folder)];

@@ -4,6 +4,7 @@
 import type { Clock, Uuid } from "@odradek/base";
 import type { GuardTotals } from "../identity/replica_guard.ts";
 import type { Partition } from "../partitions/partition.ts";
+import type { BalancerTotals } from "../reactors/moves/balancer.ts";
 import type { ScrubTotals } from "../scrubbing/scrubber.ts";
 import type { GroupFigures } from "./group_figures.ts";
 import type { TransactionCounts, TransactionFigures } from "./transaction_figures.ts";
@@ -25,7 +26,11 @@ export const FIGURES = [
 export type FigureName = (typeof FIGURES)[number];
 
 /** Figures of a reactor as a whole. */
-export interface Totals extends PartitionTotals, TransactionCounts, TransactionFigures {}
+export interface Totals
+  extends PartitionTotals,
+    TransactionCounts,
+    TransactionFigures,
+    BalancerTotals {}
 
 /** Figures of all partitions of a reactor together. */
 export interface PartitionTotals extends ScrubTotals, GuardTotals {

@@ -71,6 +71,10 @@ export class IncompleteReplicas {
     return [...this.#all.values()].filter(({ verdict }) => verdict === "withheld").length;
   }
 
+  has(replica: PartitionRef): boolean {
+    return this.#all.size > 0 && this.#all.has(idKeyOf(replica));
+  }
+
   isWithheld(replica: PartitionRef): boolean {
     return this.#all.size > 0 && this.#all.get(idKeyOf(replica))?.verdict === "withheld";
   }

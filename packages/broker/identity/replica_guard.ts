@@ -52,6 +52,11 @@ export class ReplicaGuard implements FollowerWatch {
     return this.#options.owns(topicId, partition) && !this.#isClosed({ topicId, partition });
   }
 
+  /** Whether this guard keeps state on a replica, which must then stay on this reactor. */
+  watches(replica: PartitionRef): boolean {
+    return this.#incomplete.has(replica) || this.#isClosed(replica);
+  }
+
   /** Tells the controller the log directory of a replica, unless it has to stay LOST. */
   placed(replica: PartitionRef, directoryId: Uuid): void {
     if (this.#incomplete.isWithheld(replica) || this.#isClosed(replica)) return;

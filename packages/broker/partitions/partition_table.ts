@@ -70,12 +70,23 @@ export class PartitionTable {
     this.#changes++;
   }
 
-  remove({ topicId, partition }: PartitionRef): void {
+  remove(replica: PartitionRef): void {
+    this.release(replica);
+    const partitions = this.#topics.get(replica.topicId)?.partitions ?? [];
+    if (!partitions.some((one) => one !== undefined)) this.removeTopic(replica.topicId);
+  }
+
+  /** Removes a partition that moves to another reactor. Its topic's counters must not drop. */
+  release({ topicId, partition }: PartitionRef): void {
     this.#changes++;
+    delete this.#topics.get(topicId)?.partitions[partition];
+  }
+
+  /** Removes the entry of a topic that has no partitions here. */
+  removeTopic(topicId: Uuid): void {
     const topic = this.#topics.get(topicId);
     if (topic === undefined) return;
-    delete topic.partitions[partition];
-    if (topic.partitions.some((one) => one !== undefined)) return;
+    this.#changes++;
     this.#topics.delete(topicId);
     this.gone.add(topic.traffic);
   }

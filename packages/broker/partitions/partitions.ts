@@ -2,14 +2,15 @@
 // and replication find their partitions. `partition_table.ts` keeps them, `reconciler.ts` opens and
 // drops them, and `closing/log_shutdown.ts` closes them at a stop.
 
-import type { Fault, NodeId, Uuid } from "@odradek/base";
-import type { BrokerImage, ClusterImage } from "@odradek/metadata";
+import { Fault, type NodeId, type Uuid } from "@odradek/base";
+import { type BrokerImage, type ClusterImage, hasDirectories } from "@odradek/metadata";
 import type { Traffic } from "../figures/traffic.ts";
 import { CheckpointMark } from "./checkpoint_mark.ts";
 import { LogShutdown } from "./closing/log_shutdown.ts";
 import { isFull } from "./writing/free_space.ts";
 import { isOffline, type LogDirectory } from "./log_directories.ts";
 import type { OfflineReplicas } from "./offline/offline_replicas.ts";
+import type { PartitionHandover } from "./opening/handover.ts";
 import type { Partition } from "./partition.ts";
 import { PartitionTable } from "./partition_table.ts";
 import type { PartitionsOptions } from "./partitions_options.ts";
@@ -22,6 +23,7 @@ export class Partitions {
   readonly #failures: Failures;
   readonly #shutdown: LogShutdown;
   readonly #directories: readonly LogDirectory[];
+  readonly #nodeId: NodeId;
 
   constructor(options: PartitionsOptions, image: ClusterImage) {
     const { context, warn, follower } = options;
@@ -30,6 +32,7 @@ export class Partitions {
       follower?.follow(partition);
     };
     this.#reconciler = new Reconciler(options, { table: this.#table, image, leave });
+    this.#nodeId = options.nodeId;
     this.#directories = options.directories.all;
     this.#shutdown = new LogShutdown(context.files, leave);
     this.#failures = new Failures({
@@ -125,6 +128,39 @@ export class Partitions {
   /** Opens, changes and drops partitions as the metadata says. Called again only after it ended. */
   async apply(image: ClusterImage): Promise<void> {
     await this.#reconciler.apply(image);
+  }
+
+  /** Whether a partition is healthy, and is likely to become quiescent once its writes stop. */
+  isMovable(owned: Partition): boolean {
+    const { topicId, partition, directory, log } = owned;
+    if (owned.isGone || log.failure !== undefined || isOffline(directory)) return false;
+    if (this.offline.has(owned) || this.offline.isUsed(owned)) return false;
+    if (owned.mobility.isCommitBlocked) return false;
+    const cluster = this.#reconciler.image;
+    const image = cluster.topics.get(topicId)?.partitions[partition];
+    if (image === undefined) return false;
+    // A pending directory assignment of this reactor could overtake those of the next owner.
+    const assigned = image.directories[image.replicas.indexOf(this.#nodeId)];
+    return !hasDirectories(cluster) || assigned === directory.id;
+  }
+
+  /**
+   * Gives a movable, quiescent partition up, and returns its state for another reactor's `adopt`.
+   * Returns undefined, and keeps the partition, if its disk fails.
+   */
+  release(partition: Partition): PartitionHandover | undefined {
+    try {
+      return this.#reconciler.release(partition);
+    } catch (error) {
+      if (!(error instanceof Fault)) throw error;
+      this.failed(partition, error, "maintenance");
+      return undefined;
+    }
+  }
+
+  /** As `PartitionOpener.adopt`. */
+  adopt(handover: PartitionHandover): void {
+    this.#reconciler.adopt(handover);
   }
 
   /** Closes all logs, so that the next start need not recover them. */

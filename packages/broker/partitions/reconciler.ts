@@ -2,7 +2,7 @@
 // leads, configures them, and drops those that were deleted or moved away. `Partitions` passes each
 // new image to `apply`, one at a time. Several replicas are opened at once.
 
-import type { PartitionRef } from "@odradek/base";
+import { type PartitionRef, reason } from "@odradek/base";
 import {
   type ClusterImage,
   CONFIG_RESOURCE,
@@ -19,6 +19,7 @@ import { OfflineReplicas } from "./offline/offline_replicas.ts";
 import type { ReplicaLocation } from "./offline/outage.ts";
 import { atMost, MAKING_MAX, OPENING_MAX } from "./opening/at_most.ts";
 import { Bustle } from "./opening/bustle.ts";
+import { handOverPartition, type PartitionHandover } from "./opening/handover.ts";
 import { PartitionOpener } from "./opening/partition_opener.ts";
 import { OpeningProgress } from "./opening/progress.ts";
 import type { ReplicaDisk } from "./opening/replica_log.ts";
@@ -104,6 +105,23 @@ export class Reconciler {
     this.#configure(delta);
   }
 
+  /** As `Partitions.release`. After a Fault nothing has changed. */
+  release(partition: Partition): PartitionHandover {
+    const handover = handOverPartition(partition);
+    this.#table.release(partition);
+    this.#leave(partition);
+    // Leases stay valid. They cover only bytes that the new owner keeps, barring unclean elections.
+    partition.log.abandon().catch((error: unknown) => {
+      this.#options.warn(`Cannot close "${partition.log.directory}": ${reason(error)}`, error);
+    });
+    return handover;
+  }
+
+  /** As `PartitionOpener.adopt`. */
+  adopt(handover: PartitionHandover): void {
+    this.#opener.adopt(handover);
+  }
+
   async #carryOut(tasks: readonly ReplicaTask[]): Promise<void> {
     const { context, tell = () => undefined, opening } = this.#options;
     const progress = new OpeningProgress(tasks.length, context.clock, tell);
@@ -166,6 +184,7 @@ export class Reconciler {
       await this.#drop({ topicId, partition });
       this.#options.stepped?.();
     }
+    this.#table.removeTopic(topicId);
   }
 
   /** Removes a replica from the table, and renames its directory for a later deletion. */

@@ -18,6 +18,7 @@ import { Upkeep } from "../partitions/upkeep/upkeep.ts";
 import { DirectoryAssignments } from "../replication/directory_assignments.ts";
 import { Replication } from "../replication/replication.ts";
 import { Scrubber } from "../scrubbing/scrubber.ts";
+import type { ReleasedPartition } from "./moves/service.ts";
 import type { ReactorOptions } from "./reactor_options.ts";
 
 export interface DataPlaneOptions {
@@ -28,6 +29,8 @@ export interface DataPlaneOptions {
   readonly config: () => ResolvedConfig;
   /** Whether this reactor owns a partition. */
   readonly owns: (topicId: Uuid, partition: number) => boolean;
+  /** Whether this reactor has the partitions of all others. */
+  readonly isGathered: () => boolean;
   readonly controller: ControllerLink;
   /** How transactions are confirmed that records join. */
   readonly transactions: TransactionEntryOptions;
@@ -128,14 +131,14 @@ export class DataPlane {
   }
 
   #makeScrubber(warn: Warn): Scrubber {
-    const { reactor, route, config } = this.#options;
+    const { reactor, route, config, isGathered } = this.#options;
     const { broker, ports, shared, neighbours, diagnostics } = reactor;
     return new Scrubber({
       ...route,
       nodeId: broker.node.nodeId,
       listener: broker.node.interBrokerListener,
       brokerEpoch: shared.brokerEpoch,
-      reactors: Math.max(1, neighbours.length),
+      reactors: () => (isGathered() ? 1 : Math.max(1, neighbours.length)),
       partitions: this.partitions,
       image: () => this.#image,
       config,
@@ -187,6 +190,24 @@ export class DataPlane {
     this.#image = image;
     this.#upkeep.configured();
     await this.#guard.apply(image, () => this.partitions.apply(image));
+  }
+
+  /** Whether no component keeps state on a partition that a move would lose. */
+  isMovable(partition: Partition): boolean {
+    const isWatched = this.#guard.watches(partition) || this.#scrubber.watches(partition);
+    return !isWatched && this.partitions.isMovable(partition);
+  }
+
+  /** As `Partitions.release`. */
+  release(partition: Partition): ReleasedPartition | undefined {
+    const handover = this.partitions.release(partition);
+    return handover && { handover, verifiedUntilMs: this.#scrubber.verifiedUntilMs(partition) };
+  }
+
+  adopt({ handover, verifiedUntilMs }: ReleasedPartition): void {
+    this.partitions.adopt(handover);
+    const adopted = this.partitions.get(handover.topicId, handover.partition) as Partition;
+    this.#scrubber.adopt(adopted, verifiedUntilMs);
   }
 
   /** For metrics. */

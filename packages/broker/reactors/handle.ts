@@ -17,6 +17,8 @@ export type HostedReactor = Pick<
   | "checkpoints"
   | "checkpointMark"
   | "closedLogs"
+  | "suspendMoves"
+  | "resumeMoves"
   | "stopListening"
   | "stop"
   | "partitions"
@@ -48,6 +50,8 @@ export function handleOf(
       return reactor.checkpointMark();
     },
     closedLogs: async () => directories.map((one) => reactor.closedLogs(one)),
+    suspendMoves: () => reactor.suspendMoves(),
+    resumeMoves: async () => reactor.resumeMoves(),
     stopListening: () => reactor.stopListening(),
     stop: () => reactor.stop(),
   };

@@ -1,4 +1,4 @@
-// A reactor: connections, the partitions that hash to it, and its own image of the metadata. An
+// A reactor: connections, the partitions that it owns, and its own image of the metadata. An
 // object; a worker thread is only its host, and simulations have it without one.
 
 import type { Uuid } from "@odradek/base";
@@ -32,7 +32,9 @@ import { TransactionMembership } from "../transactions/verification/membership.t
 import type { MembershipQuestion } from "../transactions/verification/request.ts";
 import { DataPlane } from "./data_plane.ts";
 import type { ListenerPlace } from "./listeners.ts";
-import { ownerOf } from "./ownership.ts";
+import { Balancer, NO_BALANCER } from "./moves/balancer.ts";
+import { BALANCING } from "./moves/policy.ts";
+import { Ownership } from "./ownership.ts";
 import type { ReactorOptions } from "./reactor_options.ts";
 import { Serving } from "./serving.ts";
 
@@ -50,19 +52,21 @@ export class Reactor {
   readonly #data: DataPlane;
   readonly #serving: Serving;
   readonly #hanging: HangingTransactionResolver;
+  readonly #ownership: Ownership;
+  /** Only on the first of several reactors. */
+  readonly #balancer: Balancer | undefined;
   readonly #sheet = new FigureSheet();
   readonly #counts = new TransactionCounts();
   #hasFollowedConfig = false;
-  readonly #owns = (topicId: Uuid, partition: number): boolean => {
-    const { index, neighbours } = this.#options;
-    return ownerOf(topicId, partition, neighbours.length) === index;
-  };
+  readonly #owns = (topicId: Uuid, partition: number): boolean =>
+    this.#ownership.ownerOf(topicId, partition) === this.#options.index;
 
   constructor(options: ReactorOptions) {
     this.#options = options;
     const { broker: { node }, ports: { clock }, diagnostics: { logger } } = options;
     const { nodeId } = node;
     const owns = this.#owns;
+    this.#ownership = new Ownership(options.neighbours.length);
     const warn: Warn = (message, error) => logger.error({ err: error }, message);
     this.#config = new LiveConfig(node.config, nodeId);
     const config = () => this.#config.current;
@@ -101,16 +105,45 @@ export class Reactor {
       route,
       config,
       owns,
+      isGathered: () => this.isGathered,
       controller,
       transactions,
       follower: coordinators,
     });
-    const partitions = this.#data.service;
-    const metadata = this.#followMetadata(warn);
-    this.#feed = metadata;
-    const served = { partitions, coordinators, metadata, controller };
-    this.#serving = new Serving({ reactor: options, config, tls: this.#tls, ...served });
+    this.#feed = this.#followMetadata(warn);
+    this.#serving = this.#serve();
     this.#hanging = this.#resolveHanging();
+    this.#balancer = this.#balance();
+  }
+
+  #serve(): Serving {
+    return new Serving({
+      reactor: this.#options,
+      config: () => this.#config.current,
+      tls: this.#tls,
+      data: this.#data,
+      ownership: this.#ownership,
+      coordinators: this.#coordinators,
+      metadata: this.#feed,
+      controller: this.#controller,
+    });
+  }
+
+  #balance(): Balancer | undefined {
+    const { index, neighbours, broker, ports, shared, diagnostics, balancing } = this.#options;
+    if (index > 0 || neighbours.length === 1 || shared.loads === undefined) return undefined;
+    return new Balancer({
+      nodeId: broker.node.nodeId,
+      balancing: balancing ?? BALANCING,
+      loads: shared.loads,
+      isEnabled: () => this.#config.current.value("odradek.reactor.balancing.enable"),
+      ownership: this.#ownership,
+      image: () => this.#feed.image,
+      moves: this.#serving.moves,
+      count: neighbours.length,
+      clock: ports.clock,
+      logger: diagnostics.logger,
+    });
   }
 
   #resolveHanging(): HangingTransactionResolver {
@@ -188,6 +221,7 @@ export class Reactor {
         this.#serving.follow(image);
         this.#coordinators.see(image);
         await this.#data.apply(image);
+        if (image.topics !== this.#feed.image.topics) this.#ownership.prune(image);
         this.#coordinators.apply(image);
         this.#growth.follow(image);
       },
@@ -231,6 +265,26 @@ export class Reactor {
     for (const warning of warnings) diagnostics.logger.warn(warning);
     await this.#serving.open(places);
     this.#hanging.start();
+    this.#balancer?.start();
+  }
+
+  /** As `ReactorHandle.suspendMoves`. */
+  async suspendMoves(): Promise<void> {
+    await this.#balancer?.suspend();
+  }
+
+  resumeMoves(): void {
+    this.#balancer?.resume();
+  }
+
+  /** Whether this reactor has the partitions of all others. */
+  get isGathered(): boolean {
+    return this.#balancer?.isGathered === true;
+  }
+
+  /** The number of calls that it has made on other reactors. */
+  get crossings(): number {
+    return this.#serving.crossings;
   }
 
   /** Those that it owns. */
@@ -264,7 +318,8 @@ export class Reactor {
       this.#coordinators.committedOf(TRANSACTIONS),
       clock,
     );
-    const totals = () => ({ ...this.#data.totals(), ...transactions, ...this.#counts });
+    const moves = this.#balancer?.totals ?? NO_BALANCER;
+    const totals = () => ({ ...this.#data.totals(), ...transactions, ...this.#counts, ...moves });
     const sheet = this.#sheet;
     return await reactorFigures(this.#data.partitions, { sheet, knownMark, clock, totals });
   }
@@ -282,6 +337,7 @@ export class Reactor {
   /** Takes no more connections, and answers what was asked. */
   async stopListening(): Promise<void> {
     this.#hanging.stop();
+    this.#balancer?.stop();
     // Some of what was asked would only be answered by the next rebalance.
     this.#coordinators.close();
     await this.#serving.close();

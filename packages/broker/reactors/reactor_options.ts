@@ -19,6 +19,8 @@ import type { EndsBoard } from "../partitions/serving/lent.ts";
 import type { GatheringTerms } from "../partitions/writing/write_turn.ts";
 import type { ReactorServices } from "./link/calls.ts";
 import type { Served } from "./link/exchange.ts";
+import type { ReactorLoad } from "./moves/load_board.ts";
+import type { BalancingOptions } from "./moves/policy.ts";
 
 /** Another reactor, as this one asks it. */
 export interface Neighbour extends ReactorServices {
@@ -39,6 +41,8 @@ export interface ReactorOptions {
   readonly gathering?: GatheringTerms | undefined;
   /** When connections move to other reactors. Default: those of `relocation.ts`. */
   readonly affinity?: AffinityTerms | undefined;
+  /** When partitions move to other reactors. Default: `BALANCING`. */
+  readonly balancing?: BalancingOptions | undefined;
   /** Makes what is served of each endpoint. Default: the endpoint itself. */
   readonly interpose?: ((endpoint: Endpoint) => Endpoint) | undefined;
 }
@@ -89,6 +93,8 @@ export interface SharedByReactors {
   readonly brokerEpoch: () => number;
   /** Where the others look how far they may read this one's partitions. Absent: there are none. */
   readonly board?: EndsBoard | undefined;
+  /** As `LoadBoard.read`. Absent: partitions stay on their home reactors. */
+  readonly loads?: (() => readonly ReactorLoad[] | undefined) | undefined;
   /** What all reactors of the node use together. Absent: there is no bound on that. */
   readonly bounds?: NodeBounds;
   /** The same of compaction. */

@@ -3,6 +3,7 @@
 
 import type { AffinityTerms, Relocation } from "@odradek/network";
 import type { ConnectionService } from "./link/calls.ts";
+import type { Ownership } from "./ownership.ts";
 import type { ReactorOptions } from "./reactor_options.ts";
 
 /**
@@ -15,12 +16,20 @@ const TERMS: AffinityTerms = { window: 16, stayMsMin: 10_000 };
 export function relocationBy(
   { index, neighbours, ports: { transport }, affinity: terms = TERMS }: ReactorOptions,
   connections: ConnectionService,
+  ownership: Ownership,
 ): Relocation | undefined {
   if (neighbours.length === 1 || transport.takeOver === undefined) return undefined;
+  let turn = index;
+  const owners = {
+    get version() {
+      return ownership.version;
+    },
+    nextThread: () => (turn = (turn + 1) % neighbours.length),
+  };
   return {
     thread: index,
     threads: neighbours.length,
-    terms,
+    terms: { ...terms, owners },
     move: async (connection) => {
       try {
         await connections.take(connection);

@@ -21,16 +21,19 @@ import { Coordinators } from "../coordinators/coordinators.ts";
 import { GROUPS, TRANSACTIONS } from "../coordinators/kinds.ts";
 import type { CoordinatorService } from "../coordinators/service.ts";
 import type { MetadataFeed } from "../metadata_feed.ts";
-import type { PartitionService } from "../partitions/service.ts";
 import { ProducerIds } from "../producer_ids.ts";
 import { brokerEndpoints } from "../requests/mod.ts";
 import { SessionCache } from "../sessions/session_cache.ts";
 import { TopicCreation } from "../topic_creation.ts";
+import type { DataPlane } from "./data_plane.ts";
 import type { ReactorServices } from "./link/calls.ts";
 import type { Served } from "./link/exchange.ts";
-import { routed } from "./link/routed.ts";
+import { routedOver } from "./link/routed.ts";
 import { type ListenerPlace, Listeners } from "./listeners.ts";
-import { ownerOf } from "./ownership.ts";
+import { MoveParticipant } from "./moves/participant.ts";
+import { PartitionRouter } from "./moves/partition_router.ts";
+import type { MoveService } from "./moves/service.ts";
+import type { Ownership } from "./ownership.ts";
 import type { ReactorOptions } from "./reactor_options.ts";
 import { QuotaFollower } from "./quota_follower.ts";
 import { relocationBy } from "./relocation.ts";
@@ -43,14 +46,19 @@ export interface ServingOptions {
   readonly tls: ThreadTls<ResolvedConfig>;
   readonly metadata: MetadataFeed;
   readonly controller: ControllerLink;
-  /** Those that this reactor owns. */
-  readonly partitions: PartitionService;
+  readonly ownership: Ownership;
+  /** The partitions and coordinators that this reactor owns. */
+  readonly data: DataPlane;
   readonly coordinators: CoordinatorService;
 }
 
 export class Serving {
   /** The coordinators of all reactors of this broker. */
   readonly coordinators: CoordinatorService;
+  /** The part that each reactor plays in moves of partitions. */
+  readonly moves: MoveService;
+  /** The number of calls that this reactor has made on others. */
+  crossings = 0;
   readonly #options: ServingOptions;
   readonly #bounds: ThreadBounds;
   readonly #dispatch: Dispatch;
@@ -91,7 +99,8 @@ export class Serving {
     });
     const services = this.#reachAll();
     this.coordinators = services.coordinators;
-    const relocation = relocationBy(options.reactor, services.connections);
+    this.moves = services.moves;
+    const relocation = relocationBy(options.reactor, services.connections, options.ownership);
     this.#dispatch = this.#makeDispatch(services, relocation !== undefined);
     this.#listeners = new Listeners({
       node,
@@ -168,7 +177,6 @@ export class Serving {
     } = broker;
     const { logger, loggers, counters } = reactor.diagnostics;
     const image = () => metadata.image;
-    const count = reactor.neighbours.length;
     const hooks = this.#makeHooks();
     const own = brokerEndpoints({
       nodeId,
@@ -183,7 +191,7 @@ export class Serving {
       image,
       partitions,
       sessions: this.#sessions,
-      ...(doConnectionsMove && { ownerOf: (id, partition) => ownerOf(id, partition, count) }),
+      ...(doConnectionsMove && { ownerOf: this.#options.ownership.ownerOf }),
       groups: new Coordinators(GROUPS, { service: coordinators, image }),
       transactions: new Coordinators(TRANSACTIONS, { service: coordinators, image }),
       controller,
@@ -229,8 +237,9 @@ export class Serving {
 
   /** Its own partitions and sessions, and by way of the neighbours all others. */
   #reachAll(): ReactorServices {
-    const { reactor, metadata, partitions, coordinators } = this.#options;
-    const { neighbours } = reactor;
+    const { reactor, metadata, data, ownership, coordinators } = this.#options;
+    const { index, neighbours } = reactor;
+    const { clock } = reactor.ports;
     const own: Served = {
       metadata: {
         get endOffset() {
@@ -238,12 +247,31 @@ export class Serving {
         },
         until: (endOffset) => metadata.until(endOffset),
       },
-      partitions,
+      partitions: data.service,
       sessions: this.#sessions,
+      moves: new MoveParticipant({
+        ownership,
+        router: () => router,
+        data,
+        metadata,
+        neighbours,
+        clock,
+      }),
       coordinators,
       connections: { take: (connection) => this.#listeners.take(connection) },
     };
     for (const neighbour of neighbours) neighbour?.serve(own);
-    return routed(own, neighbours);
+    const services = routedOver(
+      neighbours.map((neighbour) => neighbour ?? own),
+      { own: index, ownerOf: ownership.ownerOf, crossed: () => this.crossings++ },
+    );
+    const all = services.partitions;
+    const router: PartitionRouter = new PartitionRouter({
+      index,
+      ownership,
+      own: data.service,
+      all,
+    });
+    return neighbours.length === 1 ? own : { ...services, partitions: router };
   }
 }

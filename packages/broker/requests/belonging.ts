@@ -9,6 +9,9 @@ import type { Services } from "./services.ts";
 
 type Owners = Pick<Services, "ownerOf">;
 
+/** A large prime, so that consecutive requests sample partitions from all over a session. */
+const SAMPLE_STRIDE = 104_729;
+
 /** What a request asks of a partition; undefined: the partition cannot be asked. */
 interface RequestPart {
   readonly call: PartitionRef | undefined;
@@ -34,6 +37,22 @@ export function countFetch(
   // Some clients read one partition after the other.
   if (parts.length === 1) countOwner(owners, context, parts);
   else movesFor(owners, context, parts);
+}
+
+/**
+ * An incremental fetch reads only `parts` of its session. The other partitions are idle on this
+ * reactor. If they did not count, the connection would always be drawn to some other reactor.
+ */
+export function countSessionFetch(
+  { ownerOf }: Owners,
+  { connection: { affinity }, correlationId, receivedAtMs }: RequestContext,
+  { parts, size }: { readonly parts: readonly RequestPart[]; readonly size: number },
+): void {
+  if (ownerOf === undefined || affinity === undefined) return;
+  const part = parts[(Math.abs(correlationId) * SAMPLE_STRIDE) % size];
+  if (part === undefined) return affinity.count(affinity.thread, receivedAtMs);
+  const { call } = part;
+  if (call !== undefined) affinity.count(ownerOf(call.topicId, call.partition), receivedAtMs);
 }
 
 /** Members send little else than heartbeats and commits on the connection to their coordinator. */

@@ -2,7 +2,7 @@
 
 import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
 import { configOf } from "@odradek/metadata/configs/mod";
-import { Affinity, allowAll } from "@odradek/network";
+import { Affinity, allowAll, type RequestContext } from "@odradek/network";
 import { Fetch } from "@odradek/protocol/messages/fetch";
 import { Heartbeat } from "@odradek/protocol/messages/heartbeat";
 import { suite } from "uvu";
@@ -14,6 +14,7 @@ import { clusterImage, testUuid } from "../testing/images.ts";
 import { answerOf } from "../testing/requests.ts";
 import { sessionCache } from "../testing/session_caches.ts";
 import { fetchEndpoint } from "./fetch.ts";
+import { countSessionFetch } from "./belonging.ts";
 import { heartbeatEndpoint } from "./heartbeat.ts";
 
 const test = suite("requests/belonging");
@@ -115,5 +116,20 @@ test("Heartbeats are counted for the reactor of the group's coordinator", async 
   }
   assert.is(affinity.destination, 2);
 });
+
+for (const [remote, destination] of [
+  [10, undefined],
+  [20, 1],
+] as const) {
+  test(`A session with ${remote} of 20 partitions elsewhere leads to ${destination}`, () => {
+    const affinity = new Affinity(0, { window: 16, stayMsMin: 1000 });
+    const parts = Array(remote).fill({ call: { topicId: TOPIC_ID, partition: 1 } });
+    for (let correlationId = 0; correlationId < 160; correlationId++) {
+      const context = { connection: { affinity }, correlationId, receivedAtMs: 0 };
+      countSessionFetch({ ownerOf: () => 1 }, context as RequestContext, { parts, size: 20 });
+    }
+    assert.is(affinity.destination, destination);
+  });
+}
 
 test.run();

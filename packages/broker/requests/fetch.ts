@@ -13,7 +13,7 @@ import {
   NO_SESSION_EPOCH,
   type SessionRequest,
 } from "../sessions/session_request.ts";
-import { countFetch, countOwner, movesFor } from "./belonging.ts";
+import { countFetch, countSessionFetch, movesFor } from "./belonging.ts";
 import { fetchAnswer } from "./fetch_answer.ts";
 import { withheld } from "./fetch_quota.ts";
 import { type FetchPart, FetchReading } from "./fetch_reading.ts";
@@ -72,7 +72,7 @@ function incrementalFetch(fetch: IncomingFetch, session: Session): MaybePromise<
   if (session.size === 0) return fetchAnswer(fetch, [], NO_SESSION);
   const reading = new FetchReading(fetch, session);
   return andThen(reading.read(), (parts) => {
-    countOwner(fetch.services, fetch.context, parts);
+    countSessionFetch(fetch.services, fetch.context, { parts, size: session.size });
     const throttled = withheld(fetch, parts, session.id);
     if (throttled !== undefined) return throttled;
     const news: FetchPart[] = [];

@@ -51,6 +51,12 @@ export class DamagedSegments {
     return this.#entries.get(keyOf(ref));
   }
 
+  has({ topicId, partition }: PartitionRef): boolean {
+    return this.#entries
+      .values()
+      .some((one) => one.topicId === topicId && one.partition === partition);
+  }
+
   hasUnrepaired({ topicId, partition }: PartitionRef): boolean {
     return this.#entries
       .values()

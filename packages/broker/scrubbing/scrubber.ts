@@ -2,7 +2,7 @@
 // limited rate, so that damage is repaired while other replicas still have the records.
 // `schedule.ts` says when a segment is due, and `segment_repairs.ts` acts on damage.
 
-import { Fault, idKeyOf, reason, sleep, type Timer } from "@odradek/base";
+import { Fault, idKeyOf, type PartitionRef, reason, sleep, type Timer } from "@odradek/base";
 import { type ClosedSegment, CompactionShare, type SegmentDamage } from "@odradek/log";
 import type { Partition } from "../partitions/partition.ts";
 import { Slices } from "../slices.ts";
@@ -16,8 +16,8 @@ import {
 } from "./segment_repairs.ts";
 
 export interface ScrubberOptions extends SegmentRepairOptions {
-  /** The number of reactors, which share the node's rate equally. */
-  readonly reactors: number;
+  /** Returns the number of reactors that share the node's rate equally. */
+  readonly reactors: () => number;
   readonly warn: (message: string, error: unknown) => void;
   readonly info: (message: string) => void;
 }
@@ -47,7 +47,12 @@ export class Scrubber {
   readonly #suspects = new WeakSet<Partition>();
   readonly #rate = new CompactionShare();
   readonly #running: Promise<void>;
+  /** For partitions from another reactor: up to when that one has verified what was due. */
+  readonly #inherited = new WeakMap<Partition, number>();
   #windowEndMs: number | undefined;
+  /** The start of the window whose segments are being verified; undefined between rounds. */
+  #roundFromMs: number | undefined;
+  #current: PartitionRef | undefined;
   #scrubbedBytes = 0;
   #pendingBytes = 0;
   #repairs = 0;
@@ -74,6 +79,22 @@ export class Scrubber {
     if (!this.#damaged.hasUnrepaired(partition)) this.#suspects.add(partition);
   }
 
+  /** Whether a partition is being verified, or is or may be damaged. */
+  watches(partition: Partition): boolean {
+    const isCurrent = this.#current !== undefined && idKeyOf(this.#current) === idKeyOf(partition);
+    return isCurrent || this.#suspects.has(partition) || this.#damaged.has(partition);
+  }
+
+  /** The wall clock time up to which a partition's due segments were verified, if it is known. */
+  verifiedUntilMs(partition: Partition): number | undefined {
+    return this.#inherited.get(partition) ?? this.#roundFromMs ?? this.#windowEndMs;
+  }
+
+  /** Continues the schedule of a partition from another reactor's `verifiedUntilMs`. */
+  adopt(partition: Partition, verifiedUntilMs: number | undefined): void {
+    if (verifiedUntilMs !== undefined) this.#inherited.set(partition, verifiedUntilMs);
+  }
+
   async stop(): Promise<void> {
     this.#stopping.abort(new Fault("in use", "The broker is stopping"));
     await this.#running;
@@ -86,7 +107,7 @@ export class Scrubber {
   /** This reactor's share of the rate; 0 if scrubbing is off. */
   get #bytesPerSecond(): number {
     const { config, reactors } = this.#options;
-    return config().value("odradek.scrub.bytes.per.second") / reactors;
+    return config().value("odradek.scrub.bytes.per.second") / reactors();
   }
 
   async #run(): Promise<void> {
@@ -106,7 +127,8 @@ export class Scrubber {
 
   async #round(): Promise<void> {
     await this.#recheck();
-    const due = await this.#findDue();
+    const replicas = [...this.#options.partitions.all()];
+    const due = await this.#findDue(replicas);
     this.#pendingBytes = due.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
     for (const { ref, sizeBytes } of due) {
       if (this.#bytesPerSecond === 0) break;
@@ -115,6 +137,8 @@ export class Scrubber {
       await this.#recheck();
     }
     this.#pendingBytes = 0;
+    this.#roundFromMs = undefined;
+    for (const replica of replicas) this.#inherited.delete(replica);
   }
 
   async #recheck(): Promise<void> {
@@ -124,15 +148,20 @@ export class Scrubber {
     }
   }
 
-  async #findDue(): Promise<{ readonly ref: SegmentRef; readonly sizeBytes: number }[]> {
-    const { partitions, clock, nodeId } = this.#options;
+  async #findDue(
+    replicas: readonly Partition[],
+  ): Promise<{ readonly ref: SegmentRef; readonly sizeBytes: number }[]> {
+    const { clock, nodeId } = this.#options;
     const now = { nowMs: clock.now(), intervalMs: this.#intervalMs };
-    const window = nextWindow(this.#windowEndMs, now);
-    this.#windowEndMs = window.toMs;
+    const shared = nextWindow(this.#windowEndMs, now);
+    this.#roundFromMs = shared.fromMs;
+    this.#windowEndMs = shared.toMs;
     const slices = new Slices(clock, this.#stopping.signal);
     const due = [];
-    for (const replica of partitions.all()) {
+    for (const replica of replicas) {
       const { topicId, partition, log } = replica;
+      const inheritedMs = this.#inherited.get(replica);
+      const window = inheritedMs === undefined ? shared : nextWindow(inheritedMs, now);
       const isSuspect = this.#suspects.delete(replica);
       for (const { baseOffset, sizeBytes } of log.segments.slice(0, -1)) {
         if (isSuspect || isDue(`${nodeId} ${idKeyOf(replica)} ${baseOffset}`, window)) {
@@ -145,6 +174,15 @@ export class Scrubber {
   }
 
   async #scrub(ref: SegmentRef): Promise<void> {
+    this.#current = ref;
+    try {
+      await this.#scrubSegment(ref);
+    } finally {
+      this.#current = undefined;
+    }
+  }
+
+  async #scrubSegment(ref: SegmentRef): Promise<void> {
     const { partitions, warn } = this.#options;
     const partition = partitions.get(ref.topicId, ref.partition);
     if (partition?.isGone === false) await syncClosedSegments(partition);

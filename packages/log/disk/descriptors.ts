@@ -28,10 +28,11 @@ type Row = Set<Reopenable>;
 export class DescriptorPool {
   readonly #synced: Row = new Set();
   readonly #unsynced: Row = new Set();
-  readonly #countMax: number;
+  readonly #countMax: () => number;
 
-  constructor(countMax: number) {
-    this.#countMax = countMax;
+  /** `countMax`: a function if the limit changes over time. */
+  constructor(countMax: number | (() => number)) {
+    this.#countMax = typeof countMax === "number" ? () => countMax : countMax;
   }
 
   get count(): number {
@@ -77,9 +78,10 @@ export class DescriptorPool {
 
   /** Whoever was used gets a second chance, at the end of the row. */
   #trimRow(row: Row): void {
+    const countMax = this.#countMax();
     let left = 2 * row.size;
     for (const file of row) {
-      if (this.count < this.#countMax || left-- === 0) return;
+      if (this.count < countMax || left-- === 0) return;
       if (file.isBusy) continue;
       if (!file.wasUsed) {
         file.closeNow();

@@ -28,7 +28,7 @@ export interface DiskOptions {
   /** Mapped windows that this thread keeps at a time. */
   readonly windowsMax?: number;
   /** Open files that this thread keeps at a time. */
-  readonly descriptorsMax?: number;
+  readonly descriptorsMax?: number | (() => number);
   /** Bulk operations (fsync) of this thread under way at a time. */
   readonly bulkMax?: number;
   /** What it can do, if not all that this one can. */

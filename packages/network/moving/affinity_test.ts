@@ -66,4 +66,34 @@ test("Affinity lets a connection stay for a while where it has come", () => {
   assert.is(affinity.destination, 1);
 });
 
+/** A connection that has just arrived on thread 0, after which the owners change. */
+function afterChange(): Affinity {
+  const owners = { version: 1, nextThread: () => 2 };
+  const affinity = new Affinity(0, { window: 4, stayMsMin: 10_000, owners });
+  affinity.stay(0);
+  affinity.count(0, 0);
+  owners.version++;
+  return affinity;
+}
+
+for (const [threads, destination] of [
+  [[1, 1, 1, 1], 1],
+  [[0, 0, 0, 1], undefined],
+  [[0, 1, 0, 1], 2],
+] as const) {
+  test(`After a change of owners, requests for ${threads} lead to ${destination}`, () => {
+    const [single, all] = [afterChange(), afterChange()];
+    for (const thread of threads) single.count(thread, 1);
+    all.countAll(threads, 1);
+    assert.equal([single.destination, all.destination], [destination, destination]);
+  });
+}
+
+test("A destroyed connection stays after a change of owners", () => {
+  const affinity = afterChange();
+  affinity.stay(Number.POSITIVE_INFINITY);
+  affinity.countAll([1], 1);
+  assert.is(affinity.destination, undefined);
+});
+
 test.run();

@@ -73,6 +73,7 @@ function sharedBy(
       ...base,
       applied,
       stepped,
+      loads: options.loads,
       board: EndsWriter.over(ends[index] as SharedArrayBuffer),
       appliedByAll: (endOffset) => progress.until(endOffset),
       drops: {
@@ -87,7 +88,7 @@ function reactorOptions(
   options: LocalReactorsOptions,
   own: Pick<ReactorOptions, "index" | "neighbours" | "shared">,
 ): ReactorOptions {
-  const { node, prepared, ports, main, logger, fatal, affinity } = options;
+  const { node, prepared, ports, main, logger, fatal, affinity, balancing } = options;
   const { crossing, connectController } = options;
   const { clusterId, incarnationId, opened } = prepared;
   const toMain = crossing();
@@ -97,6 +98,7 @@ function reactorOptions(
     broker: { node, clusterId, incarnationId, directories: structuredClone(opened.logs) },
     ports,
     affinity,
+    balancing,
     main: {
       connectController,
       forget: (entry) => new Promise<void>(toMain).then(() => main.forget(entry)),

@@ -41,6 +41,10 @@ export interface OneThreadOptions {
   readonly fetchMaxWaitMs?: number;
   /** When connections move between reactors. Default: as between threads. */
   readonly affinity?: AffinityTerms | undefined;
+  /** The load of the reactors. Absent: partitions stay on their home reactors. */
+  readonly loads?: ReactorOptions["shared"]["loads"];
+  /** When partitions move between reactors. Default: as between threads. */
+  readonly balancing?: ReactorOptions["balancing"];
   /** Makes a reactor. Default: a complete one. */
   readonly makeReactor?: ((options: ReactorOptions) => HostedReactor) | undefined;
 }

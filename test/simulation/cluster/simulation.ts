@@ -104,6 +104,7 @@ class ClusterSimulation {
           return await startNode(process, {
             properties: properties.textOf(id),
             logger: transcriptLogger(world, process),
+            onRelease: (...released) => this.#watch.released(hostOf(id), ...released),
             fatal,
           });
         },

@@ -7,6 +7,7 @@ import { HighWatermark } from "../checkers/high_watermark.ts";
 import { InSync } from "../checkers/in_sync.ts";
 import { LastStable } from "../checkers/last_stable.ts";
 import { OneLeader } from "../checkers/one_leader.ts";
+import { OneOwner } from "../checkers/storage/one_owner.ts";
 import { type Holding, type ReplicaOnDisk, Replicas } from "../checkers/replicas.ts";
 import type { SimulatedNode } from "../node/composition.ts";
 import type { DiskLog } from "../truth/disk_log.ts";
@@ -49,6 +50,8 @@ interface Watched {
   readonly uncut: Map<string, readonly StoredBatch[]>;
   /** Replicas with a flipped bit, which their node may not have found yet. */
   readonly damaged: Set<string>;
+  /** The checker of the current process. */
+  owners: OneOwner;
 }
 
 /** A replica at the last look: most are as they were. */
@@ -89,10 +92,14 @@ export class ClusterWatch implements Witness {
     const reread = (log: DiskLog): void => this.#replicas.forget(log);
     this.#nodes = machines.map((machine) => {
       const logs = new ReplicaLogs(machine, { now, reread, logDirs });
-      const node: Watched = { machine, logs, uncut: new Map(), damaged: new Set() };
+      const owners = new OneOwner(world, coverage);
+      const node: Watched = { machine, logs, uncut: new Map(), damaged: new Set(), owners };
       machine.watchers.push({
         // What it has committed last counts, too.
-        ending: () => this.#lookAtReplicas(node),
+        ending: () => {
+          this.#lookAtReplicas(node);
+          node.owners = new OneOwner(world, coverage);
+        },
         operation: (operation, path) => {
           this.#lookAtSnapshot(node, fetchedSnapshot(operation, path));
           countCompaction(coverage, operation, path);
@@ -166,6 +173,13 @@ export class ClusterWatch implements Witness {
     this.#highWatermark.checkCommitted(name, offset, `A consumer was shown ${value}`);
   }
 
+  /** A replica is on no reactor while it moves, so its last high watermark is recorded now. */
+  released(name: string, partition: Partition, wasLeader: boolean): void {
+    const node = this.#nodes.find(({ machine }) => machine.name === name) as Watched;
+    this.#lookAtReplica(node, this.#seenOf(partition).name, partition);
+    node.owners.released(partition, wasLeader);
+  }
+
   /** Everything below is committed, as far as was seen. */
   committedEnd(topic: string, partition: number): number {
     return this.#highWatermark.highest(`${topic}-${partition}`);
@@ -221,7 +235,11 @@ export class ClusterWatch implements Witness {
   }
 
   #look(): void {
-    for (const node of this.#nodes) this.#lookAtReplicas(node);
+    for (const node of this.#nodes) {
+      const { name, running } = node.machine;
+      this.#lookAtReplicas(node);
+      if (!TERMS.isUncleanAllowed) node.owners.check(name, [...(running?.partitions() ?? [])]);
+    }
     this.#metadata.look(this.#controllers);
   }
 

@@ -26,7 +26,8 @@ import type { Program } from "../world/machine.ts";
 import type { Process } from "../world/process.ts";
 import { SimulatedThread } from "../world/thread.ts";
 import { EmptyReactor } from "./empty_reactor.ts";
-import { ThreadedReactor } from "./threaded_reactor.ts";
+import { simulatedMoves } from "./moves.ts";
+import { type OnRelease, ThreadedReactor } from "./threaded_reactor.ts";
 
 export interface NodeOptions {
   /** As in server.properties. */
@@ -37,6 +38,7 @@ export interface NodeOptions {
   readonly fatal: (error: unknown) => void;
   /** Told of the metadata as well. */
   readonly follower?: MetadataFollower;
+  readonly onRelease?: OnRelease;
   /** Only what belongs to the control plane: its broker has no partitions. */
   readonly isWithoutPartitions?: boolean;
 }
@@ -104,13 +106,14 @@ export async function startNode(process: Process, options: NodeOptions): Promise
         connection: (deliver) => connectionTo(quorum, deliver),
         counters: COUNTERS,
         affinity: { window: oneOf(random, [1, 8, 64]), stayMsMin: oneOf(random, [100, 10_000]) },
+        ...simulatedMoves(random, reactors),
         follower,
         fetchMaxWaitMs: fetchMaxWaitMs(node),
         makeReactor: (own) => {
           if (isWithoutPartitions) return new EmptyReactor(own);
           const thread = new SimulatedThread(`reactor-${own.index}`, process);
           simulated.push(thread);
-          return new ThreadedReactor({ ...own, gathering }, thread);
+          return new ThreadedReactor({ ...own, gathering }, thread, options.onRelease);
         },
       }),
   });

@@ -74,6 +74,10 @@ export class EmptyReactor implements HostedReactor {
     return 0;
   }
 
+  async suspendMoves(): Promise<void> {}
+
+  resumeMoves(): void {}
+
   async stopListening(): Promise<void> {
     await Promise.all(this.#listeners.map((one) => one.close()));
   }

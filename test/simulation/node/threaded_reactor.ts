@@ -1,22 +1,33 @@
 // A reactor on a simulated thread: everything that reaches it waits while that thread is stalled.
 
+import { idKeyOf } from "@odradek/base";
+import type { Partition } from "@odradek/broker/partitions/partition";
 import type { Served } from "@odradek/broker/reactors/link/exchange";
+import type { MoveService } from "@odradek/broker/reactors/moves/service";
 import { Reactor } from "@odradek/broker/reactors/reactor";
 import type { Neighbour, ReactorOptions } from "@odradek/broker/reactors/reactor_options";
 import type { SimulatedThread } from "../world/thread.ts";
 
+/** Called for each partition that a reactor has given to another one. */
+export type OnRelease = (released: Partition, wasLeader: boolean) => void;
+
 export class ThreadedReactor extends Reactor {
   readonly #thread: SimulatedThread;
 
-  constructor(options: ReactorOptions, thread: SimulatedThread) {
+  constructor(options: ReactorOptions, thread: SimulatedThread, onRelease?: OnRelease) {
     const { ports, main, neighbours } = options;
-    for (const neighbour of neighbours) if (neighbour !== undefined) holdCalls(neighbour, thread);
+    const owned = { partitions: (): Iterable<Partition> => [] };
+    const watch = (moves: MoveService): MoveService => watchReleases(moves, owned, onRelease);
+    for (const neighbour of neighbours) {
+      if (neighbour !== undefined) holdCalls(neighbour, thread, watch);
+    }
     super({
       ...options,
       ports: { ...ports, clock: thread.clock, transport: thread.transport },
       main: { ...main, connectController: async () => thread.own(await main.connectController()) },
     });
     this.#thread = thread;
+    owned.partitions = () => this.partitions;
   }
 
   override follow(...batches: Parameters<Reactor["follow"]>): void {
@@ -33,8 +44,31 @@ export class ThreadedReactor extends Reactor {
   }
 }
 
+function watchReleases(
+  moves: MoveService,
+  owned: { readonly partitions: () => Iterable<Partition> },
+  onRelease: OnRelease | undefined,
+): MoveService {
+  const release: MoveService["release"] = async (...args) => {
+    const before = new Map([...owned.partitions()].map((one) => [idKeyOf(one), one]));
+    const released = await moves.release(...args);
+    for (const { handover } of released ?? []) {
+      const partition = before.get(idKeyOf(handover));
+      if (partition) onRelease?.(partition, handover.replica.leadership !== undefined);
+    }
+    return released;
+  };
+  const methods = ["busiest", "movable", "hold", "drain", "acquire", "finish"] as const;
+  const bound = Object.fromEntries(methods.map((name) => [name, moves[name].bind(moves)]));
+  return { ...bound, release } as MoveService;
+}
+
 /** Each call from another reactor first waits for metadata, so it can wait for the thread there. */
-function holdCalls(neighbour: Neighbour, thread: SimulatedThread): void {
+function holdCalls(
+  neighbour: Neighbour,
+  thread: SimulatedThread,
+  watch: (moves: MoveService) => MoveService,
+): void {
   const serve = neighbour.serve.bind(neighbour);
   neighbour.serve = (served: Served) => {
     const metadata = {
@@ -45,6 +79,7 @@ function holdCalls(neighbour: Neighbour, thread: SimulatedThread): void {
         thread.running()?.then(() => served.metadata.until(endOffset)) ??
         served.metadata.until(endOffset),
     };
-    serve(Object.create(served, { metadata: { value: metadata } }) as Served);
+    const moves = watch(served.moves);
+    serve(Object.create(served, { metadata: { value: metadata }, moves: { value: moves } }));
   };
 }

@@ -11,4 +11,20 @@ export const REACTOR_BUGS: readonly PlantedBug[] = [
     instead: "          all[all.length] = (answers[i] as",
     caughtBy: ["acknowledged_and_synced", "history"],
   },
+  {
+    // A partition keeps its high watermark when it moves to another reactor.
+    name: "move_resets_high_watermark",
+    file: "packages/broker/partitions/opening/partition_opener.ts",
+    text: "      highWatermark: replica.highWatermark,",
+    instead: "      highWatermark: 0,",
+    caughtBy: ["one_owner"],
+  },
+  {
+    // It also keeps its producers and their open transactions.
+    name: "move_drops_producers",
+    file: "packages/log/opening/handover.ts",
+    text: "    producers: producers && ProducerStates.resume(producers),",
+    instead: "    producers: undefined,",
+    caughtBy: ["last_stable", "history", "exactly_once"],
+  },
 ];

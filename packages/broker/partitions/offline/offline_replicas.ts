@@ -150,6 +150,11 @@ export class OfflineReplicas {
     }
   }
 
+  /** Whether work that was passed to `using` is in progress. */
+  isUsed(partition: Partition): boolean {
+    return (this.#users.get(partition) ?? 0) > 0;
+  }
+
   /** Forgets a replica that is being deleted. Resolves when its files are not in use. */
   async forget(replica: PartitionRef): Promise<ReplicaLocation | undefined> {
     const outage = this.#of(replica);
@@ -309,8 +314,7 @@ export class OfflineReplicas {
 
   #isInUse(outage: Outage): boolean {
     const partition = this.#partitionOf(outage);
-    const users = partition === undefined ? 0 : (this.#users.get(partition) ?? 0);
-    return outage.work !== undefined || users > 0;
+    return outage.work !== undefined || (partition !== undefined && this.isUsed(partition));
   }
 
   /** Undefined if the metadata no longer assigns the replica to this broker. */

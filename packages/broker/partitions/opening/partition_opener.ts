@@ -1,8 +1,8 @@
 // Opens a replica that the metadata assigns to this broker: chooses its log directory, opens or
 // creates the log there, and adds the partition to the table. Called by `reconciler.ts`.
 
-import { Bug, Fault, reason } from "@odradek/base";
-import { offsetsKey, partitionDirectoryName, type PartitionLog } from "@odradek/log";
+import { assert, Bug, Fault, reason } from "@odradek/base";
+import { offsetsKey, partitionDirectoryName, PartitionLog, resumedState } from "@odradek/log";
 import {
   type ClusterImage,
   hasDirectories,
@@ -18,8 +18,9 @@ import type { PartitionTable } from "../partition_table.ts";
 import type { PartitionsOptions } from "../partitions_options.ts";
 import type { TopicConfigs } from "../topic_configs.ts";
 import { isAskedFor } from "../writing/flush_policy.ts";
+import type { PartitionHandover } from "./handover.ts";
 import { closeForReopening, hasLostRecords } from "./reopening.ts";
-import { openReplicaLog, type ReplicaDisk } from "./replica_log.ts";
+import { checkpointLowering, openReplicaLog, type ReplicaDisk } from "./replica_log.ts";
 
 export interface OpenerParts {
   readonly table: PartitionTable;
@@ -90,6 +91,40 @@ export class PartitionOpener {
       if (!offline.openFailed({ ...ref, topic: topic.name, directory }, reason(error))) return;
       warn(`Cannot open partition ${name} in "${directory.path}": ${reason(error)}`, error);
     }
+  }
+
+  /** Continues a replica that another reactor has released at the same metadata offset. */
+  adopt({ topicId, partition, directoryId, replica, log }: PartitionHandover): void {
+    const { directories, context, follower } = this.#options;
+    const { table, configs, disk } = this.#parts;
+    const cluster = this.#parts.image();
+    const topic = cluster.topics.get(topicId);
+    const directory = directories.all.find(({ id }) => id === directoryId);
+    const isKnown = topic !== undefined && directory !== undefined;
+    assert(isKnown && table.get(topicId, partition) === undefined, "A replica has one owner", {
+      topicId,
+      partition,
+    });
+    const config = configs.of(cluster, topic.name);
+    const key = offsetsKey(topic.name, partition);
+    const lowerCheckpoints = checkpointLowering(disk.forget, directoryId, key);
+    const logOptions = { config: configs.logOf(config), lowerCheckpoints };
+    const { files, clock } = context;
+    const owned = table.topic(topic);
+    const adopted = new Partition({
+      topic: topic.name,
+      topicId,
+      partition,
+      directory,
+      config,
+      log: new PartitionLog(resumedState(log, logOptions, files), files, clock),
+      highWatermark: replica.highWatermark,
+      traffic: owned.traffic,
+      surroundings: this.#surroundings,
+    });
+    adopted.mobility.resume(replica);
+    table.add(adopted, owned);
+    follower?.follow(adopted);
   }
 
   /** Returns the replica with the newest metadata, unless that has removed it. */

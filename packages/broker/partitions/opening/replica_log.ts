@@ -82,7 +82,7 @@ export async function openReplicaLog(
 }
 
 /** A separate function, so that the closure that each log keeps retains only these three values. */
-function checkpointLowering(
+export function checkpointLowering(
   forget: ReplicaDisk["forget"],
   directory: Uuid,
   key: string,

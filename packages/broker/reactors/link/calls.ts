@@ -4,6 +4,7 @@
 import type { MovedConnection } from "@odradek/network";
 import type { CoordinatorService } from "../../coordinators/service.ts";
 import type { MaybePromise, PartitionService } from "../../partitions/service.ts";
+import type { MoveService } from "../moves/service.ts";
 import type { FetchSessions } from "../../sessions/fetch_sessions.ts";
 import {
   type AnyCall,
@@ -23,6 +24,7 @@ export interface ReactorServices {
   readonly sessions: FetchSessions;
   readonly coordinators: CoordinatorService;
   readonly connections: ConnectionService;
+  readonly moves: MoveService;
 }
 
 /** Takes connections whose clients ask for what a reactor owns. */
@@ -82,6 +84,15 @@ const CALLS: CallTable = {
   connections: {
     take: { route: namedReactor() },
   },
+  moves: {
+    busiest: { route: namedReactor() },
+    movable: { route: namedReactor() },
+    hold: { route: namedReactor() },
+    drain: { route: namedReactor() },
+    acquire: { route: namedReactor() },
+    release: { route: namedReactor() },
+    finish: { route: namedReactor() },
+  },
 };
 
 /** A row of the table with its place. */
@@ -102,7 +113,7 @@ export const CALL_LIST: readonly ReactorCall[] = Object.entries(CALLS)
 export function servicesBy(
   carryOut: (call: ReactorCall, args: unknown[]) => unknown,
 ): ReactorServices {
-  const services = { partitions: {}, sessions: {}, coordinators: {}, connections: {} };
+  const services = { partitions: {}, sessions: {}, coordinators: {}, connections: {}, moves: {} };
   for (const call of CALL_LIST) {
     const { service, name } = call;
     Object.assign(services[service], { [name]: (...args: unknown[]) => carryOut(call, args) });

@@ -91,11 +91,12 @@ export class Exchange {
     this.#options.ended();
   }
 
-  #ask({ number }: ReactorCall, args: unknown[]): Promise<unknown> {
+  #ask({ number, service }: ReactorCall, args: unknown[]): Promise<unknown> {
     const id = this.#nextId++;
     return new Promise((resolve, reject) => {
       this.#asked.set(id, { resolve, reject });
-      const metadataEnd = this.#options.served()?.metadata.endOffset ?? 0;
+      const applied = this.#options.served()?.metadata.endOffset ?? 0;
+      const metadataEnd = service === "moves" ? 0 : applied;
       this.#way.post({ kind: "ask", id, call: number, args, metadataEnd });
     });
   }

@@ -9,6 +9,7 @@
 //    partition stay in order.
 // 3. Every call says how much of the metadata its reactor has applied, and waits until the other
 //    reactor has applied as much. So the owner of a new topic's partition knows the topic.
+//    Only the calls that move partitions do not wait.
 // 4. A connection makes other calls only after its appends are answered (`network/connection.ts`).
 //    So a call never depends on one that is still in flight.
 // 5. A window is dropped only after all leases in it were released.
@@ -34,6 +35,7 @@ export class ReactorLink implements ReactorServices {
   readonly sessions: ReactorServices["sessions"];
   readonly coordinators: ReactorServices["coordinators"];
   readonly connections: ReactorServices["connections"];
+  readonly moves: ReactorServices["moves"];
   readonly #exchange: Exchange;
   readonly #hot: HotLink | undefined;
   #served: Served | undefined;
@@ -53,6 +55,7 @@ export class ReactorLink implements ReactorServices {
     this.sessions = others.sessions;
     this.coordinators = others.coordinators;
     this.connections = others.connections;
+    this.moves = others.moves;
   }
 
   /** Sets the services that the other reactor may call. */

@@ -52,6 +52,7 @@ async function between(
     sessions: {} as FetchSessions,
     coordinators: {} as Served["coordinators"],
     connections: {} as Served["connections"],
+    moves: {} as Served["moves"],
     ...served,
     partitions: fakePartitions(served.partitions),
   });

@@ -2,37 +2,29 @@
 // what it is about.
 
 import type { Uuid } from "@odradek/base";
-import { ownerOf } from "../ownership.ts";
 import { callOn, type ReactorServices, servicesBy } from "./calls.ts";
 
-/** `neighbours`: by the number of the reactor; the place of `own` is empty. */
-export function routed(
-  own: ReactorServices,
-  neighbours: readonly (ReactorServices | undefined)[],
-): ReactorServices {
-  if (neighbours.length === 1) return own;
-  const owner = (topicId: Uuid, partition: number): number =>
-    ownerOf(topicId, partition, neighbours.length);
-  const all = neighbours.map((neighbour) => neighbour ?? own);
-  return routedOver(all, { own: neighbours.indexOf(undefined), ownerOf: owner });
+export interface RoutingOptions {
+  /** The number of this reactor. */
+  readonly own: number;
+  readonly ownerOf: (topicId: Uuid, partition: number) => number;
+  /** Called for each call to another reactor. */
+  readonly crossed?: () => void;
 }
 
-/** `all`: by the number of the reactor; `own`: the number of this one. */
+/** `all`: by the number of the reactor. */
 export function routedOver(
   all: readonly ReactorServices[],
-  {
-    own,
-    ownerOf,
-  }: {
-    readonly own: number;
-    readonly ownerOf: (topicId: Uuid, partition: number) => number;
-  },
+  { own, ownerOf, crossed }: RoutingOptions,
 ): ReactorServices {
   const circle = { count: all.length, own, ownerOf };
   return servicesBy((call, args) =>
     call.route(
       circle,
-      (reactor, part) => callOn(all[reactor] as ReactorServices, call, part),
+      (reactor, part) => {
+        if (reactor !== own) crossed?.();
+        return callOn(all[reactor] as ReactorServices, call, part);
+      },
       args,
     ),
   );

@@ -119,15 +119,24 @@ type Wait = (calls: readonly FetchCall[], terms: WaitTerms) => Promise<void>;
  */
 export const firstOfAny: Route<Wait> = async (circle, ask, [calls, terms]) => {
   const only = soleOwner(circle, calls);
-  if (only !== undefined) return await ask(only, [calls, terms]);
+  const { resting, ...remote } = terms;
+  if (only === circle.own || (only !== undefined && resting === undefined)) {
+    return await ask(only, [calls, terms]);
+  }
+  const parts = split(circle, calls);
+  // Only this reactor's partitions can be idle in a session, and only it can wait for them.
+  if (resting !== undefined && !parts.has(circle.own)) {
+    parts.set(circle.own, { calls: [], places: [] });
+  }
   const others = new AbortController();
   const signal = AbortSignal.any([terms.signal, others.signal]);
   try {
     await Promise.race(
-      Array.from(split(circle, calls), ([owner, { calls: part, places }]) => {
+      Array.from(parts, ([owner, { calls: part, places }]) => {
         const bytesFound = places.map((place) => terms.bytesFound[place] ?? 0);
         const bytesMin = bytesFound.reduce((sum, bytes) => sum + bytes, 1);
-        return ask(owner, [part as FetchCall[], { ...terms, bytesMin, bytesFound, signal }]);
+        const shared = owner === circle.own ? terms : remote;
+        return ask(owner, [part as FetchCall[], { ...shared, bytesMin, bytesFound, signal }]);
       }),
     );
   } finally {

@@ -31,6 +31,9 @@ export const OWN = table({
     "Number of reactors: threads that serve clients, each with its own partitions and " +
       "connections. Defaults to 1 below four cores, and otherwise to the number of cores minus " +
       "one. Always 1 on macOS. See docs/production.md for sizing."),
+  "odradek.reactor.balancing.enable": boolean(true, { scope: "both" },
+    "Whether partitions move between reactors to follow the load. If false, each partition is on " +
+      "the reactor that its topic id and number determine."),
   "odradek.metrics.listener": string(null,
     { validity: form("host:port, :port, or nothing", /^$|^(\[.+\]|[^:]*):\d{1,5}$/) },
     "Address, as host:port, of the HTTP listener for metrics and health checks. Defaults to " +

@@ -93,6 +93,21 @@ function changeFamilies(figures: Figures): Family[] {
       "Times that a replica left the ISR because it was unusable.",
       figures.total("replicaWithdrawals"),
     ),
+    counter(
+      "odradek_reactor_partition_moves_total",
+      "Partitions that moved from one reactor to another.",
+      figures.total("partitionMoves"),
+    ),
+    counter(
+      "odradek_reactor_partition_moves_postponed_total",
+      "Moves between reactors that were postponed because the partition was busy or unhealthy.",
+      figures.total("postponedMoves"),
+    ),
+    gauge(
+      "odradek_reactors_gathered",
+      "1 while a light load keeps the partitions of all reactors on the first one.",
+      figures.total("gatheredLayouts"),
+    ),
   ];
 }
 

@@ -1,0 +1,221 @@
+// Runs on reactor 0: samples the load of all reactors, and moves partitions to where `policy.ts`
+// wants them. Partitions of internal topics never move, since their coordinators would reload.
+
+import { Fault, idKeyOf, type NodeId, type PartitionRef, type Timer } from "@odradek/base";
+import type { ClusterImage } from "@odradek/metadata";
+import type { Logger } from "@odradek/network";
+import { internalTopic } from "../../internal_topics/definitions.ts";
+import { homeOf, type Ownership } from "../ownership.ts";
+import type { ReactorLoad } from "./load_board.ts";
+import { type MoveOptions, movePartitions } from "./move.ts";
+import { type BalancingOptions, BalancingPolicy, type Split } from "./policy.ts";
+import type { Move } from "./service.ts";
+
+export interface BalancerOptions extends MoveOptions {
+  readonly nodeId: NodeId;
+  readonly balancing: BalancingOptions;
+  /** As `LoadBoard.read`. */
+  readonly loads: () => readonly ReactorLoad[] | undefined;
+  /** While it returns false, all partitions return to their homes. */
+  readonly isEnabled: () => boolean;
+  readonly ownership: Ownership;
+  readonly image: () => ClusterImage;
+  readonly logger: Pick<Logger, "info" | "debug">;
+}
+
+export interface BalancerTotals {
+  readonly partitionMoves: number;
+  /** Attempts that left a partition where it was, because it was busy or unhealthy. */
+  readonly postponedMoves: number;
+  /** 1 while the partitions are gathered on reactor 0. */
+  readonly gatheredLayouts: number;
+}
+
+export const NO_BALANCER: BalancerTotals = {
+  partitionMoves: 0,
+  postponedMoves: 0,
+  gatheredLayouts: 0,
+};
+
+/** Each failed attempt may hold writes, so the intervals between them double up to this number. */
+const RETRY_INTERVALS_MAX = 64;
+
+export class Balancer {
+  readonly #options: BalancerOptions;
+  #policy: BalancingPolicy;
+  /** The partitions that a split has taken from their homes, by `idKeyOf`. */
+  readonly #splits = new Map<string, PartitionRef & { readonly owner: number }>();
+  /** The topics for which all partitions were in place; undefined after a change of the layout. */
+  #placed: ClusterImage["topics"] | undefined;
+  /** Why the layout has changed, until that is logged. */
+  #cause: string | undefined;
+  #retry = { inIntervals: 0, backoff: 1 };
+  /** Whether partitions were gathered since the layout last changed. */
+  #hasGathered = false;
+  #suspensions = 0;
+  #moving: Promise<unknown> = Promise.resolve();
+  #timer: Timer | undefined;
+  #isStopped = false;
+  #partitionMoves = 0;
+  #postponedMoves = 0;
+
+  constructor(options: BalancerOptions) {
+    this.#options = options;
+    this.#policy = new BalancingPolicy(options.balancing);
+  }
+
+  /** Whether reactor 0 has, or is about to get, the partitions of all reactors. */
+  get isGathered(): boolean {
+    return this.#hasGathered;
+  }
+
+  get totals(): BalancerTotals {
+    return {
+      partitionMoves: this.#partitionMoves,
+      postponedMoves: this.#postponedMoves,
+      gatheredLayouts: this.#hasGathered ? 1 : 0,
+    };
+  }
+
+  start(): void {
+    if (this.#isStopped) return;
+    const { clock, balancing } = this.#options;
+    this.#timer = clock.schedule(balancing.intervalMs, () => {
+      this.#balance().then(
+        () => this.start(),
+        (error: unknown) => {
+          // Another reactor has stopped, and with it the node.
+          if (!(error instanceof Fault && error.kind === "network")) throw error;
+        },
+      );
+    });
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#timer?.cancel();
+  }
+
+  /** Resolves when every partition has exactly one owner. That lasts until `resume`. */
+  async suspend(): Promise<void> {
+    this.#suspensions++;
+    await this.#moving;
+  }
+
+  resume(): void {
+    this.#suspensions--;
+  }
+
+  async #balance(): Promise<void> {
+    const loads = this.#options.loads();
+    if (loads === undefined) return;
+    if (this.#options.isEnabled()) {
+      await this.#follow(loads);
+      if (!this.#policy.mayMove) return;
+    } else if (this.#policy.isGathered || this.#splits.size > 0) {
+      this.#policy = new BalancingPolicy(this.#options.balancing);
+      this.#splits.clear();
+      this.#changed("back to their home reactors: balancing is disabled");
+    }
+    if (--this.#retry.inIntervals <= 0) await this.#place();
+  }
+
+  async #follow(loads: readonly ReactorLoad[]): Promise<void> {
+    const wasGathered = this.#policy.isGathered;
+    const split = this.#policy.observe(loads);
+    if (this.#policy.isGathered !== wasGathered) {
+      this.#splits.clear();
+      const cause = wasGathered
+        ? "back to their home reactors: a reactor is saturated"
+        : "to reactor 0: one reactor can handle the load";
+      return this.#changed(cause);
+    }
+    if (split !== undefined) return await this.#split(split);
+    for (const [key, { topicId, partition, owner }] of this.#splits) {
+      const home = homeOf(topicId, partition, this.#options.count);
+      if (!this.#policy.isQuiet(home) || !this.#policy.isQuiet(owner)) continue;
+      this.#splits.delete(key);
+      this.#changed("back to their home reactors: the load there has dropped");
+    }
+  }
+
+  async #split({ from, to, share }: Split): Promise<void> {
+    const partitions = await this.#options.moves.busiest({ thread: from }, share);
+    if (partitions.length === 0) return;
+    for (const one of partitions) this.#splits.set(idKeyOf(one), { ...one, owner: to });
+    this.#changed(`from reactor ${from}, which is saturated, to reactor ${to}`);
+  }
+
+  #changed(cause: string): void {
+    this.#cause = cause;
+    this.#placed = undefined;
+    this.#hasGathered = false;
+    this.#retry = { inIntervals: 0, backoff: 1 };
+  }
+
+  /** Moves the partitions that are not where the layout puts them. */
+  async #place(): Promise<void> {
+    const image = this.#options.image();
+    if (image.topics === this.#placed) return;
+    this.#hasGathered = this.#policy.isGathered;
+    let [moved, postponed] = [0, 0];
+    let isComplete = true;
+    for (const move of this.#plan(image)) {
+      isComplete = this.#suspensions === 0 && !this.#isStopped;
+      if (!isComplete) break;
+      const moving = movePartitions(move, this.#options);
+      this.#moving = moving.catch(() => undefined);
+      const count = await moving;
+      moved += count;
+      postponed += move.partitions.length - count;
+    }
+    this.#report(moved, postponed);
+    if (isComplete && postponed === 0) this.#placed = image.topics;
+    const backoff = moved > 0 ? 1 : this.#retry.backoff;
+    this.#retry =
+      postponed === 0
+        ? { inIntervals: 0, backoff: 1 }
+        : { inIntervals: backoff, backoff: Math.min(2 * backoff, RETRY_INTERVALS_MAX) };
+  }
+
+  #report(moved: number, postponed: number): void {
+    this.#partitionMoves += moved;
+    this.#postponedMoves += postponed;
+    if (moved === 0) return;
+    const { logger } = this.#options;
+    const what = `Moved ${moved} ${moved === 1 ? "partition" : "partitions"}`;
+    if (this.#cause === undefined) logger.debug(`${what} between reactors`);
+    else logger.info(`${what} ${this.#cause}`);
+    this.#cause = undefined;
+  }
+
+  #plan({ topics }: ClusterImage): Move[] {
+    const { nodeId, ownership, count, balancing } = this.#options;
+    const moves: Move[] = [];
+    /** By pair of reactors: the partitions of its last move. */
+    const open = new Map<number, PartitionRef[]>();
+    for (const { id: topicId, name, partitions } of topics.values()) {
+      if (internalTopic(name) !== undefined) continue;
+      for (const { partition, replicas } of partitions) {
+        if (!replicas.includes(nodeId)) continue;
+        const from = ownership.ownerOf(topicId, partition);
+        const to = this.#targetOf({ topicId, partition });
+        if (from === to) continue;
+        let batch = open.get(from * count + to);
+        if (batch === undefined || batch.length === balancing.partitionsPerMove) {
+          batch = [];
+          open.set(from * count + to, batch);
+          moves.push({ partitions: batch, from, to });
+        }
+        batch.push({ topicId, partition });
+      }
+    }
+    return moves;
+  }
+
+  #targetOf(ref: PartitionRef): number {
+    if (this.#policy.isGathered) return 0;
+    const split = this.#splits.size === 0 ? undefined : this.#splits.get(idKeyOf(ref));
+    return split?.owner ?? homeOf(ref.topicId, ref.partition, this.#options.count);
+  }
+}

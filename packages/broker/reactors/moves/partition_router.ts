@@ -1,0 +1,175 @@
+// Sends a reactor's calls to the owners of their partitions, and hides moves from the callers:
+// writes to a moving partition are held in order, and a read that missed it is repeated.
+
+import { assert, idKeyOf, type Lease, type PartitionRef } from "@odradek/base";
+import { isRefused } from "../../partitions/refused.ts";
+import type {
+  AppendCall,
+  MaybePromise,
+  Outcomes,
+  PartitionService,
+} from "../../partitions/service.ts";
+import { eachPartition } from "../link/routes.ts";
+import type { Ownership } from "../ownership.ts";
+
+export interface PartitionRouterOptions {
+  /** The number of this reactor. */
+  readonly index: number;
+  readonly ownership: Ownership;
+  /** The partitions of this reactor. */
+  readonly own: PartitionService;
+  /** The partitions of all reactors, routed by `ownership`. */
+  readonly all: PartitionService;
+}
+
+/** The state of a move in progress. */
+interface Hold {
+  /** The moving partitions, by `idKeyOf`. */
+  readonly keys: ReadonlySet<string>;
+  /** The calls to make when the move is over, in order. */
+  readonly queue: (() => void)[];
+  readonly over: AbortController;
+}
+
+type Send<Call, Result> = (calls: readonly Call[]) => MaybePromise<Outcomes<Result>>;
+
+/** `eachPartition` splits a write between these two pseudo-reactors. */
+const NOW = 0;
+const LATER = 1;
+
+export class PartitionRouter implements PartitionService {
+  readonly #index: number;
+  readonly #ownership: Ownership;
+  readonly #own: PartitionService;
+  readonly #all: PartitionService;
+  #hold: Hold | undefined;
+
+  constructor({ index, ownership, own, all }: PartitionRouterOptions) {
+    this.#index = index;
+    this.#ownership = ownership;
+    this.#own = own;
+    this.#all = all;
+  }
+
+  /** Holds back writes to these partitions until `resume`. */
+  hold(partitions: readonly PartitionRef[]): void {
+    assert(this.#hold === undefined, "One move is in progress at a time");
+    this.#hold = { keys: new Set(partitions.map(idKeyOf)), queue: [], over: new AbortController() };
+  }
+
+  /** Makes the held calls synchronously, so that no later call overtakes them. */
+  resume(): void {
+    const hold = this.#hold;
+    this.#hold = undefined;
+    for (const send of hold?.queue ?? []) send();
+    hold?.over.abort();
+  }
+
+  readonly append: PartitionService["append"] = (calls, terms) => {
+    if (this.#hold === undefined) return this.#serviceFor(calls).append(calls, terms);
+    return this.#write(calls, (some) => this.#all.append(some, terms), withCopiedBatch);
+  };
+
+  readonly deleteRecords: PartitionService["deleteRecords"] = async (calls, terms) =>
+    await this.#write(calls, (some) => this.#all.deleteRecords(some, terms));
+
+  readonly endTransactions: PartitionService["endTransactions"] = async (calls, terms) =>
+    await this.#write(calls, (some) => this.#all.endTransactions(some, terms));
+
+  readonly fetch: PartitionService["fetch"] = (calls, limits) =>
+    this.#read(calls, () => this.#serviceFor(calls).fetch(calls, limits));
+
+  readonly waitForData: PartitionService["waitForData"] = (calls, terms) => {
+    const hold = this.#holdOf(calls);
+    if (hold === undefined) return this.#serviceFor(calls).waitForData(calls, terms);
+    // The wait may reach a reactor that no longer has the partition, and would never be woken.
+    const signal = AbortSignal.any([terms.signal, hold.over.signal]);
+    return this.#all.waitForData(calls, { ...terms, signal });
+  };
+
+  readonly rest: NonNullable<PartitionService["rest"]> = (call, options) =>
+    this.#own.rest?.(call, options);
+
+  readonly offsets: PartitionService["offsets"] = async (calls) =>
+    await this.#read(calls, () => this.#all.offsets(calls));
+
+  readonly epochEnds: PartitionService["epochEnds"] = (calls) =>
+    this.#read(calls, () => this.#all.epochEnds(calls));
+
+  readonly producers: PartitionService["producers"] = (calls) =>
+    this.#read(calls, () => this.#all.producers(calls));
+
+  readonly located: PartitionService["located"] = (calls) =>
+    this.#read(calls, () => this.#all.located(calls));
+
+  #serviceFor(calls: readonly PartitionRef[]): PartitionService {
+    for (const { topicId, partition } of calls) {
+      if (this.#ownership.ownerOf(topicId, partition) !== this.#index) return this.#all;
+    }
+    return this.#own;
+  }
+
+  #holdOf(calls: readonly PartitionRef[]): Hold | undefined {
+    const hold = this.#hold;
+    return hold !== undefined && calls.some((one) => hold.keys.has(idKeyOf(one)))
+      ? hold
+      : undefined;
+  }
+
+  /** The part for other partitions is sent at once, or their later writes would overtake it. */
+  #write<Call extends PartitionRef, Result>(
+    calls: readonly Call[],
+    send: Send<Call, Result>,
+    keep: (call: Call) => Call = (call) => call,
+  ): MaybePromise<Outcomes<Result>> {
+    const hold = this.#holdOf(calls);
+    if (hold === undefined) return send(calls);
+    const ownerOf = (topicId: Call["topicId"], partition: number): number =>
+      hold.keys.has(idKeyOf({ topicId, partition })) ? LATER : NOW;
+    return eachPartition<Send<Call, Result>>()(
+      { count: 2, own: NOW, ownerOf },
+      (when, [part]) => {
+        if (when === NOW) return send(part);
+        const kept = part.map(keep);
+        return afterMove(hold, () => send(kept));
+      },
+      [calls],
+    );
+  }
+
+  #read<Result extends object>(
+    calls: readonly PartitionRef[],
+    read: () => MaybePromise<Outcomes<Result>>,
+  ): MaybePromise<Outcomes<Result>> {
+    const { version } = this.#ownership;
+    const result = read();
+    if (this.#hold === undefined && !(result instanceof Promise)) return result;
+    const check = (outcomes: Outcomes<Result>): MaybePromise<Outcomes<Result>> => {
+      const hasChanged = this.#ownership.version !== version;
+      if (this.#hold === undefined && !hasChanged) return outcomes;
+      const missed = calls.filter((_, i) => isNotHere(outcomes[i]));
+      const hold = this.#holdOf(missed);
+      if (hold === undefined && !(hasChanged && missed.length > 0)) return outcomes;
+      for (const outcome of outcomes) (outcome as { readonly lease?: Lease }).lease?.release();
+      const again = () => this.#read(calls, read);
+      return hold === undefined ? again() : afterMove(hold, again);
+    };
+    return result instanceof Promise ? result.then(check) : check(result);
+  }
+}
+
+function afterMove<T>({ queue }: Hold, call: () => MaybePromise<T>): Promise<T> {
+  const run = async (): Promise<T> => await call();
+  return new Promise((resolve) => queue.push(() => resolve(run())));
+}
+
+/** The bytes of a request are valid during the call only. */
+function withCopiedBatch(call: AppendCall): AppendCall {
+  return { ...call, batch: new Uint8Array(call.batch) };
+}
+
+function isNotHere(outcome: object | undefined): boolean {
+  return (
+    outcome !== undefined && isRefused(outcome) && outcome.refused === "NOT_LEADER_OR_FOLLOWER"
+  );
+}

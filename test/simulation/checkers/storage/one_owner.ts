@@ -1,0 +1,50 @@
+// A replica is open on at most one reactor of its node, and a move does not lower its offsets.
+
+import { idKeyOf } from "@odradek/base";
+import type { Partition } from "@odradek/broker/partitions/partition";
+import type { Coverage } from "../../cluster/coverage.ts";
+import type { World } from "../../world/world.ts";
+
+const NAME = "one_owner";
+
+/** Checks one process of a node. */
+export class OneOwner {
+  readonly #world: World;
+  readonly #coverage: Coverage;
+  /** By `idKeyOf`: replicas that were released and have not been seen on their next reactor. */
+  readonly #inTransit = new Map<string, Partition>();
+
+  constructor(world: World, coverage: Coverage) {
+    this.#world = world;
+    this.#coverage = coverage;
+  }
+
+  released(partition: Partition, wasLeader: boolean): void {
+    const { log } = partition;
+    this.#inTransit.set(idKeyOf(partition), partition);
+    const count = (what: "leaders" | "followers" | "open transactions" | "unsynced logs"): void =>
+      this.#coverage.count(`${what} moved between reactors`);
+    count(wasLeader ? "leaders" : "followers");
+    if (log.producers.oldestOpenOffset !== undefined) count("open transactions");
+    if (log.recoveryPoint < log.endOffset) count("unsynced logs");
+  }
+
+  /** `partitions`: those of all reactors. */
+  check(node: string, partitions: readonly Partition[]): void {
+    const keys = partitions.map(idKeyOf);
+    const isUnique = new Set(keys).size === keys.length;
+    this.#world.expect(isUnique, NAME, () => `${node} has a replica on two reactors`);
+    for (const now of partitions) {
+      const before = this.#inTransit.get(idKeyOf(now));
+      this.#inTransit.delete(idKeyOf(now));
+      // A new leader may have truncated the log since.
+      if (before?.leaderEpoch !== now.leaderEpoch) continue;
+      for (const offset of ["highWatermark", "lastStableOffset"] as const) {
+        this.#world.expect(now[offset] >= before[offset], NAME, () => {
+          const change = `its ${offset} from ${before[offset]} to ${now[offset]}`;
+          return `${now.topic}-${now.partition} on ${node}: a move has lowered ${change}`;
+        });
+      }
+    }
+  }
+}
