@@ -10,13 +10,15 @@ export const KRAFT_VERSION = "kraft.version";
 export const ELIGIBLE_LEADERS = "eligible.leader.replicas.version";
 /** From level 2 on, each transaction of a producer has an epoch of its own (KIP-890). */
 export const TRANSACTION_VERSION = "transaction.version";
+/** From level 1 on, brokers serve the consumer group protocol (KIP-848). */
+export const GROUP_VERSION = "group.version";
 
 /** The levels that this release supports. */
 export const SUPPORTED_FEATURES: ReadonlyMap<string, SupportedRange> = new Map([
   [METADATA_VERSION, { min: 7, max: 33 }],
   [KRAFT_VERSION, { min: 0, max: 1 }],
   [ELIGIBLE_LEADERS, { min: 0, max: 1 }],
-  ["group.version", { min: 0, max: 1 }],
+  [GROUP_VERSION, { min: 0, max: 1 }],
   ["share.version", { min: 0, max: 2 }],
   ["streams.version", { min: 0, max: 1 }],
   [TRANSACTION_VERSION, { min: 0, max: 2 }],
@@ -28,6 +30,7 @@ export const FRESH_METADATA_VERSION = 30;
 /** The features of a new cluster, with the metadata.version that each requires. */
 const FRESH_FEATURES: readonly { name: string; level: number; since: number }[] = [
   { name: ELIGIBLE_LEADERS, level: 1, since: 26 },
+  { name: GROUP_VERSION, level: 1, since: 22 },
   { name: TRANSACTION_VERSION, level: 2, since: 24 },
 ];
 

@@ -40,13 +40,16 @@ export const DIFFERENT: readonly DifferentCase[] = [
     case: "no password",
     because: "Kafka answers with an unknown error",
   },
-  ...["group: the new protocol, nothing allowed", "group: read allowed, the topic not"].map(
-    (title) => ({
-      scenario: "security/acls-groups",
-      case: title,
-      because: "KIP-848 is not built yet",
-    }),
-  ),
+  {
+    scenario: "consumer_groups",
+    case: "it rejoins with its own member id",
+    because: "Kafka returns a fatal error to a static member that has missed its join response",
+  },
+  {
+    scenario: "consumer_group_offsets",
+    case: "a fetch with an epoch but no member id",
+    because: "Kafka answers with an unknown error",
+  },
   ...Array.from({ length: METADATA_VERSIONS }, (_, version) => ({
     scenario: "metadata",
     case: `auto-creation: the first answer [v=${version}]`,
@@ -120,6 +123,9 @@ export const SCENARIOS: readonly string[] = [
   "offsets",
   "groups",
   "groups-static",
+  "consumer_groups",
+  "consumer_group_offsets",
+  "consumer_group_migration",
   "committed",
   "coordinators",
   "configs",

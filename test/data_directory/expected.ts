@@ -87,6 +87,8 @@ export interface ExpectedGroup {
   readonly type: "Classic" | "Consumer" | "Share";
   readonly protocol: string;
   readonly state: string;
+  /** Null for a classic group. */
+  readonly groupEpoch?: number | null;
   readonly assignor: string;
   readonly members: readonly ExpectedMember[];
   /** By `topic-partition`. */

@@ -1,6 +1,7 @@
 // Groups: which there are, who is in them, and what they have committed.
 
 import { Admin, type Cluster, unwrap } from "@odradek/client";
+import { ConsumerGroupDescribe } from "@odradek/protocol/messages/consumer_group_describe";
 import { type Expected, type ExpectedGroup, nameOf } from "./expected.ts";
 import type { Facts } from "./facts.ts";
 
@@ -14,12 +15,12 @@ export async function checkGroups(
   for (const [name, expected] of Object.entries(groups)) {
     if (expected.type === "Share") continue;
     await checkOffsets(facts, admin, { name, ...expected });
-    if (expected.type !== "Classic") continue;
     const { protocol: protocolType, state } = expected;
     const told = listed.get(name);
-    const wanted = { groupId: name, protocolType, state, type: "classic" };
+    const wanted = { groupId: name, protocolType, state, type: expected.type.toLowerCase() };
     facts.compare(`group ${name} is listed`, wanted, told);
-    await checkDescription(facts, admin, { name, ...expected });
+    if (expected.type === "Classic") await checkDescription(facts, admin, { name, ...expected });
+    else await checkConsumerGroup(facts, cluster, { name, ...expected });
   }
 }
 
@@ -39,6 +40,28 @@ async function checkDescription(facts: Facts, admin: Admin, expected: Named): Pr
         clientId,
         host,
         assignment: assignment.map(nameOf).sort(),
+      })),
+    };
+  });
+}
+
+async function checkConsumerGroup(facts: Facts, cluster: Cluster, expected: Named): Promise<void> {
+  const { name, state, groupEpoch, assignor, members } = expected;
+  await facts.check(`group ${name}`, { state, groupEpoch, assignor, members }, async () => {
+    const request = { groupIds: [name], includeAuthorizedOperations: false };
+    const [group] = (await cluster.ask("any", ConsumerGroupDescribe, request)).groups;
+    return {
+      state: group?.groupState,
+      groupEpoch: group?.groupEpoch,
+      assignor: group?.assignorName,
+      members: group?.members.map(({ memberId, instanceId, clientId, clientHost, assignment }) => ({
+        memberId,
+        instanceId,
+        clientId,
+        host: clientHost,
+        assignment: assignment.topicPartitions
+          .flatMap(({ topicName, partitions }) => partitions.map((one) => `${topicName}-${one}`))
+          .sort(),
       })),
     };
   });

@@ -2,25 +2,23 @@
 // they are in each of the reference's directories: neither more nor fewer may be skipped.
 
 import type { Cluster } from "@odradek/client";
-import { ConsumerGroupDescribe } from "@odradek/protocol/messages/consumer_group_describe";
 import { ShareGroupDescribe } from "@odradek/protocol/messages/share_group_describe";
 import type { Expected } from "./expected.ts";
 import type { Facts } from "./facts.ts";
 
-export type Part = "consumer groups" | "share groups";
+export type Part = "share groups";
 
 /** Those that a node has. */
 export async function partsThere(cluster: Cluster): Promise<ReadonlySet<Part>> {
   const { offer: { versions } } = await cluster.link("any");
   const parts = new Set<Part>();
-  if (versions.has(ConsumerGroupDescribe.key)) parts.add("consumer groups");
   if (versions.has(ShareGroupDescribe.key)) parts.add("share groups");
   return parts;
 }
 
 /** By the archive's name. */
 export const SKIPPED: ReadonlyMap<string, number> = new Map([
-  ["kafka-data-dir-clean.tar.gz", 4],
+  ["kafka-data-dir-clean.tar.gz", 1],
   ["kafka-data-dir-unclean.tar.gz", 0],
   ["kafka-data-dir-torn.tar.gz", 0],
 ]);
@@ -39,8 +37,5 @@ function factsOf({ groups }: Expected): ReadonlyMap<Part, string[]> {
   const groupsOf = (type: string) =>
     Object.entries(groups).filter(([, group]) => group.type === type)
       .map(([name]) => `group ${name}`);
-  return new Map<Part, string[]>([
-    ["consumer groups", groupsOf("Consumer")],
-    ["share groups", groupsOf("Share")],
-  ]);
+  return new Map<Part, string[]>([["share groups", groupsOf("Share")]]);
 }

@@ -1,8 +1,9 @@
 // The kinds of coordinators in a broker, one entry for each.
 
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
+import { groupDriver } from "../groups/driver.ts";
 import { groupsFold, type GroupTypes } from "../groups/fold.ts";
-import type { GroupSettings } from "../groups/settings.ts";
+import { consumerGroupSettings, type GroupSettings } from "../groups/settings.ts";
 import {
   type InternalTopic,
   OFFSETS_TOPIC,
@@ -11,7 +12,7 @@ import {
 import { transactionsFold } from "../transactions/fold.ts";
 import { MarkerDriver } from "../transactions/markers/marker_driver.ts";
 import type { TransactionSettings, TransactionTypes } from "../transactions/types.ts";
-import { type Driver, type DriverServices, noEffects } from "./driver.ts";
+import type { Driver, DriverServices } from "./driver.ts";
 import type { Fold, FoldTypes } from "./fold.ts";
 import type { CoordinatorSettings } from "./runtime/settings.ts";
 
@@ -43,7 +44,7 @@ export const GROUPS: CoordinatorKind<GroupTypes> = {
   keyType: 0,
   topic: OFFSETS_TOPIC,
   fold: groupsFold,
-  driver: noEffects,
+  driver: groupDriver,
   settings: groupSettings,
 };
 
@@ -73,6 +74,8 @@ export function groupSettings(config: ResolvedConfig): CoordinatorSettings<Group
       membersMax: config.value("group.max.size"),
       metadataLengthMax: config.value("offset.metadata.max.bytes"),
       retentionMs: config.value("offsets.retention.minutes") * MINUTE_MS,
+      batchBytesMax: config.value("message.max.bytes"),
+      consumer: consumerGroupSettings(config),
     },
   };
 }

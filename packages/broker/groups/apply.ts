@@ -5,6 +5,7 @@ import type { GroupRecord } from "@odradek/protocol/schemas/group/mod";
 import type { Place, TransactionOutcome } from "../coordinators/fold.ts";
 import { emptyClassicGroup } from "./classic/group.ts";
 import { CLASSIC_STORAGE } from "./classic/storage.ts";
+import { CONSUMER_STORAGE } from "./consumer/storage.ts";
 import type { GroupStorage } from "./group_storage.ts";
 import type { StoredOffset } from "./offsets/offset_table.ts";
 import {
@@ -32,6 +33,7 @@ const STORAGE: {
   readonly [Type in Group["type"]]: Pick<GroupStorage<GroupOfType<Type>, never>, "tombstones">;
 } = {
   classic: CLASSIC_STORAGE,
+  consumer: CONSUMER_STORAGE,
 };
 
 /** The tombstones that delete a group of any type, without its offsets. */
@@ -48,6 +50,14 @@ export function applyGroupRecord(
   switch (record.type) {
     case "GroupMetadata":
       return applyTypedRecord(state, CLASSIC_STORAGE, record);
+    case "ConsumerGroupMetadata":
+    case "ConsumerGroupPartitionMetadata":
+    case "ConsumerGroupMemberMetadata":
+    case "ConsumerGroupTargetAssignmentMetadata":
+    case "ConsumerGroupTargetAssignmentMember":
+    case "ConsumerGroupCurrentMemberAssignment":
+    case "ConsumerGroupRegularExpression":
+      return applyTypedRecord(state, CONSUMER_STORAGE, record);
     case "OffsetCommit":
       return applyOffset(state, record, place);
     case "LegacyOffsetCommit":

@@ -10,6 +10,14 @@ import type { SyncGroupResponse } from "@odradek/protocol/messages/sync_group";
 import type { ErrorName } from "@odradek/protocol/errors";
 import type { ProducerTransaction } from "../coordinators/fold.ts";
 import type { ClassicRequestCommand, ClassicTimerCommand } from "./classic/commands.ts";
+import type {
+  ComputeTargetsEffect,
+  ConsumerHeartbeatCommand,
+  ConsumerReplies,
+  DescribeConsumerGroupQuery,
+  PatternsResolvedCommand,
+  TargetsComputedCommand,
+} from "./consumer/commands.ts";
 
 export interface OffsetToCommit {
   readonly topic: string;
@@ -119,17 +127,24 @@ export type GroupChore =
 
 export type RequestCommand =
   | ClassicRequestCommand
+  | ConsumerHeartbeatCommand
+  | PatternsResolvedCommand
   | CommitOffsetsCommand
   | FetchOffsetsCommand
   | DeleteOffsetsCommand
   | DeleteGroupCommand;
 
-export type GroupCommand = RequestCommand | ClassicTimerCommand | MemberTimeoutCommand | GroupChore;
+export type GroupCommand =
+  RequestCommand | ClassicTimerCommand | MemberTimeoutCommand | TargetsComputedCommand | GroupChore;
 
 /** Work that is too long for a decision. */
-export type GroupEffect = never;
+export type GroupEffect =
+  | ComputeTargetsEffect
+  /** Decides a command once this decision is committed, which lets other requests run. */
+  | { readonly type: "decideLater"; readonly command: GroupCommand };
 
 export type GroupQuery =
+  | DescribeConsumerGroupQuery
   | FetchOffsetsCommand
   | { readonly type: "describeGroup"; readonly groupId: string }
   | {
@@ -145,7 +160,7 @@ export type GroupDescription = DescribeGroupsResponse["groups"][number];
 export type GroupListing = ListGroupsResponse["groups"][number];
 
 /** By the type of the command or query. */
-export interface GroupReplies {
+export interface GroupReplies extends ConsumerReplies {
   readonly joinGroup: JoinGroupResponse;
   readonly syncGroup: SyncGroupResponse;
   readonly heartbeat: { readonly errorCode: number };

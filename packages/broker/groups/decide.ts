@@ -2,15 +2,22 @@
 
 import { unreachable } from "@odradek/base";
 import type { DecisionContext } from "../coordinators/fold.ts";
+import type { ClassicMemberCommand } from "./classic/commands.ts";
 import { describeGroup } from "./classic/decide/describe_group.ts";
 import { decideClassic } from "./classic/decide/mod.ts";
-import type { GroupCommand, GroupQuery } from "./commands.ts";
+import type { GroupCommand, GroupQuery, MemberTimeoutCommand } from "./commands.ts";
+import { describeConsumerGroup } from "./consumer/describe.ts";
+import { decideConsumerHeartbeat } from "./consumer/heartbeat.ts";
+import { decidePatternsResolved } from "./consumer/patterns.ts";
+import { decideConsumerTimeout } from "./consumer/removal.ts";
+import { decideTargetsComputed } from "./consumer/targets.ts";
 import { decideExpire, decideForgetTopics, decideResume } from "./decide/chores.ts";
 import { decideCommitOffsets } from "./decide/commit_offsets.ts";
 import { decideDeleteGroup } from "./decide/delete_group.ts";
 import { decideDeleteOffsets } from "./decide/delete_offsets.ts";
 import { fetchOffsets } from "./decide/fetch_offsets.ts";
 import { listGroups } from "./decide/list_groups.ts";
+import { decideInConsumerGroup } from "./migration/classic_requests.ts";
 import { guardReservedGroup } from "./reserved/guard.ts";
 import type { GroupSettings } from "./settings.ts";
 import type { GroupsState } from "./state.ts";
@@ -29,6 +36,17 @@ export function decideGroups(
 
 function carryOut(draft: DecisionDraft, command: GroupCommand): void {
   switch (command.type) {
+    case "joinGroup":
+    case "syncGroup":
+    case "heartbeat":
+    case "leaveGroup":
+      return decideClassicRequest(draft, command);
+    case "consumerHeartbeat":
+      return decideConsumerHeartbeat(draft, command);
+    case "patternsResolved":
+      return decidePatternsResolved(draft, command);
+    case "targetsComputed":
+      return decideTargetsComputed(draft, command);
     case "commitOffsets":
       return decideCommitOffsets(draft, command);
     case "fetchOffsets":
@@ -44,10 +62,23 @@ function carryOut(draft: DecisionDraft, command: GroupCommand): void {
     case "forgetTopics":
       return decideForgetTopics(draft, command);
     case "memberTimeout":
-      return;
+      return decideMemberTimeout(draft, command);
     default:
       return decideClassic(draft, command);
   }
+}
+
+/** A consumer group with members also serves classic ones. An empty one is replaced by a join. */
+function decideClassicRequest(draft: DecisionDraft, command: ClassicMemberCommand): void {
+  const groupId = "request" in command ? command.request.groupId : command.groupId;
+  const group = draft.groupOf("consumer", groupId);
+  if (group !== undefined && group.members.size > 0) decideInConsumerGroup(draft, group, command);
+  else decideClassic(draft, command);
+}
+
+function decideMemberTimeout(draft: DecisionDraft, command: MemberTimeoutCommand): void {
+  const group = draft.group(command.groupId);
+  if (group?.type === "consumer") decideConsumerTimeout(draft, group, command);
 }
 
 /** Answers a query from the committed state. */
@@ -57,6 +88,8 @@ export function answerGroups(committed: GroupsState, query: GroupQuery): GroupRe
       return fetchOffsets(committed, query);
     case "describeGroup":
       return describeGroup(committed, query);
+    case "describeConsumerGroup":
+      return describeConsumerGroup(committed, query);
     case "listGroups":
       return listGroups(committed, query);
     default:

@@ -29,12 +29,13 @@ export interface GroupTypes {
   effect: GroupEffect;
 }
 
-/** Chores that only delete: what they write may stand in several batches. */
+/** Commands whose records may be written in several batches, since any prefix is consistent. */
 const SPLIT: ReadonlySet<GroupCommand["type"]> = new Set<GroupCommand["type"]>([
   "deleteGroup",
   "deleteOffsets",
   "expire",
   "forgetTopics",
+  "targetsComputed",
 ]);
 
 export const groupsFold: Fold<GroupTypes> = {

@@ -1,11 +1,13 @@
 // The group types that this broker serves.
 
 import { CLASSIC_GROUPS } from "./classic/group_type.ts";
+import { CONSUMER_GROUPS } from "./consumer/group_type.ts";
 import type { GroupType } from "./group_type.ts";
 import type { Group, GroupOfType } from "./state.ts";
 
 const GROUP_TYPES: { readonly [Type in Group["type"]]: GroupType<GroupOfType<Type>> } = {
   classic: CLASSIC_GROUPS,
+  consumer: CONSUMER_GROUPS,
 };
 
 /** The type of a group. Its methods must be called with that group. */

@@ -1,7 +1,12 @@
 // The configuration that group decisions follow: the broker's, and what a group overrides.
 
 import { type ClusterImage, CONFIG_RESOURCE, configKey } from "@odradek/metadata";
-import type { OverridableSetting } from "@odradek/metadata/configs/mod";
+import {
+  type OverridableSetting,
+  overridableSetting,
+  type ResolvedConfig,
+} from "@odradek/metadata/configs/mod";
+import { assignorName } from "./assignors/mod.ts";
 
 export interface GroupSettings {
   readonly initialRebalanceDelayMs: number;
@@ -10,6 +15,43 @@ export interface GroupSettings {
   /** The maximum number of characters in the metadata of an offset. */
   readonly metadataLengthMax: number;
   readonly retentionMs: number;
+  /** The broker's limit for a batch, into which the records of a decision must fit. */
+  readonly batchBytesMax: number;
+  readonly consumer: ConsumerGroupSettings;
+}
+
+export interface ConsumerGroupSettings {
+  readonly sessionTimeout: OverridableSetting;
+  readonly heartbeatInterval: OverridableSetting;
+  readonly assignmentInterval: OverridableSetting;
+  readonly membersMax: number;
+  /** Never empty; the first is the default. */
+  readonly assignors: readonly string[];
+  /** Whether a classic group with members may become a consumer group. */
+  readonly mayUpgrade: boolean;
+  readonly mayDowngrade: boolean;
+  /** The longest time for which the topics of a regular expression are not matched again. */
+  readonly patternRefreshMs: number;
+}
+
+export function consumerGroupSettings(config: ResolvedConfig): ConsumerGroupSettings {
+  const policy = config.value("group.consumer.migration.policy").toLowerCase();
+  return {
+    sessionTimeout: overridableSetting("consumer.session.timeout.ms", config),
+    heartbeatInterval: overridableSetting("consumer.heartbeat.interval.ms", config),
+    assignmentInterval: overridableSetting("consumer.assignment.interval.ms", config),
+    membersMax: config.value("group.consumer.max.size"),
+    assignors: enabledAssignors(config),
+    mayUpgrade: policy === "bidirectional" || policy === "upgrade",
+    mayDowngrade: policy === "bidirectional" || policy === "downgrade",
+    patternRefreshMs: config.value("group.consumer.regex.refresh.interval.ms"),
+  };
+}
+
+/** The configured assignors that this broker has, or `uniform` if it has none of them. */
+export function enabledAssignors(config: ResolvedConfig): string[] {
+  const known = config.value("group.consumer.assignors").flatMap((one) => assignorName(one) ?? []);
+  return known.length > 0 ? known : ["uniform"];
 }
 
 /** The configs that are set for a group, by name. */

@@ -11,6 +11,7 @@ import { errorCode } from "@odradek/protocol/errors";
 import { Refusal } from "@odradek/protocol/refusal";
 import { joinRefused } from "../groups/classic/answers.ts";
 import { authorizeGroup, checkGroupId, type GroupServices } from "./group_requests.ts";
+import { reportFullConsumerGroup } from "./member_requests.ts";
 import { PromisedIds } from "./promised_ids.ts";
 import type { Services } from "./services.ts";
 
@@ -55,7 +56,6 @@ async function handleJoinGroup(
     rebalanceTimeoutMs: isOld ? request.sessionTimeoutMs : request.rebalanceTimeoutMs,
     protocols: kept(request.protocols),
   });
-  if (answer.errorCode === TOO_LARGE) tellTooLarge(services, request);
   return inVersion(version, answer);
 }
 
@@ -80,20 +80,23 @@ function checkJoin(
 }
 
 async function askToJoin(
-  { groups, random }: JoinGroupServices,
+  services: JoinGroupServices,
   { version, clientId, connection }: RequestContext,
   request: JoinGroupRequest,
 ): Promise<JoinGroupResponse> {
   try {
-    return await groups.ask(request.groupId, {
+    const response = await services.groups.ask(request.groupId, {
       type: "joinGroup",
       request,
       version,
       clientId: clientId ?? "",
       clientHost: `/${connection.clientAddress}`,
-      uuid: randomUuidText(random),
+      uuid: randomUuidText(services.random),
     });
+    if (response.errorCode === TOO_LARGE) tellTooLarge(services, request);
+    return response;
   } catch (error) {
+    reportFullConsumerGroup(services, request.groupId, error);
     if (error instanceof Refusal) return joinRefused(error.error, "");
     throw error;
   }

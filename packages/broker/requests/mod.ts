@@ -13,6 +13,8 @@ import { addOffsetsToTxnEndpoint } from "./add_offsets_to_txn.ts";
 import { addPartitionsToTxnEndpoint } from "./add_partitions_to_txn.ts";
 import { alterConfigsEndpoint, incrementalAlterConfigsEndpoint } from "./alter_configs.ts";
 import { alterReplicaLogDirsEndpoint } from "./alter_replica_log_dirs.ts";
+import { consumerGroupDescribeEndpoint } from "./consumer_group_describe.ts";
+import { consumerGroupHeartbeatEndpoint } from "./consumer_group_heartbeat.ts";
 import { createPartitionsEndpoint } from "./create_partitions.ts";
 import { createTopicsEndpoint } from "./create_topics.ts";
 import { deleteGroupsEndpoint } from "./delete_groups.ts";
@@ -87,6 +89,8 @@ export function brokerEndpoints(
     syncGroupEndpoint(services),
     heartbeatEndpoint(services),
     leaveGroupEndpoint(services),
+    consumerGroupHeartbeatEndpoint(services),
+    consumerGroupDescribeEndpoint(services),
     offsetCommitEndpoint(services),
     txnOffsetCommitEndpoint(services),
     offsetFetchEndpoint(services),

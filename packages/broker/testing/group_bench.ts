@@ -1,7 +1,8 @@
 // Groups without a runtime: commands one after the other on the fold alone, with a clock that a
 // test moves by hand. Every record that is written is kept, to be read back.
 
-import { EMPTY_IMAGE } from "@odradek/metadata";
+import { type ClusterImage, EMPTY_IMAGE } from "@odradek/metadata";
+import { configOf } from "@odradek/metadata/configs/mod";
 import { type ErrorName, errorName } from "@odradek/protocol/errors";
 import type { GroupRecord } from "@odradek/protocol/schemas/group/mod";
 import { Refusal } from "@odradek/protocol/refusal";
@@ -9,21 +10,23 @@ import type { TransactionOutcome } from "../coordinators/fold.ts";
 import { applyGroupRecord, applyTransactionEnd } from "../groups/apply.ts";
 import type { ClassicGroup } from "../groups/classic/group.ts";
 import type { JoinGroupCommand } from "../groups/classic/commands.ts";
-import type { GroupCommand, GroupReplies } from "../groups/commands.ts";
+import type { GroupCommand, GroupEffect, GroupReplies } from "../groups/commands.ts";
 import { decideGroups } from "../groups/decide.ts";
 import { groupOf, type GroupsState, NO_GROUPS } from "../groups/state.ts";
-import type { GroupSettings } from "../groups/settings.ts";
+import { consumerGroupSettings, type GroupSettings } from "../groups/settings.ts";
 
 export const GROUP_SETTINGS: GroupSettings = {
   initialRebalanceDelayMs: 0,
   membersMax: 100,
   metadataLengthMax: 10,
   retentionMs: 1000,
+  batchBytesMax: 1_000_000,
+  consumer: consumerGroupSettings(configOf({})),
 };
 
 export const TEST_GROUP = "g";
 
-const CHORES: ReadonlySet<string> = new Set(["resume", "expire", "forgetTopics"]);
+const CHORES = new Set(["resume", "expire", "forgetTopics", "targetsComputed"]);
 
 interface Due {
   readonly atMs: number;
@@ -58,6 +61,9 @@ export class GroupBench {
   /** Wall clock and monotonic. */
   nowMs = 1_000_000;
   state: GroupsState;
+  image: ClusterImage = EMPTY_IMAGE;
+  /** Effects that no test has carried out yet. */
+  readonly effects: GroupEffect[] = [];
   readonly log: GroupRecord[] = [];
   /** By offset. */
   readonly #written: Written[] = [];
@@ -139,6 +145,7 @@ export class GroupBench {
       this.answers.set(call, { error: "NOT_COORDINATOR", body: undefined });
     }
     this.due.clear();
+    this.effects.length = 0;
     this.state = this.replayed();
     for (const { id: groupId } of this.state.groups.values()) this.ask({ type: "resume", groupId });
   }
@@ -271,13 +278,14 @@ export class GroupBench {
       now: this.nowMs,
       call,
       nextOffset: this.#written.length,
-      image: EMPTY_IMAGE,
+      image: this.image,
       settings: this.settings,
     };
     const draft = decideGroups(this.state, command, given);
     const { state, records, transaction, replies, timers } = draft;
     this.state = state;
     this.log.push(...records);
+    this.effects.push(...draft.effects);
     const { producerId = -1 } = transaction ?? {};
     this.#written.push(...records.map((record) => ({ record, producerId })));
     for (const { call: to, body } of replies) {

@@ -45,6 +45,7 @@ test("decideBootstrap takes a level of its own where none was formatted", () => 
     assert.equal(features, new Map([
       [METADATA_VERSION, FRESH_METADATA_VERSION],
       ["eligible.leader.replicas.version", 1],
+      ["group.version", 1],
       ["transaction.version", 2],
     ]));
   }

@@ -20,6 +20,7 @@ export const BOUNDS = [
   "odradek.connection.stalled.max.ms",
   "max.incremental.fetch.session.cache.slots",
   "group.max.size",
+  "group.consumer.max.size",
   "connection_creation_rate",
   "malformed",
 ] as const;

@@ -62,6 +62,7 @@ export const TxnOffsetCommit = api({
           COORDINATOR_LOAD_IN_PROGRESS: { since: 2, before: "COORDINATOR_NOT_AVAILABLE" },
           TRANSACTION_ABORTABLE: { since: 4, before: "INVALID_TXN_STATE" },
           GROUP_ID_NOT_FOUND: { since: 6, before: "ILLEGAL_GENERATION" },
+          STALE_MEMBER_EPOCH: { since: 6, before: "ILLEGAL_GENERATION" },
         }),
       }),
     }),

@@ -106,8 +106,7 @@ const BROKER_SETTINGS = namesOf(`allow.everyone.if.no.acl.found sasl.enabled.mec
   log.remote.copy.lag.bytes log.remote.copy.lag.ms max.decompressed.message.bytes
   sasl.oauthbearer.allow.unverified.audience
   sasl.oauthbearer.allow.unverified.issuer`);
-const OTHER_APIS = namesOf(`ConsumerGroupHeartbeat ConsumerGroupDescribe ShareGroupHeartbeat
-  ShareGroupDescribe ShareFetch ShareAcknowledge
+const OTHER_APIS = namesOf(`ShareGroupHeartbeat ShareGroupDescribe ShareFetch ShareAcknowledge
   InitializeShareGroupState ReadShareGroupState WriteShareGroupState DeleteShareGroupState
   ReadShareGroupStateSummary StreamsGroupHeartbeat StreamsGroupDescribe DescribeShareGroupOffsets
   AlterShareGroupOffsets DeleteShareGroupOffsets StreamsGroupTopologyDescriptionUpdate
@@ -308,7 +307,7 @@ export const DIFFERENCES: readonly Difference[] = [
     reason: "These are the newer group protocols.",
     files: "features-describe",
     rewrite: linesOf((line) =>
-      line.replace(/^(Feature: (?:group|share|streams).*FinalizedVersionLevel: )[12] /, "$10 ")
+      line.replace(/^(Feature: (?:share|streams).*FinalizedVersionLevel: )[12] /, "$10 ")
     ),
   },
   {

@@ -3,6 +3,7 @@
 
 import type { Random } from "@odradek/base";
 import { groupsFold } from "@odradek/broker/groups/fold";
+import { GROUP_SETTINGS } from "@odradek/broker/testing/group_bench";
 import { applyBatch, EMPTY_IMAGE, EMPTY_STATE } from "@odradek/metadata";
 import { decodeControlRecord } from "@odradek/protocol/schemas/control/mod";
 import { decodeGroupRecord } from "@odradek/protocol/schemas/group/mod";
@@ -85,13 +86,6 @@ function orBefore<State>(state: State, next: () => State): State {
     throw thrown;
   }
 }
-
-const GROUP_SETTINGS = {
-  initialRebalanceDelayMs: 0,
-  membersMax: 100,
-  metadataLengthMax: 4096,
-  retentionMs: 1000,
-};
 
 /** What a coordinator does when it loads its partition, and when it goes on from there. */
 function foldGroups(random: Random, stored: Stored): void {

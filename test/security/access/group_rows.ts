@@ -2,6 +2,8 @@
 
 import { AddOffsetsToTxn } from "@odradek/protocol/messages/add_offsets_to_txn";
 import { AddPartitionsToTxn } from "@odradek/protocol/messages/add_partitions_to_txn";
+import { ConsumerGroupDescribe } from "@odradek/protocol/messages/consumer_group_describe";
+import { ConsumerGroupHeartbeat } from "@odradek/protocol/messages/consumer_group_heartbeat";
 import { DeleteGroups } from "@odradek/protocol/messages/delete_groups";
 import { DescribeGroups } from "@odradek/protocol/messages/describe_groups";
 import { DescribeTransactions } from "@odradek/protocol/messages/describe_transactions";
@@ -54,6 +56,19 @@ export const GROUPS: readonly AccessRow[] = [
   broker(LeaveGroup, 5, {
     body: ({ group: groupId }) => ({ groupId, members: [{ memberId: "m" }] }),
     needs: [needs("Read Group")],
+  }),
+  broker(ConsumerGroupHeartbeat, 1, {
+    body: ({ group: groupId, topic }) => ({
+      groupId,
+      memberId: "m",
+      memberEpoch: 1,
+      subscribedTopicNames: [topic],
+    }),
+    needs: [needs("Read Group"), needs("Describe Topic")],
+  }),
+  broker(ConsumerGroupDescribe, 1, {
+    body: ({ group }) => ({ groupIds: [group], includeAuthorizedOperations: true }),
+    needs: [needs("Describe Group")],
   }),
   broker(OffsetCommit, 9, {
     body: ({ group: groupId, topic: name }) => ({

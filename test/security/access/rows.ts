@@ -33,8 +33,6 @@ export const TOKEN_APIS: readonly string[] = [
 
 /** APIs that no listener serves yet. One that is served needs a row. */
 export const WAITING_APIS: readonly string[] = [
-  "ConsumerGroupHeartbeat",
-  "ConsumerGroupDescribe",
   "ShareGroupHeartbeat",
   "ShareGroupDescribe",
   "ShareFetch",

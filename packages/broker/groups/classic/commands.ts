@@ -52,7 +52,10 @@ export type ClassicTimerCommand =
   | { readonly type: "joinDue"; readonly groupId: string }
   | { readonly type: "syncDue"; readonly groupId: string; readonly generation: number };
 
-export type ClassicRequestCommand =
-  JoinGroupCommand | SyncGroupCommand | HeartbeatCommand | LeaveGroupCommand | AbandonIdCommand;
+/** The requests that a consumer group also serves, for its classic members. */
+export type ClassicMemberCommand =
+  JoinGroupCommand | SyncGroupCommand | HeartbeatCommand | LeaveGroupCommand;
+
+export type ClassicRequestCommand = ClassicMemberCommand | AbandonIdCommand;
 
 export type ClassicCommand = ClassicRequestCommand | ClassicTimerCommand;

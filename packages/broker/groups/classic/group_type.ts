@@ -33,8 +33,9 @@ export const CLASSIC_GROUPS: GroupType<ClassicGroup> = {
   resume(draft, group) {
     // The last heartbeat times are unknown, so each member gets a full session timeout.
     for (const member of group.members.values()) renewSession(draft, group.id, member);
-    // `group.max.size` may have been lowered.
-    if (group.members.size > draft.settings.membersMax) prepareRebalance(draft, group);
+    // `group.max.size` may have been lowered. A downgrade that needs a rebalance stores no leader.
+    const isTooLarge = group.members.size > draft.settings.membersMax;
+    if (isTooLarge || group.leader === null) prepareRebalance(draft, group);
   },
 };
 

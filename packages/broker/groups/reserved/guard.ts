@@ -1,10 +1,10 @@
-// Keeps classic clients and offset expiration away from groups of protocols that are not served.
+// Keeps clients and offset expiration away from groups of protocols that are not served.
 
 import { Refusal } from "@odradek/protocol/refusal";
 import { joinRefused } from "../classic/answers.ts";
 import type { GroupCommand } from "../commands.ts";
 import type { DecisionDraft } from "../decision_draft.ts";
-import { hasRecordsOf, type ReservedGroup } from "./reserved_group.ts";
+import { hasRecordsOf } from "./reserved_group.ts";
 
 /** Returns true if the command needs no further decision. Throws Refusal to reject it. */
 export function guardReservedGroup(draft: DecisionDraft, command: GroupCommand): boolean {
@@ -13,15 +13,15 @@ export function guardReservedGroup(draft: DecisionDraft, command: GroupCommand):
   const group = draft.state.reserved.get(groupId);
   if (group === undefined || group.isOverwritten) return false;
   if (command.type === "expire") return true;
-  const kind = protectedKindOf(group);
-  if (kind === undefined) return false;
+  const kind = hasRecordsOf(group, "ShareGroup") ? "share group" : "streams group";
   const detail = `Group ${groupId} is a ${kind}, which this broker cannot serve`;
   switch (command.type) {
     case "joinGroup":
       draft.reply(draft.call, joinRefused("INCONSISTENT_GROUP_PROTOCOL", ""));
       return true;
+    case "consumerHeartbeat":
     case "commitOffsets":
-      throw new Refusal(kind === ACTIVE ? "UNKNOWN_MEMBER_ID" : "GROUP_ID_NOT_FOUND", detail);
+      throw new Refusal("GROUP_ID_NOT_FOUND", detail);
     case "deleteOffsets":
       throw new Refusal("NON_EMPTY_GROUP", detail);
     case "deleteGroup":
@@ -31,13 +31,4 @@ export function guardReservedGroup(draft: DecisionDraft, command: GroupCommand):
     default:
       return false;
   }
-}
-
-const ACTIVE = "consumer group with members";
-
-/** Undefined for an empty consumer group, whose id classic clients may take over, as in Kafka. */
-function protectedKindOf(group: ReservedGroup) {
-  if (hasRecordsOf(group, "ShareGroup")) return "share group";
-  if (hasRecordsOf(group, "StreamsGroup")) return "streams group";
-  return hasRecordsOf(group, "ConsumerGroupMemberMetadata") ? ACTIVE : undefined;
 }

@@ -1,5 +1,5 @@
-// A group of the consumer, share or streams protocol that a Kafka coordinator wrote. These
-// protocols are not served, so only the keys of the group's records are kept: they reserve its id.
+// Records of which only the keys are kept: those of a share or streams group that Kafka wrote,
+// which reserve its id, and those that a group of any type left behind when its id was taken over.
 
 import type { PersistentMap } from "@odradek/metadata";
 import type { GroupRecord } from "@odradek/protocol/schemas/group/mod";

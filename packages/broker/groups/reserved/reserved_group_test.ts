@@ -1,14 +1,18 @@
-// Groups that a Kafka coordinator wrote with the consumer, share or streams protocol.
+// Groups that a Kafka coordinator wrote with the share or streams protocol, and the records that
+// an older release left behind when it overwrote a consumer group.
 
 import { ZERO_UUID } from "@odradek/base";
 import { decodeGroupRecord, type GroupRecord } from "@odradek/protocol/schemas/group/mod";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { heartbeatCommand, JOIN } from "../../testing/groups/consumer_bench.ts";
 import { GroupBench, TEST_GROUP as groupId } from "../../testing/group_bench.ts";
 import { applyGroupRecord } from "../apply.ts";
 import { emptyClassicGroup } from "../classic/group.ts";
 import type { GroupCommand } from "../commands.ts";
-import { groupRecord } from "../classic/records.ts";
+import { groupRecord, groupTombstone } from "../classic/records.ts";
+import { newMember } from "../consumer/group.ts";
+import { epochRecord, memberRecord, patternRecord } from "../consumer/records.ts";
 import { encodeGroupRecord, offsetRecord } from "../records.ts";
 import { NO_GROUPS } from "../state.ts";
 
@@ -33,16 +37,15 @@ const COMMIT = {
   offsets: [OFFSET],
 } as const;
 
-function record(type: string, key: object = {}, value: object | null = {}): GroupRecord {
-  return { type, key: { groupId, ...key }, value, version: 0 } as GroupRecord;
+function record(type: string): GroupRecord {
+  return { type, key: { groupId }, value: {}, version: 0 } as GroupRecord;
 }
 
-const MEMBER = { memberId: "m" };
-const EMPTY = [record("ConsumerGroupMetadata"), COMMITTED];
 const ACTIVE = [
-  record("ConsumerGroupMemberMetadata", MEMBER),
-  record("ConsumerGroupRegularExpression", { regularExpression: "t.*" }),
-  ...EMPTY,
+  memberRecord(groupId, newMember("m")),
+  patternRecord(groupId, "t.*", { topics: [], metadataOffset: 0, resolvedMs: 0 }),
+  epochRecord(groupId, 2, 0n),
+  COMMITTED,
 ];
 const SHARE = [record("ShareGroupMetadata")];
 const STREAMS = [record("StreamsGroupTopology"), record("StreamsGroupMetadata"), COMMITTED];
@@ -52,6 +55,7 @@ const ACTIVE_TOMBSTONES = [
   "-ConsumerGroupTargetAssignmentMetadata",
   "-ConsumerGroupMemberMetadata",
   "-ConsumerGroupRegularExpression",
+  "-ConsumerGroupPartitionMetadata",
   "-ConsumerGroupMetadata",
 ];
 
@@ -71,57 +75,52 @@ function written({ log }: GroupBench): string[] {
 }
 
 test("expire leaves groups of other protocols and their offsets alone", () => {
-  for (const records of [EMPTY, ACTIVE, STREAMS]) {
-    const bench = loaded(records);
-    bench.ask({ type: "expire", groupId });
-    assert.equal([written(bench), bench.committed], [[], ["t 0"]]);
-  }
+  const bench = loaded(STREAMS);
+  bench.ask({ type: "expire", groupId });
+  assert.equal([written(bench), bench.committed], [[], ["t 0"]]);
 });
 
-test("classic requests cannot change a share group, a streams group or one with members", () => {
-  const table = [
-    [ACTIVE, "UNKNOWN_MEMBER_ID"],
-    [SHARE, "GROUP_ID_NOT_FOUND"],
-    [STREAMS, "GROUP_ID_NOT_FOUND"],
-  ] as const;
-  for (const [records, commitError] of table) {
+test("requests of other protocols cannot change a share group or a streams group", () => {
+  for (const records of [SHARE, STREAMS]) {
     const bench = loaded(records);
-    const commands: GroupCommand[] = [
-      bench.joinCommand(),
-      COMMIT,
-      { ...COMMIT, transaction: { producerId: 1, producerEpoch: 0 } },
-      { type: "deleteOffsets", groupId, topics: [{ topic: "t", partitions: [0] }] },
+    const table: [GroupCommand, string][] = [
+      [bench.joinCommand(), "INCONSISTENT_GROUP_PROTOCOL"],
+      [heartbeatCommand("a", 0, JOIN), "GROUP_ID_NOT_FOUND"],
+      [COMMIT, "GROUP_ID_NOT_FOUND"],
+      [{ ...COMMIT, transaction: { producerId: 1, producerEpoch: 0 } }, "GROUP_ID_NOT_FOUND"],
+      [{ type: "deleteOffsets", groupId, topics: [] }, "NON_EMPTY_GROUP"],
     ];
-    assert.equal(
-      commands.map((command) => bench.answer(command)?.error),
-      ["INCONSISTENT_GROUP_PROTOCOL", commitError, commitError, "NON_EMPTY_GROUP"],
-    );
+    for (const [command, error] of table) assert.is(bench.answer(command)?.error, error);
     assert.equal(written(bench), []);
   }
 });
 
-test("an empty consumer group accepts commits, and becomes classic after its tombstones", () => {
-  const left = record("ConsumerGroupMemberMetadata", MEMBER, null);
-  const bench = loaded([record("ConsumerGroupMemberMetadata", MEMBER), ...EMPTY, left]);
-  assert.is(bench.answer(COMMIT)?.error, "NONE");
-  bench.stable({});
-  assert.equal(written(bench), [
-    "OffsetCommit",
-    "-ConsumerGroupTargetAssignmentMetadata",
-    "-ConsumerGroupMetadata",
-    "GroupMetadata",
-  ]);
-  assert.equal([bench.group.state, bench.state.reserved.size], ["Stable", 0]);
-});
-
-test("deleteGroup deletes a whole group in Kafka's order, but never a share group", () => {
-  const bench = loaded(ACTIVE);
+test("deleteGroup deletes a streams group in Kafka's order, but never a share group", () => {
+  const bench = loaded(STREAMS);
   assert.is(bench.answer({ type: "deleteGroup", groupId })?.error, "NONE");
-  assert.equal(written(bench), ["-OffsetCommit", ...ACTIVE_TOMBSTONES, "-GroupMetadata"]);
+  assert.equal(written(bench), [
+    "-OffsetCommit",
+    "-StreamsGroupTargetAssignmentMetadata",
+    "-StreamsGroupMetadata",
+    "-StreamsGroupTopology",
+    "-GroupMetadata",
+  ]);
   assert.equal([bench.state.groups.size, bench.state.reserved.size], [0, 0]);
   const share = loaded(SHARE);
   assert.is(share.answer({ type: "deleteGroup", groupId })?.error, "NON_EMPTY_GROUP");
   assert.equal(written(share), []);
+});
+
+test("a new consumer group deletes the members that an older release left behind", () => {
+  for (const last of [groupRecord(emptyClassicGroup(groupId, 0), 0), groupTombstone(groupId)]) {
+    const bench = loaded([...ACTIVE, last]);
+    assert.is(bench.answer(heartbeatCommand("a", 0, JOIN))?.error, "NONE");
+    assert.equal(written(bench).slice(0, 8), ["-GroupMetadata", ...ACTIVE_TOMBSTONES]);
+    assert.equal(
+      [bench.state.groups.get(groupId)?.members.size, bench.state.reserved.size],
+      [1, 0],
+    );
+  }
 });
 
 test("a group that an older release overwrote keeps working, and its leftovers are deleted", () => {

@@ -11,8 +11,9 @@ test("releaseChanges raises what is implemented, and reports the rest", () => {
   assert.equal(changes, [
     { feature: "metadata.version", level: 25 },
     { feature: "transaction.version", level: 2 },
+    { feature: "group.version", level: 1 },
   ]);
-  assert.match(skipped.join("\n"), /^Skipping kraft.version=1: .*\nSkipping group.version=1: .*$/);
+  assert.match(skipped.join("\n"), /^Skipping kraft.version=1: .*$/);
 });
 
 test("releaseChanges raises nothing in a downgrade", () => {

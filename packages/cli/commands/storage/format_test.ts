@@ -65,7 +65,7 @@ test("storage format asks who votes, in words", async ({ folder }) => {
 });
 
 test("storage format --standalone writes the one voter", async ({ folder }) => {
-  const flags = ["-t", CLUSTER, "-s", "-r", "4.2", "-f", "group.version=1"];
+  const flags = ["-t", CLUSTER, "-s", "-r", "4.2", "-f", "share.version=1"];
   const { code, out, remarks } = await format(folder, DYNAMIC, ...flags);
   assert.is(code, 0, remarks);
   const [a, b] = [join(folder, "a"), join(folder, "b")];
@@ -78,8 +78,9 @@ test("storage format --standalone writes the one voter", async ({ folder }) => {
   assert.equal(records.map((one) => "featureLevel" in one && [one.name, one.featureLevel]), [
     ["metadata.version", 29],
     ["eligible.leader.replicas.version", 1],
-    ["transaction.version", 2],
     ["group.version", 1],
+    ["transaction.version", 2],
+    ["share.version", 1],
   ]);
   const first = await checkpoint(
     a,

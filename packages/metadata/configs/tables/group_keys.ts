@@ -6,13 +6,13 @@ import { shareOffsetReset } from "../validity.ts";
 export const GROUP_KEYS = table({
   // Consumer groups.
   "consumer.session.timeout.ms": int(45_000,
-    { min: 1, broker: "group.consumer.session.timeout.ms", noEffect: true },
+    { min: 1, broker: "group.consumer.session.timeout.ms" },
     "Time without a heartbeat, in ms, after which a member is removed."),
   "consumer.heartbeat.interval.ms": int(5000,
-    { min: 1, broker: "group.consumer.heartbeat.interval.ms", noEffect: true },
+    { min: 1, broker: "group.consumer.heartbeat.interval.ms" },
     "Heartbeat interval of members, in ms."),
   "consumer.assignment.interval.ms": int(1000,
-    { min: 0, broker: "group.consumer.assignment.interval.ms", noEffect: true },
+    { min: 0, broker: "group.consumer.assignment.interval.ms" },
     "Minimum time, in ms, between two assignments of the group."),
   "consumer.assignor.offload.enable": boolean(true,
     { broker: "group.consumer.assignor.offload.enable", internal: true, noEffect: true },

@@ -33,8 +33,28 @@ export function groupFamilies(
         value: length,
       })),
     },
+    stateFamily(groups, "consumer"),
     ...(withLags ? lagFamilies(groups) : []),
   ];
+}
+
+/** Kafka's labels of the states, by group type. */
+const STATES = {
+  consumer: ["empty", "assigning", "reconciling", "stable"],
+} as const;
+
+function stateFamily(groups: readonly GroupLag[], type: keyof typeof STATES): Family {
+  const ofType = groups.filter((group) => group.type === type);
+  const byState = Map.groupBy(ofType, ({ state }) => state.toLowerCase());
+  return {
+    name: `kafka_server_group_coordinator_metrics_${type}_group_count`,
+    help: `Groups of the ${type} protocol by state.`,
+    type: "gauge",
+    samples: STATES[type].map((state) => ({
+      labels: { state },
+      value: byState.get(state)?.length ?? 0,
+    })),
+  };
 }
 
 function lagFamilies(groups: readonly GroupLag[]): Family[] {

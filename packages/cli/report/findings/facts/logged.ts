@@ -31,6 +31,7 @@ const BOUNDS = [
   "socket.request.max.bytes",
   "queued.max.request.bytes",
   "group.max.size",
+  "group.consumer.max.size",
 ];
 
 export interface LoggedLine {

@@ -1,0 +1,191 @@
+// ConsumerGroupHeartbeat: a member joins, reports what it owns, or leaves.
+
+import { errors } from "@odradek/protocol/errors";
+import { Refusal } from "@odradek/protocol/refusal";
+import type { DecisionDraft } from "../decision_draft.ts";
+import { cancelMemberTimer } from "../member_timers.ts";
+import { upgrade } from "../migration/upgrade.ts";
+import { groupSetting } from "../settings.ts";
+import type { ConsumerHeartbeatCommand } from "./commands.ts";
+import { missingGroup } from "./describe.ts";
+import {
+  type ConsumerGroup,
+  type ConsumerGroupMember,
+  emptyConsumerGroup,
+  JOIN_EPOCH,
+  NO_PARTITIONS,
+  newMember,
+  STATIC_LEAVE_EPOCH,
+  staticMember,
+} from "./group.ts";
+import {
+  checkCapacity,
+  current,
+  renewMemberSession,
+  replaceStaticMember,
+  requireMember,
+  updateMember,
+} from "./members.ts";
+import { startPatternScan } from "./patterns.ts";
+import { hasSamePartitions, reconcile } from "./reconcile.ts";
+import { currentAssignmentRecord } from "./records.ts";
+import { removeMembers } from "./removal.ts";
+import { updateTargets } from "./targets.ts";
+
+type MemberRequest = ConsumerHeartbeatCommand["request"];
+
+/** The heartbeat interval while a background assignment is in progress. */
+const ASSIGNING_INTERVAL_MS = 500;
+
+/** Throws Refusal with the errors of ConsumerGroupHeartbeat. */
+export function decideConsumerHeartbeat(
+  draft: DecisionDraft,
+  command: ConsumerHeartbeatCommand,
+): void {
+  const { request } = command;
+  const { groupId, memberId, memberEpoch, topicPartitions: owned } = request;
+  const mustRebalance = memberEpoch === JOIN_EPOCH && claimGroupId(draft, groupId);
+  const found = draft.groupOf("consumer", groupId);
+  if (found === undefined) throw missingGroup(draft.state, groupId);
+  if (memberEpoch < JOIN_EPOCH) return leave(draft, found, request);
+  checkCapacity(draft, found, request);
+  const before =
+    memberEpoch === JOIN_EPOCH ? joiningMember(draft, found, request) : knownMember(found, request);
+  const after = withReported(before, command);
+  if (before.classic !== null) cancelClassicTimers(draft, groupId, memberId);
+  const update = { before, after, mustRebalance };
+  const hasSubscriptionChanged = updateMember(draft, current(draft, groupId), update);
+  const patternsToResolve = startPatternScan(draft, current(draft, groupId));
+  updateTargets(draft, current(draft, groupId));
+  const group = current(draft, groupId);
+  const member = reconcile(draft, group, { member: after, owned, hasSubscriptionChanged });
+  renewMemberSession(draft, groupId, member);
+  const isSent = isFull(request) || !hasSamePartitions(before.assigned, member.assigned);
+  draft.reply(draft.call, {
+    errorCode: errors.NONE.code,
+    memberId,
+    memberEpoch: member.epoch,
+    heartbeatIntervalMs: heartbeatIntervalOf(draft, group),
+    assignment: isSent ? assignmentOf(member) : null,
+    patternsToResolve,
+  });
+}
+
+/**
+ * Makes the id that of a consumer group if it is free or belongs to a classic group. Returns
+ * whether that has interrupted a rebalance, which the consumer group must then complete.
+ */
+function claimGroupId(draft: DecisionDraft, groupId: string): boolean {
+  const group = draft.group(groupId);
+  if (group !== undefined && group.type !== "classic") return false;
+  if (group !== undefined && group.state !== "Empty") {
+    upgrade(draft, group);
+    return group.state !== "Stable";
+  }
+  draft.releaseId(groupId);
+  // The record of the joining member creates the group in the log.
+  draft.put(emptyConsumerGroup(groupId));
+  return false;
+}
+
+/** A known member may always rejoin, and keeps its assignment. */
+function joiningMember(
+  draft: DecisionDraft,
+  group: ConsumerGroup,
+  { memberId, instanceId }: MemberRequest,
+): ConsumerGroupMember {
+  const old = staticMember(group, instanceId);
+  if (old === undefined) return group.members.get(memberId) ?? newMember(memberId);
+  // A classic member does not announce its shutdown, so it can be replaced at any time.
+  if (old.classic === null && old.epoch !== STATIC_LEAVE_EPOCH) {
+    if (old.id === memberId) return old;
+    throw new Refusal(
+      "UNRELEASED_INSTANCE_ID",
+      `Member ${old.id} is still using instance id ${instanceId}: ` +
+        "stop it or wait for its session to expire",
+    );
+  }
+  return replaceStaticMember(draft, group, { old, memberId });
+}
+
+function knownMember(group: ConsumerGroup, request: MemberRequest): ConsumerGroupMember {
+  const { memberEpoch, topicPartitions: owned } = request;
+  const member = requireMember(group, request);
+  if (memberEpoch === member.epoch) return member;
+  const hasMissedResponse =
+    memberEpoch < member.epoch &&
+    memberEpoch === member.previousEpoch &&
+    owned?.every(({ topicId, partitions }) => {
+      const assigned = member.assigned.get(topicId);
+      return assigned !== undefined && partitions.every((partition) => assigned.has(partition));
+    });
+  if (hasMissedResponse) return member;
+  throw new Refusal(
+    "FENCED_MEMBER_EPOCH",
+    `Member ${member.id} has epoch ${member.epoch}, not ${memberEpoch}: ` +
+      "it must release its partitions and rejoin",
+  );
+}
+
+/** Fields that are null or -1 have not changed since the member's last heartbeat. */
+function withReported(
+  member: ConsumerGroupMember,
+  { request, clientId, clientHost }: ConsumerHeartbeatCommand,
+): ConsumerGroupMember {
+  const { subscribedTopicNames: names, rebalanceTimeoutMs } = request;
+  return {
+    ...member,
+    instanceId: request.instanceId ?? member.instanceId,
+    rackId: request.rackId ?? member.rackId,
+    clientId,
+    clientHost,
+    topics: names === null ? member.topics : new Set(names),
+    pattern: request.subscribedTopicRegex ?? member.pattern,
+    rebalanceTimeoutMs: rebalanceTimeoutMs === -1 ? member.rebalanceTimeoutMs : rebalanceTimeoutMs,
+    assignor: request.serverAssignor ?? member.assignor,
+    classic: null,
+  };
+}
+
+function cancelClassicTimers(draft: DecisionDraft, groupId: string, memberId: string): void {
+  cancelMemberTimer(draft, { kind: "join", groupId, memberId });
+  cancelMemberTimer(draft, { kind: "sync", groupId, memberId });
+}
+
+/** A member sends all fields when it joins and after an error, and then gets its assignment. */
+function isFull(request: MemberRequest): boolean {
+  const hasSubscription = (request.subscribedTopicNames ?? request.subscribedTopicRegex) !== null;
+  return hasSubscription && request.rebalanceTimeoutMs !== -1 && request.topicPartitions !== null;
+}
+
+function heartbeatIntervalOf({ image, settings }: DecisionDraft, group: ConsumerGroup): number {
+  const intervalMs = groupSetting(image, group.id, settings.consumer.heartbeatInterval);
+  const isAssigning = group.pendingAssignment !== undefined;
+  return isAssigning ? Math.min(intervalMs, ASSIGNING_INTERVAL_MS) : intervalMs;
+}
+
+function assignmentOf({ assigned }: ConsumerGroupMember) {
+  const topicPartitions = [...assigned].map(([topicId, epochs]) => ({
+    topicId,
+    partitions: [...epochs.keys()].sort((a, b) => a - b),
+  }));
+  return { topicPartitions };
+}
+
+function leave(draft: DecisionDraft, group: ConsumerGroup, request: MemberRequest): void {
+  const { memberId, memberEpoch } = request;
+  const member = requireMember(group, request);
+  const response = { errorCode: errors.NONE.code, memberId, memberEpoch, heartbeatIntervalMs: 0 };
+  draft.reply(draft.call, response);
+  if (memberEpoch !== STATIC_LEAVE_EPOCH) return removeMembers(draft, group, new Set([member]));
+  // The next incarnation starts at epoch 0 and must be able to commit these partitions.
+  const assigned = new Map(
+    [...member.assigned].map(([topicId, epochs]) => [
+      topicId,
+      new Map(epochs.keys().map((partition) => [partition, JOIN_EPOCH])),
+    ]),
+  );
+  const away = { ...member, epoch: STATIC_LEAVE_EPOCH, assigned, revoking: NO_PARTITIONS };
+  draft.write(currentAssignmentRecord(group.id, away));
+  cancelMemberTimer(draft, { kind: "rebalance", groupId: group.id, memberId });
+}

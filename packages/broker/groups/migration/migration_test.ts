@@ -1,0 +1,281 @@
+// Online migration between the classic and the consumer protocol, and groups with both.
+
+import { errorName } from "@odradek/protocol/errors";
+import {
+  ConsumerProtocolAssignment,
+  ConsumerProtocolSubscription,
+} from "@odradek/protocol/schemas/group/mod";
+import { encodeVersioned } from "@odradek/protocol/schemas/versioned";
+import { suite } from "uvu";
+import * as assert from "uvu/assert";
+import { type Joining, TEST_GROUP as groupId, utf8 } from "../../testing/group_bench.ts";
+import { ConsumerGroupBench, imageWith, owning } from "../../testing/groups/consumer_bench.ts";
+import { compacted, kafkaReplayProblem, loadedFrom } from "../../testing/groups/kafka_replay.ts";
+import type { GroupReplies } from "../commands.ts";
+import { stateOf } from "../consumer/group.ts";
+import { readAssignment } from "./embedded_protocol.ts";
+
+const test = suite("group migration");
+
+const ALL = [0, 1, 2, 3];
+const POLICY = "group.consumer.migration.policy";
+
+function assignmentOf(partitions: number[], userData: Uint8Array | null = null): Uint8Array {
+  const assignedPartitions = [{ topic: "t", partitions }];
+  return encodeVersioned(ConsumerProtocolAssignment, { assignedPartitions, userData }, 1);
+}
+
+/** A cooperative classic member of `t`. */
+class Classic {
+  readonly #bench: ConsumerGroupBench;
+  readonly #joining: Joining;
+  #call = 0;
+  id = "";
+  generation = -1;
+  owned: number[] = [];
+
+  constructor(bench: ConsumerGroupBench, joining: Joining = {}) {
+    this.#bench = bench;
+    this.#joining = joining;
+  }
+
+  /** Returns the error; undefined: the response waits for other members. */
+  join(): string | undefined {
+    const command = this.#bench.joinCommand({ ...this.#joining, memberId: this.id });
+    const subscription = {
+      topics: ["t"],
+      ownedPartitions: [{ topic: "t", partitions: this.owned }],
+    };
+    const metadata = encodeVersioned(ConsumerProtocolSubscription, subscription, 1);
+    const protocols = command.request.protocols.map(({ name }) => ({ name, metadata }));
+    this.#call = this.#bench.ask({ ...command, request: { ...command.request, protocols } });
+    this.#bench.pass(0);
+    return this.joined() === "MEMBER_ID_REQUIRED" ? this.join() : this.joined();
+  }
+
+  joined(): string | undefined {
+    const answer = this.#bench.answers.get(this.#call);
+    const body = answer?.body as GroupReplies["joinGroup"] | undefined;
+    this.id = body?.memberId ?? this.id;
+    if (answer?.error === "NONE") this.generation = body?.generationId ?? -1;
+    return answer?.error;
+  }
+
+  sync(assignments: Record<string, Uint8Array> = {}): string | undefined {
+    const answer = this.#bench.answer(
+      this.#bench.syncCommand({
+        memberId: this.id,
+        generationId: this.generation,
+        assignments: Object.entries(assignments).map(([memberId, assignment]) => ({
+          memberId,
+          assignment,
+        })),
+      }),
+    );
+    if (answer?.error !== "NONE") return answer?.error;
+    const assignment = readAssignment((answer.body as GroupReplies["syncGroup"]).assignment);
+    this.owned = assignment?.assignedPartitions[0]?.partitions ?? [];
+    return answer.error;
+  }
+
+  beat(): string | undefined {
+    return this.#bench.answer(this.#bench.heartbeatCommand(this.id, this.generation))?.error;
+  }
+
+  rejoin(): void {
+    assert.equal([this.join(), this.sync()], ["NONE", "NONE"]);
+  }
+}
+
+/** The only member of a stable classic group. */
+function classicGroup(bench: ConsumerGroupBench, joining: Joining = {}, given = assignmentOf(ALL)) {
+  const member = new Classic(bench, joining);
+  member.join();
+  member.sync({ [member.id]: given });
+  return member;
+}
+
+/** A stable group in which the classic member and `a` each have two partitions, at epoch 2. */
+function mixedGroup(bench: ConsumerGroupBench, joining: Joining = {}): Classic {
+  const member = classicGroup(bench, joining);
+  assert.equal(bench.joinAs("a").assigned, []);
+  assert.is(member.beat(), "REBALANCE_IN_PROGRESS");
+  member.rejoin();
+  assert.equal([member.generation, member.owned.length, bench.beat("a", 2).assigned], [1, 2, null]);
+  assert.is(member.beat(), "REBALANCE_IN_PROGRESS");
+  member.rejoin();
+  assert.equal([member.beat(), bench.beat("a", 2).assigned?.length], ["NONE", 2]);
+  assert.is(stateOf(bench.consumer), "Stable");
+  return member;
+}
+
+test("a group migrates to the consumer protocol and back, with records in Kafka's order", () => {
+  const bench = new ConsumerGroupBench();
+  const member = mixedGroup(bench, { protocols: { range: "", other: "" } });
+  assert.equal(bench.newRecords().slice(2, 8), [
+    "-GroupMetadata",
+    "MemberMetadata",
+    "Metadata",
+    "TargetAssignmentMember",
+    "TargetAssignmentMetadata",
+    "CurrentMemberAssignment",
+  ]);
+  assert.is(bench.commit(["t0"], { memberId: member.id, generation: 3 }), "ILLEGAL_GENERATION");
+  assert.is(bench.commit(["t0"], { memberId: member.id, generation: 2 }), "NONE");
+  bench.newRecords();
+  bench.beat("a", -1);
+  assert.equal(
+    [...new Set(bench.newRecords())],
+    [
+      "-CurrentMemberAssignment",
+      "-TargetAssignmentMember",
+      "-TargetAssignmentMetadata",
+      "-MemberMetadata",
+      "-PartitionMetadata",
+      "-Metadata",
+      "GroupMetadata",
+    ],
+  );
+  assert.is(bench.group.members.get(member.id)?.protocols.length, 2);
+  assert.equal(
+    [member.beat(), member.join(), member.generation],
+    ["REBALANCE_IN_PROGRESS", "NONE", 3],
+  );
+  member.sync({ [member.id]: assignmentOf(ALL) });
+  assert.equal([member.owned, bench.committed, bench.due.size], [ALL, ["t 0"], 1]);
+  assert.is(kafkaReplayProblem(bench.log), undefined);
+  for (let end = 0; end <= bench.log.length; end++) {
+    const { groups, reserved } = loadedFrom(compacted(bench.log, end, true));
+    assert.equal([groups.get(groupId)?.type, reserved.size], ["classic", 0]);
+  }
+});
+
+test("the next coordinator completes the rebalance of a downgrade", () => {
+  const bench = new ConsumerGroupBench();
+  const member = mixedGroup(bench);
+  bench.beat("a", -1);
+  bench.restart();
+  assert.equal([member.beat(), member.join()], ["REBALANCE_IN_PROGRESS", "NONE"]);
+  assert.is(bench.group.leader, member.id);
+});
+
+test("a static member changes protocol in both directions without a rebalance", () => {
+  const bench = new ConsumerGroupBench();
+  classicGroup(bench, { instanceId: "one" });
+  const { epoch, assigned } = bench.joinAs("a", { instanceId: "one" });
+  assert.equal([epoch, assigned?.length, bench.memberIds], [1, 4, ["a"]]);
+  bench.beat("a", -2, { instanceId: "one" });
+  const member = new Classic(bench, { instanceId: "one" });
+  member.rejoin();
+  assert.equal([bench.group.state, member.generation, member.owned], ["Stable", 1, ALL]);
+  assert.is(kafkaReplayProblem(bench.log), undefined);
+});
+
+test("an upgrade during a rebalance answers waiting members and keeps what they own", () => {
+  const bench = new ConsumerGroupBench();
+  const first = classicGroup(bench);
+  const second = new Classic(bench);
+  second.join();
+  first.join();
+  // A third member voids the generation in which the first had not synced yet.
+  const third = new Classic(bench);
+  assert.is(third.join(), undefined);
+  bench.joinAs("a", { subscribedTopicNames: [] });
+  assert.equal([third.joined(), bench.waiting], ["REBALANCE_IN_PROGRESS", []]);
+  third.rejoin();
+  assert.equal([third.owned, bench.consumer.members.get(third.id)?.state], [[], "unreleased"]);
+  first.rejoin();
+  first.rejoin();
+  assert.is(third.beat(), "REBALANCE_IN_PROGRESS");
+  third.rejoin();
+  assert.ok(third.owned.length > 0);
+  assert.is(kafkaReplayProblem(bench.log), undefined);
+});
+
+test("an upgrade before the first generation gives every member a positive epoch", () => {
+  const bench = new ConsumerGroupBench({}, { initialRebalanceDelayMs: 3000 });
+  const member = new Classic(bench);
+  assert.is(member.join(), undefined);
+  assert.is(bench.joinAs("a", { subscribedTopicNames: [] }).epoch, 1);
+  member.rejoin();
+  assert.equal([member.generation, member.owned], [1, ALL]);
+});
+
+test("a group that cannot be upgraded stays as it is", () => {
+  const table: [Record<string, string>, Joining, Uint8Array][] = [
+    [{ [POLICY]: "downgrade" }, {}, assignmentOf(ALL)],
+    [{ [POLICY]: "DISABLED" }, {}, assignmentOf(ALL)],
+    [{}, { protocolType: "connect" }, assignmentOf(ALL)],
+    [{}, {}, assignmentOf(ALL, utf8("state"))],
+    [{}, {}, utf8("x")],
+  ];
+  for (const [config, joining, assignment] of table) {
+    const bench = new ConsumerGroupBench(config);
+    const member = classicGroup(bench, joining, assignment);
+    const { state } = bench;
+    assert.equal([bench.joinAs("a").error, member.beat()], ["GROUP_ID_NOT_FOUND", "NONE"]);
+    assert.is(bench.state, state);
+  }
+});
+
+test("an empty group changes type under any policy, and keeps its offsets", () => {
+  const bench = new ConsumerGroupBench({ [POLICY]: "disabled" });
+  bench.commit(["t0"], {});
+  bench.joinAs("a");
+  assert.is(new Classic(bench).join(), "INCONSISTENT_GROUP_PROTOCOL");
+  bench.beat("a", -1);
+  const { id } = classicGroup(bench);
+  bench.ask(bench.leaveCommand({ memberId: id }));
+  assert.equal([bench.joinAs("a").epoch, bench.committed], [2, ["t 0"]]);
+  assert.is(kafkaReplayProblem(bench.log), undefined);
+});
+
+for (const [reason, config, settings] of [
+  ["the policy", { [POLICY]: "upgrade" }, {}],
+  ["the size of its records", {}, { batchBytesMax: 100 }],
+] as const) {
+  test(`classic members keep rebalancing in a group that ${reason} keeps from downgrading`, () => {
+    const bench = new ConsumerGroupBench(config, settings);
+    const member = mixedGroup(bench);
+    bench.beat("a", -1);
+    assert.is(member.beat(), "REBALANCE_IN_PROGRESS");
+    member.rejoin();
+    assert.equal([member.owned, bench.memberIds], [ALL, [member.id]]);
+    bench.image = imageWith({ t: 5 });
+    assert.is(member.beat(), "REBALANCE_IN_PROGRESS");
+  });
+}
+
+test("a classic member is removed if it does not rejoin or sync in time", () => {
+  for (const isRejoining of [false, true]) {
+    const bench = new ConsumerGroupBench();
+    const member = classicGroup(bench);
+    bench.joinAs("a");
+    if (isRejoining) member.join();
+    else member.beat();
+    bench.pass(4999);
+    if (!isRejoining) member.beat();
+    bench.pass(1);
+    assert.equal(bench.beat("a", 2, owning([])).assigned?.length, 4);
+  }
+});
+
+test("LeaveGroup removes members of both protocols, and reports each one's error", () => {
+  const bench = new ConsumerGroupBench();
+  const member = mixedGroup(bench);
+  bench.joinAs("b", { instanceId: "one" });
+  const leaving = [
+    { memberId: member.id },
+    { memberId: "x" },
+    { memberId: "x", instanceId: "one" },
+    { instanceId: "one" },
+  ];
+  const body = bench.answer(bench.leaveCommand(...leaving))?.body as GroupReplies["leaveGroup"];
+  assert.equal(
+    body.members?.map(({ errorCode }) => errorName(errorCode)),
+    ["NONE", "UNKNOWN_MEMBER_ID", "FENCED_INSTANCE_ID", "NONE"],
+  );
+  assert.equal(bench.memberIds, ["a"]);
+});
+
+test.run();

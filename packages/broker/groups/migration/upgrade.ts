@@ -1,0 +1,137 @@
+// Converts a classic group with members to a consumer group. The members keep their partitions,
+// and use the classic protocol until they restart.
+
+import type { Uuid } from "@odradek/base";
+import { Refusal } from "@odradek/protocol/refusal";
+import { metadataHash } from "../assignors/metadata_hash.ts";
+import { joinRefused, syncRefused } from "../classic/answers.ts";
+import { type ClassicGroup, type ClassicMember, NO_BYTES } from "../classic/group.ts";
+import { endJoins, endSession, endSyncs } from "../classic/sessions.ts";
+import { type ConsumerGroupMember, newMember } from "../consumer/group.ts";
+import { renewMemberSession } from "../consumer/members.ts";
+import {
+  assignmentEpochRecord,
+  currentAssignmentRecord,
+  epochRecord,
+  memberRecord,
+  targetRecord,
+} from "../consumer/records.ts";
+import type { DecisionDraft } from "../decision_draft.ts";
+import {
+  byTopicId,
+  CONSUMER_PROTOCOL_TYPE,
+  readAssignment,
+  readSubscription,
+} from "./embedded_protocol.ts";
+
+/** Throws Refusal with GROUP_ID_NOT_FOUND if the group cannot be converted. */
+export function upgrade(draft: DecisionDraft, group: ClassicGroup): void {
+  checkUpgrade(draft, group);
+  const { id: groupId, generation } = group;
+  const converter = new MemberConverter(draft, group);
+  const members = [...group.members.values()].map((member) => converter.convert(member));
+  interruptRebalance(draft, group);
+  draft.releaseId(groupId);
+  for (const member of members) draft.write(memberRecord(groupId, member));
+  const topics = new Set(members.flatMap((member) => [...member.topics]));
+  draft.write(epochRecord(groupId, generation, metadataHash(topics, draft.image)));
+  for (const { id, assigned } of members) {
+    const target = new Map([...assigned].map(([topicId, held]) => [topicId, [...held.keys()]]));
+    draft.write(targetRecord(groupId, id, target));
+  }
+  draft.write(assignmentEpochRecord(groupId, generation, 0));
+  for (const member of members) {
+    draft.write(currentAssignmentRecord(groupId, member));
+    renewMemberSession(draft, groupId, member);
+  }
+}
+
+function checkUpgrade({ settings: { consumer } }: DecisionDraft, group: ClassicGroup): void {
+  if (!consumer.mayUpgrade) {
+    throw cannotUpgrade(group, "group.consumer.migration.policy does not allow it");
+  }
+  if (group.protocolType !== CONSUMER_PROTOCOL_TYPE) {
+    throw cannotUpgrade(group, `its protocol type is "${group.protocolType}", not "consumer"`);
+  }
+  if (group.members.size > consumer.membersMax) {
+    throw cannotUpgrade(group, `it exceeds group.consumer.max.size (${consumer.membersMax})`);
+  }
+}
+
+function cannotUpgrade({ id }: ClassicGroup, reason: string): Refusal {
+  return new Refusal(
+    "GROUP_ID_NOT_FOUND",
+    `Cannot upgrade classic group ${id} to a consumer group: ${reason}. ` +
+      "Stop all its members first, or keep using group.protocol=classic",
+  );
+}
+
+/** Members that wait for a response are told to rejoin. */
+function interruptRebalance(draft: DecisionDraft, group: ClassicGroup): void {
+  for (const { id, joinCall, syncCall } of group.members.values()) {
+    if (joinCall !== undefined) draft.reply(joinCall, joinRefused("REBALANCE_IN_PROGRESS", id));
+    if (syncCall !== undefined) draft.reply(syncCall, syncRefused("REBALANCE_IN_PROGRESS"));
+    endSession(draft, group.id, id);
+  }
+  for (const id of group.promised) endSession(draft, group.id, id);
+  endJoins(draft, group.id);
+  endSyncs(draft, group.id);
+}
+
+class MemberConverter {
+  readonly #draft: DecisionDraft;
+  readonly #group: ClassicGroup;
+  /** The partitions given to a member so far. Kafka cannot load one that has two owners. */
+  readonly #taken = new Set<string>();
+
+  constructor(draft: DecisionDraft, group: ClassicGroup) {
+    this.#draft = draft;
+    this.#group = group;
+  }
+
+  convert(member: ClassicMember): ConsumerGroupMember {
+    const group = this.#group;
+    const { protocols, sessionTimeoutMs } = member;
+    // No protocol is chosen before the group's first generation.
+    const chosen = protocols.find(({ name }) => name === group.protocol) ?? protocols[0];
+    const subscription = readSubscription(chosen?.metadata ?? NO_BYTES);
+    // A rebalance can have discarded the assignment, while a cooperative member keeps consuming.
+    const assignment =
+      member.assignment.length > 0
+        ? readAssignment(member.assignment)
+        : { assignedPartitions: subscription?.ownedPartitions ?? [], userData: null };
+    if (subscription === undefined || assignment === undefined) {
+      throw cannotUpgrade(group, `member ${member.id} has a malformed subscription or assignment`);
+    }
+    if ((assignment.userData?.length ?? 0) > 0) {
+      throw cannotUpgrade(group, `its assignor "${group.protocol}" has data that would be lost`);
+    }
+    return {
+      ...newMember(member.id),
+      instanceId: member.instanceId,
+      rackId: subscription.rackId || null,
+      clientId: member.clientId,
+      clientHost: member.clientHost,
+      topics: new Set(subscription.topics),
+      rebalanceTimeoutMs: member.rebalanceTimeoutMs,
+      classic: { sessionTimeoutMs, protocols },
+      epoch: group.generation,
+      previousEpoch: group.generation,
+      assigned: this.#take(byTopicId(assignment.assignedPartitions, this.#draft.image)),
+    };
+  }
+
+  #take(wanted: ReturnType<typeof byTopicId>): ConsumerGroupMember["assigned"] {
+    const assigned = new Map<Uuid, Map<number, number>>();
+    for (const { topicId, partitions } of wanted) {
+      for (const partition of partitions) {
+        const key = `${topicId} ${partition}`;
+        if (this.#taken.has(key)) continue;
+        this.#taken.add(key);
+        const epochs = assigned.get(topicId) ?? new Map<number, number>();
+        assigned.set(topicId, epochs.set(partition, this.#group.generation));
+      }
+    }
+    return assigned;
+  }
+}

@@ -1,0 +1,138 @@
+// ConsumerGroupHeartbeat: authorizes and validates the request for the group's coordinator.
+
+import { uuidFromBytes } from "@odradek/base";
+import { type Endpoint, endpoint, type RequestContext } from "@odradek/network";
+import {
+  ConsumerGroupHeartbeat,
+  type ConsumerGroupHeartbeatRequest,
+  type ConsumerGroupHeartbeatResponse,
+} from "@odradek/protocol/messages/consumer_group_heartbeat";
+import { Refusal } from "@odradek/protocol/refusal";
+import { assignorName } from "../groups/assignors/mod.ts";
+import { checkTopicPattern } from "../groups/assignors/topic_patterns.ts";
+import { JOIN_EPOCH, STATIC_LEAVE_EPOCH } from "../groups/consumer/group.ts";
+import { enabledAssignors } from "../groups/settings.ts";
+import { countCoordinator } from "./belonging.ts";
+import { authorizeGroup } from "./group_requests.ts";
+import {
+  checkHeartbeatIds,
+  checkProtocolEnabled,
+  invalidRequest,
+  reportFullConsumerGroup,
+} from "./member_requests.ts";
+import { PatternResolver, type PatternResolverServices } from "./pattern_resolver.ts";
+import type { Services } from "./services.ts";
+
+type HeartbeatServices = PatternResolverServices &
+  Pick<Services, "bounds" | "config" | "ownerOf" | "random">;
+
+/** From this version on, the client generates its member id (KIP-1082). */
+const OWN_ID_SINCE = 1;
+/** The names of a member must fit into one record. */
+const SUBSCRIBED_TOPICS_MAX = 20_000;
+const SUBSCRIBED_CHARACTERS_MAX = 1_000_000;
+
+export function consumerGroupHeartbeatEndpoint(services: HeartbeatServices): Endpoint {
+  const resolver = new PatternResolver(services);
+  warnOfUnknownAssignors(services);
+  return endpoint(ConsumerGroupHeartbeat, {
+    handle: async (sent, context) => {
+      const request = checked(services, sent, context);
+      const { patternsToResolve, ...response } = await heartbeat(services, request, context);
+      if (patternsToResolve) resolver.resolve(request.groupId, patternsToResolve, context);
+      return response;
+    },
+    refuse: (_, { code, detail }): ConsumerGroupHeartbeatResponse => ({
+      errorCode: code,
+      errorMessage: detail ?? null,
+      memberEpoch: 0,
+      heartbeatIntervalMs: 0,
+    }),
+  });
+}
+
+/** Kafka loads assignors as Java classes, so a migrated configuration may name others. */
+function warnOfUnknownAssignors({ config, logger }: HeartbeatServices): void {
+  const unknown = config.value("group.consumer.assignors").filter((one) => !assignorName(one));
+  if (unknown.length === 0) return;
+  const enabled = enabledAssignors(config).join(", ");
+  logger.warn(`Ignoring ${unknown.join(", ")} in group.consumer.assignors; using ${enabled}`);
+}
+
+/** Returns the request with a member id. Throws Refusal. */
+function checked(
+  services: HeartbeatServices,
+  sent: ConsumerGroupHeartbeatRequest,
+  context: RequestContext,
+): ConsumerGroupHeartbeatRequest {
+  checkProtocolEnabled(services, "consumer");
+  authorizeGroup(services, context, { operation: "Read", groupId: sent.groupId });
+  checkSubscriptionSize(sent.subscribedTopicNames ?? []);
+  for (const name of sent.subscribedTopicNames ?? []) {
+    if (services.hooks.authorize(context, "Describe", { type: "Topic", name })) continue;
+    throw new Refusal("TOPIC_AUTHORIZATION_FAILED");
+  }
+  const needsId =
+    context.version < OWN_ID_SINCE && sent.memberId === "" && sent.memberEpoch === JOIN_EPOCH;
+  const request = needsId ? { ...sent, memberId: uuidFromBytes(services.random.bytes(16)) } : sent;
+  checkHeartbeatIds(request);
+  checkEpoch(request);
+  const { serverAssignor, subscribedTopicRegex, memberEpoch } = request;
+  if (serverAssignor !== null) checkAssignor(services, serverAssignor);
+  if (subscribedTopicRegex && memberEpoch >= JOIN_EPOCH) checkTopicPattern(subscribedTopicRegex);
+  return request;
+}
+
+function checkSubscriptionSize(names: readonly string[]): void {
+  const characters = names.reduce((sum, { length }) => sum + length, 0);
+  if (names.length <= SUBSCRIBED_TOPICS_MAX && characters <= SUBSCRIBED_CHARACTERS_MAX) return;
+  throw invalidRequest(
+    `SubscribedTopicNames has ${names.length} topics with ${characters} characters; the limits ` +
+      `are ${SUBSCRIBED_TOPICS_MAX} and ${SUBSCRIBED_CHARACTERS_MAX}: use several groups`,
+  );
+}
+
+function checkEpoch(request: ConsumerGroupHeartbeatRequest): void {
+  const { memberEpoch } = request;
+  if (memberEpoch < STATIC_LEAVE_EPOCH) throw invalidRequest(`Invalid MemberEpoch ${memberEpoch}`);
+  if (memberEpoch === STATIC_LEAVE_EPOCH && request.instanceId === null) {
+    throw invalidRequest("MemberEpoch -2 requires an InstanceId");
+  }
+  if (memberEpoch !== JOIN_EPOCH) return;
+  if (request.rebalanceTimeoutMs === -1) throw invalidRequest("A join requires RebalanceTimeoutMs");
+  if (request.topicPartitions?.length !== 0) {
+    throw invalidRequest("A join requires an empty list of TopicPartitions");
+  }
+  if (request.subscribedTopicNames === null && request.subscribedTopicRegex === null) {
+    throw invalidRequest("A join requires SubscribedTopicNames or SubscribedTopicRegex");
+  }
+}
+
+function checkAssignor({ config }: HeartbeatServices, name: string): void {
+  const enabled = enabledAssignors(config);
+  if (enabled.includes(name)) return;
+  throw new Refusal(
+    "UNSUPPORTED_ASSIGNOR",
+    `Assignor "${name}" is not in group.consumer.assignors: expected ${enabled.join(" or ")}`,
+  );
+}
+
+async function heartbeat(
+  services: HeartbeatServices,
+  request: ConsumerGroupHeartbeatRequest,
+  context: RequestContext,
+) {
+  const { groupId } = request;
+  countCoordinator(services, context, groupId);
+  try {
+    return await services.groups.ask(groupId, {
+      type: "consumerHeartbeat",
+      request,
+      clientId: context.clientId ?? "",
+      clientHost: `/${context.connection.clientAddress}`,
+    });
+  } catch (error) {
+    reportFullConsumerGroup(services, groupId, error);
+    throw error;
+  }
+}

@@ -1,0 +1,64 @@
+// The checks and limits of the requests that members of consumer and streams groups send.
+
+import { Refusal } from "@odradek/protocol/refusal";
+import type { Services } from "./services.ts";
+
+/** The maximum length of a member, instance or rack id. Each member keeps them in memory. */
+const ID_LENGTH_MAX = 1024;
+
+/** The features that enable the group protocols. */
+const FEATURES = { consumer: "group.version", streams: "streams.version" } as const;
+
+/** Throws Refusal with UNSUPPORTED_VERSION unless the cluster and this broker enable a protocol. */
+export function checkProtocolEnabled(
+  { config, image }: Pick<Services, "config" | "image">,
+  protocol: keyof typeof FEATURES,
+): void {
+  const feature = FEATURES[protocol];
+  const disabled = `The ${protocol} group protocol is disabled`;
+  if (!image().features.has(feature)) {
+    const remedy = `run "odradek features upgrade --feature ${feature}=1"`;
+    throw new Refusal("UNSUPPORTED_VERSION", `${disabled}: ${remedy}`);
+  }
+  if (!config.value("group.coordinator.rebalance.protocols").includes(protocol)) {
+    const remedy = "add it to group.coordinator.rebalance.protocols";
+    throw new Refusal("UNSUPPORTED_VERSION", `${disabled}: ${remedy}`);
+  }
+}
+
+export interface HeartbeatIds {
+  readonly groupId: string;
+  readonly memberId: string;
+  readonly instanceId: string | null;
+  readonly rackId: string | null;
+}
+
+/** Throws Refusal with INVALID_REQUEST if an id is blank or too long. */
+export function checkHeartbeatIds({ groupId, memberId, instanceId, rackId }: HeartbeatIds): void {
+  checkId("MemberId", memberId);
+  if (groupId.trim() === "") throw invalidRequest("GroupId must not be empty");
+  checkId("InstanceId", instanceId);
+  checkId("RackId", rackId);
+}
+
+function checkId(field: string, id: string | null): void {
+  if (id === null) return;
+  if (id.trim() === "") throw invalidRequest(`${field} must not be empty`);
+  if (id.length > ID_LENGTH_MAX) {
+    throw invalidRequest(`${field} has ${id.length} characters; the limit is ${ID_LENGTH_MAX}`);
+  }
+}
+
+export function invalidRequest(message: string): Refusal {
+  return new Refusal("INVALID_REQUEST", message);
+}
+
+/** Logs and counts the error of a coordinator if it says that a consumer group is full. */
+export function reportFullConsumerGroup(
+  { bounds }: Pick<Services, "bounds">,
+  groupId: string,
+  error: unknown,
+): void {
+  if (!(error instanceof Refusal) || error.error !== "GROUP_MAX_SIZE_REACHED") return;
+  bounds.met("group.consumer.max.size", `Rejected a member: ${error.message}`, { group: groupId });
+}
