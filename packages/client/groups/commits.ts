@@ -12,6 +12,8 @@ import { commitOffsets, type GroupOffset } from "./offsets.ts";
 
 /** Timeout of an automatic commit, which holds up the next record. */
 const PASSING_MS_MAX = 5000;
+/** During `run` a commit is always possible, so an interval of 0 would be a busy loop. */
+const RUN_INTERVAL_MS_MIN = 10;
 /** Backoff of a commit that has crossed a join. The new generation arrives within a round trip. */
 const CROSSED_BACKOFF_MS = 50;
 
@@ -54,7 +56,9 @@ export class Commits {
   get dueMs(): number {
     const { autoCommitMs, held } = this.#options;
     const isWanted = autoCommitMs !== false && held.hasUncommitted;
-    return isWanted ? this.#lastMs + autoCommitMs : Number.POSITIVE_INFINITY;
+    if (!isWanted) return Number.POSITIVE_INFINITY;
+    const minMs = held.settling === undefined ? 0 : RUN_INTERVAL_MS_MIN;
+    return this.#lastMs + Math.max(autoCommitMs, minMs);
   }
 
   /**

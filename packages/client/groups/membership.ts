@@ -72,7 +72,8 @@ export class Membership {
     const aside = new Coordinator(cluster, options.groupId);
     this.coordinator = coordinator;
     this.aside = aside;
-    const embedded = new AssignorProtocol(cluster, options.assignors);
+    const ofStatic = options.instanceId === null ? undefined : aside;
+    const embedded = new AssignorProtocol(cluster, options.assignors, ofStatic);
     this.#protocol = new ClassicProtocol({ ...options, coordinator, aside, embedded });
     const { heartbeatMs, sessionTimeoutMs } = options;
     this.#heartbeats = new HeartbeatTimer({

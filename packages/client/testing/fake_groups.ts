@@ -158,8 +158,7 @@ export class FakeGroup {
     this.generation++;
     this.state = "Syncing";
     this.#leader = first.id;
-    this.protocol = first.protocols.map(({ name }) => name)
-      .find((name) => all.every((one) => one.protocols.some((other) => other.name === name))) ?? "";
+    this.protocol = electedProtocol(all);
     const members = all.map((one) => ({
       memberId: one.id,
       groupInstanceId: one.instanceId,
@@ -178,6 +177,15 @@ export class FakeGroup {
       one.joined = undefined;
     }
   }
+}
+
+/** Each member votes for its first protocol that all support. The oldest member breaks a tie. */
+function electedProtocol(all: readonly FakeMember[]): string {
+  const isShared = (name: string): boolean =>
+    all.every(({ protocols }) => protocols.some((other) => other.name === name));
+  const votes = all.map(({ protocols }) => protocols.map(({ name }) => name).find(isShared) ?? "");
+  const countOf = (name: string): number => votes.filter((vote) => vote === name).length;
+  return votes.toSorted((a, b) => countOf(b) - countOf(a))[0] ?? "";
 }
 
 const NONE = new Uint8Array(0);

@@ -5,6 +5,7 @@ import * as assert from "uvu/assert";
 import { BrokerRefused } from "../../refused.ts";
 import { ConsumerBench, letters } from "../../testing/consumer_bench.ts";
 import type { AssignorName } from "../assignors.ts";
+import { encodeAssignment } from "../consumer_protocol.ts";
 import type { GroupConsumer } from "../group_consumer.ts";
 import { READING } from "../group_reading.ts";
 import { notOurs } from "../commits.ts";
@@ -33,6 +34,30 @@ test("a member fetches, processes and commits while its join waits", async () =>
     await b.pass(2000);
   }
   assert.equal([b.committed(), b.group.state], [4, "Joining"]);
+});
+
+test("autoCommitMs 0 does not block the event loop during a join", async () => {
+  const b = new ConsumerBench();
+  b.write("ab");
+  b.watch(b.consumer({ autoCommitMs: 0 }).run(letters, () => undefined));
+  await b.pass(500);
+  assert.is(b.committed(), 2);
+});
+
+test("a static member that restarts completes an interrupted rebalance", async () => {
+  for (const [stored, generation] of [
+    [[0], 2],
+    [[0, 1], 1],
+  ] as const) {
+    const b = new ConsumerBench(2);
+    b.watch(b.consumer({ instanceId: "a" }).run(letters, () => undefined));
+    await b.pass(200);
+    // The assignment that the coordinator has kept for the previous instance.
+    const partitions = stored.map((partition) => ({ topic: "t", partition }));
+    b.group.assign("a-1", encodeAssignment(partitions));
+    await b.pass(5000);
+    assert.equal([b.group.generation, b.failures], [generation, []]);
+  }
 });
 
 test("close commits and leaves while the join waits", async () => {

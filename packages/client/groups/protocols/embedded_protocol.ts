@@ -50,6 +50,6 @@ export interface EmbeddedProtocol {
   assign(group: JoinedGroup): Promise<EncodedAssignment[]>;
   /** The partitions of the member. */
   assigned(assignment: Uint8Array, generation: number): TopicPartition[];
-  /** Whether the member leads and should assign anew. Throws Fault "network". */
+  /** Whether the assignment is outdated, so that the member should rejoin. Throws Fault "network". */
   mustAssignAnew(): Promise<boolean>;
 }
