@@ -116,6 +116,7 @@ test("dead letters of a consumer are counted, shown, and resent as they were", a
   );
   assert.match(shown.output, /\{"chairs":0\}\n$/);
   const lines = (await said(house, "show", ...from, "--json")).output.trimEnd().split("\n");
+  assert.match(lines[0] ?? "", DEAD_LETTER_HEADERS.stack);
   assert.equal(
     lines.map((line) => JSON.parse(line).value),
     ['{"chairs":0}', '{"chairs":0}'],

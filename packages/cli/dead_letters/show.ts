@@ -1,5 +1,6 @@
 // dead-letters show: dead letters whole, as `consume` prints records.
 
+import { DEAD_LETTER_HEADERS } from "@odradek/client";
 import { formatterNamed } from "../console/formatters.ts";
 import { choiceOf } from "./choice.ts";
 import type { DeadLettersContext } from "./context.ts";
@@ -23,7 +24,10 @@ export async function showLetters({ cluster, flags, terminal }: DeadLettersConte
   if (left <= 0) return;
   for await (const letter of storedLetters(cluster, stretches)) {
     if (!isChosen(letter)) continue;
-    terminal.write(format(letter.record));
+    // A stack trace has many lines, and the text format has one line per record.
+    const { record } = letter;
+    const headers = record.headers.filter(({ key }) => json || key !== DEAD_LETTER_HEADERS.stack);
+    terminal.write(format({ ...record, headers }));
     if (--left <= 0) return;
   }
 }

@@ -20,9 +20,9 @@ export const DEAD_LETTER_HEADERS = {
   group: "__dlq.errors.group",
   /** The number of handler attempts; 0 if the record could not be deserialized. */
   deliveryCount: "__dlq.errors.delivery.count",
-  message: "__dlq.errors.message",
   /** The error's class, such as TypeError. */
   errorClass: "__dlq.errors.class",
+  message: "__dlq.errors.message",
   /** The stack traces of the error and its causes. */
   stack: "__dlq.errors.stack",
 } as const;
