@@ -50,6 +50,6 @@ export interface EmbeddedProtocol {
   assign(group: JoinedGroup): Promise<EncodedAssignment[]>;
   /** The partitions of the member. */
   assigned(assignment: Uint8Array, generation: number): TopicPartition[];
-  /** Whether the assignment is outdated, so that the member should rejoin. Throws Fault "network". */
+  /** Whether the assignment is outdated and needs a rebalance. Throws Fault "network". */
   mustAssignAnew(): Promise<boolean>;
 }

@@ -27,7 +27,8 @@ export async function hasUnassignedPartitions(
   for (const topic of topics) {
     try {
       const { partitions } = await cluster.topic(topic);
-      if (partitions.some(({ partition }) => !assigned.has(keyOf({ topic, partition })))) return true;
+      if (partitions.some(({ partition }) => !assigned.has(keyOf({ topic, partition }))))
+        return true;
     } catch (error) {
       // The topic is missing or not authorized, so the leader has not assigned it either.
       if (!(error instanceof BrokerRefused)) throw error;
