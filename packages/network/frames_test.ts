@@ -144,7 +144,7 @@ test("SpareBuffers with a clock keeps more under load, and frees that later", as
   const buffers = Array.from({ length: 14 }, () => new Uint8Array(4 * 1024 * 1024));
   const kept = (): number => buffers.filter(({ length }) => length > 0).length;
   for (const buffer of buffers) spares.give(buffer);
-  assert.is(kept(), 12);
+  assert.is(kept(), 8);
   await clock.runUntil(TRIM_MS);
   assert.is(kept(), 2);
 });

@@ -1,10 +1,11 @@
 // A connection of the system as the port `Socket`: TCP, or TLS on top of it. All sockets of a
 // thread are read into one buffer: what outlives the call that hands the bytes on must be copied.
 
-import net from "node:net";
+import type net from "node:net";
 import type { TLSSocket } from "node:tls";
 import { type Address, assert, type Lease, type Receiver, type Socket } from "@odradek/base";
 import type { TlsStream, TlsStreamOptions } from "../security/tls/tls_stream.ts";
+import { SlicedStream } from "./sliced_stream.ts";
 
 /** More than this waiting for a client that does not read: the connection's reading pauses. */
 const BACKLOG_BYTES = 64 * 1024;
@@ -67,7 +68,7 @@ export function adopt(
     // Node starts reading by itself only what `net.connect` made.
     manualStart: true,
   };
-  const socket = new net.Socket(options as net.SocketConstructorOpts);
+  const socket = new SlicedStream(options as net.SocketConstructorOpts);
   return made.attach(socket, { host: socket.remoteAddress ?? "", port: socket.remotePort ?? 0 });
 }
 
@@ -78,7 +79,7 @@ export class TcpSocket implements Socket {
   #receiver: Receiver | undefined;
   #cause: Error | undefined;
   /** Speaks TLS over the connection. Undefined: nothing does. */
-  #cover: (TLSSocket & Partial<Pick<TlsStream, "waitingBytes">>) | undefined;
+  #cover: TLSSocket | undefined;
   /** What came before anybody wanted to have it. */
   #early: Uint8Array | undefined;
   #isPaused = false;
@@ -213,7 +214,8 @@ export class TcpSocket implements Socket {
     if (!handle) return 0;
     // What the stream has, and what the system has not taken yet of what it was handed.
     const ofStream = (socket.bytesWritten ?? 0) - handle.bytesWritten;
-    return ofStream + (this.#cover?.waitingBytes ?? 0) + handle.writeQueueSize;
+    const { waitingBytes = 0 } = socket as { readonly waitingBytes?: number };
+    return ofStream + waitingBytes + handle.writeQueueSize;
   }
 
   pause(): void {
