@@ -4,6 +4,7 @@
 import type { Clock } from "@odradek/base";
 import type { ErrorName } from "@odradek/protocol/errors";
 import { Batch } from "@odradek/protocol/records/batch";
+import { Refusal } from "@odradek/protocol/refusal";
 import { claimSpace, fullVolumeFault } from "../writing/free_space.ts";
 import type { Appended, Partition } from "../partition.ts";
 import { type CallOutcome, isRefused, type Refused, refusedBy } from "../refused.ts";
@@ -176,8 +177,11 @@ export class Appends {
         call.transaction !== undefined && this.#entry?.isGuarded(call.transaction) === true
           ? partition.appendGuarded(batch, call.acks, this.#turn)
           : partition.append(batch, call.acks, this.#turn);
-      traffic.messagesIn += batch.recordCount;
-      traffic.bytesIn += sizeBytes;
+      const { recordCount } = batch;
+      if (appended instanceof Promise) {
+        return this.#finish(wanted, counted(wanted, appended, recordCount));
+      }
+      countAccepted(wanted, recordCount);
       if (!(appended instanceof SharedAppend)) return this.#finish(wanted, appended);
       return () => this.#written(wanted, appended);
     } catch (error) {
@@ -193,11 +197,10 @@ export class Appends {
     }
   }
 
-  #refused({ partition, sizeBytes }: WantedAppend, error: unknown): Refused {
-    const { traffic } = partition;
+  #refused(wanted: WantedAppend, error: unknown): Refused {
+    const { partition } = wanted;
     const refused = this.#access.refused(partition, error);
-    traffic.failedProduceRequests++;
-    if (TOO_LARGE.has(refused.refused)) traffic.bytesRejected += sizeBytes;
+    countFailed(wanted, error);
     return withLogStart(refused, partition);
   }
 
@@ -216,6 +219,32 @@ export class Appends {
       })
       .then((outcome) => (isRefused(outcome) ? withLogStart(outcome, partition) : outcome));
   }
+}
+
+/** Counts an append that has to wait once its outcome is known. */
+async function counted(
+  wanted: WantedAppend,
+  appending: Promise<Appended>,
+  recordCount: number,
+): Promise<Appended> {
+  try {
+    const appended = await appending;
+    countAccepted(wanted, recordCount);
+    return appended;
+  } catch (error) {
+    countFailed(wanted, error);
+    throw error;
+  }
+}
+
+function countAccepted({ partition: { traffic }, sizeBytes }: WantedAppend, records: number): void {
+  traffic.messagesIn += records;
+  traffic.bytesIn += sizeBytes;
+}
+
+function countFailed({ partition: { traffic }, sizeBytes }: WantedAppend, error: unknown): void {
+  traffic.failedProduceRequests++;
+  if (error instanceof Refusal && TOO_LARGE.has(error.error)) traffic.bytesRejected += sizeBytes;
 }
 
 /** False in a later epoch of the same leader: another one may have replaced the batch before. */

@@ -2,9 +2,11 @@
 // configured, and compared with what its producer has sent before. A coordinator's is stored as it
 // is. `partition.ts` calls these functions.
 
-import type { Batch } from "@odradek/protocol/records/batch";
+import { retain } from "@odradek/network/incoming/spare_buffers";
+import { Batch } from "@odradek/protocol/records/batch";
 import { AtOnce } from "../batches/at_once.ts";
 import { asStored, largeAsStored } from "../batches/recompress.ts";
+import { claimValidation } from "../batches/validation_budget.ts";
 import type { PartitionCore } from "../core.ts";
 import { checkInSync, checkLeader } from "../replica/checks.ts";
 import { type Appending, appendedBefore } from "./appended.ts";
@@ -16,6 +18,8 @@ import type { WriteTurn } from "./write_turn.ts";
 const ACKS_ALL = -1;
 /** Bounds those of a thread: each may take a few megabytes for many seconds. */
 const LARGE_BATCHES = new AtOnce(8);
+/** Smaller batches are validated at once. */
+const BUDGETED_BYTES_MIN = 128 * 1024;
 
 export interface ClientTerms {
   readonly acks: number;
@@ -33,12 +37,22 @@ export function appendFromClient(
 ): Appending | SharedAppend {
   const { turn } = terms;
   // A batch that has to wait is judged when its turn comes.
-  if (turn === undefined || core.isWriteWaiting) {
-    return inTurn(core, batch, (kept) => appendAdmitted(core, kept, admitted(core, kept, terms)));
+  if (turn === undefined || core.isWriteWaiting || batch.bytes.length >= BUDGETED_BYTES_MIN) {
+    return inTurn(core, batch, (kept) => appendWithinBudget(core, kept, terms));
   }
   const stored = admitted(core, batch, terms);
   const shared = stored && turn.append(core, batch, stored);
   return shared ?? inTurn(core, batch, () => appendAdmitted(core, batch, stored));
+}
+
+function appendWithinBudget(core: PartitionCore, batch: Batch, terms: ClientTerms): Storing {
+  const { length } = batch.bytes;
+  const claimed = length < BUDGETED_BYTES_MIN ? undefined : claimValidation(core.clock, length);
+  if (claimed === undefined) return appendAdmitted(core, batch, admitted(core, batch, terms));
+  const { bytes, release } = retain(batch.bytes);
+  const kept = new Batch(bytes);
+  const append = (): Storing => appendAdmitted(core, kept, admitted(core, kept, terms));
+  return claimed.then(append).finally(release);
 }
 
 /** Makes of a client's batch what is written, as `asStored`. Refuses one that must not be. */

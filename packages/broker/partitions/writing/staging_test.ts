@@ -6,6 +6,8 @@ import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { takeFetched } from "../../replication/fetched.ts";
 import { partitionImage } from "../../testing/images.ts";
+import { ownedPartitions } from "../../testing/owned.ts";
+import { ALPHA, ref, TOPICS } from "../../testing/partition_calls.ts";
 import {
   batchOf,
   openPartition,
@@ -13,6 +15,8 @@ import {
   simulatedWorld,
   valuesIn,
 } from "../../testing/world.ts";
+import { BYTES_PER_ITERATION } from "../batches/validation_budget.ts";
+import type { Partition } from "../partition.ts";
 
 const test = suite("partitions/writing/staging");
 
@@ -94,6 +98,38 @@ test("queued appends do not wait for the sync of the one before", async () => {
   resume();
   await world.settle(Promise.all(results));
   assert.is(partition.highWatermark, 3);
+});
+
+test("the large batches of one request are validated in several iterations", async () => {
+  const world = simulatedWorld();
+  const partitions: Partition[] = [];
+  for (const partition of [0, 1, 2, 3]) partitions.push(await openPartition(world, { partition }));
+  const value = "x".repeat(0.6 * BYTES_PER_ITERATION);
+  const results = partitions.map(async (partition, i) => {
+    const batch = batchOf([i === 3 ? "small" : value]);
+    const result = partition.append(batch, 1);
+    batch.bytes.fill(0xff);
+    return await result;
+  });
+  assert.equal(
+    partitions.map(({ log }) => log.endOffset),
+    [1, 0, 0, 1],
+  );
+  await world.settle(Promise.all(results));
+  for (const { log } of partitions.slice(0, 3)) assert.equal(await valuesIn(world, log), [value]);
+});
+
+test("an append that is rejected after it has waited counts as failed", async () => {
+  const owned = ownedPartitions();
+  await owned.apply({ topics: TOPICS });
+  owned.world.disk.isWriteSlow = () => true;
+  const [valid, tooLarge] = [batchOf(["a"]).bytes, batchOf(["x".repeat(2_000_000)]).bytes];
+  const results = [valid, tooLarge].map((batch) =>
+    owned.service.append([{ ...ref(ALPHA), batch, acks: 1 }], { timeoutMs: 1000 }),
+  );
+  await owned.world.settle(Promise.all(results));
+  const { bytesIn, bytesRejected, failedProduceRequests } = owned.find(ALPHA).traffic;
+  assert.equal([bytesIn, bytesRejected, failedProduceRequests], [valid.length, tooLarge.length, 1]);
 });
 
 for (const isElected of [false, true]) {
