@@ -27,8 +27,9 @@ export interface PeerOptions {
 }
 
 const RESPONSE_BYTES_MAX = 1024 * 1024 * 1024;
+const SMALL_RESPONSE_BYTES_MAX = 16 * 1024;
 
-/** Memory in which this thread writes its requests, one after the other. */
+/** Memory in which this thread writes its requests and small responses, one after the other. */
 const slab = new Slab();
 
 interface Asked {
@@ -176,7 +177,7 @@ export class Peer implements Receiver {
     try {
       this.#cutter.feed(bytes, (frame, isShared) => {
         if (!isShared && this.#spares !== undefined) this.#lent.push(frame);
-        this.#take(isShared ? frame.slice() : frame);
+        this.#take(isShared ? this.#copyOf(frame) : frame);
       });
     } catch (error) {
       const cause = new Fault("network", `Cannot read the response from ${this.#name}`, {
@@ -230,6 +231,15 @@ export class Peer implements Receiver {
       this.#held = undefined;
       for (const [parts, asked] of held) this.#write(parts, asked);
     }, (error: Error) => this.destroy(error));
+  }
+
+  /** Small responses share their memory, unless the caller may keep one for long. */
+  #copyOf(frame: Uint8Array): Uint8Array {
+    const isSmall = frame.length <= SMALL_RESPONSE_BYTES_MAX;
+    if (this.#spares === undefined || !isSmall) return frame.slice();
+    const writer = new Writer(slab);
+    writer.copy(frame);
+    return writer.finishWhole();
   }
 
   #take(frame: Uint8Array): void {

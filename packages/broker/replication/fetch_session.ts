@@ -2,11 +2,12 @@
 // since the one before, and the answer has only those with news. Pure. The leader's side is in
 // `broker/sessions/`.
 
-import { idKeyOf, type PartitionRef } from "@odradek/base";
+import type { PartitionRef } from "@odradek/base";
 import type { Fetch } from "@odradek/protocol/messages/fetch";
 import type { ErrorName } from "@odradek/protocol/errors";
 import type { RequestDraft } from "@odradek/protocol/schema/mod";
 import { epochAfter } from "../sessions/session_cache.ts";
+import { PartitionMap } from "./partition_map.ts";
 
 type Body = RequestDraft<typeof Fetch>;
 type Topics = Body["topics"];
@@ -36,10 +37,10 @@ const LOST = new Set<ErrorName>([
 export class FetchSession {
   #id = NO_SESSION;
   #epoch = NEW_SESSION;
-  /** The partitions of the session, by `idKeyOf`. */
-  readonly #fetched = new Set<string>();
+  /** The partitions of the session. */
+  readonly #fetched = new PartitionMap<true>();
   /** Partitions that have left the session. The next request tells the leader. */
-  readonly #gone = new Map<string, PartitionRef>();
+  readonly #gone = new PartitionMap<PartitionRef>();
 
   /** Whether the next request must name all partitions, not only changed ones. */
   get isNew(): boolean {
@@ -53,8 +54,7 @@ export class FetchSession {
 
   /** Removes a partition from the session. */
   forget(place: PartitionRef): void {
-    const key = idKeyOf(place);
-    if (this.#fetched.delete(key)) this.#gone.set(key, place);
+    if (this.#fetched.delete(place)) this.#gone.set(place.topicId, place.partition, place);
   }
 
   /** Returns the session's fields for a request that names these partitions. */
@@ -64,12 +64,12 @@ export class FetchSession {
       this.#gone.clear();
     }
     for (const { topicId, partition: { partition } } of wishes) {
-      const key = idKeyOf({ topicId, partition });
-      this.#fetched.add(key);
-      this.#gone.delete(key);
+      if (this.#fetched.get(topicId, partition)) continue;
+      this.#fetched.set(topicId, partition, true);
+      this.#gone.delete({ topicId, partition });
     }
-    const gone = [...this.#gone.values()];
-    this.#gone.clear();
+    const gone = this.#gone.size === 0 ? [] : this.#gone.values();
+    if (gone.length > 0) this.#gone.clear();
     return {
       sessionId: this.#id,
       sessionEpoch: this.#epoch,
@@ -101,9 +101,10 @@ function grouped<T extends { readonly topicId: Wish["topicId"] }, P>(
   all: readonly T[],
   partOf: (one: T) => P,
 ): { topicId: Wish["topicId"]; partitions: P[] }[] {
-  const [only] = all;
-  if (only === undefined) return [];
-  if (all.length === 1) return [{ topicId: only.topicId, partitions: [partOf(only)] }];
+  const topicId = all[0]?.topicId;
+  if (topicId === undefined) return [];
+  const isOneTopic = all.every((one) => one.topicId === topicId);
+  if (isOneTopic) return [{ topicId, partitions: all.map(partOf) }];
   const topics = new Map<string, { topicId: Wish["topicId"]; partitions: P[] }>();
   for (const one of all) {
     const { topicId } = one;

@@ -157,7 +157,7 @@ export class ReplicaFetcher {
     let leader: LeaderLink;
     let answer: LeaderFetchResponse | undefined;
     try {
-      leader = await this.#connected();
+      leader = this.#connection?.isOpen ? this.#connection : await this.#connect();
       if (this.#isStale) return;
       const named = this.#partitions.takeNamed();
       if (named.length === 0 && !this.#session.isOpen) return;
@@ -169,12 +169,12 @@ export class ReplicaFetcher {
     }
     this.#isStale = false;
     if (answer === undefined) return;
-    await this.#takeAll(leader, answer);
+    const taking = this.#takeAll(leader, answer);
+    if (taking.length > 0) await Promise.all(taking);
     leader.letGo();
   }
 
-  async #connected(): Promise<LeaderLink> {
-    if (this.#connection?.isOpen) return this.#connection;
+  async #connect(): Promise<LeaderLink> {
     const { address: find, leader } = this.#options;
     const address = find();
     if (address === undefined) {
@@ -188,8 +188,8 @@ export class ReplicaFetcher {
     return this.#connection;
   }
 
-  /** Appends the records of an answer. It leaves out the partitions that have nothing new. */
-  async #takeAll(leader: LeaderLink, { responses }: LeaderFetchResponse): Promise<void> {
+  /** Appends the records of a response. Returns the work that has to wait for the disk. */
+  #takeAll(leader: LeaderLink, { responses }: LeaderFetchResponse): Promise<void>[] {
     const taking: Promise<void>[] = [];
     for (const { topicId, partitions } of responses) {
       for (const answer of partitions) {
@@ -201,7 +201,7 @@ export class ReplicaFetcher {
         if (taken !== undefined) taking.push(taken);
       }
     }
-    if (taking.length > 0) await Promise.all(taking);
+    return taking;
   }
 
   /** Returns undefined if nothing has to wait. */

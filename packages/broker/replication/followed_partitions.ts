@@ -1,10 +1,11 @@
 // Knows the partitions that a fetcher follows, and which of them its next request names: all of
 // them in a new session, else those of which there is news.
 
-import { type Clock, idKeyOf, type PartitionRef } from "@odradek/base";
+import type { Clock, PartitionRef } from "@odradek/base";
 import type { Partition } from "../partitions/partition.ts";
 import type { FetchSession } from "./fetch_session.ts";
 import type { FollowedPartition } from "./leader.ts";
+import { PartitionMap } from "./partition_map.ts";
 import type { Throttle } from "./throttle.ts";
 
 /** A partition with what its fetches have shown. */
@@ -36,7 +37,7 @@ export class FollowedPartitions {
   readonly #clock: Clock;
   readonly #session: FetchSession;
   readonly #throttle: Throttle;
-  readonly #all = new Map<string, Followed>();
+  readonly #all = new PartitionMap<Followed>();
   /** The partitions that the next request names. */
   readonly #news = new Set<Followed>();
   /** The partitions that are left out for a while. */
@@ -54,8 +55,8 @@ export class FollowedPartitions {
     return this.#all.size;
   }
 
-  get(partition: PartitionRef): Followed | undefined {
-    return this.#all.get(idKeyOf(partition));
+  get({ topicId, partition }: PartitionRef): Followed | undefined {
+    return this.#all.get(topicId, partition);
   }
 
   /** Adds a partition in its leader epoch of now. False: it is followed in that epoch already. */
@@ -66,7 +67,7 @@ export class FollowedPartitions {
     if (known !== undefined) this.#leaveOut(known);
     const fresh = { fetchOffset: undefined, dueMs: 0, failures: 0, isNear: false };
     const followed: Followed = { partition, leaderEpoch, ...fresh };
-    this.#all.set(idKeyOf(partition), followed);
+    this.#all.set(partition.topicId, partition.partition, followed);
     this.#news.add(followed);
     return true;
   }
@@ -74,7 +75,7 @@ export class FollowedPartitions {
   remove(partition: Partition): void {
     const known = this.get(partition);
     if (known?.partition !== partition) return;
-    this.#all.delete(idKeyOf(partition));
+    this.#all.delete(partition);
     this.#leaveOut(known);
   }
 
@@ -95,11 +96,12 @@ export class FollowedPartitions {
   get isDue(): boolean {
     if (this.#session.isOpen) return true;
     const nowMs = this.#clock.monotonic();
-    return [...this.#all.values()].some(({ dueMs }) => dueMs <= nowMs);
+    return this.#all.values().some(({ dueMs }) => dueMs <= nowMs);
   }
 
   /** Ms until a partition that is left out is due. */
   get nextDueInMs(): number {
+    if (this.#later.size === 0) return IDLE_MS;
     const nowMs = this.#clock.monotonic();
     let next = IDLE_MS;
     for (const { dueMs } of this.#later) next = Math.min(next, Math.max(dueMs - nowMs, 1));
@@ -120,7 +122,7 @@ export class FollowedPartitions {
   }
 
   #inTurn(): Followed[] {
-    const all = [...this.#all.values()];
+    const all = this.#all.values();
     const first = all.length === 0 ? 0 : this.#first++ % all.length;
     return [...all.slice(first), ...all.slice(0, first)];
   }

@@ -1,7 +1,7 @@
 // The requests of a follower to its leader: Fetch for the records of many partitions at once, and
 // ListOffsets for the start and the end of a log. `fetcher.ts` makes them.
 
-import { type Address, type Clock, Fault, type NodeId, safeInteger } from "@odradek/base";
+import { type Address, type Clock, Fault, int64Of, type NodeId, safeInteger } from "@odradek/base";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
 import { dial, type Peer, type NodeRoute } from "@odradek/network";
 import { errorName } from "@odradek/protocol/errors";
@@ -87,12 +87,16 @@ export class LeaderLink {
     const node = config();
     const partitionBytesMax = node.value("replica.fetch.max.bytes");
     const maxWaitMs = Math.min(node.value("replica.fetch.wait.max.ms"), Math.ceil(waitMsMax));
+    const next = session.next(named.map((one) => wishOf(one, partitionBytesMax)));
     const body = {
-      replicaState: { replicaId: nodeId, replicaEpoch: BigInt(brokerEpoch()) },
+      replicaState: { replicaId: nodeId, replicaEpoch: int64Of(brokerEpoch()) },
       maxWaitMs,
       minBytes: node.value("replica.fetch.min.bytes"),
       maxBytes: node.value("replica.fetch.response.max.bytes"),
-      ...session.next(named.map((one) => wishOf(one, partitionBytesMax))),
+      sessionId: next.sessionId,
+      sessionEpoch: next.sessionEpoch,
+      topics: next.topics,
+      forgottenTopicsData: next.forgottenTopicsData,
     };
     const timeoutMs = maxWaitMs + node.value("replica.socket.timeout.ms");
     let answer: LeaderFetchResponse;
@@ -165,14 +169,14 @@ function wishOf({ partition, leaderEpoch }: FollowedPartition, partitionMaxBytes
   const wish = {
     partition: partition.partition,
     currentLeaderEpoch: leaderEpoch,
-    fetchOffset: BigInt(fetchOffset),
+    fetchOffset: int64Of(fetchOffset),
     // An empty log cannot differ from the leader's.
     lastFetchedEpoch: fetchOffset > log.startOffset ? log.epochs.epochAt(fetchOffset - 1) : -1,
-    logStartOffset: BigInt(log.startOffset),
+    logStartOffset: int64Of(log.startOffset),
     partitionMaxBytes,
     // Without consumers here, the high watermark can wait for the next records. Answers for it
     // alone would double the number of fetches.
-    highWatermark: partition.hasReaders ? BigInt(partition.highWatermark) : NOT_TOLD,
+    highWatermark: partition.hasReaders ? int64Of(partition.highWatermark) : NOT_TOLD,
   };
   return { topicId, partition: wish };
 }

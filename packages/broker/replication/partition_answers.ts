@@ -1,6 +1,7 @@
 // Handles a leader's answer for one partition: appends its records, or truncates the log if it
 // differs from the leader's. `fetcher.ts` calls it.
 
+import { safeInteger } from "@odradek/base";
 import { errorName } from "@odradek/protocol/errors";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { Partition } from "../partitions/partition.ts";
@@ -43,14 +44,14 @@ export function carryOutAnswer(
     const end = { epoch, endOffset: Number(endOffset) };
     return watched(partition, watch, () => cutDiverging(partition, leaderEpoch, end));
   }
-  const highWatermark = Number(answer.highWatermark);
+  const highWatermark = safeInteger(answer.highWatermark);
   watch?.fetched(partition, highWatermark);
   return takeFetched(partition, {
     fetchOffset,
     leaderEpoch,
     records: records ?? NO_RECORDS,
     highWatermark,
-    logStartOffset: Number(answer.logStartOffset),
+    logStartOffset: safeInteger(answer.logStartOffset),
   });
 }
 
@@ -85,5 +86,5 @@ async function comeWithin(leader: LeaderLink, followed: Followed): Promise<void>
  */
 export function isNear({ log }: Partition, { records, highWatermark }: PartitionAnswer): boolean {
   const bytes = records?.length ?? 0;
-  return log.endOffset >= highWatermark || (bytes > 0 && bytes < NEAR_BYTES);
+  return log.endOffset >= safeInteger(highWatermark) || (bytes > 0 && bytes < NEAR_BYTES);
 }

@@ -1,6 +1,7 @@
 // What a log, or the answer of a fetch, consists of: record batches, and before them in logs that
 // are older than Kafka 0.11 messages. Whoever reads them by `Batch` need not know which it is.
 
+import { int32At } from "../wire/big_endian.ts";
 import { Malformed } from "../wire/malformed.ts";
 import { isMessageMagic, Message, MESSAGE_BYTES_MIN } from "./message.ts";
 import {
@@ -36,13 +37,12 @@ export function batchBytes(head: Uint8Array): number {
  * normal in a Fetch response. Throws Malformed for an invalid length.
  */
 export function* readBatches(bytes: Uint8Array): Generator<Batch> {
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   let at = 0;
   while (bytes.length - at >= HEAD_BYTES) {
     const isMessage = isMessageMagic(bytes[at + MAGIC_AT]);
     const sizeMin = isMessage ? MESSAGE_BYTES_MIN : BATCH_HEADER_BYTES;
     if (bytes.length - at < sizeMin) return;
-    const size = LOG_OVERHEAD_BYTES + view.getInt32(at + 8);
+    const size = LOG_OVERHEAD_BYTES + int32At(bytes, at + 8);
     if (size < sizeMin) {
       throw new Malformed(
         `Cannot read batch at byte ${at}: invalid length of ${size} bytes`,

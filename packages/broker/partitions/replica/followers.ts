@@ -28,10 +28,13 @@ export function fetchedBy(core: PartitionCore, id: NodeId, report: FollowerRepor
   const { leadership, cluster, clock, log } = core;
   const isPast = cluster?.isPast(id, report.brokerEpoch) === true;
   if (leadership === undefined || isPast) throw new Refusal("NOT_LEADER_OR_FOLLOWER");
-  const fetch = { ...report, nowMs: clock.monotonic(), leaderEndOffset: log.endOffset };
+  const { offset, startOffset, brokerEpoch } = report;
+  const nowMs = clock.monotonic();
+  const fetch = { offset, startOffset, brokerEpoch, nowMs, leaderEndOffset: log.endOffset };
   const isBehindLast = report.offset < leadership.endOffsetOf(id);
   const hasOtherStart = leadership.fetched(id, fetch, report.leaderEpoch);
-  if (leadership.isToJoin(id, core.moment(leadership))) core.requestInSyncChange();
+  const isToJoin = !leadership.isSettled(id) && leadership.isToJoin(id, core.moment(leadership));
+  if (isToJoin) core.requestInSyncChange();
   core.advance();
   if (hasOtherStart) core.wake();
   // When a follower moves a partition to another fetcher, the old one's last fetch may come late.

@@ -1,13 +1,15 @@
 // Appends to several partitions at a time, in order, each with an outcome of its own.
 
-import { Fault } from "@odradek/base";
+import { Fault, nodeId, type Uuid } from "@odradek/base";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { partitionImage } from "../../testing/images.ts";
 import { ownedPartitions } from "../../testing/owned.ts";
 import {
   ALPHA,
   appendCall,
   BETA,
+  GAMMA,
   MOVED,
   NOBODY,
   openTopics,
@@ -142,6 +144,23 @@ test("OwnPartitions.append answers a failed sync per partition", async () => {
   const outcomes = await owned.world.settle(owned.service.append(calls, { timeoutMs: 100 }));
   assert.is(refused(outcomes[0]).refused, "KAFKA_STORAGE_ERROR");
   assert.not(isRefused(outcomes[1] as object));
+});
+
+test("OwnPartitions.append decides for each partition of a request when that changes", async () => {
+  const replicated = TOPICS.map((topic) => ({ ...topic, partitions: [{ replicas: [1, 2] }] }));
+  const owned = await openTopics(replicated);
+  const { service, world, find } = owned;
+  const calls = TOPICS.map(({ id }) => appendCall(id as Uuid, ["a"], -1));
+  const appending = service.append(calls, { timeoutMs: 1000 });
+  assert.is(service.waiting.produces, 3);
+  find(ALPHA).fetchedBy(nodeId(2), { offset: 1, startOffset: 0, brokerEpoch: -1, leaderEpoch: -1 });
+  for (const id of [ALPHA, BETA]) find(id).follow(partitionImage(MOVED));
+  const outcomes = await world.settle(appending);
+  assert.equal(
+    outcomes.map((outcome) => (isRefused(outcome) ? outcome.refused : outcome.baseOffset)),
+    [0, "NOT_LEADER_OR_FOLLOWER", "REQUEST_TIMED_OUT"],
+  );
+  assert.equal([service.waiting.produces, find(GAMMA).waiters.size], [0, 0]);
 });
 
 test.run();
