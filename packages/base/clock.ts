@@ -41,6 +41,9 @@ export function scheduleBy<Handle>(timers: SystemTimers<Handle>): Clock["schedul
   return schedule;
 }
 
+/** In Node.js the global is a getter, which each use would call. */
+const { performance } = globalThis;
+
 /** The machine's clock. */
 export const systemClock: Clock = {
   now: () => Date.now(),

@@ -75,7 +75,8 @@ export function online(): Int32Array {
 
 /** Whether a directory has failed. It then stays offline until the next start. */
 export function isOffline({ offline }: Pick<LogDirectory, "offline">): boolean {
-  return Atomics.load(offline, 0) !== 0;
+  // Every read and append calls this. A plain load may be late, but a flag needs no ordering.
+  return offline[0] !== 0;
 }
 
 /** Marks a directory as failed. Returns whether it worked until now. */

@@ -37,6 +37,13 @@ export function isRefused<T extends object>(outcome: CallOutcome<T>): outcome is
   return (outcome as Partial<Refused>).refused !== undefined;
 }
 
+/** As `isRefused`. Fetch has a copy of its own, so that V8 sees only a few shapes in it. */
+export function isReadRefused<T extends { readonly sizeBytes: number }>(
+  outcome: CallOutcome<T>,
+): outcome is Refused {
+  return (outcome as Partial<Refused>).refused !== undefined;
+}
+
 export function codeOf({ refused }: Refused): number {
   return errors[refused].code;
 }

@@ -24,10 +24,12 @@ import {
   replicaOf,
   sessionRequestOf,
 } from "./fetch_request.ts";
+import { forDataPath } from "./services.ts";
 
 const NO_SESSION = 0;
 
-export function fetchEndpoint(services: FetchServices): Endpoint {
+export function fetchEndpoint(all: FetchServices): Endpoint {
+  const services = forDataPath(all);
   return endpoint(Fetch, {
     // There are no byte fields that could be a view of the buffer.
     readsInPlace: true,

@@ -4,7 +4,7 @@ import { int64Of } from "@odradek/base";
 import type { ClusterImage } from "@odradek/metadata";
 import { type ErrorName, errors } from "@odradek/protocol/errors";
 import type { FetchResponse } from "@odradek/protocol/messages/fetch";
-import { codeOf, isRefused, type Refused } from "../partitions/refused.ts";
+import { codeOf, isReadRefused, type Refused } from "../partitions/refused.ts";
 import type { FetchAnswer } from "../partitions/service.ts";
 import type { FetchPart } from "./fetch_reading.ts";
 import type { IncomingFetch } from "./fetch_request.ts";
@@ -16,6 +16,7 @@ type PartitionAnswer = TopicAnswer["partitions"][number];
 /** The first version whose errors name the current leader (KIP-951). */
 const LEADERS_SINCE = 16;
 const LEADERSHIP = new Set<ErrorName>(["NOT_LEADER_OR_FOLLOWER", "FENCED_LEADER_EPOCH"]);
+const NO_ERROR = errors.NONE.code;
 const NO_RECORDS = new Uint8Array(0);
 
 /** The request keeps the leases of the records until the response is sent. */
@@ -32,7 +33,7 @@ export function fetchAnswer(
     const { asked, outcome } = part;
     const { topic, topicId, partition } = asked;
     let answer: PartitionAnswer;
-    if (isRefused(outcome)) {
+    if (isReadRefused(outcome)) {
       answer = refusedPartition(fetch, part, outcome);
       if (answer.currentLeader?.leaderId !== undefined) leaders.push(answer.currentLeader.leaderId);
     } else {
@@ -47,7 +48,7 @@ export function fetchAnswer(
   // Followers know the addresses of all brokers.
   const hasLeaders = leaders.length > 0 && limits.replicaId < 0;
   return {
-    errorCode: errors.NONE.code,
+    errorCode: NO_ERROR,
     sessionId,
     responses,
     nodeEndpoints: hasLeaders
@@ -60,7 +61,7 @@ function readPartition(index: number, read: FetchAnswer, listsAborted: boolean):
   const { diverging } = read;
   return {
     partitionIndex: index,
-    errorCode: errors.NONE.code,
+    errorCode: NO_ERROR,
     highWatermark: int64Of(read.highWatermark),
     lastStableOffset: int64Of(read.lastStableOffset),
     logStartOffset: int64Of(read.logStartOffset),

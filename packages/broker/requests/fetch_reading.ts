@@ -2,7 +2,7 @@
 
 import { type TopicImage, topicNamed } from "@odradek/metadata";
 import { CLUSTER } from "@odradek/network";
-import { type CallOutcome, isRefused, type Refused } from "../partitions/refused.ts";
+import { type CallOutcome, isReadRefused, type Refused } from "../partitions/refused.ts";
 import type { FetchAnswer, FetchCall, MaybePromise, Outcomes } from "../partitions/service.ts";
 import type { Session, SessionEntry } from "../sessions/session.ts";
 import type { SessionPartition } from "../sessions/session_request.ts";
@@ -43,11 +43,11 @@ export class FetchReading {
     this.#deadlineMs = services.clock.monotonic() + request.maxWaitMs;
   }
 
-  /** Returns a promise only if it has to wait for records, the disk or another reactor. */
+  /** Returns no promise if the first read finds enough without the disk or another reactor. */
   read(): MaybePromise<Parts> {
     const parts = this.#readOnce(this.#resolveAll());
-    const isDone = !(parts instanceof Promise) && this.#isDone(parts, FIRST_READ);
-    return isDone ? parts : this.#readUntilDone(parts);
+    const isEnough = !(parts instanceof Promise) && this.#isEnough(parts, FIRST_READ);
+    return isEnough ? parts : this.#readUntilDone(parts);
   }
 
   /** Lets a partition without news rest in its session. Returns whether it does. */
@@ -61,16 +61,19 @@ export class FetchReading {
   }
 
   async #readUntilDone(first: MaybePromise<Parts>): Promise<Parts> {
+    const { services, context } = this.#fetch;
     let reading = first;
     let bytesBefore = FIRST_READ;
     for (;;) {
       const parts = reading instanceof Promise ? await reading : reading;
-      if (this.#isDone(parts, bytesBefore)) return parts;
+      if (this.#isEnough(parts, bytesBefore)) return parts;
+      const timeoutMs = this.#deadlineMs - services.clock.monotonic();
+      if (timeoutMs <= 0 || context.signal.aborted) return parts;
       bytesBefore = bytesOf(parts);
-      await this.#wait(parts);
+      await this.#wait(parts, timeoutMs);
       // A fetch may wait for as long as its client likes, so an ACL may have been revoked.
       const isResolved =
-        this.#session === undefined && this.#revision === this.#fetch.services.hooks.revision();
+        this.#session === undefined && this.#revision === services.hooks.revision();
       reading = this.#readOnce(isResolved ? parts : this.#resolveAll());
     }
   }
@@ -90,13 +93,13 @@ export class FetchReading {
     for (const part of parts) {
       if (part.call === undefined) continue;
       const outcome = outcomes[next++] ?? NOT_READ;
-      const isDeleted = isRefused(outcome) && outcome.refused === "UNKNOWN_TOPIC_OR_PARTITION";
+      const isDeleted = isReadRefused(outcome) && outcome.refused === "UNKNOWN_TOPIC_OR_PARTITION";
       part.outcome = isDeleted && this.#fetch.usesIds ? this.#missing(part.asked) : outcome;
     }
     return parts;
   }
 
-  #isDone(parts: Parts, bytesBefore: number): boolean {
+  #isEnough(parts: Parts, bytesBefore: number): boolean {
     let mayGetMore = this.#session?.hasRest === true;
     for (const { call, outcome } of parts) {
       if (call === undefined) continue;
@@ -105,18 +108,17 @@ export class FetchReading {
     }
     const bytes = bytesOf(parts);
     // If a wait has ended without more bytes, the client has to learn of something else.
-    if (!mayGetMore || bytes >= this.#bytesMin || bytes === bytesBefore) return true;
-    return this.#timeLeftMs <= 0 || this.#fetch.context.signal.aborted;
+    return !mayGetMore || bytes >= this.#bytesMin || bytes === bytesBefore;
   }
 
-  #wait(parts: Parts): Promise<void> {
+  #wait(parts: Parts, timeoutMs: number): Promise<void> {
     const { services, context, limits } = this.#fetch;
     const resting = this.#session?.nextWaking();
     const calls: FetchCall[] = [];
     const bytesFound: number[] = [];
     for (const part of parts) {
       const { call, outcome } = part;
-      if (call === undefined || isRefused(outcome) || this.rest(part)) continue;
+      if (call === undefined || isReadRefused(outcome) || this.rest(part)) continue;
       outcome.lease?.release();
       calls.push(call);
       bytesFound.push(outcome.sizeBytes);
@@ -130,14 +132,10 @@ export class FetchReading {
       listener: limits.listener,
       bytesMin: this.#bytesMin,
       bytesFound,
-      timeoutMs: this.#timeLeftMs,
+      timeoutMs,
       signal: context.signal,
       resting: this.#session?.hasRest === true ? resting : undefined,
     });
-  }
-
-  get #timeLeftMs(): number {
-    return this.#deadlineMs - this.#fetch.services.clock.monotonic();
   }
 
   /** Resolves and authorizes by the newest metadata. Nothing of it is kept for the next request. */
@@ -189,7 +187,7 @@ export class FetchReading {
 
 /** Whether the client must learn of the outcome at once, although it has no records. */
 function isUrgent(outcome: CallOutcome<FetchAnswer>): boolean {
-  return isRefused(outcome) || outcome.diverging !== undefined || outcome.nearer !== undefined;
+  return isReadRefused(outcome) || outcome.diverging !== undefined || outcome.nearer !== undefined;
 }
 
 function bytesOf(parts: Parts): number {
@@ -199,5 +197,5 @@ function bytesOf(parts: Parts): number {
 }
 
 function sizeOf(outcome: CallOutcome<FetchAnswer>): number {
-  return isRefused(outcome) ? 0 : outcome.sizeBytes;
+  return isReadRefused(outcome) ? 0 : outcome.sizeBytes;
 }

@@ -10,7 +10,7 @@ import * as assert from "uvu/assert";
 import { fakePartitions } from "../testing/fake_partitions.ts";
 import { clusterImage, testUuid } from "../testing/images.ts";
 import { answerOf, denying } from "../testing/requests.ts";
-import { sessionCache } from "../testing/session_caches.ts";
+import { emptyRead, sessionCache } from "../testing/session_caches.ts";
 import { fetchEndpoint } from "./fetch.ts";
 
 const test = suite("fetch request");
@@ -89,6 +89,34 @@ test("Fetch tells a session that its topic has gone, or that another has its nam
   const another = await fetch({ sessionId, sessionEpoch: 2 }, []);
   assert.is(another.error, "INCONSISTENT_TOPIC_ID");
   assert.is((await fetch({ sessionId: 0, sessionEpoch: -1 })).error, "UNKNOWN_TOPIC_ID");
+});
+
+test("Fetch authorizes each topic once, and reads a repeated partition once", async () => {
+  const ids = [testUuid(1), testUuid(2)];
+  const topics = ids.map((id, i) => ({ name: `t${i}`, id, partitions: [{}, {}] }));
+  const image = clusterImage({ topics });
+  const authorized: string[] = [];
+  const authorize: Hooks["authorize"] = (_, __, { name }) =>
+    (authorized.push(name), name === "t0");
+  const hooks = { ...allowAll, authorize };
+  const partitions = fakePartitions({ fetch: (c) => emptyRead({ highWatermark: c.bytesMax }) });
+  const clock = new SimulatedClock();
+  const services = { image: () => image, hooks, partitions, clock, config: configOf({}) };
+  const asked = (...indexes: number[]) =>
+    indexes.map((partition, i) => ({ partition, fetchOffset: 0n, partitionMaxBytes: i }));
+  const lists = [asked(1, 0, 1), asked(0)];
+  const named = lists.map((partitions, i) => ({ topicId: ids[i], partitions }));
+  const body = { maxWaitMs: 0, minBytes: 0, topics: named };
+  const endpoint = fetchEndpoint(services as never);
+  const { responses } = await answerOf(Fetch, endpoint, { version: VERSION, body });
+  const all = responses.flatMap((topic) => topic.partitions);
+  const shown = all.map((one) => [one.partitionIndex, errorName(one.errorCode), one.highWatermark]);
+  assert.equal(shown, [
+    [1, "NONE", 2n],
+    [0, "NONE", 1n],
+    [0, "TOPIC_AUTHORIZATION_FAILED", -1n],
+  ]);
+  assert.equal(authorized, ["t0", "t1"]);
 });
 
 test.run();

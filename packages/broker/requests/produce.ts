@@ -18,7 +18,7 @@ import { onlyBatch } from "../partitions/batches/validate.ts";
 import { countOwner } from "./belonging.ts";
 import { nodeEndpoints } from "./nodes.ts";
 import { hasRepeats } from "./per_partition.ts";
-import type { Services } from "./services.ts";
+import { forDataPath, type Services } from "./services.ts";
 import { isInternalTopic, requirePartition, resolveTopic, type TopicError } from "./topics.ts";
 
 type Topic = ProduceRequest["topicData"][number];
@@ -36,8 +36,10 @@ const ABORTABLE_SINCE = 11;
 const LEADERS_SINCE = 10;
 const ADMIN_CLIENT = "__admin_client";
 const ACKS_NONE = 0;
+const NO_ERROR = errors.NONE.code;
 
-export function produceEndpoint(services: ProduceServices): Endpoint {
+export function produceEndpoint(all: ProduceServices): Endpoint {
+  const services = forDataPath(all);
   return endpoint(Produce, {
     // Old librdkafka looks for 0 and gives up compression without it.
     advertised: [0, Produce.versions[1]],
@@ -238,7 +240,7 @@ function partitionAnswer(
   if (!isRefused(outcome)) {
     return {
       index,
-      errorCode: errors.NONE.code,
+      errorCode: NO_ERROR,
       baseOffset: int64Of(outcome.baseOffset),
       logAppendTimeMs: int64Of(outcome.logAppendTimeMs),
       logStartOffset: int64Of(outcome.logStartOffset),

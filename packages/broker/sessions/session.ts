@@ -11,7 +11,7 @@
 // that is not awake watches its partition (`partitions/replica/rest.ts`), and wakes on new records,
 // a new leader epoch, and when the partition is deleted or leaves this reactor.
 
-import { type CallOutcome, isRefused } from "../partitions/refused.ts";
+import { type CallOutcome, isReadRefused } from "../partitions/refused.ts";
 import type { Rest, Sleeper } from "../partitions/replica/rest.ts";
 import type { FetchAnswer, Waking } from "../partitions/service.ts";
 import { Waiters } from "../partitions/waiters.ts";
@@ -79,7 +79,8 @@ export class Session {
 
   get snapshot(): SessionSnapshot {
     const { id, epoch, usesIds, isFollower, owner } = this;
-    const entries = this.#entries().sort(byTurn);
+    const entries = this.#entries();
+    sortByTurn(entries);
     return { id, epoch, usesIds, isFollower, owner, partitions: entries.map((one) => one.asked) };
   }
 
@@ -96,23 +97,19 @@ export class Session {
   /** The entries that a fetch has to read. Those that had records most recently come last. */
   toRead(): readonly SessionEntry[] {
     const entries: SessionEntry[] = [];
-    let isSorted = true;
-    let turn = -1;
     for (const entry of this.#listed) {
       if (entry.state === "pending") this.#rouse(entry);
       entry.isListed = entry.state === "awake";
-      if (!entry.isListed) continue;
-      isSorted &&= turn < entry.turn;
-      turn = entry.turn;
-      entries.push(entry);
+      if (entry.isListed) entries.push(entry);
     }
-    this.#listed = isSorted ? entries : entries.sort(byTurn);
+    sortByTurn(entries);
+    this.#listed = entries;
     return entries.slice();
   }
 
   /** Records the result of a read. Returns whether the response has to include the partition. */
   report(entry: SessionEntry, outcome: CallOutcome<FetchAnswer>): boolean {
-    if (!isRefused(outcome) && outcome.sizeBytes > 0) entry.turn = this.#turns++;
+    if (!isReadRefused(outcome) && outcome.sizeBytes > 0) entry.turn = this.#turns++;
     return entry.report(outcome) || this.#hasEnded || entry.state === "forgotten";
   }
 
@@ -213,8 +210,19 @@ export class Session {
   }
 }
 
-function byTurn(a: SessionEntry, b: SessionEntry): number {
-  return a.turn - b.turn;
+/** Up to this length, an insertion sort is cheaper than setting up `Array.sort`. */
+const INSERTION_SORT_MAX = 16;
+
+function sortByTurn(entries: SessionEntry[]): void {
+  if (entries.length > INSERTION_SORT_MAX) return void entries.sort((a, b) => a.turn - b.turn);
+  for (let i = 1; i < entries.length; i++) {
+    const entry = entries[i] as SessionEntry;
+    let at = i;
+    for (; at > 0 && (entries[at - 1] as SessionEntry).turn > entry.turn; at--) {
+      entries[at] = entries[at - 1] as SessionEntry;
+    }
+    entries[at] = entry;
+  }
 }
 
 /** One partition of a session. Only the session changes it. */
@@ -244,7 +252,7 @@ export class SessionEntry implements Sleeper {
 
   /** Remembers the offsets of a result. Returns whether it has news for the client. */
   report(outcome: CallOutcome<FetchAnswer>): boolean {
-    if (isRefused(outcome)) {
+    if (isReadRefused(outcome)) {
       // The client also has to learn that the error is over.
       this.#highWatermark = NOT_REPORTED;
       return true;

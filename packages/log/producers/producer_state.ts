@@ -45,15 +45,27 @@ export function stateAfter(before: ProducerState | undefined, batch: Batch): Pro
   return {
     producerId,
     epoch,
-    batches: [...known.slice(1 - KEPT_BATCHES), kept],
+    batches: withNewest(known, kept),
     coordinatorEpoch: before?.coordinatorEpoch ?? -1,
     lastTimestamp: maxTimestamp,
     transactionFirstOffset: open < 0 && batch.isTransactional ? baseOffset : open,
   };
 }
 
+/** Allocates one array of the exact size, since it stays in memory until the next batch. */
+function withNewest(known: readonly KeptBatch[], newest: KeptBatch): KeptBatch[] {
+  const count = Math.min(known.length, KEPT_BATCHES - 1);
+  const batches = new Array<KeptBatch>(count + 1);
+  for (let i = 0; i < count; i++) batches[i] = known[known.length - count + i] as KeptBatch;
+  batches[count] = newest;
+  return batches;
+}
+
 export function duplicateOf(state: ProducerState, batch: Batch): KeptBatch | undefined {
   if (state.epoch !== batch.producerEpoch) return undefined;
+  // Nearly every batch continues the sequence, and then cannot be among the previous ones.
+  const last = lastSequence(state);
+  if (last !== NO_SEQUENCE && batch.baseSequence === addToSequence(last, 1)) return undefined;
   return state.batches.find(
     (kept) => kept.firstSequence === batch.baseSequence && kept.lastSequence === batch.lastSequence,
   );

@@ -228,6 +228,7 @@ export class ProducerStates {
    * or whose marker is not below the high watermark yet. Infinity if there is none.
    */
   firstUndecidedOffset(highWatermark: number): number {
+    if (this.#open === NONE_OPEN && this.#finished === NONE_FINISHED) return Infinity;
     this.committed(highWatermark);
     return this.#finished.reduce(
       (a, { firstOffset }) => Math.min(a, firstOffset),

@@ -13,10 +13,10 @@ const KNOWN_STRINGS = 256;
 /** By a hash of their bytes, whatever came last. */
 const known: (string | undefined)[] = Array.from({ length: KNOWN_STRINGS });
 /** A power of two. */
-const KNOWN_UUIDS = 256;
+const KNOWN_UUIDS = 1024;
 /** The same topics are named again and again: whatever came last, and its bytes as words. */
 const knownUuids: Uuid[] = Array.from({ length: KNOWN_UUIDS }, () => ZERO_UUID);
-const knownWords = Array.from({ length: KNOWN_UUIDS }, () => new Int32Array(4));
+const knownWords = new Int32Array(4 * KNOWN_UUIDS);
 /** Of a varlong whose value fits into 32 bits for sure. */
 const SHORT_VARINT_BYTES = 4;
 /** Converts eight bytes to a bigint or a float. */
@@ -125,17 +125,15 @@ export class Reader {
     const { bytes } = this;
     // Random, most of them, in every part.
     const slot = int32At(bytes, at) & (KNOWN_UUIDS - 1);
-    const words = knownWords[slot] as Int32Array;
     for (let i = 0; i < 4; i++) {
-      if (words[i] !== int32At(bytes, at + 4 * i)) return this.#newUuid(at, slot);
+      if (knownWords[4 * slot + i] !== int32At(bytes, at + 4 * i)) return this.#newUuid(at, slot);
     }
     return knownUuids[slot] as Uuid;
   }
 
   #newUuid(at: number, slot: number): Uuid {
     const uuid = uuidFromBytes(this.bytes.subarray(at, at + 16));
-    const words = knownWords[slot] as Int32Array;
-    for (let i = 0; i < 4; i++) words[i] = int32At(this.bytes, at + 4 * i);
+    for (let i = 0; i < 4; i++) knownWords[4 * slot + i] = int32At(this.bytes, at + 4 * i);
     knownUuids[slot] = uuid;
     return uuid;
   }

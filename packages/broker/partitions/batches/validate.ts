@@ -15,6 +15,7 @@ import { checkRecordSizes } from "@odradek/protocol/records/large_batch";
 import { plainRecords } from "@odradek/protocol/records/plain_records";
 import { RecordCursor } from "@odradek/protocol/records/record";
 import { Refusal } from "@odradek/protocol/refusal";
+import { int32At } from "@odradek/protocol/wire/big_endian";
 import { Malformed } from "@odradek/protocol/wire/malformed";
 import { RecordChecks, usualTimestamp } from "./record_checks.ts";
 
@@ -67,13 +68,12 @@ export function onlyBatch(records: Uint8Array | null, version: number): Batch {
 /** Undefined if no whole batch is there. */
 function nextBatch(bytes: Uint8Array): Batch | undefined {
   if (bytes.length < LOG_OVERHEAD_BYTES) return undefined;
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  const length = view.getInt32(LOG_OVERHEAD_BYTES - 4);
+  const length = int32At(bytes, LOG_OVERHEAD_BYTES - 4);
   if (length < RECORD_BYTES_MIN) {
     throw new Refusal("CORRUPT_MESSAGE", `Record batch length ${length} is too small`);
   }
   if (bytes.length < MAGIC_END) return undefined;
-  const magic = view.getInt8(MAGIC_END - 1);
+  const magic = ((bytes[MAGIC_END - 1] as number) << 24) >> 24;
   if (magic < 0 || magic > MAGIC) {
     throw new Refusal("CORRUPT_MESSAGE", `Unknown record batch magic ${magic}`);
   }
@@ -85,7 +85,7 @@ function nextBatch(bytes: Uint8Array): Batch | undefined {
       `Record batch size ${size} is smaller than a batch header`,
     );
   }
-  return new Batch(bytes.subarray(0, size));
+  return new Batch(size === bytes.length ? bytes : bytes.subarray(0, size));
 }
 
 /** Header and CRC. Refuses with INVALID_RECORD, MESSAGE_TOO_LARGE or CORRUPT_MESSAGE. */

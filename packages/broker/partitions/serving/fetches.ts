@@ -5,7 +5,7 @@ import type { Traffic } from "../../figures/traffic.ts";
 import type { Throttle } from "../../replication/throttle.ts";
 import { type Fetched, type FetchTerms, fetchFrom } from "../fetch.ts";
 import type { Partition } from "../partition.ts";
-import { type CallOutcome, isRefused, refusedBy } from "../refused.ts";
+import { type CallOutcome, isReadRefused, refusedBy } from "../refused.ts";
 import type { FetchAnswer, FetchCall, FetchLimits, MaybePromise, Outcomes } from "../service.ts";
 import type { PartitionAccess } from "./partition_access.ts";
 
@@ -87,7 +87,7 @@ function counted(fetched: Fetched, traffic: Traffic, { replicaId }: FetchTerms):
 }
 
 function subtract(answer: CallOutcome<FetchAnswer>, left: RemainingLimits): void {
-  if (isRefused(answer) || answer.sizeBytes <= 0) return;
+  if (isReadRefused(answer) || answer.sizeBytes <= 0) return;
   left.bytesLeft = Math.max(0, left.bytesLeft - answer.sizeBytes);
   left.minOneBatch = false;
 }
