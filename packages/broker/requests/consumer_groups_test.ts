@@ -102,7 +102,7 @@ test("invalid and oversized heartbeats do not reach the coordinator", async () =
     [{ memberEpoch: -2 }, /requires an InstanceId/],
     [{ memberEpoch: -3 }, /Invalid MemberEpoch -3/],
     [{ serverAssignor: "rack-aware" }, /expected uniform or range/],
-    [{ subscribedTopicRegex: "(" }, /not a valid regular expression/],
+    [{ subscribedTopicRegex: "(" }, /Invalid subscription pattern/],
   ];
   const { join, bench } = broker();
   for (const [fields, message] of table)

@@ -70,6 +70,6 @@ function invalid(pattern: string, reason: string): Refusal {
   const quoted = isLong ? `${pattern.slice(0, QUOTED_LENGTH_MAX)}…` : pattern;
   return new Refusal(
     "INVALID_REGULAR_EXPRESSION",
-    `SubscribedTopicRegex \`${quoted}\` is not a valid regular expression: ${reason}.`,
+    `Invalid subscription pattern \`${quoted}\`: ${reason}`,
   );
 }

@@ -25,7 +25,7 @@ test("matchTopics returns the names that match wholly, sorted", () => {
 test("checkTopicPattern rejects invalid and oversized patterns with the reason", () => {
   checkTopicPattern("a".repeat(PATTERN_LENGTH_MAX));
   const rejected: [string, RegExp][] = [
-    ["[", /^SubscribedTopicRegex `\[` is not a valid regular expression: .*missing/],
+    ["[", /^Invalid subscription pattern `\[`: .*missing/],
     ["a(?!b)", /lookahead/],
     ["(a{1000}){1000}", /too large/],
     ["a".repeat(PATTERN_LENGTH_MAX + 1), /`a{200}…`.* 4097 characters and the limit is 4096/],
