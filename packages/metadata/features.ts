@@ -12,6 +12,8 @@ export const ELIGIBLE_LEADERS = "eligible.leader.replicas.version";
 export const TRANSACTION_VERSION = "transaction.version";
 /** From level 1 on, brokers serve the consumer group protocol (KIP-848). */
 export const GROUP_VERSION = "group.version";
+/** From level 1 on, brokers serve streams groups (KIP-1071). */
+export const STREAMS_VERSION = "streams.version";
 
 /** The levels that this release supports. */
 export const SUPPORTED_FEATURES: ReadonlyMap<string, SupportedRange> = new Map([
@@ -20,7 +22,7 @@ export const SUPPORTED_FEATURES: ReadonlyMap<string, SupportedRange> = new Map([
   [ELIGIBLE_LEADERS, { min: 0, max: 1 }],
   [GROUP_VERSION, { min: 0, max: 1 }],
   ["share.version", { min: 0, max: 2 }],
-  ["streams.version", { min: 0, max: 1 }],
+  [STREAMS_VERSION, { min: 0, max: 1 }],
   [TRANSACTION_VERSION, { min: 0, max: 2 }],
 ]);
 
@@ -31,6 +33,7 @@ export const FRESH_METADATA_VERSION = 30;
 const FRESH_FEATURES: readonly { name: string; level: number; since: number }[] = [
   { name: ELIGIBLE_LEADERS, level: 1, since: 26 },
   { name: GROUP_VERSION, level: 1, since: 22 },
+  { name: STREAMS_VERSION, level: 1, since: 29 },
   { name: TRANSACTION_VERSION, level: 2, since: 24 },
 ];
 

@@ -11,7 +11,7 @@ import { checkTypeNames } from "./type_names.ts";
 
 const LINE_LENGTH_MAX = 100;
 /** Addresses, and imports of one name, which the formatter leaves on one line. */
-const UNBREAKABLE = /https?:\/\/|^import \{ \w+ \} from "/;
+const UNBREAKABLE = /https?:\/\/|^import (type )?\{ \w+ \} from "/;
 const FILE_LINES_MAX = 400;
 const TABLE_LINES_MAX = 600;
 const FUNCTION_LINES_MAX = 60;

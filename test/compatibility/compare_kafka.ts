@@ -163,16 +163,28 @@ interface Printed {
   readonly steps: readonly string[];
 }
 
+/** A step whose only differences are in status details, which are free text like error messages. */
+const OTHER_WORDING = /^ {3}(\S[^:\n]*): .*\n(?: {6}\S+\.statusDetail: .*\n)+(?! {6})/gm;
+
 export function parse(output: string): Printed[] {
   const printed: (Printed & { readonly steps: string[] })[] = [];
-  for (const line of output.split("\n")) {
+  const reworded = new Map<Printed | undefined, Set<string>>();
+  for (const line of output.replaceAll(OTHER_WORDING, "reworded $1\n").split("\n")) {
+    if (line.startsWith("reworded ")) {
+      const titles = reworded.get(printed.at(-1)) ?? new Set();
+      reworded.set(printed.at(-1), titles.add(line.slice("reworded ".length)));
+    }
     const head = /^(?:FAIL|ok {2}) (\S+)\.scn: (\d+) of (\d+) cases/.exec(line);
     if (head !== null) {
       const [, scenario = "", good, all] = head;
       printed.push({ scenario, failed: Number(all) - Number(good), steps: [] });
     } else if (/^ {3}\S/.test(line)) printed.at(-1)?.steps.push(line.trim());
   }
-  return printed;
+  return printed.map((one) => {
+    const passed = [...reworded.get(one) ?? []]
+      .filter((title) => !one.steps.some((step) => step.startsWith(`${title}: `)));
+    return { ...one, failed: one.failed - passed.length };
+  });
 }
 
 interface Problem {

@@ -50,6 +50,21 @@ export const DIFFERENT: readonly DifferentCase[] = [
     case: "a fetch with an epoch but no member id",
     because: "Kafka answers with an unknown error",
   },
+  {
+    scenario: "streams/tasks",
+    case: "a member that has missed a response",
+    because: "Kafka does not repeat the assignment, so the member's tasks do not run",
+  },
+  {
+    scenario: "streams/tasks",
+    case: "endpoints while tasks move",
+    because: "Kafka lists a task in transit under no endpoint, so clients route keys wrongly",
+  },
+  {
+    scenario: "streams/tasks",
+    case: "the endpoint of a member that has left",
+    because: "Kafka keeps the endpoint epoch when a member leaves, so others can keep its endpoint",
+  },
   ...Array.from({ length: METADATA_VERSIONS }, (_, version) => ({
     scenario: "metadata",
     case: `auto-creation: the first answer [v=${version}]`,
@@ -126,6 +141,11 @@ export const SCENARIOS: readonly string[] = [
   "consumer_groups",
   "consumer_group_offsets",
   "consumer_group_migration",
+  "streams/validation",
+  "streams/topics",
+  "streams/tasks",
+  "streams/static_members",
+  "streams/offsets",
   "committed",
   "coordinators",
   "configs",

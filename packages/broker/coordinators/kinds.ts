@@ -4,6 +4,7 @@ import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
 import { groupDriver } from "../groups/driver.ts";
 import { groupsFold, type GroupTypes } from "../groups/fold.ts";
 import { consumerGroupSettings, type GroupSettings } from "../groups/settings.ts";
+import { streamsGroupSettings } from "../groups/streams/settings.ts";
 import {
   type InternalTopic,
   OFFSETS_TOPIC,
@@ -76,6 +77,7 @@ export function groupSettings(config: ResolvedConfig): CoordinatorSettings<Group
       retentionMs: config.value("offsets.retention.minutes") * MINUTE_MS,
       batchBytesMax: config.value("message.max.bytes"),
       consumer: consumerGroupSettings(config),
+      streams: streamsGroupSettings(config),
     },
   };
 }

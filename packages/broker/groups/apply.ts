@@ -26,6 +26,7 @@ import {
   withOffsets,
   withoutGroup,
 } from "./state.ts";
+import { STREAMS_STORAGE } from "./streams/storage.ts";
 
 type RecordOf<Type> = Extract<GroupRecord, { readonly type: Type }>;
 
@@ -34,6 +35,7 @@ const STORAGE: {
 } = {
   classic: CLASSIC_STORAGE,
   consumer: CONSUMER_STORAGE,
+  streams: STREAMS_STORAGE,
 };
 
 /** The tombstones that delete a group of any type, without its offsets. */
@@ -58,6 +60,13 @@ export function applyGroupRecord(
     case "ConsumerGroupCurrentMemberAssignment":
     case "ConsumerGroupRegularExpression":
       return applyTypedRecord(state, CONSUMER_STORAGE, record);
+    case "StreamsGroupMetadata":
+    case "StreamsGroupTopology":
+    case "StreamsGroupMemberMetadata":
+    case "StreamsGroupTargetAssignmentMetadata":
+    case "StreamsGroupTargetAssignmentMember":
+    case "StreamsGroupCurrentMemberAssignment":
+      return applyTypedRecord(state, STREAMS_STORAGE, record);
     case "OffsetCommit":
       return applyOffset(state, record, place);
     case "LegacyOffsetCommit":

@@ -18,6 +18,13 @@ import type {
   PatternsResolvedCommand,
   TargetsComputedCommand,
 } from "./consumer/commands.ts";
+import type {
+  AssignTasksEffect,
+  DescribeStreamsGroupQuery,
+  StreamsHeartbeatCommand,
+  StreamsInternalCommand,
+  StreamsReplies,
+} from "./streams/commands.ts";
 
 export interface OffsetToCommit {
   readonly topic: string;
@@ -129,22 +136,30 @@ export type RequestCommand =
   | ClassicRequestCommand
   | ConsumerHeartbeatCommand
   | PatternsResolvedCommand
+  | StreamsHeartbeatCommand
   | CommitOffsetsCommand
   | FetchOffsetsCommand
   | DeleteOffsetsCommand
   | DeleteGroupCommand;
 
 export type GroupCommand =
-  RequestCommand | ClassicTimerCommand | MemberTimeoutCommand | TargetsComputedCommand | GroupChore;
+  | RequestCommand
+  | ClassicTimerCommand
+  | MemberTimeoutCommand
+  | TargetsComputedCommand
+  | StreamsInternalCommand
+  | GroupChore;
 
 /** Work that is too long for a decision. */
 export type GroupEffect =
   | ComputeTargetsEffect
+  | AssignTasksEffect
   /** Decides a command once this decision is committed, which lets other requests run. */
   | { readonly type: "decideLater"; readonly command: GroupCommand };
 
 export type GroupQuery =
   | DescribeConsumerGroupQuery
+  | DescribeStreamsGroupQuery
   | FetchOffsetsCommand
   | { readonly type: "describeGroup"; readonly groupId: string }
   | {
@@ -160,7 +175,7 @@ export type GroupDescription = DescribeGroupsResponse["groups"][number];
 export type GroupListing = ListGroupsResponse["groups"][number];
 
 /** By the type of the command or query. */
-export interface GroupReplies extends ConsumerReplies {
+export interface GroupReplies extends ConsumerReplies, StreamsReplies {
   readonly joinGroup: JoinGroupResponse;
   readonly syncGroup: SyncGroupResponse;
   readonly heartbeat: { readonly errorCode: number };

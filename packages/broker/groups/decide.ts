@@ -22,6 +22,10 @@ import { guardReservedGroup } from "./reserved/guard.ts";
 import type { GroupSettings } from "./settings.ts";
 import type { GroupsState } from "./state.ts";
 import { type GroupReply, DecisionDraft } from "./decision_draft.ts";
+import { describeStreamsGroup } from "./streams/decide/describe.ts";
+import { decideStreamsHeartbeat } from "./streams/decide/heartbeat.ts";
+import { decideStreamsTimeout } from "./streams/decide/members.ts";
+import { decideInitialDelayDue, decideTasksAssigned } from "./streams/decide/targets.ts";
 
 /** Throws Refusal for the caller: then nothing has changed. */
 export function decideGroups(
@@ -47,6 +51,12 @@ function carryOut(draft: DecisionDraft, command: GroupCommand): void {
       return decidePatternsResolved(draft, command);
     case "targetsComputed":
       return decideTargetsComputed(draft, command);
+    case "streamsHeartbeat":
+      return decideStreamsHeartbeat(draft, command);
+    case "initialDelayDue":
+      return decideInitialDelayDue(draft, command.groupId);
+    case "tasksAssigned":
+      return decideTasksAssigned(draft, command);
     case "commitOffsets":
       return decideCommitOffsets(draft, command);
     case "fetchOffsets":
@@ -79,6 +89,7 @@ function decideClassicRequest(draft: DecisionDraft, command: ClassicMemberComman
 function decideMemberTimeout(draft: DecisionDraft, command: MemberTimeoutCommand): void {
   const group = draft.group(command.groupId);
   if (group?.type === "consumer") decideConsumerTimeout(draft, group, command);
+  if (group?.type === "streams") decideStreamsTimeout(draft, group, command);
 }
 
 /** Answers a query from the committed state. */
@@ -90,6 +101,8 @@ export function answerGroups(committed: GroupsState, query: GroupQuery): GroupRe
       return describeGroup(committed, query);
     case "describeConsumerGroup":
       return describeConsumerGroup(committed, query);
+    case "describeStreamsGroup":
+      return describeStreamsGroup(committed, query);
     case "listGroups":
       return listGroups(committed, query);
     default:

@@ -5,6 +5,7 @@ import type { Driver } from "../coordinators/driver.ts";
 import { Slices } from "../slices.ts";
 import { computeTargets } from "./consumer/targets.ts";
 import type { GroupTypes } from "./fold.ts";
+import { computeTaskTargets } from "./streams/decide/targets.ts";
 
 export function groupDriver({ clock }: { readonly clock: Clock }): Driver<GroupTypes> {
   return {
@@ -19,6 +20,11 @@ export function groupDriver({ clock }: { readonly clock: Clock }): Driver<GroupT
           const { job } = effect;
           const changes = await slices.run(computeTargets(job));
           return { type: "targetsComputed", groupId: job.group.id, job, changes, written: 0 };
+        }
+        case "assignTasks": {
+          const { job } = effect;
+          const changes = await slices.run(computeTaskTargets(job));
+          return { type: "tasksAssigned", groupId: job.group.id, job, changes, written: 0 };
         }
       }
     },

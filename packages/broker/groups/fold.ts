@@ -36,6 +36,7 @@ const SPLIT: ReadonlySet<GroupCommand["type"]> = new Set<GroupCommand["type"]>([
   "expire",
   "forgetTopics",
   "targetsComputed",
+  "tasksAssigned",
 ]);
 
 export const groupsFold: Fold<GroupTypes> = {

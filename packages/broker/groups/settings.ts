@@ -7,6 +7,7 @@ import {
   type ResolvedConfig,
 } from "@odradek/metadata/configs/mod";
 import { assignorName } from "./assignors/mod.ts";
+import type { StreamsGroupSettings } from "./streams/settings.ts";
 
 export interface GroupSettings {
   readonly initialRebalanceDelayMs: number;
@@ -18,6 +19,7 @@ export interface GroupSettings {
   /** The broker's limit for a batch, into which the records of a decision must fit. */
   readonly batchBytesMax: number;
   readonly consumer: ConsumerGroupSettings;
+  readonly streams: StreamsGroupSettings;
 }
 
 export interface ConsumerGroupSettings {

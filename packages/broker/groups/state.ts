@@ -6,9 +6,10 @@ import type { ClassicGroup } from "./classic/group.ts";
 import type { ConsumerGroup } from "./consumer/group.ts";
 import { type GroupOffsets, NO_OFFSETS } from "./offsets/group_offsets.ts";
 import type { ReservedGroup } from "./reserved/reserved_group.ts";
+import type { StreamsGroup } from "./streams/group.ts";
 
 /** A group of any served type. */
-export type Group = ClassicGroup | ConsumerGroup;
+export type Group = ClassicGroup | ConsumerGroup | StreamsGroup;
 export type GroupOfType<Type extends Group["type"]> = Extract<Group, { readonly type: Type }>;
 
 export interface GroupsState {

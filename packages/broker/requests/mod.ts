@@ -49,6 +49,9 @@ import { offsetDeleteEndpoint } from "./offset_delete.ts";
 import { offsetFetchEndpoint } from "./offset_fetch.ts";
 import { offsetForLeaderEpochEndpoint } from "./offset_for_leader_epoch.ts";
 import { produceEndpoint } from "./produce.ts";
+import { streamsGroupDescribeEndpoint } from "./streams_group_describe.ts";
+import { streamsGroupHeartbeatEndpoint } from "./streams_group_heartbeat.ts";
+import { topologyDescriptionUpdateEndpoint } from "./streams_group_topology_description_update.ts";
 import { syncGroupEndpoint } from "./sync_group.ts";
 import type { Services } from "./services.ts";
 import { txnOffsetCommitEndpoint } from "./txn_offset_commit.ts";
@@ -85,19 +88,7 @@ export function brokerEndpoints(
     ...forwardedEndpoints(services),
     ...SASL_ENDPOINTS,
     ...delegationTokenEndpoints(services),
-    joinGroupEndpoint(services),
-    syncGroupEndpoint(services),
-    heartbeatEndpoint(services),
-    leaveGroupEndpoint(services),
-    consumerGroupHeartbeatEndpoint(services),
-    consumerGroupDescribeEndpoint(services),
-    offsetCommitEndpoint(services),
-    txnOffsetCommitEndpoint(services),
-    offsetFetchEndpoint(services),
-    offsetDeleteEndpoint(services),
-    listGroupsEndpoint(services),
-    describeGroupsEndpoint(services),
-    deleteGroupsEndpoint(services),
+    ...groupEndpoints(services),
     addPartitionsToTxnEndpoint(services),
     addOffsetsToTxnEndpoint(services),
     endTxnEndpoint(services),
@@ -113,4 +104,25 @@ export function brokerEndpoints(
   }, services);
   endpoints.push(apiVersions);
   return endpoints;
+}
+
+function groupEndpoints(services: Services): Endpoint[] {
+  return [
+    joinGroupEndpoint(services),
+    syncGroupEndpoint(services),
+    heartbeatEndpoint(services),
+    leaveGroupEndpoint(services),
+    consumerGroupHeartbeatEndpoint(services),
+    consumerGroupDescribeEndpoint(services),
+    streamsGroupHeartbeatEndpoint(services),
+    streamsGroupDescribeEndpoint(services),
+    topologyDescriptionUpdateEndpoint(services),
+    offsetCommitEndpoint(services),
+    txnOffsetCommitEndpoint(services),
+    offsetFetchEndpoint(services),
+    offsetDeleteEndpoint(services),
+    listGroupsEndpoint(services),
+    describeGroupsEndpoint(services),
+    deleteGroupsEndpoint(services),
+  ];
 }

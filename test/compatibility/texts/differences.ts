@@ -108,8 +108,8 @@ const BROKER_SETTINGS = namesOf(`allow.everyone.if.no.acl.found sasl.enabled.mec
   sasl.oauthbearer.allow.unverified.issuer`);
 const OTHER_APIS = namesOf(`ShareGroupHeartbeat ShareGroupDescribe ShareFetch ShareAcknowledge
   InitializeShareGroupState ReadShareGroupState WriteShareGroupState DeleteShareGroupState
-  ReadShareGroupStateSummary StreamsGroupHeartbeat StreamsGroupDescribe DescribeShareGroupOffsets
-  AlterShareGroupOffsets DeleteShareGroupOffsets StreamsGroupTopologyDescriptionUpdate
+  ReadShareGroupStateSummary DescribeShareGroupOffsets
+  AlterShareGroupOffsets DeleteShareGroupOffsets
   UnregisterController TxnOffsetCommit`);
 
 const UNLISTED = /^(?:console-consumer-N|live848)(?: |$)|'console-consumer-N'/;
@@ -297,17 +297,17 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     ours: "Requests for unimplemented features are UNSUPPORTED.",
-    reason: "These are the newer group protocols. Two of the requests, and version 6 " +
+    reason: "Share groups are not implemented. Two of the requests, and version 6 " +
       "of TxnOffsetCommit, are new in Kafka 4.4.",
     files: "broker-api-versions",
     without: OTHER_APIS.map((name) => `\t${name}(`),
   },
   {
     ours: "Unimplemented features are not finalized.",
-    reason: "These are the newer group protocols.",
+    reason: "Share groups are not implemented.",
     files: "features-describe",
     rewrite: linesOf((line) =>
-      line.replace(/^(Feature: (?:share|streams).*FinalizedVersionLevel: )[12] /, "$10 ")
+      line.replace(/^(Feature: share.*FinalizedVersionLevel: )[12] /, "$10 ")
     ),
   },
   {

@@ -1,5 +1,6 @@
 // Requests about groups and transactions.
 
+import { streamsRequest, topologyOf } from "@odradek/broker/testing/groups/streams_bench";
 import { AddOffsetsToTxn } from "@odradek/protocol/messages/add_offsets_to_txn";
 import { AddPartitionsToTxn } from "@odradek/protocol/messages/add_partitions_to_txn";
 import { ConsumerGroupDescribe } from "@odradek/protocol/messages/consumer_group_describe";
@@ -18,6 +19,9 @@ import { ListTransactions } from "@odradek/protocol/messages/list_transactions";
 import { OffsetCommit } from "@odradek/protocol/messages/offset_commit";
 import { OffsetDelete } from "@odradek/protocol/messages/offset_delete";
 import { OffsetFetch } from "@odradek/protocol/messages/offset_fetch";
+import { StreamsGroupDescribe } from "@odradek/protocol/messages/streams_group_describe";
+import { StreamsGroupHeartbeat } from "@odradek/protocol/messages/streams_group_heartbeat";
+import { StreamsGroupTopologyDescriptionUpdate } from "@odradek/protocol/messages/streams_group_topology_description_update";
 import { SyncGroup } from "@odradek/protocol/messages/sync_group";
 import { TxnOffsetCommit } from "@odradek/protocol/messages/txn_offset_commit";
 import { WriteTxnMarkers } from "@odradek/protocol/messages/write_txn_markers";
@@ -65,6 +69,29 @@ export const GROUPS: readonly AccessRow[] = [
       subscribedTopicNames: [topic],
     }),
     needs: [needs("Read Group"), needs("Describe Topic")],
+  }),
+  broker(StreamsGroupHeartbeat, 1, {
+    // The epoch makes it invalid, so that it creates no group.
+    body: ({ group: groupId, topic }) =>
+      streamsRequest({
+        groupId,
+        memberEpoch: 1,
+        topology: topologyOf({ s: { sourceTopics: [topic] } }),
+      }),
+    needs: [needs("Read Group"), needs("Describe Topic")],
+  }),
+  broker(StreamsGroupDescribe, 1, {
+    body: ({ group }) => ({ groupIds: [group], includeAuthorizedOperations: true }),
+    needs: [needs("Describe Group")],
+  }),
+  broker(StreamsGroupTopologyDescriptionUpdate, 0, {
+    body: ({ group: groupId }) => ({
+      groupId,
+      memberId: "m",
+      topologyEpoch: 0,
+      topologyDescription: { subtopologies: [], globalStores: [] },
+    }),
+    needs: [needs("Read Group")],
   }),
   broker(ConsumerGroupDescribe, 1, {
     body: ({ group }) => ({ groupIds: [group], includeAuthorizedOperations: true }),

@@ -42,11 +42,8 @@ export const WAITING_APIS: readonly string[] = [
   "WriteShareGroupState",
   "DeleteShareGroupState",
   "ReadShareGroupStateSummary",
-  "StreamsGroupHeartbeat",
-  "StreamsGroupDescribe",
   "DescribeShareGroupOffsets",
   "AlterShareGroupOffsets",
   "DeleteShareGroupOffsets",
-  "StreamsGroupTopologyDescriptionUpdate",
   "UnregisterController",
 ];

@@ -8,12 +8,14 @@ export function listGroups(
   { groups }: GroupsState,
   { states, types }: Extract<GroupQuery, { readonly type: "listGroups" }>,
 ): { readonly groups: readonly GroupListing[] } {
+  // Kafka matches the state NotReady only by the filter `not_ready`.
+  const wanted = states.map((state) => (state === "not_ready" ? "notready" : state));
   const listed = [...groups.values()]
     .filter(({ type }) => types.length === 0 || types.includes(type))
     .map((group) => {
       const { protocolType, state } = typeOf(group).overview(group);
       return { groupId: group.id, protocolType, groupState: state, groupType: group.type };
     })
-    .filter(({ groupState }) => states.length === 0 || states.includes(groupState.toLowerCase()));
+    .filter(({ groupState }) => wanted.length === 0 || wanted.includes(groupState.toLowerCase()));
   return { groups: listed };
 }

@@ -4,7 +4,6 @@ import { Refusal } from "@odradek/protocol/refusal";
 import { joinRefused } from "../classic/answers.ts";
 import type { GroupCommand } from "../commands.ts";
 import type { DecisionDraft } from "../decision_draft.ts";
-import { hasRecordsOf } from "./reserved_group.ts";
 
 /** Returns true if the command needs no further decision. Throws Refusal to reject it. */
 export function guardReservedGroup(draft: DecisionDraft, command: GroupCommand): boolean {
@@ -13,21 +12,19 @@ export function guardReservedGroup(draft: DecisionDraft, command: GroupCommand):
   const group = draft.state.reserved.get(groupId);
   if (group === undefined || group.isOverwritten) return false;
   if (command.type === "expire") return true;
-  const kind = hasRecordsOf(group, "ShareGroup") ? "share group" : "streams group";
-  const detail = `Group ${groupId} is a ${kind}, which this broker cannot serve`;
+  const detail = `Group ${groupId} is a share group, which this broker cannot serve`;
   switch (command.type) {
     case "joinGroup":
       draft.reply(draft.call, joinRefused("INCONSISTENT_GROUP_PROTOCOL", ""));
       return true;
     case "consumerHeartbeat":
+    case "streamsHeartbeat":
     case "commitOffsets":
       throw new Refusal("GROUP_ID_NOT_FOUND", detail);
     case "deleteOffsets":
-      throw new Refusal("NON_EMPTY_GROUP", detail);
     case "deleteGroup":
       // A share group also has state in `__share_group_state`, which would be left behind.
-      if (kind === "share group") throw new Refusal("NON_EMPTY_GROUP", detail);
-      return false;
+      throw new Refusal("NON_EMPTY_GROUP", detail);
     default:
       return false;
   }

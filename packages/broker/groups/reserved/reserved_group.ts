@@ -1,4 +1,4 @@
-// Records of which only the keys are kept: those of a share or streams group that Kafka wrote,
+// Records of which only the keys are kept: those of a share group that Kafka wrote,
 // which reserve its id, and those that a group of any type left behind when its id was taken over.
 
 import type { PersistentMap } from "@odradek/metadata";

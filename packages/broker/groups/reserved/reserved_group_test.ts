@@ -1,4 +1,4 @@
-// Groups that a Kafka coordinator wrote with the share or streams protocol, and the records that
+// Groups that a Kafka coordinator wrote with the share protocol, and the records that
 // an older release left behind when it overwrote a consumer group.
 
 import { ZERO_UUID } from "@odradek/base";
@@ -6,6 +6,7 @@ import { decodeGroupRecord, type GroupRecord } from "@odradek/protocol/schemas/g
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { heartbeatCommand, JOIN } from "../../testing/groups/consumer_bench.ts";
+import { streamsRequest } from "../../testing/groups/streams_bench.ts";
 import { GroupBench, TEST_GROUP as groupId } from "../../testing/group_bench.ts";
 import { applyGroupRecord } from "../apply.ts";
 import { emptyClassicGroup } from "../classic/group.ts";
@@ -47,8 +48,7 @@ const ACTIVE = [
   epochRecord(groupId, 2, 0n),
   COMMITTED,
 ];
-const SHARE = [record("ShareGroupMetadata")];
-const STREAMS = [record("StreamsGroupTopology"), record("StreamsGroupMetadata"), COMMITTED];
+const SHARE = [record("ShareGroupMetadata"), COMMITTED];
 const ACTIVE_TOMBSTONES = [
   "-ConsumerGroupCurrentMemberAssignment",
   "-ConsumerGroupTargetAssignmentMember",
@@ -75,40 +75,25 @@ function written({ log }: GroupBench): string[] {
 }
 
 test("expire leaves groups of other protocols and their offsets alone", () => {
-  const bench = loaded(STREAMS);
+  const bench = loaded(SHARE);
   bench.ask({ type: "expire", groupId });
   assert.equal([written(bench), bench.committed], [[], ["t 0"]]);
 });
 
-test("requests of other protocols cannot change a share group or a streams group", () => {
-  for (const records of [SHARE, STREAMS]) {
-    const bench = loaded(records);
-    const table: [GroupCommand, string][] = [
-      [bench.joinCommand(), "INCONSISTENT_GROUP_PROTOCOL"],
-      [heartbeatCommand("a", 0, JOIN), "GROUP_ID_NOT_FOUND"],
-      [COMMIT, "GROUP_ID_NOT_FOUND"],
-      [{ ...COMMIT, transaction: { producerId: 1, producerEpoch: 0 } }, "GROUP_ID_NOT_FOUND"],
-      [{ type: "deleteOffsets", groupId, topics: [] }, "NON_EMPTY_GROUP"],
-    ];
-    for (const [command, error] of table) assert.is(bench.answer(command)?.error, error);
-    assert.equal(written(bench), []);
-  }
-});
-
-test("deleteGroup deletes a streams group in Kafka's order, but never a share group", () => {
-  const bench = loaded(STREAMS);
-  assert.is(bench.answer({ type: "deleteGroup", groupId })?.error, "NONE");
-  assert.equal(written(bench), [
-    "-OffsetCommit",
-    "-StreamsGroupTargetAssignmentMetadata",
-    "-StreamsGroupMetadata",
-    "-StreamsGroupTopology",
-    "-GroupMetadata",
-  ]);
-  assert.equal([bench.state.groups.size, bench.state.reserved.size], [0, 0]);
-  const share = loaded(SHARE);
-  assert.is(share.answer({ type: "deleteGroup", groupId })?.error, "NON_EMPTY_GROUP");
-  assert.equal(written(share), []);
+test("requests of other protocols cannot change or delete a share group", () => {
+  const bench = loaded(SHARE);
+  const client = { version: 1, clientId: "", clientHost: "" };
+  const table: [GroupCommand, string][] = [
+    [bench.joinCommand(), "INCONSISTENT_GROUP_PROTOCOL"],
+    [heartbeatCommand("a", 0, JOIN), "GROUP_ID_NOT_FOUND"],
+    [{ type: "streamsHeartbeat", request: streamsRequest({}), ...client }, "GROUP_ID_NOT_FOUND"],
+    [COMMIT, "GROUP_ID_NOT_FOUND"],
+    [{ ...COMMIT, transaction: { producerId: 1, producerEpoch: 0 } }, "GROUP_ID_NOT_FOUND"],
+    [{ type: "deleteOffsets", groupId, topics: [] }, "NON_EMPTY_GROUP"],
+    [{ type: "deleteGroup", groupId }, "NON_EMPTY_GROUP"],
+  ];
+  for (const [command, error] of table) assert.is(bench.answer(command)?.error, error);
+  assert.equal(written(bench), []);
 });
 
 test("a new consumer group deletes the members that an older release left behind", () => {

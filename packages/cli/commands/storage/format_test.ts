@@ -79,6 +79,7 @@ test("storage format --standalone writes the one voter", async ({ folder }) => {
     ["metadata.version", 29],
     ["eligible.leader.replicas.version", 1],
     ["group.version", 1],
+    ["streams.version", 1],
     ["transaction.version", 2],
     ["share.version", 1],
   ]);

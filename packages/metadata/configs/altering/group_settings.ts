@@ -49,6 +49,18 @@ export function checkGroupSettings(
     }
   }
   for (const kind of KINDS) checkBeats(kind, settings, config);
+  checkStreamsSettings(settings);
+}
+
+function checkStreamsSettings(settings: ReadonlyMap<string, string>): void {
+  const assignor = settings.get("streams.assignor.name")?.trim() ?? "sticky";
+  if (assignor !== "sticky") {
+    throw invalid(`Invalid streams.assignor.name "${assignor}": expected sticky`);
+  }
+  const tags = settings.get("streams.rack.aware.assignment.tags")?.split(",") ?? [];
+  if (new Set(tags.map((tag) => tag.trim())).size < tags.length) {
+    throw invalid(`streams.rack.aware.assignment.tags lists a tag twice: ${tags.join()}`);
+  }
 }
 
 function checkValue(name: string, text: string): void {

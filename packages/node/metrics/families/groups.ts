@@ -34,18 +34,20 @@ export function groupFamilies(
       })),
     },
     stateFamily(groups, "consumer"),
+    stateFamily(groups, "streams"),
     ...(withLags ? lagFamilies(groups) : []),
   ];
 }
 
 /** Kafka's labels of the states, by group type. */
 const STATES = {
-  consumer: ["empty", "assigning", "reconciling", "stable"],
+  consumer: ["Empty", "Assigning", "Reconciling", "Stable"],
+  streams: ["Empty", "NotReady", "Assigning", "Reconciling", "Stable"],
 } as const;
 
 function stateFamily(groups: readonly GroupLag[], type: keyof typeof STATES): Family {
   const ofType = groups.filter((group) => group.type === type);
-  const byState = Map.groupBy(ofType, ({ state }) => state.toLowerCase());
+  const byState = Map.groupBy(ofType, ({ state }) => state);
   return {
     name: `kafka_server_group_coordinator_metrics_${type}_group_count`,
     help: `Groups of the ${type} protocol by state.`,

@@ -1,0 +1,96 @@
+// The records of streams groups in `__consumer_offsets`, byte for byte as Kafka 4.4 writes them.
+
+import type { GroupRecord } from "@odradek/protocol/schemas/group/mod";
+import { TOMBSTONE } from "../records.ts";
+import type { CurrentTasks, StreamsGroup, StreamsMember } from "./group.ts";
+import { type Tasks, type TaskSet, taskIdsOf, taskListsOf } from "./tasks.ts";
+import type { Topology } from "./topology/topology.ts";
+
+export type StreamsRecord = Extract<GroupRecord, { readonly type: `StreamsGroup${string}` }>;
+
+/** The key of a member's records. */
+export interface StreamsMemberKey {
+  readonly groupId: string;
+  readonly memberId: string;
+}
+
+/** The stored number of each member state. They are one higher than those of consumer groups. */
+export const STATE_CODES = { stable: 1, unrevoked: 2, unreleased: 3 } as const;
+
+const version = 0;
+
+export function streamsGroupRecord(groupId: string, value: StreamsGroup["metadata"]): GroupRecord {
+  return { type: "StreamsGroupMetadata", key: { groupId }, version, value };
+}
+
+export function topologyRecord(groupId: string, value: Topology): GroupRecord {
+  return { type: "StreamsGroupTopology", key: { groupId }, version, value };
+}
+
+export function streamsMemberRecord(
+  key: StreamsMemberKey,
+  value: StreamsMember["metadata"],
+): GroupRecord {
+  return { type: "StreamsGroupMemberMetadata", key, version, value };
+}
+
+export function targetTasksRecord(key: StreamsMemberKey, target: Tasks): GroupRecord {
+  return { type: "StreamsGroupTargetAssignmentMember", key, version, value: taskListsOf(target) };
+}
+
+export function targetEpochRecord(groupId: string, epoch: number, atMs: number): GroupRecord {
+  const value = { assignmentEpoch: epoch, assignmentTimestamp: BigInt(atMs) };
+  return { type: "StreamsGroupTargetAssignmentMetadata", key: { groupId }, version, value };
+}
+
+export function currentTasksRecord(key: StreamsMemberKey, current: CurrentTasks): GroupRecord {
+  const { assigned, revoking } = current;
+  const value = {
+    memberEpoch: current.epoch,
+    previousMemberEpoch: current.previousEpoch,
+    state: STATE_CODES[current.state],
+    activeTasks: withEpochs(assigned.active),
+    standbyTasks: withoutEpochs(assigned.standby),
+    warmupTasks: withoutEpochs(assigned.warmup),
+    activeTasksPendingRevocation: withEpochs(revoking.active),
+    standbyTasksPendingRevocation: withoutEpochs(revoking.standby),
+    warmupTasksPendingRevocation: withoutEpochs(revoking.warmup),
+  };
+  return { type: "StreamsGroupCurrentMemberAssignment", key, version, value };
+}
+
+function withEpochs(set: TaskSet) {
+  return taskIdsOf(set).map(({ subtopologyId, partitions }) => {
+    const epochs = set.get(subtopologyId);
+    return {
+      subtopologyId,
+      partitions,
+      assignmentEpochs: partitions.map((p) => epochs?.get(p) ?? 0),
+    };
+  });
+}
+
+function withoutEpochs(set: TaskSet) {
+  return taskIdsOf(set).map((ids) => ({ ...ids, assignmentEpochs: [] }));
+}
+
+/** In the order that Kafka needs to replay them. */
+export function streamsMemberTombstones(key: StreamsMemberKey): GroupRecord[] {
+  return [
+    { type: "StreamsGroupCurrentMemberAssignment", key, ...TOMBSTONE },
+    { type: "StreamsGroupTargetAssignmentMember", key, ...TOMBSTONE },
+    { type: "StreamsGroupMemberMetadata", key, ...TOMBSTONE },
+  ];
+}
+
+export function streamsGroupTombstones(group: StreamsGroup): GroupRecord[] {
+  const { id: groupId, members, targets } = group;
+  const memberIds = new Set([...members, ...targets].map(([memberId]) => memberId));
+  const key = { groupId };
+  return [
+    ...[...memberIds].flatMap((memberId) => streamsMemberTombstones({ groupId, memberId })),
+    { type: "StreamsGroupTargetAssignmentMetadata", key, ...TOMBSTONE },
+    { type: "StreamsGroupMetadata", key, ...TOMBSTONE },
+    { type: "StreamsGroupTopology", key, ...TOMBSTONE },
+  ];
+}

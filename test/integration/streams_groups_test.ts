@@ -1,0 +1,93 @@
+// Streams groups on a node: `streams.version` is raised while it runs, internal topics are created,
+// a large group is assigned in the background, and the group survives a restart.
+
+import { setTimeout as sleep } from "node:timers/promises";
+import {
+  streamsRequest,
+  streamsTopic,
+  topologyOf,
+} from "@odradek/broker/testing/groups/streams_bench";
+import { Admin, connect, unwrap } from "@odradek/client";
+import { errorName } from "@odradek/protocol/errors";
+import { FindCoordinator } from "@odradek/protocol/messages/find_coordinator";
+import { StreamsGroupDescribe } from "@odradek/protocol/messages/streams_group_describe";
+import { StreamsGroupHeartbeat } from "@odradek/protocol/messages/streams_group_heartbeat";
+import { suite } from "uvu";
+import * as assert from "uvu/assert";
+import { freePort, removeFolder, startProcess, temporaryFolder } from "./processes.ts";
+
+const test = suite("streams groups");
+
+type Connected = ReturnType<typeof connect>;
+
+const groupId = "g";
+const MEMBERS = Array.from({ length: 210 }, (_, i) => `m${i}`);
+const PARTITIONS = 3;
+const DEADLINE_MS = 60_000;
+const topology = topologyOf({
+  0: { sourceTopics: ["t"], repartitionSinkTopics: ["r"] },
+  1: { repartitionSourceTopics: [streamsTopic("r")], stateChangelogTopics: [streamsTopic("l")] },
+});
+
+/** Rejoining is a heartbeat that needs no state in the client. */
+async function join(cluster: Connected, memberId: string): Promise<string> {
+  const request = streamsRequest({ groupId, memberId, topology });
+  return errorName((await cluster.ask("any", StreamsGroupHeartbeat, request)).errorCode);
+}
+
+async function describe(cluster: Connected) {
+  await cluster.ask("any", FindCoordinator, { keyType: 0, coordinatorKeys: [groupId] });
+  const request = { groupIds: [groupId], includeAuthorizedOperations: false };
+  return (await cluster.ask("any", StreamsGroupDescribe, request)).groups[0];
+}
+
+async function until(what: string, isMet: () => Promise<boolean>): Promise<void> {
+  const endMs = Date.now() + DEADLINE_MS;
+  while (!(await isMet())) {
+    assert.ok(Date.now() < endMs, `Timed out waiting until ${what}`);
+    await sleep(50);
+  }
+}
+
+test("a group forms once streams.version is raised, and is loaded after a restart", async () => {
+  const dataDir = await temporaryFolder("streams-groups");
+  const overrides = [
+    "offsets.topic.num.partitions=1",
+    "group.streams.assignment.interval.ms=0",
+    "group.streams.initial.rebalance.delay.ms=0",
+    "group.streams.num.standby.replicas=1",
+  ];
+  const options = { port: await freePort(), dataDir, overrides };
+  let node = await startProcess(options);
+  let cluster = connect(node.address);
+  try {
+    const admin = new Admin(cluster);
+    const topic = { name: "t", partitions: PARTITIONS };
+    unwrap((await admin.createTopics([topic])).get(topic));
+    await admin.updateFeatures([{ feature: "streams.version", level: 0, way: "safe downgrade" }]);
+    await until("it is off", async () => (await join(cluster, "m0")) === "UNSUPPORTED_VERSION");
+    await admin.updateFeatures([{ feature: "streams.version", level: 1, way: "upgrade" }]);
+    await until("the group is stable", async () => {
+      await Promise.all(MEMBERS.map((memberId) => join(cluster, memberId)));
+      const { groupState, members = [] } = (await describe(cluster)) ?? {};
+      return groupState === "Stable" && members.length === MEMBERS.length;
+    });
+    const before = await describe(cluster);
+    const counts = (["activeTasks", "standbyTasks"] as const).map(
+      (role) => before?.members.filter(({ assignment }) => assignment[role].length > 0).length,
+    );
+    assert.equal(counts, [2 * PARTITIONS, PARTITIONS]);
+    await cluster.close();
+    await node.stop();
+    node = await startProcess(options);
+    cluster = connect(node.address);
+    await until("the group is loaded", async () => (await describe(cluster))?.errorCode === 0);
+    assert.equal(await describe(cluster), before);
+  } finally {
+    await cluster.close();
+    await node.stop();
+    await removeFolder(dataDir);
+  }
+});
+
+test.run();
