@@ -26,6 +26,11 @@ const SETTINGS = [
   "transaction.state.log.replication.factor=3",
   "transaction.state.log.min.isr=2",
   "group.initial.rebalance.delay.ms=0",
+  "group.streams.num.standby.replicas=1",
+  "group.streams.min.session.timeout.ms=10000",
+  "group.streams.session.timeout.ms=10000",
+  "group.streams.min.heartbeat.interval.ms=1000",
+  "group.streams.heartbeat.interval.ms=1000",
 ];
 
 export async function startNodes({

@@ -1,5 +1,6 @@
-// Two instances of a Kafka Streams application count words with exactly_once_v2, while a node and
-// an instance are killed: every count is told once, and in order.
+// Two instances of a Kafka Streams application count words with exactly_once_v2, while the group's
+// coordinator and an instance are killed. Every count must be reported once and in order, so the
+// output is the same on Odradek and on Kafka.
 
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
@@ -12,6 +13,7 @@ import { CountedWords } from "./counted_words.ts";
 import { kafkaVersion, mavenClasses } from "./maven.ts";
 import type { KillableNodes } from "./nodes.ts";
 import { RestartedProgram } from "./restarted_program.ts";
+import { coordinatorOf, waitForStandbys } from "./streams_group.ts";
 
 export interface StreamsOptions {
   readonly nodes: KillableNodes;
@@ -19,23 +21,28 @@ export interface StreamsOptions {
   readonly peer: string;
   readonly lines: number;
   readonly log: (line: string) => void;
+  /** The application's `group.protocol`. Default: classic. */
+  readonly protocol?: "classic" | "streams";
 }
 
 const SOURCE = fileURLToPath(new URL("programs/WordCounts.java", import.meta.url));
+/** The `application.id` in the source. */
+const GROUP_ID = "word-counts";
 /** Nothing is late here, however slow the machine: only lost. */
 const DELIVERY_MS_MAX = 3_600_000;
 /** Whatever is told too often comes soon. */
 const QUIET_MS = 10_000;
 
 /** What is wrong; empty: all is well. */
-export async function runStreams({ nodes, peer, lines, log }: StreamsOptions): Promise<string[]> {
+export async function runStreams(options: StreamsOptions): Promise<string[]> {
+  const { nodes, peer, lines, log, protocol } = options;
   const classes = await compiled(join(nodes.folder, "streams"), peer);
   await using cluster = connect(nodes.addresses);
   await using producer = new Producer(cluster, { deliveryTimeoutMs: DELIVERY_MS_MAX });
   await createTopics(new Admin(cluster));
   const words = new CountedWords(producer);
   await words.writeKinds();
-  const [first, second] = ["1", "2"].map((name) => startInstance(name, classes, nodes)) as [
+  const [first, second] = ["1", "2"].map((name) => startInstance(name, classes, options)) as [
     RestartedProgram,
     RestartedProgram,
   ];
@@ -44,20 +51,26 @@ export async function runStreams({ nodes, peer, lines, log }: StreamsOptions): P
     take: (line) => words.take(line),
   });
   const programs = [first, second, reader];
-  const told = (): string => `${words.told} of ${words.expected} counts are told`;
+  const told = (): string => `${words.told} of ${words.expected} counts are reported`;
+  const awaitStandbys = async (): Promise<void> => {
+    if (protocol === "streams") log(await waitForStandbys(cluster, GROUP_ID, programs));
+  };
   const third = Math.floor(lines / 3);
   try {
     await words.writeLines(third);
     await words.settle(0.5, programs);
-    log(`${told()}; node 2 is killed`);
-    await nodes.kill(2);
+    await awaitStandbys();
+    const coordinator = await coordinatorOf(cluster, GROUP_ID);
+    log(`${told()}; node ${coordinator}, the coordinator, is killed`);
+    await nodes.kill(coordinator);
     await words.writeLines(third);
     await words.settle(0.75, programs);
     log(`${told()}; instance 1 is killed`);
     first.kill();
     await words.writeLines(lines - 2 * third);
-    await nodes.restart(2);
+    await nodes.restart(coordinator);
     await words.settle(1, programs);
+    await awaitStandbys();
     await pause(QUIET_MS);
     log(told());
     return [...programs.flatMap(({ failures }) => failures), ...words.problems()];
@@ -76,9 +89,11 @@ async function createTopics(admin: Admin): Promise<void> {
   for (const topic of topics) unwrap(created.get(topic));
 }
 
-function startInstance(name: string, classes: string, nodes: KillableNodes): RestartedProgram {
+function startInstance(name: string, classes: string, options: StreamsOptions): RestartedProgram {
+  const { nodes, protocol = "classic" } = options;
   const machine = ["java", ...QUICK_JAVA, "-cp", classes, "WordCounts"];
-  const command = [...machine, nodes.addresses, join(nodes.folder, `state-${name}`)];
+  const state = join(nodes.folder, `state-${name}`);
+  const command = [...machine, nodes.addresses, state, protocol, `127.0.0.1:${name}`];
   return new RestartedProgram({ name: `instance ${name}`, command });
 }
 

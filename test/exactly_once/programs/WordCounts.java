@@ -37,7 +37,13 @@ public class WordCounts {
     properties.put("default.value.serde", Serdes.StringSerde.class);
     // A cache would tell only the last of several changes.
     properties.put("statestore.cache.max.bytes", "0");
-    properties.put("session.timeout.ms", "10000");
+    properties.put("group.protocol", args[2]);
+    if (args[2].equals("classic")) {
+      properties.put("session.timeout.ms", "10000");
+    } else {
+      // The endpoint is only advertised: no query is sent to it.
+      properties.put("application.server", args[3]);
+    }
     var streams = new KafkaStreams(builder.build(), properties);
     streams.setStateListener((now, before) -> System.err.println("now " + now));
     Runtime.getRuntime().addShutdownHook(new Thread(streams::close));
