@@ -82,8 +82,11 @@ test("Shard.ask refuses at once where the log would: then nothing has happened",
 });
 
 test("Shard.ask refuses records that no batch can hold", async () => {
-  const { ask, see, world } = await shardBench({ settings: { "max.message.bytes": "200" } });
+  const settings = { "max.message.bytes": "200" };
+  const { ask, see, world, shard } = await shardBench({ settings });
   assert.is(await ask(add("n".repeat(200))), "UNKNOWN_SERVER_ERROR");
+  const message = await shard.ask(add("n".repeat(200))).catch(String);
+  assert.match(`${message}`, /exceed the limit of \d+ bytes .* max\.message\.bytes/);
   assert.is(await world.settle(ask(add("a"))), 1);
   assert.is(see("n".repeat(200)), 0);
 });

@@ -77,7 +77,9 @@ export class ShardWriter {
     const bytesMax = Math.min(messageBytesMax, segmentBytes);
     const units = mayBeSplit ? records.map((one) => [one]) : [records];
     if (units.some((unit) => BATCH_HEADER_BYTES + sizeOf(unit) > bytesMax)) {
-      throw appendRefusal(new Refusal("RECORD_LIST_TOO_LARGE"));
+      const limit = `the limit of ${bytesMax} bytes for a batch of ${partition.topic}`;
+      const detail = `The request's records exceed ${limit}: raise the topic's max.message.bytes`;
+      throw appendRefusal(new Refusal("RECORD_LIST_TOO_LARGE", detail));
     }
     for (const unit of units) {
       this.#batchFor(unit, { bytesMax, transaction }).add(unit, timestamp);

@@ -181,6 +181,12 @@ test("a static member returns under a new id without a rebalance, even to a full
   assert.equal([bench.memberIds, bench.consumer.epoch], [["b"], 2]);
 });
 
+test("a static member repeats its join after a lost response", () => {
+  const bench = new ConsumerGroupBench();
+  bench.joinAs("a", STATIC);
+  assert.equal(brief(bench.joinAs("a", STATIC)), [2, ALL]);
+});
+
 test("a static member that leaves while revoking frees those partitions and keeps the rest", () => {
   const bench = new ConsumerGroupBench();
   bench.joinAs("a", STATIC);
