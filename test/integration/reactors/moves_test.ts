@@ -1,0 +1,78 @@
+// Partitions move between the threads of a real node while a client writes and reads them.
+
+import { setTimeout as delay } from "node:timers/promises";
+import { Admin, connect, GroupConsumer, Producer, unwrap } from "@odradek/client";
+import { suite } from "uvu";
+import * as assert from "uvu/assert";
+import { recordsIn } from "../log_files.ts";
+import { freePort, removeFolder, startProcess, temporaryFolder } from "../processes.ts";
+
+const test = suite("partitions that move between threads");
+
+const TOPIC = "moving";
+/** Each of three reactors is the home of eight. */
+const PARTITIONS = 24;
+/** Large enough to be sent from a mapped file. */
+const PADDING = "x".repeat(4000);
+const WAIT_MS_MAX = 60_000;
+
+async function until(holds: () => boolean | Promise<boolean>): Promise<void> {
+  const deadlineMs = performance.now() + WAIT_MS_MAX;
+  while (!(await holds())) {
+    assert.ok(performance.now() < deadlineMs, `Timed out waiting for ${holds}`);
+    await delay(10);
+  }
+}
+
+test("records stay in order while partitions are gathered and return home", async () => {
+  await using cleanup = new AsyncDisposableStack();
+  const dataDir = cleanup.adopt(await temporaryFolder("moves"), removeFolder);
+  const overrides = ["odradek.reactors=3", "group.initial.rebalance.delay.ms=0"];
+  const node = await startProcess({ port: await freePort(), dataDir, overrides });
+  cleanup.defer(() => node.kill());
+  const cluster = cleanup.use(connect(node.address));
+  const admin = new Admin(cluster);
+  const topic = { name: TOPIC, partitions: PARTITIONS };
+  unwrap((await admin.createTopics([topic])).get(topic));
+
+  const producer = cleanup.use(new Producer(cluster));
+  const consumer = cleanup.use(new GroupConsumer(cluster, { groupId: "readers" }));
+  const stopping = new AbortController();
+  const next = new Array<number>(PARTITIONS).fill(0);
+  const reading = (async () => {
+    const { signal } = stopping;
+    for await (const { partition, offset, value } of consumer.consume({ topic: TOPIC, signal })) {
+      assert.is(offset, next[partition]);
+      assert.is(Buffer.from(value ?? []).toString(), `${offset} ${PADDING}`);
+      next[partition] = offset + 1;
+    }
+  })();
+  let rounds = 0;
+  const writeUntil = (isDone: () => boolean): Promise<void> =>
+    until(async () => {
+      const value = `${rounds++} ${PADDING}`;
+      await Promise.all(next.map((_, partition) => producer.send({ topic: TOPIC, partition, value })));
+      await Promise.race([reading, delay(0)]);
+      return isDone();
+    });
+  const hasLogged = (line: RegExp) => () => line.test(node.output());
+
+  await writeUntil(hasLogged(/Moved \d+ partitions to reactor 0/));
+  const set = { "odradek.reactor.balancing.enable": "false" };
+  const change = { type: "broker", name: "", set } as const;
+  unwrap((await admin.alterConfigs([change])).get(change));
+  await writeUntil(hasLogged(/back to their home reactors: balancing is disabled/));
+  await writeUntil(() => true);
+  await until(() => next.every((offset) => offset === rounds));
+  stopping.abort();
+  await reading;
+  await consumer.close();
+
+  assert.is(await node.stop(), 0);
+  assert.not.match(node.output(), /"level":"error"/);
+  for (let partition = 0; partition < PARTITIONS; partition++) {
+    assert.is(await recordsIn(`${dataDir}/${TOPIC}-${partition}`), rounds);
+  }
+});
+
+test.run();
