@@ -51,7 +51,9 @@ test("records stay in order while partitions are gathered and return home", asyn
   const writeUntil = (isDone: () => boolean): Promise<void> =>
     until(async () => {
       const value = `${rounds++} ${PADDING}`;
-      await Promise.all(next.map((_, partition) => producer.send({ topic: TOPIC, partition, value })));
+      await Promise.all(
+        next.map((_, partition) => producer.send({ topic: TOPIC, partition, value })),
+      );
       await Promise.race([reading, delay(0)]);
       return isDone();
     });

@@ -15,7 +15,6 @@ const test = suite("partitions that move between reactors");
 
 const TOPIC = "moving";
 const PARTITIONS = 12;
-const MOVES_MIN = 60;
 const IN_FLIGHT = 4;
 const TIMEOUT = { timeoutMs: 20_000 };
 /** A fetch that waited on a reactor without its partition would take this long. */
@@ -90,18 +89,23 @@ class MovingCluster extends ScriptedCluster {
   }
 }
 
-for (const [seed, fsync] of [
-  [1, "kafka"],
-  [2, "always"],
-] as const) {
-  test(`no error, reordering or ISR change with odradek.fsync=${fsync}`, async () => {
+/** A single broker is cheap enough for many moves, so that requests also hit the narrow windows. */
+const CASES = [
+  { seed: 1, brokers: BROKERS, fsync: "kafka", moves: 60 },
+  { seed: 2, brokers: BROKERS, fsync: "always", moves: 60 },
+  ...[3, 4].map((seed) => ({ seed, brokers: [1], fsync: "kafka", moves: 100 })),
+];
+
+for (const { seed, brokers, fsync, moves } of CASES) {
+  const setup = `${brokers.length} brokers, odradek.fsync=${fsync}, seed ${seed}`;
+  test(`no error, reordering or ISR change with ${setup}`, async () => {
     const nodes = new MovingCluster(seed, { "odradek.reactors": 3, "odradek.fsync": fsync });
-    for (const id of [CONTROLLER, ...BROKERS]) await nodes.start(id);
+    for (const id of [CONTROLLER, ...brokers]) await nodes.start(id);
     const admin = new Admin(nodes.connect("admin"));
-    const topic = { name: TOPIC, partitions: PARTITIONS, replicationFactor: 3 };
+    const topic = { name: TOPIC, partitions: PARTITIONS, replicationFactor: brokers.length };
     unwrap((await nodes.within(admin.createTopics([topic])))?.get(topic));
     await nodes.until("all replicas are open", () =>
-      BROKERS.every((id) => nodes.replicas(id).length === PARTITIONS),
+      brokers.every((id) => nodes.replicas(id).length === PARTITIONS),
     );
     nodes.led = nodes.replicas(1).flatMap((one) => (one.isLeader ? [one.partition] : []));
     const epochs = () => {
@@ -113,13 +117,13 @@ for (const [seed, fsync] of [
     const [before, movesBefore] = [epochs(), nodes.moves];
     const clients = Promise.all([nodes.produce(), nodes.consume(nodes.led[0] as number)]);
     const watching = (async () => {
-      while (nodes.moves < movesBefore + MOVES_MIN) {
+      while (nodes.moves < movesBefore + moves) {
         await sleep(nodes.world.clock, 100);
         assert.equal(epochs(), before);
       }
       nodes.isRunning = false;
     })();
-    assert.ok(await nodes.within(Promise.all([clients, watching]), 120_000), "enough moves");
+    assert.ok(await nodes.within(Promise.all([clients, watching]), 600_000), "enough moves");
   });
 }
 
