@@ -20,6 +20,7 @@ import type { TopicSource } from "../serdes/topic_pattern.ts";
 import { wrongArgument } from "../settings.ts";
 import { tracedHandler } from "../telemetry/traced_handler.ts";
 import { TracedLoop } from "../telemetry/traced_loop.ts";
+import { guardConsumer } from "../transactions/consumer_guard.ts";
 import { assignorOf } from "./assignors.ts";
 import { Commits, notOurs, passing } from "./commits.ts";
 import { type GroupReading, READING, SINK, type SinkOption } from "./group_reading.ts";
@@ -125,6 +126,7 @@ export class GroupConsumer implements AsyncDisposable {
     this.#membership = membership;
     this.#commits = commits;
     this[READING] = this.#readingOf(all);
+    if (autoCommitMs === false) guardConsumer(cluster.clock, this[READING]);
     this.#metered = cluster.meter.watch(all.groupId, () => this.assigned);
   }
 

@@ -11,6 +11,7 @@ import type { AnyRecord } from "../producer/sending/outgoing_record.ts";
 import type { RecordSender } from "../producer/sending/record_sender.ts";
 import type { BrokerRefused } from "../refused.ts";
 import { type AnyTopic, isTopic, type Topic } from "../serdes/topic.ts";
+import type { ProducerConsumers } from "./consumer_guard.ts";
 import { aborted, TransactionError } from "./transaction_error.ts";
 
 /** Writes records and commits offsets atomically. `Producer.transaction` passes it. */
@@ -21,7 +22,7 @@ export interface TransactionScope extends RecordSender {
    */
   send(record: ProducerRecord): Promise<Delivery>;
   send<K, V>(
-    topic: Topic<K, V>,
+    topic: Topic<unknown, unknown, K, V>,
     record: TypedRecord<NoInfer<K>, NoInfer<V>>,
     options?: CallOptions,
   ): Promise<Delivery>;
@@ -29,7 +30,7 @@ export interface TransactionScope extends RecordSender {
   sendAll(records: Iterable<ProducerRecord>): Promise<Delivery[]>;
   /** Sends many records like `Producer.sendAll`. The commit waits for them. */
   sendAll<K, V>(
-    topic: Topic<K, V>,
+    topic: Topic<unknown, unknown, K, V>,
     records: Iterable<TypedRecord<NoInfer<K>, NoInfer<V>>>,
     options?: CallOptions,
   ): Promise<OffsetRange[]>;
@@ -49,6 +50,7 @@ export interface OpenTransactionOptions {
   readonly timeoutMs: number;
   /** The producer's. */
   readonly records: RecordTaker;
+  readonly consumers: ProducerConsumers;
 }
 
 export class OpenTransaction {
@@ -85,6 +87,11 @@ export class OpenTransaction {
   /** Why it cannot commit. */
   get failure(): Error | undefined {
     return this.#failure;
+  }
+
+  /** Whether the transaction is waiting for its callback. */
+  get isInCallback(): boolean {
+    return !this.#isOver;
   }
 
   /** Aborts when it cannot commit any more. */
@@ -193,6 +200,10 @@ export class OpenTransaction {
     if (reading.commitsItself) {
       const why = "auto-commit is enabled. Create it with autoCommitMs: false";
       throw this.fail(new Fault("configuration", `Cannot commit for this consumer: ${why}`));
+    }
+    if (!this.#options.consumers.admit(reading)) {
+      const why = "its offsets would skip the records of an earlier transaction that failed";
+      throw this.fail(new Error(`${why}. The consumer receives those records again`));
     }
     const known = this.offsets.get(reading) ?? new Map<string, GroupOffset>();
     this.offsets.set(reading, known);

@@ -33,13 +33,13 @@ for (const version of [0, 2]) {
     const thrown = await run(
       p.transaction(async (tx) => {
         await tx.send(record("a"));
-        await p.transaction((inner) => inner.send(record("b")));
+        await new Promise(() => undefined);
       }),
     );
     assert.is(kindOf(thrown), "aborted");
     assert.match((thrown as Error).message, /longer than transactionTimeoutMs \(5000 ms\)/);
     await run(p.transaction((tx) => tx.send(record("c"))));
-    assert.equal(await committed(), ["b", "c"]);
+    assert.equal(await committed(), ["c"]);
   });
 
   test("Producer.transaction says so if it is unknown whether it is committed", async () => {

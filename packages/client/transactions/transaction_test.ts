@@ -5,6 +5,7 @@ import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import type { Delivery } from "../producer/record.ts";
+import { ProducerConsumers } from "./consumer_guard.ts";
 import { OpenTransaction } from "./transaction.ts";
 
 const test = suite("transactions/transaction");
@@ -17,6 +18,7 @@ test("OpenTransaction.over resolves for all who wait, once each record is settle
     transactionalId: "id",
     clock: new SimulatedClock(),
     timeoutMs: 1000,
+    consumers: new ProducerConsumers(new SimulatedClock()),
     records: {
       send: () => new Promise((resolve) => void written.push(resolve)),
       sendAll: () => Promise.resolve([]),
@@ -41,6 +43,7 @@ test("OpenTransaction.commit says what it takes, also to those who want to end i
       transactionalId: "id",
       clock: new SimulatedClock(),
       timeoutMs: 1000,
+      consumers: new ProducerConsumers(new SimulatedClock()),
       records: { send: nothing, sendAll: nothing },
     });
     Reflect.apply(scope.commit, scope, passed);

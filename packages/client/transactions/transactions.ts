@@ -1,13 +1,14 @@
-// Runs the transactions of a producer, one after the other: each commits when its function returns,
-// and aborts when the function throws or something could not be written.
+// Runs the transactions of a producer sequentially. Each commits when its callback returns, and
+// aborts when the callback throws or a write fails.
 
+import { AsyncLocalStorage } from "node:async_hooks";
 import { Fault } from "@odradek/base";
 import type { ErrorName } from "@odradek/protocol/errors";
 import type { Connections } from "../cluster/connections.ts";
-import type { GroupReading } from "../groups/group_reading.ts";
 import type { BatchTransaction } from "../producer/batch_transaction.ts";
 import type { RecordTaker } from "../producer/sending/intake.ts";
 import { BrokerRefused, mayRetry } from "../refused.ts";
+import { ProducerConsumers } from "./consumer_guard.ts";
 import { TransactionSession, type TransactionalIdSettings } from "./session.ts";
 import { OpenTransaction, type TransactionWork } from "./transaction.ts";
 import { fatal, fenced, isFenced, TransactionError } from "./transaction_error.ts";
@@ -36,19 +37,22 @@ export class Transactions {
   #open: OpenTransaction | undefined;
   /** Why there can be no other transaction. */
   #end: Error | undefined;
-  /** The open consumers whose offsets were committed so far. */
-  readonly #readings = new Set<GroupReading>();
+  readonly #consumers: ProducerConsumers;
+  /** The transaction whose callback has made the current call. */
+  readonly #caller = new AsyncLocalStorage<OpenTransaction>();
 
   constructor(cluster: Connections, settings: TransactionalIdSettings, writer: TransactionWriter) {
     this.#cluster = cluster;
     this.#settings = settings;
     this.#writer = writer;
     this.#session = new TransactionSession(cluster, settings);
+    this.#consumers = new ProducerConsumers(cluster.clock);
   }
 
   /** Runs a transaction after all earlier ones. */
   run<T>(work: TransactionWork<T>): Promise<T> {
-    const running = this.#last.then(() => this.#runOrGoBack(work));
+    if (this.#caller.getStore()?.isInCallback === true) return Promise.reject(nested());
+    const running = this.#last.then(() => this.#runOrRewind(work));
     this.#last = running.catch(() => undefined);
     return running;
   }
@@ -57,19 +61,16 @@ export class Transactions {
   async close(): Promise<void> {
     const closed = new Fault("network", "The producer is closed");
     this.#end ??= closed;
+    this.#consumers.hasEnded = true;
     this.#open?.interrupt(closed);
     await this.#last;
   }
 
-  /**
-   * After a failure all consumers read on from their committed offsets. The function may have
-   * failed before it said which of them its transaction was for.
-   */
-  async #runOrGoBack<T>(work: TransactionWork<T>): Promise<T> {
+  async #runOrRewind<T>(work: TransactionWork<T>): Promise<T> {
     try {
       return await this.#run(work);
     } catch (error) {
-      for (const reading of this.#readings) reading.goBack();
+      this.#consumers.failed();
       throw error;
     }
   }
@@ -89,14 +90,10 @@ export class Transactions {
       const thrown = isEnd ? error : await this.#abort(transaction, error);
       throw thrown;
     } finally {
-      this.#keepReadings(transaction);
+      // Before Node.js 24, an enabled storage slows down every promise of the process.
+      this.#caller.disable();
       this.#open = undefined;
     }
-  }
-
-  #keepReadings({ offsets }: OpenTransaction): void {
-    for (const reading of offsets.keys()) this.#readings.add(reading);
-    for (const reading of this.#readings) if (reading.isClosed) this.#readings.delete(reading);
   }
 
   async #begin(): Promise<void> {
@@ -115,12 +112,13 @@ export class Transactions {
     const { transactionalId, transactionTimeoutMs: timeoutMs } = this.#settings;
     const { clock } = this.#cluster;
     const { records } = this.#writer;
-    return new OpenTransaction({ transactionalId, clock, timeoutMs, records });
+    const consumers = this.#consumers;
+    return new OpenTransaction({ transactionalId, clock, timeoutMs, records, consumers });
   }
 
-  /** Runs the function, and waits until all that belongs to it is written. */
+  /** Runs the callback, and waits until its records and offsets are written. */
   async #fill<T>(transaction: OpenTransaction, work: TransactionWork<T>): Promise<T> {
-    const result = await work(transaction.scope);
+    const result = await this.#caller.run(transaction, work, transaction.scope);
     const over = transaction.over();
     await this.#writer.flush();
     await over;
@@ -130,6 +128,9 @@ export class Transactions {
       transaction.isUsed = true;
       try {
         await this.#session.commitOffsets(reading, [...offsets.values()], transaction.signal);
+        // If the partitions were lost meanwhile, the member may have rejoined and read their
+        // offsets before this request arrived. `committer` throws in that case.
+        reading.committer();
       } catch (error) {
         reading.refused(error);
         throw transaction.fail(error);
@@ -144,7 +145,10 @@ export class Transactions {
     } catch (error) {
       throw this.#notCommitted(transaction, error);
     }
-    for (const [reading, offsets] of transaction.offsets) reading.committed([...offsets.values()]);
+    for (const [reading, offsets] of transaction.offsets) {
+      reading.committed([...offsets.values()]);
+      this.#consumers.committed(reading);
+    }
   }
 
   #notCommitted(transaction: OpenTransaction, error: unknown): Error {
@@ -181,6 +185,7 @@ export class Transactions {
 
   #endBy(error: TransactionError): TransactionError {
     this.#end = error;
+    this.#consumers.hasEnded = true;
     return error;
   }
 
@@ -192,4 +197,11 @@ export class Transactions {
       error === "INVALID_TRANSACTION_TIMEOUT" ? `${what}. ${remedy}` : what,
     );
   }
+}
+
+/** The inner transaction would wait for the outer one, and the outer one for the inner. */
+function nested(): Fault {
+  const what = "Cannot begin a transaction inside another transaction of the same producer";
+  const remedy = "Use the outer transaction, or begin the next one outside its callback";
+  return new Fault("configuration", `${what}. ${remedy}`);
 }
