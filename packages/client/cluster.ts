@@ -7,9 +7,14 @@ import { Consumer, type ReadOptions } from "./consumer/consumer.ts";
 import type { BatchOf } from "./consumer/records/record_batch.ts";
 import { GroupConsumer } from "./groups/group_consumer.ts";
 import type { GroupConsumerOptions } from "./groups/options.ts";
+import type { ProcessorOptions } from "./processor/options.ts";
+import { Processor } from "./processor/processor.ts";
 import { Producer, type ProducerSettings } from "./producer/producer.ts";
+import type { Topic } from "./serdes/topic.ts";
 import type { TopicSource } from "./serdes/topic_pattern.ts";
 import { withDefaults } from "./settings.ts";
+import type { TableOptions } from "./table/options.ts";
+import { TopicTable } from "./table/table.ts";
 
 /** Less than the 30 s that Kubernetes grants a terminating pod by default. */
 const CLOSE_TIMEOUT_MS = 25_000;
@@ -49,8 +54,28 @@ export class Cluster extends Connections {
     return this.#adopted.add(new GroupConsumer(this, { ...options, groupId }), "consumers");
   }
 
+  /** Creates a member of a group that consumes, transforms and produces exactly once. */
+  processor(groupId: string, options?: ProcessorOptions): Processor {
+    return this.#adopted.add(new Processor(this, groupId, options), "consumers");
+  }
+
   /**
-   * Closes the consumers that this object has created, then its producers, then the connections.
+   * Loads a compacted topic into a map that follows it, and resolves when it has caught up. Throws
+   * like `read`, RecordError for an undecodable record, and Fault "network" if the load stalls.
+   */
+  async table<K, V>(
+    topic: Topic<K, V, unknown, unknown>,
+    options?: TableOptions<K, V>,
+  ): Promise<TopicTable<K, V>> {
+    // Like producers, tables are needed until the last handler has returned.
+    return await TopicTable.loaded(
+      this.#adopted.add(new TopicTable(this, topic as Topic<K, V>, options), "producers"),
+    );
+  }
+
+  /**
+   * Closes this object's consumers and processors, then its producers and tables, then the
+   * connections.
    * After `timeoutMs` (default: 25 s) it warns and closes the connections anyway. Every call
    * returns the same promise.
    */

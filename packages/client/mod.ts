@@ -131,6 +131,10 @@ export { DEAD_LETTER_HEADERS } from "./groups/running/dead_letters.ts";
 export type { RecordOrder } from "./groups/running/partition_work.ts";
 export type { HandlerContext } from "./groups/running/record_task.ts";
 export type { RetryOptions, RunOptions } from "./groups/running/run_options.ts";
+export type { ClientCredentials, OAuthClientCredentials } from "./options/credentials.ts";
+export type { ProcessorContext } from "./processor/attempt.ts";
+export type { ProcessorOptions, ProcessorRunOptions } from "./processor/options.ts";
+export type { Processor, ProcessorHandler } from "./processor/processor.ts";
 export { type PartitionChoice, partitionOfKey } from "./producer/partitioner.ts";
 export * from "./producer/producer.ts";
 export type {
@@ -153,6 +157,9 @@ export {
   type SchemaResult,
   type StandardSchema,
 } from "./serdes/standard_schema.ts";
+export type { TableOptions } from "./table/options.ts";
+export type { TopicTable, TableHealth } from "./table/table.ts";
+export type { TableChange } from "./table/table_state.ts";
 export type {
   ClientEvent,
   ConnectEvent,

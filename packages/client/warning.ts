@@ -27,6 +27,10 @@ export type WarningCode =
   | "ODRADEK_STUCK"
   /** The group has dropped the member, or its session has expired. */
   | "ODRADEK_PARTITIONS_LOST"
+  /** A processor's transaction has failed. It is retried, or its input is processed again. */
+  | "ODRADEK_COMMIT_FAILED"
+  /** An error has stopped a table. */
+  | "ODRADEK_TABLE_FAILED"
   /** A broker cannot read a partition. */
   | "ODRADEK_FETCH_FAILED"
   /**

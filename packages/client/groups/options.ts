@@ -62,7 +62,7 @@ const DEFAULTS: Pick<GroupConsumerSettings, Defaulted> = {
   autoCommitMs: 5000,
 };
 
-const NAMES: OptionNames<GroupConsumerOptions> = {
+export const CONSUMER_NAMES: OptionNames<GroupConsumerOptions> = {
   of: "consumer()",
   known: {
     groupId: true,
@@ -131,7 +131,7 @@ export function consumerSettings(
   given: GroupConsumerOptions,
   cluster: OptionContext,
 ): GroupConsumerSettings {
-  const options = checkOptions(given, NAMES, cluster);
+  const options = checkOptions(given, CONSUMER_NAMES, cluster);
   const member = withDefaults(DEFAULTS, options, { autoCommitMs: [false] });
   checkMember(member);
   return { ...member, ...withDefaults(FETCH_DEFAULTS, member, FETCH_CHOICES) };

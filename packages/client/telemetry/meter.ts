@@ -61,6 +61,7 @@ export class Meter {
   readonly #givenUpRecords = new Count();
   readonly #fetchedBytes = new Count();
   readonly #consumerEvents = new Map<string, Count>();
+  readonly #transactions = { committed: new Count(), failed: new Count() };
   readonly #members = new Set<MeteredMember>();
 
   /** Counts a request to a broker that has ended. */
@@ -90,6 +91,11 @@ export class Meter {
     const count = this.#consumerEvents.get(event) ?? new Count();
     this.#consumerEvents.set(event, count);
     count.add(topic, 1);
+  }
+
+  /** Counts a processor's transaction, even before the first `read`. */
+  transactionEnded(group: string, result: "committed" | "failed"): void {
+    this.#transactions[result].add(group, 1);
   }
 
   /** Shows the partitions of a group consumer until the result is disposed. */
@@ -123,7 +129,14 @@ export class Meter {
       ...Object.entries(CONSUMER_COUNTERS).map(([event, [name, help]]) =>
         counter(name, help, this.#consumerEvents.get(event)?.values("topic") ?? []),
       ),
+      counter("processor_transactions", "Transactions of processors", this.#transactionCounts()),
     ];
+  }
+
+  #transactionCounts(): MeteredValue[] {
+    return Object.entries(this.#transactions).flatMap(([result, count]) =>
+      count.values("group").map(({ value, labels }) => ({ value, labels: { ...labels, result } })),
+    );
   }
 
   #lags(): MeteredValue[] {

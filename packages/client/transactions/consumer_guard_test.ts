@@ -129,7 +129,7 @@ test("a nested transaction is rejected immediately", async () => {
   assert.equal(await committed(), []);
 });
 
-test("transactions of other callers, of other producers and later ones are not nested", async () => {
+test("concurrent, later and other producers' transactions are not nested", async () => {
   const { producer, run, committed } = committedBench(2);
   const [p, other] = [producer(), producer({ transactionalId: "other" })];
   const { promise: isOpen, resolve: opened } = Promise.withResolvers<void>();

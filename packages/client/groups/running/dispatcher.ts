@@ -303,11 +303,10 @@ export class Dispatcher {
    * The write occupies the record's lane and delays a revocation, but needs no concurrency slot.
    */
   async #deadLetter(task: PartitionTask, error: unknown): Promise<void> {
-    const { cluster, deadLetter, deadLetters, events, failed, sink } = this.#options;
-    const { record, work } = task;
+    const { cluster, deadLetter, deadLetters, failed, sink } = this.#options;
+    const { work } = task;
     const failure = { error, deliveryCount: task.failures };
     if (sink !== undefined && deadLetters !== undefined) {
-      events.deadLettered(record, deadLetters, error);
       return this.#complete(task, undefined, failure);
     }
     // Without a dead letter topic the run fails, so no other handler may start.

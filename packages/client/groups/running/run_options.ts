@@ -83,7 +83,7 @@ const RETRY_DEFAULTS = {
   shouldRetry: (_: unknown): boolean => true,
 };
 
-const RUN_NAMES: OptionNames<RunOptions> = {
+export const RUN_NAMES: OptionNames<RunOptions> = {
   of: "run()",
   known: {
     concurrency: true,
