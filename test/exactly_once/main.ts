@@ -1,5 +1,5 @@
-// Kafka's own programs that promise to do each step exactly once, on three nodes that are killed
-// meanwhile: does every record come out once?
+// Runs exactly-once applications, ours and Kafka's, on three nodes that are killed meanwhile, and
+// checks that every record comes out once.
 
 import { existsSync } from "node:fs";
 import { parseArgs } from "node:util";
@@ -9,10 +9,11 @@ import { KAFKA_LAUNCHER, missingKafka } from "../kafka/launcher.ts";
 import { runConnect } from "./connect.ts";
 import { runCopierChain } from "./copiers.ts";
 import { type KillableNodes, startNodes } from "./nodes.ts";
+import { runProcessors } from "./processors.ts";
 import { runStreams } from "./streams.ts";
 
 const PROBLEMS_SHOWN = 10;
-const PARTS = ["copiers", "streams", "connect"] as const;
+const PARTS = ["processor", "copiers", "streams", "connect"] as const;
 
 async function main(): Promise<number> {
   const { values, positionals } = parseArgs({
@@ -27,13 +28,16 @@ async function main(): Promise<number> {
     },
   });
   const { kafka: peer, of, reactors } = values;
-  if (!existsSync(peer)) {
+  const selected = positionals.length === 0 ? PARTS : positionals;
+  const needsKafka = of === "kafka" || selected.some((part) => part !== "processor");
+  if (needsKafka && !existsSync(peer)) {
     console.error(missingKafka(peer));
     return 1;
   }
   const log = (line: string): void => console.log(line);
   const lines = Number(values.lines);
   const parts: Record<string, (nodes: KillableNodes) => Promise<string[]>> = {
+    processor: (nodes) => runProcessors({ nodes, log, kills: Number(values.kills) }),
     copiers: (nodes) => {
       const numbers = { kills: Number(values.kills), records: Number(values.records) };
       return runCopierChain({ nodes, peer, log, ...numbers });
@@ -44,7 +48,7 @@ async function main(): Promise<number> {
   // Three of Apache Kafka's nodes fit beside all else then.
   process.env["KAFKA_HEAP_OPTS"] ??= "-Xms256M -Xmx512M";
   let failed = 0;
-  for (const part of positionals.length === 0 ? PARTS : positionals) {
+  for (const part of selected) {
     const run = parts[part];
     if (run === undefined) throw new Error(`There is no ${part}: ${PARTS.join(", ")} are known`);
     const problems = await problemsOf(async () => {

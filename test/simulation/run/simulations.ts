@@ -1,5 +1,6 @@
 // The simulations that there are, by their flag.
 
+import { CLIENT_BUGS } from "../client/planted_bugs.ts";
 import type { PlantedBug } from "../planted/planted_bug.ts";
 import {
   CLUSTER_BUGS,
@@ -56,6 +57,11 @@ export const SIMULATIONS = {
     terms: CLUSTER_TERMS,
     plantedSeeds: 100,
     hasReactors: true,
+  },
+  client: {
+    load: async () => (await import("../client/simulation.ts")).simulateClient,
+    planted: CLIENT_BUGS,
+    plantedSeeds: 200,
   },
 } as const satisfies Readonly<Record<string, Simulation>>;
 

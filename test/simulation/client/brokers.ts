@@ -1,0 +1,68 @@
+// One or three real nodes in simulated time. They are killed, but never lose acknowledged data.
+
+import type { Address } from "@odradek/base";
+import { type SimulatedNode, startNode } from "../node/composition.ts";
+import { transcriptLogger } from "../world/log_lines.ts";
+import { Machine } from "../world/machine.ts";
+import type { World } from "../world/world.ts";
+
+const PORT = 9092;
+
+export class Brokers {
+  readonly machines: readonly Machine<SimulatedNode>[];
+  readonly addresses: readonly Address[];
+
+  constructor(world: World, count: number) {
+    const ids = Array.from({ length: count }, (_, i) => i + 1);
+    this.addresses = ids.map((id) => ({ host: hostOf(id), port: PORT }));
+    this.machines = ids.map(
+      (id) =>
+        new Machine({
+          world,
+          name: hostOf(id),
+          start: (process, fatal) => {
+            const logger = transcriptLogger(world, process);
+            return startNode(process, { properties: propertiesOf(id, ids), logger, fatal });
+          },
+        }),
+    );
+  }
+
+  get areServing(): boolean {
+    return this.machines.every(({ program }) => program !== undefined);
+  }
+}
+
+function hostOf(id: number): string {
+  return `node-${id}`;
+}
+
+function propertiesOf(id: number, ids: readonly number[]): string {
+  const all = {
+    "process.roles": "broker,controller",
+    "node.id": id,
+    listeners: `PLAINTEXT://${hostOf(id)}:${PORT},CONTROLLER://${hostOf(id)}:9093`,
+    "controller.listener.names": "CONTROLLER",
+    "controller.quorum.voters": ids.map((one) => `${one}@${hostOf(one)}:9093`).join(","),
+    "cluster.id": "AAAAAAAAQACAAAAAAAAAAQ",
+    "log.dirs": "/data",
+    "auto.create.topics.enable": false,
+    "default.replication.factor": ids.length,
+    "min.insync.replicas": Math.min(2, ids.length),
+    "offsets.topic.num.partitions": 1,
+    "offsets.topic.replication.factor": ids.length,
+    "transaction.state.log.num.partitions": 2,
+    "transaction.state.log.replication.factor": ids.length,
+    "transaction.state.log.min.isr": Math.min(2, ids.length),
+    "transaction.abort.timed.out.transaction.cleanup.interval.ms": 2000,
+    "group.min.session.timeout.ms": 1000,
+    "group.initial.rebalance.delay.ms": 0,
+    // Long idle intervals keep a seed cheap.
+    "replica.fetch.wait.max.ms": 4000,
+    "metadata.max.idle.interval.ms": 10_000,
+    "odradek.reactors": 1,
+  };
+  return Object.entries(all)
+    .map(([key, value]) => `${key}=${value}`)
+    .join("\n");
+}
