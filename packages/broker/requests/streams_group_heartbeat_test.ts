@@ -1,19 +1,26 @@
-// The validation of StreamsGroupHeartbeat, and the creation of internal topics.
+// What the handlers of streams groups add to the coordinator: validation, ACLs and topic creation.
 
 import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
+import { STREAMS_VERSION } from "@odradek/metadata";
+import { configOf } from "@odradek/metadata/configs/mod";
 import type { RequestContext } from "@odradek/network";
 import { errors } from "@odradek/protocol/errors";
+import { StreamsGroupDescribe } from "@odradek/protocol/messages/streams_group_describe";
 import { Refusal } from "@odradek/protocol/refusal";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import {
   holding,
+  StreamsBench,
   type StreamsFields,
   streamsRequest,
   streamsTopic,
   TEST_TOPOLOGY,
   topologyOf,
 } from "../testing/groups/streams_bench.ts";
+import { answerOf, denying } from "../testing/requests.ts";
+import type { Services } from "./services.ts";
+import { streamsGroupDescribeEndpoint } from "./streams_group_describe.ts";
 import { checkStreamsHeartbeat } from "./streams_group_heartbeat.ts";
 import { StreamsTopicCreation, type StreamsTopicServices } from "./streams_topic_creation.ts";
 
@@ -44,6 +51,25 @@ test("a malformed or oversized request is rejected with its cause", () => {
       error instanceof Refusal && error.error === "INVALID_REQUEST" && cause.test(error.message);
     assert.throws(() => checkStreamsHeartbeat(streamsRequest(fields)), isExpected, String(cause));
   }
+});
+
+test("a description needs Describe on every topic of the topology", async () => {
+  const bench = new StreamsBench();
+  bench.joinAs("a");
+  const describe = async (...denied: string[]): Promise<unknown[]> => {
+    const endpoint = streamsGroupDescribeEndpoint({
+      groups: { query: async () => bench.describe() } as unknown as Services["groups"],
+      hooks: denying(...denied),
+      config: configOf({}),
+      image: () => ({ ...bench.image, features: new Map([[STREAMS_VERSION, 1]]) }),
+    });
+    const body = { groupIds: ["g"], includeAuthorizedOperations: false };
+    const [group] = (await answerOf(StreamsGroupDescribe, endpoint, { version: 1, body })).groups;
+    return [group?.errorCode, group?.members.length, group?.topology?.subtopologies?.length];
+  };
+  assert.equal(await describe(), [0, 1, 1]);
+  const denied = [errors.TOPIC_AUTHORIZATION_FAILED.code, 0, undefined];
+  assert.equal(await describe("Describe Topic l"), denied);
 });
 
 const BACKOFF_MS = 10_000;
