@@ -7,7 +7,7 @@ export const SLOW_SUITES: readonly RegExp[] = [
   /^test\/clients\/(clients|transactions)_test/,
   /^test\/integration\/(start|readme|doctor|report_command|dead_letters)_test/,
   /^test\/integration\/(copying|groups|kill|eligible_leaders|coordinator_failover|voters)_test/,
-  /^test\/integration\/(identity|offline_directory|failed_directory)_test/,
+  /^test\/integration\/(identity|offline_directory|failed_directory|streams_groups)_test/,
   /^test\/integration\/(disks|handlers|reactors)\//,
   /^test\/pages\/(durability_page|operations_pages)_test/,
   /^test\/simulation\/cluster\/age\//,

@@ -13,7 +13,7 @@ import { runProcessors } from "./processors.ts";
 import { runStreams } from "./streams.ts";
 
 const PROBLEMS_SHOWN = 10;
-const PARTS = ["processor", "copiers", "streams", "connect"] as const;
+const PARTS = ["processor", "copiers", "streams", "streams-group", "connect"] as const;
 
 async function main(): Promise<number> {
   const { values, positionals } = parseArgs({
@@ -42,7 +42,8 @@ async function main(): Promise<number> {
       const numbers = { kills: Number(values.kills), records: Number(values.records) };
       return runCopierChain({ nodes, peer, log, ...numbers });
     },
-    streams: (nodes) => runStreams({ nodes, peer, lines, log }),
+    streams: (nodes) => runStreams({ nodes, peer, lines, log, protocol: "classic" }),
+    "streams-group": (nodes) => runStreams({ nodes, peer, lines, log, protocol: "streams" }),
     connect: (nodes) => runConnect({ nodes, peer, lines, log }),
   };
   // Three of Apache Kafka's nodes fit beside all else then.

@@ -21,8 +21,8 @@ export interface StreamsOptions {
   readonly peer: string;
   readonly lines: number;
   readonly log: (line: string) => void;
-  /** The application's `group.protocol`. Default: classic. */
-  readonly protocol?: "classic" | "streams";
+  /** The application's `group.protocol`. */
+  readonly protocol: "classic" | "streams";
 }
 
 const SOURCE = fileURLToPath(new URL("programs/WordCounts.java", import.meta.url));
@@ -90,7 +90,7 @@ async function createTopics(admin: Admin): Promise<void> {
 }
 
 function startInstance(name: string, classes: string, options: StreamsOptions): RestartedProgram {
-  const { nodes, protocol = "classic" } = options;
+  const { nodes, protocol } = options;
   const machine = ["java", ...QUICK_JAVA, "-cp", classes, "WordCounts"];
   const state = join(nodes.folder, `state-${name}`);
   const command = [...machine, nodes.addresses, state, protocol, `127.0.0.1:${name}`];
