@@ -44,6 +44,8 @@ export class ChangingNode {
       "transaction.state.log.min.isr": 1,
       "transaction.state.log.num.partitions": 1,
       "odradek.reactors": reactors,
+      // `move` needs partitions that stay on different reactors.
+      "odradek.reactor.balancing.enable": "false",
     };
     this.house = new House({ settings });
   }
