@@ -196,9 +196,22 @@ test("an upgrade before the first generation gives every member a positive epoch
   const bench = new ConsumerGroupBench({}, { initialRebalanceDelayMs: 3000 });
   const member = new Classic(bench);
   assert.is(member.join(), undefined);
-  assert.is(bench.joinAs("a", { subscribedTopicNames: [] }).epoch, 1);
+  assert.is(bench.joinAs("a", { subscribedTopicNames: [] }).epoch, 2);
   member.rejoin();
-  assert.equal([member.generation, member.owned], [1, ALL]);
+  assert.equal([member.generation, member.owned], [2, ALL]);
+});
+
+test("that epoch is also positive while the first assignment is computed", () => {
+  const bench = new ConsumerGroupBench({}, { initialRebalanceDelayMs: 3000 });
+  bench.image = imageWith({ t: 10_000 });
+  const member = new Classic(bench);
+  member.join();
+  const { epoch } = bench.joinAs("a");
+  assert.is(stateOf(bench.consumer), "Assigning");
+  assert.ok(epoch > 0, "a heartbeat with epoch 0 must be a complete join");
+  while (bench.runEffect());
+  assert.is(bench.beat("a", epoch).assigned?.length, 5000);
+  assert.is(kafkaReplayProblem(bench.log), undefined);
 });
 
 test("a group that cannot be upgraded stays as it is", () => {

@@ -7,7 +7,7 @@ import { metadataHash } from "../assignors/metadata_hash.ts";
 import { joinRefused, syncRefused } from "../classic/answers.ts";
 import { type ClassicGroup, type ClassicMember, NO_BYTES } from "../classic/group.ts";
 import { endJoins, endSession, endSyncs } from "../classic/sessions.ts";
-import { type ConsumerGroupMember, newMember } from "../consumer/group.ts";
+import { type ConsumerGroupMember, JOIN_EPOCH, newMember } from "../consumer/group.ts";
 import { renewMemberSession } from "../consumer/members.ts";
 import {
   assignmentEpochRecord,
@@ -27,19 +27,21 @@ import {
 /** Throws Refusal with GROUP_ID_NOT_FOUND if the group cannot be converted. */
 export function upgrade(draft: DecisionDraft, group: ClassicGroup): void {
   checkUpgrade(draft, group);
-  const { id: groupId, generation } = group;
+  const { id: groupId } = group;
+  // A joining member gets this epoch until its assignment is computed, and 0 would mean a rejoin.
+  const epoch = Math.max(group.generation, JOIN_EPOCH + 1);
   const converter = new MemberConverter(draft, group);
   const members = [...group.members.values()].map((member) => converter.convert(member));
   interruptRebalance(draft, group);
   draft.releaseId(groupId);
   for (const member of members) draft.write(memberRecord(groupId, member));
   const topics = new Set(members.flatMap((member) => [...member.topics]));
-  draft.write(epochRecord(groupId, generation, metadataHash(topics, draft.image)));
+  draft.write(epochRecord(groupId, epoch, metadataHash(topics, draft.image)));
   for (const { id, assigned } of members) {
     const target = new Map([...assigned].map(([topicId, held]) => [topicId, [...held.keys()]]));
     draft.write(targetRecord(groupId, id, target));
   }
-  draft.write(assignmentEpochRecord(groupId, generation, 0));
+  draft.write(assignmentEpochRecord(groupId, epoch, 0));
   for (const member of members) {
     draft.write(currentAssignmentRecord(groupId, member));
     renewMemberSession(draft, groupId, member);
