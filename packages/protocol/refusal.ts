@@ -4,6 +4,16 @@
 
 import { type ErrorName, errors } from "./errors.ts";
 
+/** A character takes up to 3 bytes, and a string of the protocol has at most 32,767. */
+const DETAIL_LENGTH_MAX = 8000;
+
+/** Fits a message that quotes client input into a response. Its end, with the remedy, is kept. */
+export function limitDetail(detail: string): string {
+  if (detail.length <= DETAIL_LENGTH_MAX) return detail;
+  const half = DETAIL_LENGTH_MAX / 2;
+  return `${detail.slice(0, half - 1)}…${detail.slice(-half)}`;
+}
+
 /** Rejects a request or a part of one. `detail` is the error message for the client. */
 export class Refusal extends Error {
   override readonly name = "Refusal";
@@ -14,7 +24,7 @@ export class Refusal extends Error {
   constructor(error: ErrorName, detail?: string) {
     super(detail ?? errors[error].message);
     this.error = error;
-    this.detail = detail;
+    this.detail = detail === undefined ? undefined : limitDetail(detail);
   }
 
   get code(): number {

@@ -110,6 +110,16 @@ test("invalid and oversized heartbeats do not reach the coordinator", async () =
   assert.is(bench.answers.size, 0);
 });
 
+test("an error that quotes the longest string still fits into the response", async () => {
+  const { join } = broker();
+  for (const longest of ["x".repeat(32_767), "€".repeat(10_922)]) {
+    const unknown = await join({ groupId: longest, memberEpoch: 1 });
+    assert.is(errorName(unknown.errorCode), "GROUP_ID_NOT_FOUND");
+    const { errorMessage } = await join({ serverAssignor: longest });
+    assert.match(errorMessage ?? "", /^Assignor .*….* expected uniform or range$/);
+  }
+});
+
 test("only version 0 generates a member id", async () => {
   const { join } = broker();
   assert.is((await join({ memberId: "" }, 0)).memberId?.length, 22);

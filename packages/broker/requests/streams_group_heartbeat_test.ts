@@ -132,6 +132,14 @@ test("a failure is reported, logged once, and retried after the backoff", async 
   assert.is(create(["a", 1]), undefined);
 });
 
+test("failures that quote long config values still fit into a status", async () => {
+  const { create, respond } = creationWith(["kafka-cluster"]);
+  const failure = { errorCode: errors.INVALID_CONFIG.code, errorMessage: "€".repeat(8000) };
+  create(["a", 1], ["b", 1]);
+  await respond({ ...failure, name: "a" }, { ...failure, name: "b" });
+  assert.ok(Buffer.byteLength(create(["a", 1], ["b", 1]) as string) < 30_000);
+});
+
 test("more partitions than the controller accepts at once take several requests", () => {
   const { create, requested } = creationWith(["kafka-cluster"]);
   for (let i = 0; i < 2; i++) create(["a", 6000], ["b", 3998], ["c", 1]);

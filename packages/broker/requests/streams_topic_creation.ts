@@ -5,6 +5,7 @@ import { reason } from "@odradek/base";
 import { CLUSTER, type RequestContext } from "@odradek/network";
 import { errorName } from "@odradek/protocol/errors";
 import { CreateTopics } from "@odradek/protocol/messages/create_topics";
+import { limitDetail } from "@odradek/protocol/refusal";
 import type { ForwardedFor } from "../controller_link.ts";
 import { listTopics, type StreamsTopic } from "../groups/streams/topology/topology.ts";
 import { forwardedFor } from "./forwarded_for.ts";
@@ -61,7 +62,8 @@ export class StreamsTopicCreation {
     // Other members wait for the topics too, so the creation outlives this request.
     const { signal: _, ...caller } = forwardedFor(context);
     if (due.length > 0) void this.#send(due, caller, backoffMs);
-    return failed.length === 0 ? undefined : `creation failed for ${listTopics(failed)}`;
+    if (failed.length === 0) return undefined;
+    return limitDetail(`creation failed for ${listTopics(failed)}`);
   }
 
   #denied(topics: readonly StreamsTopic[], context: RequestContext): string[] {

@@ -142,7 +142,12 @@ export const string: Field<string, string, false> = sized<string, string>({
     if (length > STRING_BYTES_MAX) {
       throw new Malformed(`Cannot read string: ${length} bytes long`);
     }
-    return reader.text(length);
+    const text = reader.text(length);
+    // An invalid byte becomes U+FFFD, which takes 3 bytes in a response or a stored record.
+    if (3 * length > STRING_BYTES_MAX && encodeText(text).length > STRING_BYTES_MAX) {
+      throw new Malformed(`Cannot read string: its ${length} bytes are not valid UTF-8`);
+    }
+    return text;
   },
   write(writer, lengths, value) {
     if (value.length <= SHORT_TEXT_LENGTH && isAscii(value)) {

@@ -93,6 +93,15 @@ test("string is at most 32767 bytes long, in both forms", () => {
   );
 });
 
+test("a string that is read can be written, although invalid UTF-8 grows", () => {
+  const invalid = (length: number): string => `${length.toString(16)}${"ff".repeat(length)}`;
+  encode(string, decode(string, invalid(10_922), CLASSIC), CLASSIC);
+  assert.throws(
+    () => decode(string, invalid(10_923), CLASSIC),
+    (thrown: unknown) => thrown instanceof Malformed,
+  );
+});
+
 test("records takes parts and writes large ones without a copy", () => {
   const large = [new Uint8Array(5000), new Uint8Array(6000)];
   const writer = new Writer();
