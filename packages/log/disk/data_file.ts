@@ -200,7 +200,8 @@ export class DiskFile implements DataFile, Reopenable {
   }
 
   async warm(position: number, length: number): Promise<void> {
-    if (length === 0) return;
+    // The file may have been truncated while this call was queued.
+    if (length === 0 || position >= this.#size) return;
     const fd = this.#descriptor();
     const { start, end } = wholeBlocks(position, length, this.#size);
     await this.#waitFor(async () => {

@@ -85,6 +85,13 @@ for (const [name, known] of Object.entries(KERNELS)) {
       assert.equal([kind, message], ["disk", `Cannot read "${file.path}": it was truncated`]);
       await file.warm(0, PAGE_BYTES);
     }));
+
+  test(`DiskFile.warm ignores bytes that were truncated while it was queued: ${name}`, () =>
+    withPages({ known, count: 100 }, async (file) => {
+      await file.truncate(PAGE_BYTES);
+      await file.warm(64 * PAGE_BYTES, PAGE_BYTES);
+      assert.is(file.size, PAGE_BYTES);
+    }));
 }
 
 test.run();
