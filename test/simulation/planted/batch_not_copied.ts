@@ -5,7 +5,7 @@ import type { PlantedBug } from "./planted_bug.ts";
 export const batchNotCopied: PlantedBug = {
   name: "batch_not_copied",
   file: "packages/broker/partitions/writing/store.ts",
-  text: "rollAndWrite(core, copyOf(batch))",
-  instead: "rollAndWrite(core, batch)",
+  text: "rollAndWrite(core, copyOf(batch), epoch)",
+  instead: "rollAndWrite(core, batch, epoch)",
   caughtBy: ["acknowledged_and_synced", "no_bugs"],
 };

@@ -94,8 +94,8 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
     // KIP-98: what is there already is not appended again.
     name: "repeated_batch_appended",
     file: APPEND,
-    text: "  if (repeated === undefined) return store(core, stored);\n",
-    instead: "  if (repeated?.lastOffset !== -1) return store(core, stored);\n",
+    text: '  if (repeated === undefined) return store(core, stored, "any");\n',
+    instead: '  if (repeated?.lastOffset !== -1) return store(core, stored, "any");\n',
     more: [{
       file: "packages/broker/partitions/writing/write_turn.ts",
       text: "    return write.repeated(batch) ?? write.add(",

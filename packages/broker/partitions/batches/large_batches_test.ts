@@ -115,4 +115,13 @@ test("a large batch is given up when another broker comes to lead", async () => 
   assert.is(await refusalOfAsync(() => settle(world, appended)), "NOT_LEADER_OR_FOLLOWER");
 });
 
+test("a large batch is not overtaken in the next epoch of its leader", async () => {
+  const { world, partition } = await bench();
+  const batches = [batchOf(records, { codec: 4 }), batchOf(["small"])];
+  const results = Promise.all(batches.map((batch) => partition.append(batch, 1)));
+  partition.follow(partitionImage({ leaderEpoch: 99 }));
+  const offsets = (await settle(world, results)).map(({ baseOffset }) => baseOffset);
+  assert.equal(offsets, [0, records.length]);
+});
+
 test.run();

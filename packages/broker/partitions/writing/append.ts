@@ -73,7 +73,7 @@ function appendAdmitted(core: PartitionCore, batch: Batch, stored: Batch | undef
 
 async function appendLarge(core: PartitionCore, batch: Batch): Promise<InLog> {
   const { clock } = core;
-  const stored = await takingTime(core, (checkLed) => {
+  const stored = await takingTime(core, "any", (checkLed) => {
     const pause = async (): Promise<void> => {
       await new Promise<void>((resolve) => clock.soon(resolve));
       checkLed();
@@ -87,7 +87,7 @@ async function appendLarge(core: PartitionCore, batch: Batch): Promise<InLog> {
 /** Appends `stored`, which was made from `batch`, unless the producer has sent `batch` before. */
 function appendOnce(core: PartitionCore, batch: Batch, stored: Batch): Storing {
   const repeated = batch.producerId >= 0 ? core.log.producers.check(batch) : undefined;
-  if (repeated === undefined) return store(core, stored);
+  if (repeated === undefined) return store(core, stored, "any");
   return { result: synced(core, appendedBefore(repeated, core.log)) };
 }
 
@@ -95,7 +95,7 @@ function appendOnce(core: PartitionCore, batch: Batch, stored: Batch): Storing {
 export function appendOwn(core: PartitionCore, batch: Batch, leaderEpoch: number): Appending {
   return inTurn(core, batch, (kept) => {
     checkOwnAppend(core, leaderEpoch);
-    return store(core, kept);
+    return store(core, kept, leaderEpoch);
   });
 }
 

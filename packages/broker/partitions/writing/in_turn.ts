@@ -42,18 +42,27 @@ function resultOf({ result }: InLog): Appending {
 }
 
 /**
- * Does work that an append needs first and that takes time. Later appends wait for it. Refuses with
- * NOT_LEADER_OR_FOLLOWER if this replica has stopped leading meanwhile. Long work can find that out
- * earlier by `checkLed`.
+ * The leader epoch in which a batch must be appended. A client's batch may be appended in any: if a
+ * new epoch of the same leader rejected it, the client's next batches would overtake it.
+ */
+export type RequiredEpoch = number | "any";
+
+/** Throws NOT_LEADER_OR_FOLLOWER unless this replica leads in the required epoch. */
+export function checkLeaderIn(core: PartitionCore, epoch: RequiredEpoch): void {
+  const isLeader = epoch === "any" ? core.isLeader : core.isLeaderIn(epoch);
+  if (!isLeader) throw new Refusal("NOT_LEADER_OR_FOLLOWER");
+}
+
+/**
+ * Does slow work that an append needs first, then checks as `checkLeaderIn`. Later appends wait for
+ * it. Long work can check earlier with `checkLed`.
  */
 export async function takingTime<T>(
   core: PartitionCore,
+  epoch: RequiredEpoch,
   work: (checkLed: () => void) => Promise<T>,
 ): Promise<T> {
-  const { leaderEpoch } = core;
-  const checkLed = (): void => {
-    if (!core.isLeaderIn(leaderEpoch)) throw new Refusal("NOT_LEADER_OR_FOLLOWER");
-  };
+  const checkLed = (): void => checkLeaderIn(core, epoch);
   const done = await work(checkLed);
   checkLed();
   return done;

@@ -64,7 +64,7 @@ function refusalOf({ log }: PartitionCore, marker: TransactionMarker): Refused |
 async function store(core: PartitionCore, batches: readonly Batch[]): Promise<void> {
   const { log } = core;
   if (batches.length === 0) return;
-  if (log.mustRoll(batches)) await takingTime(core, () => log.roll());
+  if (log.mustRoll(batches)) await takingTime(core, core.leaderEpoch, () => log.roll());
   let offset = log.endOffset;
   for (const batch of batches) {
     batch.setBaseOffset(offset);

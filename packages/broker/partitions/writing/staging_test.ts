@@ -1,6 +1,7 @@
 // Appends that are written on another thread: their order, and what can happen meanwhile.
 
 import { Fault, sleep } from "@odradek/base";
+import { Batch } from "@odradek/protocol/records/batch";
 import { Refusal } from "@odradek/protocol/refusal";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
@@ -13,6 +14,7 @@ import {
   openPartition,
   type PartitionWish,
   simulatedWorld,
+  text,
   valuesIn,
 } from "../../testing/world.ts";
 import { BYTES_PER_ITERATION } from "../batches/validation_budget.ts";
@@ -68,14 +70,42 @@ test("a retry of a batch that is still being written is a duplicate", async () =
   assert.equal([offsets, partition.log.endOffset], [[0, 0], 1]);
 });
 
-for (const image of [FOLLOWED, { leaderEpoch: 5 }]) {
-  test(`a change to ${JSON.stringify(image)} during the write removes the batch`, async () => {
+for (const isCoordinator of [false, true]) {
+  const change = isCoordinator ? "a new epoch" : "a new leader";
+  const whose = isCoordinator ? "a coordinator's" : "a client's";
+  test(`${change} during the write removes ${whose} batch`, async () => {
     const { partition, file, failureOf } = await opened();
-    const result = partition.append(batchOf([LARGE]), 1);
-    partition.follow(partitionImage(image));
+    const batch = batchOf([LARGE]);
+    const result = isCoordinator ? partition.appendOwn(batch, 0) : partition.append(batch, 1);
+    partition.follow(partitionImage(isCoordinator ? { leaderEpoch: 5 } : FOLLOWED));
     const error = await failureOf(result);
     assert.is(error instanceof Refusal && error.error, "NOT_LEADER_OR_FOLLOWER");
     assert.equal([partition.log.endOffset, file().size], [0, 0]);
+  });
+}
+
+const SLOW_STEPS = {
+  "is written": { value: LARGE, settings: {} },
+  "rolls the segment": { value: "small", settings: { "segment.ms": "1000" } },
+};
+
+for (const [step, { value, settings }] of Object.entries(SLOW_STEPS)) {
+  test(`a producer keeps its order if the epoch changes while a batch ${step}`, async () => {
+    const { world, partition } = await opened({ settings });
+    await partition.append(batchOf([{ value: null, timestamp: 1 }]), 1);
+    const results = [value, "second"].map((one, baseSequence) => {
+      const producer = { producerId: 7, producerEpoch: 0, baseSequence };
+      const record = { value: text(one), timestamp: 5000 };
+      return partition.append(batchOf([record], producer), 1);
+    });
+    assert.is(partition.log.endOffset, 1);
+    partition.follow(partitionImage({ leaderEpoch: 5 }));
+    const offsets = (await world.settle(Promise.all(results))).map(({ baseOffset }) => baseOffset);
+    assert.equal(offsets, [1, 2]);
+    const read = { offset: 1, upTo: 2, bytesMax: 1, minOneBatch: true };
+    const { lease } = await world.settle(partition.log.read(read));
+    const stored = new Batch(lease?.bytes as Uint8Array);
+    assert.equal([stored.leaderEpoch, stored.isCrcValid()], [5, true]);
   });
 }
 

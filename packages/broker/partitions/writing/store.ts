@@ -3,40 +3,61 @@
 
 import { retain } from "@odradek/network/incoming/spare_buffers";
 import { Batch } from "@odradek/protocol/records/batch";
-import { Refusal } from "@odradek/protocol/refusal";
 import type { PartitionCore } from "../core.ts";
 import { type Appended, type Appending, appendedAs } from "./appended.ts";
-import { copyOf, type InLog, type Storing, takingTime } from "./in_turn.ts";
+import {
+  checkLeaderIn,
+  copyOf,
+  type InLog,
+  type RequiredEpoch,
+  type Storing,
+  takingTime,
+} from "./in_turn.ts";
 import { isAppendSlow, whenStaged } from "./staging.ts";
 
 /** Sets the batch's offsets and leader epoch, and writes it. Fault if the disk fails. */
-export function store(core: PartitionCore, batch: Batch): Storing {
-  return core.log.mustRoll([batch]) ? rollAndWrite(core, copyOf(batch)) : write(core, batch);
+export function store(core: PartitionCore, batch: Batch, epoch: RequiredEpoch): Storing {
+  if (core.log.mustRoll([batch])) return rollAndWrite(core, copyOf(batch), epoch);
+  return write(core, batch, epoch);
 }
 
-async function rollAndWrite(core: PartitionCore, batch: Batch): Promise<InLog> {
-  await takingTime(core, () => core.log.roll());
-  return await write(core, batch);
+async function rollAndWrite(
+  core: PartitionCore,
+  batch: Batch,
+  epoch: RequiredEpoch,
+): Promise<InLog> {
+  await takingTime(core, epoch, () => core.log.roll());
+  return await write(core, batch, epoch);
 }
 
-function write(core: PartitionCore, batch: Batch): Storing {
+function write(core: PartitionCore, batch: Batch, epoch: RequiredEpoch): Storing {
   const { log } = core;
   batch.setBaseOffset(log.endOffset);
   batch.setLeaderEpoch(core.leaderEpoch);
-  return isAppendSlow(log, batch.bytes.length) ? stageAndAppend(core, batch) : append(core, batch);
+  if (isAppendSlow(log, batch.bytes.length)) return stageAndAppend(core, batch, epoch);
+  return append(core, batch);
 }
 
-async function stageAndAppend(core: PartitionCore, batch: Batch): Promise<InLog> {
+async function stageAndAppend(
+  core: PartitionCore,
+  batch: Batch,
+  epoch: RequiredEpoch,
+): Promise<InLog> {
   const { leaderEpoch } = core;
   const { bytes, release } = retain(batch.bytes);
   const kept = new Batch(bytes);
   const stored = await whenStaged(core.log, [kept], () =>
     core.isLeaderIn(leaderEpoch) ? append(core, kept) : undefined,
   );
-  // Not after a failure: a write to a hung disk may still read the buffer.
-  release();
-  if (stored === undefined) throw new Refusal("NOT_LEADER_OR_FOLLOWER");
-  return stored;
+  try {
+    if (stored !== undefined) return stored;
+    checkLeaderIn(core, epoch);
+    // The staged bytes had the previous leader epoch.
+    return await write(core, kept, epoch);
+  } finally {
+    // Not if `whenStaged` fails: a write to a hung disk may still read the buffer.
+    release();
+  }
 }
 
 function append(core: PartitionCore, batch: Batch): InLog {
