@@ -31,6 +31,8 @@ export class FetchReading {
   readonly #deadlineMs: number;
   /** The revision of the ACLs by which the partitions were last authorized. */
   #revision = 0;
+  /** `Session.wakeups` when the partitions of the last read were chosen. */
+  #wakeups = 0;
   /** The topic that was resolved last, for its other partitions. Each read starts without one. */
   #topic: TopicImage | undefined;
 
@@ -113,7 +115,8 @@ export class FetchReading {
 
   #wait(parts: Parts, timeoutMs: number): Promise<void> {
     const { services, context, limits } = this.#fetch;
-    const resting = this.#session?.nextWaking();
+    // A resting partition may have woken while the read waited for the disk or another reactor.
+    const resting = this.#session?.nextWaking(this.#wakeups);
     const calls: FetchCall[] = [];
     const bytesFound: number[] = [];
     for (const part of parts) {
@@ -134,7 +137,7 @@ export class FetchReading {
       bytesFound,
       timeoutMs,
       signal: context.signal,
-      resting: this.#session?.hasRest === true ? resting : undefined,
+      resting: this.#session?.hasRest === true || resting?.isAwake() ? resting : undefined,
     });
   }
 
@@ -146,6 +149,7 @@ export class FetchReading {
     if (this.#session === undefined) {
       for (const asked of this.#fetch.partitions) parts.push(this.#resolve(asked, undefined));
     } else {
+      this.#wakeups = this.#session.wakeups;
       for (const entry of this.#session.toRead()) parts.push(this.#resolve(entry.asked, entry));
     }
     return parts;

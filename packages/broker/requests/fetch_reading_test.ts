@@ -1,6 +1,6 @@
 // Fetches in a session, of which partitions rest: what clients hear, and what it costs.
 
-import { nodeId, type Uuid } from "@odradek/base";
+import { nodeId, sleep, type Uuid } from "@odradek/base";
 import { configOf } from "@odradek/metadata/configs/mod";
 import { allowAll, type Endpoint } from "@odradek/network";
 import { errorName } from "@odradek/protocol/errors";
@@ -34,10 +34,10 @@ interface Bench {
   readonly reads: number[];
 }
 
-/** A topic that this broker leads. Without rest: as with several reactors. */
+/** A topic that this broker leads. No `hasRest`, and `readMs`: as with several reactors. */
 async function bench(
   partitions: readonly PartitionSketch[],
-  { hasRest = true }: { readonly hasRest?: boolean } = {},
+  { hasRest = true, readMs }: { readonly hasRest?: boolean; readonly readMs?: number } = {},
 ): Promise<Bench> {
   const owned = ownedPartitions();
   const draft = { topics: [{ name: "t", id: TOPIC, partitions }] };
@@ -48,7 +48,8 @@ async function bench(
   const counting: Partial<PartitionService> = {
     fetch(calls, limits) {
       reads.push(calls.length);
-      return service.fetch(calls, limits);
+      if (readMs === undefined) return service.fetch(calls, limits);
+      return sleep(clock, readMs).then(() => service.fetch(calls, limits));
     },
     waitForData: (calls, terms) => service.waitForData(calls, terms),
     ...(hasRest && { rest: (call, wish) => service.rest(call, wish) }),
@@ -287,6 +288,26 @@ for (const [name, replicaId] of [["consumer", CONSUMER], ["follower", FOLLOWER]]
     reads.length = 0;
     await fetch();
     assert.ok(reads.every((count) => count <= 1), `${reads}`);
+  });
+}
+
+for (const [name, replicaId] of [["consumer", CONSUMER], ["follower", FOLLOWER]] as const) {
+  test(`Fetch of a ${name} notices records that arrive during a slow read`, async () => {
+    const made = await bench([{ replicas: [1, 2] }, { replicas: [1, 2] }], { readMs: 10 });
+    const { clock } = made.owned.world;
+    const client = new Client(made, replicaId);
+    const fetch = async (): Promise<string> => await clock.runFor(client.fetch(500));
+    client.want(0);
+    for (let i = 0; i < 2; i++) await fetch();
+    client.want(1);
+    clock.schedule(5, () => {
+      move(made, ["append", 0], [2]);
+      if (replicaId === CONSUMER) move(made, ["follow", 0], [2]);
+    });
+    const startMs = clock.monotonic();
+    assert.match(await fetch(), "0: 1 of ");
+    const waitedMs = clock.monotonic() - startMs;
+    assert.ok(waitedMs < 100, `waited for ${waitedMs} ms`);
   });
 }
 

@@ -134,9 +134,13 @@ export class Session {
     return true;
   }
 
-  /** For a fetch that waits: awake as soon as a resting partition has woken. */
-  nextWaking(): Waking {
-    const before = this.#wakeups;
+  /** Counts how often a resting partition has woken. */
+  get wakeups(): number {
+    return this.#wakeups;
+  }
+
+  /** For a fetch that waits: awake as soon as `wakeups` differs from `before`. */
+  nextWaking(before = this.#wakeups): Waking {
     return { waiters: this.#waiters, isAwake: () => this.#wakeups !== before };
   }
 
