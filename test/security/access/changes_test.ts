@@ -109,7 +109,12 @@ function hasField(type: object, name: string): boolean {
 
 test("each API of a broker that takes topic ids has a row with an id", () => {
   const takingIds = ACCESS_ROWS.filter(
-    ({ listener, api }) => listener === "broker" && hasField(api.request.type, "topicId"),
+    ({ listener, api }) =>
+      listener === "broker" &&
+      hasField(api.request.type, "topicId") &&
+      // Its ids only report what the member already owns; it subscribes by name. As in Kafka, they
+      // select no data and are not authorized.
+      api.name !== "ConsumerGroupHeartbeat",
   );
   const namesOf = (rows: readonly AccessRow[]) => [...new Set(rows.map(({ api }) => api.name))];
   assert.equal(namesOf(topicIdRows(FIRST_ID)).sort(), namesOf(takingIds).sort());

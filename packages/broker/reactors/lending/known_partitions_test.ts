@@ -85,11 +85,11 @@ class Two {
 }
 
 /** The owner knows the last offset of what it gives only roughly: it may name more transactions. */
-function plain({ lease, aborted, ...rest }: FetchAnswer) {
+function plain({ lease, aborted, nearer, ...rest }: FetchAnswer) {
   const bytes = lease?.bytes ?? new Uint8Array(0);
   const end = [...readBatches(bytes)].at(-1)?.nextOffset ?? 0;
   const overlapping = aborted?.filter(({ firstOffset }) => firstOffset < end);
-  return { ...rest, aborted: overlapping, bytes: Buffer.from(bytes).toString("hex") };
+  return { ...rest, nearer, aborted: overlapping, bytes: Buffer.from(bytes).toString("hex") };
 }
 
 test("a reader asks once for many batches", async () => {
