@@ -39,12 +39,16 @@ export type {
 } from "./admin/describe_topics.ts";
 export type { ElectedPartition, ElectionType } from "./admin/elections.ts";
 export type { NewReassignment, Reassignment, ReassignOptions } from "./admin/reassignments.ts";
+export type { GroupFilter, ListedGroup } from "./admin/groups.ts";
+export type { DescribedGroup, DescribedMember } from "./admin/groups/descriptions.ts";
+export type { RemovedMember } from "./admin/groups/remove_members.ts";
 export type {
-  DescribedGroup,
-  DescribedMember,
-  GroupFilter,
-  ListedGroup,
-} from "./admin/groups.ts";
+  StreamsGroupDescription,
+  DescribedStreamsMember,
+  DescribedSubtopology,
+  StreamsAssignment,
+  StreamsTasks,
+} from "./admin/groups/streams_groups.ts";
 export type { DescribedLogDir, DescribedReplica, ReplicaMove } from "./admin/log_dirs.ts";
 export { type Outcome, unwrap } from "./admin/outcome.ts";
 export type {

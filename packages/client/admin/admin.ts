@@ -42,13 +42,14 @@ import {
   alterGroupOffsets,
   deleteGroupOffsets,
   deleteGroups,
-  type DescribedGroup,
-  describeGroups,
   type GroupFilter,
   type ListedGroup,
   listGroupOffsets,
   listGroups,
 } from "./groups.ts";
+import { type DescribedGroup, describeGroups } from "./groups/descriptions.ts";
+import { type RemovedMember, removeGroupMembers } from "./groups/remove_members.ts";
+import { type StreamsGroupDescription, describeStreamsGroups } from "./groups/streams_groups.ts";
 import {
   alterReplicaLogDirs,
   type DescribedLogDir,
@@ -330,6 +331,20 @@ export class Admin {
 
   describeGroups(groupIds: readonly string[]): Promise<Map<string, Outcome<DescribedGroup>>> {
     return owning(describeGroups)(this.#cluster, groupIds);
+  }
+
+  describeStreamsGroups(
+    ids: readonly string[],
+  ): Promise<Map<string, Outcome<StreamsGroupDescription>>> {
+    return owning(describeStreamsGroups)(this.#cluster, ids);
+  }
+
+  /** Removes members of a classic or consumer group. A member that is still running rejoins. */
+  removeGroupMembers<M extends RemovedMember>(
+    groupId: string,
+    members: readonly M[],
+  ): Promise<Map<M, Outcome<true>>> {
+    return owning(removeGroupMembers)(this.#cluster, groupId, members);
   }
 
   deleteGroups(groupIds: readonly string[]): Promise<Map<string, Outcome<true>>> {

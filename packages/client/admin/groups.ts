@@ -1,15 +1,10 @@
-// Lists, describes and deletes groups, and reads and changes the offsets that they have committed.
+// Lists and deletes groups, and reads and changes the offsets that they have committed.
 
 import type { TopicPartition } from "@odradek/base";
 import { DeleteGroups } from "@odradek/protocol/messages/delete_groups";
-import { DescribeGroups } from "@odradek/protocol/messages/describe_groups";
 import { ListGroups } from "@odradek/protocol/messages/list_groups";
 import { OffsetDelete } from "@odradek/protocol/messages/offset_delete";
-import type { Response } from "@odradek/protocol/schema/mod";
-import { Malformed } from "@odradek/protocol/wire/malformed";
 import type { Connections } from "../cluster/connections.ts";
-import type { NodeView } from "../cluster/view.ts";
-import { decodeAssignment, PROTOCOL_TYPE } from "../groups/consumer_protocol.ts";
 import { Coordinator } from "../cluster/coordinator.ts";
 import {
   commitOffsets,
@@ -20,6 +15,12 @@ import {
 import { BrokerRefused, noAnswer, refusalOf, throwIfRefused } from "../refused.ts";
 import { askCoordinators } from "./ask_coordinators.ts";
 import type { Outcome } from "./outcome.ts";
+
+export {
+  type DescribedGroup,
+  type DescribedMember,
+  describeGroups,
+} from "./groups/descriptions.ts";
 
 export interface ListedGroup {
   readonly groupId: string;
@@ -35,27 +36,6 @@ export interface ListedGroup {
 export interface GroupFilter {
   readonly states?: readonly string[] | undefined;
   readonly types?: readonly string[] | undefined;
-}
-
-export interface DescribedMember {
-  readonly memberId: string;
-  /** The `group.instance.id` of a static member (KIP-345); null: the member is dynamic. */
-  readonly instanceId: string | null;
-  readonly clientId: string;
-  /** `/` and the IP address, as brokers report it. */
-  readonly host: string;
-  readonly assignment: readonly TopicPartition[];
-}
-
-export interface DescribedGroup {
-  readonly groupId: string;
-  readonly state: string;
-  readonly protocolType: string;
-  /** The partition assignor that the group uses. */
-  readonly protocol: string;
-  /** The broker that coordinates the group. */
-  readonly coordinator: NodeView;
-  readonly members: readonly DescribedMember[];
 }
 
 const STATES_SINCE = 4;
@@ -83,50 +63,6 @@ export async function listGroups(
     state: groupState,
     type: groupType,
   }));
-}
-
-/** A group that does not exist is refused with GROUP_ID_NOT_FOUND. */
-export function describeGroups(
-  cluster: Connections,
-  groupIds: readonly string[],
-): Promise<Map<string, Outcome<DescribedGroup>>> {
-  return askCoordinators(cluster, { keys: groupIds }, async (coordinator) => {
-    const { key: groupId } = coordinator;
-    const answer = await coordinator.ask(DescribeGroups, { groups: [groupId] });
-    const told = answer.groups[0];
-    if (told === undefined) throw noAnswer();
-    throwIfRefused(told.errorCode, told.errorMessage);
-    if (told.groupState === "Dead") {
-      throw new BrokerRefused("GROUP_ID_NOT_FOUND", `Group ${groupId} not found.`);
-    }
-    const node = cluster.view.nodes.get(await coordinator.node());
-    if (node === undefined) throw new BrokerRefused("COORDINATOR_NOT_AVAILABLE");
-    return describedGroup(told, node);
-  });
-}
-
-type ToldGroup = Response<typeof DescribeGroups>["groups"][number];
-
-function describedGroup(told: ToldGroup, coordinator: NodeView): DescribedGroup {
-  const { groupId, groupState: state, protocolType, protocolData: protocol } = told;
-  const members = told.members.map((member): DescribedMember => ({
-    memberId: member.memberId,
-    instanceId: member.groupInstanceId,
-    clientId: member.clientId,
-    host: member.clientHost,
-    assignment: protocolType === PROTOCOL_TYPE ? readableAssignment(member.memberAssignment) : [],
-  }));
-  return { groupId, state, protocolType, protocol, coordinator, members };
-}
-
-/** Brokers do not check an assignment, so it may be unreadable: then it counts as empty. */
-function readableAssignment(bytes: Uint8Array): TopicPartition[] {
-  try {
-    return decodeAssignment(bytes);
-  } catch (error) {
-    if (error instanceof Malformed) return [];
-    throw error;
-  }
 }
 
 /** A group that has members is refused with NON_EMPTY_GROUP. */
