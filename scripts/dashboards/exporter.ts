@@ -52,6 +52,11 @@ export const exporter: Dashboard = {
         legend: "{{consumergroup}} {{topic}}",
       }]),
     ]],
+    "Groups": [[
+      groupCounts("Groups by Protocol", "group_count", "protocol"),
+      groupCounts("Consumer Protocol Groups by State", "consumer_group_count", "state"),
+      groupCounts("Streams Groups by State", "streams_group_count", "state"),
+    ]],
     "Tables": [
       [
         table("Consumer Group Lag", GROUP_ROW, [
@@ -75,6 +80,11 @@ export const exporter: Dashboard = {
     ],
   },
 };
+
+function groupCounts(title: string, metric: string, label: string): Panel {
+  const counts = of(`kafka_server_group_coordinator_metrics_${metric}`);
+  return graph(title, [{ expr: `sum by (${label}) (${counts})`, legend: `{{${label}}}` }]);
+}
 
 function topicPartitions(): string {
   return of("kafka_topic_partitions", `topic=~"$topic"`);
