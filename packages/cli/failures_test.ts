@@ -35,6 +35,8 @@ const ASKING: readonly (readonly string[])[] = [
   ["replicas", "verify"],
   ["api-versions"],
   ["transactions", "list"],
+  ["streams-groups", "--list"],
+  ["streams-application-reset", "--application-id", "a"],
   ["dead-letters", "list", "--topic", "t"],
   ["perf", "produce", "--topic", "t", "--num-records", "3", "--record-size", "3"],
   ["perf", "consume", "--topic", "t", "--num-records", "3", "--hide-header"],

@@ -58,6 +58,19 @@ export const COMMANDS: readonly CommandEntry[] = [
     load: async () => (await import("./commands/groups.ts")).groups,
   },
   {
+    name: "streams-groups",
+    summary: "manage streams groups: show tasks and lag, reset offsets, delete",
+    tools: ["kafka-streams-groups"],
+    load: async () => (await import("./commands/streams_groups.ts")).streamsGroups,
+  },
+  {
+    name: "streams-application-reset",
+    summary: "make a Kafka Streams application reprocess its input",
+    tools: ["kafka-streams-application-reset"],
+    load: async () =>
+      (await import("./commands/streams_application_reset.ts")).streamsApplicationReset,
+  },
+  {
     name: "dead-letters",
     summary: "inspect and resend dead-letter records",
     load: async () => (await import("./commands/dead_letters.ts")).deadLetters,

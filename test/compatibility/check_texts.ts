@@ -14,7 +14,7 @@ import { laterFiles } from "./texts/later.ts";
 import { BEGIN, END, GROUPS, ORDER, STOP } from "./texts/order.ts";
 import { readRecording } from "./texts/recording.ts";
 import {
-  consumed,
+  consumerProtocolMember,
   liveMember,
   type Member,
   openTransaction,
@@ -89,11 +89,13 @@ async function session(place: Place): Promise<[string, string[]][]> {
     overrides: settingsOf(place),
   });
   let live: Member | undefined;
+  let live848: Member | undefined;
   let transaction: Awaited<ReturnType<typeof openTransaction>> | undefined;
   try {
     for (const step of ORDER) {
       if (step === GROUPS) {
-        await consumed(place, "modern");
+        await (await consumerProtocolMember(place, "modern")).end();
+        live848 = await consumerProtocolMember(place, "live848");
         live = await liveMember(place);
       } else if (step === BEGIN) {
         transaction = await openTransaction(place);
@@ -101,7 +103,8 @@ async function session(place: Place): Promise<[string, string[]][]> {
         await transaction?.end();
       } else if (step === STOP) {
         await live?.end();
-        live = undefined;
+        await live848?.end();
+        live = live848 = undefined;
         await node.stop();
       } else {
         results.push([step, await compared(step, place)]);
@@ -109,6 +112,7 @@ async function session(place: Place): Promise<[string, string[]][]> {
     }
   } finally {
     await live?.end();
+    await live848?.end();
     await node.stop();
   }
   return results;

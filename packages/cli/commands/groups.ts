@@ -5,6 +5,7 @@ import { systemClock } from "@odradek/base";
 import { Admin } from "@odradek/client";
 import type { CliCommand } from "../command.ts";
 import { addConnectionFlags, connection } from "../flags/connection.ts";
+import { addResetTargetFlags } from "../flags/reset_targets.ts";
 import { gather, integer } from "../flags/values.ts";
 import { deleteGroups } from "../groups/delete.ts";
 import { deleteOffsets } from "../groups/delete_offsets.ts";
@@ -60,15 +61,10 @@ export const groups: CliCommand = {
       .option("--type [types]", "with --list: show the type, or filter by type")
       .option("--verbose", "with --describe: more columns")
       .option("--topic <topic[:0,1]>", "a topic, or partitions of it; repeatable", gather)
-      .option("--all-topics", "all topics for which the group has committed offsets")
-      .option("--to-earliest", "reset to the earliest offset")
-      .option("--to-latest", "reset to the latest offset")
+      .option("--all-topics", "all topics for which the group has committed offsets");
+    addResetTargetFlags(program);
+    program
       .option("--to-current", "reset to the committed offset, or the latest if there is none")
-      .option("--to-offset <offset>", "reset to this offset", integer)
-      .option("--shift-by <n>", "shift by this many records; negative shifts back", integer)
-      .option("--to-datetime <time>", "reset to a UTC time: YYYY-MM-DDThh:mm:ss.sss")
-      .option("--by-duration <duration>", "reset to this long ago: PnDTnHnMnS")
-      .option("--from-file <file>", "reset to the offsets in a CSV file from --export")
       .option("--dry-run", "only show the new offsets")
       .option("--execute", "commit the new offsets")
       .option("--export", "show the new offsets as CSV")

@@ -4,10 +4,11 @@ import { BrokerRefused } from "@odradek/client";
 import { Failure } from "../failure.ts";
 import { showFailure } from "../failure_text.ts";
 import type { GroupsContext } from "./flags.ts";
+import { sortedGroups } from "./list.ts";
 
 /** Failure if one of them could not be. */
 export async function deleteGroups({ admin, flags, terminal }: GroupsContext): Promise<void> {
-  const ids = flags.group ?? (await admin.listGroups()).map(({ groupId }) => groupId).sort();
+  const ids = flags.group ?? (await sortedGroups(admin)).map(({ groupId }) => groupId);
   const deleted = [...await admin.deleteGroups([...new Set(ids)])];
   const refused = deleted.flatMap(([id, one]): [string, BrokerRefused][] =>
     one instanceof BrokerRefused ? [[id, one]] : []

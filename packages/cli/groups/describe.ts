@@ -6,6 +6,7 @@ import { describeMembers, membersJson } from "./describe_members.ts";
 import { describeOffsets, offsetsJson } from "./describe_offsets.ts";
 import { describeStates, statesJson } from "./describe_state.ts";
 import type { GroupsContext } from "./flags.ts";
+import { sortedGroups } from "./list.ts";
 
 export async function describeGroups(context: GroupsContext): Promise<void> {
   const { admin, flags, terminal } = context;
@@ -28,15 +29,15 @@ export async function describeGroups(context: GroupsContext): Promise<void> {
 /** In order. */
 async function groupIds({ admin, flags }: GroupsContext): Promise<string[]> {
   if (flags.group !== undefined) return [...new Set(flags.group)];
-  const all = await admin.listGroups();
+  const all = await sortedGroups(admin);
   return all.filter(({ protocolType }) => protocolType === "consumer" || protocolType === "")
-    .map(({ groupId }) => groupId).sort();
+    .map(({ groupId }) => groupId);
 }
 
 function remarkState(terminal: Terminal, { groupId, state }: DescribedGroup): void {
   if (state === "Empty") {
     terminal.remark(`\nConsumer group '${groupId}' has no active members.`, "warning");
-  } else if (state.endsWith("Rebalance")) {
+  } else if (state.endsWith("Rebalance") || state === "Assigning" || state === "Reconciling") {
     terminal.remark(`\nWarning: Consumer group '${groupId}' is rebalancing.`, "warning");
   }
 }

@@ -1,6 +1,6 @@
 // groups --describe --members: who is in a group, and what each reads.
 
-import type { DescribedGroup, DescribedMember } from "@odradek/client";
+import type { DescribedGroup, TopicPartition } from "@odradek/client";
 import type { GroupsContext } from "./flags.ts";
 import { type Column, NONE, printTable, type TableRow } from "./table.ts";
 
@@ -8,8 +8,10 @@ export function describeMembers(
   { terminal, flags: { verbose = false } }: GroupsContext,
   groups: readonly DescribedGroup[],
 ): void {
-  for (const { groupId, members } of groups) {
+  for (const { groupId, members, targetAssignmentEpoch } of groups) {
     const hasStatic = members.some(({ instanceId }) => instanceId !== null);
+    const isMigrating = members.some(({ isUpgraded }) => isUpgraded === true) &&
+      members.some(({ isUpgraded }) => isUpgraded === false);
     const rows = members.map((member): TableRow => [
       groupId,
       member.memberId,
@@ -17,11 +19,18 @@ export function describeMembers(
       member.host,
       member.clientId,
       member.assignment.length,
-      // Members of classic groups have no epochs, and get what they are to have at once.
-      ...(verbose ? [NONE, assignmentText(member), NONE, NONE] : [""]),
+      ...(verbose
+        ? [
+          member.memberEpoch ?? NONE,
+          assignmentText(member.assignment),
+          targetAssignmentEpoch ?? NONE,
+          assignmentText(member.targetAssignment ?? []),
+          ...(isMigrating ? [`${member.isUpgraded ?? NONE}`] : []),
+        ]
+        : [""]),
     ]);
     terminal.print("");
-    printTable(terminal, columnsOf(verbose, hasStatic), rows);
+    printTable(terminal, columnsOf(verbose, hasStatic, isMigrating), rows);
   }
 }
 
@@ -36,12 +45,16 @@ export function membersJson(groups: readonly DescribedGroup[]) {
         host: member.host,
         clientId: member.clientId,
         assignment: member.assignment,
+        // JSON omits these for members of classic groups.
+        memberEpoch: member.memberEpoch,
+        targetAssignment: member.targetAssignment,
+        isUpgraded: member.isUpgraded,
       })),
     })),
   };
 }
 
-function columnsOf(verbose: boolean, hasStatic: boolean): Column[] {
+function columnsOf(verbose: boolean, hasStatic: boolean, isMigrating: boolean): Column[] {
   return [
     { title: "GROUP", width: 15 },
     { title: "CONSUMER-ID", width: 15 },
@@ -55,6 +68,7 @@ function columnsOf(verbose: boolean, hasStatic: boolean): Column[] {
         { title: "CURRENT-ASSIGNMENT", width: 20 },
         { title: "TARGET-EPOCH", width: 15 },
         { title: "TARGET-ASSIGNMENT", width: 20 },
+        ...(isMigrating ? [{ title: "UPGRADED", width: 0, isRagged: true }] : []),
       ]
       // A blank ends the lines, as those of Kafka's tool.
       : [{ title: "", width: 0 }]),
@@ -62,7 +76,7 @@ function columnsOf(verbose: boolean, hasStatic: boolean): Column[] {
 }
 
 /** `orders:0,1,2;other:0` */
-function assignmentText({ assignment }: DescribedMember): string {
+function assignmentText(assignment: readonly TopicPartition[]): string {
   if (assignment.length === 0) return NONE;
   return [...Map.groupBy(assignment, ({ topic }) => topic)]
     .map(([topic, some]) =>

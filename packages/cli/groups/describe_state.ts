@@ -22,6 +22,9 @@ export function statesJson(groups: readonly DescribedGroup[]) {
       assignmentStrategy: group.protocol === "" ? null : group.protocol,
       state: group.state,
       members: group.members.length,
+      // JSON omits these for classic groups, which have no epochs.
+      groupEpoch: group.groupEpoch,
+      targetAssignmentEpoch: group.targetAssignmentEpoch,
     })),
   };
 }
@@ -51,8 +54,7 @@ function rowOf(
     `${host}:${port}  (${id})`,
     group.protocol === "" ? NONE : group.protocol,
     group.state,
-    // Classic groups have none.
-    ...(verbose ? [NONE, NONE] : []),
+    ...(verbose ? [group.groupEpoch ?? NONE, group.targetAssignmentEpoch ?? NONE] : []),
     group.members.length,
   ];
 }

@@ -77,8 +77,15 @@ export function actionOf(flags: GroupsFlags): GroupsAction {
   );
 }
 
-/** Failure if they contradict each other, or the action lacks something. */
-export function checkGroupsFlags(action: GroupsAction, flags: GroupsFlags): void {
+/** How error messages name the flags that select topics. */
+const TOPIC_FLAGS = { toDelete: "--topic", toReset: "one of --all-topics and --topic" };
+
+/** Throws Failure if flags conflict, or the action lacks one. */
+export function checkGroupsFlags(
+  action: GroupsAction,
+  flags: GroupsFlags,
+  topicFlags = TOPIC_FLAGS,
+): void {
   const { group, allGroups, members, offsets, state } = flags;
   if (group !== undefined && allGroups === true) {
     throw new Failure("--group cannot be used with --all-groups");
@@ -96,12 +103,12 @@ export function checkGroupsFlags(action: GroupsAction, flags: GroupsFlags): void
     throw new Failure("--describe does not take a value for --state");
   }
   if (action === "deleteOffsets" && (group?.length !== 1 || flags.topic === undefined)) {
-    throw new Failure("--delete-offsets takes one --group, and --topic");
+    throw new Failure(`--delete-offsets takes one --group, and ${topicFlags.toDelete}`);
   }
-  if (action === "resetOffsets") checkReset(flags);
+  if (action === "resetOffsets") checkReset(flags, topicFlags.toReset);
 }
 
-function checkReset(flags: GroupsFlags): void {
+function checkReset(flags: GroupsFlags, topicFlags: string): void {
   if (flags.dryRun === true && flags.execute === true) {
     throw new Failure("--reset-offsets takes only one of --execute and --dry-run");
   }
@@ -111,7 +118,7 @@ function checkReset(flags: GroupsFlags): void {
   }
   const scopes = [flags.allTopics, flags.topic].filter((one) => one !== undefined);
   if (scopes.length > 1 || (scopes.length === 0 && forms[0] !== "fromFile")) {
-    throw new Failure("--reset-offsets takes one of --all-topics and --topic");
+    throw new Failure(`--reset-offsets takes ${topicFlags}`);
   }
 }
 

@@ -1,5 +1,6 @@
 // groups --list: the names of groups, with state and type if they are asked for.
 
+import type { Admin, GroupFilter, ListedGroup } from "@odradek/client";
 import { Failure } from "../failure.ts";
 import type { GroupsContext } from "./flags.ts";
 import { type Column, printTable } from "./table.ts";
@@ -19,8 +20,7 @@ const TYPES = ["Classic", "Consumer", "Share", "Streams"] as const;
 export async function listGroups({ admin, flags, terminal }: GroupsContext): Promise<void> {
   const states = wanted("state", flags.state, STATES);
   const types = wanted("type", flags.type, TYPES);
-  const groups = await admin.listGroups({ states, types });
-  groups.sort((a, b) => (a.groupId < b.groupId ? -1 : 1));
+  const groups = await sortedGroups(admin, { states, types });
   if (flags.json === true) return terminal.print(JSON.stringify({ groups }));
   if (flags.state === undefined && flags.type === undefined) {
     for (const { groupId } of groups) terminal.print(groupId);
@@ -38,8 +38,15 @@ export async function listGroups({ admin, flags, terminal }: GroupsContext): Pro
   printTable(terminal, columns, rows);
 }
 
-/** Undefined: all. Failure for one that there is not. */
-function wanted(
+/** Streams and share groups have their own tools, so only a type filter selects them. */
+export async function sortedGroups(admin: Admin, filter: GroupFilter = {}): Promise<ListedGroup[]> {
+  return (await admin.listGroups(filter))
+    .filter(({ type }) => filter.types !== undefined || !/^(streams|share)$/i.test(type))
+    .sort((a, b) => (a.groupId < b.groupId ? -1 : 1));
+}
+
+/** Parses a comma-separated filter; undefined selects all. Throws Failure for an unknown value. */
+export function wanted(
   name: string,
   text: string | true | undefined,
   all: readonly string[],

@@ -4,6 +4,7 @@ import { BrokerRefused, unwrap } from "@odradek/client";
 import { Failure } from "../failure.ts";
 import { showFailure } from "../failure_text.ts";
 import type { GroupsContext } from "./flags.ts";
+import { sortedGroups } from "./list.ts";
 import { exportText, type Planned, readOffsets } from "./reset_file.ts";
 import { planReset } from "./reset_plan.ts";
 import { printTable } from "./table.ts";
@@ -19,7 +20,7 @@ export async function resetOffsets(context: GroupsContext): Promise<void> {
   const file = fromFile === undefined
     ? undefined
     : await readOffsets(fromFile, flags.group, terminal);
-  const groupIds = flags.group ?? (await admin.listGroups()).map(({ groupId }) => groupId).sort();
+  const groupIds = flags.group ?? (await sortedGroups(admin)).map(({ groupId }) => groupId);
   const active = await activeGroups(context, groupIds);
   // What is wrong with one of them keeps all as they are.
   const plans = new Map<string, readonly Planned[]>();

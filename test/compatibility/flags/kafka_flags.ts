@@ -104,6 +104,16 @@ export const KAFKA_FLAGS: Readonly<Record<string, string>> = {
   "kafka-storage info": "--config= -c=",
   "kafka-storage random-uuid": "",
   "kafka-storage version-mapping": "--release-version= -r=",
+  "kafka-streams-application-reset": `
+    --application-id= --bootstrap-server= --by-duration= --command-config= --config-file= --dry-run
+    --force --from-file= --input-topics= --intermediate-topics= --internal-topics= --shift-by=
+    --to-datetime= --to-earliest --to-latest --to-offset= --version`,
+  "kafka-streams-groups": `
+    --all-groups --all-input-topics --bootstrap-server= --by-duration= --command-config= --delete
+    --delete-all-internal-topics --delete-internal-topic= --delete-offsets --describe --dry-run
+    --execute --export --from-file= --group= --input-topic= --list --members --offsets
+    --reset-offsets --shift-by= --state= --timeout= --to-current --to-datetime= --to-earliest
+    --to-latest --to-offset= --topology --verbose --version`,
   "kafka-topics": `
     --alter --at-min-isr-partitions --bootstrap-server= --command-config= --config= --create
     --delete --delete-config= --describe --exclude-internal --if-exists --if-not-exists --list

@@ -16,6 +16,7 @@ const REJECTED = [
   "kafka-consumer-perf-test --print-metrics",
   "kafka-metadata-quorum remove-controller --unregister",
   "kafka-producer-perf-test --print-metrics",
+  "kafka-streams-groups --topology",
 ];
 
 /** The arguments of `odradek` for a command line of Kafka. */

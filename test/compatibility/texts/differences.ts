@@ -112,7 +112,7 @@ const OTHER_APIS = namesOf(`ShareGroupHeartbeat ShareGroupDescribe ShareFetch Sh
   AlterShareGroupOffsets DeleteShareGroupOffsets
   UnregisterController TxnOffsetCommit`);
 
-const UNLISTED = /^(?:console-consumer-N|live848)(?: |$)|'console-consumer-N'/;
+const UNLISTED = /^console-consumer-N(?: |$)|'console-consumer-N'/;
 
 export const DIFFERENCES: readonly Difference[] = [
   {
@@ -150,7 +150,7 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     ours: "The consumer prints no hint about the newer group protocol (KIP-848).",
-    reason: "That protocol is not implemented.",
+    reason: "The command uses the classic protocol.",
     files: `console-consumer-all-fields console-consumer-keys console-consumer-old-property
       console-consumer-group console-consumer-unknown-topic console-consumer-max-messages
       console-consumer-offsets-formatter console-consumer-no-broker`,
@@ -254,17 +254,10 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     ours: "A consumer without `--group` leaves no group behind.",
-    reason: "It joins no group and commits nothing. The recorded session also had groups of the " +
-      "newer protocol.",
+    reason: "It joins no group and commits nothing.",
     files: `consumer-groups-list consumer-groups-list-state consumer-groups-list-type
       consumer-groups-describe-all`,
     rewrite: withoutUnlisted,
-  },
-  {
-    ours: "The type of every group is Classic.",
-    reason: "KIP-848 is not implemented.",
-    files: "consumer-groups-list-type",
-    rewrite: linesOf((line) => line.replace(/Consumer {2}/, "Classic   ")),
   },
   {
     ours: "Output includes the settings, features and versions of Kafka 4.4.",

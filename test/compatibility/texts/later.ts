@@ -5,10 +5,9 @@ import { namesOf } from "./differences.ts";
 
 export const LATER: Readonly<Record<string, string>> = {
   "client metrics": "kafka-client-metrics-alter kafka-client-metrics-describe",
-  "KIP-848 consumer groups": `
-    kafka-console-consumer-group-848 kafka-consumer-groups-describe-848-verbose
-    kafka-consumer-groups-describe-848 kafka-consumer-groups-members-verbose-848
-    kafka-consumer-groups-state-verbose-848 kafka-dump-log-offsets-1 kafka-groups-list`,
+  "`consume` with `group.protocol=consumer`, and the records that it leaves":
+    "kafka-console-consumer-group-848 kafka-dump-log-offsets-1",
+  "a tool that lists groups of all types": "kafka-groups-list",
   "share groups": `
     kafka-console-share-consumer kafka-dump-log-offsets-2 kafka-share-groups-describe
     kafka-share-groups-list kafka-share-groups-members kafka-share-groups-reset

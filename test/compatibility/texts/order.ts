@@ -36,6 +36,8 @@ export const ORDER: readonly string[] = `
   kafka-consumer-groups-describe-live-verbose kafka-consumer-groups-describe-all
   kafka-consumer-groups-describe-unknown kafka-consumer-groups-members
   kafka-consumer-groups-members-verbose kafka-consumer-groups-state
+  kafka-consumer-groups-describe-848 kafka-consumer-groups-describe-848-verbose
+  kafka-consumer-groups-members-verbose-848 kafka-consumer-groups-state-verbose-848
   kafka-consumer-groups-reset-active kafka-consumer-groups-reset-dry-run
   kafka-consumer-groups-reset-execute kafka-consumer-groups-reset-shift
   kafka-consumer-groups-reset-export kafka-consumer-groups-delete-active

@@ -3,10 +3,11 @@
 
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { connect, Producer } from "@odradek/client";
+import { Admin, connect, OFFSET_TIMES, Producer, unwrap } from "@odradek/client";
 import { run } from "../../../packages/cli/program.ts";
 import { argumentsAs } from "../../../packages/cli/registry.ts";
 import { MemoryTerminal } from "../../../packages/cli/testing/memory_terminal.ts";
+import { ConsumerMember } from "../../integration/group_tools/members.ts";
 import { linesOf, type Recording, type Text } from "./recording.ts";
 
 export interface Place {
@@ -66,14 +67,27 @@ function here(tool: string, args: readonly string[], place: Place): string[] {
   );
 }
 
-/** What no recording shows, but its session has done. */
-export async function consumed(place: Place, group: string): Promise<void> {
-  const at = ["--bootstrap-server", `localhost:${place.port}`, "--topic", "orders"];
-  const { code, err } = await told([
-    ...["kafka-console-consumer", ...at, "--group", group],
-    ...["--from-beginning", "--timeout-ms", "1500"],
-  ]);
-  if (code !== 0) throw new Error(err.join("\n"));
+/** A member with `group.protocol=consumer` that has committed the end offsets of "orders". */
+export async function consumerProtocolMember({ port }: Place, groupId: string): Promise<Member> {
+  const cluster = connect(`localhost:${port}`, { clientId: `${groupId}-client` });
+  const member = new ConsumerMember(cluster, groupId, "QdNRQP_5S5y-CqDKqJt_Xw");
+  await member.join("orders");
+  const timestamp = OFFSET_TIMES.latest;
+  const queries = [0, 1, 2].map((partition) => ({ topic: "orders", partition, timestamp }));
+  const ends = await new Admin(cluster).listOffsets(queries);
+  await member.commit(queries.map((one) => ({ ...one, offset: unwrap(ends.get(one)).offset })));
+  let heartbeat = Promise.resolve();
+  const timer = setInterval(() => {
+    heartbeat = heartbeat.then(() => member.heartbeat());
+  }, HEARTBEAT_INTERVAL_MS);
+  return {
+    async end() {
+      clearInterval(timer);
+      await heartbeat;
+      await member.leave();
+      await cluster.close();
+    },
+  };
 }
 
 export interface Member {
@@ -130,4 +144,5 @@ export async function liveMember(place: Place): Promise<Member> {
   };
 }
 
+const HEARTBEAT_INTERVAL_MS = 5000;
 const MEMBER_MS_MAX = 60_000;

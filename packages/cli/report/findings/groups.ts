@@ -11,7 +11,11 @@ export const stuckGroups: Rule = (facts) => {
   return [...looks].flatMap(([groupId, both]): ReportFinding[] => {
     const [first, second] = [1, 2].map((look) => both.find((one) => one.look === look));
     if (first === undefined || second === undefined) return [];
-    const trouble = rebalancing(first, second) ?? unmoved(first, second, ends);
+    const trouble =
+      rebalancing(first, second) ??
+      notReady(first, second) ??
+      unmoved(first, second, ends) ??
+      reconciling(first, second);
     if (trouble === undefined) return [];
     const pause = durationText(second.atMs - first.atMs);
     return [
@@ -44,6 +48,29 @@ function rebalancing(first: ToldGroup, second: ToldGroup): Trouble | undefined {
     remedy:
       "a member that takes longer than max.poll.interval.ms to process its records blocks the " +
       "rebalance: lower max.poll.records, or find what blocks the member",
+  };
+}
+
+function notReady(first: ToldGroup, second: ToldGroup): Trouble | undefined {
+  if (first.state !== "NotReady" || second.state !== "NotReady") return undefined;
+  return {
+    fault: "it has not been ready for … or longer, so its members have no tasks",
+    remedy:
+      "see the status in the application's log: a source or internal topic is missing, or has " +
+      "the wrong number of partitions",
+  };
+}
+
+/** Members of consumer and streams groups keep the partitions that do not move. */
+function reconciling(first: ToldGroup, second: ToldGroup): Trouble | undefined {
+  const isOpen = ({ state }: ToldGroup): boolean =>
+    state === "Assigning" || state === "Reconciling";
+  if (!isOpen(first) || !isOpen(second)) return undefined;
+  return {
+    fault: "it has been rebalancing for … or longer, and the partitions that move are paused",
+    remedy:
+      "compare each member's assignment with its target: a member may be slow to revoke " +
+      "partitions, a static member may be away, or members may keep joining and leaving",
   };
 }
 

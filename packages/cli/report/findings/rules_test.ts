@@ -291,6 +291,16 @@ const CASES: readonly (readonly [rule: string, Partial<ReportFacts>, expected: R
     /^group g: it has been rebalancing/,
   ],
   [
+    "stuckGroups",
+    { groups: HEALTHY.groups.map((one) => ({ ...one, state: "Reconciling" })) },
+    /^group g: it has been rebalancing .* the partitions that move are paused/,
+  ],
+  [
+    "stuckGroups",
+    { groups: HEALTHY.groups.map((one) => ({ ...one, state: "NotReady" })) },
+    /^group g: it has not been ready .* a source or internal topic is missing/,
+  ],
+  [
     "hangingTransactions",
     {
       offsets: [

@@ -102,7 +102,7 @@ interface Look {
 async function* look(live: LiveCluster, { look, groups }: Look) {
   const { admin } = live;
   for (const some of chunks(groups, GROUPS_PER_REQUEST)) {
-    const described = await admin.describeGroups(some.map(({ groupId }) => groupId));
+    const described = await describeByType(admin, some);
     const offsets = await Promise.all(
       some.map(({ groupId }) => admin.listGroupOffsets(groupId).catch(() => null)),
     );
@@ -114,6 +114,15 @@ async function* look(live: LiveCluster, { look, groups }: Look) {
       yield { look, atMs, ...listed, ...group, offsets: positions[i] };
     }
   }
+}
+
+async function describeByType(admin: Admin, groups: readonly ListedGroup[]) {
+  const idsOf = (isStreams: boolean): string[] =>
+    groups.flatMap(({ groupId, type }) => (/^streams$/i.test(type) === isStreams ? groupId : []));
+  return new Map<string, object>([
+    ...(await admin.describeGroups(idsOf(false))),
+    ...(await admin.describeStreamsGroups(idsOf(true))),
+  ]);
 }
 
 async function* transactions(admin: Admin, ids: readonly string[]) {

@@ -1,0 +1,111 @@
+// Determines what streams-application-reset changes. It changes nothing itself, so a running
+// application or an invalid argument leaves the cluster as it was.
+
+import { BrokerRefused, type DescribedMember, type Outcome, unwrap } from "@odradek/client";
+import { Failure } from "../../failure.ts";
+import { RESET_FORMS } from "../../groups/flags.ts";
+import { type Planned, readOffsets } from "../../groups/reset_file.ts";
+import { planReset } from "../../groups/reset_plan.ts";
+import { hasInternalName } from "../topics.ts";
+import type { ApplicationContext } from "./flags.ts";
+
+export interface ApplicationReset {
+  /** The members that --force removes. */
+  readonly members: readonly DescribedMember[];
+  readonly inputOffsets: readonly Planned[];
+  readonly intermediateOffsets: readonly Planned[];
+  /** Input and intermediate topics that do not exist. */
+  readonly missingTopics: readonly string[];
+  readonly internalTopics: readonly string[];
+}
+
+export async function planApplicationReset(context: ApplicationContext): Promise<ApplicationReset> {
+  const { admin, flags } = context;
+  const { applicationId, inputTopics = [], intermediateTopics = [] } = flags;
+  const members = await membersToRemove(context);
+  const names = new Set((await admin.listTopics()).map(({ name }) => name));
+  const exists = (topic: string): boolean => names.has(topic);
+  const toEnd = { topic: intermediateTopics.filter(exists), toLatest: true };
+  return {
+    members,
+    inputOffsets: await planInput(context, inputTopics.filter(exists)),
+    intermediateOffsets: await planReset({ ...context, flags: toEnd }, applicationId, undefined),
+    missingTopics: [...inputTopics, ...intermediateTopics].filter((topic) => !exists(topic)),
+    internalTopics: await topicsToDelete(context, [...names]),
+  };
+}
+
+/** Throws Failure if the group has members that must not or cannot be removed. */
+async function membersToRemove(context: ApplicationContext): Promise<readonly DescribedMember[]> {
+  const { admin, flags } = context;
+  const { applicationId: id } = flags;
+  const group = found((await admin.describeGroups([id])).get(id));
+  if (group !== undefined) {
+    if (group.members.length === 0 || flags.force === true) return group.members;
+    throw new Failure(
+      `Consumer group '${id}' is still active, with the members ${membersText(group.members)}: ` +
+        "stop all instances of the application; --force removes members that have stopped",
+    );
+  }
+  const streams = found((await admin.describeStreamsGroups([id])).get(id));
+  if (streams === undefined || streams.members.length === 0) return [];
+  throw new Failure(
+    `Streams group '${id}' is still active, with the members ${membersText(streams.members)}: ` +
+      "stop all instances of the application, and wait until their sessions expire",
+  );
+}
+
+/** Undefined if the broker has no such group of the requested type. */
+function found<Group>(outcome: Outcome<Group> | undefined): Group | undefined {
+  const isMissing =
+    outcome instanceof BrokerRefused &&
+    (outcome.error === "GROUP_ID_NOT_FOUND" || outcome.error === "UNSUPPORTED_VERSION");
+  return isMissing ? undefined : unwrap(outcome);
+}
+
+export function membersText(
+  members: readonly Pick<DescribedMember, "memberId" | "host">[],
+): string {
+  return `[${members.map(({ memberId, host }) => `${memberId} at ${host}`).join(", ")}]`;
+}
+
+async function planInput(context: ApplicationContext, topic: string[]): Promise<Planned[]> {
+  const { flags, terminal } = context;
+  const { applicationId: id, fromFile } = flags;
+  if (topic.length === 0) return [];
+  if (fromFile === undefined) {
+    const hasTarget = RESET_FORMS.some((name) => flags[name] !== undefined);
+    const target = hasTarget ? flags : { toEarliest: true };
+    return await planReset({ ...context, flags: { ...target, topic } }, id, undefined);
+  }
+  const rows = (await readOffsets(fromFile, [id], terminal))(id);
+  const absent = topic.find((name) => !rows.some((row) => row.topic === name));
+  if (absent !== undefined) throw new Failure(`"${fromFile}" has no offsets for topic ${absent}`);
+  return await planReset(context, id, () => rows.filter((row) => topic.includes(row.topic)));
+}
+
+async function topicsToDelete(context: ApplicationContext, names: string[]): Promise<string[]> {
+  const { admin, flags, terminal } = context;
+  const { applicationId: id, inputTopics = [], intermediateTopics = [], internalTopics } = flags;
+  const userTopics = new Set([...inputTopics, ...intermediateTopics]);
+  const inferred = names.filter((name) => hasInternalName(name, id) && !userTopics.has(name));
+  if (internalTopics !== undefined) {
+    const unknown = internalTopics.find((name) => !inferred.includes(name));
+    if (unknown === undefined) return [...internalTopics];
+    throw new Failure(
+      `${unknown} in --internal-topics is not an internal topic of application ${id}: ` +
+        "--dry-run without that flag lists them",
+    );
+  }
+  // The topics of the application `shop-eu` also have the prefix of the application `shop`.
+  const others = (await admin.listGroups())
+    .map(({ groupId }) => groupId)
+    .filter((groupId) => groupId.startsWith(`${id}-`));
+  return inferred.filter((name) => {
+    const owner = others.find((groupId) => name.startsWith(`${groupId}-`));
+    if (owner === undefined) return true;
+    const remedy = "to delete it, name it in --internal-topics";
+    terminal.remark(`Keeping topic ${name}, which may belong to ${owner}; ${remedy}`, "warning");
+    return false;
+  });
+}

@@ -1,0 +1,69 @@
+// The lag of a streams group in the partitions of its source and repartition topics.
+
+import { keyOf } from "@odradek/base";
+import {
+  type Admin,
+  BrokerRefused,
+  type StreamsGroupDescription,
+  OFFSET_TIMES,
+  type TopicPartition,
+} from "@odradek/client";
+import { consumedTopics } from "./topics.ts";
+
+/** A null value is not committed, or was not returned by the partition's leader. */
+export interface InputLag extends TopicPartition {
+  readonly currentOffset: number | null;
+  readonly leaderEpoch: number | null;
+  readonly logEndOffset: number | null;
+  /** Without a committed offset, all records of the partition count. */
+  readonly lag: number | null;
+}
+
+/** Sorted by topic and partition. */
+export async function lagsOf(admin: Admin, group: StreamsGroupDescription): Promise<InputLag[]> {
+  const offsets = await admin.listGroupOffsets(group.groupId);
+  const committed = new Map(offsets.map((one) => [keyOf(one), one]));
+  const names = new Set([...consumedTopics(group), ...offsets.map(({ topic }) => topic)]);
+  const partitions = await existingPartitions(admin, [...names].sort());
+  const uncommitted = partitions.filter((one) => !committed.has(keyOf(one)));
+  const starts = await offsetsAt(admin, uncommitted, OFFSET_TIMES.earliest);
+  const ends = await offsetsAt(admin, partitions, OFFSET_TIMES.latest);
+  return partitions.map((one) => {
+    const key = keyOf(one);
+    const { offset = null, leaderEpoch = -1 } = committed.get(key) ?? {};
+    const [from, end] = [offset ?? starts.get(key), ends.get(key)];
+    return {
+      ...one,
+      currentOffset: offset,
+      leaderEpoch: leaderEpoch < 0 ? null : leaderEpoch,
+      logEndOffset: end ?? null,
+      lag: from === undefined || end === undefined ? null : end - from,
+    };
+  });
+}
+
+/** Skips missing topics, which a group in the state NotReady has. */
+async function existingPartitions(admin: Admin, names: string[]): Promise<TopicPartition[]> {
+  const described = await admin.describeTopics(names);
+  return names.flatMap((topic) => {
+    const outcome = described.get(topic);
+    if (outcome instanceof BrokerRefused) {
+      if (outcome.error === "UNKNOWN_TOPIC_OR_PARTITION") return [];
+      throw outcome;
+    }
+    return outcome?.partitions.map(({ partition }) => ({ topic, partition })) ?? [];
+  });
+}
+
+async function offsetsAt(
+  admin: Admin,
+  partitions: readonly TopicPartition[],
+  timestamp: number,
+): Promise<Map<string, number>> {
+  const found = await admin.listOffsets(partitions.map((one) => ({ ...one, timestamp })));
+  return new Map(
+    [...found].flatMap(([query, outcome]) =>
+      outcome instanceof BrokerRefused ? [] : [[keyOf(query), outcome.offset]],
+    ),
+  );
+}
