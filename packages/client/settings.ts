@@ -11,6 +11,12 @@ export function wrongArgument(name: string, value: unknown, takes: string): Faul
   return new Fault("configuration", `Invalid ${name} ${shown(value)}: expected ${takes}`);
 }
 
+/** Throws Fault "configuration" unless the argument is an array. It may contain secrets. */
+export function checkArray(name: string, value: unknown): void {
+  if (Array.isArray(value)) return;
+  throw new Fault("configuration", `Invalid ${name}: expected an array, found ${typeof value}`);
+}
+
 /** Throws Fault "configuration" unless the argument selects topics. */
 export function checkTopics(topic: unknown): void {
   if (typeof topic === "function") return;
@@ -71,7 +77,9 @@ const SHOWN_LENGTH_MAX = 60;
 
 /** The value as a program would write it, shortened if it is long. */
 export function shown(value: unknown): string {
-  const text = typeof value === "object" ? asJson(value) : String(value);
+  if (typeof value === "bigint") return `${value}n`;
+  const isJson = typeof value === "object" && !(value instanceof RegExp);
+  const text = isJson ? asJson(value) : String(value);
   const cut = text.length > SHOWN_LENGTH_MAX ? `${text.slice(0, SHOWN_LENGTH_MAX)}…` : text;
   return typeof value === "string" ? JSON.stringify(cut) : cut;
 }

@@ -28,7 +28,7 @@ export function tlsTransport(
   const checksHost = tls.verifyHostname ?? tls.checksHost ?? true;
   const own = cert === undefined ? undefined : readOwn({ cert, key, passphrase });
   if (cert === undefined && key !== undefined) throw unusable("key", "it requires tls.cert");
-  const trusted = ca === undefined ? undefined : read("ca", ca, passphrase).trusted;
+  const trusted = ca === undefined ? undefined : readTrusted([ca].flat(), passphrase);
   if (trusted === "") throw unusable("ca", "it has no trusted certificate");
   const material = {
     key: own?.key,
@@ -42,6 +42,11 @@ export function tlsTransport(
   return tlsConnecting(transport, () => material);
 }
 
+function readTrusted(files: readonly TlsContent[], passphrase: string | undefined): string {
+  const all = files.map((file) => read("ca", file, passphrase).trusted);
+  return all.filter((certificates) => certificates !== "").join("\n");
+}
+
 function readOwn({ cert, key, passphrase }: Pick<ClientTls, "cert" | "key" | "passphrase">): Store {
   const both = [cert, key].filter((one) => one !== undefined);
   const areText = both.every((one) => typeof one === "string" || isPem(one));
@@ -52,6 +57,9 @@ function readOwn({ cert, key, passphrase }: Pick<ClientTls, "cert" | "key" | "pa
 }
 
 function read(name: string, file: TlsContent, passphrase: string | undefined): Store {
+  if (typeof file !== "string" && !ArrayBuffer.isView(file)) {
+    throw unusable(name, "expected a PEM string or the bytes of a file");
+  }
   const bytes = typeof file === "string" ? new TextEncoder().encode(file) : file;
   try {
     return (name === "ca" ? readTrustStore : readStore)(bytes, { store: passphrase });

@@ -5,7 +5,7 @@ export type TlsContent = string | Uint8Array;
 
 export interface ClientTls {
   /** The CA certificates or truststore for verifying brokers. Default: the CAs of Node.js. */
-  readonly ca?: TlsContent | undefined;
+  readonly ca?: TlsContent | readonly TlsContent[] | undefined;
   /** The client certificate or keystore, for mTLS. May also contain the private key. */
   readonly cert?: TlsContent | undefined;
   /** The private key of `cert`. */

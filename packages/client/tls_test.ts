@@ -94,6 +94,8 @@ async function end(listener: Listener): Promise<void> {
 test("connect trusts brokers whose certificate the authority has signed", async () => {
   const [listener, address] = await listen("none");
   assert.is(await attempt(address, { ca: await pem("ca.pem") }), "ok");
+  assert.is(await attempt(address, { ca: [await bytes("ca.pem"), await pem("ca.pem")] }), "ok");
+  assert.match(await attempt(address, { ca: {} as never }), /tls.ca: expected a PEM string/);
   for (const name of ["trust.p12", "trust.jks"]) {
     assert.is(await attempt(address, { ca: await bytes(name), passphrase: "changeit" }), "ok");
   }

@@ -1,6 +1,6 @@
 // The broker of a test, over the parts that `start_broker.ts` has started.
 
-import { addressText } from "@odradek/base";
+import { addressText, Fault } from "@odradek/base";
 import { type Cluster, type ClusterSettings, connect } from "@odradek/client";
 import { unsecuredToken } from "@odradek/network/security/sasl/client/unsecured_token";
 import type { ApiName } from "@odradek/protocol/apis";
@@ -39,6 +39,10 @@ export class RunningBroker implements TestBroker {
   }
 
   records(topic: string, options: RecordsOptions = {}): Promise<TestRecord[]> {
+    if (typeof topic !== "string") {
+      const message = `Invalid topic: expected its name, found ${typeof topic}`;
+      return Promise.reject(new Fault("configuration", message));
+    }
     const { transport, clock } = this.#parts;
     const read = () => recordsOf(topic, { socket: transport.connectInProcess(), clock });
     return options.count === undefined ? read() : awaitRecords(topic, read, options);

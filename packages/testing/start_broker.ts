@@ -1,7 +1,7 @@
 // Starts a broker in the process of a test: the parts of a whole node on one thread, with files in
 // memory.
 
-import { type Clock, systemRandom } from "@odradek/base";
+import { type Clock, Fault, systemRandom } from "@odradek/base";
 import { inlineJobs } from "@odradek/base/inline_jobs";
 import { BrokerEpoch, MetadataProgress } from "@odradek/broker";
 import { Reactor } from "@odradek/broker/reactors/reactor";
@@ -31,7 +31,8 @@ import { TestTransport } from "./test_transport.ts";
  */
 export async function startBroker(options: TestBrokerOptions = {}): Promise<TestBroker> {
   const { port = 0, topics = [], config = {}, clock = new TestClock(), log } = options;
-  checkNames(options);
+  checkNames(options, NAMES, "startBroker()");
+  checkTopics(topics);
   const security = listenerSecurity(options);
   const failure = new BrokerFailure(() => transport.close());
   const transport = await TestTransport.open(port, failure);
@@ -64,11 +65,23 @@ export async function startBroker(options: TestBrokerOptions = {}): Promise<Test
 const AWAKE_MS = 60_000;
 const NAMES = ["port", "topics", "config", "tls", "sasl", "clock", "log"];
 
-function checkNames(options: TestBrokerOptions): void {
-  for (const name of Object.keys(options).filter((one) => !NAMES.includes(one))) {
-    const what = `Unknown option "${name}" of startBroker() is ignored`;
+function checkTopics(topics: TestBrokerOptions["topics"]): void {
+  if (!Array.isArray(topics)) {
+    throw new Fault("configuration", `Invalid topics: expected an array, found ${typeof topics}`);
+  }
+  for (const one of topics) {
+    if (typeof one !== "object") continue;
+    // The result of `topic()` is a valid argument, so serdes are not reported.
+    const { key: _key, value: _value, ...options } = one;
+    checkNames(options, ["name", "partitions", "configs"], "a topic in startBroker()");
+  }
+}
+
+function checkNames(options: object, names: readonly string[], of: string): void {
+  for (const name of Object.keys(options).filter((one) => !names.includes(one))) {
+    const what = `Unknown option "${name}" of ${of} is ignored`;
     const kind = { type: "OdradekWarning", code: "ODRADEK_UNKNOWN_OPTION" };
-    process.emitWarning(`${what}: expected ${NAMES.join(", ")}`, kind);
+    process.emitWarning(`${what}: expected ${names.join(", ")}`, kind);
   }
 }
 

@@ -243,4 +243,11 @@ test("records waits for a topic and its records, until its timeout", async () =>
   assert.match(few.message, /it has 2$/);
 });
 
+test("topics that are not names are rejected", async () => {
+  assert.match((await failureOf(startBroker({ topics: "a" as never }))).message, /an array/);
+  const broker = await startBroker();
+  assert.match((await failureOf(broker.records({ name: "a" } as never))).message, /its name/);
+  await broker.close();
+});
+
 test.run();

@@ -3,6 +3,7 @@
 
 import type { CallOptions, Connections } from "../cluster/connections.ts";
 import { BrokerRefused, noAnswer } from "../refused.ts";
+import { checkArray } from "../settings.ts";
 
 /** The result for one item of a request, or the error with which a broker rejected it. */
 export type Outcome<Done> = Done | BrokerRefused;
@@ -35,6 +36,7 @@ export async function settle<Item, Done>(
   cluster: Connections,
   { items, ask, passes = (refusal) => refusal.isRetriable, ...options }: Settling<Item, Done>,
 ): Promise<Map<Item, Outcome<Done>>> {
+  checkArray("argument", items);
   const outcomes = new Map<Item, Outcome<Done>>();
   const passing = (one: Outcome<Done> | undefined): BrokerRefused | undefined =>
     one instanceof BrokerRefused && passes(one) ? one : undefined;

@@ -9,6 +9,7 @@ import type { Connections } from "../cluster/connections.ts";
 import { validateOnlyNames } from "../options/admin_names.ts";
 import { checkOptions, type OptionNames } from "../options/check_options.ts";
 import { BrokerRefused, noAnswer, refusalOf } from "../refused.ts";
+import { checkArray, wrongArgument } from "../settings.ts";
 import { isNotYetDone, type Outcome, settle } from "./outcome.ts";
 
 export interface NewTopic {
@@ -57,8 +58,10 @@ export function createTopics(
 ): Promise<Map<NewTopic, Outcome<CreatedTopic>>> {
   const names = validateOnlyNames("createTopics()");
   const { validateOnly = false } = checkOptions(options, names, cluster);
-  // `{ ...topic("orders"), partitions: 3 }` is a valid argument, so serdes are not reported.
+  checkArray("topics", topics);
   for (const one of topics) {
+    if (typeof one !== "object") throw wrongArgument("topic", one, "{ name, partitions }");
+    // `{ ...topic("orders"), partitions: 3 }` is a valid argument, so serdes are not reported.
     checkOptions<NewTopic>({ ...one, ...{ key: undefined, value: undefined } }, NEW_TOPIC, cluster);
   }
   const timeoutMs = cluster.settings.requestTimeoutMs;
@@ -130,6 +133,7 @@ export function createPartitions(
 ): Promise<Map<NewPartitions, Outcome<true>>> {
   const names = validateOnlyNames("createPartitions()");
   const { validateOnly = false } = checkOptions(options, names, cluster);
+  checkArray("topics", topics);
   for (const one of topics) checkOptions(one, NEW_PARTITIONS, cluster);
   const timeoutMs = cluster.settings.requestTimeoutMs;
   const ask = async (items: readonly NewPartitions[]) => {

@@ -97,6 +97,11 @@ export class Connections implements AsyncDisposable {
     if (propagator !== undefined && typeof propagator?.inject !== "function") {
       throw wrongArgument("propagator", propagator, "{ inject(headers), within(headers, handle) }");
     }
+    if (tls && tls !== true && typeof tls !== "object") {
+      // The value is not shown: it may be a private key.
+      const expected = `expected a boolean or an object, found ${typeof tls}`;
+      throw new Fault("configuration", `Invalid tls: ${expected}`);
+    }
     this.propagator = propagator;
     this.clock = clock;
     this.random = random;
@@ -234,8 +239,9 @@ export class Connections implements AsyncDisposable {
   /** A partition, found as `topic` finds its topic. Throws BrokerRefused if there is none. */
   async partition({ topic, partition }: TopicPartition): Promise<PartitionView> {
     const found = (await this.topic(topic)).partitions[partition];
-    if (found === undefined) throw new BrokerRefused("UNKNOWN_TOPIC_OR_PARTITION");
-    return found;
+    if (found !== undefined) return found;
+    const message = `Topic "${topic}" has no partition ${partition}`;
+    throw new BrokerRefused("UNKNOWN_TOPIC_OR_PARTITION", message);
   }
 
   /** All topics, always from a broker. Throws BrokerRefused if the nodes are controllers. */

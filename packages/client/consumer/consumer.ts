@@ -19,7 +19,7 @@ import {
 } from "./records/batch_options.ts";
 import { limitedRecords } from "./records/limited_records.ts";
 import type { RawRecords } from "./records/raw_records.ts";
-import { type BatchOf, batchOf } from "./records/record_batch.ts";
+import { awaitSkips, type BatchOf, batchOf } from "./records/record_batch.ts";
 import { RecordEvents } from "./records/record_events.ts";
 import { SubscribedTopics, type TopicSelection } from "./subscribed_topics.ts";
 import { TopicSet } from "./topic_set.ts";
@@ -134,7 +134,8 @@ export class Consumer {
     checkBatchOptions(checked);
     const { from = "earliest", maxRecords, onUndecodable, ...options } = checked;
     const { signal } = options;
-    const context = { cluster, events: new RecordEvents(cluster), onUndecodable, signal };
+    const events = new RecordEvents(cluster);
+    const context = { cluster, events, onUndecodable, signal, skips: [] };
     const all = { ...options, topic: sources.selection(), offset: from };
     const traced = new TracedLoop({ cluster, groupId: undefined });
     try {
@@ -145,11 +146,13 @@ export class Consumer {
           if (records.isEmpty) continue;
           traced.beginBatch(records);
           yield batchOf<T>(records, sources, context);
+          if (context.skips.length > 0) await awaitSkips(context);
           traced.end();
         }
       }
     } finally {
       traced.end();
+      await awaitSkips(context);
     }
   }
 

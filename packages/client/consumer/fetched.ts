@@ -1,7 +1,7 @@
 // The position in one partition that is fetched, and whether it can be asked for now.
 
 import { keyOf, type TopicPartition, type Uuid } from "@odradek/base";
-import type { PartitionView } from "../cluster/view.ts";
+import type { ClusterView, PartitionView } from "../cluster/view.ts";
 import type { Chunk } from "./chunk.ts";
 import type { FetchSettings } from "./fetch_request.ts";
 import { NearReplica } from "./near_replica.ts";
@@ -12,6 +12,8 @@ export interface PartitionCursor extends TopicPartition {
   readonly key: string;
   /** Of the topic that was fetched last; undefined: none was. */
   topicId: Uuid | undefined;
+  /** The cluster that `topicId` belongs to. */
+  clusterId: ClusterView["clusterId"] | undefined;
   /** Offset of the next fetch, or a name whose offset is not known yet. */
   position: StartOffset;
   /** Offset of the first fetch; undefined: not known yet. */
@@ -48,6 +50,7 @@ export function newFetched(
     partition,
     key: keyOf({ topic, partition }),
     topicId: undefined,
+    clusterId: undefined,
     position,
     start: typeof position === "number" ? position : undefined,
     leaderEpoch,

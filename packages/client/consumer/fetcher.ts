@@ -27,7 +27,7 @@ import {
   readableEndIn,
   sessionDraft,
 } from "./fetch_request.ts";
-import { checkPositions, epochIn, isUnchecked } from "./positions/position_check.ts";
+import { checkPositions, epochIn, isRecreated, isUnchecked } from "./positions/position_check.ts";
 import { type PartitionCursor, isOld, newFetched, nextRetryAtMs, settingsFor } from "./fetched.ts";
 import { findLeaders } from "./positions/leader_search.ts";
 import { type PauseRule, ReadyChunks } from "./ready_chunks.ts";
@@ -83,7 +83,8 @@ export class Fetcher {
   /** Like `assign`, but resumes after records already consumed, so `startOf` is unchanged. */
   readOn(which: TopicPartition, offset: number, leaderEpoch: number): void {
     const one = newFetched(which, offset, leaderEpoch);
-    one.start = this.startOf(which) ?? offset;
+    const { start = offset, topicId, clusterId } = this.#partitions.get(one.key) ?? {};
+    Object.assign(one, { start, topicId, clusterId });
     this.#begin(one);
   }
 
@@ -225,7 +226,10 @@ export class Fetcher {
     if (unchecked.length > 0) void this.#check(unchecked);
     const placed =
       unchecked.length === 0 ? all : all.filter((one) => !isUnchecked(one, epochIn(view, one)));
-    const byNode = Map.groupBy(placed, (one) => one.near.at(now) ?? this.#leaderOf(one));
+    // A recreated topic may already be longer than the position, so a fetch would skip records.
+    const byNode = Map.groupBy(placed, (one) =>
+      isRecreated(view, one) ? undefined : (one.near.at(now) ?? this.#leaderOf(one)),
+    );
     for (const [node, some] of byNode) {
       const way = node === undefined ? undefined : this.#ways.free(node, this.#ready.length === 0);
       if (node === undefined) void this.#seek(some);
@@ -272,6 +276,7 @@ export class Fetcher {
       const { topic, partition, key, position } = one;
       one.checkedEpoch = epochIn(view, one);
       one.topicId = view.topics.get(topic)?.topicId;
+      one.clusterId = view.clusterId;
       return { topic, partition, key, offset: position as number, one };
     });
     const wish = settingsFor(some, this.#options, {
@@ -373,6 +378,7 @@ export class Fetcher {
       if (fate === "lost" && reset !== "fail") {
         this.#warnings.reset(one, reset);
         one.position = reset;
+        one.topicId = undefined;
         one.leaderEpoch = -1;
         return;
       }

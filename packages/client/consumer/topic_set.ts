@@ -2,6 +2,7 @@
 
 import { type AnyTopic, topicsByName } from "../serdes/topic.ts";
 import { isTopicPattern, type TopicPattern, type TopicSource } from "../serdes/topic_pattern.ts";
+import { wrongArgument } from "../settings.ts";
 import type { TopicSelection } from "./subscribed_topics.ts";
 
 export class TopicSet {
@@ -14,6 +15,8 @@ export class TopicSet {
   /** Throws Fault "configuration" unless each source is a topic or a pattern. */
   constructor(sources: TopicSource | readonly TopicSource[]) {
     const all = [sources].flat();
+    const regExp = all.find((one) => one instanceof RegExp);
+    if (regExp !== undefined) throw wrongArgument("topics", regExp, `topicPattern(${regExp})`);
     this.#patterns = all.filter(isTopicPattern);
     const topics = all.filter((one): one is AnyTopic => !isTopicPattern(one));
     if (this.#patterns.length === 0) this.named = topicsByName(sources as AnyTopic);

@@ -2,6 +2,7 @@
 
 import type { TopicPartition } from "@odradek/base";
 import type { StartOffset } from "../consumer/record.ts";
+import { checkFilter } from "../options/check_options.ts";
 import { type AnyTopic, isTopic } from "../serdes/topic.ts";
 import { wrongArgument } from "../settings.ts";
 
@@ -16,6 +17,15 @@ export interface AssignedPartition extends TopicPartition {
 /** A seek target. An omitted `topic` or `partition` matches all assigned ones. */
 export interface SeekPosition extends Partial<TopicPartition> {
   readonly offset: StartOffset;
+}
+
+const PARTITION_FIELDS = ["topic", "partition"];
+
+/** Throws Fault "configuration" unless the position selects partitions unambiguously. */
+export function checkSeekTarget({ offset: _, ...target }: SeekPosition): void {
+  checkFilter(target, PARTITION_FIELDS, "seek()");
+  const { topic } = target;
+  if (typeof (topic ?? "") !== "string") throw wrongArgument("topic", topic, "a topic name");
 }
 
 /** A whole topic, or one partition. */
@@ -34,6 +44,7 @@ export function pauseRuleOf(
     if (typeof topic !== "string" || (partition !== undefined && !Number.isInteger(partition))) {
       throw wrongArgument("partitions", target, "a topic, its name, or { topic, partition }");
     }
+    if (typeof named !== "string") checkFilter(named, PARTITION_FIELDS, "pause()");
     byTopic.set(topic, (byTopic.get(topic) ?? new Set<number | undefined>()).add(partition));
   }
   return ({ topic, partition }) => {

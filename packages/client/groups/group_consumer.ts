@@ -11,7 +11,12 @@ import { Fetcher } from "../consumer/fetcher.ts";
 import type { ConsumerRecord } from "../consumer/record.ts";
 import { type BatchReadOptions, checkBatchOptions } from "../consumer/records/batch_options.ts";
 import { decodedRecord } from "../consumer/records/decoding.ts";
-import { type BatchOf, batchOf, type RecordOf } from "../consumer/records/record_batch.ts";
+import {
+  awaitSkips,
+  type BatchOf,
+  batchOf,
+  type RecordOf,
+} from "../consumer/records/record_batch.ts";
 import { RecordEvents } from "../consumer/records/record_events.ts";
 import type { TopicSelection } from "../consumer/subscribed_topics.ts";
 import { TopicSet } from "../consumer/topic_set.ts";
@@ -26,6 +31,7 @@ import { Commits, notOurs, passing } from "./commits.ts";
 import { type GroupReading, READING, SINK, type SinkOption } from "./group_reading.ts";
 import {
   type AssignedPartition,
+  checkSeekTarget,
   type ConsumerHealth,
   type PauseTarget,
   pauseRuleOf,
@@ -36,7 +42,7 @@ import { HeldPartitions } from "./held_partitions.ts";
 import { eachBatch, eachRecord, type LoopParts } from "./member_loops.ts";
 import { MemberReader } from "./member_reader.ts";
 import { Membership } from "./membership.ts";
-import type { GroupOffset } from "./offsets.ts";
+import { checkOffsets, type GroupOffset } from "./offsets.ts";
 import {
   BATCHES_NAMES,
   type ConsumerCloseOptions,
@@ -156,8 +162,10 @@ export class GroupConsumer implements AsyncDisposable {
    * `topic` and `partition` it applies to all assigned partitions; for later ones, call it in
    * `onRebalance`. Throws Fault "configuration" if no matching partition is assigned.
    */
-  seek({ topic, partition, offset }: SeekPosition): void {
+  seek(position: SeekPosition): void {
+    const { topic, partition, offset } = position;
     checkStart(offset);
+    checkSeekTarget(position);
     const wanted = this.#held.all.filter(
       (one) => (topic ?? one.topic) === one.topic && (partition ?? one.partition) === one.partition,
     );
@@ -218,10 +226,14 @@ export class GroupConsumer implements AsyncDisposable {
     checkBatchOptions(checkOptions(options, BATCHES_NAMES, cluster));
     const { maxRecords = BATCH_RECORDS_MAX, onUndecodable } = options;
     const signal = this.#signalOf(options.signal);
-    const context = { cluster, events: this.#events, onUndecodable, signal };
+    const context = { cluster, events: this.#events, onUndecodable, signal, skips: [] };
     const topic = sources.selection();
     for await (const records of eachBatch(this.#loop, { topic, signal, maxRecords })) {
-      yield batchOf<T>(records, sources, context);
+      try {
+        yield batchOf<T>(records, sources, context);
+      } finally {
+        if (context.skips.length > 0) await awaitSkips(context);
+      }
     }
   }
 
@@ -274,6 +286,7 @@ export class GroupConsumer implements AsyncDisposable {
    * Throws BrokerRefused if a partition is no longer assigned or a rebalance is in progress.
    */
   async commit(offsets?: readonly GroupOffset[]): Promise<void> {
+    if (offsets !== undefined) checkOffsets(offsets);
     await (offsets === undefined ? this.#commits.commitAll() : this.#commits.commit(offsets));
   }
 

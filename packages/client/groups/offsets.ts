@@ -6,6 +6,7 @@ import { OffsetFetch } from "@odradek/protocol/messages/offset_fetch";
 import { findIn } from "../cluster/answered.ts";
 import { type BrokerRefused, noAnswer, refusalOf, throwIfRefused } from "../refused.ts";
 import type { Coordinator } from "../cluster/coordinator.ts";
+import { checkArray, wrongArgument } from "../settings.ts";
 
 /** The last version that names topics by name instead of id. */
 const BY_NAME_MAX = 9;
@@ -22,6 +23,19 @@ export interface GroupOffset extends TopicPartition {
   readonly leaderEpoch?: number;
   /** A string to store with the offset. Default: empty. */
   readonly metadata?: string;
+}
+
+/**
+ * Throws Fault "configuration" for an invalid offset. A negative one would erase the committed
+ * offset. Numeric strings and bigints pass, because earlier releases accepted them.
+ */
+export function checkOffsets(offsets: readonly GroupOffset[]): void {
+  checkArray("offsets", offsets);
+  for (const one of offsets) {
+    const isPlace = typeof one?.topic === "string" && /^\d+$/.test(String(one.partition));
+    if (isPlace && /^\d+$/.test(String(one.offset))) continue;
+    throw wrongArgument("offset", one, "{ topic, partition, offset } with integers >= 0");
+  }
 }
 
 /** The member that commits offsets. Without one, the group must be empty. */

@@ -4,5 +4,6 @@ import type { OptionNames } from "./check_options.ts";
 
 /** For `CreateOptions`, `AlterOptions` and the options of `updateFeatures`. */
 export function validateOnlyNames(of: string): OptionNames<{ readonly validateOnly?: boolean }> {
-  return { of, known: { validateOnly: true }, foreign: { dryRun: "validateOnly" } };
+  const foreign = { dryRun: "validateOnly" };
+  return { of, known: { validateOnly: true }, foreign, critical: ["validateOnly"] };
 }

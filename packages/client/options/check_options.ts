@@ -2,9 +2,11 @@
 // options loaded from files do not.
 //
 // An unknown name is a warning, because earlier releases ignored it. It is an error if ignoring it
-// would leave connections without the TLS or authentication that it requests.
+// would leave connections without the TLS or authentication that it requests, or would make a call
+// change more than the caller intends.
 
 import { Fault } from "@odradek/base";
+import { wrongArgument } from "../settings.ts";
 import type { WarningListener } from "../warning.ts";
 import { missingSecurity, type Security } from "./security_names.ts";
 import { normalized, similarName } from "./similar_name.ts";
@@ -20,6 +22,8 @@ export interface OptionNames<Options> {
    * underscores are ignored, so `autoOffsetReset` also matches `auto.offset.reset`.
    */
   readonly foreign?: Readonly<Record<string, string>>;
+  /** Options whose default is harmful to a caller who has misspelled them. That is an error. */
+  readonly critical?: readonly string[];
 }
 
 /** Receives the warnings. A `Connections` is one. */
@@ -35,7 +39,8 @@ const reported = new WeakMap<WarningListener, Set<string>>();
 /**
  * Returns a copy of the options in which current names replace deprecated aliases. If both are
  * given, the current name wins. Warns once for each unknown name. Throws Fault "configuration" if
- * the options are not an object, or an unknown name requests TLS or authentication.
+ * the options are not an object, `signal` is invalid, or an unknown name requests TLS or
+ * authentication or stands for a critical option.
  */
 export function checkOptions<Options extends object>(
   given: Options,
@@ -50,6 +55,8 @@ export function checkOptions<Options extends object>(
   }
   const known: Readonly<Record<string, true | string>> = names.known;
   const options = { ...given } as Record<string, unknown>;
+  if (known["signal"] === true) checkSignal(options["signal"]);
+  if (names.critical !== undefined) checkCritical(given, { ...names, known });
   for (const [name, value] of Object.entries(given)) {
     const current = Object.hasOwn(known, name) ? known[name] : undefined;
     if (typeof current === "string") {
@@ -63,6 +70,45 @@ export function checkOptions<Options extends object>(
 }
 
 type AnyNames = OptionNames<Record<string, unknown>>;
+
+/**
+ * Checks a filter in which an omitted field matches everything. Throws Fault "configuration" for an
+ * unknown name unless all fields are given, because it may have been meant as one of them.
+ */
+export function checkFilter(filter: object, fields: readonly string[], of: string): void {
+  const values = filter as Readonly<Record<string, unknown>>;
+  const omitted = fields.filter((field) => values[field] === undefined || values[field] === null);
+  const isUnknown = (name: string): boolean => !fields.includes(name) && values[name] !== undefined;
+  const unknown = Object.keys(filter).find(isUnknown);
+  if (unknown === undefined || omitted.length === 0) return;
+  const what = `Unknown field ${JSON.stringify(unknown)} of ${of}`;
+  const effect = `without it, any ${omitted.join(", ")} would match`;
+  throw new Fault("configuration", `${what}: ${effect}. Correct or remove it`);
+}
+
+/** The unknown names that resemble an omitted option, each with that option. */
+export function misspellings(given: object, names: AnyNames): [string, string][] {
+  return Object.entries(given).flatMap(([name, value]): [string, string][] => {
+    if (Object.hasOwn(names.known, name) || value === undefined) return [];
+    const meant = equivalentOf(name, names);
+    return meant === undefined || Reflect.get(given, meant) !== undefined ? [] : [[name, meant]];
+  });
+}
+
+/** Throws Fault "configuration" for an unknown name that stands for an omitted critical option. */
+export function checkCritical(given: object, names: AnyNames): void {
+  const found = misspellings(given, names).find(([, meant]) => names.critical?.includes(meant));
+  if (found === undefined) return;
+  const [name, meant] = found;
+  throw new Fault("configuration", `Unknown option "${name}" of ${names.of}: use ${meant}`);
+}
+
+/** Does not use `instanceof`, because a test runner may have its own AbortSignal. */
+function checkSignal(signal: unknown): void {
+  if (signal === undefined || signal === null) return;
+  if (typeof (signal as Partial<AbortSignal>).aborted === "boolean") return;
+  throw wrongArgument("signal", signal, "an AbortSignal, such as controller.signal");
+}
 
 function report(
   { name, value }: { readonly name: string; readonly value: unknown },

@@ -6,6 +6,7 @@ import type { Connections } from "../cluster/connections.ts";
 import type { HandlerContext } from "../groups/running/record_task.ts";
 import type { HeaderContent, ProducerRecord, TypedRecord } from "../producer/record.ts";
 import { type AnyRecord, OutgoingRecord, topicOf } from "../producer/sending/outgoing_record.ts";
+import { RecordWarnings } from "../producer/sending/record_warnings.ts";
 import type { Content } from "../serdes/content.ts";
 import { isPromise } from "../serdes/is_promise.ts";
 import { type AnyTopic, isTopic, type Topic } from "../serdes/topic.ts";
@@ -36,11 +37,18 @@ export interface StagedOutput extends ProducerRecord {
 export class HandlerAttempt implements ProcessorContext {
   readonly #cluster: Connections;
   readonly #context: HandlerContext;
+  readonly #warnings: Map<string, RecordWarnings>;
   /** In call order. An entry is a promise if its serde is asynchronous. */
   readonly #outputs: (StagedOutput | Promise<StagedOutput>)[] = [];
   #hasEnded = false;
 
-  constructor(cluster: Connections, context: HandlerContext) {
+  /** `warnings` has an entry per output topic, and is shared by the attempts of a processor. */
+  constructor(
+    cluster: Connections,
+    context: HandlerContext,
+    warnings: Map<string, RecordWarnings>,
+  ) {
+    this.#warnings = warnings;
     this.#cluster = cluster;
     this.#context = context;
   }
@@ -95,8 +103,16 @@ export class HandlerAttempt implements ProcessorContext {
     const source = trace === undefined ? record : withTrace(record, trace);
     const outgoing = new OutgoingRecord();
     const serializing = outgoing.take(source, topic, clock.now());
+    const warnings = this.#warnings.get(topic.name);
+    (warnings ?? this.#newWarnings(topic.name)).check(outgoing);
     if (serializing === undefined) return outputOf(topic.name, outgoing, trace);
     return serializing.then(() => outputOf(topic.name, outgoing, trace));
+  }
+
+  #newWarnings(topic: string): RecordWarnings {
+    const warnings = new RecordWarnings(this.#cluster, topic);
+    this.#warnings.set(topic, warnings);
+    return warnings;
   }
 }
 

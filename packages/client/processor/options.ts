@@ -81,6 +81,8 @@ const NAMES: OptionNames<ProcessorOptions> = {
     autoCommitMs: "commitIntervalMs",
     autoCommitInterval: "commitIntervalMs",
     maxPollRecords: "maxRecords",
+    concurrency: "concurrency in run()",
+    deadLetters: "deadLetters in run()",
     transactionalId: "instanceId or transactionalIdPrefix",
   },
 };

@@ -16,6 +16,7 @@ import { GroupConsumer } from "../groups/group_consumer.ts";
 import { READING, type RecordSink, SINK } from "../groups/group_reading.ts";
 import type { Rebalance } from "../groups/rebalancing.ts";
 import { deadLetterTopicOf, type RunOptions } from "../groups/running/run_options.ts";
+import type { RecordWarnings } from "../producer/sending/record_warnings.ts";
 import { RecordError } from "../record_error.ts";
 import { RetriableSerdeError } from "../serdes/retriable_serde_error.ts";
 import type { TopicSource } from "../serdes/topic_pattern.ts";
@@ -138,11 +139,12 @@ export class Processor implements AsyncDisposable {
   ): Promise<void> {
     const signals = [this.#stopping.signal, ...(options.signal ? [options.signal] : [])];
     const internal = { ...options, signal: AbortSignal.any(signals), [SINK]: this.#sink() };
+    const warnings = new Map<string, RecordWarnings>();
     return this.#consumer.run(
       topics,
       (record, context): HandlerResult | Promise<HandlerResult> => {
         const attempts = context.failures + 1;
-        const outputs = new HandlerAttempt(this.#cluster, context).run((own) =>
+        const outputs = new HandlerAttempt(this.#cluster, context, warnings).run((own) =>
           handler(record, own),
         );
         if (Array.isArray(outputs)) return { outputs, attempts };

@@ -260,4 +260,14 @@ test("invalid options are rejected, and unsafe ones are ignored", async () => {
   assert.not.ok(bench.fake.asked.includes("OffsetCommit"));
 });
 
+test("forwarding an input with its partition is reported once", async () => {
+  const bench = new ProcessingBench();
+  await bench.write(numbers(3));
+  const processor = bench.connect().processor("g");
+  void processor.run(INPUT, (record, { send }) => send(OUTPUT, record));
+  await bench.pass(10_000);
+  assert.equal(await bench.committed(), numbers(3));
+  assert.is(bench.warned("ODRADEK_COPIED_PARTITION").length, 1);
+});
+
 test.run();

@@ -210,6 +210,9 @@ export class Producer implements RecordSender, AsyncDisposable {
    * begin.
    */
   transaction<T>(work: TransactionWork<T>): Promise<T> {
+    if (typeof work !== "function") {
+      return Promise.reject(wrongArgument("callback", work, "transaction(async (tx) => { … })"));
+    }
     if (this.#transactions !== undefined) return this.#transactions.run(work);
     const why = "the producer has no transactionalId. Pass one to kafka.producer()";
     return Promise.reject(new Fault("configuration", `Cannot begin a transaction: ${why}`));

@@ -298,7 +298,7 @@ test("Producer.send refuses what is no record by name, and goes on", async () =>
     [{ topic: "t", value: 5 }, /^Invalid value 5: expected a string, a Uint8Array or null$/],
     [{ topic: "t", value: { a: 1 } }, /^Invalid value \{"a":1\}: expected a string/],
     [{ topic: "t", value: new Float64Array(1) }, /^Invalid value .*: expected a string/],
-    [{ topic: "t", key: 5n }, /^Invalid key 5: expected a string/],
+    [{ topic: "t", key: 5n }, /^Invalid key 5n: expected a string/],
     [{ topic: "t", headers: { a: "b" } }, /^Invalid headers \{"a":"b"\}: expected an array of/],
     [{ topic: "t", headers: ["a"] }, /^Invalid headers \["a"\]: expected an array of/],
     [{ topic: "t", headers: [{ key: "a", value: 1 }] }, /^Invalid value of header a 1: expected/],

@@ -1,6 +1,7 @@
 // A topic that knows the types of its keys and values. Producers and consumers share the
 // value.
 
+import { checkCritical } from "../options/check_options.ts";
 import { wrongArgument } from "../settings.ts";
 import { bytes, type Serde, text } from "./serde.ts";
 
@@ -17,6 +18,12 @@ export interface TopicSerdes<K, V, KeyInput = K, ValueInput = V> {
   /** Default: `bytes`. */
   readonly value?: Serde<V, ValueInput>;
 }
+
+const SERDE_NAMES = {
+  of: "topic()",
+  known: { key: true, value: true },
+  critical: ["key", "value"],
+} as const;
 
 /** Any topic, for parameters that take several of different types. */
 export type AnyTopic = Topic<unknown, unknown>;
@@ -38,6 +45,7 @@ export function topic<
   if (typeof name !== "string" || name === "") {
     throw wrongArgument("topic", name, "a non-empty string");
   }
+  checkCritical(serdes, SERDE_NAMES);
   // Without a serde, the type parameters have their defaults.
   const {
     key = text as Serde<unknown> as Serde<K, KeyInput>,
@@ -50,7 +58,8 @@ export function topic<
 
 /** Whether it was made by `topic`, or looks so. */
 export function isTopic(value: unknown): value is AnyTopic {
-  return typeof (value as Partial<AnyTopic> | undefined)?.key?.encode === "function";
+  const { name, key } = (value ?? {}) as Partial<AnyTopic>;
+  return typeof key?.encode === "function" && name !== undefined;
 }
 
 /** Throws Fault "configuration" unless they are topics made by `topic`, of different names. */

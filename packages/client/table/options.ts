@@ -11,7 +11,7 @@ import type { TableChange } from "./table_state.ts";
 export interface TableOptions<K, V> {
   /**
    * Called after each change, and for each initial entry before `kafka.table` resolves. It is not
-   * awaited. If it throws, the table fails.
+   * awaited. If it throws or rejects, the table fails.
    */
   readonly onChange?: ((change: TableChange<K, V>) => void) | undefined;
   /**

@@ -4,6 +4,7 @@ import { Fault, reason, sleep, unlessAborted } from "@odradek/base";
 import type { Connections } from "../cluster/connections.ts";
 import { RecordEvents } from "../consumer/records/record_events.ts";
 import { BrokerRefused, ClusterClosed, mayRetry } from "../refused.ts";
+import { isPromise } from "../serdes/is_promise.ts";
 import { isTopic, type Topic } from "../serdes/topic.ts";
 import { wrongArgument } from "../settings.ts";
 import { type TableOptions, tableSettings } from "./options.ts";
@@ -37,7 +38,8 @@ export class TopicTable<K = string, V = Uint8Array> implements Iterable<[K, V]>,
   /** Starts to load. Applications use `kafka.table`, which also waits for the result. */
   constructor(cluster: Connections, topic: Topic<K, V>, options: TableOptions<K, V> = {}) {
     if (!isTopic(topic)) throw wrongArgument("topic", topic, "topic(name)");
-    this.#options = { ...tableSettings(cluster, options), cluster, topic };
+    const settings = tableSettings(cluster, options);
+    this.#options = { ...settings, cluster, topic, onChange: this.#watched(settings.onChange) };
     options.signal?.throwIfAborted();
     options.signal?.addEventListener("abort", this.#close, { once: true });
     this.#reader = new TableReader(this.#options);
@@ -115,6 +117,15 @@ export class TopicTable<K = string, V = Uint8Array> implements Iterable<[K, V]>,
   get #current(): TableState<K, V> {
     if (this.#failure !== undefined) throw this.#failure.error;
     return this.#state;
+  }
+
+  /** Makes a rejection of an asynchronous listener fail the table, as an exception does. */
+  #watched(onChange: TableOptions<K, V>["onChange"]): TableOptions<K, V>["onChange"] {
+    if (onChange === undefined) return undefined;
+    return (change) => {
+      const result: unknown = onChange(change);
+      if (isPromise(result)) result.then(undefined, (error: unknown) => this.#fail(error));
+    };
   }
 
   /** Loads the topic, and loads it again whenever the log no longer contains the position. */

@@ -65,8 +65,8 @@ export class TableDecoder<K, V> {
       return await this.decode(record, failures);
     }
     if (onUndecodable === undefined) throw error;
+    await onUndecodable(error, record);
     events.skipped(error);
-    onUndecodable(error, record);
     // Compaction will delete the key's previous value, so a table that starts later lacks it too.
     try {
       return this.#entryOf(await decodedRecord({ ...record, value: null }, topic));

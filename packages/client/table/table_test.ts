@@ -188,4 +188,17 @@ for (const how of ["close", "kafka.close", "kafka.destroy"]) {
   });
 }
 
+test("a rejection of onChange or onUndecodable fails the table", async () => {
+  const bench = new ProcessingBench();
+  const reject = (): Promise<void> => Promise.reject(new Error("own"));
+  const tables = [
+    await bench.settle(bench.connect().table(INPUT, { onChange: reject })),
+    await bench.settle(bench.connect().table(NUMBERS, { onUndecodable: reject })),
+  ];
+  await bench.write(records("a=invalid"));
+  await bench.pass(2000);
+  for (const table of tables) assert.throws(() => table.size, /own/);
+  assert.is(bench.warned("ODRADEK_TABLE_FAILED").length, 2);
+});
+
 test.run();

@@ -3,7 +3,7 @@
 
 import { type Clock, Fault, keyOf } from "@odradek/base";
 import { type GroupReader, type GroupReading, READING } from "../groups/group_reading.ts";
-import type { GroupOffset } from "../groups/offsets.ts";
+import { checkOffsets, type GroupOffset } from "../groups/offsets.ts";
 import type { CallOptions } from "../cluster/connections.ts";
 import type { Delivery, OffsetRange, ProducerRecord, TypedRecord } from "../producer/record.ts";
 import type { RecordTaker } from "../producer/sending/intake.ts";
@@ -205,10 +205,22 @@ export class OpenTransaction {
       const why = "its offsets would skip the records of an earlier transaction that failed";
       throw this.fail(new Error(`${why}. The consumer receives those records again`));
     }
+    const given = offsets && this.#checked(offsets);
     const known = this.offsets.get(reading) ?? new Map<string, GroupOffset>();
     this.offsets.set(reading, known);
-    for (const offset of offsets ?? reading.offsets()) {
+    for (const offset of given ?? reading.offsets()) {
       known.set(keyOf(offset), reading.withEpoch(offset));
+    }
+  }
+
+  /** Accepts any iterable. An invalid offset aborts the transaction. */
+  #checked(offsets: readonly GroupOffset[]): readonly GroupOffset[] {
+    try {
+      const all = typeof offsets[Symbol.iterator] === "function" ? [...offsets] : offsets;
+      checkOffsets(all);
+      return all;
+    } catch (error) {
+      throw this.fail(error);
     }
   }
 

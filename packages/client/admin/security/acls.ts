@@ -10,8 +10,9 @@ import { CreateAcls } from "@odradek/protocol/messages/create_acls";
 import { DeleteAcls } from "@odradek/protocol/messages/delete_acls";
 import { DescribeAcls } from "@odradek/protocol/messages/describe_acls";
 import type { Connections } from "../../cluster/connections.ts";
-import { checkOptions, type OptionNames } from "../../options/check_options.ts";
+import { checkFilter, checkOptions, type OptionNames } from "../../options/check_options.ts";
 import { noAnswer, refusalOf, throwIfRefused } from "../../refused.ts";
+import { checkArray } from "../../settings.ts";
 import { isNotYetDone, type Outcome, settle } from "../outcome.ts";
 
 /** Types of resources, with their numbers in the protocol. */
@@ -96,6 +97,9 @@ const NAMES: OptionNames<AclFilter> = {
   foreign: { resourcePatternType: "patternType", permissionType: "permission" },
 };
 
+/** A new ACL without these would apply to all hosts, or to other resources. */
+const NEW_NAMES: OptionNames<AclFilter> = { ...NAMES, critical: ["host", "patternType"] };
+
 /** The rules that a filter selects. */
 export function describeAcls(
   cluster: Connections,
@@ -116,7 +120,8 @@ export function createAcls<A extends Acl>(
   cluster: Connections,
   acls: readonly A[],
 ): Promise<Map<A, Outcome<true>>> {
-  for (const acl of acls) checkOptions<AclFilter>(acl, NAMES, cluster);
+  checkArray("acls", acls);
+  for (const acl of acls) checkOptions<AclFilter>(acl, NEW_NAMES, cluster);
   const ask = async (items: readonly A[]) => {
     const { results } = await cluster.ask("any", CreateAcls, {
       creations: items.map(({ patternType = "literal", host = "*", ...acl }) => ({
@@ -145,7 +150,11 @@ export function deleteAcls<F extends AclFilter>(
   cluster: Connections,
   filters: readonly F[],
 ): Promise<Map<F, Outcome<Required<Acl>[]>>> {
-  for (const filter of filters) checkOptions<AclFilter>(filter, NAMES, cluster);
+  checkArray("filters", filters);
+  for (const filter of filters) {
+    checkFilter(filter ?? {}, Object.keys(NAMES.known), "a filter in deleteAcls()");
+    checkOptions<AclFilter>(filter, NAMES, cluster);
+  }
   const ask = async (items: readonly F[]) => {
     const { filterResults } = await cluster.ask("any", DeleteAcls, {
       filters: items.map(numbersOf),

@@ -3,7 +3,7 @@
 import type { Connections } from "../../cluster/connections.ts";
 import { BrokerRefused } from "../../refused.ts";
 import { isOld, type PartitionCursor } from "../fetched.ts";
-import { isOfOldTopic } from "./position_check.ts";
+import { isOfOldTopic, isRecreated } from "./position_check.ts";
 
 /** `failed`: told of each partition whose leader is not found. */
 export async function findLeaders(
@@ -14,6 +14,9 @@ export async function findLeaders(
   for (const one of some) {
     try {
       const known = await cluster.partition(one);
+      if (isRecreated(cluster.view, one)) {
+        throw new BrokerRefused("OFFSET_OUT_OF_RANGE", "the topic was deleted and recreated");
+      }
       const isBehind = isOld(known, one);
       // Epochs begin anew with a topic, too: its leader is not behind.
       const isLost = isBehind && isOfOldTopic(cluster.view, one);

@@ -1,7 +1,7 @@
 // Finds out after a change of leaders whether positions are still in the log (KIP-320). A leader
 // that was not in sync may lack records that were read, and has written others in their place.
 
-import { safeInteger } from "@odradek/base";
+import { safeInteger, ZERO_UUID } from "@odradek/base";
 import { OffsetForLeaderEpoch } from "@odradek/protocol/messages/offset_for_leader_epoch";
 import { findIn } from "../../cluster/answered.ts";
 import { askLeadersApart } from "../../cluster/ask_leaders.ts";
@@ -37,6 +37,17 @@ export function isOfOldTopic(
   { topic, topicId }: PartitionCursor,
 ): boolean {
   return topicId !== undefined && topicId !== topics.get(topic)?.topicId;
+}
+
+/**
+ * Whether the position belongs to a deleted topic of the same name. In another cluster the ids
+ * prove nothing: a mirror may preserve offsets.
+ */
+export function isRecreated(view: ClusterView, one: PartitionCursor): boolean {
+  const { topicId = ZERO_UUID } = one;
+  const current = view.topics.get(one.topic)?.topicId ?? ZERO_UUID;
+  const haveIds = topicId !== ZERO_UUID && current !== ZERO_UUID;
+  return haveIds && topicId !== current && one.clusterId === view.clusterId;
 }
 
 /** Whether a leader has come that may lack the record before the position. */

@@ -4,6 +4,7 @@ import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { text } from "../../serdes/serde.ts";
 import { topic } from "../../serdes/topic.ts";
+import { ConsumerBench, letters } from "../../testing/consumer_bench.ts";
 import { FakeCluster } from "../../testing/fake_cluster.ts";
 
 const test = suite("consumer/recreated topic");
@@ -34,6 +35,40 @@ test("a consumer reads a topic that was made anew from its start", async () => {
   stop.abort();
   await fake.clock.runFor(running);
   await fake.clock.runFor(consumer.close());
+});
+
+for (const api of ["run", "read"]) {
+  test(`${api} skips nothing of a recreated topic that is longer than its position`, async () => {
+    const bench = new ConsumerBench();
+    let read = "";
+    const handle = ({ value }: { readonly value: string | null }): void => void (read += value);
+    const readAll = async (): Promise<void> => {
+      for await (const batch of bench.cluster.read(letters)) [...batch].forEach(handle);
+    };
+    bench.watch(api === "run" ? bench.consumer().run(letters, handle) : readAll());
+    bench.write("abc");
+    await bench.pass(10_000);
+    bench.fake.addTopic("t", 1);
+    bench.write("DEFGH");
+    await bench.pass(10_000);
+    assert.equal([read, bench.failures], ["abcDEFGH", []]);
+    assert.is(bench.messages("ODRADEK_OFFSET_RESET").length, 1);
+  });
+}
+
+test('a recreated topic is an error with reset: "fail"', async () => {
+  const bench = new ConsumerBench();
+  const readAll = async (): Promise<void> => {
+    for await (const batch of bench.cluster.read(letters, { reset: "fail" }))
+      assert.is(batch.size, 3);
+  };
+  bench.watch(readAll());
+  bench.write("abc");
+  await bench.pass(10_000);
+  bench.fake.addTopic("t", 1);
+  bench.write("DEFGH");
+  await bench.pass(10_000);
+  assert.match(String(bench.failures), /t-0 at offset 3: the topic was deleted and recreated/);
 });
 
 test.run();

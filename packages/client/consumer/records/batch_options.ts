@@ -12,9 +12,10 @@ export interface BatchReadOptions {
   readonly maxRecords?: number | undefined;
   /**
    * Makes iteration skip records that cannot be deserialized. It is called once for each, with the
-   * record as bytes, and is not awaited. Default: iteration throws RecordError.
+   * record as bytes. A promise that it returns is awaited before the next batch, and its rejection
+   * ends the loop. Default: iteration throws RecordError.
    */
-  readonly onUndecodable?: ((error: RecordError, record: ConsumerRecord) => void) | undefined;
+  readonly onUndecodable?: ((error: RecordError, record: ConsumerRecord) => unknown) | undefined;
   /** Ends the iteration, without an error. */
   readonly signal?: AbortSignal | undefined;
 }

@@ -4,6 +4,7 @@ import { sleep } from "@odradek/base";
 import { backoffMs } from "../../cluster/backoff.ts";
 import type { Connections } from "../../cluster/connections.ts";
 import { RecordError } from "../../record_error.ts";
+import { isPromise } from "../../serdes/is_promise.ts";
 import { isRetriableSerdeFailure } from "../../serdes/retriable_serde_error.ts";
 import type { TopicSource } from "../../serdes/topic_pattern.ts";
 import type { ConsumerRecord } from "../record.ts";
@@ -51,6 +52,13 @@ export type RecordOf<T extends TopicSource> =
 export interface DecodingContext extends Pick<BatchReadOptions, "onUndecodable" | "signal"> {
   readonly cluster: Connections;
   readonly events: RecordEvents;
+  /** The promises of `onUndecodable` that have not been awaited yet. */
+  readonly skips: Promise<unknown>[];
+}
+
+/** Waits for the calls of `onUndecodable`, and throws the first error. */
+export async function awaitSkips({ skips }: DecodingContext): Promise<void> {
+  await Promise.all(skips.splice(0));
 }
 
 /** Wraps the records with the serdes of their topic, which must be in `topics`. */
@@ -144,16 +152,22 @@ export class TypedBatch<K, V> implements RecordBatch<K, V> {
       }
     }
     this.#skip(record, error);
+    await awaitSkips(this.#context);
     return undefined;
   }
 
   /** Reports a skipped record. Rethrows the error if the record must not be skipped. */
   #skip(record: ConsumerRecord, error: unknown): void {
-    const { onUndecodable, events } = this.#context ?? {};
+    const { onUndecodable, events, skips } = this.#context ?? {};
     const isInvalid = error instanceof RecordError && !isRetriableSerdeFailure(error);
     if (onUndecodable === undefined || !isInvalid) throw error;
     if (record.offset <= this.#skippedOffset) return;
-    onUndecodable(error, record);
+    const result = onUndecodable(error, record);
+    if (isPromise(result)) {
+      // `awaitSkips` reports the rejection.
+      result.then(undefined, () => undefined);
+      skips?.push(result);
+    }
     this.#skippedOffset = record.offset;
     events?.skipped(error);
   }

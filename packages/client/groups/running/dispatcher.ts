@@ -292,7 +292,12 @@ export class Dispatcher {
 
   #shouldRetry(error: unknown): boolean {
     try {
-      return this.#options.shouldRetry(error);
+      const result = this.#options.shouldRetry(error);
+      if (!isPromise<unknown>(result)) return result;
+      result.then(undefined, this.#options.failed);
+      const message = "retry.shouldRetry is ignored: it returned a promise. Make it synchronous";
+      this.#options.events.warn("ODRADEK_UNKNOWN_OPTION", message);
+      return true;
     } catch (failure) {
       this.#options.failed(failure);
       return true;

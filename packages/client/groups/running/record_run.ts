@@ -268,7 +268,8 @@ export class RecordRun implements ConcurrentHandlers {
     const writer = this.#deadLetters;
     if (writer === undefined || topic === undefined) {
       if (error instanceof RecordError) throw error;
-      throw new RecordError(`The handler failed ${deliveryCount} times on`, record, error);
+      const times = deliveryCount === 1 ? "once" : `${deliveryCount} times`;
+      throw new RecordError(`The handler failed ${times} on`, record, error);
     }
     // The first attempt may complete after a stop, as long as the member owns the partition.
     let attempts = 0;

@@ -197,7 +197,9 @@ export class BulkSend implements EndableCall {
   #hold(held: HeldRecords, isSerialized: boolean): void {
     const record = this.#own;
     this.#aheadBytes += memoryOf(isSerialized ? record : (record.source ?? record));
-    if (isSerialized && !this.#options.needsSources && !record.isConsumed) return held.pack(record);
+    // RecordWarnings examines the sources of the first record and of consumed ones.
+    const needsSource = this.#options.needsSources || record.index === 0 || record.isConsumed;
+    if (isSerialized && !needsSource) return held.pack(record);
     if (isSerialized) record.own();
     held.keep(record);
     this.#own = new OutgoingRecord();

@@ -9,6 +9,7 @@ import type { Partitioner } from "../partitioner.ts";
 import type { Sender } from "../sender.ts";
 import { withPlace } from "./not_written.ts";
 import type { OutgoingRecord } from "./outgoing_record.ts";
+import { RecordWarnings } from "./record_warnings.ts";
 import type { SendBuffer } from "./send_buffer.ts";
 import type { SendCall } from "./send_call.ts";
 
@@ -45,11 +46,12 @@ export class TopicIntake {
   #refusal: unknown;
   /** The error of all further calls, once the producer has closed. */
   #closedBy: Error | undefined;
-  #hasWarned = false;
+  readonly #warnings: RecordWarnings;
 
   constructor(topic: string, options: IntakeOptions) {
     this.#topic = topic;
     this.#options = options;
+    this.#warnings = new RecordWarnings(options.cluster, topic);
   }
 
   /** Resolves when the calls so far wait no longer. Others may. */
@@ -137,26 +139,19 @@ export class TopicIntake {
   /** False: the record's partition is not known. */
   #put(call: SendCall, { record, topic, nowMs }: Placing): boolean {
     const { partitioner, sender } = this.#options;
+    this.#warnings.check(record);
     form.fill(record);
     if (record.partition === undefined) {
       record.partition = partitioner.partition(topic, form, record.source);
       // The program's own may send something itself, such as a line of its log.
       if (partitioner.isOwn) form.fill(record);
-    } else if (!this.#hasWarned && record.isConsumed) this.#warnOfPartition();
+    }
     const { partition } = record;
     if (topic.partitions[partition] === undefined) return false;
     const batch = sender.queue(topic.name, partition).batchFor(form.bytesMax, nowMs);
     batch.add(form, call, record.index);
     sender.wake();
     return true;
-  }
-
-  /** A consumed record is a valid argument, but its `partition` bypasses the partitioner. */
-  #warnOfPartition(): void {
-    this.#hasWarned = true;
-    const what = `A consumed record is sent to topic ${this.#topic} with its original partition`;
-    const message = `${what}. Pass only { key, value, headers } to partition by key`;
-    this.#options.cluster.settings.onWarning({ code: "ODRADEK_COPIED_PARTITION", message });
   }
 
   /** Waits for what the next record of a call needs. If that does not come, gives records up. */

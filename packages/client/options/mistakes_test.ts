@@ -1,0 +1,122 @@
+// Mistakes that the type checker catches, but that JavaScript applications can make.
+
+import { Fault } from "@odradek/base";
+import { suite } from "uvu";
+import * as assert from "uvu/assert";
+import { json } from "../serdes/serde.ts";
+import { topic } from "../serdes/topic.ts";
+import { topicPattern } from "../serdes/topic_pattern.ts";
+import { ConsumerBench, letters } from "../testing/consumer_bench.ts";
+
+const test = suite("options/mistakes");
+
+const loose = (value: unknown): never => value as never;
+
+async function assertRejected(bench: ConsumerBench, call: () => unknown, message: RegExp) {
+  const outcome = (async () => await call())().catch((error: unknown) => error);
+  const error = await bench.fake.clock.runFor(outcome, 600_000);
+  assert.ok(error instanceof Fault && error.kind === "configuration", `${call}: ${error}`);
+  assert.match(error.message, message);
+}
+
+test("an unknown name that would widen an admin call is rejected", async () => {
+  const bench = new ConsumerBench();
+  const { admin } = bench.cluster;
+  const acl = { resourceType: "topic", resourceName: "t", principal: "User:a" };
+  const allow = { ...acl, operation: "read", permission: "allow" };
+  const cases: [() => unknown, RegExp][] = [
+    [() => admin.deleteAcls([loose({ topic: "t" })]), /"topic" .* any resourceType, /],
+    [() => admin.deleteAcls([loose({ ...acl, permissionType: "deny" })]), /"permissionType"/],
+    [() => admin.createAcls([loose({ ...allow, hosts: "10.0.0.1" })]), /use host$/],
+    [() => admin.createTopics([{ name: "a" }], loose({ dryRun: true })), /use validateOnly$/],
+  ];
+  for (const [call, message] of cases) await assertRejected(bench, call, message);
+  assert.equal(bench.fake.asked, []);
+});
+
+test("seek and pause reject an unknown field, unless they name one partition", async () => {
+  const bench = new ConsumerBench(2);
+  const consumer = bench.consumer();
+  bench.watch(consumer.run(letters, () => undefined));
+  await bench.pass(10_000);
+  const seek = () => consumer.seek(loose({ partiton: 0, offset: 2 }));
+  await assertRejected(bench, seek, /"partiton" of seek\(\): .* any topic, partition would/);
+  const pause = () => consumer.pause(loose([{ topic: "t", partitions: [0] }]));
+  await assertRejected(bench, pause, /"partitions" of pause\(\)/);
+  const record = { topic: "t", partition: 0, offset: 0, value: "a" };
+  consumer.seek(record);
+  consumer.pause(record);
+});
+
+test("an argument of the wrong form is rejected by name", async () => {
+  const bench = new ConsumerBench();
+  const kafka = bench.cluster;
+  const consumer = bench.consumer({ autoCommitMs: false });
+  const producer = kafka.producer({ transactionalId: "x" });
+  const negative = { topic: "t", partition: 0, offset: -3 };
+  const signal = loose(new AbortController());
+  const cases: [() => unknown, RegExp][] = [
+    [() => consumer.commit([negative]), /Invalid offset .*-3/],
+    [() => consumer.commit(loose(negative)), /expected an array/],
+    [() => consumer.run(letters, () => undefined, { signal }), /Invalid signal/],
+    [() => consumer.run(loose(/^a/), () => undefined), /topicPattern\(\/\^a\/\)/],
+    [() => consumer.seek(loose({ topic: letters, offset: 0 })), /a topic name/],
+    [() => kafka.read(letters, { from: loose(2n) }).next(), /Invalid offset 2n/],
+    [() => kafka.table(loose(topicPattern(/t/))), /expected topic\(name\)/],
+    [() => kafka.admin.createTopics(loose(["x"])), /Invalid topic "x"/],
+    [() => kafka.admin.createTopics(loose({ topics: [] })), /expected an array/],
+    [() => kafka.admin.deleteTopics(loose("x")), /expected an array/],
+    [() => producer.transaction(loose(undefined)), /Invalid callback/],
+    [() => topic("t", loose({ vlaue: json() })), /use value$/],
+    [() => bench.fake.cluster({ tls: loose("true") }), /Invalid tls/],
+  ];
+  for (const [call, message] of cases) await assertRejected(bench, call, message);
+  const committing = producer.transaction((tx) => tx.commit(consumer, [negative]));
+  assert.match(await bench.fake.clock.runFor(committing.catch(String).then(String)), /offset .*-3/);
+});
+
+test("a misspelled field of a record is reported", async () => {
+  const bench = new ConsumerBench();
+  const record = loose({ kye: "a", value: "a", id: 1 });
+  await bench.time(bench.cluster.producer().send(letters, record));
+  await bench.time(bench.cluster.producer().sendAll(letters, [record, record]));
+  const expected = 'Unknown field "kye" of a record for topic t is ignored: use key';
+  assert.equal(bench.messages("ODRADEK_UNKNOWN_OPTION"), [expected, expected]);
+});
+
+test("an asynchronous shouldRetry is reported", async () => {
+  const bench = new ConsumerBench();
+  bench.write("a");
+  const retry = { maxAttempts: 2, shouldRetry: loose(() => Promise.resolve(false)) };
+  bench.watch(bench.consumer().run(letters, () => Promise.reject(new Error("own")), { retry }));
+  await bench.pass(10_000);
+  assert.match(String(bench.messages("ODRADEK_UNKNOWN_OPTION")), /shouldRetry is ignored/);
+});
+
+for (const isAsync of [false, true]) {
+  test(`a record is not committed if onUndecodable rejects; for await: ${isAsync}`, async () => {
+    const bench = new ConsumerBench();
+    bench.write("1a2");
+    const consumer = bench.consumer();
+    const onUndecodable = async (): Promise<void> => {
+      await bench.sleep(3000);
+      throw new Error("Cannot save it");
+    };
+    const values: unknown[] = [];
+    const consume = async (): Promise<void> => {
+      for await (const batch of consumer.batches(topic("t", { value: json() }), {
+        onUndecodable,
+      })) {
+        if (isAsync) for await (const { value } of batch) values.push(value);
+        else for (const { value } of batch) values.push(value);
+      }
+    };
+    bench.watch(consume());
+    await bench.pass(20_000);
+    await bench.time(consumer.close());
+    assert.equal(values, isAsync ? [1] : [1, 2]);
+    assert.equal([String(bench.failures), bench.committed() ?? 0], ["Error: Cannot save it", 0]);
+  });
+}
+
+test.run();
