@@ -299,6 +299,8 @@ export class Connection implements Receiver {
       slot.release();
       return this.#pacing.account();
     }
+    // The response may have to wait for a slow client before the socket gets its leases.
+    if (slot.leases !== undefined) for (const lease of slot.leases) lease.holder = this;
     if (outcome.closes || slot.closes) this.#stop();
     // A client that has authenticated may send larger requests.
     this.#frames.bytesMax = requestBytesMax(this.facts, this.#options.limits);

@@ -251,4 +251,21 @@ test("tcpTransport says which address is in use", async () => {
   await first.close();
 });
 
+test("revoking the lease of a queued response closes its connection", async () => {
+  const echoes = new Echoes();
+  const client = connect(serve(echoes));
+  client.socket.other?.block();
+  const long = [1, 2, 3].map((hold) => echo("x".repeat(30_000), hold, Pile.key));
+  client.socket.write([...long, echo("records", 4, Pile.key)]);
+  await turn();
+  for (const respond of echoes.held.values()) {
+    respond();
+    await turn();
+  }
+  assert.equal([echoes.leases.length, client.hasEnded], [1, false]);
+  echoes.leases[0]?.holder?.destroy(new Error("The bytes were truncated"));
+  await turn();
+  assert.ok(client.hasEnded);
+});
+
 test.run();

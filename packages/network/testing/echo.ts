@@ -1,6 +1,7 @@
 // An API of two fields with handlers that a test controls: what dispatch and connections are tried
 // with, without a broker behind them.
 
+import type { Lease } from "@odradek/base";
 import type { Refusal } from "@odradek/protocol/refusal";
 import { api, int32, string } from "@odradek/protocol/schema/mod";
 import type { RequestContext } from "../context.ts";
@@ -38,6 +39,8 @@ interface Echoed {
  */
 export class Echoes {
   readonly started: string[] = [];
+  /** Those of the responses to "records". */
+  readonly leases: Lease[] = [];
   readonly held = new Map<number, () => void>();
 
   get endpoints(): Endpoint[] {
@@ -54,7 +57,11 @@ export class Echoes {
     const answer = { text, errorCode: 0 };
     if (text === "fail") throw new TypeError("a mistake");
     if (text === "close") context.closeConnection();
-    if (text === "records") context.hold({ bytes: RECORDS, release: () => undefined });
+    if (text === "records") {
+      const lease: Lease = { bytes: RECORDS, release: () => undefined };
+      this.leases.push(lease);
+      context.hold(lease);
+    }
     if (hold === 0) return answer;
     return new Promise<typeof answer>((resolve) => {
       this.held.set(hold, () => resolve(answer));
