@@ -74,7 +74,7 @@ export interface DataFile {
   sync(): Promise<void>;
   /**
    * Shortens or extends the file. Waits for leases beyond the new end, at most 1 s, then destroys
-   * their holders.
+   * their holders. That includes leases of the file's previous owners, on any thread.
    */
   truncate(size: number): Promise<void>;
   /** Renames the file, also while it is in use, and replaces a file of that name. */

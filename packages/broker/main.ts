@@ -39,6 +39,7 @@ import { handleOf, reactorDiskWatch } from "./reactors/handle.ts";
 import { type PooledJobs, pooledJobsByDirectory } from "./reactors/jobs.ts";
 import { EndsReader, EndsWriter } from "./reactors/lending/ends_board.ts";
 import { ReactorLink } from "./reactors/link/link.ts";
+import { shareWindows } from "./reactors/link/shared_windows.ts";
 import { RingPolling } from "./reactors/ring/polling.ts";
 import { portLink } from "./reactors/ring/port_link.ts";
 import { LoadBoard, type LoadTotals } from "./reactors/moves/load_board.ts";
@@ -213,11 +214,8 @@ function filesOf(
     },
     clock: systemClock,
     bulkMax,
-    windowsMax: windowShare(links.length),
     descriptorsMax: () => descriptorsMax * (usage.isGathered() ? links.length : 1),
-    beforeUnmap: async (window) => {
-      await Promise.all(others.map((link) => link.letGo(window)));
-    },
+    ...shareWindows(others, systemClock),
   });
 }
 

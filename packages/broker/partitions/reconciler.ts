@@ -110,7 +110,7 @@ export class Reconciler {
     const handover = handOverPartition(partition);
     this.#table.release(partition);
     this.#leave(partition);
-    // Leases stay valid. They cover only bytes that the new owner keeps, barring unclean elections.
+    // Leases stay valid, until a later owner truncates their bytes (`DataFile.truncate`).
     partition.log.abandon().catch((error: unknown) => {
       this.#options.warn(`Cannot close "${partition.log.directory}": ${reason(error)}`, error);
     });

@@ -12,7 +12,8 @@ import { syncContent, syncContentNow } from "../native/sync.ts";
 import type { DescriptorPool, Reopenable } from "./descriptors.ts";
 import { diskFault, isShortage, onDisk, onDiskAsync } from "./errors.ts";
 import { type Residency, wholeBlocks } from "./residency.ts";
-import { type BeforeUnmap, endLeasesAbove, Window, windowFor, type WindowPool } from "./windows.ts";
+import type { BeforeTruncate, BeforeUnmap, WindowPool } from "./windows.ts";
+import { endLeasesAbove, Window, windowFor } from "./windows.ts";
 import { writeAll, writeAllAsync } from "./write_all.ts";
 
 const readAsync = promisify(read);
@@ -27,6 +28,7 @@ export interface DiskContext {
   readonly descriptors: DescriptorPool;
   readonly residency: Residency;
   readonly beforeUnmap: BeforeUnmap;
+  readonly beforeTruncate: BeforeTruncate;
   readonly clock: Clock;
   /** Runs fsync and the like, so that they never fill the process's thread pool. */
   readonly bulk: <T>(work: () => Promise<T>) => Promise<T>;
@@ -278,12 +280,11 @@ export class DiskFile implements DataFile, Reopenable {
 
   async truncate(size: number): Promise<void> {
     this.#size = Math.min(this.#size, size);
-    await endLeasesAbove(this.#windows, { path: this.path, size }, this.#context.clock);
-    for (
-      const window of this.#windows.filter((one) => one.base + one.length > size)
-    ) {
-      this.#context.windows.drop(window);
-    }
+    const { windows, beforeTruncate, clock } = this.#context;
+    const truncation = { path: this.path, size };
+    const leased = windows.leased(this.path);
+    await Promise.all([endLeasesAbove(leased, truncation, clock), beforeTruncate(truncation)]);
+    for (const one of this.#windows) if (one.base + one.length > size) windows.drop(one);
     onDisk(
       "truncate",
       this.path,
@@ -378,10 +379,8 @@ export class DiskFile implements DataFile, Reopenable {
     if (extent === undefined) return undefined;
     const window = Window.open(this.#descriptor(), extent, this.#context.beforeUnmap);
     if (window === undefined) return undefined;
-    // Retired ones are kept in mind while they are leased: truncation waits for those leases too.
-    const kept = this.#windows.filter((one) => !one.retired || one.leases.size > 0);
-    this.#windows = [...kept, window];
-    this.#context.windows.add(window);
+    this.#windows = [...this.#windows.filter((one) => !one.retired), window];
+    this.#context.windows.add(window, this);
     return window;
   }
 

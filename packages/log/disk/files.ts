@@ -21,12 +21,14 @@ import { DescriptorPool } from "./descriptors.ts";
 import { diskFault, errorCode, onDisk, onDiskAsync } from "./errors.ts";
 import { Residency } from "./residency.ts";
 import { checkSize, readFileUpTo } from "./size_limit.ts";
-import { type BeforeUnmap, WindowPool, WINDOWS_MAX } from "./windows.ts";
+import { type BeforeTruncate, type BeforeUnmap, WindowPool, WINDOWS_MAX } from "./windows.ts";
 
 export interface DiskOptions {
   readonly clock: Clock;
   /** Mapped windows that this thread keeps at a time. */
   readonly windowsMax?: number;
+  /** Replaces `windowsMax`, for a caller that needs access to the pool. */
+  readonly windows?: WindowPool;
   /** Open files that this thread keeps at a time. */
   readonly descriptorsMax?: number | (() => number);
   /** Bulk operations (fsync) of this thread under way at a time. */
@@ -37,6 +39,8 @@ export interface DiskOptions {
   readonly synced?: (path: string, ms: number) => void;
   /** Where other threads may have views of this one's windows: makes them let go. */
   readonly beforeUnmap?: BeforeUnmap;
+  /** Needed if files move between threads: a previous owner may still have leases. */
+  readonly beforeTruncate?: BeforeTruncate;
 }
 
 /** Where nobody says how many the system lets the process have. */
@@ -104,10 +108,11 @@ export function diskFiles(options: DiskOptions): Files {
 
 export function diskContext(options: DiskOptions): DiskContext {
   return {
-    windows: new WindowPool(options.windowsMax ?? WINDOWS_MAX),
+    windows: options.windows ?? new WindowPool(options.windowsMax ?? WINDOWS_MAX),
     descriptors: new DescriptorPool(options.descriptorsMax ?? DESCRIPTORS_MAX),
     residency: new Residency(options.clock),
     beforeUnmap: options.beforeUnmap ?? (() => Promise.resolve()),
+    beforeTruncate: options.beforeTruncate ?? (() => Promise.resolve()),
     clock: options.clock,
     bulk: atMost(options.bulkMax ?? BULK_MAX),
     synced: options.synced ?? (() => undefined),

@@ -3,7 +3,15 @@
 // one, so that a batch that begins in it lies in it whole. All are as long as that, however short
 // the file still is: address space costs nothing, and a file that grows keeps its window.
 
-import { assert, type Clock, Fault, type Lease, type MappedPlace, sleep } from "@odradek/base";
+import {
+  assert,
+  type Clock,
+  type DataFile,
+  Fault,
+  type Lease,
+  type MappedPlace,
+  sleep,
+} from "@odradek/base";
 import { map, type Mapping, PAGE_BYTES, unmap } from "../native/mapping.ts";
 
 const STRIDE_BYTES = 64 * 1024 * 1024;
@@ -24,6 +32,18 @@ export function windowShare(threads: number): number {
 
 /** Other threads that have a view of the window at an address must let it go first. */
 export type BeforeUnmap = (address: number) => Promise<void>;
+
+/** A file that is about to be truncated, and its new size in bytes. */
+export interface FileTruncation {
+  readonly path: string;
+  readonly size: number;
+}
+
+/** Resolves when no other thread has a lease on the bytes that a truncation removes. */
+export type BeforeTruncate = (truncation: FileTruncation) => Promise<void>;
+
+/** The file that a window maps. Its path changes with a rename. */
+type MappedFile = Pick<DataFile, "path">;
 
 /** Where a window lies in its file. */
 export interface WindowPlace {
@@ -140,7 +160,7 @@ const LEASES_CHECK_MS = 5;
 /** Waits for the leases of bytes beyond a file's new size, and ends those that take too long. */
 export async function endLeasesAbove(
   windows: readonly Window[],
-  { path, size }: { readonly path: string; readonly size: number },
+  { path, size }: FileTruncation,
   clock: Clock,
 ): Promise<void> {
   const above = (): WindowLease[] =>
@@ -158,7 +178,9 @@ export async function endLeasesAbove(
 
 /** All windows of one thread. */
 export class WindowPool {
-  readonly #windows = new Set<Window>();
+  readonly #windows = new Map<Window, MappedFile>();
+  /** Windows that were dropped while they were leased. Their files may be closed. */
+  readonly #retired = new Map<Window, MappedFile>();
   readonly #countMax: number;
   #uses = 0;
 
@@ -167,8 +189,8 @@ export class WindowPool {
   }
 
   /** More than it may keep are there for as long as all of them are leased. */
-  add(window: Window): void {
-    this.#windows.add(window);
+  add(window: Window, file: MappedFile): void {
+    this.#windows.set(window, file);
     this.used(window);
     while (this.#windows.size > this.#countMax) {
       const oldest = this.#oldestBut(window);
@@ -183,14 +205,28 @@ export class WindowPool {
   }
 
   drop(window: Window): void {
+    const file = this.#windows.get(window);
     this.#windows.delete(window);
+    for (const one of this.#retired.keys()) if (one.leases.size === 0) this.#retired.delete(one);
+    if (file !== undefined && window.leases.size > 0) this.#retired.set(window, file);
     window.retire();
+  }
+
+  /** Returns the windows with leases on a path, whichever `DataFile` has mapped them. */
+  leased(path: string): Window[] {
+    const found: Window[] = [];
+    for (const windows of [this.#windows, this.#retired]) {
+      for (const [window, file] of windows) {
+        if (window.leases.size > 0 && file.path === path) found.push(window);
+      }
+    }
+    return found;
   }
 
   /** Of those that nobody reads. The new one is about to be leased. */
   #oldestBut(added: Window): Window | undefined {
     let oldest: Window | undefined;
-    for (const window of this.#windows) {
+    for (const window of this.#windows.keys()) {
       if (window === added || window.leases.size > 0) continue;
       if (oldest === undefined || window.lastUse < oldest.lastUse) oldest = window;
     }

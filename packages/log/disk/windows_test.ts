@@ -141,12 +141,12 @@ test("WindowPool.add drops the one that was not used for longest", () =>
   withWindows(async (open) => {
     const pool = new WindowPool(2);
     const [a, b, c, d] = [open(0), open(PAGE_BYTES), open(2 * PAGE_BYTES), open(3 * PAGE_BYTES)];
-    pool.add(a);
-    pool.add(b);
+    pool.add(a, { path: "file" });
+    pool.add(b, { path: "file" });
     pool.used(a);
-    pool.add(c);
+    pool.add(c, { path: "file" });
     assert.equal([a, b, c].map(({ retired }) => retired), [false, true, false]);
-    pool.add(d);
+    pool.add(d, { path: "file" });
     assert.equal([a, c, d].map(({ retired }) => retired), [true, false, false]);
   }));
 
@@ -155,11 +155,11 @@ test("WindowPool.add passes over windows that somebody reads, and the new one", 
     const pool = new WindowPool(1);
     const [a, b, c] = [open(0), open(PAGE_BYTES), open(2 * PAGE_BYTES)];
     const lease = a.lease(0, 10);
-    pool.add(a);
-    pool.add(b);
+    pool.add(a, { path: "file" });
+    pool.add(b, { path: "file" });
     assert.equal([a.retired, b.retired], [false, false]);
     lease.release();
-    pool.add(c);
+    pool.add(c, { path: "file" });
     assert.equal([a.retired, b.retired, c.retired], [true, true, false]);
   }));
 
@@ -177,7 +177,7 @@ test("WindowPool keeps no more than its bound, whatever is used", () =>
             live.push(...live.splice(index, 1));
           } else {
             const window = open(index * PAGE_BYTES);
-            pool.add(window);
+            pool.add(window, { path: "file" });
             live.push(window);
           }
           while (live.length > countMax) assert.ok(live.shift()?.retired);

@@ -46,6 +46,20 @@ const PAGE_BYTES = 4096;
 const LEASES_MS_MAX = 1000;
 const LEASES_CHECK_MS = 5;
 
+/** The end position of each lease that is not released yet. */
+type LeaseEnds = Map<Lease, number>;
+
+const leasesByProcess = new WeakMap<Mounted, WeakMap<FileNode, LeaseEnds>>();
+
+/** As in the real driver, a truncation finds the leases of every owner in its process. */
+function leasesOn(node: FileNode, files: Mounted): LeaseEnds {
+  const byNode = leasesByProcess.get(files) ?? new WeakMap<FileNode, LeaseEnds>();
+  leasesByProcess.set(files, byNode);
+  const leases = byNode.get(node) ?? new Map<Lease, number>();
+  byNode.set(node, leases);
+  return leases;
+}
+
 /** An open file of a process. Only what it has written or warmed counts as in memory. */
 export class SimulatedFile implements DataFile {
   path: string;
@@ -54,8 +68,7 @@ export class SimulatedFile implements DataFile {
   #writtenFrom = Number.POSITIVE_INFINITY;
   readonly #warmPages = new Set<number>();
   #evictions = 0;
-  /** The end position of each lease that is not released yet. */
-  readonly #leases = new Map<Lease, number>();
+  readonly #leases: LeaseEnds;
   /** The parts that the node has behind `size`. */
   #staged: readonly Uint8Array[] = [];
   #isStaging = false;
@@ -64,6 +77,7 @@ export class SimulatedFile implements DataFile {
     this.path = path;
     this.#node = node;
     this.#files = files;
+    this.#leases = leasesOn(node, files);
   }
 
   get size(): number {

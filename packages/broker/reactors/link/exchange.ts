@@ -2,6 +2,7 @@
 // other one.
 
 import { assert, Bug, Fault, reason } from "@odradek/base";
+import type { BeforeTruncate, FileTruncation } from "@odradek/log/disk/windows";
 import type { FetchAnswer, Outcomes, WaitTerms } from "../../partitions/service.ts";
 import { CALL_LIST, callOn, type ReactorCall, type ReactorServices } from "./calls.ts";
 import { CrossingLeases, type ForeignViews } from "./leases.ts";
@@ -23,6 +24,8 @@ export interface ExchangeOptions {
   readonly windows: ForeignViews;
   /** The services of this reactor; undefined until it has them. */
   readonly served: () => Served | undefined;
+  /** Ends the leases of this reactor on bytes that the other one is about to truncate. */
+  readonly endLeases: BeforeTruncate;
   /** Called once, when either reactor stops. */
   readonly ended: () => void;
 }
@@ -67,12 +70,20 @@ export class Exchange {
 
   /** Resolves when the other reactor has dropped a window that this one is about to unmap. */
   letGo(window: number): Promise<void> {
-    // One that has stopped holds nothing.
+    return this.#reclaim({ kind: "let go", id: this.#nextId++, window });
+  }
+
+  /** Resolves when the other reactor has no lease on the bytes that a truncation removes. */
+  endLeases(truncation: FileTruncation): Promise<void> {
+    return this.#reclaim({ kind: "end leases", id: this.#nextId++, truncation });
+  }
+
+  #reclaim(message: Extract<LinkMessage, { kind: "let go" | "end leases" }>): Promise<void> {
+    // A reactor that has stopped holds nothing.
     if (this.#isClosed) return Promise.resolve();
-    const id = this.#nextId++;
     return new Promise((resolve) => {
-      this.#asked.set(id, { resolve: () => resolve(), reject: () => resolve() });
-      this.#way.post({ kind: "let go", id, window });
+      this.#asked.set(message.id, { resolve: () => resolve(), reject: () => resolve() });
+      this.#way.post(message);
     });
   }
 
@@ -139,6 +150,10 @@ export class Exchange {
       case "let go":
         this.#options.windows.letGo(message.window);
         return this.#way.post({ kind: "answer", id: message.id, value: undefined });
+      case "end leases":
+        return void this.#options
+          .endLeases(message.truncation)
+          .then(() => this.#way.post({ kind: "answer", id: message.id, value: undefined }));
     }
   }
 

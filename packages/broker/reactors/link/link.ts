@@ -14,6 +14,7 @@
 //    So a call never depends on one that is still in flight.
 // 5. A window is dropped only after all leases in it were released.
 
+import type { BeforeTruncate, FileTruncation } from "@odradek/log/disk/windows";
 import type { HotCalls } from "../ring/asked_calls.ts";
 import { type ReactorServices, servicesBy } from "./calls.ts";
 import { Exchange, type Served } from "./exchange.ts";
@@ -39,6 +40,7 @@ export class ReactorLink implements ReactorServices {
   readonly #exchange: Exchange;
   readonly #hot: HotLink | undefined;
   #served: Served | undefined;
+  #endLeases: BeforeTruncate = () => Promise.resolve();
 
   /** Without `hot` all calls cross by messages. */
   constructor(port: LinkPort, windows: ForeignViews, hot?: HotLink) {
@@ -47,6 +49,7 @@ export class ReactorLink implements ReactorServices {
     const exchange = new Exchange(new MessageWay(port), {
       windows,
       served: () => this.#served,
+      endLeases: (truncation) => this.#endLeases(truncation),
       ended,
     });
     this.#exchange = exchange;
@@ -67,6 +70,16 @@ export class ReactorLink implements ReactorServices {
   /** Resolves when the other reactor has dropped a window that this one is about to unmap. */
   letGo(window: number): Promise<void> {
     return this.#exchange.letGo(window);
+  }
+
+  /** Resolves when the other reactor has no lease on the bytes that a truncation removes. */
+  endLeases(truncation: FileTruncation): Promise<void> {
+    return this.#exchange.endLeases(truncation);
+  }
+
+  /** Sets the function that handles `endLeases` of the other reactor. */
+  onEndLeases(endLeases: BeforeTruncate): void {
+    this.#endLeases = endLeases;
   }
 
   close(): void {

@@ -1,5 +1,7 @@
 // The messages between two reactors, and how they cross by a port. They arrive in order, each once.
 
+import type { FileTruncation } from "@odradek/log/disk/windows";
+
 /** An `id` is the number of a question, a `lease` that of lent bytes. */
 export type LinkMessage =
   | LinkQuestion
@@ -7,7 +9,8 @@ export type LinkMessage =
   | LinkFailure
   | { readonly kind: "cancel"; readonly id: number }
   | LeaseMessage
-  | { readonly kind: "let go"; readonly id: number; readonly window: number };
+  | { readonly kind: "let go"; readonly id: number; readonly window: number }
+  | { readonly kind: "end leases"; readonly id: number; readonly truncation: FileTruncation };
 
 export interface LinkQuestion {
   readonly kind: "ask";
