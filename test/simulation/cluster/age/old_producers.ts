@@ -128,6 +128,8 @@ async function sendUntilAcknowledged(
     } catch (error) {
       world.transcript.note("wrapper", "failed", reason(error));
     }
+    // The leader may have changed.
+    cluster.invalidate();
   } while (await rest(surroundings, 500));
   return undefined;
 }
