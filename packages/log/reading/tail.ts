@@ -11,6 +11,8 @@ import { type Batch, MAGIC } from "@odradek/protocol/records/batch";
 
 const CHUNK_BYTES = 128 * 1024;
 const CHUNKS = 16;
+/** Addresses are multiples of 8, which a float64 holds exactly up to 2^56. */
+const TURNS_MAX = 2 ** 56 / CHUNK_BYTES;
 /** Limits a batch and a read. Above it, sending from the mapped file is cheaper than copying. */
 export const TAIL_BYTES_MAX = 32 * 1024;
 /** Limits the entries that a read visits before it falls back to the index. */
@@ -63,11 +65,16 @@ export class TailRing {
   #current: Chunk | undefined;
   #usedBytes = 0;
   /** The number of chunks that were filled or skipped. */
-  #turns = 0;
+  #turns: number;
   /** The result of the last `find`: the addresses of its entries, newest first. */
   readonly #found = new Float64Array(ENTRIES_MAX);
   #foundCount = 0;
   #foundBytes = 0;
+
+  /** Tests start near the limit of the addresses. */
+  constructor(firstTurn = 0) {
+    this.#turns = firstTurn;
+  }
 
   /** The ring of the thread that uses these files. */
   static of(files: Files): TailRing {
@@ -153,7 +160,7 @@ export class TailRing {
     return chunk?.address === turn * CHUNK_BYTES ? chunk : undefined;
   }
 
-  /** Returns a position in the current chunk, or -1 if responses refer to all chunks. */
+  /** Returns a position in the current chunk, or -1 if no chunk or address is free. */
   #allocate(length: number): number {
     const isFull = this.#current === undefined || this.#usedBytes + length > CHUNK_BYTES;
     if (isFull && !this.#nextChunk()) return -1;
@@ -163,7 +170,8 @@ export class TailRing {
   }
 
   #nextChunk(): boolean {
-    for (let turn = this.#turns; turn < this.#turns + CHUNKS; turn++) {
+    const end = Math.min(this.#turns + CHUNKS, TURNS_MAX);
+    for (let turn = this.#turns; turn < end; turn++) {
       const chunk = (this.#chunks[turn % CHUNKS] ??= new Chunk());
       if (chunk.leases > 0) continue;
       chunk.address = turn * CHUNK_BYTES;

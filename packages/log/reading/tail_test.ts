@@ -42,6 +42,19 @@ test("a fetch at the end of the log does not read the file", async () => {
   assert.is(log.bytesBetween(1, 5), expected.length);
 });
 
+test("the ring stores nothing beyond the addresses that are exact", () => {
+  const ring = new TailRing(2 ** 39 - 2);
+  let stored = 0;
+  for (let offset = 0; offset < 1000; offset++) {
+    const batch = textBatch(["x".repeat(1000 + offset)], { baseOffset: offset });
+    const address = ring.add(NO_ENTRY, batch);
+    if (address === NO_ENTRY) continue;
+    stored++;
+    assert.is(ring.find(address, { offset, upTo: offset + 1 }), batch.bytes.length);
+  }
+  assert.ok(stored > 100 && stored < 300, `${stored}`);
+});
+
 const STEPS = ["append", "append", "append", "begin", "abort", "truncate", "read", "read"] as const;
 const step = fc.tuple(fc.constantFrom(...STEPS), fc.nat(), fc.nat());
 
