@@ -1,5 +1,5 @@
-// Bugs of the client that the model test must detect. It does not detect a commit that queues behind
-// a join; `groups/protocols/cooperative_test.ts` covers that.
+// Bugs of the client that the model test must detect. It does not detect a commit that queues
+// behind a join; `groups/protocols/cooperative_test.ts` covers that.
 
 import type { PlantedBug } from "../planted/planted_bug.ts";
 
