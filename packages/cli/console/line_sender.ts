@@ -1,11 +1,11 @@
 // Sends one record for each line of `produce`, and counts what the brokers have acknowledged.
 
 import { isUtf8 } from "node:buffer";
-import { reason } from "@odradek/base";
 import type { Producer } from "@odradek/client";
 import type { Terminal } from "../terminal.ts";
 import { type FixedParts, withFixedParts } from "./fixed_parts.ts";
 import type { LineReader } from "./line_reader.ts";
+import { sendFailure } from "./send_failure.ts";
 
 /** Reading pauses at either limit, so that fast input does not accumulate in memory. */
 const IN_FLIGHT_RECORDS_MAX = 20_000;
@@ -117,7 +117,7 @@ export class LineSender {
 
   #report(error: unknown, line: number): void {
     if (++this.#failures <= FAILED_LINES_MAX) this.#failedLines.push(line);
-    const problem = `Cannot send to topic ${this.#options.flags.topic}: ${reason(error)}`;
+    const problem = sendFailure(this.#options.flags.topic, error);
     if (!this.#reported.has(problem)) this.#options.terminal.remark(problem, "bad");
     this.#reported.add(problem);
   }

@@ -2,7 +2,6 @@
 // long the answers took (kafka-producer-perf-test).
 
 import { randomUUID } from "node:crypto";
-import { reason } from "@odradek/base";
 import {
   type Delivery,
   Producer,
@@ -11,6 +10,7 @@ import {
 } from "@odradek/client";
 import { Option } from "commander";
 import type { CliCommand } from "../command.ts";
+import { sendFailure } from "../console/send_failure.ts";
 import { Failure } from "../failure.ts";
 import { addConnectionFlags, connection, milliseconds, reach } from "../flags/connection.ts";
 import { producerSettings } from "../flags/producer_settings.ts";
@@ -115,7 +115,7 @@ async function run(flags: PerfProduceFlags, terminal: Terminal): Promise<void> {
     count: flags.numRecords,
     throughput: flags.throughput,
     failed: (error) => {
-      terminal.remark(`Cannot send to topic ${flags.topic}: ${reason(error)}`, "bad");
+      terminal.remark(sendFailure(flags.topic, error), "bad");
     },
   });
   await sendAll(sending, { producer, durationMs, sendBy });

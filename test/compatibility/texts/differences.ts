@@ -43,10 +43,18 @@ function linesOf(change: (line: string) => string) {
 
 /** By file, what its lines become; undefined: nothing. */
 const OWN_WORDS: Readonly<Record<string, readonly (readonly [RegExp, string])[]>> = {
-  "console-producer-plain": [[/^.*$/, "A compacted topic does not accept records without a key"]],
+  "console-producer-plain": [[
+    /^.*$/,
+    "A compacted topic does not accept records without a key. Nothing was written",
+  ]],
+  "console-producer-headers": [[
+    /^No header key separator .*$/,
+    "$&. Line 1 was written; line 2 and later lines were not",
+  ]],
+  "console-producer-no-separator": [[/^No key separator .*$/, "$&. Nothing was written"]],
   "console-producer-unknown-topic": [[
     /^.*$/,
-    'Cannot send to topic nosuch: Cannot use topic "nosuch": ' +
+    'Cannot write to topic nosuch: Cannot use topic "nosuch": ' +
     "The topic or partition does not exist on this broker",
   ]],
   "console-consumer-unknown-topic": [
@@ -110,7 +118,8 @@ const OTHER_APIS = namesOf(`ShareGroupHeartbeat ShareGroupDescribe ShareFetch Sh
   InitializeShareGroupState ReadShareGroupState WriteShareGroupState DeleteShareGroupState
   ReadShareGroupStateSummary DescribeShareGroupOffsets
   AlterShareGroupOffsets DeleteShareGroupOffsets
-  UnregisterController TxnOffsetCommit`);
+  UnregisterController TxnOffsetCommit
+  StreamsGroupHeartbeat StreamsGroupDescribe StreamsGroupTopologyDescriptionUpdate`);
 
 const UNLISTED = /^console-consumer-N(?: |$)|'console-consumer-N'/;
 
@@ -290,8 +299,8 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     ours: "Requests for unimplemented features are UNSUPPORTED.",
-    reason: "Share groups are not implemented. Two of the requests, and version 6 " +
-      "of TxnOffsetCommit, are new in Kafka 4.4.",
+    reason: "Share groups are not implemented. The recording predates Kafka 4.4, which adds " +
+      "requests and versions.",
     files: "broker-api-versions",
     without: OTHER_APIS.map((name) => `\t${name}(`),
   },
