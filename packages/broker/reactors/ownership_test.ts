@@ -13,7 +13,7 @@ const uuids: fc.Arbitrary<Uuid> = fc.integer().map((seed) => randomUuid(seededRa
 const counts = fc.integer({ min: 1, max: 8 });
 const partitions = fc.integer({ min: 0, max: 100_000 });
 
-test("homeOf is one of the reactors, the same whoever asks", () => {
+test("homeOf is one of the reactors, and the same for every caller", () => {
   fc.assert(fc.property(uuids, partitions, counts, (topicId, partition, count) => {
     const owner = homeOf(topicId, partition, count);
     assert.ok(Number.isInteger(owner) && owner >= 0 && owner < count);

@@ -103,7 +103,8 @@ export function processorSettings(
   given: ProcessorOptions,
 ): ProcessorSettings {
   const options = checkOptions(given, NAMES, cluster);
-  const { transactionalIdPrefix, ...commits } = withDefaults(DEFAULTS, only(options, DEFAULTS));
+  const own = pickOptions(options, DEFAULTS);
+  const { transactionalIdPrefix, ...commits } = withDefaults(DEFAULTS, own);
   const { maxRecords, transactionTimeoutMs } = commits;
   if (!(Number.isInteger(maxRecords) && maxRecords >= 1)) {
     throw wrongArgument("maxRecords", maxRecords, "an integer >= 1");
@@ -118,24 +119,27 @@ export function processorSettings(
   return {
     commits,
     consumer: {
-      ...only(options, CONSUMER_OPTIONS),
-      ...{ groupId, autoCommitMs: false, isolationLevel: "read_committed" },
+      ...pickOptions(options, CONSUMER_OPTIONS),
+      groupId,
+      autoCommitMs: false,
+      isolationLevel: "read_committed",
     },
     producer: {
-      ...only(options, OUTPUT_OPTIONS),
+      ...pickOptions(options, OUTPUT_OPTIONS),
       transactionalId: `${transactionalIdPrefix}${groupId}-${instance}`,
       transactionTimeoutMs,
-      ...{ deliveryTimeoutMs: writeTimeoutMs, topicTimeoutMs: writeTimeoutMs },
+      deliveryTimeoutMs: writeTimeoutMs,
+      topicTimeoutMs: writeTimeoutMs,
     },
   };
 }
 
 /** Drops the options that a processor does not support, with a warning. */
 export function runOptionsOf(cluster: Connections, given: ProcessorRunOptions): RunOptions {
-  return only(checkOptions(given, PROCESSOR_RUN_NAMES, cluster), PROCESSOR_RUN_NAMES.known);
+  return pickOptions(checkOptions(given, PROCESSOR_RUN_NAMES, cluster), PROCESSOR_RUN_NAMES.known);
 }
 
-function only<T extends object, Names extends object>(
+function pickOptions<T extends object, Names extends object>(
   options: T,
   names: Names,
 ): Pick<T, keyof T & keyof Names> {

@@ -33,7 +33,7 @@ export class Disturbances {
     return () => void (period.endMs = this.#clock.monotonic());
   }
 
-  /** Whether a fault has affected the client at any time from `sinceMs` until now. */
+  /** Whether a fault on this client overlaps the period from `sinceMs` to the current time. */
   affected(client: string, sinceMs = this.#clock.monotonic()): boolean {
     return this.#periods.some(
       (period) =>
