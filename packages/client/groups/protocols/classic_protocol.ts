@@ -39,6 +39,8 @@ const JOIN_GRACE_MS = 5000;
 const NAMING_MS_MAX = 1000;
 /** The first version in which several members leave at once. */
 const SEVERAL_SINCE = 3;
+/** Finite, so that one of two processes that start with the same instance id fails. */
+const RECLAIMS_MAX = 3;
 
 export class ClassicProtocol implements MemberProtocol {
   readonly #options: ClassicProtocolOptions;
@@ -48,6 +50,10 @@ export class ClassicProtocol implements MemberProtocol {
   #naming: Promise<unknown> = Promise.resolve();
   /** The number of joins that occupy the member's own connection. */
   #joinCount = 0;
+  /** The member id of the last successful SyncGroup, which the coordinator has stored. */
+  #syncedId: string | undefined;
+  /** How often the member has been fenced since that SyncGroup. */
+  #reclaimCount = 0;
 
   constructor(options: ClassicProtocolOptions) {
     this.#options = options;
@@ -142,8 +148,18 @@ export class ClassicProtocol implements MemberProtocol {
 
   standingAfter({ error }: BrokerRefused): MemberStanding {
     if (error === "REBALANCE_IN_PROGRESS") return "rebalancing";
-    if (error === "UNKNOWN_MEMBER_ID") this.#memberId = "";
-    return error === "UNKNOWN_MEMBER_ID" || error === "ILLEGAL_GENERATION" ? "dropped" : "member";
+    const needsNewId =
+      error === "UNKNOWN_MEMBER_ID" || (error === "FENCED_INSTANCE_ID" && this.#mayReclaim());
+    if (needsNewId) this.#memberId = "";
+    return needsNewId || error === "ILLEGAL_GENERATION" ? "dropped" : "member";
+  }
+
+  /**
+   * Before its first SyncGroup succeeds, a static member can be fenced without a competitor: a new
+   * coordinator loads the previous member id, or a JoinGroup of the previous process arrives late.
+   */
+  #mayReclaim(): boolean {
+    return this.#memberId !== this.#syncedId && this.#reclaimCount++ < RECLAIMS_MAX;
   }
 
   dropped(): void {
@@ -175,7 +191,7 @@ export class ClassicProtocol implements MemberProtocol {
   async #sync(
     { generationId, memberId, protocolName }: Joined,
     assignments: readonly EncodedAssignment[],
-  ): Promise<TopicPartition[]> {
+  ): Promise<TopicPartition[] | undefined> {
     const { coordinator, instanceId } = this.#options;
     const draft = {
       groupId: coordinator.key,
@@ -187,7 +203,11 @@ export class ClassicProtocol implements MemberProtocol {
       assignments: [...assignments],
     };
     const answer = await coordinator.ask(SyncGroup, draft, { timeoutMs: this.#answerMs });
+    // A later join of this member has replaced the id, so the response is outdated.
+    if (memberId !== this.#memberId) return undefined;
     throwIfRefused(answer.errorCode);
+    this.#syncedId = memberId;
+    this.#reclaimCount = 0;
     return this.#options.embedded.assigned(answer.assignment, generationId);
   }
 }
