@@ -27,6 +27,8 @@ export type WarningCode =
   | "ODRADEK_STUCK"
   /** The group has dropped the member, or its session has expired. */
   | "ODRADEK_PARTITIONS_LOST"
+  /** A static member was fenced before its first assignment, and joins again. */
+  | "ODRADEK_FENCED"
   /** A processor's transaction has failed. It is retried, or its input is processed again. */
   | "ODRADEK_COMMIT_FAILED"
   /** An error has stopped a table. */

@@ -12,6 +12,7 @@ import { reason, type TopicPartition, unlessAborted } from "@odradek/base";
 import type { Connections } from "../cluster/connections.ts";
 import { Coordinator } from "../cluster/coordinator.ts";
 import type { Lane } from "../cluster/links.ts";
+import { warnLimited } from "../consumer/records/record_events.ts";
 import { BrokerRefused, ClusterClosed, mayRetry } from "../refused.ts";
 import type { Assignor } from "./assignors/assignor.ts";
 import type { Committer } from "./offsets.ts";
@@ -215,9 +216,17 @@ export class Membership {
       return assigned;
     } catch (error) {
       this.#isCutOff = !(error instanceof BrokerRefused);
-      if (error instanceof BrokerRefused && this.#apply(error)) return undefined;
-      throw error;
+      if (!(error instanceof BrokerRefused) || !this.#apply(error)) throw error;
+      if (error.error === "FENCED_INSTANCE_ID") this.#warnOfFencing();
+      return undefined;
     }
+  }
+
+  #warnOfFencing(): void {
+    const message =
+      `Rejoining group "${this.coordinator.key}" after FENCED_INSTANCE_ID. ` +
+      "If this repeats, check that no other process has the same instanceId";
+    warnLimited(this.#cluster, { code: "ODRADEK_FENCED", message });
   }
 
   /** Returns whether the coordinator has renewed the session. */

@@ -20,7 +20,7 @@ test("a member that is fenced before its first assignment joins again, and warns
   startMember(b);
   await b.pass(8000);
   assert.equal([errorsOf(b), b.committed()], [[], 2]);
-  assert.match(JSON.stringify(b.warnings), "FENCED_INSTANCE_ID");
+  assert.match(b.messages("ODRADEK_FENCED").join(), "FENCED_INSTANCE_ID");
 });
 
 test("a member joins again if a new coordinator has loaded its previous id", async () => {
