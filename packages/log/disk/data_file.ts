@@ -3,6 +3,7 @@
 
 import { close, closeSync, ftruncateSync, openSync, read, readSync } from "node:fs";
 import { rename } from "node:fs/promises";
+import { setImmediate } from "node:timers/promises";
 import { promisify } from "node:util";
 import { assert, type Clock, type DataFile, Fault, type Lease } from "@odradek/base";
 import type { Kernel } from "../native/kernel.ts";
@@ -259,7 +260,9 @@ export class DiskFile implements DataFile, Reopenable {
     const { path } = this;
     const { length } = bytes;
     if (this.#context.mayWait) {
-      return onDisk("read", path, () => readSync(fd, bytes, 0, length, at));
+      const bytesRead = onDisk("read", path, () => readSync(fd, bytes, 0, length, at));
+      // Node frees the output buffers of the LZ4 and Snappy addons only from the event loop.
+      return await setImmediate(bytesRead);
     }
     return (await onDiskAsync("read", path, () => readAsync(fd, bytes, 0, length, at))).bytesRead;
   }

@@ -30,6 +30,18 @@ async function fault(promise: Promise<unknown>): Promise<Fault> {
 }
 
 for (const [name, make] of Object.entries({ diskFiles, blockingFiles })) {
+  test(`${name}: a read lets the event loop run, which frees the codecs' native buffers`, () =>
+    withFiles(make, async (files, directory) => {
+      const path = join(directory, "file");
+      writeFileSync(path, "12345");
+      const file = await files.open(path);
+      let hasRun = false;
+      setImmediate(() => (hasRun = true));
+      for (let i = 0; i < 1000 && !hasRun; i++) await file.read(0, 5);
+      assert.ok(hasRun);
+      await file.close();
+    }));
+
   test(`${name}.open makes a file only where it may`, () =>
     withFiles(make, async (files, directory) => {
       const path = join(directory, "file");
