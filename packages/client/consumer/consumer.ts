@@ -3,6 +3,7 @@
 import type { TopicPartition } from "@odradek/base";
 import type { Connections } from "../cluster/connections.ts";
 import { checkOptions, type OptionNames } from "../options/check_options.ts";
+import { ownedOptions, ownedValue } from "../options/owning.ts";
 import type { TopicSource } from "../serdes/topic_pattern.ts";
 import { TracedLoop } from "../telemetry/traced_loop.ts";
 import { checkTopics, type Choices, withDefaults, wrongArgument } from "../settings.ts";
@@ -102,7 +103,11 @@ export class Consumer {
    * Throws BrokerRefused if a broker rejects the fetch, Fault "corrupt" for corrupt records, and
    * Fault "configuration" for invalid options. Network failures are retried.
    */
-  async *consume(given: ConsumeOptions): AsyncGenerator<ConsumerRecord, void, undefined> {
+  consume(options: ConsumeOptions): AsyncGenerator<ConsumerRecord, void, undefined> {
+    return this.#consume(ownedOptions(options));
+  }
+
+  async *#consume(given: ConsumeOptions): AsyncGenerator<ConsumerRecord, void, undefined> {
     const options = checkOptions(given, CONSUME_NAMES, this.#cluster);
     const { signal } = options;
     const traced = new TracedLoop({ cluster: this.#cluster, groupId: undefined });
@@ -124,9 +129,16 @@ export class Consumer {
    * Like `consume`, but yields batches, which takes a fraction of the CPU time. Starts at the
    * earliest offset by default.
    */
-  async *batches<T extends TopicSource>(
+  batches<T extends TopicSource>(
     topics: T | readonly T[],
-    given: ReadOptions = {},
+    options: ReadOptions = {},
+  ): AsyncGenerator<BatchOf<T>, void, undefined> {
+    return this.#batches<T>(ownedValue(topics), ownedOptions(options));
+  }
+
+  async *#batches<T extends TopicSource>(
+    topics: T | readonly T[],
+    given: ReadOptions,
   ): AsyncGenerator<BatchOf<T>, void, undefined> {
     const cluster = this.#cluster;
     const sources = new TopicSet(topics);

@@ -19,6 +19,20 @@ export function owning<Call extends (...args: never[]) => Promise<unknown>>(call
   return owned as Call;
 }
 
+/** Copies an array or a Date. Its elements, such as topics with their serdes, are kept. */
+export function ownedValue<T>(value: T): T {
+  if (value instanceof Date) return new Date(value) as T;
+  return Array.isArray(value) ? ([...value] as T) : value;
+}
+
+/** Copies options for an async generator, which reads them only when its loop starts. */
+export function ownedOptions<Options extends object>(options: Options): Options {
+  // The loop rejects options that are not an object.
+  if (typeof options !== "object" || options === null) return options;
+  const entries = Object.entries(options).map(([name, value]) => [name, ownedValue(value)]);
+  return Object.fromEntries(entries) as Options;
+}
+
 function copyOf(value: unknown, depth: number, originals: Map<unknown, unknown>): unknown {
   if (typeof value !== "object" || value === null || depth === 0) return value;
   if (ArrayBuffer.isView(value)) return Uint8Array.from(value as Uint8Array);

@@ -209,7 +209,7 @@ export class OpenTransaction {
     const known = this.offsets.get(reading) ?? new Map<string, GroupOffset>();
     this.offsets.set(reading, known);
     for (const offset of given ?? reading.offsets()) {
-      known.set(keyOf(offset), reading.withEpoch(offset));
+      known.set(keyOf(offset), reading.withEpoch({ ...offset }));
     }
   }
 
