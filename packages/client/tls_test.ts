@@ -31,13 +31,16 @@ const logger = pino({ level: "silent" });
 const keys = { store: "a", password: "b", keyPassword: "c" };
 
 /** Answers ApiVersions. */
-async function listen(clientAuth: "required" | "none"): Promise<[Listener, Address]> {
+async function listen(
+  clientAuth: "required" | "none",
+  keyStore = "server.pem",
+): Promise<[Listener, Address]> {
   const config = {};
   const tls = await listenerTls({
     listener: "TEST",
     config: () => config,
     settings: () => ({
-      keyStore: { location: file("server.pem"), keys },
+      keyStore: { location: file(keyStore), keys },
       trustStore: { location: file("ca.pem"), keys },
       protocols: ["TLSv1.2", "TLSv1.3"],
       ciphers: [],
@@ -100,6 +103,18 @@ test("connect trusts brokers whose certificate the authority has signed", async 
     assert.is(await attempt(address, { ca: await bytes(name), passphrase: "changeit" }), "ok");
   }
   assert.match(await attempt(address, true), /^configuration: .*certificate is not trusted/);
+  await end(listener);
+});
+
+test("verifyHostname: false and its alias accept another host, but no other CA", async () => {
+  const [listener, address] = await listen("none", "alice.pem");
+  const ca = await pem("ca.pem");
+  const mismatch = /^configuration: .*127\.0\.0\.1/;
+  assert.match(await attempt(address, { ca }), mismatch);
+  assert.is(await attempt(address, { ca, verifyHostname: false }), "ok");
+  assert.is(await attempt(address, { ca, checksHost: false }), "ok");
+  assert.match(await attempt(address, { ca, verifyHostname: true, checksHost: false }), mismatch);
+  assert.match(await attempt(address, { verifyHostname: false }), /certificate is not trusted/);
   await end(listener);
 });
 

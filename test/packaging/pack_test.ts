@@ -83,6 +83,18 @@ test("@odradek/kafkajs loads as kafkajs does: all of its exports, by require and
   assert.is(run(process.execPath, ["--eval", load], root), '[[],true,true]\n');
 });
 
+test("the bundled packages name the Node.js version that they require", () => {
+  const older = 'Object.defineProperty(process.versions, "node", { value: "20.19.0" });';
+  const entries = { testing: "mod", kafkajs: "mod", client: "cjs/mod" };
+  for (const [name, entry] of Object.entries(entries)) {
+    const program = `${older} require("./packages/${name}/dist/${entry}.js");`;
+    const { stderr } = spawnSync(process.execPath, ["--eval", program], { cwd: root });
+    const expected = `@odradek/${name} requires Node.js 22.15 or newer, found 20.19.0`;
+    assert.match(String(stderr), expected);
+    assert.ok(stderr.length < 2000, `${name} printed ${stderr.length} bytes`);
+  }
+});
+
 test("npm pack of the root has the command, and the client for programs", async () => {
   const folder = await temporaryFolder("root");
   try {
