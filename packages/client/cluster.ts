@@ -1,7 +1,7 @@
 // A Kafka cluster as programs see it: where they get their producers, consumers and admin client.
 
 import { Admin } from "./admin/admin.ts";
-import { Adopted, type CloseOptions, endsWithin } from "./cluster/adopted.ts";
+import { Adopted, type CloseOptions, closeTimeoutMs, endsWithin } from "./cluster/adopted.ts";
 import { Connections } from "./cluster/connections.ts";
 import { Consumer, type ReadOptions } from "./consumer/consumer.ts";
 import type { BatchOf } from "./consumer/records/record_batch.ts";
@@ -12,7 +12,6 @@ import { Processor } from "./processor/processor.ts";
 import { Producer, type ProducerSettings } from "./producer/producer.ts";
 import type { Topic } from "./serdes/topic.ts";
 import type { TopicSource } from "./serdes/topic_pattern.ts";
-import { withDefaults } from "./settings.ts";
 import type { TableOptions } from "./table/options.ts";
 import { TopicTable } from "./table/table.ts";
 
@@ -80,7 +79,7 @@ export class Cluster extends Connections {
    * returns the same promise.
    */
   override close(options: CloseOptions = {}): Promise<void> {
-    const { timeoutMs } = withDefaults({ timeoutMs: CLOSE_TIMEOUT_MS }, options);
+    const timeoutMs = closeTimeoutMs(options, CLOSE_TIMEOUT_MS, this);
     this.#closing ??= this.#close(timeoutMs);
     return this.#closing;
   }

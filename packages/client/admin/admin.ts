@@ -5,12 +5,7 @@ import type { TopicPartition } from "@odradek/base";
 import type { NodeVersions } from "@odradek/network/outgoing/node_versions";
 import type { Connections } from "../cluster/connections.ts";
 import type { TopicView } from "../cluster/view.ts";
-import {
-  askOffsets,
-  type FoundOffset,
-  type OffsetOptions,
-  type OffsetQuery,
-} from "../consumer/offsets.ts";
+import type { FoundOffset, OffsetOptions, OffsetQuery } from "../consumer/offsets.ts";
 import type { CommittedOffset, GroupOffset } from "../groups/offsets.ts";
 import { owning } from "../options/owning.ts";
 import { type Acl, type AclFilter, createAcls, deleteAcls, describeAcls } from "./security/acls.ts";
@@ -56,7 +51,7 @@ import {
   describeLogDirs,
   type ReplicaMove,
 } from "./log_dirs.ts";
-import { type Outcome, settle } from "./outcome.ts";
+import type { Outcome } from "./outcome.ts";
 import {
   abortTransaction,
   type DescribedProducer,
@@ -110,6 +105,7 @@ import {
   createTopics,
   deleteRecords,
   deleteTopics,
+  listOffsets,
   type NewPartitions,
   type NewTopic,
   type RecordsToDelete,
@@ -171,9 +167,7 @@ export class Admin {
     queries: readonly Q[],
     options?: OffsetOptions,
   ): Promise<Map<Q, Outcome<FoundOffset>>> {
-    const list = (items: readonly Q[], own: OffsetOptions | undefined) =>
-      settle(this.#cluster, { items, ask: (some) => askOffsets(this.#cluster, some, own) });
-    return owning(list)(queries, options);
+    return owning(listOffsets<Q>)(this.#cluster, queries, options);
   }
 
   /** Deletes records from the start of partitions. Returns the new log start offsets. */

@@ -4,6 +4,7 @@ import { DescribeConfigs } from "@odradek/protocol/messages/describe_configs";
 import type { Response } from "@odradek/protocol/schema/mod";
 import type { Connections, Target } from "../cluster/connections.ts";
 import type { DraftFor } from "../cluster/link.ts";
+import { checkOptions, type OptionNames } from "../options/check_options.ts";
 import { BrokerRefused, refusalOf } from "../refused.ts";
 import { isNotYetDone, type Outcome, settle } from "./outcome.ts";
 
@@ -45,6 +46,12 @@ export interface DescribeConfigsOptions {
   readonly withDocumentation?: boolean;
 }
 
+const DESCRIBE_CONFIGS_NAMES: OptionNames<DescribeConfigsOptions> = {
+  of: "describeConfigs()",
+  known: { keys: true, withDocumentation: true },
+  foreign: { configNames: "keys", includeDocumentation: "withDocumentation" },
+};
+
 export interface ConfigSynonym {
   readonly name: string;
   readonly value: string | null;
@@ -61,6 +68,7 @@ export function describeConfigs(
   resources: readonly ConfigResource[],
   options: DescribeConfigsOptions = {},
 ): Promise<Map<ConfigResource, Outcome<ConfigEntry[]>>> {
+  checkOptions(options, DESCRIBE_CONFIGS_NAMES, cluster);
   const ask = async (items: readonly ConfigResource[]) => {
     const outcomes = new Map<ConfigResource, Outcome<ConfigEntry[]>>();
     for (const [target, some] of Map.groupBy(items, targetKey)) {

@@ -7,12 +7,19 @@ import { DescribeCluster } from "@odradek/protocol/messages/describe_cluster";
 import type { Connections } from "../cluster/connections.ts";
 import { CONTROLLERS, noBroker } from "../cluster/controllers.ts";
 import type { NodeView } from "../cluster/view.ts";
+import { checkOptions, type OptionNames } from "../options/check_options.ts";
 import { throwIfRefused } from "../refused.ts";
 
 export interface DescribeClusterOptions {
   /** Includes brokers that are fenced: registered, but not in use (KIP-1073). Default: false. */
   readonly includeFenced?: boolean;
 }
+
+const DESCRIBE_CLUSTER_NAMES: OptionNames<DescribeClusterOptions> = {
+  of: "describeCluster()",
+  known: { includeFenced: true },
+  foreign: { includeFencedBrokers: "includeFenced" },
+};
 
 /** The first version of the request with fenced brokers. */
 const FENCED_SINCE = 2;
@@ -32,6 +39,7 @@ export function describeCluster(
   cluster: Connections,
   options: DescribeClusterOptions = {},
 ): Promise<DescribedCluster> {
+  checkOptions(options, DESCRIBE_CLUSTER_NAMES, cluster);
   return cluster.persist(async () => {
     const link = await cluster.link("any");
     const isOffered = link.versionOf(DescribeCluster) !== undefined;

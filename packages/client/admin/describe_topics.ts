@@ -5,6 +5,7 @@ import { DescribeTopicPartitions } from "@odradek/protocol/messages/describe_top
 import type { Response } from "@odradek/protocol/schema/mod";
 import type { Connections } from "../cluster/connections.ts";
 import type { PartitionView, TopicView } from "../cluster/view.ts";
+import { checkOptions, type OptionNames } from "../options/check_options.ts";
 import { BrokerRefused, refusalOf } from "../refused.ts";
 import type { Outcome } from "./outcome.ts";
 
@@ -24,14 +25,20 @@ export interface DescribeTopicsOptions {
   readonly pageSize?: number | undefined;
 }
 
+const DESCRIBE_TOPICS_NAMES: OptionNames<DescribeTopicsOptions> = {
+  of: "describeTopics()",
+  known: { pageSize: true },
+};
+
 const PAGE_SIZE = 2000;
 
 /** The topics in the order of the names. */
 export async function describeTopics(
   cluster: Connections,
   names: readonly string[],
-  { pageSize = PAGE_SIZE }: DescribeTopicsOptions = {},
+  options: DescribeTopicsOptions = {},
 ): Promise<Map<string, Outcome<DescribedTopic>>> {
+  const { pageSize = PAGE_SIZE } = checkOptions(options, DESCRIBE_TOPICS_NAMES, cluster);
   if (names.length === 0) return new Map();
   return await cluster.persist(async () => {
     const link = await cluster.link("any");

@@ -12,6 +12,7 @@ import {
   fetchOffsets,
   type GroupOffset,
 } from "../groups/offsets.ts";
+import { checkOptions, type OptionNames } from "../options/check_options.ts";
 import { BrokerRefused, noAnswer, refusalOf, throwIfRefused } from "../refused.ts";
 import { askCoordinators } from "./ask_coordinators.ts";
 import type { Outcome } from "./outcome.ts";
@@ -38,14 +39,20 @@ export interface GroupFilter {
   readonly types?: readonly string[] | undefined;
 }
 
+const LIST_GROUPS_NAMES: OptionNames<GroupFilter> = {
+  of: "listGroups()",
+  known: { states: true, types: true },
+};
+
 const STATES_SINCE = 4;
 const TYPES_SINCE = 5;
 
 /** The groups of all brokers. Throws BrokerRefused if one of the brokers refuses. */
 export async function listGroups(
   cluster: Connections,
-  { states = [], types = [] }: GroupFilter = {},
+  options: GroupFilter = {},
 ): Promise<ListedGroup[]> {
+  const { states = [], types = [] } = checkOptions(options, LIST_GROUPS_NAMES, cluster);
   const nodes = await cluster.persist(() => cluster.nodes());
   const answers = await Promise.all(nodes.map(({ id: node }) =>
     cluster.persist(async () => {

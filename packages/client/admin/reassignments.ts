@@ -8,6 +8,7 @@ import {
   ListPartitionReassignments,
 } from "@odradek/protocol/messages/list_partition_reassignments";
 import type { Connections } from "../cluster/connections.ts";
+import { checkOptions, type OptionNames } from "../options/check_options.ts";
 import { BrokerRefused, noAnswer, refusalOf, throwIfRefused } from "../refused.ts";
 import { isNotYetDone, type Outcome, settle } from "./outcome.ts";
 
@@ -56,6 +57,12 @@ export interface ReassignOptions {
   readonly mayChangeCount?: boolean;
 }
 
+const ALTER_REASSIGNMENTS_NAMES: OptionNames<ReassignOptions> = {
+  of: "alterReassignments()",
+  known: { mayChangeCount: true },
+  foreign: { allowReplicationFactorChange: "mayChangeCount" },
+};
+
 /** The first version of the request with `mayChangeCount`. */
 const COUNT_SINCE = 1;
 
@@ -63,8 +70,9 @@ const COUNT_SINCE = 1;
 export function alterReassignments<R extends NewReassignment>(
   cluster: Connections,
   reassignments: readonly R[],
-  { mayChangeCount = true }: ReassignOptions = {},
+  options: ReassignOptions = {},
 ): Promise<Map<R, Outcome<true>>> {
+  const { mayChangeCount = true } = checkOptions(options, ALTER_REASSIGNMENTS_NAMES, cluster);
   const timeoutMs = cluster.settings.requestTimeoutMs;
   const ask = async (items: readonly R[]): Promise<Map<R, Outcome<true>>> => {
     const topics = [...Map.groupBy(items, ({ topic }) => topic)].map(([name, some]) => ({

@@ -6,6 +6,12 @@ import { CreateTopics } from "@odradek/protocol/messages/create_topics";
 import { DeleteRecords } from "@odradek/protocol/messages/delete_records";
 import { DeleteTopics } from "@odradek/protocol/messages/delete_topics";
 import type { Connections } from "../cluster/connections.ts";
+import {
+  askOffsets,
+  type FoundOffset,
+  type OffsetOptions,
+  type OffsetQuery,
+} from "../consumer/offsets.ts";
 import { validateOnlyNames } from "../options/admin_names.ts";
 import { checkOptions, type OptionNames } from "../options/check_options.ts";
 import { BrokerRefused, noAnswer, refusalOf } from "../refused.ts";
@@ -190,4 +196,19 @@ function answersOf<Item, Done>(
   answerOf: (item: Item, index: number) => Outcome<Done> | undefined,
 ): Map<Item, Outcome<Done>> {
   return new Map(items.map((item, i) => [item, answerOf(item, i) ?? noAnswer()]));
+}
+
+const LIST_OFFSETS_NAMES: OptionNames<OffsetOptions> = {
+  of: "listOffsets()",
+  known: { isolationLevel: true },
+  foreign: { readUncommitted: "isolationLevel" },
+};
+
+export function listOffsets<Q extends OffsetQuery>(
+  cluster: Connections,
+  items: readonly Q[],
+  given: OffsetOptions = {},
+): Promise<Map<Q, Outcome<FoundOffset>>> {
+  const options = checkOptions(given, LIST_OFFSETS_NAMES, cluster);
+  return settle(cluster, { items, ask: (some) => askOffsets(cluster, some, options) });
 }

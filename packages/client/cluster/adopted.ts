@@ -1,11 +1,32 @@
 // The producers and consumers that a cluster has created, and closes before its connections.
 
 import type { Clock } from "@odradek/base";
-import { DURATION_MS_MAX } from "../settings.ts";
+import {
+  checkCloseOptions,
+  type OptionContext,
+  type OptionNames,
+} from "../options/check_options.ts";
+import { DURATION_MS_MAX, withDefaults } from "../settings.ts";
 
 export interface CloseOptions {
   /** The longest wait for unfinished work, which is then abandoned. */
   readonly timeoutMs?: number;
+}
+
+const CLOSE_NAMES: OptionNames<CloseOptions> = {
+  of: "close()",
+  known: { timeoutMs: true },
+  foreign: { drainTimeoutMs: "timeoutMs" },
+};
+
+/** Throws Fault "configuration" for an invalid timeout. */
+export function closeTimeoutMs(
+  given: CloseOptions,
+  defaultMs: number,
+  context: OptionContext,
+): number {
+  const options = checkCloseOptions(given, CLOSE_NAMES, context);
+  return withDefaults({ timeoutMs: defaultMs }, options).timeoutMs;
 }
 
 /** `close` must be idempotent, and resolve only when the first call has finished. */

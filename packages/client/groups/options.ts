@@ -11,7 +11,12 @@ import {
   type BatchReadOptions,
   FOREIGN_BATCH_NAMES,
 } from "../consumer/records/batch_options.ts";
-import { checkOptions, type OptionContext, type OptionNames } from "../options/check_options.ts";
+import {
+  checkCloseOptions,
+  checkOptions,
+  type OptionContext,
+  type OptionNames,
+} from "../options/check_options.ts";
 import { DURATION_MS_MAX, withDefaults, wrongArgument } from "../settings.ts";
 import { ASSIGNOR_NAMES, type AssignorName } from "./assignors.ts";
 import type { Assignor } from "./assignors/assignor.ts";
@@ -123,7 +128,7 @@ export function closeSettings(
   cluster: OptionContext,
 ): Required<ConsumerCloseOptions> {
   const defaults = { commit: true, drainTimeoutMs: DURATION_MS_MAX };
-  return withDefaults(defaults, checkOptions(given, CLOSE_NAMES, cluster));
+  return withDefaults(defaults, checkCloseOptions(given, CLOSE_NAMES, cluster));
 }
 
 /** Throws Fault "configuration" for an invalid option. */

@@ -69,6 +69,19 @@ export function checkOptions<Options extends object>(
   return options as Options;
 }
 
+/**
+ * Like `checkOptions`, but ignores an argument that is not an object: a `close` that is registered
+ * as a listener receives the signal's name, and must still close.
+ */
+export function checkCloseOptions<Options extends object>(
+  given: Options,
+  names: OptionNames<NoInfer<Options>>,
+  context: OptionContext,
+): Options {
+  const isObject = typeof given === "object" && given !== null;
+  return isObject ? checkOptions(given, names, context) : ({} as Options);
+}
+
 type AnyNames = OptionNames<Record<string, unknown>>;
 
 /**

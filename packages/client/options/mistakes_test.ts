@@ -84,6 +84,58 @@ test("a misspelled field of a record is reported", async () => {
   assert.equal(bench.messages("ODRADEK_UNKNOWN_OPTION"), [expected, expected]);
 });
 
+test("unknown options of send, close, consumer and admin calls are reported", async () => {
+  const bench = new ConsumerBench();
+  const kafka = bench.cluster;
+  const { admin } = kafka;
+  const producer = kafka.producer();
+  const timeout = loose({ timeout: 5000 });
+  const record = { value: "a" };
+  const transactional = kafka.producer({ transactionalId: "x" });
+  const valid = { timeoutMs: 5000, signal: new AbortController().signal };
+  await bench.time(transactional.transaction(({ send }) => send(letters, record, valid)));
+  assert.equal(bench.warnings, []);
+  const cases: [() => unknown, string][] = [
+    [() => producer.send(letters, record, timeout), "timeoutMs"],
+    [() => producer.sendAll(letters, [record], loose({ acks: 0 })), "acks in producer()"],
+    [() => bench.consumer(loose({ fromBeginning: false })), 'reset: "earliest" or "latest"'],
+    [
+      () => admin.alterReassignments([], loose({ allowReplicationFactorChange: false })),
+      "mayChangeCount",
+    ],
+    [() => admin.describeCluster(loose({ includeFencedBrokers: true })), "includeFenced"],
+    [() => admin.describeConfigs([], loose({ configNames: [] })), "keys"],
+    [() => admin.describeProducers([], loose({ brokerId: 1 })), "node"],
+    [() => admin.describeTopics([], loose({ pagesize: 1 })), "pageSize"],
+    [() => admin.listGroups(loose({ state: [] })), "states"],
+    [() => admin.listOffsets([], loose({ readUncommitted: false })), "isolationLevel"],
+    [() => admin.listTransactions(loose({ producerId: 1 })), "producerIds"],
+    [() => producer.close(timeout), "timeoutMs"],
+    [() => kafka.close(loose({ drainTimeoutMs: 1 })), "timeoutMs"],
+  ];
+  for (const [call, name] of cases) {
+    bench.warnings.length = 0;
+    // The fake cluster lacks some of these APIs.
+    await bench.time(Promise.allSettled([call()]));
+    const remedies = bench.messages("ODRADEK_UNKNOWN_OPTION").map((one) => one.split(": use ")[1]);
+    assert.equal(remedies, [name], String(call));
+  }
+});
+
+test("close works as a signal listener or promise callback", async () => {
+  for (const argument of ["SIGTERM", null]) {
+    const bench = new ConsumerBench();
+    bench.write("a");
+    const consumer = bench.consumer({ autoCommitMs: 60_000 });
+    bench.watch(consumer.run(letters, () => undefined));
+    await bench.pass(5000);
+    for (const one of [consumer, bench.cluster.producer(), bench.cluster]) {
+      await bench.time(one.close(loose(argument)));
+    }
+    assert.equal([bench.committed(), bench.warnings], [1, []]);
+  }
+});
+
 test("an asynchronous shouldRetry is reported", async () => {
   const bench = new ConsumerBench();
   bench.write("a");

@@ -2,7 +2,7 @@
 
 import { Fault } from "@odradek/base";
 import { type CodecName, CODECS } from "@odradek/protocol/records/compression";
-import { type CloseOptions, endsWithin } from "../cluster/adopted.ts";
+import { type CloseOptions, closeTimeoutMs, endsWithin } from "../cluster/adopted.ts";
 import type { CallOptions, Connections } from "../cluster/connections.ts";
 import { checkOptions, type OptionNames } from "../options/check_options.ts";
 import type { AnyTopic, Topic } from "../serdes/topic.ts";
@@ -67,7 +67,7 @@ export interface ProducerSettings {
   readonly transactionTimeoutMs?: number;
 }
 
-const DEFAULTS: Required<
+export const PRODUCER_DEFAULTS: Required<
   Omit<ProducerSettings, "idempotent" | "transactionalId" | "partitioner">
 > = {
   acks: -1,
@@ -115,7 +115,7 @@ const NAMES: OptionNames<ProducerSettings> = {
   },
 };
 
-type Settings = typeof DEFAULTS;
+type Settings = typeof PRODUCER_DEFAULTS;
 
 /**
  * Clusters refer to their producers weakly. Unfinished work refers to the sender, so this map keeps
@@ -143,7 +143,7 @@ export class Producer implements RecordSender, AsyncDisposable {
   constructor(cluster: Connections, given: ProducerSettings = {}) {
     this.#cluster = cluster;
     const settings = checkOptions(given, NAMES, cluster);
-    const defaults = { ...DEFAULTS, batchBytesMax: usualBatchBytes(settings) };
+    const defaults = { ...PRODUCER_DEFAULTS, batchBytesMax: usualBatchBytes(settings) };
     const all = withDefaults(defaults, settings, { acks: [-1, 0, 1], compression: CODECS });
     this.#settings = all;
     const isIdempotent = settings.idempotent ?? all.acks === -1;
@@ -230,7 +230,7 @@ export class Producer implements RecordSender, AsyncDisposable {
    * Every call returns the same promise.
    */
   close(options: CloseOptions = {}): Promise<void> {
-    const { timeoutMs } = withDefaults({ timeoutMs: DURATION_MS_MAX }, options);
+    const timeoutMs = closeTimeoutMs(options, DURATION_MS_MAX, this.#cluster);
     this.#closing ??= this.#close(timeoutMs);
     return this.#closing;
   }
@@ -271,8 +271,8 @@ export class Producer implements RecordSender, AsyncDisposable {
 
 /** Topics may take less. Where brokers answer, such batches are split. */
 function usualBatchBytes({ acks, requestBytesMax }: ProducerSettings): number {
-  const most = acks === 0 ? UNANSWERED_BATCH_BYTES : DEFAULTS.batchBytesMax;
-  return Math.min(most, requestBytesMax ?? DEFAULTS.requestBytesMax);
+  const most = acks === 0 ? UNANSWERED_BATCH_BYTES : PRODUCER_DEFAULTS.batchBytesMax;
+  return Math.min(most, requestBytesMax ?? PRODUCER_DEFAULTS.requestBytesMax);
 }
 
 function checkSettings(

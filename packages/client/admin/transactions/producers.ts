@@ -8,6 +8,7 @@ import type { Response } from "@odradek/protocol/schema/mod";
 import type { Connections } from "../../cluster/connections.ts";
 import { findIn } from "../../cluster/answered.ts";
 import { askLeaders } from "../../cluster/ask_leaders.ts";
+import { checkOptions, type OptionNames } from "../../options/check_options.ts";
 import { type BrokerRefused, noAnswer, refusalOf } from "../../refused.ts";
 import { type Outcome, settle, unwrap } from "../outcome.ts";
 
@@ -30,11 +31,18 @@ export interface DescribeProducersOptions {
   readonly node?: number | undefined;
 }
 
+const DESCRIBE_PRODUCERS_NAMES: OptionNames<DescribeProducersOptions> = {
+  of: "describeProducers()",
+  known: { node: true },
+  foreign: { brokerId: "node" },
+};
+
 export function describeProducers<P extends TopicPartition>(
   cluster: Connections,
   partitions: readonly P[],
-  { node }: DescribeProducersOptions = {},
+  options: DescribeProducersOptions = {},
 ): Promise<Map<P, Outcome<DescribedProducer[]>>> {
+  const { node } = checkOptions(options, DESCRIBE_PRODUCERS_NAMES, cluster);
   const askNode = (id: number, some: readonly P[]) => askProducers(cluster, some, id);
   const ask = (items: readonly P[]) =>
     node === undefined ? askLeaders(cluster, items, askNode) : askNode(node, items);

@@ -5,6 +5,7 @@ import { DescribeTransactions } from "@odradek/protocol/messages/describe_transa
 import { InitProducerId } from "@odradek/protocol/messages/init_producer_id";
 import { ListTransactions } from "@odradek/protocol/messages/list_transactions";
 import type { Connections } from "../../cluster/connections.ts";
+import { checkOptions, type OptionNames } from "../../options/check_options.ts";
 import { BrokerRefused, noAnswer, throwIfRefused } from "../../refused.ts";
 import { askCoordinators } from "../ask_coordinators.ts";
 import { type Outcome, unwrap } from "../outcome.ts";
@@ -30,6 +31,11 @@ export interface TransactionFilter {
   readonly pattern?: string | undefined;
 }
 
+const LIST_TRANSACTIONS_NAMES: OptionNames<TransactionFilter> = {
+  of: "listTransactions()",
+  known: { states: true, producerIds: true, openForMs: true, pattern: true },
+};
+
 /** A transactional id with its latest transaction. */
 export interface DescribedTransaction extends ListedTransaction {
   readonly producerEpoch: number;
@@ -47,8 +53,10 @@ const PATTERN_SINCE = 2;
 /** The transactional ids of all brokers. Throws BrokerRefused if one of the brokers refuses. */
 export async function listTransactions(
   cluster: Connections,
-  { states = [], producerIds = [], openForMs, pattern }: TransactionFilter = {},
+  options: TransactionFilter = {},
 ): Promise<ListedTransaction[]> {
+  checkOptions(options, LIST_TRANSACTIONS_NAMES, cluster);
+  const { states = [], producerIds = [], openForMs, pattern } = options;
   const nodes = await cluster.persist(() => cluster.nodes());
   const draft = (version: number) => {
     checkVersion(version, DURATION_SINCE, openForMs);

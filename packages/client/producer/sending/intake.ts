@@ -2,6 +2,7 @@
 
 import { Fault } from "@odradek/base";
 import type { CallOptions } from "../../cluster/connections.ts";
+import { checkOptions, type OptionNames } from "../../options/check_options.ts";
 import { type AnyTopic, isTopic } from "../../serdes/topic.ts";
 import { wrongArgument } from "../../settings.ts";
 import type { Delivery, OffsetRange, ProducerRecord } from "../record.ts";
@@ -20,6 +21,12 @@ export interface SendTerms extends CallOptions {
 export type RecordTaker = Pick<Intake, "send" | "sendAll">;
 
 const NO_TERMS: SendTerms = {};
+
+const CALL_NAMES: OptionNames<CallOptions> = {
+  of: "send() or sendAll()",
+  known: { timeoutMs: true, signal: true },
+  foreign: { acks: "acks in producer()", compression: "compression in producer()" },
+};
 
 export class Intake {
   readonly #options: IntakeOptions;
@@ -41,6 +48,7 @@ export class Intake {
       this.#throwIfClosed();
       const isTyped = isTopic(to);
       const topic = isTyped ? to : topicOf(to);
+      if (isTyped) this.#checkNames(terms);
       const source = isTyped ? record : (to as AnyRecord);
       call.take(source as AnyRecord, topic, this.#options.cluster.clock.now());
       this.#take(call, topic, terms);
@@ -57,6 +65,7 @@ export class Intake {
   ): Promise<OffsetRange[]> {
     this.#throwIfClosed();
     checkTopic(topic);
+    this.#checkNames(terms);
     const { clock } = this.#options.cluster;
     const needsSources = this.#options.partitioner.isOwn;
     const call = new BulkSend({ topic, records, clock, needsSources });
@@ -90,6 +99,15 @@ export class Intake {
   /** Resolves when the records of all calls so far are in batches, or given up. */
   async passed(): Promise<void> {
     await Promise.all([...this.#topics.values()].map((topic) => topic.passed()));
+  }
+
+  /** Runs for every call, so it allocates nothing unless a name is unknown. */
+  #checkNames(terms: SendTerms): void {
+    for (const name in terms) {
+      if (name === "doom" || name in CALL_NAMES.known) continue;
+      const { doom: _, ...options } = terms;
+      return void checkOptions(options, CALL_NAMES, this.#options.cluster);
+    }
   }
 
   #take(call: EndableCall, topic: AnyTopic, terms: SendTerms): void {
