@@ -130,6 +130,7 @@ export type {
 export * from "./groups/group_consumer.ts";
 export type { CommittedOffset, GroupOffset } from "./groups/offsets.ts";
 export type { ConsumerCloseOptions, GroupConsumerOptions } from "./groups/options.ts";
+export type { GroupProtocol } from "./groups/protocols/member_protocol.ts";
 export type { Rebalance } from "./groups/rebalancing.ts";
 export { DEAD_LETTER_HEADERS } from "./groups/running/dead_letters.ts";
 export type { RecordOrder } from "./groups/running/partition_work.ts";

@@ -1,8 +1,6 @@
 // Where `consume` gets its records from: partitions as they are, or as a member of a group.
 
 import {
-  ASSIGNOR_NAMES,
-  type AssignorName,
   type Cluster,
   Consumer,
   type ConsumerRecord,
@@ -13,6 +11,7 @@ import { Failure } from "../failure.ts";
 import { milliseconds } from "../flags/connection.ts";
 import { topicPattern } from "../flags/topic_pattern.ts";
 import { type ConsumeFlags, positionOf } from "./consume_flags.ts";
+import { protocolSettings } from "./group_protocol.ts";
 import type { Readable } from "./readable.ts";
 
 export interface RecordSource extends AsyncDisposable {
@@ -50,8 +49,7 @@ export function recordSource(
     groupId,
     isolationLevel,
     reset: areNew && reset === "latest" ? "earliest" : reset,
-    // The default of Kafka's tool, which leaves the group open to eager members.
-    assignors: ["range", "cooperative-sticky"],
+    ...protocolSettings(properties),
     ...memberSettings(properties),
   });
   return {
@@ -100,30 +98,13 @@ function resetOf(
 function memberSettings(
   properties: ReadonlyMap<string, string>,
 ): Partial<GroupConsumerOptions> {
-  const sessionTimeoutMs = milliseconds(properties, "session.timeout.ms");
   const rebalanceTimeoutMs = milliseconds(properties, "max.poll.interval.ms");
-  const heartbeatMs = milliseconds(properties, "heartbeat.interval.ms");
   const everyMs = milliseconds(properties, "auto.commit.interval.ms");
   const isOff = properties.get("enable.auto.commit") === "false";
   const autoCommitMs = isOff ? false as const : everyMs;
-  const strategy = properties.get("partition.assignment.strategy");
   return {
     instanceId: properties.get("group.instance.id"),
-    ...(sessionTimeoutMs === undefined ? {} : { sessionTimeoutMs }),
     ...(rebalanceTimeoutMs === undefined ? {} : { rebalanceTimeoutMs }),
-    ...(heartbeatMs === undefined ? {} : { heartbeatMs }),
     ...(autoCommitMs === undefined ? {} : { autoCommitMs }),
-    ...(strategy === undefined ? {} : { assignors: strategy.split(",").map(assignorOf) }),
   };
-}
-
-/** By name or by Kafka's class: `org.apache.kafka.clients.consumer.RoundRobinAssignor`. */
-function assignorOf(text: string): AssignorName {
-  const short = text.trim().replace(/^.*\./, "").replace(/Assignor$/, "")
-    .replaceAll(/(?<=[a-z])([A-Z])/g, "-$1").toLowerCase();
-  const found = ASSIGNOR_NAMES.find((name) =>
-    name === short || name.replaceAll("-", "").toLowerCase() === short.replaceAll("-", "")
-  );
-  if (found !== undefined) return found;
-  throw new Failure(`Unknown assignor "${text}": use ${ASSIGNOR_NAMES.join(", ")}`);
 }

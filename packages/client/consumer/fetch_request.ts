@@ -1,6 +1,6 @@
 // Makes a Fetch request, without a session, for partitions of one leader, and reads its answer.
 
-import { safeInteger, type TopicPartition, ZERO_UUID } from "@odradek/base";
+import { safeInteger, type TopicPartition, type Uuid, ZERO_UUID } from "@odradek/base";
 import { Fetch } from "@odradek/protocol/messages/fetch";
 import type { RequestDraft, Response } from "@odradek/protocol/schema/mod";
 import { findIn } from "../cluster/answered.ts";
@@ -64,6 +64,8 @@ export const FOREIGN_FETCH_NAMES = {
 export interface FetcherHooks {
   /** Overrides `reset` per topic. */
   readonly resetOf?: (topic: string) => FetcherOptions["reset"];
+  /** The id under which a topic was assigned. A topic of that name with another id is not read. */
+  readonly topicIdOf?: (topic: string) => Uuid | undefined;
   /** Called when a fetch from this node starts. Returns a callback for its completion. */
   readonly fetching?: (node: number) => () => void;
 }

@@ -12,6 +12,8 @@ export interface PartitionCursor extends TopicPartition {
   readonly key: string;
   /** Of the topic that was fetched last; undefined: none was. */
   topicId: Uuid | undefined;
+  /** If set, a topic with another id is not fetched. */
+  assignedTopicId: Uuid | undefined;
   /** The cluster that `topicId` belongs to. */
   clusterId: ClusterView["clusterId"] | undefined;
   /** Offset of the next fetch, or a name whose offset is not known yet. */
@@ -50,6 +52,7 @@ export function newFetched(
     partition,
     key: keyOf({ topic, partition }),
     topicId: undefined,
+    assignedTopicId: undefined,
     clusterId: undefined,
     position,
     start: typeof position === "number" ? position : undefined,

@@ -41,7 +41,7 @@ export class Fetcher {
   readonly #cluster: Connections;
   readonly #options: FetcherOptions;
   readonly #resetOf: (topic: string) => FetcherOptions["reset"];
-  readonly #fetching: FetcherHooks["fetching"];
+  readonly #hooks: FetcherHooks;
   readonly #ways: FetchWays;
   /** In the order of requests: a partition whose records have come goes to the end. */
   readonly #partitions = new Map<string, PartitionCursor>();
@@ -61,7 +61,7 @@ export class Fetcher {
     this.#cluster = cluster;
     this.#options = options;
     this.#resetOf = hooks.resetOf ?? (() => options.reset);
-    this.#fetching = hooks.fetching;
+    this.#hooks = hooks;
     this.#ways = new FetchWays(cluster);
     this.#warnings = new FetchWarnings(cluster);
   }
@@ -89,6 +89,7 @@ export class Fetcher {
   }
 
   #begin(one: PartitionCursor): void {
+    one.assignedTopicId = this.#hooks.topicIdOf?.(one.topic);
     this.#partitions.set(one.key, one);
     this.#fewReady = this.#ready.length;
     this.#wake();
@@ -285,7 +286,7 @@ export class Fetcher {
       all: this.#partitions.values(),
     });
     way.request = wish.maxWaitMs > 0 ? "waiting for records" : "answered at once";
-    const ended = this.#fetching?.(node);
+    const ended = this.#hooks.fetching?.(node);
     for (const one of some) one.isBusy = true;
     try {
       const link = await this.#cluster.link({ node, lane });

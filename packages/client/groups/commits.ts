@@ -14,13 +14,14 @@ import { commitOffsets, type GroupOffset } from "./offsets.ts";
 const PASSING_MS_MAX = 5000;
 /** During `run` a commit is always possible, so an interval of 0 would be a busy loop. */
 const RUN_INTERVAL_MS_MIN = 10;
-/** Backoff of a commit that has crossed a join. The new generation arrives within a round trip. */
-const CROSSED_BACKOFF_MS = 50;
+/** Backoff of a commit whose generation or epoch is stale. The new one is usually in flight. */
+export const CROSSED_BACKOFF_MS = 50;
 
 /** Errors that a rebalance causes. The rebalance itself is reported. */
 const REBALANCE_ERRORS: ReadonlySet<string> = new Set([
   "REBALANCE_IN_PROGRESS",
   "ILLEGAL_GENERATION",
+  "STALE_MEMBER_EPOCH",
   "UNKNOWN_MEMBER_ID",
 ]);
 
@@ -136,7 +137,8 @@ export class Commits {
       try {
         return await aside.persist(attempt, { timeoutMs: deadlineMs - clock.monotonic() });
       } catch (error) {
-        if (clock.monotonic() >= deadlineMs || !membership.hasCrossedJoin(error, sentAs)) {
+        const isStale = membership.hasCrossedJoin(error, sentAs) || membership.hasStaleEpoch(error);
+        if (clock.monotonic() >= deadlineMs || !isStale) {
           membership.note(error, sentAs);
           throw error;
         }

@@ -102,7 +102,8 @@ export class GroupConsumer implements AsyncDisposable {
     this.#settings = all;
     const { autoCommitMs, instanceId = null, rebalanceTimeoutMs } = all;
     const assignors = all.assignors.map(assignorOf);
-    const fetcher = new Fetcher(cluster, all);
+    const topicIdOf = (topic: string) => this.#membership.committer.topicIds?.get(topic);
+    const fetcher = new Fetcher(cluster, all, { topicIdOf });
     const handling = this.#handling;
     const held = new HeldPartitions({ startOf: (which) => fetcher.startOf(which) });
     const membership = new Membership(
@@ -372,6 +373,7 @@ export class GroupConsumer implements AsyncDisposable {
         sentAs = membership.committer;
         return sentAs;
       },
+      hasStaleEpoch: (error) => membership.hasStaleEpoch(error),
       offsets: () => {
         if (this.#run === undefined) return held.uncommitted();
         const why = "run() may process several records concurrently";

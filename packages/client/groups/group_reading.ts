@@ -23,6 +23,8 @@ export interface GroupReading {
   positions(): GroupOffset[];
   /** Throws BrokerRefused if the partitions are other members' now. */
   committer(): Committer;
+  /** Whether a rejected commit can be retried, because only the member epoch has changed. */
+  hasStaleEpoch?(error: unknown): boolean;
   /** The uncommitted offsets of all records that the loop has received, including the last. */
   offsets(): GroupOffset[];
   /** Adds the leader epoch, if the offset follows the last record that was read. */

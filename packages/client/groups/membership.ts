@@ -18,13 +18,21 @@ import type { Assignor } from "./assignors/assignor.ts";
 import type { Committer } from "./offsets.ts";
 import { AssignorProtocol } from "./protocols/assignor_protocol.ts";
 import { ClassicProtocol, type ClassicProtocolOptions } from "./protocols/classic_protocol.ts";
+import { ConsumerGroupProtocol } from "./protocols/consumer/consumer_group_protocol.ts";
 import { HeartbeatTimer } from "./protocols/heartbeats.ts";
-import type { MemberProtocol, MemberSubscription } from "./protocols/member_protocol.ts";
+import type {
+  GroupProtocol,
+  MemberProtocol,
+  MemberSubscription,
+} from "./protocols/member_protocol.ts";
 
 type OwnOptions = "coordinator" | "aside" | "embedded";
 
 export interface MembershipOptions extends Omit<ClassicProtocolOptions, OwnOptions> {
   readonly groupId: string;
+  readonly groupProtocol: GroupProtocol;
+  readonly serverAssignor?: string | undefined;
+  readonly rack?: string | undefined;
   /** By preference. */
   readonly assignors: readonly Assignor[];
   readonly heartbeatMs: number;
@@ -73,19 +81,20 @@ export class Membership {
     const aside = new Coordinator(cluster, options.groupId);
     this.coordinator = coordinator;
     this.aside = aside;
-    const ofStatic = options.instanceId === null ? undefined : aside;
-    const embedded = new AssignorProtocol(cluster, options.assignors, ofStatic);
-    this.#protocol = new ClassicProtocol({ ...options, coordinator, aside, embedded });
-    const { heartbeatMs, sessionTimeoutMs } = options;
+    this.#protocol = this.#newProtocol(options);
     this.#heartbeats = new HeartbeatTimer({
-      ...{ clock: cluster.clock, heartbeatMs, sessionTimeoutMs },
+      clock: cluster.clock,
+      timing: () => this.#protocol.timing ?? options,
       send: (signal) => this.#heartbeat(signal),
       lateMs: () => reader.lateMs(),
       late: () => reader.late(),
       expired: () => {
         if (this.#isLost) return;
         this.#isCutOff = true;
-        this.lose(`no heartbeat succeeded within sessionTimeoutMs (${sessionTimeoutMs} ms)`);
+        const { timing } = this.#protocol;
+        const { sessionTimeoutMs } = timing ?? options;
+        const limit = timing === undefined ? "sessionTimeoutMs" : "the session timeout";
+        this.lose(`no heartbeat succeeded within ${limit} (${sessionTimeoutMs} ms)`);
       },
     });
   }
@@ -139,10 +148,11 @@ export class Membership {
     this.#hasLeft = false;
     // A member that keeps partitions during the join needs heartbeats to notice that it lost them.
     if (subscription.owned.length === 0) this.#heartbeats.stop();
+    const attempt = () => this.#tryJoin(subscription, signal);
     for (;;) {
       this.#joinCount++;
       const joining = this.coordinator
-        .persist(() => this.#tryJoin(subscription), { signal, timeoutMs: Number.POSITIVE_INFINITY })
+        .persist(attempt, { signal, timeoutMs: Number.POSITIVE_INFINITY })
         .finally(() => this.#joinCount--);
       const assigned = await unlessAborted(joining, signal);
       if (this.#mustGiveUp(subscription)) return undefined;
@@ -163,6 +173,12 @@ export class Membership {
   hasCrossedJoin(error: unknown, sentAs: Committer): boolean {
     const isOfGeneration = error instanceof BrokerRefused && GENERATION_ERRORS.has(error.error);
     return isOfGeneration && !this.#isLost && !this.#isCurrent(sentAs);
+  }
+
+  /** Whether a commit has crossed a heartbeat, so that a retry with the new epoch can succeed. */
+  hasStaleEpoch(error: unknown): boolean {
+    if (!(error instanceof BrokerRefused) || this.#isLost || this.#hasLeft) return false;
+    return this.#protocol.isStaleEpoch?.(error) === true;
   }
 
   /** Marks the member as dropped. `why` is reported, unless the member has left by itself. */
@@ -188,6 +204,17 @@ export class Membership {
     this.#cluster.closeLane(this.#lane);
   }
 
+  #newProtocol(options: MembershipOptions): MemberProtocol {
+    const { coordinator, aside } = this;
+    const cluster = this.#cluster;
+    if (options.groupProtocol === "consumer") {
+      return new ConsumerGroupProtocol({ ...options, cluster, coordinator, aside });
+    }
+    const ofStatic = options.instanceId === null ? undefined : aside;
+    const embedded = new AssignorProtocol(cluster, options.assignors, ofStatic);
+    return new ClassicProtocol({ ...options, coordinator, aside, embedded });
+  }
+
   /** During a join, the coordinator may be in a generation that the member has not learned yet. */
   #isCurrent({ memberId, generation }: Committer): boolean {
     const now = this.committer;
@@ -207,10 +234,13 @@ export class Membership {
   }
 
   /** Undefined: the member must try again, with a new id or in a new generation. */
-  async #tryJoin(subscription: MemberSubscription): Promise<TopicPartition[] | undefined> {
+  async #tryJoin(
+    subscription: MemberSubscription,
+    signal: AbortSignal,
+  ): Promise<TopicPartition[] | undefined> {
     if (this.#mustGiveUp(subscription)) return undefined;
     try {
-      const assigned = await this.#protocol.join(subscription);
+      const assigned = await this.#protocol.join(subscription, signal);
       this.#isCutOff = false;
       if (assigned !== undefined && !this.#hasLeft) this.#heartbeats.start();
       return assigned;
@@ -238,7 +268,7 @@ export class Membership {
       const mustRejoin = await this.#protocol.beat();
       if (signal.aborted) return false;
       this.#isCutOff = false;
-      if (mustRejoin && this.#isCurrent(sentAs)) this.rejoin();
+      if (mustRejoin && this.#joinCount === 0) this.rejoin();
       return true;
     } catch (error) {
       if (!signal.aborted) this.#heartbeatFailed(error, sentAs);

@@ -1,6 +1,7 @@
 // Commits and fetches the offsets of a group, for its members and for admin clients.
 
-import { safeInteger, type TopicPartition } from "@odradek/base";
+import { safeInteger, type TopicPartition, type Uuid, ZERO_UUID } from "@odradek/base";
+import { errorCode } from "@odradek/protocol/errors";
 import { OffsetCommit } from "@odradek/protocol/messages/offset_commit";
 import { OffsetFetch } from "@odradek/protocol/messages/offset_fetch";
 import { findIn } from "../cluster/answered.ts";
@@ -10,6 +11,7 @@ import { checkArray, wrongArgument } from "../settings.ts";
 
 /** The last version that names topics by name instead of id. */
 const BY_NAME_MAX = 9;
+const BY_ID_VERSION = 10;
 /** The first version for several groups at once (KIP-709). */
 const GROUPS_SINCE = 8;
 /** The first version that can refuse offsets that a transaction is about to change (KIP-447). */
@@ -42,15 +44,32 @@ export function checkOffsets(offsets: readonly GroupOffset[]): void {
 export interface Committer {
   readonly memberId: string;
   readonly instanceId: string | null;
+  /** The generation, or with the consumer protocol the member epoch. */
   readonly generation: number;
+  /** The ids under which topics were assigned; only the consumer protocol has them. */
+  readonly topicIds?: ReadonlyMap<string, Uuid>;
 }
 
 export const NOBODY: Committer = { memberId: "", instanceId: null, generation: -1 };
 
-/** The offsets as both requests have them that commit some. */
-export function offsetsByTopic(offsets: readonly GroupOffset[]) {
+/**
+ * Whether the offsets can be committed by topic id. By name, those of a deleted topic would be
+ * stored for a new topic of the same name, whose first records the group would then skip.
+ */
+export function hasTopicIds(offsets: readonly GroupOffset[], { topicIds }: Committer): boolean {
+  return topicIds !== undefined && offsets.every(({ topic }) => topicIds.has(topic));
+}
+
+/** The error of one partition in a commit response. A deleted topic needs no offset. */
+export function commitRefusalOf(code: number): BrokerRefused | undefined {
+  return code === errorCode("UNKNOWN_TOPIC_ID") ? undefined : refusalOf(code);
+}
+
+/** The topics of an OffsetCommit or TxnOffsetCommit request. */
+export function offsetsByTopic(offsets: readonly GroupOffset[], { topicIds }: Committer = NOBODY) {
   return [...Map.groupBy(offsets, ({ topic }) => topic)].map(([name, some]) => ({
     name,
+    topicId: topicIds?.get(name) ?? ZERO_UUID,
     partitions: some.map(({ partition, offset, leaderEpoch = -1, metadata = "" }) => ({
       partitionIndex: partition,
       committedOffset: BigInt(offset),
@@ -64,22 +83,24 @@ export function offsetsByTopic(offsets: readonly GroupOffset[]) {
 export async function commitOffsets<O extends GroupOffset>(
   coordinator: Coordinator,
   offsets: readonly O[],
-  { memberId, instanceId, generation }: Committer = NOBODY,
+  committer: Committer = NOBODY,
 ): Promise<Map<O, true | BrokerRefused>> {
+  const { memberId, instanceId, generation, topicIds } = committer;
+  const versionMax = hasTopicIds(offsets, committer) ? BY_ID_VERSION : BY_NAME_MAX;
   const answer = await coordinator.ask(OffsetCommit, {
     groupId: coordinator.key,
     generationIdOrMemberEpoch: generation,
     memberId,
     ...(instanceId === null ? {} : { groupInstanceId: instanceId }),
-    topics: offsetsByTopic(offsets),
-  }, { versionMax: BY_NAME_MAX });
+    topics: offsetsByTopic(offsets, committer),
+  }, { versionMax });
   const told = findIn(
-    answer.topics.map(({ name, partitions: parts }) => ({ name, parts })),
+    answer.topics.map(({ name, topicId, partitions: parts }) => ({ name, topicId, parts })),
     ({ partitionIndex }) => partitionIndex,
   );
   return new Map(offsets.map((one) => {
-    const part = told(one);
-    return [one, part === undefined ? noAnswer() : refusalOf(part.errorCode) ?? true];
+    const part = told(one, topicIds?.get(one.topic));
+    return [one, part === undefined ? noAnswer() : commitRefusalOf(part.errorCode) ?? true];
   }));
 }
 

@@ -1,5 +1,6 @@
 // The options of a group consumer, with their defaults.
 
+import { Fault } from "@odradek/base";
 import { FETCH_CHOICES, FETCH_DEFAULTS } from "../consumer/consumer.ts";
 import {
   FETCH_NAMES,
@@ -20,13 +21,25 @@ import {
 import { DURATION_MS_MAX, withDefaults, wrongArgument } from "../settings.ts";
 import { ASSIGNOR_NAMES, type AssignorName } from "./assignors.ts";
 import type { Assignor } from "./assignors/assignor.ts";
+import { GROUP_PROTOCOLS, type GroupProtocol } from "./protocols/member_protocol.ts";
 import type { Rebalance } from "./rebalancing.ts";
 
 export interface GroupConsumerOptions extends Partial<FetcherOptions> {
   readonly groupId: string;
   /**
+   * Kafka's `group.protocol`. With "consumer" (KIP-848) the broker assigns the partitions and sets
+   * the timing, so `assignors`, `sessionTimeoutMs` and `heartbeatMs` are errors.
+   * Default: "classic".
+   */
+  readonly groupProtocol?: GroupProtocol;
+  /**
+   * The broker's assignor for the consumer protocol (`group.remote.assignor`), such as "uniform" or
+   * "range". Default: the broker's choice.
+   */
+  readonly serverAssignor?: string | undefined;
+  /**
    * Enables static membership (`group.instance.id`, KIP-345): the member keeps its partitions if it
-   * rejoins with the same id within `sessionTimeoutMs`.
+   * rejoins with the same id within the session timeout.
    */
   readonly instanceId?: string | undefined;
   /**
@@ -53,13 +66,19 @@ export interface GroupConsumerOptions extends Partial<FetcherOptions> {
 }
 
 type Defaulted =
-  "assignors" | "sessionTimeoutMs" | "rebalanceTimeoutMs" | "heartbeatMs" | "autoCommitMs";
+  | "groupProtocol"
+  | "assignors"
+  | "sessionTimeoutMs"
+  | "rebalanceTimeoutMs"
+  | "heartbeatMs"
+  | "autoCommitMs";
 
 export type GroupConsumerSettings = GroupConsumerOptions &
   Required<Pick<GroupConsumerOptions, Defaulted>> &
   FetcherOptions;
 
 const DEFAULTS: Pick<GroupConsumerSettings, Defaulted> = {
+  groupProtocol: "classic",
   assignors: ["cooperative-sticky", "range"],
   sessionTimeoutMs: 45_000,
   rebalanceTimeoutMs: 300_000,
@@ -71,6 +90,8 @@ export const CONSUMER_NAMES: OptionNames<GroupConsumerOptions> = {
   of: "consumer()",
   known: {
     groupId: true,
+    groupProtocol: true,
+    serverAssignor: true,
     instanceId: true,
     assignors: true,
     sessionTimeoutMs: true,
@@ -89,6 +110,8 @@ export const CONSUMER_NAMES: OptionNames<GroupConsumerOptions> = {
     autoCommitIntervalMs: "autoCommitMs",
     fromBeginning: 'reset: "earliest" or "latest"',
     groupInstanceId: "instanceId",
+    groupRemoteAssignor: "serverAssignor",
+    remoteAssignor: "serverAssignor",
     heartbeatInterval: "heartbeatMs",
     heartbeatIntervalMs: "heartbeatMs",
     maxPollIntervalMs: "rebalanceTimeoutMs",
@@ -137,8 +160,10 @@ export function consumerSettings(
   cluster: OptionContext,
 ): GroupConsumerSettings {
   const options = checkOptions(given, CONSUMER_NAMES, cluster);
-  const member = withDefaults(DEFAULTS, options, { autoCommitMs: [false] });
+  const choices = { autoCommitMs: [false], groupProtocol: GROUP_PROTOCOLS };
+  const member = withDefaults(DEFAULTS, options, choices);
   checkMember(member);
+  checkProtocolOptions(options);
   return { ...member, ...withDefaults(FETCH_DEFAULTS, member, FETCH_CHOICES) };
 }
 
@@ -150,6 +175,30 @@ function checkMember({ groupId, assignors }: GroupConsumerOptions): void {
   if (areKnown && assignors.length > 0) return;
   const takes = `an array of ${ASSIGNOR_NAMES.join(", ")}, or of { name, isCooperative, assign }`;
   throw wrongArgument("assignors", assignors, takes);
+}
+
+/** The options of the classic protocol, each with its replacement in the consumer protocol. */
+const CLASSIC_OPTIONS = [
+  ["assignors", "serverAssignor"],
+  ["sessionTimeoutMs", "the group config consumer.session.timeout.ms"],
+  ["heartbeatMs", "the group config consumer.heartbeat.interval.ms"],
+] as const;
+
+function checkProtocolOptions(options: GroupConsumerOptions): void {
+  const { groupProtocol, serverAssignor } = options;
+  if (serverAssignor !== undefined && (typeof serverAssignor !== "string" || !serverAssignor)) {
+    throw wrongArgument("serverAssignor", serverAssignor, 'a name, such as "uniform" or "range"');
+  }
+  if (groupProtocol !== "consumer") {
+    if (serverAssignor === undefined) return;
+    const remedy = 'set groupProtocol: "consumer", or use assignors';
+    throw new Fault("configuration", `serverAssignor needs the consumer protocol: ${remedy}`);
+  }
+  for (const [name, replacement] of CLASSIC_OPTIONS) {
+    if (options[name] === undefined) continue;
+    const what = `${name} does not apply to groupProtocol "consumer"`;
+    throw new Fault("configuration", `${what}: remove it, and use ${replacement}`);
+  }
 }
 
 function isAssignor(one: AssignorName | Assignor): boolean {

@@ -8,7 +8,13 @@ import { EndTxn } from "@odradek/protocol/messages/end_txn";
 import { InitProducerId } from "@odradek/protocol/messages/init_producer_id";
 import { TxnOffsetCommit } from "@odradek/protocol/messages/txn_offset_commit";
 import type { Coordinator } from "../cluster/coordinator.ts";
-import { type Committer, type GroupOffset, offsetsByTopic } from "../groups/offsets.ts";
+import {
+  commitRefusalOf,
+  type Committer,
+  type GroupOffset,
+  hasTopicIds,
+  offsetsByTopic,
+} from "../groups/offsets.ts";
 import type { ProducerIdentity } from "../producer/identity.ts";
 import { BrokerRefused, refusalOf, throwIfRefused } from "../refused.ts";
 
@@ -25,6 +31,8 @@ const VERSIONS_MAX = {
   TxnOffsetCommit: { 1: 4, 2: 5 },
   EndTxn: { 1: 4, 2: 5 },
 } as const;
+/** The version of TxnOffsetCommit with topic ids (KIP-1319). It implies protocol 2. */
+const OFFSETS_BY_ID_VERSION = 6;
 /** Later versions are for brokers. */
 const ADD_PARTITIONS_MAX = 3;
 /** The first version that raises the epoch of the producer that asks (KIP-360). */
@@ -122,6 +130,7 @@ export async function commitInTransaction(
   group: Coordinator,
   { transactionalId, identity, protocol, committer, offsets }: TransactionOffsets,
 ): Promise<void> {
+  const isById = protocol === 2 && hasTopicIds(offsets, committer);
   const answer = await group.ask(
     TxnOffsetCommit,
     (version) => ({
@@ -136,12 +145,13 @@ export async function commitInTransaction(
             memberId: committer.memberId,
             groupInstanceId: committer.instanceId,
           }),
-      topics: offsetsByTopic(offsets),
+      topics: offsetsByTopic(offsets, committer),
     }),
-    { versionMax: VERSIONS_MAX.TxnOffsetCommit[protocol] },
+    { versionMax: isById ? OFFSETS_BY_ID_VERSION : VERSIONS_MAX.TxnOffsetCommit[protocol] },
   );
-  for (const { partitions } of answer.topics) {
-    for (const { errorCode } of partitions) throwIfRefused(errorCode);
+  for (const { errorCode } of answer.topics.flatMap(({ partitions }) => partitions)) {
+    const refusal = commitRefusalOf(errorCode);
+    if (refusal !== undefined) throw refusal;
   }
 }
 

@@ -5,9 +5,10 @@
 // the producer has it raised after an abort, so that what is still on its way cannot get into the
 // next transaction.
 
-import { type Clock, keyOf, type TopicPartition } from "@odradek/base";
+import { type Clock, keyOf, sleep, type TopicPartition } from "@odradek/base";
 import type { Connections } from "../cluster/connections.ts";
 import { Coordinator } from "../cluster/coordinator.ts";
+import { CROSSED_BACKOFF_MS } from "../groups/commits.ts";
 import type { GroupReading } from "../groups/group_reading.ts";
 import type { GroupOffset } from "../groups/offsets.ts";
 import type { BatchTransaction } from "../producer/batch_transaction.ts";
@@ -105,7 +106,7 @@ export class TransactionSession implements BatchTransaction {
 
   /** Throws Fault "network" and BrokerRefused. */
   async commitOffsets(
-    reading: Pick<GroupReading, "coordinator" | "committer">,
+    reading: Pick<GroupReading, "coordinator" | "committer" | "hasStaleEpoch">,
     offsets: readonly GroupOffset[],
     signal: AbortSignal,
   ): Promise<void> {
@@ -120,7 +121,15 @@ export class TransactionSession implements BatchTransaction {
     const own = { transactionalId, identity, protocol, offsets };
     const commit = async () =>
       await commitInTransaction(group, { ...own, committer: reading.committer() });
-    await group.persist(commit, { signal });
+    // The signal aborts when the transaction times out.
+    for (;;) {
+      try {
+        return await group.persist(commit, { signal });
+      } catch (error) {
+        if (reading.hasStaleEpoch?.(error) !== true) throw error;
+      }
+      await sleep(group.clock, CROSSED_BACKOFF_MS, signal);
+    }
   }
 
   /** Throws Fault "network" and BrokerRefused. After the former it may be committed or not. */

@@ -5,15 +5,21 @@ import { type SimulatedNode, startNode } from "../node/composition.ts";
 import { transcriptLogger } from "../world/log_lines.ts";
 import { Machine } from "../world/machine.ts";
 import type { World } from "../world/world.ts";
+import { HEARTBEAT_MS, type Plan } from "./plan.ts";
 
 const PORT = 9092;
+
+export interface BrokerOptions extends Pick<Plan, "nodes" | "sessionTimeoutMs"> {
+  /** Additional broker configuration. */
+  readonly config?: Readonly<Record<string, string | number | boolean>> | undefined;
+}
 
 export class Brokers {
   readonly machines: readonly Machine<SimulatedNode>[];
   readonly addresses: readonly Address[];
 
-  constructor(world: World, count: number) {
-    const ids = Array.from({ length: count }, (_, i) => i + 1);
+  constructor(world: World, options: BrokerOptions) {
+    const ids = Array.from({ length: options.nodes }, (_, i) => i + 1);
     this.addresses = ids.map((id) => ({ host: hostOf(id), port: PORT }));
     this.machines = ids.map(
       (id) =>
@@ -22,7 +28,8 @@ export class Brokers {
           name: hostOf(id),
           start: (process, fatal) => {
             const logger = transcriptLogger(world, process);
-            return startNode(process, { properties: propertiesOf(id, ids), logger, fatal });
+            const properties = propertiesOf(id, ids, options);
+            return startNode(process, { properties, logger, fatal });
           },
         }),
     );
@@ -37,7 +44,7 @@ function hostOf(id: number): string {
   return `node-${id}`;
 }
 
-function propertiesOf(id: number, ids: readonly number[]): string {
+function propertiesOf(id: number, ids: readonly number[], options: BrokerOptions): string {
   const all = {
     "process.roles": "broker,controller",
     "node.id": id,
@@ -57,10 +64,15 @@ function propertiesOf(id: number, ids: readonly number[]): string {
     "transaction.abort.timed.out.transaction.cleanup.interval.ms": 2000,
     "group.min.session.timeout.ms": 1000,
     "group.initial.rebalance.delay.ms": 0,
+    "group.consumer.min.session.timeout.ms": options.sessionTimeoutMs,
+    "group.consumer.session.timeout.ms": options.sessionTimeoutMs,
+    "group.consumer.min.heartbeat.interval.ms": HEARTBEAT_MS,
+    "group.consumer.heartbeat.interval.ms": HEARTBEAT_MS,
     // Long idle intervals keep a seed cheap.
     "replica.fetch.wait.max.ms": 4000,
     "metadata.max.idle.interval.ms": 10_000,
     "odradek.reactors": 1,
+    ...options.config,
   };
   return Object.entries(all)
     .map(([key, value]) => `${key}=${value}`)

@@ -1,6 +1,7 @@
 // The members of the group, and the random sequence of API calls and faults that they undergo.
 
 import { type Random, sleep } from "@odradek/base";
+import { ConsumerGroupHeartbeat } from "@odradek/protocol/messages/consumer_group_heartbeat";
 import { EndTxn } from "@odradek/protocol/messages/end_txn";
 import { InitProducerId } from "@odradek/protocol/messages/init_producer_id";
 import { JoinGroup } from "@odradek/protocol/messages/join_group";
@@ -18,7 +19,10 @@ import type { Model } from "./model.ts";
 import { CALL_TIMEOUT_MS, isExactlyOnce } from "./plan.ts";
 
 const SLOTS = [1, 2, 3];
-const GROUP_APIS = [JoinGroup, SyncGroup, OffsetFetch];
+const GROUP_APIS = {
+  classic: [JoinGroup, SyncGroup, OffsetFetch],
+  consumer: [ConsumerGroupHeartbeat, ConsumerGroupHeartbeat, OffsetFetch],
+};
 const TRANSACTION_APIS = [InitProducerId, Produce, TxnOffsetCommit, EndTxn, EndTxn];
 
 type Action = (member: Member) => Promise<void> | void;
@@ -108,9 +112,9 @@ export class Deployment {
   }
 
   #randomApi(): AnyApi {
-    const { application } = this.#model.plan;
+    const { application, protocols } = this.#model.plan;
     return oneOf<AnyApi>(this.#random, [
-      ...GROUP_APIS,
+      ...protocols.flatMap((protocol): AnyApi[] => GROUP_APIS[protocol]),
       ...(isExactlyOnce(application) ? [] : [OffsetCommit, OffsetCommit]),
       ...(application === "batches" ? [] : TRANSACTION_APIS),
     ]);

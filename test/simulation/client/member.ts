@@ -56,18 +56,27 @@ export class Member {
 
   /** The options that consumers and processors share. */
   groupOptions(): Omit<GroupConsumerOptions, "groupId" | "autoCommitMs" | "isolationLevel"> {
-    const { isStatic, sessionTimeoutMs } = this.model.plan;
-    const assignors = oneOf(this.process.random, this.model.plan.assignors);
     return {
-      ...(assignors && { assignors }),
-      instanceId: isStatic ? `instance-${this.slot}` : undefined,
-      sessionTimeoutMs,
-      heartbeatMs: HEARTBEAT_MS,
+      ...this.#protocolOptions(),
+      instanceId: this.model.plan.isStatic ? `instance-${this.slot}` : undefined,
       rebalanceTimeoutMs: 30_000,
       maxWaitMs: 2000,
       partitionBytesMax: oneOf(this.process.random, [500, 1_000_000]),
       onRebalance: (rebalance) => this.#rebalanced(rebalance),
     };
+  }
+
+  #protocolOptions(): Partial<GroupConsumerOptions> {
+    const { plan } = this.model;
+    const { name, random } = this.process;
+    const assignors = oneOf(random, plan.assignors);
+    const groupProtocol = oneOf(random, plan.protocols);
+    this.model.note(name, `${groupProtocol} protocol`);
+    if (groupProtocol === "consumer") {
+      return { groupProtocol, serverAssignor: oneOf(random, [undefined, "uniform", "range"]) };
+    }
+    const { sessionTimeoutMs } = plan;
+    return { ...(assignors && { assignors }), sessionTimeoutMs, heartbeatMs: HEARTBEAT_MS };
   }
 
   /** Pauses one partition or all for a while. */

@@ -10,6 +10,8 @@ import type { Plan } from "./plan.ts";
 /** Events that are counted. Over 100 or more seeds, each must occur. */
 export const EVENTS = [
   "member joined",
+  "classic protocol",
+  "consumer protocol",
   "member stopped",
   "member killed",
   "member isolated",

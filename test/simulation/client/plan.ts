@@ -1,7 +1,7 @@
 // The parameters of one seed: the kind of application, its options, and the cluster.
 
 import type { Random } from "@odradek/base";
-import type { AssignorName, RecordOrder } from "@odradek/client";
+import type { AssignorName, GroupProtocol, RecordOrder } from "@odradek/client";
 import { between, oneOf, weighted } from "../workload/chances.ts";
 
 /** `consumer.run`, `consumer.batches`, a hand-written transactional loop, or `kafka.processor`. */
@@ -34,6 +34,8 @@ export interface Plan {
   readonly poisonInterval: number;
   /** A rebalance waits this long for a killed member. The longer one outlasts a shutdown. */
   readonly sessionTimeoutMs: number;
+  /** Each member picks one. With both, the group migrates between them while it runs. */
+  readonly protocols: readonly GroupProtocol[];
 }
 
 export function planOf(random: Random): Plan {
@@ -63,6 +65,11 @@ export function planOf(random: Random): Plan {
     maxAttempts: between(random, 1, 3),
     poisonInterval: oneOf(random, [7, 20, 50]),
     sessionTimeoutMs: oneOf(random, [5000, 5000, 12_000]),
+    protocols: weighted<Plan["protocols"]>(random, [
+      [2, ["classic"]],
+      [2, ["consumer"]],
+      [1, ["classic", "consumer"]],
+    ]),
   };
 }
 

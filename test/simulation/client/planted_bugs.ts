@@ -5,6 +5,7 @@ import type { PlantedBug } from "../planted/planted_bug.ts";
 
 const DISPATCHER = "packages/client/groups/running/dispatcher.ts";
 const MEMBERSHIP = "packages/client/groups/membership.ts";
+const CONSUMER_PROTOCOL = "packages/client/groups/protocols/consumer/consumer_group_protocol.ts";
 
 export const CLIENT_BUGS: readonly PlantedBug[] = [
   {
@@ -104,5 +105,19 @@ export const CLIENT_BUGS: readonly PlantedBug[] = [
     text: "unfinished.has(key) || ",
     instead: "",
     caughtBy: ["loss"],
+  },
+  {
+    name: "partitions_released_before_revocation",
+    file: CONSUMER_PROTOCOL,
+    text: "topicPartitions: this.#assignment.owned,",
+    instead: "topicPartitions: [],",
+    caughtBy: ["duplicates", "one_handler"],
+  },
+  {
+    name: "group_session_timeout_ignored",
+    file: CONSUMER_PROTOCOL,
+    text: "this.#sessionTimeoutMs = await fetchSessionTimeoutMs(coordinator);",
+    instead: "",
+    caughtBy: ["membership"],
   },
 ];

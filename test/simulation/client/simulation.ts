@@ -49,7 +49,7 @@ class ClientSimulation {
     const plan = planOf(world.chance());
     world.transcript.note("plan", plan.application, JSON.stringify(plan));
     const disturbances = new Disturbances(world.clock, plan.sessionTimeoutMs);
-    this.#brokers = new Brokers(world, plan.nodes);
+    this.#brokers = new Brokers(world, plan);
     this.#model = {
       world,
       plan,

@@ -15,6 +15,8 @@ export async function findLeaders(
     try {
       const known = await cluster.partition(one);
       if (isRecreated(cluster.view, one)) {
+        // The new topic may belong to other members. The coordinator revokes the old one.
+        if (one.assignedTopicId !== undefined) throw new BrokerRefused("UNKNOWN_TOPIC_ID");
         throw new BrokerRefused("OFFSET_OUT_OF_RANGE", "the topic was deleted and recreated");
       }
       const isBehind = isOld(known, one);

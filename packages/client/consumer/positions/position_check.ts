@@ -44,8 +44,9 @@ export function isOfOldTopic(
  * prove nothing: a mirror may preserve offsets.
  */
 export function isRecreated(view: ClusterView, one: PartitionCursor): boolean {
-  const { topicId = ZERO_UUID } = one;
+  const { topicId = ZERO_UUID, assignedTopicId } = one;
   const current = view.topics.get(one.topic)?.topicId ?? ZERO_UUID;
+  if (assignedTopicId !== undefined) return assignedTopicId !== current;
   const haveIds = topicId !== ZERO_UUID && current !== ZERO_UUID;
   return haveIds && topicId !== current && one.clusterId === view.clusterId;
 }

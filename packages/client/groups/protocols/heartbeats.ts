@@ -2,10 +2,15 @@
 
 import { type Clock, sleep, type Timer } from "@odradek/base";
 
-export interface HeartbeatOptions {
-  readonly clock: Clock;
+export interface SessionTiming {
   readonly heartbeatMs: number;
   readonly sessionTimeoutMs: number;
+}
+
+export interface HeartbeatOptions {
+  readonly clock: Clock;
+  /** Called for each heartbeat, because a coordinator may change the values. */
+  readonly timing: () => SessionTiming;
   /**
    * Sends one heartbeat, and never rejects. Resolves to true if the coordinator has renewed the
    * session. The signal aborts when the response no longer matters.
@@ -45,9 +50,10 @@ export class HeartbeatTimer {
   }
 
   async #run(signal: AbortSignal): Promise<void> {
-    const { clock, heartbeatMs, sessionTimeoutMs, send, lateMs, late } = this.#options;
-    const intervalMs = Math.min(heartbeatMs, sessionTimeoutMs / HEARTBEATS_PER_SESSION_MIN);
+    const { clock, timing, send, lateMs, late } = this.#options;
     while (!signal.aborted) {
+      const { heartbeatMs, sessionTimeoutMs } = timing();
+      const intervalMs = Math.min(heartbeatMs, sessionTimeoutMs / HEARTBEATS_PER_SESSION_MIN);
       const waitMs = Math.min(intervalMs, Math.max(0, lateMs() - clock.monotonic()));
       await sleep(clock, waitMs, signal).catch(() => undefined);
       if (signal.aborted) return;
@@ -62,7 +68,8 @@ export class HeartbeatTimer {
   }
 
   #renew(fromMs: number): void {
-    const { clock, sessionTimeoutMs, expired } = this.#options;
+    const { clock, timing, expired } = this.#options;
+    const { sessionTimeoutMs } = timing();
     this.#expiry?.cancel();
     this.#expiry = clock.schedule(sessionTimeoutMs - (clock.monotonic() - fromMs), expired);
   }

@@ -4,6 +4,12 @@
 import type { TopicPartition } from "@odradek/base";
 import type { BrokerRefused } from "../../refused.ts";
 import type { Committer } from "../offsets.ts";
+import type { SessionTiming } from "./heartbeats.ts";
+
+export const GROUP_PROTOCOLS = ["classic", "consumer"] as const;
+
+/** Kafka's `group.protocol`. With "consumer" (KIP-848), the broker assigns the partitions. */
+export type GroupProtocol = (typeof GROUP_PROTOCOLS)[number];
 
 /** The topics and partitions of a member when it joins. */
 export interface MemberSubscription {
@@ -26,11 +32,16 @@ export interface MemberProtocol {
   readonly isCooperative: boolean;
   /** As whom the member commits offsets. */
   readonly committer: Committer;
+  /** Set if the coordinator determines the timing, and not the member's options. */
+  readonly timing?: SessionTiming;
   /**
    * Joins, or joins again, and returns the assigned partitions. Undefined: the answer has told what
    * to join with, so the member must try again. Throws BrokerRefused and Fault "network".
    */
-  join(subscription: MemberSubscription): Promise<TopicPartition[] | undefined>;
+  join(
+    subscription: MemberSubscription,
+    signal?: AbortSignal,
+  ): Promise<TopicPartition[] | undefined>;
   /**
    * Sends a heartbeat, also while a join is in progress. Returns whether the member should join
    * again. Throws like `join`.
@@ -39,6 +50,8 @@ export interface MemberProtocol {
   /** Leaves the group, so that others get its partitions at once. Throws as `join`. */
   leave(timeoutMs: number): Promise<void>;
   standingAfter(refusal: BrokerRefused): MemberStanding;
+  /** Whether a commit was rejected only because a heartbeat has raised the member epoch. */
+  isStaleEpoch?(refusal: BrokerRefused): boolean;
   /** The group has dropped the member, which joins as a new one. */
   dropped(): void;
 }

@@ -26,6 +26,8 @@ const QUIET_MS = 2000;
 /** Errors that end one transaction, but not the next. */
 const TRANSIENT: ReadonlySet<string> = new Set([
   "ILLEGAL_GENERATION",
+  "STALE_MEMBER_EPOCH",
+  "GROUP_ID_NOT_FOUND",
   "UNKNOWN_MEMBER_ID",
   "REBALANCE_IN_PROGRESS",
   "PRODUCER_FENCED",

@@ -168,6 +168,7 @@ function goingOn(own: GroupReading): GroupReader {
     isProcessing: false,
     positions: () => [],
     committer: () => own.committer(),
+    hasStaleEpoch: (error) => own.hasStaleEpoch?.(error) === true,
     offsets: () => [],
     withEpoch: (offset) => offset,
     committed: (offsets) => own.committed(offsets),
