@@ -3,6 +3,8 @@
 
 import { type ChildProcess, fork } from "node:child_process";
 import { fileURLToPath } from "node:url";
+import { systemClock } from "@odradek/base";
+import { cpuMsOf, watchForHang } from "./hang_watch.ts";
 import { type Outcome, outcomeOfNone } from "./outcome.ts";
 import type { SimulationName } from "./simulations.ts";
 
@@ -16,8 +18,6 @@ const FLAGS = [
   "--no-parallel-scavenge",
   "--stack-trace-limit=0",
 ];
-/** A seed takes 15 s of processor time: minutes on a busy machine. An endless loop takes longer. */
-const SEED_MS_MAX = 600_000;
 
 export interface SeedProcessOptions {
   /** The name of one that is to be planted. */
@@ -51,13 +51,12 @@ export class SeedProcess {
 function outcomeFrom(child: ChildProcess, seed: number): Promise<Outcome> {
   return new Promise((resolve) => {
     const done = (outcome: Outcome): void => {
-      clearTimeout(timer);
+      stopWatching();
       child.removeAllListeners();
       resolve(outcome);
     };
     const failed = (message: string): void => done(outcomeOfNone(seed, message));
-    const seconds = SEED_MS_MAX / 1000;
-    const timer = setTimeout(() => failed(`It hangs: no end after ${seconds} s`), SEED_MS_MAX);
+    const stopWatching = watchForHang(systemClock, () => cpuMsOf(child.pid), failed);
     child.once("message", (outcome) => done(outcome as Outcome));
     child.once("error", (error) => failed(`It could not be run: ${error.message}`));
     child.once("exit", (code, signal) => failed(`Its process ended with ${signal ?? code}`));
