@@ -7,7 +7,7 @@
 // Invariant: heartbeats report every partition that `join` has returned, until a later `join`
 // omits it. They are sent one at a time, because each needs the epoch of the previous response.
 
-import { type TopicPartition, uuidFromBytes } from "@odradek/base";
+import { sleep, type TopicPartition, uuidFromBytes } from "@odradek/base";
 import { ConsumerGroupHeartbeat } from "@odradek/protocol/messages/consumer_group_heartbeat";
 import type { RequestDraft } from "@odradek/protocol/schema/mod";
 import type { Connections } from "../../../cluster/connections.ts";
@@ -113,6 +113,11 @@ export class ConsumerGroupProtocol implements MemberProtocol {
       return await this.#join(subscription);
     } catch (error) {
       if (!(error instanceof BrokerRefused)) throw error;
+      // Before KAFKA-19233, Kafka rejects a rejoin until the member's old session expires.
+      if (error.error === "FENCED_MEMBER_EPOCH" && this.#epoch === JOIN_EPOCH) {
+        await sleep(this.#options.cluster.clock, RETRY_INTERVAL_MS, signal);
+        return undefined;
+      }
       if (error.error !== "UNRELEASED_INSTANCE_ID") throw this.#explained(error);
       await this.#release.backOff(this.timing.sessionTimeoutMs, signal);
       return undefined;
@@ -171,7 +176,7 @@ export class ConsumerGroupProtocol implements MemberProtocol {
   }
 
   standingAfter({ error }: BrokerRefused): MemberStanding {
-    // At epoch 0 a rejoin would get the same error.
+    // At epoch 0 an immediate rejoin would get the same error.
     return this.#epoch !== JOIN_EPOCH && FENCING_ERRORS.has(error) ? "dropped" : "member";
   }
 
