@@ -9,18 +9,14 @@ import type { Connections } from "../cluster/connections.ts";
 import { checkStart } from "../consumer/consumer.ts";
 import { Fetcher } from "../consumer/fetcher.ts";
 import type { ConsumerRecord } from "../consumer/record.ts";
-import { type BatchReadOptions, checkBatchOptions } from "../consumer/records/batch_options.ts";
+import type { BatchReadOptions } from "../consumer/records/batch_options.ts";
 import { decodedRecord } from "../consumer/records/decoding.ts";
-import {
-  awaitSkips,
-  type BatchOf,
-  batchOf,
-  type RecordOf,
-} from "../consumer/records/record_batch.ts";
+import type { BatchOf, RecordOf } from "../consumer/records/record_batch.ts";
 import { RecordEvents } from "../consumer/records/record_events.ts";
 import type { TopicSelection } from "../consumer/subscribed_topics.ts";
 import { TopicSet } from "../consumer/topic_set.ts";
 import { checkOptions, type OptionNames } from "../options/check_options.ts";
+import { ownedOptions, ownedValue } from "../options/owning.ts";
 import type { TopicSource } from "../serdes/topic_pattern.ts";
 import { wrongArgument } from "../settings.ts";
 import { tracedHandler } from "../telemetry/traced_handler.ts";
@@ -39,12 +35,11 @@ import {
 } from "./consumer_state.ts";
 import { Handling } from "./handling.ts";
 import { HeldPartitions } from "./held_partitions.ts";
-import { eachBatch, eachRecord, type LoopParts } from "./member_loops.ts";
+import { decodedBatches, eachRecord, type LoopParts } from "./member_loops.ts";
 import { MemberReader } from "./member_reader.ts";
 import { Membership } from "./membership.ts";
 import { checkOffsets, type GroupOffset } from "./offsets.ts";
 import {
-  BATCHES_NAMES,
   type ConsumerCloseOptions,
   closeSettings,
   consumerSettings,
@@ -70,8 +65,6 @@ const CONSUME_NAMES: OptionNames<GroupConsumeOptions> = {
   foreign: { topics: "topic", fromBeginning: 'reset: "earliest" or "latest" in consumer()' },
 };
 
-/** The default of `maxRecords`, as for Kafka's `max.poll.records`. */
-const BATCH_RECORDS_MAX = 500;
 /** How long `close` waits for each of its requests, including retries. */
 const CLOSE_STEP_MS_MAX = 5000;
 
@@ -207,7 +200,7 @@ export class GroupConsumer implements AsyncDisposable {
    */
   consume(options: GroupConsumeOptions): AsyncGenerator<ConsumerRecord, void, undefined> {
     const { topic, signal } = checkOptions(options, CONSUME_NAMES, this.#loop.cluster);
-    return eachRecord(this.#loop, { topic, signal: this.#signalOf(signal) });
+    return eachRecord(this.#loop, { topic: ownedValue(topic), signal: this.#signalOf(signal) });
   }
 
   /**
@@ -218,24 +211,12 @@ export class GroupConsumer implements AsyncDisposable {
    * Throws BrokerRefused if a broker or the coordinator rejects the client, Fault "corrupt" for
    * corrupt records, and Fault "configuration" for invalid arguments. Network failures are retried.
    */
-  async *batches<T extends TopicSource>(
+  batches<T extends TopicSource>(
     topics: T | readonly T[],
     options: BatchReadOptions = {},
   ): AsyncGenerator<BatchOf<T>, void, undefined> {
-    const { cluster } = this.#loop;
-    const sources = new TopicSet(topics);
-    checkBatchOptions(checkOptions(options, BATCHES_NAMES, cluster));
-    const { maxRecords = BATCH_RECORDS_MAX, onUndecodable } = options;
-    const signal = this.#signalOf(options.signal);
-    const context = { cluster, events: this.#events, onUndecodable, signal, skips: [] };
-    const topic = sources.selection();
-    for await (const records of eachBatch(this.#loop, { topic, signal, maxRecords })) {
-      try {
-        yield batchOf<T>(records, sources, context);
-      } finally {
-        if (context.skips.length > 0) await awaitSkips(context);
-      }
-    }
+    const member = { loop: this.#loop, events: this.#events, closing: this.#closing.signal };
+    return decodedBatches<T>(member, ownedValue(topics), ownedOptions(options));
   }
 
   /**

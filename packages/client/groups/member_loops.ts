@@ -6,12 +6,19 @@
 // else get the last one again and again.
 
 import type { ConsumerRecord } from "../consumer/record.ts";
+import { type BatchReadOptions, checkBatchOptions } from "../consumer/records/batch_options.ts";
 import { ChunkTurns } from "../consumer/records/chunk_turns.ts";
 import type { RawRecords } from "../consumer/records/raw_records.ts";
+import { awaitSkips, type BatchOf, batchOf } from "../consumer/records/record_batch.ts";
+import type { RecordEvents } from "../consumer/records/record_events.ts";
 import type { TopicSelection } from "../consumer/subscribed_topics.ts";
+import { TopicSet } from "../consumer/topic_set.ts";
+import { checkOptions } from "../options/check_options.ts";
+import type { TopicSource } from "../serdes/topic_pattern.ts";
 import type { TracedLoop } from "../telemetry/traced_loop.ts";
 import type { HeldPartitions } from "./held_partitions.ts";
 import type { MemberReader, MemberReaderOptions } from "./member_reader.ts";
+import { BATCHES_NAMES } from "./options.ts";
 
 export interface LoopParts extends Pick<MemberReaderOptions, "cluster" | "fetcher" | "handling"> {
   readonly reader: MemberReader;
@@ -114,5 +121,37 @@ export async function* eachBatch(
   } finally {
     traced.end();
     reader.end();
+  }
+}
+
+/** The default of `maxRecords`, as for Kafka's `max.poll.records`. */
+const BATCH_RECORDS_MAX = 500;
+
+export interface BatchingMember {
+  readonly loop: LoopParts;
+  readonly events: RecordEvents;
+  /** Aborts when the consumer is closed. */
+  readonly closing: AbortSignal;
+}
+
+/** The loop of `GroupConsumer.batches`. */
+export async function* decodedBatches<T extends TopicSource>(
+  { loop, events, closing }: BatchingMember,
+  topics: T | readonly T[],
+  options: BatchReadOptions,
+): AsyncGenerator<BatchOf<T>, void, undefined> {
+  const { cluster } = loop;
+  const sources = new TopicSet(topics);
+  checkBatchOptions(checkOptions(options, BATCHES_NAMES, cluster));
+  const { maxRecords = BATCH_RECORDS_MAX, onUndecodable, signal: until } = options;
+  const signal = until === undefined ? closing : AbortSignal.any([until, closing]);
+  const context = { cluster, events, onUndecodable, signal, skips: [] };
+  const topic = sources.selection();
+  for await (const records of eachBatch(loop, { topic, signal, maxRecords })) {
+    try {
+      yield batchOf<T>(records, sources, context);
+    } finally {
+      if (context.skips.length > 0) await awaitSkips(context);
+    }
   }
 }

@@ -52,6 +52,17 @@ test("read and consume keep their arguments, although their loops start later", 
   assert.is((await bench.fake.clock.runFor(records.next())).value?.partition, 0);
 });
 
+test("batches keeps its arguments, although its loop starts later", async () => {
+  const bench = new ConsumerBench();
+  bench.write("abc");
+  const topics = [letters];
+  const options = { maxRecords: 2 };
+  const batches = bench.consumer().batches(topics, options);
+  topics.length = 0;
+  options.maxRecords = 1;
+  assert.is((await bench.fake.clock.runFor(batches.next())).value?.size, 2);
+});
+
 test("seek keeps its Date", async () => {
   const bench = new ConsumerBench();
   const timestamp = bench.fake.clock.now();
