@@ -1,7 +1,7 @@
 // The process of one client application. Once it has exited, its timers no longer fire.
 
 import { type Clock, type Random, sleep, type Socket, type Timer } from "@odradek/base";
-import { Cluster } from "@odradek/client";
+import { Cluster, type Warning } from "@odradek/client";
 import type { AnyApi } from "@odradek/protocol/schema/mod";
 import { between } from "../workload/chances.ts";
 import { FaultySocket, type RequestFault } from "./faulty_socket.ts";
@@ -16,6 +16,7 @@ export class ClientProcess {
   readonly clock: Clock;
   readonly random: Random;
   isAlive = true;
+  onWarning: ((warning: Warning) => void) | undefined;
   readonly #model: Model;
   readonly #faults = new Map<number, () => RequestFault>();
   #timers = 0;
@@ -42,7 +43,10 @@ export class ClientProcess {
       requestTimeoutMs: CALL_TIMEOUT_MS,
       connectTimeoutMs: CALL_TIMEOUT_MS,
       connectTimeoutMsMax: CALL_TIMEOUT_MS,
-      onWarning: ({ code, message }) => this.log("warning", `${code}: ${message}`),
+      onWarning: (warning) => {
+        this.log("warning", `${warning.code}: ${warning.message}`);
+        this.onWarning?.(warning);
+      },
     });
   }
 

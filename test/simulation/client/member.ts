@@ -1,6 +1,6 @@
 // One member of the consumer group: its process, the calls that control it, and its shutdown.
 
-import type { GroupConsumer, GroupConsumerOptions, Rebalance } from "@odradek/client";
+import type { GroupConsumer, GroupConsumerOptions, Rebalance, Warning } from "@odradek/client";
 import { MemberControl } from "../checkers/client/member_control.ts";
 import { between, oneOf } from "../workload/chances.ts";
 import { ClientProcess } from "./client_process.ts";
@@ -75,8 +75,18 @@ export class Member {
     if (groupProtocol === "consumer") {
       return { groupProtocol, serverAssignor: oneOf(random, [undefined, "uniform", "range"]) };
     }
+    if (plan.protocols.length > 1) this.process.onWarning = (one) => this.#noteDowngrade(one);
     const { sessionTimeoutMs } = plan;
     return { ...(assignors && { assignors }), sessionTimeoutMs, heartbeatMs: HEARTBEAT_MS };
+  }
+
+  /**
+   * A downgraded group's generation is its group epoch. The protocol thus drops a classic member
+   * that had not reached that epoch yet, which counts as a fault of this member.
+   */
+  #noteDowngrade({ code, message }: Warning): void {
+    if (code !== "ODRADEK_PARTITIONS_LOST" || !message.includes("ILLEGAL_GENERATION")) return;
+    this.model.disturbances.begin(this.process.name)();
   }
 
   /** Pauses one partition or all for a while. */

@@ -119,9 +119,19 @@ export class ConsumerGroupProtocol implements MemberProtocol {
         return undefined;
       }
       if (error.error !== "UNRELEASED_INSTANCE_ID") throw this.#explained(error);
-      await this.#release.backOff(this.timing.sessionTimeoutMs, signal);
+      const isReleased = !this.#release.isWaiting && (await this.#releaseOwnId());
+      if (!isReleased) await this.#release.backOff(this.timing.sessionTimeoutMs, signal);
       return undefined;
     }
+  }
+
+  /**
+   * Kafka also rejects the join of a static member that holds the instance id itself, as after
+   * fencing or a lost response. Returns false if another member holds it.
+   */
+  async #releaseOwnId(): Promise<boolean> {
+    const response = await this.#options.coordinator.ask(ConsumerGroupHeartbeat, this.#leaveDraft);
+    return response.errorCode === 0;
   }
 
   async #join(subscription: MemberSubscription): Promise<TopicPartition[] | undefined> {
@@ -160,13 +170,12 @@ export class ConsumerGroupProtocol implements MemberProtocol {
 
   /** A static member keeps its partitions until its session expires, but releases its id. */
   async leave(timeoutMs: number): Promise<void> {
-    const { aside, groupId, instanceId } = this.#options;
+    const { aside } = this.#options;
     this.#incarnation++;
     if (!this.#hasSent) return;
     // A join that arrives after this request would add the member again.
     await within(aside.clock, IN_FLIGHT_MS_MAX, this.#lastHeartbeat);
-    const memberEpoch = instanceId === null ? LEAVE_EPOCH : STATIC_LEAVE_EPOCH;
-    const draft = { groupId, memberId: this.#memberId, memberEpoch, instanceId };
+    const draft = this.#leaveDraft;
     const attempt = async (leftMs: number): Promise<void> => {
       const response = await aside.ask(ConsumerGroupHeartbeat, draft, { timeoutMs: leftMs });
       throwIfRefused(response.errorCode, response.errorMessage);
@@ -241,6 +250,12 @@ export class ConsumerGroupProtocol implements MemberProtocol {
       serverAssignor: serverAssignor ?? null,
       topicPartitions: this.#assignment.owned,
     };
+  }
+
+  get #leaveDraft(): HeartbeatDraft {
+    const { groupId, instanceId } = this.#options;
+    const memberEpoch = instanceId === null ? LEAVE_EPOCH : STATIC_LEAVE_EPOCH;
+    return { groupId, memberId: this.#memberId, memberEpoch, instanceId };
   }
 
   /** Adds the group and the remedy to an error that ends the membership. */
