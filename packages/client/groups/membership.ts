@@ -186,7 +186,7 @@ export class Membership {
     const isNew = !this.#isLost;
     this.#isLost = true;
     this.#protocol.dropped();
-    if (isNew && why !== undefined) this.#reader.lost(why);
+    if (isNew && why !== undefined && !this.#hasLeft) this.#reader.lost(why);
     this.rejoin();
   }
 

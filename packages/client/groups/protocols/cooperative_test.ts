@@ -71,6 +71,8 @@ test("close commits and leaves while the join waits", async () => {
   const tookMs = await b.time(consumer.close());
   assert.ok(tookMs < 500, `${tookMs} ms`);
   assert.equal([b.committed(), b.group.members.has("member-1")], [count, false]);
+  // The coordinator rejects the pending join of a member that has left.
+  assert.equal(b.messages("ODRADEK_PARTITIONS_LOST"), []);
 });
 
 test("commits that cross a join are retried, and do not drop the member", async () => {
