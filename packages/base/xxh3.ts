@@ -22,6 +22,14 @@ const PRIME64 = [
 ] as const;
 const STRIPE_BYTES = 64;
 const STRIPES_PER_BLOCK = 16;
+const HALVES = 16;
+const INITIAL_HALVES = Float64Array.from(
+  [PRIME32[2], ...PRIME64.slice(0, 4), PRIME32[1], PRIME64[4], PRIME32[0]].flatMap((lane) => [
+    Number(lane & 0xffffffffn),
+    Number(lane >> 32n),
+  ]),
+);
+const SCRAMBLE_PRIME = Number(PRIME32[0]);
 
 const wrap = (value: bigint): bigint => BigInt.asUintN(64, value);
 const rotate = (value: bigint, bits: bigint): bigint =>
@@ -86,52 +94,68 @@ function mixMedium(input: DataView): bigint {
 
 function mixLarge(input: DataView): bigint {
   const length = input.byteLength;
-  const initial = [PRIME32[2], ...PRIME64.slice(0, 4), PRIME32[1], PRIME64[4], PRIME32[0]];
-  const lanes = new Lanes(initial);
+  const lanes = new Lanes();
   const stripes = Math.floor((length - 1) / STRIPE_BYTES);
   for (let stripe = 0; stripe < stripes; stripe++) {
     lanes.accumulate(input, stripe * STRIPE_BYTES, 8 * (stripe % STRIPES_PER_BLOCK));
     if ((stripe + 1) % STRIPES_PER_BLOCK === 0) lanes.scramble();
   }
   lanes.accumulate(input, length - STRIPE_BYTES, 121);
+  const view = lanes.toView();
   let sum = BigInt(length) * PRIME64[0];
-  for (let i = 0; i < 4; i++) sum += mix16(lanes.view, 16 * i, 11 + 16 * i);
+  for (let i = 0; i < 4; i++) sum += mix16(view, 16 * i, 11 + 16 * i);
   return sum;
 }
 
-/** The eight 64-bit accumulators, in little-endian order. */
+/** The eight 64-bit accumulators. */
 class Lanes {
-  readonly view: DataView = new DataView(new ArrayBuffer(STRIPE_BYTES));
-
-  constructor(initial: readonly bigint[]) {
-    for (const [i, value] of initial.entries()) this.view.setBigUint64(8 * i, value, true);
-  }
+  /** The low and high half of each. A block's sums are exact, so carries wait for its end. */
+  readonly #halves = INITIAL_HALVES.slice();
 
   accumulate(input: DataView, at: number, secretAt: number): void {
-    for (let lane = 0; lane < STRIPE_BYTES; lane += 8) {
-      const low = input.getUint32(at + lane, true);
-      const high = input.getUint32(at + lane + 4, true);
-      this.#add(lane ^ 8, low, high);
-      const a = (low ^ SECRET.getUint32(secretAt + lane, true)) >>> 0;
-      const b = (high ^ SECRET.getUint32(secretAt + lane + 4, true)) >>> 0;
-      const productLow = Math.imul(a, b) >>> 0;
-      // The rounding error of a * b is far below 2^32, so the high half is exact.
-      this.#add(lane, productLow, Math.round((a * b - productLow) / 2 ** 32));
+    const halves = this.#halves;
+    for (let i = 0; i < HALVES; i += 2) {
+      const low = input.getUint32(at + 4 * i, true);
+      const high = input.getUint32(at + 4 * i + 4, true);
+      const a = (low ^ SECRET.getUint32(secretAt + 4 * i, true)) >>> 0;
+      const b = (high ^ SECRET.getUint32(secretAt + 4 * i + 4, true)) >>> 0;
+      halves[i ^ 2] = (halves[i ^ 2] as number) + low;
+      halves[i ^ 3] = (halves[i ^ 3] as number) + high;
+      halves[i] = (halves[i] as number) + (Math.imul(a, b) >>> 0);
+      halves[i + 1] = (halves[i + 1] as number) + productHigh(a, b);
     }
   }
 
   scramble(): void {
-    for (let lane = 0; lane < STRIPE_BYTES; lane += 8) {
-      const value = this.view.getBigUint64(lane, true);
-      const mixed = value ^ (value >> 47n) ^ secret(128 + lane);
-      this.view.setBigUint64(lane, wrap(mixed * PRIME32[0]), true);
+    for (let i = 0; i < HALVES; i += 2) {
+      const high = this.#high(i);
+      const secretLow = SECRET.getUint32(128 + 4 * i, true);
+      const mixedLow = ((this.#halves[i] as number) ^ (high >>> 15) ^ secretLow) >>> 0;
+      const mixedHigh = high ^ SECRET.getUint32(132 + 4 * i, true);
+      this.#halves[i] = Math.imul(mixedLow, SCRAMBLE_PRIME) >>> 0;
+      this.#halves[i + 1] =
+        productHigh(mixedLow, SCRAMBLE_PRIME) + (Math.imul(mixedHigh, SCRAMBLE_PRIME) >>> 0);
     }
   }
 
-  #add(lane: number, low: number, high: number): void {
-    const sum = this.view.getUint32(lane, true) + low;
-    const carry = sum > 0xffffffff ? 1 : 0;
-    this.view.setUint32(lane, sum, true);
-    this.view.setUint32(lane + 4, this.view.getUint32(lane + 4, true) + high + carry, true);
+  /** In little-endian order. */
+  toView(): DataView {
+    const view = new DataView(new ArrayBuffer(STRIPE_BYTES));
+    for (let i = 0; i < HALVES; i += 2) {
+      view.setUint32(4 * i, this.#halves[i] as number, true);
+      view.setUint32(4 * i + 4, this.#high(i), true);
+    }
+    return view;
   }
+
+  /** The high half of the lane whose low half is at `i`, with the carry. */
+  #high(i: number): number {
+    const carry = Math.floor((this.#halves[i] as number) / 2 ** 32);
+    return ((this.#halves[i + 1] as number) + carry) >>> 0;
+  }
+}
+
+/** The rounding error of a * b is far below 2^32, so the high half of the product is exact. */
+function productHigh(a: number, b: number): number {
+  return Math.floor((a * b - (Math.imul(a, b) >>> 0)) / 2 ** 32 + 0.5);
 }
