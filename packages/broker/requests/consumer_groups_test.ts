@@ -3,7 +3,7 @@
 import { seededRandom, systemClock } from "@odradek/base";
 import { GROUP_VERSION } from "@odradek/metadata";
 import { configOf } from "@odradek/metadata/configs/mod";
-import { allowAll, type Hooks, type Logger } from "@odradek/network";
+import { allowAll, type Hooks, type Logger, type RequestContext } from "@odradek/network";
 import { errorName } from "@odradek/protocol/errors";
 import { ConsumerGroupDescribe } from "@odradek/protocol/messages/consumer_group_describe";
 import { ConsumerGroupHeartbeat } from "@odradek/protocol/messages/consumer_group_heartbeat";
@@ -24,6 +24,7 @@ import {
 import { answerOf, denying } from "../testing/requests.ts";
 import { consumerGroupDescribeEndpoint } from "./consumer_group_describe.ts";
 import { consumerGroupHeartbeatEndpoint } from "./consumer_group_heartbeat.ts";
+import { PatternResolver } from "./pattern_resolver.ts";
 
 const test = suite("requests/consumer_groups");
 
@@ -154,6 +155,27 @@ test("a description names its topics, and needs Describe on all of them", async 
     [errorName(denied?.errorCode ?? 0), denied?.members],
     ["TOPIC_AUTHORIZATION_FAILED", []],
   );
+});
+
+test("the many patterns of one group do not delay the scan of another", async () => {
+  const bench = new ConsumerGroupBench();
+  const resolved: string[] = [];
+  const done = Promise.withResolvers<void>();
+  const ask = async (groupId: string): Promise<void> => {
+    if (resolved.push(groupId) === 2) done.resolve();
+  };
+  const resolver = new PatternResolver({
+    groups: { ask } as unknown as Coordinators<GroupTypes>,
+    hooks: allowAll,
+    image: () => bench.image,
+    clock: systemClock,
+    logger: { warn: (...all: unknown[]) => done.reject(all.at(-1)) },
+  });
+  const many = Array.from({ length: 1000 }, (_, i) => `t|${i}`);
+  resolver.resolve("many", many, {} as RequestContext);
+  resolver.resolve("one", ["t"], {} as RequestContext);
+  await done.promise;
+  assert.equal(resolved, ["one", "many"]);
 });
 
 test.run();

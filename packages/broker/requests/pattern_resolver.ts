@@ -7,6 +7,7 @@ import type { RequestContext } from "@odradek/network";
 import { Refusal } from "@odradek/protocol/refusal";
 import { type Steps, WorkMeter } from "../groups/assignors/steps.ts";
 import { matchTopics } from "../groups/assignors/topic_patterns.ts";
+import type { PatternsResolvedCommand } from "../groups/consumer/commands.ts";
 import { Slices } from "../slices.ts";
 import type { Services } from "./services.ts";
 
@@ -17,9 +18,15 @@ export type PatternResolverServices = Pick<
 
 interface Scan {
   readonly groupId: string;
+  /** Never empty. */
   readonly patterns: readonly string[];
   readonly context: RequestContext;
+  readonly image: ClusterImage;
+  /** The results for the first patterns. */
+  readonly matches: PatternMatch[];
 }
+
+type PatternMatch = PatternsResolvedCommand["matches"][number];
 
 /** A scan outlives its request, so it does not end with the connection. */
 const NEVER = new AbortController().signal;
@@ -30,7 +37,10 @@ const COORDINATOR_CHANGES = /^(NOT_COORDINATOR|COORDINATOR_)/;
 
 export class PatternResolver {
   readonly #services: PatternResolverServices;
-  /** At most one scan per group. They run in turn, so they share one slice of the reactor. */
+  /**
+   * At most one scan per group. They share one slice of the reactor, and take turns after each
+   * pattern, so that a group with many expensive patterns does not hold up the others.
+   */
   readonly #queue = new Map<string, Scan>();
   #isRunning = false;
 
@@ -38,46 +48,49 @@ export class PatternResolver {
     this.#services = services;
   }
 
+  /** A scan in progress is not replaced: the coordinator notices if its result is outdated. */
   resolve(groupId: string, patterns: readonly string[], context: RequestContext): void {
-    this.#queue.set(groupId, { groupId, patterns, context });
+    if (this.#queue.has(groupId)) return;
+    const image = this.#services.image();
+    this.#queue.set(groupId, { groupId, patterns, context, image, matches: [] });
     if (!this.#isRunning) void this.#run();
   }
 
   async #run(): Promise<void> {
     this.#isRunning = true;
-    const { clock, groups, image: newestImage } = this.#services;
+    const { clock, groups } = this.#services;
     const slices = new Slices(clock, NEVER);
     for (const [groupId, scan] of this.#queue) {
-      this.#queue.delete(groupId);
+      const { patterns, matches, image } = scan;
       const report = (error: unknown): void => this.#report(groupId, error);
       try {
-        const image = newestImage();
-        const matches = await slices.run(this.#matchAll(scan, image));
+        matches.push(await slices.run(this.#match(patterns[matches.length] as string, scan)));
+        this.#queue.delete(groupId);
+        if (matches.length < patterns.length) {
+          this.#queue.set(groupId, scan);
+          continue;
+        }
         const result = { groupId, matches, metadataEndOffset: image.endOffset };
         // The next scan does not wait for this group's replicas.
         groups.ask(groupId, { type: "patternsResolved", ...result }).catch(report);
       } catch (error) {
+        this.#queue.delete(groupId);
         report(error);
       }
     }
     this.#isRunning = false;
   }
 
-  *#matchAll({ groupId, patterns, context }: Scan, image: ClusterImage) {
-    const matches: { pattern: string; topics: string[] | null }[] = [];
-    for (const pattern of patterns) {
-      yield;
-      try {
-        const topics = yield* this.#describable(yield* matchTopics(pattern, image), context);
-        matches.push({ pattern, topics });
-      } catch (error) {
-        if (!(error instanceof Refusal) || error.error !== "INVALID_REGULAR_EXPRESSION")
-          throw error;
-        this.#report(groupId, error);
-        matches.push({ pattern, topics: null });
-      }
+  *#match(pattern: string, { groupId, context, image }: Scan): Steps<PatternMatch> {
+    yield;
+    try {
+      const topics = yield* this.#describable(yield* matchTopics(pattern, image), context);
+      return { pattern, topics };
+    } catch (error) {
+      if (!(error instanceof Refusal) || error.error !== "INVALID_REGULAR_EXPRESSION") throw error;
+      this.#report(groupId, error);
+      return { pattern, topics: null };
     }
-    return matches;
   }
 
   *#describable(names: readonly string[], context: RequestContext): Steps<string[]> {
