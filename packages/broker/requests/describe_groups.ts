@@ -1,12 +1,6 @@
 // DescribeGroups: classic groups with their members.
 
-import {
-  type Endpoint,
-  endpoint,
-  GROUP_OPERATIONS,
-  operationBits,
-  type RequestContext,
-} from "@odradek/network";
+import { type Endpoint, endpoint, type RequestContext } from "@odradek/network";
 import { type ErrorName, errors } from "@odradek/protocol/errors";
 import {
   DescribeGroups,
@@ -15,7 +9,7 @@ import {
 } from "@odradek/protocol/messages/describe_groups";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { GroupDescription } from "../groups/commands.ts";
-import { authorizeGroup, type GroupServices } from "./group_requests.ts";
+import { authorizeGroup, type GroupServices, withAuthorizedOperations } from "./group_requests.ts";
 
 /** From here on a group that is not there is an error; before, it is dead. */
 const NOT_FOUND_SINCE = 6;
@@ -35,7 +29,11 @@ async function handleDescribeGroups(
   const asked = request.groups.map((groupId) => describe(services, context, groupId));
   const groups = await Promise.all(asked);
   if (!request.includeAuthorizedOperations) return { groups };
-  return { groups: groups.map((group) => withOperations(services, context, group)) };
+  const withOperations = (group: GroupDescription): GroupDescription =>
+    group.errorCode === errors.NONE.code
+      ? withAuthorizedOperations(services, context, group)
+      : group;
+  return { groups: groups.map(withOperations) };
 }
 
 async function describe(
@@ -58,18 +56,4 @@ async function describe(
 function refused(groupId: string, error: ErrorName): GroupDescription {
   const errorCode = errors[error].code;
   return { errorCode, groupId, groupState: "", protocolType: "", protocolData: "", members: [] };
-}
-
-function withOperations(
-  { hooks }: GroupServices,
-  context: RequestContext,
-  group: GroupDescription,
-): GroupDescription {
-  if (group.errorCode !== errors.NONE.code) return group;
-  const resource = { type: "Group", name: group.groupId } as const;
-  const authorizedOperations = operationBits(
-    GROUP_OPERATIONS,
-    (operation) => hooks.allows(context, operation, resource),
-  );
-  return { ...group, authorizedOperations };
 }

@@ -1,6 +1,11 @@
-// What all requests to groups have in common: whom they reach, and what they must be allowed.
+// The authorization and checks that requests to groups have in common.
 
-import type { Operation, RequestContext } from "@odradek/network";
+import {
+  GROUP_OPERATIONS,
+  type Operation,
+  operationBits,
+  type RequestContext,
+} from "@odradek/network";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { Services } from "./services.ts";
 
@@ -19,4 +24,15 @@ export function authorizeGroup(
 /** Refuses with INVALID_GROUP_ID. Requests for offsets alone may still use the empty name. */
 export function checkGroupId(groupId: string): void {
   if (groupId === "") throw new Refusal("INVALID_GROUP_ID");
+}
+
+/** A description with the operations that the caller may perform on the group (KIP-430). */
+export function withAuthorizedOperations<Described extends { readonly groupId: string }>(
+  { hooks }: Pick<Services, "hooks">,
+  context: RequestContext,
+  group: Described,
+): Described {
+  const resource = { type: "Group", name: group.groupId } as const;
+  const allows = (operation: Operation): boolean => hooks.allows(context, operation, resource);
+  return { ...group, authorizedOperations: operationBits(GROUP_OPERATIONS, allows) };
 }

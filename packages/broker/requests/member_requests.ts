@@ -1,6 +1,8 @@
-// The checks and limits of the requests that members of consumer and streams groups send.
+// What the requests for consumer groups and streams groups have in common: checks and limits.
 
+import type { RequestContext } from "@odradek/network";
 import { Refusal } from "@odradek/protocol/refusal";
+import { authorizeGroup, checkGroupId, withAuthorizedOperations } from "./group_requests.ts";
 import type { Services } from "./services.ts";
 
 /** The maximum length of a member, instance or rack id. Each member keeps them in memory. */
@@ -61,4 +63,34 @@ export function reportFullConsumerGroup(
 ): void {
   if (!(error instanceof Refusal) || error.error !== "GROUP_MAX_SIZE_REACHED") return;
   bounds.met("group.consumer.max.size", `Rejected a member: ${error.message}`, { group: groupId });
+}
+
+export interface GroupDescriber<Described> {
+  readonly groupIds: readonly string[];
+  readonly includeAuthorizedOperations: boolean;
+  /** Throws Refusal. */
+  readonly describe: (groupId: string) => Promise<Described>;
+  /** The description of a group with an error. */
+  readonly rejected: (groupId: string, refusal: Refusal) => Described;
+}
+
+/** Describes each group once, so that a small request cannot multiply a large description. */
+export function describeEach<Described extends { readonly groupId: string }>(
+  services: Pick<Services, "hooks">,
+  context: RequestContext,
+  { groupIds, includeAuthorizedOperations, describe, rejected }: GroupDescriber<Described>,
+): Promise<Described[]> {
+  const describeOne = async (groupId: string): Promise<Described> => {
+    try {
+      authorizeGroup(services, context, { operation: "Describe", groupId });
+      checkGroupId(groupId);
+      const group = await describe(groupId);
+      if (!includeAuthorizedOperations) return group;
+      return withAuthorizedOperations(services, context, group);
+    } catch (error) {
+      if (error instanceof Refusal) return rejected(groupId, error);
+      throw error;
+    }
+  };
+  return Promise.all([...new Set(groupIds)].map(describeOne));
 }

@@ -1,21 +1,12 @@
 // StreamsGroupDescribe: streams groups with their topologies, members and tasks.
 
-import {
-  type Endpoint,
-  endpoint,
-  GROUP_OPERATIONS,
-  operationBits,
-  type RequestContext,
-} from "@odradek/network";
-import {
-  StreamsGroupDescribe,
-  type StreamsGroupDescribeRequest,
-} from "@odradek/protocol/messages/streams_group_describe";
+import { type Endpoint, endpoint, type RequestContext } from "@odradek/network";
+import { StreamsGroupDescribe } from "@odradek/protocol/messages/streams_group_describe";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { DescribedStreamsGroup } from "../groups/streams/commands.ts";
 import { namedTopics } from "../groups/streams/topology/topology.ts";
-import { authorizeGroup, checkGroupId, type GroupServices } from "./group_requests.ts";
-import { checkProtocolEnabled } from "./member_requests.ts";
+import type { GroupServices } from "./group_requests.ts";
+import { checkProtocolEnabled, describeEach } from "./member_requests.ts";
 import type { Services } from "./services.ts";
 
 type DescribeServices = GroupServices & Pick<Services, "config" | "image">;
@@ -27,17 +18,18 @@ export function streamsGroupDescribeEndpoint(services: DescribeServices): Endpoi
   return endpoint(StreamsGroupDescribe, {
     handle: async (request, context) => {
       checkProtocolEnabled(services, "streams");
-      const describeOne = async (groupId: string): Promise<DescribedStreamsGroup> => {
-        try {
-          const group = await describe(services, context, groupId);
-          return { ...group, ...optionalFields(services, context, { ...request, groupId }) };
-        } catch (error) {
-          if (error instanceof Refusal) return rejected(groupId, error);
-          throw error;
-        }
+      const status = request.includeTopologyDescription && {
+        topologyDescriptionStatus: NOT_STORED,
       };
-      // Each group once, so that a small request cannot multiply a large description.
-      return { groups: await Promise.all([...new Set(request.groupIds)].map(describeOne)) };
+      const groups = await describeEach<DescribedStreamsGroup>(services, context, {
+        ...request,
+        describe: async (groupId) => ({
+          ...(await describe(services, context, groupId)),
+          ...status,
+        }),
+        rejected,
+      });
+      return { groups };
     },
     refuse: ({ groupIds }, refusal) => ({ groups: groupIds.map((id) => rejected(id, refusal)) }),
   });
@@ -49,8 +41,6 @@ async function describe(
   context: RequestContext,
   groupId: string,
 ): Promise<DescribedStreamsGroup> {
-  authorizeGroup(services, context, { operation: "Describe", groupId });
-  checkGroupId(groupId);
   const group = await services.groups.query(groupId, { type: "describeStreamsGroup", groupId });
   for (const name of namedTopics(group.topology?.subtopologies ?? [])) {
     if (services.hooks.authorize(context, "Describe", { type: "Topic", name })) continue;
@@ -58,20 +48,6 @@ async function describe(
     throw new Refusal("TOPIC_AUTHORIZATION_FAILED", detail);
   }
   return group;
-}
-
-function optionalFields(
-  { hooks }: DescribeServices,
-  context: RequestContext,
-  request: StreamsGroupDescribeRequest & { readonly groupId: string },
-): Partial<DescribedStreamsGroup> {
-  const resource = { type: "Group", name: request.groupId } as const;
-  const operations = (): number =>
-    operationBits(GROUP_OPERATIONS, (operation) => hooks.allows(context, operation, resource));
-  return {
-    ...(request.includeAuthorizedOperations ? { authorizedOperations: operations() } : undefined),
-    ...(request.includeTopologyDescription ? { topologyDescriptionStatus: NOT_STORED } : undefined),
-  };
 }
 
 function rejected(groupId: string, { code, detail }: Refusal): DescribedStreamsGroup {
