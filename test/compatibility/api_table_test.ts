@@ -12,4 +12,15 @@ test("docs/compatibility.md is what node scripts/write_compatibility.ts writes",
   assert.fixture(page, await withCurrentTables(page));
 });
 
+test("each API that is not served is listed with a reason", async () => {
+  const page = await readFile(PAGE, "utf8");
+  const [, reasons = ""] = /^### APIs that are not served$(.*?)^## /ms.exec(page) ?? [];
+  const listed = [...reasons.matchAll(/^\| (.*?) \|/gm)].flatMap(
+    ([, names = ""]) => names.match(/\b[A-Z][a-z]+[A-Z]\w+/g) ?? [],
+  );
+  const missing = [...page.matchAll(/^\| \d+ \| (\w+) \|.*\*\*no\*\*/gm)].map(([, name]) => name);
+  assert.ok(missing.length > 0);
+  assert.equal(listed.sort(), missing.sort());
+});
+
 test.run();

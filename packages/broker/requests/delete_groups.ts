@@ -1,4 +1,4 @@
-// DeleteGroups: groups without members go, with what they have committed.
+// DeleteGroups: deletes groups without members, and their offsets.
 
 import { type Endpoint, endpoint, type RequestContext } from "@odradek/network";
 import {
@@ -9,12 +9,8 @@ import {
 import { Refusal } from "@odradek/protocol/refusal";
 import { authorizeGroup, type GroupServices } from "./group_requests.ts";
 
-/** As Kafka 4.3: a later version tells why. */
-const VERSIONS = [0, 2] as const;
-
 export function deleteGroupsEndpoint(services: GroupServices): Endpoint {
   return endpoint(DeleteGroups, {
-    versions: VERSIONS,
     handle: (request, context) => handleDeleteGroups(services, request, context),
     refuse: ({ groupsNames }, { code }) => ({
       results: groupsNames.map((groupId) => ({ groupId, errorCode: code })),
@@ -37,7 +33,7 @@ async function remove(services: GroupServices, context: RequestContext, groupId:
     const { errorCode } = await services.groups.ask(groupId, { type: "deleteGroup", groupId });
     return { groupId, errorCode };
   } catch (error) {
-    if (error instanceof Refusal) return { groupId, errorCode: error.code };
-    throw error;
+    if (!(error instanceof Refusal)) throw error;
+    return { groupId, errorCode: error.code, errorMessage: error.detail ?? null };
   }
 }
