@@ -25,6 +25,8 @@ export interface GroupSettings {
 export interface ConsumerGroupSettings {
   readonly sessionTimeout: OverridableSetting;
   readonly heartbeatInterval: OverridableSetting;
+  /** The heartbeat interval around a rebalance; null: the same as at other times. */
+  readonly rebalanceHeartbeatMs: number | null;
   readonly assignmentInterval: OverridableSetting;
   readonly membersMax: number;
   /** Never empty; the first is the default. */
@@ -41,6 +43,7 @@ export function consumerGroupSettings(config: ResolvedConfig): ConsumerGroupSett
   return {
     sessionTimeout: overridableSetting("consumer.session.timeout.ms", config),
     heartbeatInterval: overridableSetting("consumer.heartbeat.interval.ms", config),
+    rebalanceHeartbeatMs: config.value("odradek.group.rebalance.heartbeat.interval.ms"),
     assignmentInterval: overridableSetting("consumer.assignment.interval.ms", config),
     membersMax: config.value("group.consumer.max.size"),
     assignors: enabledAssignors(config),

@@ -22,6 +22,7 @@ export const ConsumerGroupHeartbeat = api({
   name: "ConsumerGroupHeartbeat",
   versions: [0, 1],
   flexibleSince: 0,
+  isFrequent: true,
   request: {
     groupId: string,
     /** Empty: new, the coordinator makes an id (version 0). */

@@ -65,6 +65,7 @@ export const StreamsGroupHeartbeat = api({
   name: "StreamsGroupHeartbeat",
   versions: [0, 1],
   flexibleSince: 0,
+  isFrequent: true,
   request: {
     groupId: string,
     /** Made by the member. */

@@ -47,6 +47,8 @@ export interface CoordinatorRecordDefinition<
   readonly value: {
     readonly versions: VersionBounds;
     readonly flexibleSince?: number;
+    /** As `SchemaDefinition.isFrequent`. */
+    readonly isFrequent?: boolean;
     readonly fields: V;
   };
 }

@@ -7,7 +7,7 @@ export type Steps<T> = Generator<undefined, T, undefined>;
 /** A unit is one small operation, such as a map lookup. A step takes about 10 µs. */
 const UNITS_PER_STEP = 128;
 /** Counted in steps, not in time, so that decisions stay deterministic. */
-const INLINE_STEPS_MAX = 100;
+const INLINE_STEPS_MAX = 150;
 /** Runs of this length are sorted in one step. */
 const RUN_LENGTH = 32;
 
@@ -32,7 +32,7 @@ export function runSteps<T>(steps: Steps<T>): T {
   }
 }
 
-/** The result of a computation; undefined if it needs more than about 1 ms. */
+/** The result of a computation; undefined if it needs more than about 1.5 ms. */
 export function runInline<T>(steps: Steps<T>): T | undefined {
   for (let i = 0; i <= INLINE_STEPS_MAX; i++) {
     const step = steps.next();

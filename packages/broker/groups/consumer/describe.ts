@@ -1,12 +1,18 @@
 // ConsumerGroupDescribe: the epochs of a consumer group, and its members with their assignments.
 
-import type { Uuid } from "@odradek/base";
 import { errors } from "@odradek/protocol/errors";
 import { Refusal } from "@odradek/protocol/refusal";
+import type { TopicAssignment } from "../assignors/assignor.ts";
 import { compareStrings } from "../assignors/steps.ts";
 import { type GroupsState, groupOf } from "../state.ts";
 import type { DescribeConsumerGroupQuery, DescribedConsumerGroup } from "./commands.ts";
-import { type ConsumerGroup, type ConsumerGroupMember, NO_TARGET, stateOf } from "./group.ts";
+import {
+  type ConsumerGroup,
+  type ConsumerGroupMember,
+  heldPartitions,
+  NO_TARGET,
+  stateOf,
+} from "./group.ts";
 import { preferredAssignor } from "./subscriptions.ts";
 
 const MEMBER_TYPES = { classic: 0, consumer: 1 } as const;
@@ -41,11 +47,6 @@ function describeMember(
   { targets }: ConsumerGroup,
   member: ConsumerGroupMember,
 ): DescribedConsumerGroup["members"][number] {
-  // A member is responsible for a partition until it has revoked it.
-  const held = new Map<Uuid, number[]>();
-  for (const [topicId, epochs] of [...member.assigned, ...member.revoking]) {
-    held.set(topicId, [...(held.get(topicId) ?? []), ...epochs.keys()]);
-  }
   return {
     memberId: member.id,
     instanceId: member.instanceId,
@@ -55,17 +56,17 @@ function describeMember(
     clientHost: member.clientHost,
     subscribedTopicNames: [...member.topics],
     subscribedTopicRegex: member.pattern,
-    assignment: describePartitions(held),
+    assignment: describePartitions(heldPartitions(member)),
     targetAssignment: describePartitions(targets.get(member.id) ?? NO_TARGET),
     memberType: member.classic === null ? MEMBER_TYPES.consumer : MEMBER_TYPES.classic,
   };
 }
 
-function describePartitions(byTopic: ReadonlyMap<Uuid, readonly number[]>) {
+function describePartitions(byTopic: TopicAssignment) {
   const topicPartitions = [...byTopic].map(([topicId, partitions]) => ({
     topicId,
     topicName: "",
-    partitions: [...partitions],
+    partitions,
   }));
   return { topicPartitions };
 }

@@ -6,6 +6,8 @@
 
 import type { Uuid } from "@odradek/base";
 import { type ClusterImage, PersistentMap } from "@odradek/metadata";
+import { unionOf } from "../assignments/assignment.ts";
+import { INITIAL_EPOCH } from "../assignments/epochs.ts";
 import type { TopicAssignment } from "../assignors/assignor.ts";
 import type { OfferedProtocol } from "../classic/group.ts";
 import { type PartitionEpochs, NO_HOLDERS, type PartitionHolders } from "./holders.ts";
@@ -119,9 +121,9 @@ const NO_TOPICS: ReadonlySet<string> = new Set();
 const EMPTY_GROUP: ConsumerGroup = {
   type: "consumer",
   id: "",
-  epoch: 1,
+  epoch: INITIAL_EPOCH,
   metadataHash: 0n,
-  assignmentEpoch: 1,
+  assignmentEpoch: INITIAL_EPOCH,
   assignedMs: 0,
   members: PersistentMap.empty(),
   targets: PersistentMap.empty(),
@@ -182,6 +184,12 @@ export function staticMember(
 
 export function hasOnlyClassicMembers({ members }: ConsumerGroup): boolean {
   return members.values().every(({ classic }) => classic !== null);
+}
+
+/** A member is responsible for a partition until it has revoked it. */
+export function heldPartitions({ assigned, revoking }: ConsumerGroupMember): TopicAssignment {
+  const held = [...unionOf(assigned, revoking)];
+  return new Map(held.map(([topicId, { partitions }]) => [topicId, partitions]));
 }
 
 /** The epoch at which a member got a partition that it holds; undefined if it does not. */

@@ -2,6 +2,8 @@
 
 import { errors } from "@odradek/protocol/errors";
 import { Refusal } from "@odradek/protocol/refusal";
+import { isPartOf, isSameAssignment, withEpoch } from "../assignments/assignment.ts";
+import { nextHeartbeatMs } from "../assignments/epochs.ts";
 import type { DecisionDraft } from "../decision_draft.ts";
 import { cancelMemberTimer } from "../member_timers.ts";
 import { upgrade } from "../migration/upgrade.ts";
@@ -27,15 +29,12 @@ import {
   updateMember,
 } from "./members.ts";
 import { startPatternScan } from "./patterns.ts";
-import { hasSamePartitions, reconcile } from "./reconcile.ts";
+import { type OwnedPartitions, parseOwned, reconcile } from "./reconcile.ts";
 import { currentAssignmentRecord } from "./records.ts";
 import { removeMembers } from "./removal.ts";
 import { updateTargets } from "./targets.ts";
 
 type MemberRequest = ConsumerHeartbeatCommand["request"];
-
-/** The heartbeat interval while a background assignment is in progress. */
-const ASSIGNING_INTERVAL_MS = 500;
 
 /** Throws Refusal with the errors of ConsumerGroupHeartbeat. */
 export function decideConsumerHeartbeat(
@@ -43,14 +42,17 @@ export function decideConsumerHeartbeat(
   command: ConsumerHeartbeatCommand,
 ): void {
   const { request } = command;
-  const { groupId, memberId, memberEpoch, topicPartitions: owned } = request;
+  const { groupId, memberId, memberEpoch } = request;
   const mustRebalance = memberEpoch === JOIN_EPOCH && claimGroupId(draft, groupId);
   const found = draft.groupOf("consumer", groupId);
   if (found === undefined) throw missingGroup(draft.state, groupId);
   if (memberEpoch < JOIN_EPOCH) return leave(draft, found, request);
   checkCapacity(draft, found, request);
+  const owned = parseOwned(request.topicPartitions);
   const before =
-    memberEpoch === JOIN_EPOCH ? joiningMember(draft, found, request) : knownMember(found, request);
+    memberEpoch === JOIN_EPOCH
+      ? joiningMember(draft, found, request)
+      : knownMember(found, request, owned);
   const after = withReported(before, command);
   if (before.classic !== null) cancelClassicTimers(draft, groupId, memberId);
   const update = { before, after, mustRebalance };
@@ -60,12 +62,12 @@ export function decideConsumerHeartbeat(
   const group = current(draft, groupId);
   const member = reconcile(draft, group, { member: after, owned, hasSubscriptionChanged });
   renewMemberSession(draft, groupId, member);
-  const isSent = isFull(request) || !hasSamePartitions(before.assigned, member.assigned);
+  const isSent = isFull(request) || !isSameAssignment(before.assigned, member.assigned);
   draft.reply(draft.call, {
     errorCode: errors.NONE.code,
     memberId,
     memberEpoch: member.epoch,
-    heartbeatIntervalMs: heartbeatIntervalOf(draft, group),
+    heartbeatIntervalMs: heartbeatIntervalOf(draft, group, member),
     assignment: isSent ? assignmentOf(member) : null,
     patternsToResolve,
   });
@@ -108,17 +110,19 @@ function joiningMember(
   return replaceStaticMember(draft, group, { old, memberId });
 }
 
-function knownMember(group: ConsumerGroup, request: MemberRequest): ConsumerGroupMember {
-  const { memberEpoch, topicPartitions: owned } = request;
+function knownMember(
+  group: ConsumerGroup,
+  request: MemberRequest,
+  owned: OwnedPartitions,
+): ConsumerGroupMember {
+  const { memberEpoch } = request;
   const member = requireMember(group, request);
   if (memberEpoch === member.epoch) return member;
   const hasMissedResponse =
     memberEpoch < member.epoch &&
     memberEpoch === member.previousEpoch &&
-    owned?.every(({ topicId, partitions }) => {
-      const assigned = member.assigned.get(topicId);
-      return assigned !== undefined && partitions.every((partition) => assigned.has(partition));
-    });
+    owned !== null &&
+    isPartOf(owned, member.assigned);
   if (hasMissedResponse) return member;
   throw new Refusal(
     "FENCED_MEMBER_EPOCH",
@@ -158,16 +162,24 @@ function isFull(request: MemberRequest): boolean {
   return hasSubscription && request.rebalanceTimeoutMs !== -1 && request.topicPartitions !== null;
 }
 
-function heartbeatIntervalOf({ image, settings }: DecisionDraft, group: ConsumerGroup): number {
-  const intervalMs = groupSetting(image, group.id, settings.consumer.heartbeatInterval);
-  const isAssigning = group.pendingAssignment !== undefined;
-  return isAssigning ? Math.min(intervalMs, ASSIGNING_INTERVAL_MS) : intervalMs;
+function heartbeatIntervalOf(
+  { image, now, settings: { consumer } }: DecisionDraft,
+  group: ConsumerGroup,
+  member: ConsumerGroupMember,
+): number {
+  return nextHeartbeatMs({
+    intervalMs: groupSetting(image, group.id, consumer.heartbeatInterval),
+    rebalanceIntervalMs: consumer.rebalanceHeartbeatMs,
+    isAssigning: group.pendingAssignment !== undefined,
+    isSettled: member.state === "stable" && member.epoch === group.epoch,
+    assignmentAgeMs: now - group.assignedMs,
+  });
 }
 
 function assignmentOf({ assigned }: ConsumerGroupMember) {
-  const topicPartitions = [...assigned].map(([topicId, epochs]) => ({
+  const topicPartitions = [...assigned].map(([topicId, { partitions }]) => ({
     topicId,
-    partitions: [...epochs.keys()].sort((a, b) => a - b),
+    partitions,
   }));
   return { topicPartitions };
 }
@@ -179,12 +191,7 @@ function leave(draft: DecisionDraft, group: ConsumerGroup, request: MemberReques
   draft.reply(draft.call, response);
   if (memberEpoch !== STATIC_LEAVE_EPOCH) return removeMembers(draft, group, new Set([member]));
   // The next incarnation starts at epoch 0 and must be able to commit these partitions.
-  const assigned = new Map(
-    [...member.assigned].map(([topicId, epochs]) => [
-      topicId,
-      new Map(epochs.keys().map((partition) => [partition, JOIN_EPOCH])),
-    ]),
-  );
+  const assigned = withEpoch(member.assigned, JOIN_EPOCH);
   const away = { ...member, epoch: STATIC_LEAVE_EPOCH, assigned, revoking: NO_PARTITIONS };
   draft.write(currentAssignmentRecord(group.id, away));
   cancelMemberTimer(draft, { kind: "rebalance", groupId: group.id, memberId });

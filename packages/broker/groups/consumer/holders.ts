@@ -4,21 +4,38 @@
 // replay, since it has only the last record of each member. Counts do not depend on that order.
 
 import type { Uuid } from "@odradek/base";
-import { PersistentMap } from "@odradek/metadata";
+import { Edit, PersistentMap } from "@odradek/metadata";
+import type { KeyedPartitions } from "../assignments/assignment.ts";
 
 /** By topic id and partition, the member epoch at which the partition was assigned (KIP-1251). */
-export type PartitionEpochs = ReadonlyMap<Uuid, ReadonlyMap<number, number>>;
+export type PartitionEpochs = KeyedPartitions<Uuid>;
 
-/** Counts in chunks of consecutive partitions, so that a change copies little. */
+/**
+ * Counts in chunks of consecutive partitions, so that a change copies little. A chunk ends with
+ * its last count above zero.
+ */
 export type PartitionHolders = PersistentMap<readonly number[]>;
 
 export const NO_HOLDERS: PartitionHolders = PersistentMap.empty();
 
-const CHUNK_BITS = 6;
-const CHUNK_SIZE = 1 << CHUNK_BITS;
+const CHUNK_BITS = 9;
+const CHUNK_MASK = (1 << CHUNK_BITS) - 1;
 
-export function holderCount(holders: PartitionHolders, topicId: Uuid, partition: number): number {
-  return holders.get(keyOf(topicId, partition))?.[partition & (CHUNK_SIZE - 1)] ?? 0;
+/** The number of holders of each partition of a topic. It is fastest in ascending order. */
+export function holderCounts(
+  holders: PartitionHolders,
+  topicId: Uuid,
+): (partition: number) => number {
+  let chunk: readonly number[] = [];
+  let chunkIndex: number | undefined;
+  return (partition) => {
+    if (partition >> CHUNK_BITS !== chunkIndex) {
+      chunkIndex = partition >> CHUNK_BITS;
+      chunk = holders.get(keyOf(topicId, chunkIndex)) ?? [];
+    }
+    const at = partition & CHUNK_MASK;
+    return at < chunk.length ? (chunk[at] as number) : 0;
+  };
 }
 
 /** The counts after one member has replaced the partitions `before` with those `after`. */
@@ -28,31 +45,37 @@ export function withHeld(
   after: readonly PartitionEpochs[],
 ): PartitionHolders {
   const changed = new Map<string, number[]>();
-  const count = (held: PartitionEpochs, change: number): void => {
-    for (const [topicId, partitions] of held) {
-      let chunk: number[] = [];
-      let chunkIndex: number | undefined;
-      for (const partition of partitions.keys()) {
-        if (partition >> CHUNK_BITS !== chunkIndex) {
-          chunkIndex = partition >> CHUNK_BITS;
-          const key = keyOf(topicId, partition);
-          chunk = changed.get(key) ?? holders.get(key)?.slice() ?? new Array(CHUNK_SIZE).fill(0);
-          changed.set(key, chunk);
-        }
-        const at = partition & (CHUNK_SIZE - 1);
-        chunk[at] = (chunk[at] ?? 0) + change;
+  const count = (topicId: Uuid, partitions: readonly number[], change: number): void => {
+    for (let i = 0; i < partitions.length; ) {
+      const chunkIndex = (partitions[i] as number) >> CHUNK_BITS;
+      const key = keyOf(topicId, chunkIndex);
+      const chunk = changed.get(key) ?? holders.get(key)?.slice() ?? [];
+      changed.set(key, chunk);
+      for (; i < partitions.length && (partitions[i] as number) >> CHUNK_BITS === chunkIndex; i++) {
+        const at = (partitions[i] as number) & CHUNK_MASK;
+        while (chunk.length <= at) chunk.push(0);
+        chunk[at] = (chunk[at] as number) + change;
       }
     }
   };
-  for (const held of before) count(held, -1);
-  for (const held of after) count(held, 1);
+  const countChanged = (own: typeof before, others: typeof after, change: number): void => {
+    for (const [i, held] of own.entries()) {
+      for (const [topicId, { partitions }] of held) {
+        if (partitions !== others[i]?.get(topicId)?.partitions) count(topicId, partitions, change);
+      }
+    }
+  };
+  countChanged(before, after, -1);
+  countChanged(after, before, 1);
+  const edit = new Edit();
   let result = holders;
   for (const [key, chunk] of changed) {
-    result = chunk.some((one) => one > 0) ? result.with(key, chunk) : result.without(key);
+    chunk.length = chunk.findLastIndex((one) => one > 0) + 1;
+    result = chunk.length > 0 ? result.with(key, chunk, edit) : result.without(key);
   }
   return result;
 }
 
-function keyOf(topicId: Uuid, partition: number): string {
-  return `${topicId}${partition >> CHUNK_BITS}`;
+function keyOf(topicId: Uuid, chunkIndex: number): string {
+  return chunkIndex === 0 ? topicId : `${topicId}${chunkIndex}`;
 }

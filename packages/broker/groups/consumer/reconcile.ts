@@ -4,23 +4,37 @@
 import type { Uuid } from "@odradek/base";
 import type { ClusterImage } from "@odradek/metadata";
 import { Refusal } from "@odradek/protocol/refusal";
+import {
+  differenceOf,
+  intersectionOf,
+  isSameAssignment,
+  mapAssignment,
+  overlaps,
+  parseAssignment,
+  unionOf,
+} from "../assignments/assignment.ts";
+import { SortedPartitions } from "../assignments/sorted_partitions.ts";
 import type { DecisionDraft } from "../decision_draft.ts";
 import { cancelMemberTimer, startMemberTimer } from "../member_timers.ts";
 import {
-  assignmentEpochOf,
   type ConsumerGroup,
   type ConsumerGroupMember,
   isReconciled,
   NO_PARTITIONS,
   NO_TARGET,
 } from "./group.ts";
-import { type PartitionEpochs, holderCount } from "./holders.ts";
+import { type PartitionEpochs, holderCounts } from "./holders.ts";
 import { currentAssignmentRecord } from "./records.ts";
 import { isMemberSubscribed } from "./subscriptions.ts";
 
 /** The partitions that a member reports to own; null: the same as in its last heartbeat. */
-export type OwnedPartitions =
-  readonly { readonly topicId: Uuid; readonly partitions: readonly number[] }[] | null;
+export type OwnedPartitions = PartitionEpochs | null;
+
+export function parseOwned(
+  lists: readonly { readonly topicId: Uuid; readonly partitions: readonly number[] }[] | null,
+): OwnedPartitions {
+  return lists && parseAssignment(lists, ({ topicId }) => topicId);
+}
 
 export interface MemberReport {
   readonly member: ConsumerGroupMember;
@@ -32,8 +46,6 @@ interface Reconciliation extends MemberReport {
   readonly group: ConsumerGroup;
   readonly image: ClusterImage;
 }
-
-type Partitions = Map<Uuid, Map<number, number>>;
 
 /** Takes the next step that the report allows, stores it, and returns the member after it. */
 export function reconcile(
@@ -64,7 +76,7 @@ export function updateRebalanceTimer(
 
 function nextStep(step: Reconciliation): ConsumerGroupMember {
   const { group, member, owned, hasSubscriptionChanged } = step;
-  if (member.state === "unknown" && owned?.length !== 0) {
+  if (member.state === "unknown" && owned?.size !== 0) {
     throw new Refusal(
       "FENCED_MEMBER_EPOCH",
       `A newer broker has stored a state of member ${member.id} that this one does not know: ` +
@@ -79,60 +91,53 @@ function nextStep(step: Reconciliation): ConsumerGroupMember {
 /** Revokes the partitions of topics that the member has left, without waiting for a new target. */
 function withoutUnsubscribed(step: Reconciliation): ConsumerGroupMember {
   const { member, owned } = step;
-  const [assigned, revoked] = split(member.assigned, (topicId) => isSubscribed(step, topicId));
-  if (revoked.size === 0) return member;
-  for (const [topicId, epochs] of member.revoking) {
-    for (const [partition, epoch] of epochs) add(revoked, { topicId, partition }, epoch);
-  }
+  const assigned = mapAssignment(member.assigned, (set, topicId) =>
+    isSubscribed(step, topicId) ? set : undefined,
+  );
+  if (assigned.size === member.assigned.size) return member;
+  const revoked = unionOf(differenceOf(member.assigned, assigned), member.revoking);
   const next = { ...member, previousEpoch: member.epoch, assigned };
   return ownsAny(owned, revoked) ? { ...next, state: "unrevoked", revoking: revoked } : next;
 }
 
 function towardsTarget(step: Reconciliation): ConsumerGroupMember {
   const { group, member, owned } = step;
-  const target = new Map<Uuid, ReadonlySet<number>>();
-  for (const [topicId, partitions] of group.targets.get(member.id) ?? NO_TARGET) {
-    if (isSubscribed(step, topicId)) target.set(topicId, new Set(partitions));
-  }
-  const [assigned, revoking] = split(
-    member.assigned,
-    (topicId, partition) => target.get(topicId)?.has(partition) === true,
+  const epoch = group.assignmentEpoch;
+  const target = mapAssignment(group.targets.get(member.id) ?? NO_TARGET, (partitions, topicId) =>
+    isSubscribed(step, topicId) ? SortedPartitions.of(partitions, epoch) : undefined,
   );
+  const kept = intersectionOf(member.assigned, target);
+  const revoking = differenceOf(member.assigned, target);
   const previousEpoch = member.epoch;
   if (revoking.size > 0 && ownsAny(owned, revoking)) {
-    return { ...member, state: "unrevoked", previousEpoch, assigned, revoking };
+    return { ...member, state: "unrevoked", previousEpoch, assigned: kept, revoking };
   }
-  const epoch = group.assignmentEpoch;
-  let state: ConsumerGroupMember["state"] = "stable";
-  for (const [topicId, partitions] of target) {
-    for (const partition of partitions) {
-      if (assigned.get(topicId)?.has(partition) === true) continue;
-      if (isHeldByOther(group, member, { topicId, partition })) state = "unreleased";
-      else add(assigned, { topicId, partition }, epoch);
-    }
-  }
+  const missing = differenceOf(target, kept);
+  const free = mapAssignment(missing, (set, topicId) => set.filter(isFree(group, member, topicId)));
+  const state = isSameAssignment(free, missing) ? "stable" : "unreleased";
+  const assigned = unionOf(kept, free);
   return { ...member, state, epoch, previousEpoch, assigned, revoking: NO_PARTITIONS };
 }
 
 /** Whether another member still holds a partition of the member's target. */
 export function isWaitingForOthers(group: ConsumerGroup, member: ConsumerGroupMember): boolean {
-  return [...(group.targets.get(member.id) ?? NO_TARGET)].some(([topicId, partitions]) =>
-    partitions.some((partition) => isHeldByOther(group, member, { topicId, partition })),
+  return [...(group.targets.get(member.id) ?? NO_TARGET)].some(
+    ([topicId, partitions]) => !partitions.every(isFree(group, member, topicId)),
   );
 }
 
-interface TargetPartition {
-  readonly topicId: Uuid;
-  readonly partition: number;
-}
-
-function isHeldByOther(
+/** A test of whether no other member holds a partition of a topic. */
+function isFree(
   { holders }: ConsumerGroup,
   member: ConsumerGroupMember,
-  { topicId, partition }: TargetPartition,
-): boolean {
-  const own = assignmentEpochOf(member, topicId, partition) === undefined ? 0 : 1;
-  return holderCount(holders, topicId, partition) > own;
+  topicId: Uuid,
+): (partition: number) => boolean {
+  const countOf = holderCounts(holders, topicId);
+  const own = [member.assigned, member.revoking].flatMap((held) => held.get(topicId) ?? []);
+  return (partition) => {
+    const count = countOf(partition);
+    return count === 0 || (count === 1 && own.some((set) => set.has(partition)));
+  };
 }
 
 function isSubscribed({ group, member, image }: Reconciliation, topicId: Uuid): boolean {
@@ -141,28 +146,7 @@ function isSubscribed({ group, member, image }: Reconciliation, topicId: Uuid): 
 }
 
 function ownsAny(owned: OwnedPartitions, held: PartitionEpochs): boolean {
-  if (owned === null) return true;
-  return owned.some(({ topicId, partitions }) =>
-    partitions.some((partition) => held.get(topicId)?.has(partition)),
-  );
-}
-
-/** The partitions that are kept, and the others. */
-function split(
-  held: PartitionEpochs,
-  isKept: (topicId: Uuid, partition: number) => boolean,
-): [Partitions, Partitions] {
-  const parts: [Partitions, Partitions] = [new Map(), new Map()];
-  for (const [topicId, epochs] of held) {
-    for (const [partition, epoch] of epochs) {
-      add(parts[isKept(topicId, partition) ? 0 : 1], { topicId, partition }, epoch);
-    }
-  }
-  return parts;
-}
-
-function add(held: Partitions, { topicId, partition }: TargetPartition, epoch: number): void {
-  held.set(topicId, (held.get(topicId) ?? new Map()).set(partition, epoch));
+  return owned === null || overlaps(owned, held);
 }
 
 function hasSameProgress(a: ConsumerGroupMember, b: ConsumerGroupMember): boolean {
@@ -170,16 +154,7 @@ function hasSameProgress(a: ConsumerGroupMember, b: ConsumerGroupMember): boolea
     a.epoch === b.epoch &&
     a.previousEpoch === b.previousEpoch &&
     a.state === b.state &&
-    hasSamePartitions(a.assigned, b.assigned) &&
-    hasSamePartitions(a.revoking, b.revoking)
+    isSameAssignment(a.assigned, b.assigned) &&
+    isSameAssignment(a.revoking, b.revoking)
   );
-}
-
-export function hasSamePartitions(a: PartitionEpochs, b: PartitionEpochs): boolean {
-  if (a === b) return true;
-  if (a.size !== b.size) return false;
-  return a.entries().every(([topicId, epochs]) => {
-    const other = b.get(topicId);
-    return other?.size === epochs.size && epochs.keys().every((one) => other.has(one));
-  });
 }

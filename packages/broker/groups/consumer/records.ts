@@ -53,7 +53,7 @@ export function targetRecord(
 ): GroupRecord {
   const topicPartitions = [...target].map(([topicId, some]) => ({
     topicId,
-    partitions: [...some],
+    partitions: some as number[],
   }));
   return {
     type: "ConsumerGroupTargetAssignmentMember",
@@ -79,10 +79,11 @@ export function currentAssignmentRecord(groupId: string, member: ConsumerGroupMe
 }
 
 function storedPartitions(held: PartitionEpochs) {
-  return [...held].map(([topicId, epochs]) => {
-    const partitions = [...epochs.keys()].sort((a, b) => a - b);
-    return { topicId, partitions, assignmentEpochs: partitions.map((one) => epochs.get(one) ?? 0) };
-  });
+  return [...held].map(([topicId, { partitions, epochs }]) => ({
+    topicId,
+    partitions: partitions as number[],
+    assignmentEpochs: epochs as number[],
+  }));
 }
 
 export interface PatternMatches {

@@ -3,6 +3,9 @@
 import { safeInteger, type Uuid } from "@odradek/base";
 import type { PersistentMap } from "@odradek/metadata";
 import type { GroupRecord } from "@odradek/protocol/schemas/group/mod";
+import { parseAssignment } from "../assignments/assignment.ts";
+import { INITIAL_EPOCH } from "../assignments/epochs.ts";
+import { ascending } from "../assignments/sorted_partitions.ts";
 import type { GroupStorage } from "../group_storage.ts";
 import {
   type ConsumerGroup,
@@ -35,7 +38,7 @@ function applyRecord(group: ConsumerGroup, record: ConsumerRecord): ConsumerGrou
     case "ConsumerGroupMemberMetadata":
       return applyMember(group, record);
     case "ConsumerGroupTargetAssignmentMetadata": {
-      const { assignmentEpoch = -1, assignmentTimestamp = 0n } = record.value ?? {};
+      const { assignmentEpoch = INITIAL_EPOCH, assignmentTimestamp = 0n } = record.value ?? {};
       return { ...group, assignmentEpoch, assignedMs: safeInteger(assignmentTimestamp) };
     }
     case "ConsumerGroupTargetAssignmentMember":
@@ -127,11 +130,10 @@ function applyTarget(
   { key: { memberId }, value }: RecordOf<"TargetAssignmentMember">,
 ): ConsumerGroup {
   if (value === null) return { ...group, targets: group.targets.without(memberId) };
-  const target = new Map<Uuid, number[]>();
+  const target = new Map<Uuid, readonly number[]>();
   for (const { topicId, partitions } of value.topicPartitions) {
     // Kafka writes partitions in hash order.
-    const sorted = partitions.toSorted((a, b) => a - b);
-    if (sorted.length > 0) target.set(topicId, sorted);
+    if (partitions.length > 0) target.set(topicId, ascending(partitions));
   }
   return { ...group, targets: group.targets.with(memberId, target) };
 }
@@ -149,8 +151,8 @@ function applyCurrentAssignment(
     epoch,
     previousEpoch: value?.previousMemberEpoch ?? LEAVE_EPOCH,
     state: MEMBER_STATES[value?.state ?? 0] ?? "unknown",
-    assigned: heldPartitions(value?.assignedPartitions ?? [], epoch),
-    revoking: heldPartitions(value?.partitionsPendingRevocation ?? [], epoch),
+    assigned: parsePartitions(value?.assignedPartitions ?? [], epoch),
+    revoking: parsePartitions(value?.partitionsPendingRevocation ?? [], epoch),
   };
   const holders = withHeld(
     group.holders,
@@ -165,16 +167,9 @@ type StoredPartitions = NonNullable<
 >["assignedPartitions"];
 
 /** Records from before assignment epochs (KIP-1251) count as assigned at the member's epoch. */
-function heldPartitions(stored: StoredPartitions, memberEpoch: number): PartitionEpochs {
+function parsePartitions(stored: StoredPartitions, memberEpoch: number): PartitionEpochs {
   if (stored.length === 0) return NO_PARTITIONS;
-  const held = new Map<Uuid, Map<number, number>>();
-  for (const { topicId, partitions, assignmentEpochs } of stored) {
-    const epochs = assignmentEpochs?.length === partitions.length ? assignmentEpochs : [];
-    const fallback = Math.max(memberEpoch, 0);
-    if (partitions.length === 0) continue;
-    held.set(topicId, new Map(partitions.map((one, i) => [one, epochs[i] ?? fallback])));
-  }
-  return held;
+  return parseAssignment(stored, ({ topicId }) => topicId, Math.max(memberEpoch, 0));
 }
 
 function applyPattern(

@@ -6,6 +6,7 @@
 // each partition, and the epoch shows that the assignment is incomplete.
 
 import { assert } from "@odradek/base";
+import { type ClusterImage, topicNamed } from "@odradek/metadata";
 import type { AssignorMember } from "../assignors/assignor.ts";
 import { ASSIGNORS } from "../assignors/mod.ts";
 import { runInline, type Steps, WorkMeter } from "../assignors/steps.ts";
@@ -15,10 +16,12 @@ import type { TargetChange, TargetsComputedCommand } from "./commands.ts";
 import { type AssignmentJob, type ConsumerGroup, NO_TARGET, staticMember } from "./group.ts";
 import { current } from "./members.ts";
 import { assignmentEpochRecord, targetRecord } from "./records.ts";
-import { preferredAssignor } from "./subscriptions.ts";
+import { preferredAssignor, subscribedTopics } from "./subscriptions.ts";
 
 /** A heartbeat's records must fit into one batch, so larger groups always use the background. */
 const INLINE_MEMBERS_MAX = 200;
+/** With more partitions, an attempt within the decision would only waste its time. */
+const INLINE_PARTITIONS_MAX = 2000;
 /** The work of one decision, in partitions: about a millisecond. */
 const WRITE_WORK_MAX = 5000;
 /** The work of one record, apart from its partitions. */
@@ -32,7 +35,7 @@ export function updateTargets(draft: DecisionDraft, group: ConsumerGroup): void 
   // A clock that was set back must not delay the assignment.
   if (now >= group.assignedMs && now < group.assignedMs + intervalMs) return;
   const job = { group, image, assignor: preferredAssignor(group, settings.consumer.assignors) };
-  const isSmall = group.members.size <= INLINE_MEMBERS_MAX;
+  const isSmall = group.members.size <= INLINE_MEMBERS_MAX && hasFewPartitions(group, image);
   const changes = isSmall ? runInline(computeTargets(job)) : undefined;
   if (changes === undefined) {
     draft.put({ ...group, pendingAssignment: job });
@@ -41,6 +44,16 @@ export function updateTargets(draft: DecisionDraft, group: ConsumerGroup): void 
   }
   for (const { memberId, target } of changes) draft.write(targetRecord(group.id, memberId, target));
   draft.write(assignmentEpochRecord(group.id, group.epoch, now));
+}
+
+function hasFewPartitions(group: ConsumerGroup, image: ClusterImage): boolean {
+  let count = 0;
+  return subscribedTopics(group)
+    .values()
+    .every((name) => {
+      count += topicNamed(image, name)?.partitions.length ?? 0;
+      return count <= INLINE_PARTITIONS_MAX;
+    });
 }
 
 export function* computeTargets({ group, assignor, image }: AssignmentJob): Steps<TargetChange[]> {

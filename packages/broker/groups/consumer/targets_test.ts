@@ -73,4 +73,12 @@ test("the result for a group that has become empty is dropped", () => {
   assert.equal(bench.newRecords(), []);
 });
 
+test("100 members of 1,000 partitions get their assignment without a further heartbeat", () => {
+  const bench = new ConsumerGroupBench({ "group.consumer.assignment.interval.ms": "1000" });
+  bench.image = imageWith({ t: 1000 });
+  for (let i = 0; i < 100; i++) bench.joinAs(`m${i}`);
+  bench.pass(1000);
+  assert.is(bench.beat("m0", 2).assigned?.length, 10);
+});
+
 test.run();

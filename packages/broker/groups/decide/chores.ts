@@ -1,14 +1,19 @@
-// What is done for a group without being asked: sessions begin again after loading, old offsets and
-// empty groups go, and so do offsets of deleted topics.
+// Decisions that no client requests: timers start after loading, and expired offsets, empty groups
+// and the offsets of deleted topics are deleted.
 
 import { ZERO_UUID } from "@odradek/base";
+import { INITIAL_EPOCH, RESTART_EPOCH } from "../assignments/epochs.ts";
 import type { DeletedTopic, GroupChore } from "../commands.ts";
+import { epochRecord } from "../consumer/records.ts";
+import { cancelMemberTimers } from "../member_timers.ts";
 import { expiredOffsets } from "../offsets/expiry.ts";
 import type { StoredOffset } from "../offsets/offset_table.ts";
 import { allOffsets } from "../offsets/group_offsets.ts";
 import { typeOf } from "../group_types.ts";
 import { offsetTombstone } from "../records.ts";
-import { offsetsOf } from "../state.ts";
+import { type GroupOfType, offsetsOf } from "../state.ts";
+import { emptyStreamsGroup } from "../streams/group.ts";
+import { streamsGroupRecord } from "../streams/records.ts";
 import type { DecisionDraft } from "../decision_draft.ts";
 
 type Chore<Type> = Extract<GroupChore, { readonly type: Type }>;
@@ -26,6 +31,20 @@ export function decideExpire(draft: DecisionDraft, { groupId }: Chore<"expire">)
     draft.write(offsetTombstone(groupId, one));
   }
   if (!draft.state.offsets.has(groupId) && typeOf(group).mayExpire(group)) draft.releaseId(groupId);
+  else if (group.type !== "classic") restartEpochs(draft, group);
+}
+
+/** Replaces a group whose epoch would soon overflow with an empty one, which its members rejoin. */
+function restartEpochs(draft: DecisionDraft, group: GroupOfType<"consumer" | "streams">): void {
+  if (typeOf(group).overview(group).epoch < RESTART_EPOCH) return;
+  const { id: groupId } = group;
+  for (const [memberId] of group.members) cancelMemberTimers(draft, groupId, memberId);
+  draft.releaseId(groupId);
+  draft.write(
+    group.type === "consumer"
+      ? epochRecord(groupId, INITIAL_EPOCH, 0n)
+      : streamsGroupRecord(groupId, emptyStreamsGroup(groupId).metadata),
+  );
 }
 
 export function decideForgetTopics(

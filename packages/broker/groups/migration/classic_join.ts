@@ -20,7 +20,7 @@ import {
   requireMember,
   updateMember,
 } from "../consumer/members.ts";
-import { reconcile } from "../consumer/reconcile.ts";
+import { parseOwned, reconcile } from "../consumer/reconcile.ts";
 import { updateTargets } from "../consumer/targets.ts";
 import type { DecisionDraft } from "../decision_draft.ts";
 import { cancelMemberTimer, startMemberTimer } from "../member_timers.ts";
@@ -58,7 +58,7 @@ export function joinConsumerGroup(
   };
   const hasSubscriptionChanged = updateMember(draft, current(draft, groupId), { before, after });
   updateTargets(draft, current(draft, groupId));
-  const owned = byTopicId(subscription.ownedPartitions, draft.image);
+  const owned = parseOwned(byTopicId(subscription.ownedPartitions, draft.image));
   const report = { member: after, owned, hasSubscriptionChanged };
   const member = reconcile(draft, current(draft, groupId), report);
   draft.reply(draft.call, {

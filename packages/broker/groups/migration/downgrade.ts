@@ -1,7 +1,9 @@
 // Converts a consumer group to a classic group when only classic members remain.
 
+import { CONFIG_RESOURCE, configKey } from "@odradek/metadata";
 import { BATCH_HEADER_BYTES } from "@odradek/protocol/records/batch";
 import { sizeOf } from "../../coordinators/runtime/batch_draft.ts";
+import { OFFSETS_TOPIC } from "../../internal_topics/definitions.ts";
 import {
   type ClassicGroup,
   type ClassicMember,
@@ -17,7 +19,7 @@ import { renewSession } from "../classic/sessions.ts";
 import {
   type ConsumerGroup,
   type ConsumerGroupMember,
-  NO_TARGET,
+  heldPartitions,
   stateOf,
 } from "../consumer/group.ts";
 import { consumerGroupTombstones } from "../consumer/records.ts";
@@ -42,7 +44,7 @@ export function downgrade(
   const record = groupRecord(mustRebalance ? { ...classic, leader: null } : classic, draft.now);
   const records = [...draft.records, ...consumerGroupTombstones(group), record];
   const bytes = BATCH_HEADER_BYTES + sizeOf(records.map(encodeGroupRecord));
-  if (bytes > draft.settings.batchBytesMax) return false;
+  if (bytes > batchBytesMax(draft)) return false;
   for (const { id } of group.members.values()) cancelMemberTimers(draft, group.id, id);
   draft.releaseId(group.id);
   draft.write(record);
@@ -52,6 +54,12 @@ export function downgrade(
   if (mustRebalance) prepareRebalance(draft, converted);
   else draft.put(converted);
   return true;
+}
+
+/** Records above the limit would be rejected, and the leaving members would stay forever. */
+function batchBytesMax({ image, settings }: DecisionDraft): number {
+  const overrides = image.configs.get(configKey(CONFIG_RESOURCE.topic, OFFSETS_TOPIC.name));
+  return Number(overrides?.get("max.message.bytes") ?? settings.batchBytesMax);
 }
 
 function classicGroupOf(
@@ -80,11 +88,10 @@ function classicGroupOf(
   if (!supports(unassigned, CONSUMER_PROTOCOL_TYPE, first.protocols)) return undefined;
   const protocol = chosenProtocol(unassigned);
   const assigned = members.map((member) => {
-    const target = group.targets.get(member.id) ?? NO_TARGET;
-    return {
-      ...member,
-      assignment: encodeAssignment(target, metadataFor(member, protocol), image),
-    };
+    // An upgrade during the coming rebalance takes this for what the member owns. Its target could
+    // include partitions that another member still consumes.
+    const held = heldPartitions(group.members.get(member.id) as ConsumerGroupMember);
+    return { ...member, assignment: encodeAssignment(held, metadataFor(member, protocol), image) };
   });
   return { ...withMembers(unassigned, assigned), protocol };
 }

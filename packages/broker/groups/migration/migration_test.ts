@@ -1,5 +1,6 @@
 // Online migration between the classic and the consumer protocol, and groups with both.
 
+import { CONFIG_RESOURCE, configKey } from "@odradek/metadata";
 import { errorName } from "@odradek/protocol/errors";
 import {
   ConsumerProtocolAssignment,
@@ -289,6 +290,53 @@ test("LeaveGroup removes members of both protocols, and reports each one's error
     ["NONE", "UNKNOWN_MEMBER_ID", "FENCED_INSTANCE_ID", "NONE"],
   );
   assert.equal(bench.memberIds, ["a"]);
+});
+
+test("an upgrade right after a downgrade leaves partitions with the members that hold them", () => {
+  const bench = new ConsumerGroupBench();
+  const owner = classicGroup(bench);
+  bench.joinAs("a");
+  const other = new Classic(bench);
+  other.rejoin();
+  assert.equal([owner.owned, other.owned], [ALL, []]);
+  bench.beat("a", -1);
+  assert.is(bench.group.state, "PreparingRebalance");
+  assert.equal(bench.joinAs("b").assigned, []);
+  other.rejoin();
+  assert.equal(other.owned, []);
+});
+
+test("an upgrade withholds the partitions that a cooperative member has yet to revoke", () => {
+  const bench = new ConsumerGroupBench();
+  const member = classicGroup(bench);
+  member.join();
+  assert.is(member.sync({ [member.id]: assignmentOf([0, 1]) }), "NONE");
+  assert.equal(bench.joinAs("a").assigned, []);
+  assert.is(member.beat(), "REBALANCE_IN_PROGRESS");
+  member.rejoin();
+  assert.equal(
+    [member.owned, bench.beat("a", 3).assigned],
+    [
+      [0, 1],
+      ["t2", "t3"],
+    ],
+  );
+  assert.is(kafkaReplayProblem(bench.log), undefined);
+});
+
+test("a downgrade follows the batch limit of the offsets topic, not the broker's", () => {
+  for (const [batchBytesMax, ofTopic, type] of [
+    [1_000_000, "100", "consumer"],
+    [100, "1000000", "classic"],
+  ] as const) {
+    const bench = new ConsumerGroupBench({}, { batchBytesMax });
+    const key = configKey(CONFIG_RESOURCE.topic, "__consumer_offsets");
+    const configs = bench.image.configs.with(key, new Map([["max.message.bytes", ofTopic]]));
+    bench.image = { ...bench.image, configs };
+    mixedGroup(bench);
+    bench.beat("a", -1);
+    assert.is(bench.state.groups.get(groupId)?.type, type);
+  }
 });
 
 test.run();

@@ -3,6 +3,7 @@
 
 import type { Uuid } from "@odradek/base";
 import { Refusal } from "@odradek/protocol/refusal";
+import { mapAssignment, parseAssignment } from "../assignments/assignment.ts";
 import { metadataHash } from "../assignors/metadata_hash.ts";
 import { joinRefused, syncRefused } from "../classic/answers.ts";
 import { type ClassicGroup, type ClassicMember, NO_BYTES } from "../classic/group.ts";
@@ -31,14 +32,15 @@ export function upgrade(draft: DecisionDraft, group: ClassicGroup): void {
   // A joining member gets this epoch until its assignment is computed, and 0 would mean a rejoin.
   const epoch = Math.max(group.generation, JOIN_EPOCH + 1);
   const converter = new MemberConverter(draft, group);
-  const members = [...group.members.values()].map((member) => converter.convert(member));
+  const converted = [...group.members.values()].map((member) => converter.convert(member));
+  const members = converted.map((one) => converter.withRevoking(one));
   interruptRebalance(draft, group);
   draft.releaseId(groupId);
   for (const member of members) draft.write(memberRecord(groupId, member));
   const topics = new Set(members.flatMap((member) => [...member.topics]));
   draft.write(epochRecord(groupId, epoch, metadataHash(topics, draft.image)));
   for (const { id, assigned } of members) {
-    const target = new Map([...assigned].map(([topicId, held]) => [topicId, [...held.keys()]]));
+    const target = new Map([...assigned].map(([topicId, held]) => [topicId, held.partitions]));
     draft.write(targetRecord(groupId, id, target));
   }
   draft.write(assignmentEpochRecord(groupId, epoch, 0));
@@ -80,18 +82,24 @@ function interruptRebalance(draft: DecisionDraft, group: ClassicGroup): void {
   endSyncs(draft, group.id);
 }
 
+interface ConvertedMember {
+  readonly member: ConsumerGroupMember;
+  /** The partitions that it owned when it last joined. */
+  readonly owned: ReturnType<typeof byTopicId>;
+}
+
 class MemberConverter {
   readonly #draft: DecisionDraft;
   readonly #group: ClassicGroup;
   /** The partitions given to a member so far. Kafka cannot load one that has two owners. */
-  readonly #taken = new Set<string>();
+  readonly #taken = new Map<Uuid, Set<number>>();
 
   constructor(draft: DecisionDraft, group: ClassicGroup) {
     this.#draft = draft;
     this.#group = group;
   }
 
-  convert(member: ClassicMember): ConsumerGroupMember {
+  convert(member: ClassicMember): ConvertedMember {
     const group = this.#group;
     const { protocols, sessionTimeoutMs } = member;
     // No protocol is chosen before the group's first generation.
@@ -108,7 +116,7 @@ class MemberConverter {
     if ((assignment.userData?.length ?? 0) > 0) {
       throw cannotUpgrade(group, `its assignor "${group.protocol}" has data that would be lost`);
     }
-    return {
+    const converted: ConsumerGroupMember = {
       ...newMember(member.id),
       instanceId: member.instanceId,
       rackId: subscription.rackId || null,
@@ -121,19 +129,26 @@ class MemberConverter {
       previousEpoch: group.generation,
       assigned: this.#take(byTopicId(assignment.assignedPartitions, this.#draft.image)),
     };
+    return { member: converted, owned: byTopicId(subscription.ownedPartitions, this.#draft.image) };
+  }
+
+  /**
+   * A cooperative rebalance assigns a moving partition to no member, while its owner consumes it
+   * until it rejoins. Call it after all members are converted, since assignments take precedence.
+   */
+  withRevoking({ member, owned }: ConvertedMember): ConsumerGroupMember {
+    const revoking = this.#take(owned);
+    return revoking.size === 0 ? member : { ...member, state: "unrevoked", revoking };
   }
 
   #take(wanted: ReturnType<typeof byTopicId>): ConsumerGroupMember["assigned"] {
-    const assigned = new Map<Uuid, Map<number, number>>();
-    for (const { topicId, partitions } of wanted) {
-      for (const partition of partitions) {
-        const key = `${topicId} ${partition}`;
-        if (this.#taken.has(key)) continue;
-        this.#taken.add(key);
-        const epochs = assigned.get(topicId) ?? new Map<number, number>();
-        assigned.set(topicId, epochs.set(partition, this.#group.generation));
-      }
-    }
-    return assigned;
+    const parsed = parseAssignment(wanted, ({ topicId }) => topicId, this.#group.generation);
+    return mapAssignment(parsed, (set, topicId) => {
+      const taken = this.#taken.get(topicId) ?? new Set<number>();
+      const free = set.filter((partition) => !taken.has(partition));
+      for (const partition of free.partitions) taken.add(partition);
+      this.#taken.set(topicId, taken);
+      return free;
+    });
   }
 }

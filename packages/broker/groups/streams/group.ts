@@ -9,6 +9,7 @@ import type {
   StreamsGroupMemberMetadataValue,
   StreamsGroupMetadataValue,
 } from "@odradek/protocol/schemas/group/mod";
+import { INITIAL_EPOCH } from "../assignments/epochs.ts";
 import type { TaskOffset } from "./assignor/sticky.ts";
 import { NO_TASKS, type Tasks } from "./tasks.ts";
 import type { TopologyPlan } from "./topology/plan.ts";
@@ -75,9 +76,6 @@ export interface TaskAssignmentJob {
   /** The group when the job began. */
   readonly group: StreamsGroup;
 }
-
-/** As in Kafka, both epochs begin at 1, so the first assignment has epoch 2. */
-const INITIAL_EPOCH = 1;
 
 export function emptyStreamsGroup(id: string): StreamsGroup {
   return {

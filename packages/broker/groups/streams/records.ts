@@ -61,17 +61,17 @@ export function currentTasksRecord(key: StreamsMemberKey, current: CurrentTasks)
 
 function withEpochs(set: TaskSet) {
   return taskIdsOf(set).map(({ subtopologyId, partitions }) => {
-    const epochs = set.get(subtopologyId);
-    return {
-      subtopologyId,
-      partitions,
-      assignmentEpochs: partitions.map((p) => epochs?.get(p) ?? 0),
-    };
+    const assignmentEpochs = set.get(subtopologyId)?.epochs as number[];
+    return { subtopologyId, partitions, assignmentEpochs };
   });
 }
 
 function withoutEpochs(set: TaskSet) {
-  return taskIdsOf(set).map((ids) => ({ ...ids, assignmentEpochs: [] }));
+  return taskIdsOf(set).map(({ subtopologyId, partitions }) => ({
+    subtopologyId,
+    partitions,
+    assignmentEpochs: [],
+  }));
 }
 
 /** In the order that Kafka needs to replay them. */

@@ -9,6 +9,8 @@ import {
 export interface StreamsGroupSettings {
   readonly sessionTimeout: OverridableSetting;
   readonly heartbeatInterval: OverridableSetting;
+  /** The heartbeat interval around a rebalance; null: the same as at other times. */
+  readonly rebalanceHeartbeatMs: number | null;
   readonly assignmentInterval: OverridableSetting;
   readonly initialRebalanceDelay: OverridableSetting;
   readonly standbyReplicas: OverridableSetting;
@@ -23,6 +25,7 @@ export function streamsGroupSettings(config: ResolvedConfig): StreamsGroupSettin
   return {
     sessionTimeout: overridableSetting("streams.session.timeout.ms", config),
     heartbeatInterval: overridableSetting("streams.heartbeat.interval.ms", config),
+    rebalanceHeartbeatMs: config.value("odradek.group.rebalance.heartbeat.interval.ms"),
     assignmentInterval: overridableSetting("streams.assignment.interval.ms", config),
     initialRebalanceDelay: overridableSetting("streams.initial.rebalance.delay.ms", config),
     standbyReplicas: overridableSetting("streams.num.standby.replicas", config),

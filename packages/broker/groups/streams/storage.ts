@@ -4,6 +4,7 @@
 
 import { safeInteger } from "@odradek/base";
 import type { StreamsGroupCurrentMemberAssignmentValue } from "@odradek/protocol/schemas/group/mod";
+import { INITIAL_EPOCH } from "../assignments/epochs.ts";
 import { LEAVE_EPOCH } from "../consumer/group.ts";
 import type { GroupStorage } from "../group_storage.ts";
 import {
@@ -33,7 +34,7 @@ function applyRecord(group: StreamsGroup, record: StreamsRecord): StreamsGroup |
       return { ...group, topology: value ?? undefined, checked: undefined };
     case "StreamsGroupTargetAssignmentMetadata": {
       const assignedMs = safeInteger(value?.assignmentTimestamp ?? 0n);
-      return { ...group, assignmentEpoch: value?.assignmentEpoch ?? 0, assignedMs };
+      return { ...group, assignmentEpoch: value?.assignmentEpoch ?? INITIAL_EPOCH, assignedMs };
     }
     case "StreamsGroupTargetAssignmentMember":
       if (value === null) return { ...group, targets: group.targets.without(key.memberId) };

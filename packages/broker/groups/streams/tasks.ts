@@ -1,12 +1,19 @@
 // Sets of tasks. A task is one partition of a subtopology, and a member holds it in one role.
 
-import { compareStrings } from "../assignors/steps.ts";
+import {
+  type KeyedPartitions,
+  isPartOf,
+  isSameAssignment,
+  overlaps,
+  parseAssignment,
+  partitionCount,
+} from "../assignments/assignment.ts";
 
 /**
- * Partitions by subtopology id; no entry is empty. The value of a partition is its assignment epoch
- * if it is an active task of a current assignment, and has no meaning otherwise.
+ * Partitions by subtopology id. Assignment epochs have a meaning only for the active tasks of a
+ * current assignment.
  */
-export type TaskSet = ReadonlyMap<string, ReadonlyMap<number, number>>;
+export type TaskSet = KeyedPartitions<string>;
 
 export const TASK_ROLES = ["active", "standby", "warmup"] as const;
 export type TaskRole = (typeof TASK_ROLES)[number];
@@ -28,99 +35,43 @@ export function byRole<T>(compute: (role: TaskRole) => T): { readonly [Role in T
   return { active: compute("active"), standby: compute("standby"), warmup: compute("warmup") };
 }
 
-export function hasTask(set: TaskSet, subtopologyId: string, partition: number): boolean {
-  return set.get(subtopologyId)?.has(partition) === true;
-}
-
-export function addTask(
-  set: Map<string, Map<number, number>>,
-  { subtopologyId, partition }: { readonly subtopologyId: string; readonly partition: number },
-  epoch = 0,
-): void {
-  const partitions = set.get(subtopologyId);
-  if (partitions === undefined) set.set(subtopologyId, new Map([[partition, epoch]]));
-  else partitions.set(partition, epoch);
-}
-
-export function filterTasks(
-  set: TaskSet,
-  isKept: (subtopologyId: string, partition: number) => boolean,
-): TaskSet {
-  const kept = new Map<string, Map<number, number>>();
-  for (const [subtopologyId, partitions] of set) {
-    for (const [partition, epoch] of partitions) {
-      if (isKept(subtopologyId, partition)) addTask(kept, { subtopologyId, partition }, epoch);
-    }
-  }
-  return kept;
-}
-
-/** `set` with the tasks of `added`, which get an assignment epoch. */
-export function withTasks(set: TaskSet, added: TaskSet, epoch: number): TaskSet {
-  const all = new Map(set);
-  for (const [subtopologyId, partitions] of added) {
-    const merged = new Map(set.get(subtopologyId));
-    for (const partition of partitions.keys()) merged.set(partition, epoch);
-    all.set(subtopologyId, merged);
-  }
-  return all;
-}
-
 export function hasNoTasks(tasks: Tasks): boolean {
   return TASK_ROLES.every((role) => tasks[role].size === 0);
 }
 
 /** Whether `outer` has each task of `inner` in the same role. */
 export function containsTasks(outer: Tasks, inner: Tasks): boolean {
-  return !someTask(inner, (role, id, partition) => !hasTask(outer[role], id, partition));
+  return TASK_ROLES.every((role) => isPartOf(inner[role], outer[role]));
 }
 
 /** Whether both have a task in the same role. */
 export function shareTasks(a: Tasks, b: Tasks): boolean {
-  return someTask(a, (role, id, partition) => hasTask(b[role], id, partition));
+  return TASK_ROLES.some((role) => overlaps(a[role], b[role]));
 }
 
 /** Ignores assignment epochs. */
 export function isSameTasks(a: Tasks, b: Tasks): boolean {
-  return a === b || (containsTasks(a, b) && containsTasks(b, a));
-}
-
-function someTask(
-  tasks: Tasks,
-  isMatch: (role: TaskRole, subtopologyId: string, partition: number) => boolean,
-): boolean {
-  for (const role of TASK_ROLES) {
-    for (const [subtopologyId, partitions] of tasks[role]) {
-      for (const partition of partitions.keys()) {
-        if (isMatch(role, subtopologyId, partition)) return true;
-      }
-    }
-  }
-  return false;
+  return a === b || TASK_ROLES.every((role) => isSameAssignment(a[role], b[role]));
 }
 
 /** `epoch` is the assignment epoch of tasks whose entry has none, as in records of Kafka 4.1. */
 export function parseTaskLists(lists: TaskLists, epoch = 0): Tasks {
   return byRole((role) => {
-    const set = new Map<string, Map<number, number>>();
-    for (const { subtopologyId, partitions, assignmentEpochs } of lists[`${role}Tasks`]) {
-      const epochs = assignmentEpochs?.length === partitions.length ? assignmentEpochs : [];
-      for (const [i, partition] of partitions.entries()) {
-        addTask(set, { subtopologyId, partition }, epochs[i] ?? epoch);
-      }
-    }
-    return set;
+    const list = lists[`${role}Tasks`];
+    return list.length === 0 ? NO_TASKS[role] : parseAssignment(list, subtopologyOf, epoch);
   });
+}
+
+function subtopologyOf({ subtopologyId }: TaskIds): string {
+  return subtopologyId;
 }
 
 /** Sorted by subtopology id and partition. */
 export function taskIdsOf(set: TaskSet): TaskIds[] {
-  return [...set]
-    .sort(([a], [b]) => compareStrings(a, b))
-    .map(([subtopologyId, partitions]) => ({
-      subtopologyId,
-      partitions: [...partitions.keys()].sort((a, b) => a - b),
-    }));
+  return [...set.keys()].sort().map((subtopologyId) => ({
+    subtopologyId,
+    partitions: set.get(subtopologyId)?.partitions as number[],
+  }));
 }
 
 export function taskListsOf({ active, standby, warmup }: Tasks): TaskLists {
@@ -132,7 +83,5 @@ export function taskListsOf({ active, standby, warmup }: Tasks): TaskLists {
 }
 
 export function countTasks(tasks: Tasks): number {
-  let count = 0;
-  for (const role of TASK_ROLES) for (const { size } of tasks[role].values()) count += size;
-  return count;
+  return TASK_ROLES.reduce((sum, role) => sum + partitionCount(tasks[role]), 0);
 }

@@ -23,8 +23,9 @@ export class ProcessLoad {
 export interface MemberLoad {
   readonly id: string;
   readonly process: ProcessLoad;
-  readonly active: Map<string, Map<number, number>>;
-  readonly standby: Map<string, Map<number, number>>;
+  /** Partitions by subtopology id, in the order of their assignment. */
+  readonly active: Map<string, number[]>;
+  readonly standby: Map<string, number[]>;
   taskCount: number;
 }
 

@@ -4,8 +4,9 @@
 // An active task goes to the member that runs it, else to one that has its state, else to the least
 // loaded member. Standby tasks follow in the same way, never in a process that has the task.
 
+import { SortedPartitions } from "../../assignments/sorted_partitions.ts";
 import { compareStrings, type Steps, sortSteps, WorkMeter } from "../../assignors/steps.ts";
-import { addTask, NO_TASKS, type Tasks, type TaskSet } from "../tasks.ts";
+import { NO_TASKS, type Tasks, type TaskSet } from "../tasks.ts";
 import type { SubtopologyPlan } from "../topology/plan.ts";
 import { LoadQueue, type MemberLoad, ProcessLoad, TaskQuota } from "./loads.ts";
 
@@ -86,8 +87,14 @@ class TaskPlacement {
     for (let rest = subtopologies, partition = 0; rest.length > 0; partition++) {
       rest = rest.filter(({ taskCount }) => partition < taskCount);
       for (const { id: subtopologyId, isStateful } of rest) {
-        const unassigned = { previousOwner: undefined, holders: [], processes: [] };
-        const task: Task = { subtopologyId, partition, isStateful, ...unassigned };
+        const task: Task = {
+          subtopologyId,
+          partition,
+          isStateful,
+          previousOwner: undefined,
+          holders: [],
+          processes: [],
+        };
         this.#bySubtopology.get(subtopologyId)?.push(task);
         this.#byPartition.push(task);
         if (this.#meter.isDue(3)) yield;
@@ -167,17 +174,31 @@ class TaskPlacement {
 
   *targets(): Steps<Map<string, Tasks>> {
     const targets = new Map<string, Tasks>();
-    for (const { id, active, standby } of this.#members) {
-      targets.set(id, { ...NO_TASKS, active, standby });
+    for (const member of this.#members) {
+      const active = yield* this.#sorted(member.active);
+      const standby = yield* this.#sorted(member.standby);
+      targets.set(member.id, { ...NO_TASKS, active, standby });
       if (this.#meter.isDue(2)) yield;
     }
     return targets;
   }
 
+  *#sorted(tasks: ReadonlyMap<string, readonly number[]>): Steps<TaskSet> {
+    const sorted = new Map<string, SortedPartitions>();
+    for (const [subtopologyId, partitions] of tasks) {
+      sorted.set(subtopologyId, SortedPartitions.of(partitions));
+      if (this.#meter.isDue(partitions.length)) yield;
+    }
+    return sorted;
+  }
+
   /** The first member that receives a task runs it, and later ones are its standbys. */
   #assign(task: Task, member: MemberLoad): void {
     const isActive = task.processes.length === 0;
-    addTask(isActive ? member.active : member.standby, task);
+    const tasks = isActive ? member.active : member.standby;
+    const partitions = tasks.get(task.subtopologyId);
+    if (partitions === undefined) tasks.set(task.subtopologyId, [task.partition]);
+    else partitions.push(task.partition);
     task.processes.push(member.process);
     member.taskCount++;
     member.process.taskCount++;

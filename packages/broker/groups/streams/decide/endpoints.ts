@@ -2,8 +2,10 @@
 
 import { type ClusterImage, topicNamed } from "@odradek/metadata";
 import type { StreamsGroupHeartbeatResponse } from "@odradek/protocol/messages/streams_group_heartbeat";
-import type { StreamsGroup } from "../group.ts";
-import { filterTasks, NO_TASKS, type TaskSet, taskIdsOf, withTasks } from "../tasks.ts";
+import { differenceOf, mapAssignment, unionOf } from "../../assignments/assignment.ts";
+import { SortedPartitions } from "../../assignments/sorted_partitions.ts";
+import type { StreamsGroup, StreamsMember } from "../group.ts";
+import { NO_TASKS, type TaskSet, taskIdsOf } from "../tasks.ts";
 import { inputTopics } from "../topology/topology.ts";
 
 type Endpoints = NonNullable<StreamsGroupHeartbeatResponse["partitionsByUserEndpoint"]>;
@@ -25,22 +27,36 @@ export function endpointsOf(group: StreamsGroup, callerId: string, image: Cluste
   );
   if (listed.length === 0) return [];
   listed.sort((a, b) => Number(a.id === callerId) - Number(b.id === callerId));
-  const running = new Map<string, Set<number>>();
-  for (const [id, partitions] of members.flatMap(({ current }) => [...current.assigned.active])) {
-    const all = running.get(id) ?? new Set();
-    for (const partition of partitions.keys()) all.add(partition);
-    running.set(id, all);
-  }
+  const runningOf = runningTasks(members);
   const partitionsOf = inputPartitions(group, image);
   return listed.map(({ id, userEndpoint, assigned: { active, standby, warmup } }) => {
     const target = group.targets.get(id) ?? NO_TASKS;
-    const arriving = filterTasks(target.active, (one, p) => running.get(one)?.has(p) !== true);
+    const arriving = mapAssignment(differenceOf(target.active, active), (set, subtopologyId) =>
+      set.difference(runningOf(subtopologyId)),
+    );
     return {
       userEndpoint,
-      activePartitions: partitionsOf(withTasks(active, arriving, 0)),
-      standbyPartitions: partitionsOf(withTasks(standby, warmup, 0)),
+      activePartitions: partitionsOf(unionOf(active, arriving)),
+      standbyPartitions: partitionsOf(unionOf(standby, warmup)),
     };
   });
+}
+
+/** The active tasks of all members in a subtopology, collected on first use. */
+function runningTasks(members: readonly StreamsMember[]): (id: string) => SortedPartitions {
+  const known = new Map<string, SortedPartitions>();
+  return (id) => {
+    let running = known.get(id);
+    if (running === undefined) {
+      const all: number[] = [];
+      for (const { current } of members) {
+        for (const one of current.assigned.active.get(id)?.partitions ?? []) all.push(one);
+      }
+      running = SortedPartitions.of(all);
+      known.set(id, running);
+    }
+    return running;
+  };
 }
 
 /** Maps tasks to the partitions that they read, without those that a narrower topic lacks. */
@@ -51,11 +67,15 @@ function inputPartitions({ topology }: StreamsGroup, image: ClusterImage) {
       inputTopics(subtopology).flatMap((name) => topicNamed(image, name) ?? []),
     ]),
   );
-  return (tasks: TaskSet): Endpoints[number]["activePartitions"] =>
-    taskIdsOf(tasks).flatMap(({ subtopologyId, partitions: all }) =>
-      (inputs.get(subtopologyId) ?? []).flatMap((topic) => {
-        const partitions = all.filter((partition) => partition < topic.partitions.length);
-        return partitions.length === 0 ? [] : [{ topic: topic.name, partitions }];
-      }),
-    );
+  return (tasks: TaskSet): Endpoints[number]["activePartitions"] => {
+    const listed = [];
+    for (const { subtopologyId, partitions: all } of taskIdsOf(tasks)) {
+      for (const topic of inputs.get(subtopologyId) ?? []) {
+        const exists = (partition: number): boolean => partition < topic.partitions.length;
+        const partitions = exists(all.at(-1) ?? 0) ? all : all.filter(exists);
+        if (partitions.length > 0) listed.push({ topic: topic.name, partitions });
+      }
+    }
+    return listed;
+  };
 }

@@ -154,4 +154,11 @@ test("a known member that takes over an instance id is removed first", () => {
   assert.equal(brief(bench.joinAs("b", { instanceId: "i", processId: "p-a" })), [4, "0,1,2,3|"]);
 });
 
+test("a static member rejoins with its id after it was fenced or missed the response", () => {
+  const bench = new StreamsBench();
+  bench.joinPair({ instanceId: "i" });
+  assert.is(bench.beat("a", { memberEpoch: 9, instanceId: "i" }).error, "FENCED_MEMBER_EPOCH");
+  assert.equal(brief(bench.joinAs("a", { instanceId: "i" })), [3, "0,1|"]);
+});
+
 test.run();

@@ -3,6 +3,7 @@
 
 import type { StreamsGroupHeartbeatRequest } from "@odradek/protocol/messages/streams_group_heartbeat";
 import { Refusal } from "@odradek/protocol/refusal";
+import { withEpoch } from "../../assignments/assignment.ts";
 import type { MemberTimeoutCommand } from "../../commands.ts";
 import { STATIC_LEAVE_EPOCH } from "../../consumer/group.ts";
 import type { DecisionDraft } from "../../decision_draft.ts";
@@ -21,7 +22,7 @@ import {
   streamsMemberTombstones,
   targetTasksRecord,
 } from "../records.ts";
-import { containsTasks, NO_TASKS, type Tasks, withTasks } from "../tasks.ts";
+import { containsTasks, NO_TASKS, type Tasks } from "../tasks.ts";
 import { latest } from "./group_epoch.ts";
 import { resetTargets } from "./targets.ts";
 
@@ -79,6 +80,8 @@ export function admitMember(
     throw new Refusal("GROUP_MAX_SIZE_REACHED", `${detail}; raise group.streams.max.size`);
   }
   if (absent.current.epoch !== STATIC_LEAVE_EPOCH) {
+    // It was fenced, or has missed the response to its join. The error would be fatal.
+    if (absent === known) return known;
     const detail = `Instance id ${instanceId} is in use by member ${absent.id}`;
     throw new Refusal("UNRELEASED_INSTANCE_ID", `${detail}, which must leave or time out first`);
   }
@@ -94,7 +97,7 @@ export function admitMember(
 /** A static member keeps its tasks until its session ends. Its successor commits from epoch 0. */
 export function suspendMember(draft: DecisionDraft, groupId: string, member: StreamsMember): void {
   const { assigned } = member.current;
-  const active = withTasks(assigned.active, assigned.active, 0);
+  const active = withEpoch(assigned.active, 0);
   const released = { assigned: { ...assigned, active }, revoking: NO_TASKS };
   const key = { groupId, memberId: member.id };
   draft.write(

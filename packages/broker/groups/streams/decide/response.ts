@@ -1,6 +1,7 @@
 // The response to a StreamsGroupHeartbeat.
 
 import type { StreamsGroupHeartbeatResponse } from "@odradek/protocol/messages/streams_group_heartbeat";
+import { nextHeartbeatMs } from "../../assignments/epochs.ts";
 import type { DecisionDraft } from "../../decision_draft.ts";
 import { groupSetting } from "../../settings.ts";
 import type { StreamsHeartbeatCommand, StreamsHeartbeatReply } from "../commands.ts";
@@ -39,17 +40,24 @@ export function emptyStreamsResponse(): StreamsGroupHeartbeatResponse {
 }
 
 export function heartbeatReply(
-  { image, settings: { streams } }: DecisionDraft,
+  { image, now, settings: { streams } }: DecisionDraft,
   { version }: StreamsHeartbeatCommand,
   contents: ResponseContents,
 ): StreamsHeartbeatReply {
   const { group, member, hasTasks, hasEndpoints } = contents;
   const recoveryLag = groupSetting(image, group.id, streams.acceptableRecoveryLag);
+  const heartbeatIntervalMs = nextHeartbeatMs({
+    intervalMs: groupSetting(image, group.id, streams.heartbeatInterval),
+    rebalanceIntervalMs: streams.rebalanceHeartbeatMs,
+    isAssigning: group.pendingAssignment !== undefined,
+    isSettled: member.current.state === "stable" && member.current.epoch === group.metadata.epoch,
+    assignmentAgeMs: now - group.assignedMs,
+  });
   return {
     errorCode: 0,
     memberId: member.id,
     memberEpoch: member.current.epoch,
-    heartbeatIntervalMs: groupSetting(image, group.id, streams.heartbeatInterval),
+    heartbeatIntervalMs,
     acceptableRecoveryLagLegacy: 0,
     taskOffsetIntervalMs: groupSetting(image, group.id, streams.taskOffsetInterval),
     acceptableRecoveryLag: BigInt(Math.min(recoveryLag, Number.MAX_SAFE_INTEGER)),

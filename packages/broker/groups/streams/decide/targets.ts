@@ -18,6 +18,8 @@ import { latest, standbyReplicasOf } from "./group_epoch.ts";
 
 /** A heartbeat's records must fit into one batch, so larger groups always use the background. */
 const INLINE_MEMBERS_MAX = 200;
+/** With more tasks, an attempt within the decision would only waste its time. */
+const INLINE_TASKS_MAX = 600;
 /** The work of one decision, in tasks: about a millisecond. */
 const WRITE_WORK_MAX = 2500;
 /** The work of one record, apart from its tasks. */
@@ -64,7 +66,9 @@ export function updateTaskTargets(
     return delayed("streams.assignment.interval.ms");
   }
   const job = { group };
-  const isSmall = group.members.size <= INLINE_MEMBERS_MAX;
+  const plans = [...(group.checked?.plan.subtopologies.values() ?? [])];
+  const taskCount = plans.reduce((sum, plan) => sum + plan.taskCount, 0);
+  const isSmall = group.members.size <= INLINE_MEMBERS_MAX && taskCount <= INLINE_TASKS_MAX;
   const changes = isSmall ? runInline(computeTaskTargets(job)) : undefined;
   if (changes === undefined) {
     draft.put({ ...group, pendingAssignment: job });

@@ -10,6 +10,7 @@ export const ConsumerGroupTargetAssignmentMember = coordinatorRecord({
   value: {
     versions: [0, 0],
     flexibleSince: 0,
+    isFrequent: true,
     fields: {
       topicPartitions: array({ topicId: uuid, partitions: array(int32) }),
     },

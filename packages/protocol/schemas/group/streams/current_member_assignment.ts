@@ -20,6 +20,7 @@ export const StreamsGroupCurrentMemberAssignment = coordinatorRecord({
   value: {
     versions: [0, 0],
     flexibleSince: 0,
+    isFrequent: true,
     fields: {
       /** The group epoch that the member has reached. */
       memberEpoch: int32,

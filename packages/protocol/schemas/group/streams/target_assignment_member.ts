@@ -15,6 +15,7 @@ export const StreamsGroupTargetAssignmentMember = coordinatorRecord({
   value: {
     versions: [0, 0],
     flexibleSince: 0,
+    isFrequent: true,
     fields: {
       activeTasks: array(taskIds),
       standbyTasks: array(taskIds),
