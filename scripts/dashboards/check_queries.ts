@@ -44,7 +44,7 @@ export async function checkQuery(asked: Asked, ask: Ask): Promise<Finding | unde
 }
 
 /** What Grafana makes of a query when everything is chosen. */
-export function chosen(expr: string): string {
+function chosen(expr: string): string {
   return expr
     .replaceAll(`cluster="$cluster"`, `cluster=~".*"`)
     .replaceAll(`"$broker"`, `".*"`)
