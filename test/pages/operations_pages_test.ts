@@ -109,6 +109,17 @@ test("the quota and scrubbing settings are accepted", async (context) => {
   await runShell(context, await blockWith("docs/scrubbing.md", "odradek.scrub.bytes.per.second"));
 });
 
+test("a topic is changed and truncated, and a group's offsets are reset", async (context) => {
+  const consume = "odradek consume --topic orders --group billing --from-beginning --max-messages";
+  await runShell(context, "odradek topics --create --topic orders --partitions 1\n");
+  await runShell(context, `seq 0 3 | odradek produce --topic orders\n${consume} 4\n`);
+  await runShell(context, await blockWith("docs/cli.md", "delete-records"));
+  const described = await runShell(context, "odradek topics --describe --topic orders\n");
+  assert.match(described, /PartitionCount: 6.*retention\.ms=86400000/);
+  await runShell(context, await blockWith("docs/cli.md", "--reset-offsets"));
+  assert.match(await runShell(context, `${consume} 2\n`), /^2\n3$/m);
+});
+
 test("a restored backup has the records from before it, and no later ones", async (context) => {
   const produce = (value: string) => `odradek produce --topic kept --value ${value}\n`;
   await runShell(context, `odradek topics --create --topic kept\n${produce("before")}`);
