@@ -1,6 +1,7 @@
 // The chart: each node gets a configuration that it can use, values that do not fit are refused in
 // words, and a change restarts only whom it concerns. Skipped where there is no Helm.
 
+import { dirname } from "node:path";
 import { requiring } from "@odradek/base/testing/requirements";
 import { keyOf } from "@odradek/base/texts/environment.mjs";
 import { readNodeConfig, withReferenced } from "@odradek/metadata/configs/mod";
@@ -8,6 +9,7 @@ import { ALLOWED_URLS } from "@odradek/metadata/configs/sources/java_properties"
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { parse } from "yaml";
+import { blocksOf } from "../../pages/page_session.ts";
 import { renderBeside } from "./looked_up.ts";
 import { CHART, hasHelm, helm, render, type Rendered } from "./rendered.ts";
 
@@ -254,6 +256,29 @@ helmTest("secrets and variables reach all nodes, and no reference can read the s
     assert.throws(() => configOf(rendered, `${set}-0`, reading), /allowlist.* does not allow it/);
   }
   assert.is(secretAt(render(values), "/etc/odradek/secrets/provider.ca"), "provider.ca");
+});
+
+/** The YAML example in a chapter of the manual. */
+async function valuesIn(chapter: string): Promise<object> {
+  const blocks = await blocksOf("docs/kubernetes.md", chapter);
+  return parse(blocks.find(({ language }) => language === "yaml")?.text ?? "");
+}
+
+helmTest("the manual's pools give each zone a node with that rack", async () => {
+  const rendered = render(await valuesIn("Chart values"));
+  const pods = [...rendered.properties.keys()];
+  const racks = pods.map((pod) => configOf(rendered, pod).config.value("broker.rack"));
+  assert.equal(racks, ["a", "b", "c"]);
+});
+
+helmTest("the manual's secrets and variables reach a node", async () => {
+  const rendered = render(await valuesIn("Secrets and environment variables"));
+  const [key, options, ca] = podOf(rendered, "kafka-node").containers[0]?.env.slice(3) ?? [];
+  const environment = { [key?.name ?? ""]: "s3cret", KAFKA_OPTS: options?.value };
+  const { config, loginSources } = configOf(rendered, "kafka-node-0", environment);
+  assert.is(config.settings.get("delegation.token.secret.key")?.text, "s3cret");
+  assert.equal(loginSources.allowedUrls, ["https://id.example.org/keys"]);
+  assert.is(secretAt(rendered, dirname(ca?.value ?? "")), "provider-ca");
 });
 
 const FROM_SECRET = { secret: "a", key: "b" };
