@@ -38,7 +38,8 @@ export function consumerGroupHeartbeatEndpoint(services: HeartbeatServices): End
   return endpoint(ConsumerGroupHeartbeat, {
     handle: async (sent, context) => {
       const request = checked(services, sent, context);
-      const { patternsToResolve, ...response } = await heartbeat(services, request, context);
+      const response = await heartbeat(services, request, context);
+      const { patternsToResolve } = response;
       if (patternsToResolve) resolver.resolve(request.groupId, patternsToResolve, context);
       return response;
     },

@@ -137,6 +137,14 @@ function withReported(
   { request, clientId, clientHost }: ConsumerHeartbeatCommand,
 ): ConsumerGroupMember {
   const { subscribedTopicNames: names, rebalanceTimeoutMs } = request;
+  const isUnchanged =
+    (names ?? request.subscribedTopicRegex ?? request.serverAssignor ?? request.rackId) === null &&
+    (request.instanceId ?? member.instanceId) === member.instanceId &&
+    rebalanceTimeoutMs === -1 &&
+    member.classic === null &&
+    clientId === member.clientId &&
+    clientHost === member.clientHost;
+  if (isUnchanged) return member;
   return {
     ...member,
     instanceId: request.instanceId ?? member.instanceId,

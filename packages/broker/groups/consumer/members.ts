@@ -130,6 +130,7 @@ export function updateMember(
 }
 
 function hasSameMetadata(a: ConsumerGroupMember, b: ConsumerGroupMember): boolean {
+  if (a === b) return true;
   return (
     a.instanceId === b.instanceId &&
     a.rackId === b.rackId &&
