@@ -40,9 +40,14 @@ export const DELETE_MS = 100;
 /** One or three nodes with so many reactors each, over folders of their own. */
 export async function ownSubject(
   reactors: number,
-  { nodes, isTls }: Pick<Options, "nodes" | "isTls">,
+  options: Pick<Options, "nodes" | "isTls"> & { readonly overrides?: readonly string[] },
 ): Promise<Subject> {
-  const overrides = [`odradek.reactors=${reactors}`, `log.segment.delete.delay.ms=${DELETE_MS}`];
+  const { nodes, isTls } = options;
+  const overrides = [
+    `odradek.reactors=${reactors}`,
+    `log.segment.delete.delay.ms=${DELETE_MS}`,
+    ...(options.overrides ?? []),
+  ];
   const started = await (nodes === 1 ? startOne(overrides, isTls) : startThree(overrides));
   return { name: reactors === 1 ? "1 reactor" : `${reactors} reactors`, reactors, ...started };
 }
