@@ -23,6 +23,8 @@ export interface Held extends TopicPartition {
   note: string;
   committed: number | undefined;
   committedNote: string;
+  /** A transaction with an unknown outcome may have committed more. A commit would undo that. */
+  isInDoubt: boolean;
 }
 
 export interface HeldOptions {
@@ -83,7 +85,9 @@ export class HeldPartitions {
           note,
           committed: committed?.offset,
           committedNote: note,
+          isInDoubt: false,
         };
+    held.isInDoubt = false;
     this.#held.set(keyOf(held), held);
     if (held.committed === undefined || isSame) this.#uncommitted.add(held);
     return held;
@@ -136,6 +140,7 @@ export class HeldPartitions {
   moveTo(held: Held, offset: number | undefined): void {
     held.offset = offset;
     held.committed = undefined;
+    held.isInDoubt = false;
     held.note = "";
     held.leaderEpoch = -1;
     this.#uncommitted.add(held);
@@ -160,7 +165,7 @@ export class HeldPartitions {
       const offset = isInHand ? firstUndone(held, inHand) : held.offset;
       const note = isInHand ? "" : held.note;
       const isSame = offset === held.committed && (isInHand || note === held.committedNote);
-      if (offset === undefined || isSame) return [];
+      if (offset === undefined || isSame || held.isInDoubt) return [];
       const place = { topic, partition, offset, leaderEpoch };
       return [note === "" ? place : { ...place, metadata: note }];
     });

@@ -85,6 +85,21 @@ test("close does not wait for a dead letter that cannot be written", async () =>
   }
 });
 
+test("a commit does not undo a dead letter whose outcome is unknown", async () => {
+  const b = new Bench();
+  b.write("ax");
+  b.fake.plan("EndTxn", "lose", 100_000);
+  b.run({ deadLetterTimeoutMs: 600_000 });
+  await b.pass(500);
+  assert.is(b.committed(), 2);
+  // No new producer can find out whether the transaction was committed.
+  b.fake.plan("InitProducerId", "COORDINATOR_LOAD_IN_PROGRESS", 100_000);
+  await b.pass(200_000);
+  b.fake.unplan();
+  await b.pass(20_000);
+  assert.equal([b.fake.log("dead").values(), b.committed(), b.failures], [["x"], 2, []]);
+});
+
 test("dead letters are written without a transaction if there is no coordinator", async () => {
   const b = new Bench();
   b.write("a");

@@ -1,7 +1,7 @@
 // Writes dead letters, and commits in the same transaction that their records are done. So each is
 // there once, whatever is killed or cut off.
 
-import { keyOf } from "@odradek/base";
+import { keyOf, type TopicPartition } from "@odradek/base";
 import { Coordinator } from "../../cluster/coordinator.ts";
 import type { ConsumerRecord } from "../../consumer/record.ts";
 import { Producer } from "../../producer/producer.ts";
@@ -17,6 +17,8 @@ export interface LetterTransactionsOptions extends LetterWay {
   readonly offsetsWith: (records: readonly ConsumerRecord[]) => readonly GroupOffset[];
   /** These records are done. */
   readonly written: (records: readonly ConsumerRecord[]) => void;
+  /** Called when the outcome of a transaction with these partitions becomes unknown, or known. */
+  readonly inDoubt: (partitions: readonly TopicPartition[], isInDoubt: boolean) => void;
 }
 
 /** A transaction whose end is unconfirmed. */
@@ -111,6 +113,12 @@ export class LetterTransactions {
     await producer?.close();
   }
 
+  /** The outcome of the last transaction is known. */
+  #resolve(): void {
+    this.#options.inDoubt(this.#uncertain?.offsets ?? [], false);
+    this.#uncertain = undefined;
+  }
+
   async #commit(producer: Producer, letters: readonly DeadLetter[]): Promise<void> {
     const { offsetsWith, written } = this.#options;
     const records = letters.map(({ record }) => record);
@@ -121,12 +129,13 @@ export class LetterTransactions {
         transaction.commit(this.#reader, offsets);
         const { send } = transaction;
         await Promise.all(letters.map((letter) => sendLetter(letter, this.#options, send)));
+        this.#options.inDoubt(offsets, true);
       });
       written(records);
-      this.#uncertain = undefined;
+      this.#resolve();
     } catch (error) {
       const isOver = !(error instanceof TransactionError) || error.kind === "aborted";
-      if (isOver) this.#uncertain = undefined;
+      if (isOver) this.#resolve();
       throw error;
     }
   }
@@ -139,7 +148,7 @@ export class LetterTransactions {
     const found = await coordinator.persist(() =>
       fetchOffsets(coordinator, offsets, { requireStable: true }),
     );
-    this.#uncertain = undefined;
+    this.#resolve();
     const places = new Set(found.map(placeOf));
     if (!offsets.every((offset) => places.has(placeOf(offset)))) return;
     this.#reader[READING].committed(offsets);

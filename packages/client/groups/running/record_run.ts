@@ -91,6 +91,9 @@ export class RecordRun implements ConcurrentHandlers {
             written: (records) => {
               for (const record of records) this.#works.get(keyOf(record))?.close(record);
             },
+            inDoubt: (partitions, isInDoubt) => {
+              for (const { held } of this.#worksOf(partitions)) held.isInDoubt = isInDoubt;
+            },
           });
     this.#dispatcher = new Dispatcher({
       ...options,
@@ -163,6 +166,8 @@ export class RecordRun implements ConcurrentHandlers {
     const held = all.get(chunk);
     if (held === undefined) return;
     const key = keyOf(chunk);
+    // Only the work that wrote a dead letter can learn its outcome.
+    if (!this.#works.has(key)) held.isInDoubt = false;
     const work = this.#works.get(key) ?? new PartitionWork(held, order);
     this.#works.set(key, work);
     this.#sources.set(key, { work, chunk, records: chunk.records() });
