@@ -4,6 +4,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { GROUP_BUGS } from "../groups/planted_bugs.ts";
 import { SeedProcess } from "../run/seed_process.ts";
 import {
   CLUSTER_BUGS,
@@ -70,6 +71,17 @@ for (const bug of BUGS) {
     }
     assert.ok(bug.caughtBy.length > 0);
     assert.equal(bug.caughtBy.filter((name) => !isThere(name)), []);
+  });
+}
+
+for (const bug of GROUP_BUGS) {
+  test(`planted bugs: ${bug.name} fits its file, and names checkers of groups`, () => {
+    const source = readFileSync(new URL(bug.file, ROOT), "utf8");
+    assert.is.not(withBug(bug, source), source);
+    const ofCommits = ["fenced_commit", "committed_offsets"];
+    const known = ["single_owner", "membership", "convergence", ...ofCommits];
+    assert.ok(bug.caughtBy.length > 0);
+    assert.equal(bug.caughtBy.filter((name) => !known.includes(name)), []);
   });
 }
 

@@ -1,6 +1,7 @@
 // The simulations that there are, by their flag.
 
 import { CLIENT_BUGS } from "../client/planted_bugs.ts";
+import { GROUP_BUGS } from "../groups/planted_bugs.ts";
 import type { PlantedBug } from "../planted/planted_bug.ts";
 import {
   CLUSTER_BUGS,
@@ -62,6 +63,12 @@ export const SIMULATIONS = {
     load: async () => (await import("../client/simulation.ts")).simulateClient,
     planted: CLIENT_BUGS,
     plantedSeeds: 200,
+  },
+  groups: {
+    load: async () => (await import("../groups/simulation.ts")).simulateGroups,
+    planted: GROUP_BUGS,
+    plantedSeeds: 200,
+    hasReactors: true,
   },
 } as const satisfies Readonly<Record<string, Simulation>>;
 
