@@ -1,7 +1,7 @@
 // Finds the coordinator of a key, such as a group id or a transactional id, in any reactor of this
 // broker.
 
-import type { PartitionRef } from "@odradek/base";
+import { Fault, type PartitionRef } from "@odradek/base";
 import type { ClusterImage } from "@odradek/metadata";
 import { Refusal } from "@odradek/protocol/refusal";
 import { type CallOutcome, isRefused } from "../partitions/refused.ts";
@@ -49,18 +49,20 @@ export class Coordinators<T extends CallTypes> {
     claim?: TransactionClaim,
   ): Promise<ReplyTo<T, C>> {
     const { service } = this.#options;
-    return replyOf(await service.ask(this.#partitionOf(key), command, claim)) as ReplyTo<T, C>;
+    const outcome = await service.ask(this.#partitionOf(key), command, claim).catch(refuseStopped);
+    return replyOf(outcome) as ReplyTo<T, C>;
   }
 
   /** Answers a query from the committed state. Rejects with Refusal. */
   async query<Q extends T["query"]>(key: string, query: Q): Promise<ReplyTo<T, Q>> {
     const { service } = this.#options;
-    return replyOf(await service.query(this.#partitionOf(key), query)) as ReplyTo<T, Q>;
+    const outcome = await service.query(this.#partitionOf(key), query).catch(refuseStopped);
+    return replyOf(outcome) as ReplyTo<T, Q>;
   }
 
   /** Asks all coordinators of this kind in the broker. Rejects with Refusal if one refuses. */
   async queryAll<Q extends T["query"]>(query: Q): Promise<ReplyTo<T, Q>[]> {
-    const outcomes = await this.#options.service.queryAll(this.#topic, query);
+    const outcomes = await this.#options.service.queryAll(this.#topic, query).catch(refuseStopped);
     return outcomes.map((outcome) => replyOf(outcome) as ReplyTo<T, Q>);
   }
 
@@ -69,7 +71,7 @@ export class Coordinators<T extends CallTypes> {
    * is committed. Rejects with Refusal.
    */
   async endTransaction(partition: PartitionRef, marker: TransactionMarker): Promise<void> {
-    replyOf(await this.#options.service.endTransaction(partition, marker));
+    replyOf(await this.#options.service.endTransaction(partition, marker).catch(refuseStopped));
   }
 
   #partitionOf(key: string): PartitionRef {
@@ -78,6 +80,12 @@ export class Coordinators<T extends CallTypes> {
     if (place === undefined) throw new Refusal("NOT_COORDINATOR");
     return { topicId: place.topicId, partition: place.partition.partition };
   }
+}
+
+/** During a shutdown, the coordinator's reactor can stop while a call from another is in flight. */
+function refuseStopped(error: unknown): never {
+  const hasStopped = error instanceof Fault && error.kind === "process";
+  throw hasStopped ? new Refusal("NOT_COORDINATOR", error.message) : error;
 }
 
 function replyOf(outcome: CallOutcome<object>): object {

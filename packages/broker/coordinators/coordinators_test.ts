@@ -1,11 +1,12 @@
 // How a request finds the coordinator of its group, and what it hears.
 
-import type { PartitionRef } from "@odradek/base";
+import { Fault, type PartitionRef } from "@odradek/base";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import type { CallOutcome } from "../partitions/refused.ts";
 import { clusterImage, partitionImage, testUuid } from "../testing/images.ts";
 import { Coordinators } from "./coordinators.ts";
+import type { TransactionMarker } from "./fold.ts";
 import { GROUPS } from "./kinds.ts";
 import type { CoordinatorService } from "./service.ts";
 
@@ -62,6 +63,19 @@ test("Coordinators refuse what is refused, and keys before their topic was made"
   assert.is(await refusalOf(refused.ask("g", command)), "GROUP_ID_NOT_FOUND");
   const { asked, groups } = groupsOf({}, clusterImage({}));
   assert.equal([await refusalOf(groups.ask("g", command)), asked], ["NOT_COORDINATOR", []]);
+});
+
+test("a call to a reactor that has stopped gets a retriable error", async () => {
+  const stopped = () => Promise.reject(new Fault("process", "The other reactor has stopped"));
+  const service = { ask: stopped, query: stopped, queryAll: stopped, endTransaction: stopped };
+  const groups = new Coordinators(GROUPS, { service, image: () => IMAGE });
+  const calls = [
+    groups.ask("g", { type: "deleteGroup", groupId: "g" }),
+    groups.query("g", { type: "describeGroup", groupId: "g" }),
+    groups.queryAll({ type: "listGroups", states: [], types: [] }),
+    groups.endTransaction({ topicId: ID, partition: 0 }, {} as TransactionMarker),
+  ];
+  assert.equal(await Promise.all(calls.map(refusalOf)), new Array(4).fill("NOT_COORDINATOR"));
 });
 
 test.run();

@@ -86,7 +86,7 @@ test("a member id that no coordinator can be told of is left to its time", async
   const groups = {
     ask: (_: string, { type }: { type: string }) =>
       type === "abandonId"
-        ? Promise.reject(new Fault("network", "The other reactor has stopped"))
+        ? Promise.reject(new Fault("process", "The other reactor has stopped"))
         : Promise.resolve(joinRefused("MEMBER_ID_REQUIRED", "id")),
   } as unknown as Coordinators<GroupTypes>;
   const [config, random] = [configOf({}), seededRandom(1)];

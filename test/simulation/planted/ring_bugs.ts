@@ -88,7 +88,7 @@ export const RING_BUGS: readonly PlantedBug[] = [
     // No caller waits for an owner that has stopped.
     name: "owner_stopped_unnoticed",
     file: ASKED,
-    text: "    for (const { reject } of pending) reject(stopped());\n",
+    text: "    for (const { reject } of pending) reject(new ReactorStopped());\n",
     instead: "",
     caughtBy: ["stopped"],
   },

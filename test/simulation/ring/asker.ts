@@ -64,7 +64,7 @@ export class Asker {
       .call(this)
       .catch((error: unknown) => {
         // Otherwise a violation that it detected would go unreported.
-        const isStop = error instanceof Fault && error.kind === "network" && this.#isStopped;
+        const isStop = error instanceof Fault && error.kind === "process" && this.#isStopped;
         check(isStop, "answers", `A call fails: ${String(error)}`);
       })
       .finally(() => {

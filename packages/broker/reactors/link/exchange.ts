@@ -1,12 +1,13 @@
 // Carries calls between two reactors by messages. Each end makes calls and answers those of the
 // other one.
 
-import { assert, Bug, Fault, reason } from "@odradek/base";
+import { assert, Bug, reason } from "@odradek/base";
 import type { BeforeTruncate, FileTruncation } from "@odradek/log/disk/windows";
 import type { FetchAnswer, Outcomes, WaitTerms } from "../../partitions/service.ts";
 import { CALL_LIST, callOn, type ReactorCall, type ReactorServices } from "./calls.ts";
 import { CrossingLeases, type ForeignViews } from "./leases.ts";
 import type { LinkFailure, LinkMessage, LinkQuestion, MessageWay } from "./way.ts";
+import { ReactorStopped } from "./reactor_stopped.ts";
 
 /** The metadata that a reactor has applied. */
 export interface FollowedMetadata {
@@ -51,9 +52,9 @@ export class Exchange {
     way.receive({ take: (message) => this.#take(message), ended: () => this.#end() });
   }
 
-  /** Resolves with the answer. Fault "network" if the other reactor has stopped. */
+  /** Resolves with the answer. Rejects with ReactorStopped. */
   ask(call: ReactorCall, args: unknown[]): Promise<unknown> {
-    if (this.#isClosed) return Promise.reject(stopped());
+    if (this.#isClosed) return Promise.reject(new ReactorStopped());
     switch (call.carries) {
       case "batches":
         return this.#ask(call, this.#withKeptBatches(args));
@@ -95,7 +96,7 @@ export class Exchange {
   #end(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    for (const { reject } of this.#asked.values()) reject(stopped());
+    for (const { reject } of this.#asked.values()) reject(new ReactorStopped());
     for (const cancel of this.#cancels.values()) cancel.abort();
     this.#asked.clear();
     this.#leases.end();
@@ -204,8 +205,4 @@ export class Exchange {
 
 function causeOf({ why, isBug }: LinkFailure): Error {
   return isBug ? new Bug(why) : new Error(why);
-}
-
-function stopped(): Fault {
-  return new Fault("network", "The other reactor has stopped");
 }

@@ -1,7 +1,7 @@
 // Runs on reactor 0: samples the load of all reactors, and moves partitions to where `policy.ts`
 // wants them. Partitions of internal topics never move, since their coordinators would reload.
 
-import { Fault, idKeyOf, type NodeId, type PartitionRef, type Timer } from "@odradek/base";
+import { idKeyOf, type NodeId, type PartitionRef, type Timer } from "@odradek/base";
 import type { ClusterImage } from "@odradek/metadata";
 import type { Logger } from "@odradek/network";
 import { internalTopic } from "../../internal_topics/definitions.ts";
@@ -10,6 +10,7 @@ import type { ReactorLoad } from "./load_board.ts";
 import { type MoveOptions, movePartitions } from "./move.ts";
 import { type BalancingOptions, BalancingPolicy, type Split } from "./policy.ts";
 import type { Move } from "./service.ts";
+import { ReactorStopped } from "../link/reactor_stopped.ts";
 
 export interface BalancerOptions extends MoveOptions {
   readonly nodeId: NodeId;
@@ -85,7 +86,7 @@ export class Balancer {
         () => this.start(),
         (error: unknown) => {
           // Another reactor has stopped, and with it the node.
-          if (!(error instanceof Fault && error.kind === "network")) throw error;
+          if (!(error instanceof ReactorStopped)) throw error;
         },
       );
     });

@@ -23,6 +23,7 @@ import { writeFetch, writeRead, writeWait } from "./fetch_frames.ts";
 import type { FetchedPart, FetchedParts, LentPlace, SentPartition } from "./fetched_frames.ts";
 import { FRAME, type FailedAnswer, writeNumber } from "./frames.ts";
 import type { FrameSender } from "./sender.ts";
+import { ReactorStopped } from "../link/reactor_stopped.ts";
 
 /** Those that go over the ring with flat fields. */
 export type HotCalls = Pick<PartitionService, "append" | "fetch" | "waitForData">;
@@ -159,12 +160,12 @@ export class AskedCalls implements HotCalls {
     this.#known?.end();
     const pending = [...this.#pending.values()];
     this.#pending.clear();
-    for (const { reject } of pending) reject(stopped());
+    for (const { reject } of pending) reject(new ReactorStopped());
   }
 
   /** The answer to what is asked next, which has `#lastId`. */
   #next<T>(calls: readonly FetchCall[] = NO_CALLS): Promise<T> {
-    if (this.#isEnded) return Promise.reject(stopped());
+    if (this.#isEnded) return Promise.reject(new ReactorStopped());
     const id = ++this.#lastId;
     return new Promise((resolve, reject) => {
       this.#pending.set(id, { resolve: resolve as Pending["resolve"], reject, calls });
@@ -226,7 +227,3 @@ const BEHIND: Refused = {
   refused: "REQUEST_TIMED_OUT",
   detail: "The partition's thread is overloaded: retry later",
 };
-
-function stopped(): Fault {
-  return new Fault("network", "The other reactor has stopped");
-}

@@ -363,7 +363,7 @@ test("RingLink.end rejects what was asked, and gives back what was lent", async 
   await between({ partitions }, async ({ near, far }) => {
     const failure = async (asked: unknown): Promise<void> => {
       const error = await Promise.resolve(asked).catch((cause: unknown) => cause);
-      assert.ok(error instanceof Fault && error.kind === "network", String(error));
+      assert.ok(error instanceof Fault && error.kind === "process", String(error));
     };
     const [answer] = await near.partitions.fetch([fetch()], LIMITS);
     const { signal } = new AbortController();
