@@ -46,8 +46,9 @@ class Classic {
     const subscription = {
       topics: ["t"],
       ownedPartitions: [{ topic: "t", partitions: this.owned }],
+      generationId: this.generation,
     };
-    const metadata = encodeVersioned(ConsumerProtocolSubscription, subscription, 1);
+    const metadata = encodeVersioned(ConsumerProtocolSubscription, subscription, 2);
     const protocols = command.request.protocols.map(({ name }) => ({ name, metadata }));
     this.#call = this.#bench.ask({ ...command, request: { ...command.request, protocols } });
     this.#bench.pass(0);
@@ -191,6 +192,17 @@ test("an upgrade during a rebalance answers waiting members and keeps what they 
   third.rejoin();
   assert.ok(third.owned.length > 0);
   assert.is(kafkaReplayProblem(bench.log), undefined);
+});
+
+test("an upgrade resolves two claims to a partition by the later generation", () => {
+  const bench = new ConsumerGroupBench({}, { initialRebalanceDelayMs: 3000 });
+  const [stale, owner] = [new Classic(bench), new Classic(bench)];
+  Object.assign(stale, { owned: [0, 1], generation: 4 }).join();
+  Object.assign(owner, { owned: [1, 2], generation: 5 }).join();
+  bench.joinAs("a", { subscribedTopicNames: [] });
+  const heldBy = ({ id }: Classic) =>
+    [...(bench.consumer.members.get(id)?.assigned.values() ?? [])].flatMap((set) => set.partitions);
+  assert.equal([heldBy(stale), heldBy(owner)], [[0], [1, 2]]);
 });
 
 test("an upgrade before the first generation gives every member a positive epoch", () => {

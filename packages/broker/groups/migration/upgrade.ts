@@ -32,7 +32,7 @@ export function upgrade(draft: DecisionDraft, group: ClassicGroup): void {
   // A joining member gets this epoch until its assignment is computed, and 0 would mean a rejoin.
   const epoch = Math.max(group.generation, JOIN_EPOCH + 1);
   const converter = new MemberConverter(draft, group);
-  const converted = [...group.members.values()].map((member) => converter.convert(member));
+  const converted = byPrecedence(group).map((member) => converter.convert(member));
   const members = converted.map((one) => converter.withRevoking(one));
   interruptRebalance(draft, group);
   draft.releaseId(groupId);
@@ -82,6 +82,28 @@ function interruptRebalance(draft: DecisionDraft, group: ClassicGroup): void {
   endSyncs(draft, group.id);
 }
 
+/** Undefined: it is malformed. */
+function subscriptionOf(group: ClassicGroup, { protocols }: ClassicMember) {
+  // No protocol is chosen before the group's first generation.
+  const chosen = protocols.find(({ name }) => name === group.protocol) ?? protocols[0];
+  return readSubscription(chosen?.metadata ?? NO_BYTES);
+}
+
+/**
+ * The order in which members claim partitions. A member without an assignment claims those that it
+ * has reported, which are stale if it has missed a generation (KIP-792).
+ */
+function byPrecedence(group: ClassicGroup): ClassicMember[] {
+  const generationOf = (member: ClassicMember): number =>
+    member.assignment.length > 0
+      ? Number.MAX_SAFE_INTEGER
+      : (subscriptionOf(group, member)?.generationId ?? -1);
+  return [...group.members.values()]
+    .map((member) => ({ member, generation: generationOf(member) }))
+    .sort((a, b) => b.generation - a.generation)
+    .map(({ member }) => member);
+}
+
 interface ConvertedMember {
   readonly member: ConsumerGroupMember;
   /** The partitions that it owned when it last joined. */
@@ -102,9 +124,7 @@ class MemberConverter {
   convert(member: ClassicMember): ConvertedMember {
     const group = this.#group;
     const { protocols, sessionTimeoutMs } = member;
-    // No protocol is chosen before the group's first generation.
-    const chosen = protocols.find(({ name }) => name === group.protocol) ?? protocols[0];
-    const subscription = readSubscription(chosen?.metadata ?? NO_BYTES);
+    const subscription = subscriptionOf(group, member);
     // A rebalance can have discarded the assignment, while a cooperative member keeps consuming.
     const assignment =
       member.assignment.length > 0
