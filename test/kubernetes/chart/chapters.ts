@@ -83,6 +83,17 @@ async function checkAlice(space: Namespace): Promise<void> {
   assert.match(refused, /not allowed|authoriz/i, "alice creates a topic");
 }
 
+/** Nothing is left of nodes 3 and 4, and every partition is fully replicated without them. */
+async function checkShrunk(space: Namespace): Promise<void> {
+  assert.is((await startTimes(space)).size, 3, "pods");
+  assert.not.match(await space.kubectl(["get", "pvc", "--output=name"]), /node-[34]/);
+  const endpoints = ["cluster", "list-endpoints", "--include-fenced-brokers"];
+  const brokers = await inPod(space, "odradek", ...endpoints);
+  assert.equal(brokers.match(/^\d+/gm)?.sort(), ["0", "1", "2"], brokers);
+  const describe = ["odradek", "topics", "--describe"];
+  assert.is(await inPod(space, ...describe, "--under-replicated-partitions"), "");
+}
+
 let firstVoters: readonly string[] = [];
 
 export const CHAPTERS: readonly Chapter[] = [
@@ -124,6 +135,7 @@ export const CHAPTERS: readonly Chapter[] = [
       assert.is(leaders.size, 5, "brokers that lead partitions of a new topic");
     },
   },
+  { title: "Shrink", check: checkShrunk },
   {
     title: "Pod, machine and volume failures",
     async check(space) {
