@@ -11,17 +11,14 @@ export interface CommittedReaderOptions {
   readonly peer: string;
   readonly addresses: string;
   readonly topic: string;
-  /** Whether a line has the key too, and a tab behind it. */
-  readonly withKeys?: boolean;
   readonly take: (line: string) => void;
 }
 
 export function readCommitted(options: CommittedReaderOptions): RestartedProgram {
-  const { name, peer, addresses, topic, withKeys = false, take } = options;
+  const { name, peer, addresses, topic, take } = options;
   const command = [
     ...[peer, "tool", "kafka-console-consumer", "--bootstrap-server", addresses],
     ...["--topic", topic, "--from-beginning", "--isolation-level", "read_committed"],
-    ...["--formatter-property", `print.key=${withKeys}`],
   ];
   const env = { KAFKA_TOOL_OPTS: QUICK_JAVA.join(" ") };
   return new RestartedProgram({ name, command, env, take });

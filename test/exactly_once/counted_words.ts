@@ -1,12 +1,14 @@
 // The words that are counted by the Streams application, and what it tells of them: the counts of
 // each word and window, one by one, 1, 2, 3 …
 
+import { createHash } from "node:crypto";
 import type { Producer } from "@odradek/client";
 import { pause } from "../chaos/settled.ts";
 import type { RestartedProgram } from "./restarted_program.ts";
 
 const WORDS = "ash birch cedar elm fir hazel holly juniper larch lime maple oak".split(" ");
 const WORDS_IN_LINE = 3;
+const BURST_LINES = 5;
 const LINE_EVERY_MS = 100;
 /** As in the program. */
 const WINDOW_MS = 10_000;
@@ -19,7 +21,7 @@ export class CountedWords {
   readonly #producer: Producer;
   readonly #beganMs = Math.floor(Date.now() / WINDOW_MS) * WINDOW_MS;
   readonly #expected = new Map<string, number>();
-  readonly #last = new Map<string, number>();
+  readonly #reported = new Map<string, number[]>();
   readonly #wrong: string[] = [];
   #lines = 0;
 
@@ -34,7 +36,24 @@ export class CountedWords {
     await Promise.all(records.map((record) => this.#producer.send(record)));
   }
 
+  /** Writes the lines in small bursts, so that the application works for some time. */
   async writeLines(count: number): Promise<void> {
+    for (let left = count; left > 0; left -= BURST_LINES) {
+      await this.#writeBurst(Math.min(left, BURST_LINES));
+      await pause(LOOK_MS);
+    }
+  }
+
+  /** A hash of all reported counts, by key and in order. It does not depend on the start time. */
+  digest(): string {
+    const lines = [...this.#reported].map(([key, counts]) => {
+      const [word, windowMs] = key.split("@");
+      return `${word}@${Number(windowMs) - this.#beganMs} ${counts.join()}`;
+    });
+    return createHash("sha256").update(lines.sort().join("\n")).digest("hex").slice(0, 16);
+  }
+
+  async #writeBurst(count: number): Promise<void> {
     const sent: Promise<unknown>[] = [];
     for (let i = 0; i < count; i++) {
       const timestamp = this.#beganMs + this.#lines * LINE_EVERY_MS;
@@ -45,18 +64,17 @@ export class CountedWords {
     await Promise.all(sent);
   }
 
-  take(line: string): void {
-    const [key = "", count] = line.split("\t");
-    const next = (this.#last.get(key) ?? 0) + 1;
-    if (Number(count) !== next) this.#wrong.push(`${key} is ${count} where ${next} should be`);
-    this.#last.set(key, Number(count));
+  take(key: string, count: number): void {
+    const next = this.#last(key) + 1;
+    if (count !== next) this.#wrong.push(`${key} is ${count} where ${next} should be`);
+    this.#reported.set(key, [...(this.#reported.get(key) ?? []), count]);
     this.told++;
   }
 
-  /** Resolves when such a part of what was written is counted. */
-  async settle(part: number, programs: readonly RestartedProgram[]): Promise<void> {
+  /** Resolves when this many counts are reported. */
+  async settle(count: number, programs: readonly RestartedProgram[]): Promise<void> {
     const deadline = Date.now() + PROGRESS_MS_MAX;
-    while (this.told < this.expected * part) {
+    while (this.told < count) {
       if (Date.now() > deadline) {
         const said = programs.map((program) => `${program.name}:\n${program.remarks}`).join("\n");
         throw new Error(`Only ${this.told} of ${this.expected} counts in time\n${said}`);
@@ -67,9 +85,16 @@ export class CountedWords {
 
   problems(): string[] {
     const other = [...this.#expected]
-      .filter(([key, count]) => this.#last.get(key) !== count)
-      .map(([key, count]) => `${key} ends with ${this.#last.get(key)}, not ${count}`);
-    return [...this.#wrong.slice(0, 5), ...other.slice(0, 5)];
+      .filter(([key, count]) => this.#last(key) !== count)
+      .map(([key, count]) => `${key} ends with ${this.#last(key)}, not ${count}`);
+    const unexpected = [...this.#reported.keys()]
+      .filter((key) => !this.#expected.has(key))
+      .map((key) => `${key} is reported, but was not written`);
+    return [this.#wrong, other, unexpected].flatMap((problems) => problems.slice(0, 5));
+  }
+
+  #last(key: string): number {
+    return this.#reported.get(key)?.at(-1) ?? 0;
   }
 
   #expect(word: string, timestamp: number): void {

@@ -21,6 +21,7 @@ export class RestartedProgram {
   readonly failures: string[] = [];
   readonly #options: RestartedProgramOptions;
   readonly #killed = new WeakSet<ChildProcess>();
+  readonly #killOnExit = (): void => void this.#child.kill("SIGKILL");
   #child: ChildProcess;
   #ended: Promise<void>;
   #isStopping = false;
@@ -29,7 +30,7 @@ export class RestartedProgram {
   constructor(options: RestartedProgramOptions) {
     this.#options = options;
     [this.#child, this.#ended] = this.#start();
-    process.once("exit", () => this.#child.kill("SIGKILL"));
+    process.once("exit", this.#killOnExit);
   }
 
   /** The last that it has said. */
@@ -48,12 +49,13 @@ export class RestartedProgram {
   }
 
   /** Stops it permanently. */
-  async stop(): Promise<void> {
+  async stop(signal: "SIGTERM" | "SIGKILL" = "SIGTERM"): Promise<void> {
     this.#isStopping = true;
-    this.#child.kill("SIGTERM");
+    this.#child.kill(signal);
     const timer = setTimeout(() => this.#child.kill("SIGKILL"), STOP_MS_MAX);
     await this.#ended;
     clearTimeout(timer);
+    process.off("exit", this.#killOnExit);
   }
 
   #start(): [ChildProcess, Promise<void>] {
