@@ -1,5 +1,6 @@
 // A client library as the scenario knows it.
 
+import type { ClientGroups } from "./groups/scenarios.ts";
 import type { ClientSecurity } from "./security.ts";
 
 export interface Client {
@@ -10,6 +11,8 @@ export interface Client {
   readonly mayRepeat: boolean;
   /** Absent: no program of ours has transactions with it. */
   readonly transactions?: ClientTransactions | undefined;
+  /** Absent: the library does not have the consumer group protocol (KIP-848), or is not tested. */
+  readonly groups?: ClientGroups | undefined;
   /** Other ways to log in that its program has, beside a password over TLS. */
   readonly logins?: readonly ClientSecurity[];
   /** Into an empty folder. Tells the version. */
@@ -17,6 +20,9 @@ export interface Client {
   /** What runs its program, installed in the folder. */
   command(folder: string): readonly string[];
 }
+
+/** A library whose records and transactions have other tests. */
+export type GroupsOnlyClient = Pick<Client, "name" | "install" | "groups">;
 
 export interface ClientTransactions {
   /** Its reader hides only some of the aborted transactions. */

@@ -1,20 +1,24 @@
 // Installs real clients into temporary folders and runs each through the scenario, on a node of its
-// own, and through its transactions. Whatever cannot be installed has failed.
+// own, through its transactions and through the consumer group protocol. A client that cannot be
+// installed has failed.
 
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { reason } from "@odradek/base";
+import { unusable } from "../command_line.ts";
 import { removeFolder, temporaryFolder, TEST_REACTORS } from "../integration/processes.ts";
 import { KAFKA_LAUNCHER } from "../kafka/launcher.ts";
-import type { Client } from "./client.ts";
-import { nodeClients } from "./node_clients.ts";
+import type { Client, GroupsOnlyClient } from "./client.ts";
+import { GROUP_FEATURES, type GroupsOptions, runGroups } from "./groups/scenarios.ts";
+import { brokerOf } from "./groups/single_node.ts";
+import { nodeClients, ownClient } from "./node_clients.ts";
 import { javaClient, otherClients } from "./other_clients.ts";
 import { runScenario } from "./scenario.ts";
 import { BY_SCRAM } from "./security.ts";
 import { TransactionsBesideKafka } from "./transactions_beside_kafka.ts";
 
-const PARTS = ["records", "transactions"] as const;
+const PARTS = ["records", "transactions", "groups"] as const;
 
 interface Options {
   readonly records: number;
@@ -26,6 +30,7 @@ interface Options {
   readonly isEmbedded: boolean;
   /** Where transactions run. */
   readonly beside: TransactionsBesideKafka | undefined;
+  readonly groups: GroupsOptions;
 }
 
 async function main(): Promise<number> {
@@ -37,25 +42,32 @@ async function main(): Promise<number> {
       secure: { type: "boolean", default: false },
       embedded: { type: "boolean", default: false },
       only: { type: "string", default: PARTS.join(",") },
+      features: { type: "string" },
+      of: { type: "string", default: "ours" },
       /** The script that knows where Kafka's jars are. */
       kafka: { type: "string", default: KAFKA_LAUNCHER },
     },
   });
   const { secure: isSecure, embedded: isEmbedded } = values;
   const parts = isSecure || isEmbedded ? ["records"] : values.only.split(",");
-  const all = [...nodeClients, javaClient(values.kafka), ...otherClients];
-  const wanted = all.filter(({ name, transactions }) =>
-    (positionals.length === 0 || positionals.some((part) => name.includes(part))) &&
-    (parts.includes("records") || transactions !== undefined)
-  );
   const reactors = Number(values.reactors);
+  const features = values.features?.split(",").map((name) => oneOf(GROUP_FEATURES, name));
+  const groups = { broker: brokerOf(values.of), kafka: values.kafka, reactors, features };
+  if ((groups.broker === "Kafka" || features !== undefined) && parts.join() !== "groups") {
+    throw unusable("--of kafka and --features need --only groups");
+  }
+  const all = [...nodeClients, ownClient, javaClient(values.kafka), ...otherClients];
+  const wanted = all.filter((client) =>
+    (positionals.length === 0 || positionals.some((part) => client.name.includes(part))) &&
+    parts.some((part) => hasPart(client, oneOf(PARTS, part)))
+  );
   const hasTransactions = parts.includes("transactions") &&
-    wanted.some(({ transactions }) => transactions !== undefined);
+    wanted.some((client) => hasPart(client, "transactions"));
   await using beside = hasTransactions
     ? await TransactionsBesideKafka.start(values.kafka, reactors)
     : undefined;
   const records = Number(values.records);
-  const options: Options = { records, reactors, parts, isSecure, isEmbedded, beside };
+  const options: Options = { records, reactors, parts, isSecure, isEmbedded, beside, groups };
   let failed = 0;
   for (const client of wanted) {
     const outcome = await tryOne(client, options);
@@ -66,8 +78,18 @@ async function main(): Promise<number> {
   return failed === 0 && wanted.length > 0 ? 0 : 1;
 }
 
-async function tryOne(client: Client, options: Options) {
-  const { records, reactors, parts, isSecure, isEmbedded, beside } = options;
+function oneOf<T extends string>(names: readonly T[], name: string): T {
+  const found = names.find((one) => one === name);
+  if (found === undefined) throw unusable(`Invalid name ${name}: expected ${names.join(", ")}`);
+  return found;
+}
+
+function hasPart(client: Client | GroupsOnlyClient, part: (typeof PARTS)[number]): boolean {
+  if (part === "groups") return client.groups !== undefined;
+  return "command" in client && (part === "records" || client.transactions !== undefined);
+}
+
+async function tryOne(client: Client | GroupsOnlyClient, options: Options) {
   const work = await temporaryFolder("client");
   const folder = join(work, "client");
   let version = "not installed";
@@ -75,17 +97,10 @@ async function tryOne(client: Client, options: Options) {
   try {
     await mkdir(folder);
     version = await client.install(folder);
-    const done: string[] = [];
-    const logins = isSecure ? [BY_SCRAM, ...(client.logins ?? [])] : [undefined];
-    for (const security of parts.includes("records") ? logins : []) {
-      const dataDir = join(work, `data-${done.length}`);
-      const scenario = { client, folder, dataDir, records, reactors, security, isEmbedded };
-      await runScenario(scenario);
-      done.push(...(security === undefined ? client.codecs : [security.name]));
-    }
-    if (beside !== undefined && client.transactions !== undefined) {
-      const fault = await beside.check(client, folder);
-      done.push(fault === undefined ? "transactions" : `transactions (${fault})`);
+    const done = "command" in client ? await recordsAndTransactions(client, folder, options) : [];
+    if (options.parts.includes("groups") && client.groups !== undefined) {
+      const outcomes = await runGroups(client.groups, folder, options.groups);
+      done.push(`consumer protocol: ${outcomes.join(", ")}`);
     }
     const seconds = ((performance.now() - beganMs) / 1000).toFixed(0);
     return { isWell: true, text: `${client.name} ${version}: ${done.join(", ")} (${seconds} s)` };
@@ -94,6 +109,22 @@ async function tryOne(client: Client, options: Options) {
   } finally {
     await removeFolder(work);
   }
+}
+
+async function recordsAndTransactions(client: Client, folder: string, options: Options) {
+  const { records, reactors, parts, isSecure, isEmbedded, beside } = options;
+  const done: string[] = [];
+  const logins = isSecure ? [BY_SCRAM, ...(client.logins ?? [])] : [undefined];
+  for (const security of parts.includes("records") ? logins : []) {
+    const dataDir = join(folder, "..", `data-${done.length}`);
+    await runScenario({ client, folder, dataDir, records, reactors, security, isEmbedded });
+    done.push(...(security === undefined ? client.codecs : [security.name]));
+  }
+  if (beside !== undefined && client.transactions !== undefined) {
+    const fault = await beside.check(client, folder);
+    done.push(fault === undefined ? "transactions" : `transactions (${fault})`);
+  }
+  return done;
 }
 
 process.exit(await main());

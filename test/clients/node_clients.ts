@@ -3,7 +3,8 @@
 import { cp, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import type { Client } from "./client.ts";
+import type { Client, GroupsOnlyClient } from "./client.ts";
+import { GROUP_FEATURES } from "./groups/scenarios.ts";
 import { runCommand } from "./run_command.ts";
 import { BY_TOKEN } from "./security.ts";
 
@@ -29,6 +30,16 @@ export const nodeClients: readonly NodeClient[] = [
       // Version 2.12 hides only the last of those that a fetch brings of a producer.
       showsAborted: true,
     },
+    groups: {
+      command: programCommand("platformatic_kafka_member.mjs"),
+      lacksCallbacks: GROUP_FEATURES,
+      // From dist/clients/consumer/consumer.js and dist/clients/producer/producer.js.
+      lacks: {
+        static: "it leaves with epoch -1, which releases the partitions",
+        patterns: "it subscribes by name only",
+        transactions: "it sends the classic generation instead of the member epoch",
+      },
+    },
     codecs: ["none", "gzip", "snappy", "lz4", "zstd"],
     isDependency: true,
   },
@@ -40,6 +51,15 @@ export const nodeClients: readonly NodeClient[] = [
     command: (folder) => ["node", join(folder, "programs", "node_rdkafka.mjs")],
   },
 ];
+
+export const ownClient: GroupsOnlyClient = {
+  name: "@odradek/client",
+  install: async () => "(this clone)",
+  groups: {
+    command: () => [process.execPath, ...process.execArgv, join(programs, "odradek_member.ts")],
+    matchesPatterns: true,
+  },
+};
 
 function programCommand(program: string): (folder: string) => readonly string[] {
   return (folder) => [process.execPath, join(folder, "programs", program)];

@@ -4,8 +4,10 @@ import { existsSync } from "node:fs";
 import { copyFile, mkdir } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { QUICK_JAVA } from "../exactly_once/committed_reader.ts";
 import { missingKafka } from "../kafka/launcher.ts";
 import type { Client } from "./client.ts";
+import type { ClientGroups } from "./groups/scenarios.ts";
 import { runCommand } from "./run_command.ts";
 import { BY_CERTIFICATE, type ClientSecurity } from "./security.ts";
 
@@ -33,6 +35,7 @@ function python(
   options: {
     readonly file: string;
     readonly transactions?: string;
+    readonly member?: string;
     readonly codecs?: readonly string[];
     readonly mayRepeat?: boolean;
     readonly logins?: readonly ClientSecurity[];
@@ -56,6 +59,7 @@ function python(
     transactions: options.transactions === undefined
       ? undefined
       : { command: run(options.transactions) },
+    groups: options.member === undefined ? undefined : { command: run(options.member) },
   };
 }
 
@@ -63,13 +67,14 @@ function python(
 function go(
   name: string,
   module: string,
-  { file, transactions, mayRepeat = false }: {
+  { file, transactions, groups, mayRepeat = false }: {
     readonly file: string;
     readonly transactions?: string;
+    readonly groups?: Omit<ClientGroups, "command"> & { readonly file: string };
     readonly mayRepeat?: boolean;
   },
 ): Client {
-  const files = transactions === undefined ? [file] : [file, transactions];
+  const files = [file, transactions, groups?.file].filter((one) => one !== undefined);
   const run = (wanted: string) => (folder: string) => [join(folder, basename(wanted, ".go"))];
   return {
     name,
@@ -90,14 +95,15 @@ function go(
     },
     command: run(file),
     transactions: transactions === undefined ? undefined : { command: run(transactions) },
+    groups: groups && { ...groups, command: run(groups.file) },
   };
 }
 
 /** Kafka's own, from the classpath that `--kafka` tells. */
-export function javaClient(peer: string): Client {
+export function javaClient(peer: string): Client & { readonly groups: ClientGroups } {
   let classpath = "";
   const run = (name: string) => (folder: string) =>
-    ["java", "-Xmx200m", "-cp", `${folder}:${classpath}`, name];
+    ["java", ...QUICK_JAVA, "-cp", `${folder}:${classpath}`, name];
   return {
     name: "kafka-clients (Java)",
     codecs: ALL,
@@ -105,8 +111,8 @@ export function javaClient(peer: string): Client {
     async install(folder) {
       if (!existsSync(peer)) throw new Error(missingKafka(peer));
       classpath = (await runCommand(peer, ["classpath"])).trim();
-      const flags = ["-cp", classpath, "-d", folder];
-      const sources = ["JavaClient.java", "JavaTransactions.java"].map(program);
+      const flags = [...QUICK_JAVA.map((flag) => `-J${flag}`), "-cp", classpath, "-d", folder];
+      const sources = ["JavaClient.java", "JavaTransactions.java", "JavaMember.java"].map(program);
       await runCommand("javac", [...flags, ...sources]);
       return /kafka-clients-([\d.]+)\.jar/.exec(
         await runCommand("bash", ["-c", `ls -d ${classpath.replaceAll(":", " ")}`]),
@@ -114,6 +120,7 @@ export function javaClient(peer: string): Client {
     },
     command: run("JavaClient"),
     transactions: { command: run("JavaTransactions") },
+    groups: { command: run("JavaMember") },
   };
 }
 
@@ -130,12 +137,15 @@ export const otherClients: readonly Client[] = [
   python("confluent-kafka", ["confluent-kafka==2.16.1"], {
     file: "confluent_kafka_program.py",
     transactions: "confluent_kafka_transactions.py",
+    member: "confluent_kafka_member.py",
     logins: [BY_CERTIFICATE],
   }),
   python("aiokafka", ["aiokafka==0.14.0", CRAMJAM], { file: "aiokafka_program.py" }),
   go("franz-go", "github.com/twmb/franz-go@v1.22.3", {
     file: "franz_go.go",
     transactions: "franz_go_transactions.go",
+    // A GroupTransactSession reports only the first revocation between two transactions.
+    groups: { file: "franz_go_member.go", lacksCallbacks: ["transactions"] },
   }),
   go("sarama", "github.com/IBM/sarama@v1.61.1", {
     file: "sarama.go",
