@@ -1,0 +1,137 @@
+// Odradek and Apache Kafka take turns on one data directory and port, while the members of consumer
+// groups and of a streams group keep running. Each broker must describe the groups as the other
+// left them, serve their members without a rebalance, and then rebalance them.
+
+import { deepStrictEqual } from "node:assert";
+import { join } from "node:path";
+import { parseArgs } from "node:util";
+import { reason } from "@odradek/base";
+import { type Cluster, connect } from "@odradek/client";
+import { startJavaMembers } from "../../clients/groups/java_members.ts";
+import { Journal } from "../../clients/groups/journal.ts";
+import { expectEqual } from "../../clients/groups/observed_group.ts";
+import { brokerOf, SingleNode } from "../../clients/groups/single_node.ts";
+import { StreamsApplication } from "../../exactly_once/streams_group.ts";
+import { TEST_REACTORS } from "../../integration/processes.ts";
+import { KAFKA_LAUNCHER } from "../../kafka/launcher.ts";
+import { compact, type Tombstones, waitUntilIdle } from "./offsets_log.ts";
+import { consumerGroups, type RunningGroup, streamsGroup } from "./running_groups.ts";
+
+interface Run {
+  readonly node: SingleNode;
+  readonly cluster: Cluster;
+  readonly groups: ReadonlyMap<string, RunningGroup>;
+}
+
+/**
+ * The compaction before each handover. Two runs, one begun by each broker, cover all six cases.
+ * "kept" is last, because a tombstone's first compaction fixes how long it stays.
+ */
+const HANDOVERS: readonly (Tombstones | undefined)[] = [undefined, "removed", "kept"];
+const SETTINGS = ["group.streams.num.standby.replicas=1", "log.cleaner.backoff.ms=500"];
+
+async function main(): Promise<number> {
+  const { values } = parseArgs({
+    options: {
+      first: { type: "string" },
+      reactors: { type: "string", default: TEST_REACTORS },
+      kafka: { type: "string", default: KAFKA_LAUNCHER },
+    },
+  });
+  const { first, reactors, kafka } = values;
+  try {
+    for (const broker of (first === undefined ? ["kafka", "ours"] : [first]).map(brokerOf)) {
+      await using node = await SingleNode.start(broker, { kafka, reactors, settings: SETTINGS });
+      await takeTurns(node, kafka);
+    }
+  } catch (error) {
+    console.log(`FAIL ${reason(error)}`);
+    return 1;
+  }
+  return 0;
+}
+
+async function takeTurns(node: SingleNode, kafka: string): Promise<void> {
+  const { address, folder } = node;
+  await using stack = new AsyncDisposableStack();
+  const cluster = stack.use(connect(address, { onWarning: () => undefined }));
+  const journal = stack.use(new Journal(join(folder, "journal")));
+  const { start: startMember } = stack.use(await startJavaMembers(kafka, folder, journal));
+  const context = { cluster, bootstrap: address, journal, startMember, hasCallbacks: true };
+  const groups = consumerGroups(context);
+  const streams = {
+    cluster,
+    addresses: address,
+    folder,
+    peer: kafka,
+    protocol: "streams",
+  } as const;
+  groups.set("word-counts", streamsGroup(await StreamsApplication.create(streams)));
+  for (const group of groups.values()) stack.use(group);
+  const run = { node, cluster, groups };
+  await rebalance(run);
+  console.log(`${node.broker} has created the groups ${[...groups.keys()].join(", ")}`);
+  for (const tombstones of HANDOVERS) {
+    const from = node.broker;
+    const log =
+      tombstones === undefined
+        ? "not compacted"
+        : await compact(cluster, tombstones, () => work(run));
+    await handOver(run);
+    await rebalance(run);
+    console.log(`ok   ${node.broker} continues the groups of ${from} (${log})`);
+  }
+  expectEqual(`errors in the log of ${node.broker}`, await node.errors(), []);
+}
+
+async function handOver(run: Run): Promise<void> {
+  const { node, cluster } = run;
+  await waitUntilIdle(cluster);
+  const [groups, offsets] = [await descriptions(run), await committedOffsets(run)];
+  expectEqual(`errors in the log of ${node.broker}`, await node.errors(), []);
+  await node.stop();
+  await node.run(node.broker === "Kafka" ? "Odradek" : "Kafka");
+  expectSame(`The groups that ${node.broker} has loaded`, await descriptions(run), groups);
+  expectSame(`The offsets that ${node.broker} has loaded`, await committedOffsets(run), offsets);
+  await work(run);
+  await waitUntilIdle(cluster);
+  expectSame(`The groups that ${node.broker} has served`, await descriptions(run), groups);
+}
+
+async function rebalance(run: Run): Promise<void> {
+  await Promise.all([...run.groups.values()].map((group) => group.rebalance()));
+  await work(run);
+}
+
+async function work({ groups }: Run): Promise<void> {
+  await Promise.all([...groups.values()].map((group) => group.work()));
+}
+
+async function descriptions({ cluster, groups }: Run): Promise<unknown> {
+  const described = await Promise.all([...groups.values()].map((group) => group.describe()));
+  return [described, await cluster.admin.listGroups()];
+}
+
+async function committedOffsets({ cluster, groups }: Run): Promise<unknown> {
+  const ids = [...groups.keys()];
+  return await Promise.all(ids.map(async (id) => [id, await cluster.admin.listGroupOffsets(id)]));
+}
+
+/** The brokers list members, topics and partitions in different orders. */
+function expectSame(what: string, actual: unknown, expected: unknown): void {
+  try {
+    deepStrictEqual(sorted(actual), sorted(expected));
+  } catch (error) {
+    throw new Error(`${what} have changed. ${reason(error)}`, { cause: error });
+  }
+}
+
+function sorted(value: unknown): unknown {
+  return JSON.parse(JSON.stringify(value), (_, part: unknown) =>
+    Array.isArray(part)
+      ? part.toSorted((a, b) => JSON.stringify(a).localeCompare(JSON.stringify(b)))
+      : part,
+  );
+}
+
+process.exit(await main());
