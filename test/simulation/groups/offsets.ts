@@ -125,7 +125,7 @@ export class GroupOffsets {
 }
 
 function isCommitted({ protocol, assigned }: Member, unit: Unit): boolean {
-  // As in Kafka, a classic member that a consumer group has removed can rejoin without an error.
+  // A classic member that a consumer group has removed can rejoin without an error.
   // It then has a valid generation while it revokes partitions that belong to others.
   if (protocol === "classic" && !assigned.has(unitKey(unit))) return false;
   return !unit.isStandby && !isAmbiguous(unit);
