@@ -7,7 +7,7 @@ import { checkOutputs } from "../checkers/client/outputs.ts";
 import { WriteHistory } from "../checkers/client/write_history.ts";
 import type { Outcome, SeedOptions } from "../run/outcome.ts";
 import { names, watchedClient } from "../world/clients.ts";
-import { watchUnhandled } from "../world/unhandled.ts";
+import { runToEnd } from "../world/run_to_end.ts";
 import { World } from "../world/world.ts";
 import { Brokers } from "./brokers.ts";
 import { Deployment } from "./deployment.ts";
@@ -28,12 +28,7 @@ const WRITERS = 2;
 export async function simulateClient(seed: number, { print }: SeedOptions = {}): Promise<Outcome> {
   const world = new World(seed, print);
   const simulation = new ClientSimulation(world);
-  const unwatch = watchUnhandled(world);
-  try {
-    await world.runFor(watchedClient(world, simulation.run()), Number.POSITIVE_INFINITY);
-  } finally {
-    unwatch();
-  }
+  await runToEnd(world, () => simulation.run());
   return simulation.outcome(seed);
 }
 

@@ -5,7 +5,7 @@ import { divergenceOf } from "../checkers/groups/convergence.ts";
 import { ClusterFaults } from "../cluster/faults.ts";
 import type { Outcome, SeedOptions } from "../run/outcome.ts";
 import { watchedClient } from "../world/clients.ts";
-import { watchUnhandled } from "../world/unhandled.ts";
+import { runToEnd } from "../world/run_to_end.ts";
 import { World } from "../world/world.ts";
 import { Group } from "./group.ts";
 import { Model } from "./model.ts";
@@ -30,12 +30,7 @@ export async function simulateGroups(seed: number, options: SeedOptions = {}): P
   const simulation = new GroupSimulation(
     new Model(world, planOf(world.chance(), options.reactors)),
   );
-  const unwatch = watchUnhandled(world);
-  try {
-    await world.runFor(watchedClient(world, simulation.run()), Number.POSITIVE_INFINITY);
-  } finally {
-    unwatch();
-  }
+  await runToEnd(world, () => simulation.run());
   return simulation.outcome(seed);
 }
 

@@ -1,19 +1,16 @@
 // Decides whether a seed's process hangs. It counts CPU time, so a busy machine fails no seed.
 
-import { readFileSync } from "node:fs";
 import type { Clock } from "@odradek/base";
+import { cpuMs as processCpuMs } from "../../../scripts/bench/costs.ts";
 
 /** A seed takes about 20 s of CPU time. */
 const CPU_MS_MAX = 300_000;
 const CHECK_MS = 60_000;
-const TICK_MS = 10;
 
 /** The CPU time of a process. Without /proc, the elapsed time stands in for it. */
 export function cpuMsOf(pid: number | undefined): number {
   try {
-    // utime and stime are the 12th and 13th fields after the command name.
-    const fields = readFileSync(`/proc/${pid}/stat`, "utf8").split(") ").at(-1)?.split(" ") ?? [];
-    return (Number(fields[11]) + Number(fields[12])) * TICK_MS;
+    return processCpuMs(pid ?? Number.NaN);
   } catch {
     return performance.now();
   }

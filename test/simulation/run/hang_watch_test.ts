@@ -23,8 +23,10 @@ test("a starved process does not hang; a looping or idle one does", async () => 
   assert.equal(await reportsAt(0), ["It hangs: idle for 60 s"]);
 });
 
-test("cpuMsOf reads the CPU time of a process", () => {
-  assert.ok(cpuMsOf(process.pid) > 0);
+test("cpuMsOf returns the elapsed time for a process that /proc does not list", () => {
+  const beforeMs = performance.now();
+  const ms = cpuMsOf(undefined);
+  assert.ok(beforeMs <= ms && ms <= performance.now());
 });
 
 test.run();

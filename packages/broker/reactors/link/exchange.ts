@@ -52,7 +52,7 @@ export class Exchange {
     way.receive({ take: (message) => this.#take(message), ended: () => this.#end() });
   }
 
-  /** Resolves with the answer. Rejects with ReactorStopped. */
+  /** Resolves with the other reactor's response. Rejects with ReactorStopped. */
   ask(call: ReactorCall, args: unknown[]): Promise<unknown> {
     if (this.#isClosed) return Promise.reject(new ReactorStopped());
     switch (call.carries) {
