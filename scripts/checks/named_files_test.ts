@@ -28,6 +28,12 @@ test("checkNamedFiles leaves code, patterns and the web alone", () => {
   assert.equal(problemsOf("```ts\n`a/b.ts`\n```\n`*_test.ts` [k](https://kafka.apache.org/)"), []);
 });
 
+test("checkNamedFiles does not require the reference data beside the repository", () => {
+  assert.equal(problemsOf("`../shared/peers/` `../other/`"), [
+    "ARCHITECTURE.md: there is no ../other/",
+  ]);
+});
+
 test("checkNamedFiles wants each file once in a walk", () => {
   const walk = "### Walk: Produce\n\n1. `log/log.ts`\n2. `log/log.ts`\n\n### Walk: Fetch\n";
   assert.equal(problemsOf(`${walk}\n1. \`log/log.ts\`\n`), [
