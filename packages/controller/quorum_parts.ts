@@ -122,7 +122,7 @@ function tie(
   const { files, clock, logger } = options;
   const { config } = options.node;
   const activity = (isActive: boolean): void => {
-    fencing.activity(isActive);
+    fencing.activity(isActive, quorum.lastFollowed);
     periodic.activity(isActive);
     idleRecords.activity(isActive);
   };

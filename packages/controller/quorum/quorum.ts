@@ -83,6 +83,8 @@ export class Quorum {
   readonly history: HistoryGuard;
   /** Tells whether a majority still follows this node as its leader. */
   readonly contact: MajorityContact;
+  /** The leader that this node followed last, and when it last responded, in monotonic ms. */
+  lastFollowed: { readonly id: NodeId; readonly heardMs: number } | undefined;
   /** Ends when the effects of all steps are carried out, one step after the other. */
   #work: Promise<void> = Promise.resolve();
   /** Set until the record of new voters is in the log, whose end the core has moved already. */
@@ -253,6 +255,9 @@ export class Quorum {
   #step(event: Event, payload?: AnswerPayload): readonly Effect[] {
     if (this.#isStopped) return [];
     const effects = this.contact.step(this.#raft, event);
+    if (event.type === "answered" && event.from === this.leaderId) {
+      this.lastFollowed = { id: event.from, heardMs: this.#options.clock.monotonic() };
+    }
     // A proposal has no effects that must wait: `propose` appends its records at once.
     if (effects.length > 0) this.#work = this.#work.then(() => this.#carryOut(effects, payload));
     return effects;

@@ -50,6 +50,12 @@ export interface SessionKey {
   readonly epoch: number;
 }
 
+/** The previous active controller, and when this node last heard from it, in monotonic ms. */
+export interface Predecessor {
+  readonly id: NodeId;
+  readonly heardMs: number;
+}
+
 /** What comes with a heartbeat, or a registration. */
 export interface Heard {
   readonly connection: number;
@@ -77,15 +83,21 @@ export class BrokerSessions {
     this.#limits = limits;
   }
 
-  /** A new active controller grants every broker a whole session, or looks for it before. */
-  activate(brokers: Iterable<RegisteredBroker>, nowMs: number): void {
+  /**
+   * A new active controller grants every broker a whole session, and probes those that send no
+   * heartbeat. A broker in the predecessor's process has been silent since before the election, so
+   * that time counts. It keeps two thirds of a session, in case only its controller has failed.
+   */
+  activate(brokers: Iterable<RegisteredBroker>, nowMs: number, predecessor?: Predecessor): void {
+    const earliestMs = nowMs - this.#limits.sessionMs / 3;
     this.#sessions = new Map();
     this.#breaks = [];
     for (const { id, epoch, isFenced } of brokers) {
       if (isFenced) continue;
+      const isSuspect = this.#limits.isEarly && id === predecessor?.id;
       this.#sessions.set(id, {
         epoch,
-        heardMs: nowMs,
+        heardMs: isSuspect ? Math.max(predecessor.heardMs, earliestMs) : nowMs,
         readEndOffset: 0,
         leavesAtOffset: undefined,
         connection: undefined,

@@ -19,6 +19,7 @@ import type { BrokerPlaces, BrokerPlace } from "./broker_places.ts";
 import {
   BrokerSessions,
   type Heard,
+  type Predecessor,
   type SessionKey,
   type SessionLimits,
 } from "./broker_sessions.ts";
@@ -68,14 +69,14 @@ export class Fencing {
     if (this.#options.limits.isEarly) this.#options.places.look();
   }
 
-  /** This node has become the active controller, or is it no more. */
-  activity(isActive: boolean): void {
+  /** This node has become the active controller, or has stopped being it. */
+  activity(isActive: boolean, predecessor?: Predecessor): void {
     this.#isActive = isActive;
     this.#timer?.cancel();
     this.#dueMs = Infinity;
     if (!isActive) return;
     const { controller: { image }, clock } = this.#options;
-    this.#sessions.activate(image.brokers.values(), clock.monotonic());
+    this.#sessions.activate(image.brokers.values(), clock.monotonic(), predecessor);
     this.#schedule();
   }
 

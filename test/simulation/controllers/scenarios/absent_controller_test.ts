@@ -68,4 +68,30 @@ test("the only controller fences just the dead broker after its process was paus
   assert.equal(fenced(cluster), [6]);
 });
 
+const COMBINED = { controllers: [1, 2, 3], brokers: [1, 2, 3] };
+
+test("the broker of a paused active controller is fenced after one session timeout", async () => {
+  const cluster = await ControlPlane.started(COMBINED);
+  await cluster.pass(2000);
+  const paused = cluster.active as number;
+  const host = `node-${paused}.`;
+  cluster.machine(paused).pause();
+  cluster.world.network.sever((from, to) => from.startsWith(host) !== to.startsWith(host));
+  await cluster.pass(8000);
+  assert.equal(fenced(cluster), []);
+  await cluster.pass(1200);
+  assert.equal(fenced(cluster), [paused]);
+});
+
+test("the broker of an active controller whose sync hangs is not fenced", async () => {
+  const cluster = await ControlPlane.started(COMBINED);
+  await cluster.pass(2000);
+  const hung = cluster.active as number;
+  cluster.machine(hung).disk.faults.hang(METADATA_DIRECTORY, ["sync"]);
+  void cluster.createTopic("during");
+  await cluster.pass(14_000);
+  assert.is.not(cluster.active, hung);
+  assert.equal(fenced(cluster), []);
+});
+
 test.run();
