@@ -10,7 +10,7 @@
 // Requests that came in one read are answered by one write, if the answers are small.
 
 import { type Clock, reason, type Receiver, type Socket } from "@odradek/base";
-import type { AnswerQueue } from "./answers/answer_queue.ts";
+import { type AnswerQueue, LARGE_BYTES } from "./answers/answer_queue.ts";
 import { AnswerWriter } from "./answers/answer_writer.ts";
 import { Slot } from "./answers/slot.ts";
 import { boundMet, type ConnectionLimits, requestBytesMax } from "./bounds/connection_limits.ts";
@@ -152,7 +152,9 @@ export class Connection implements Receiver {
 
   received(bytes: Uint8Array): void {
     if (this.#frames.isClosed) return;
-    this.#bounds.turns.begin((this.lastActiveMs = this.#clock.monotonic()), this);
+    const { turns } = this.#bounds;
+    turns.begin((this.lastActiveMs = this.#clock.monotonic()), this);
+    if (turns.isOverloaded(this.lastActiveMs)) this.#pacing.rest(bytes.length >= LARGE_BYTES);
     this.#cut(bytes);
     this.#pacing.adjust();
   }

@@ -19,7 +19,7 @@ const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve)
 /** Stands still, so that no connection uses up its time slice, however busy the machine is. */
 const clock: Clock = { ...systemClock, monotonic: () => 1 };
 
-function serve(echoes: Echoes): Listener {
+function serve(echoes: Echoes, time: Clock = clock): Listener {
   const dispatch = new Dispatch({
     endpoints: echoes.endpoints,
     hooks: allowAll,
@@ -34,7 +34,7 @@ function serve(echoes: Echoes): Listener {
     dispatch,
     limits: { requestBytesMax: 1_000_000, inFlightBytesMax: 100_000 },
     idleMsMax: 600_000,
-    clock,
+    clock: time,
     logger,
   });
 }
@@ -239,6 +239,23 @@ test("listenOn needs nothing that the first Node 26 did not have", async () => {
   const address = { host: "127.0.0.1", port: 0 };
   assert.ok((await listenOn(server, address, { BoundSocket: null })).port > 0);
   server.close();
+});
+
+test("busy connections cannot extend an event loop turn, and are served in order", async () => {
+  const echoes = new Echoes();
+  // Each request takes 1 ms.
+  const listener = serve(echoes, { ...systemClock, monotonic: () => 1 + echoes.started.length });
+  const names = Array.from({ length: 300 }, (_, index) => `c${index}`);
+  const clients = names.map(() => connect(listener));
+  const startedInOneTurn = new Promise((resolve) => {
+    setImmediate(() => resolve(echoes.started.length));
+  });
+  clients.forEach(({ socket }, index) => socket.write([echo(names[index] as string)]));
+  assert.is(await startedInOneTurn, 102);
+  clients[0]?.socket.write([echo("late")]);
+  for (let i = 0; i < names.length; i++) await turn();
+  assert.equal(echoes.started, [...names, "late"]);
+  assert.equal(clients.flatMap(answers).length, names.length + 1);
 });
 
 test("tcpTransport says which address is in use", async () => {

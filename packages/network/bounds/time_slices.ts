@@ -12,6 +12,12 @@ const TURN_MS = 2;
  * middle makes that a tenth dearer.
  */
 const LONG_TURN_MS = 10;
+/**
+ * After this time in one turn, new requests are queued. While 1,024 sockets are readable, libuv
+ * polls up to 48 times in a row without running timers, so busy connections can extend a turn to
+ * tens of thousands of requests.
+ */
+const OVERLOAD_MS = 100;
 /** Requests of so many bytes are soon carried out. */
 const BRIEF_BYTES = 16 * 1024;
 
@@ -22,6 +28,9 @@ export class TimeSlices {
   #countedUntilMs = 0;
   /** Whether all that is counted was done in one turn. */
   #isOneTurn = false;
+  /** When the current turn was first noticed, in monotonic ms; valid while `#isOneTurn`. */
+  #turnSinceMs = 0;
+  #isOverloaded = false;
   #beganMs = 0;
   /** The connection that started last. */
   #worker: object | undefined;
@@ -55,6 +64,7 @@ export class TimeSlices {
     // That may have taken many turns. Looking for the end of each would cost more than most hold.
     this.#workedMs = 0;
     this.#isOneTurn = true;
+    this.#turnSinceMs = nowMs;
     this.#clock.soon(() => this.#next());
   }
 
@@ -69,8 +79,17 @@ export class TimeSlices {
   }
 
   /**
-   * Only while it is over. `again` is called when it is that connection's turn. Those that have
-   * few bytes of requests left come first: they are not behind hundreds that ask for much.
+   * Whether a request that has just arrived must rest before it starts. That stays so until the
+   * queue of small requests is empty, so that new arrivals cannot starve it.
+   */
+  isOverloaded(nowMs: number): boolean {
+    this.#isOverloaded ||= this.#isOneTurn && nowMs - this.#turnSinceMs >= OVERLOAD_MS;
+    return this.#isOverloaded;
+  }
+
+  /**
+   * Only while it is over or overloaded. `again` is called when it is that connection's turn.
+   * Connections with few bytes of requests left go first, so they do not wait behind large ones.
    */
   rest(leftBytes: number, again: () => void): void {
     if (leftBytes <= BRIEF_BYTES) return void this.#brief.push(again);
@@ -88,6 +107,8 @@ export class TimeSlices {
       this.#workedMs += this.#pieceMs;
     } while (this.#long.length > 0 && !this.isOver);
     this.#workedMs = 0;
+    this.#turnSinceMs = this.#clock.monotonic();
+    if (this.#brief.length === 0) this.#isOverloaded = false;
     if (this.#brief.length + this.#long.length > 0) this.#clock.soon(() => this.#next());
     else this.#isOneTurn = false;
   }
