@@ -14,6 +14,13 @@ export const ANOMALIES = {
   "commit regression": "the committed offset of a group went back",
   "watermark regression": "the high watermark of one leader went back for one client",
   "beyond high watermark": "read at or above the high watermark that came along with it",
+  "unprocessed": "a share group neither accepted nor rejected it, and it had deliveries left",
+  "redelivered": "delivered after its accept or reject was confirmed",
+  "held twice": "delivered to a member while another one held its lock",
+  "delivery count": "above the limit, or not increased after a confirmed release",
+  "archived early": "archived without a reject, and with deliveries left",
+  "missing dead letter": "rejected or out of deliveries, and not in the dead-letter topic",
+  "key order": "delivered while an earlier record with its key was open",
 } as const;
 
 export type AnomalyKind = keyof typeof ANOMALIES;

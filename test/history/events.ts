@@ -27,8 +27,10 @@
 // | delete    | topic, partition, before: records below this offset may be gone               |
 //
 // Values are texts, each sent once in the whole history: they say who is who.
+// The events of share groups are in `queues/events.ts`.
 
 import { Fault } from "@odradek/base";
+import type { QueueEvent } from "./queues/events.ts";
 
 /** The isolation of a reader that sees committed transactions alone. */
 export const READ_COMMITTED = "read_committed";
@@ -50,6 +52,7 @@ export interface ProduceEvent extends Recorded {
   readonly op: "produce";
   readonly topic: string;
   readonly value: string;
+  readonly key?: string | undefined;
   readonly partition?: number | undefined;
   readonly offset?: number | undefined;
   readonly transaction?: string | undefined;
@@ -85,12 +88,19 @@ export interface DeleteEvent extends Recorded, Place {
   readonly before: number;
 }
 
-export type HistoryEvent = ProduceEvent | FetchEvent | GroupEvent | EndEvent | DeleteEvent;
+export type HistoryEvent =
+  | ProduceEvent
+  | FetchEvent
+  | GroupEvent
+  | EndEvent
+  | DeleteEvent
+  | QueueEvent;
 
 type Test = (value: unknown) => boolean;
 
 const isText: Test = (value) => typeof value === "string";
 const isNumber: Test = (value) => Number.isSafeInteger(value);
+const isTime: Test = (value) => Number.isFinite(value);
 const oneOf = (...all: readonly string[]): Test => (value) => all.includes(value as string);
 const optional = (test: Test): Test => (value) => value === undefined || test(value);
 const listOf = (...tests: readonly Test[]): Test => (value) =>
@@ -101,13 +111,17 @@ const listOf = (...tests: readonly Test[]): Test => (value) =>
 const ALL: Readonly<Record<string, Test>> = {
   type: oneOf("invoke", "ok", "fail", "info"),
   process: isText,
-  time: optional((value) => Number.isFinite(value)),
+  time: optional(isTime),
 };
 const GROUP = { group: isText, offsets: optional(listOf(isText, isNumber, isNumber)) };
+const ISOLATION = optional(oneOf(READ_COMMITTED, "read_uncommitted"));
+const FLAG = optional((value) => typeof value === "boolean");
+const SHARE_PARTITION = { time: isTime, group: isText, topic: isText, partition: isNumber };
 const FIELDS: Readonly<Record<string, Readonly<Record<string, Test>>>> = {
   produce: {
     topic: isText,
     value: isText,
+    key: optional(isText),
     partition: optional(isNumber),
     offset: optional(isNumber),
     transaction: optional(isText),
@@ -118,7 +132,7 @@ const FIELDS: Readonly<Record<string, Readonly<Record<string, Test>>>> = {
     records: listOf(isNumber, isText),
     from: optional(isNumber),
     group: optional(isText),
-    isolation: optional(oneOf(READ_COMMITTED, "read_uncommitted")),
+    isolation: ISOLATION,
     highWatermark: optional(isNumber),
     leaderEpoch: optional(isNumber),
   },
@@ -127,6 +141,34 @@ const FIELDS: Readonly<Record<string, Readonly<Record<string, Test>>>> = {
   reset: GROUP,
   end: { transaction: isText, result: oneOf("commit", "abort") },
   delete: { topic: isText, partition: isNumber, before: isNumber },
+  subscribe: {
+    group: isText,
+    topic: isText,
+    deliveryLimit: isNumber,
+    isolation: ISOLATION,
+    deadLetters: FLAG,
+    keyOrder: FLAG,
+    compacted: FLAG,
+  },
+  acquire: {
+    ...SHARE_PARTITION,
+    records: listOf(isNumber, isText, isNumber),
+    since: optional(isTime),
+    lockMs: optional(isNumber),
+  },
+  acknowledge: {
+    ...SHARE_PARTITION,
+    result: oneOf("accept", "release", "reject", "renew"),
+    offsets: (value) => Array.isArray(value) && value.every(isNumber),
+  },
+  archive: { ...SHARE_PARTITION, offset: isNumber, deliveryCount: isNumber, deadLetter: FLAG },
+  unlock: {
+    time: isTime,
+    since: optional(isTime),
+    holder: optional(isText),
+    topic: optional(isText),
+    partition: optional(isNumber),
+  },
 };
 
 /** Fault "corrupt" if the line is no event; `where` is named then. */

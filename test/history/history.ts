@@ -12,6 +12,8 @@ import {
   READ_COMMITTED,
 } from "./events.ts";
 import { Groups } from "./groups.ts";
+import type { AcquireEvent } from "./queues/events.ts";
+import { Queues } from "./queues/queues.ts";
 import { type Gap, Readers } from "./readers.ts";
 import { Transactions } from "./transactions.ts";
 import { PartitionOffsets, type Value, Values } from "./values.ts";
@@ -48,6 +50,7 @@ export class HistoryCheck {
   readonly #findings: Findings;
   readonly #values: Values;
   readonly #groups: Groups;
+  readonly #queues: Queues;
   readonly #transactions: Transactions;
   readonly #partitions = new Map<string, PartitionState>();
   #events = 0;
@@ -56,6 +59,7 @@ export class HistoryCheck {
     this.#findings = new Findings(examplesMax, found);
     this.#values = new Values();
     this.#groups = new Groups(this.#findings);
+    this.#queues = new Queues(this.#findings);
     this.#transactions = new Transactions(this.#findings);
   }
 
@@ -72,6 +76,13 @@ export class HistoryCheck {
         return this.#groups.add(event);
       case "end":
         return this.#transactions.ended(event);
+      case "acquire":
+        return event.type === "ok" ? this.#acquired(event) : undefined;
+      case "subscribe":
+      case "acknowledge":
+      case "archive":
+      case "unlock":
+        return this.#queues.add(event);
       case "delete": {
         const { offsets } = this.#partition(event);
         offsets.deletedBelow = Math.max(offsets.deletedBelow, event.before);
@@ -86,7 +97,9 @@ export class HistoryCheck {
       state.offsets.checkOrder(known);
       state.gaps = state.readers.gaps();
       this.#checkGaps(state, known);
+      this.#checkQueues(state, known);
     }
+    this.#queues.finish();
     this.#transactions.checkWhole(this.#values.all(), (value) => this.#isPassedOver(value));
     const sum = { acknowledged: 0, unknown: 0, read: 0, foreign: 0 };
     for (const value of this.#values.all()) {
@@ -123,9 +136,17 @@ export class HistoryCheck {
   }
 
   #fetched(event: FetchEvent): void {
-    const { offsets, readers } = this.#partition(event);
-    const isReadCommitted = event.isolation === READ_COMMITTED;
-    readers.read(event);
+    this.#partition(event).readers.read(event);
+    this.#read(event, event.isolation === READ_COMMITTED);
+  }
+
+  #acquired(event: AcquireEvent): void {
+    this.#queues.add(event);
+    this.#read(event, this.#queues.isReadCommitted(event));
+  }
+
+  #read(event: FetchEvent | AcquireEvent, isReadCommitted: boolean): void {
+    const { offsets } = this.#partition(event);
     for (const [offset, text] of event.records) {
       const value = this.#values.named(text, event.topic);
       offsets.told(offset, value, `${event.process} read that`);
@@ -159,6 +180,16 @@ export class HistoryCheck {
     }
   }
 
+  #checkQueues({ offsets }: PartitionState, known: readonly number[]): void {
+    if (!this.#queues.isQueue(offsets.place.topic)) return;
+    this.#queues.finishPartition({
+      ...offsets.place,
+      values: known.filter((offset) => offset >= offsets.deletedBelow)
+        .map((offset) => offsets.at(offset) as Value),
+      isUncommitted: (value) => this.#transactions.isOpen(value),
+    });
+  }
+
   #checkValue(value: Value): void {
     const { topic, partition, offset, outcome, isRead } = value;
     const where = `${topic}-${partition} ${offset}`;
@@ -167,6 +198,8 @@ export class HistoryCheck {
     const state = this.#partitions.get(`${topic}-${partition}`);
     if (offset >= 0 && offset < (state?.offsets.deletedBelow ?? 0)) return;
     const isLost = state !== undefined && offset >= 0 && isPassed(state, value);
+    // The check of the share groups reports it as unprocessed.
+    if (!isLost && offset >= 0 && this.#queues.isQueue(topic)) return;
     const what = offset < 0 ? `in ${topic}` : `at ${where}`;
     this.#findings.add(
       isLost ? "lost" : "unseen",

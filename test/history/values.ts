@@ -12,6 +12,7 @@ export interface Value {
   number: number;
   outcome: "open" | "ok" | "fail" | "info";
   transaction: string | undefined;
+  key: string | undefined;
   topic: string;
   /** -1: not known. */
   partition: number;
@@ -40,6 +41,7 @@ export class Values {
       number: 0,
       outcome: "open",
       transaction: undefined,
+      key: undefined,
       topic,
       partition: -1,
       offset: -1,
@@ -51,7 +53,7 @@ export class Values {
   }
 
   /** Of an ok, where it lies is for `PartitionOffsets` to say. Fault "corrupt" if sent twice. */
-  produced({ type, process, value: text, topic, transaction }: ProduceEvent): Value {
+  produced({ type, process, value: text, topic, transaction, key }: ProduceEvent): Value {
     const value = this.named(text, topic);
     if (value.sender !== undefined && type === "invoke") {
       const senders = `${value.sender} and ${process}`;
@@ -63,6 +65,7 @@ export class Values {
       this.#sends.set(process, value.number);
     }
     value.transaction ??= transaction;
+    value.key ??= key;
     if (type !== "invoke") value.outcome = type;
     return value;
   }
