@@ -14,6 +14,8 @@ export const TRANSACTION_VERSION = "transaction.version";
 export const GROUP_VERSION = "group.version";
 /** From level 1 on, brokers serve streams groups (KIP-1071). */
 export const STREAMS_VERSION = "streams.version";
+/** From level 1 on, brokers serve share groups (KIP-932); level 2 adds dead letters (KIP-1191). */
+export const SHARE_VERSION = "share.version";
 
 /** The levels that this release supports. */
 export const SUPPORTED_FEATURES: ReadonlyMap<string, SupportedRange> = new Map([
@@ -21,7 +23,7 @@ export const SUPPORTED_FEATURES: ReadonlyMap<string, SupportedRange> = new Map([
   [KRAFT_VERSION, { min: 0, max: 1 }],
   [ELIGIBLE_LEADERS, { min: 0, max: 1 }],
   [GROUP_VERSION, { min: 0, max: 1 }],
-  ["share.version", { min: 0, max: 2 }],
+  [SHARE_VERSION, { min: 0, max: 2 }],
   [STREAMS_VERSION, { min: 0, max: 1 }],
   [TRANSACTION_VERSION, { min: 0, max: 2 }],
 ]);
@@ -145,6 +147,11 @@ export function hasEligibleLeaders(image: ClusterImage): boolean {
 export function transactionVersion({ features }: ClusterImage): 0 | 1 | 2 {
   const level = features.get(TRANSACTION_VERSION) ?? 0;
   return level >= 2 ? 2 : level === 1 ? 1 : 0;
+}
+
+/** 0: share groups are disabled. 1: they are served. 2: they also write dead letters. */
+export function shareVersion({ features }: ClusterImage): number {
+  return features.get(SHARE_VERSION) ?? 0;
 }
 
 /** The version of a record that every node of the cluster can read. */

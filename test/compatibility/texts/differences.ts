@@ -152,12 +152,6 @@ export const DIFFERENCES: readonly Difference[] = [
     rewrite: errorsOf((err) => err.slice(0, 1)),
   },
   {
-    ours: "A line names each setting that was stored but has no effect.",
-    reason: "The setting would otherwise be ignored silently.",
-    files: "configs-alter-group",
-    rewrite: errorsOf((err) => [...err, "Set, but has no effect: share.auto.offset.reset"]),
-  },
-  {
     ours: "The consumer prints no hint about the newer group protocol (KIP-848).",
     reason: "The command uses the classic protocol.",
     files: `console-consumer-all-fields console-consumer-keys console-consumer-old-property

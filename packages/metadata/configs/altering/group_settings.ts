@@ -50,6 +50,13 @@ export function checkGroupSettings(
   }
   for (const kind of KINDS) checkBeats(kind, settings, config);
   checkStreamsSettings(settings);
+  const deadLetterTopic = settings.get("errors.deadletterqueue.topic.name")?.trim();
+  if (deadLetterTopic?.startsWith("__")) {
+    throw invalid(
+      `Invalid errors.deadletterqueue.topic.name "${deadLetterTopic}": names that start with ` +
+        "two underscores are reserved for internal topics",
+    );
+  }
 }
 
 function checkStreamsSettings(settings: ReadonlyMap<string, string>): void {
