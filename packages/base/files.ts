@@ -15,8 +15,17 @@ export interface Lease {
    * The socket that sends the bytes. `truncate` destroys it if it keeps the lease for too long.
    */
   holder?: { destroy(cause: Error): void };
+  /** Set by `revokeLease`. Check it after an await, unless the lease has had a holder meanwhile. */
+  isRevoked?: true;
   /** Ends the lease. The bytes must not be read afterwards. Calling it again does nothing. */
   release(): void;
+}
+
+/** Marks the bytes of a lease as invalid, and destroys the connection that sends them, if any. */
+export function revokeLease(lease: Lease | undefined, cause: Error): void {
+  if (lease === undefined) return;
+  lease.isRevoked = true;
+  lease.holder?.destroy(cause);
 }
 
 /** The address of mapped bytes, which is valid in every thread of this process. */

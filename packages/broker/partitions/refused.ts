@@ -1,7 +1,7 @@
 // Errors of calls on partitions as plain values, so that they can cross threads and stand in lists
 // of answers. `refusedBy` turns exceptions into them.
 
-import { Fault, type FaultKind } from "@odradek/base";
+import { Fault, type FaultKind, type Lease } from "@odradek/base";
 import { type ErrorName, errors } from "@odradek/protocol/errors";
 import { Refusal } from "@odradek/protocol/refusal";
 
@@ -42,6 +42,19 @@ export function isReadRefused<T extends { readonly sizeBytes: number }>(
   outcome: CallOutcome<T>,
 ): outcome is Refused {
   return (outcome as Partial<Refused>).refused !== undefined;
+}
+
+/**
+ * A partition can be truncated while a fetch waits for the reads of other partitions. Its bytes
+ * are then gone, and the client must find the new leader.
+ */
+export function unlessRevoked<T extends { readonly lease: Lease | undefined }>(
+  outcome: CallOutcome<T>,
+): CallOutcome<T> {
+  const { lease } = outcome as Partial<T>;
+  if (lease?.isRevoked !== true) return outcome;
+  lease.release();
+  return { refused: "NOT_LEADER_OR_FOLLOWER", detail: "The log was truncated during the read" };
 }
 
 export function codeOf({ refused }: Refused): number {

@@ -2,7 +2,12 @@
 
 import { type TopicImage, topicNamed } from "@odradek/metadata";
 import { CLUSTER } from "@odradek/network";
-import { type CallOutcome, isReadRefused, type Refused } from "../partitions/refused.ts";
+import {
+  type CallOutcome,
+  isReadRefused,
+  type Refused,
+  unlessRevoked,
+} from "../partitions/refused.ts";
 import type { FetchAnswer, FetchCall, MaybePromise, Outcomes } from "../partitions/service.ts";
 import type { Session, SessionEntry } from "../sessions/session.ts";
 import type { SessionPartition } from "../sessions/session_request.ts";
@@ -94,7 +99,7 @@ export class FetchReading {
     let next = 0;
     for (const part of parts) {
       if (part.call === undefined) continue;
-      const outcome = outcomes[next++] ?? NOT_READ;
+      const outcome = unlessRevoked(outcomes[next++] ?? NOT_READ);
       const isDeleted = isReadRefused(outcome) && outcome.refused === "UNKNOWN_TOPIC_OR_PARTITION";
       part.outcome = isDeleted && this.#fetch.usesIds ? this.#missing(part.asked) : outcome;
     }

@@ -1,6 +1,6 @@
 // Fetches in a session, of which partitions rest: what clients hear, and what it costs.
 
-import { nodeId, sleep, type Uuid } from "@odradek/base";
+import { nodeId, revokeLease, sleep, type Uuid } from "@odradek/base";
 import { configOf } from "@odradek/metadata/configs/mod";
 import { allowAll, type Endpoint } from "@odradek/network";
 import { errorName } from "@odradek/protocol/errors";
@@ -11,6 +11,7 @@ import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import type { PartitionService } from "../partitions/service.ts";
 import type { SessionCache } from "../sessions/session_cache.ts";
+import { fetchedBytes } from "../testing/fake_partitions.ts";
 import { clusterImage, type PartitionSketch, partitionImage, testUuid } from "../testing/images.ts";
 import { type ServiceBench, ownedPartitions } from "../testing/owned.ts";
 import { ask } from "../testing/requests.ts";
@@ -350,6 +351,33 @@ test("Fetch reads everything again where a session gets another reader", async (
   await fetch({ sessionId, sessionEpoch: 5, isolationLevel: 1 });
   await fetch({ sessionId, sessionEpoch: 6, isolationLevel: 1, minBytes: 2 });
   assert.equal(reads, [2, 2]);
+});
+
+test("a partition that is truncated while the fetch reads others gets an error", async () => {
+  const { clock } = ownedPartitions().world;
+  const topics = [{ name: "t", id: TOPIC, partitions: [REPLICATED, REPLICATED] }];
+  let released = 0;
+  const [truncated, intact] = [0, 1].map(() => fetchedBytes(new Uint8Array(70), () => released++));
+  const fetch = async () => {
+    await sleep(clock, 1500);
+    revokeLease(truncated?.lease, new Error("They were truncated"));
+    return [truncated, intact];
+  };
+  const endpoint = fetchEndpoint({
+    image: () => clusterImage({ topics }),
+    partitions: { fetch } as unknown as PartitionService,
+    sessions: sessionCache({ clock, slots: 1 }),
+    hooks: allowAll,
+    clock,
+    config: configOf({}),
+  });
+  const from = { fetchOffset: 0n, partitionMaxBytes: 1000 };
+  const partitions = [0, 1].map((partition) => ({ partition, ...from }));
+  const body = { ...BARE, topics: [{ topicId: TOPIC, partitions }] };
+  const { answer } = await clock.runFor(ask(Fetch, endpoint, { version: VERSION, body }));
+  const errors = answer?.responses[0]?.partitions.map(({ errorCode }) => errorName(errorCode));
+  assert.equal(errors, ["NOT_LEADER_OR_FOLLOWER", "NONE"]);
+  assert.ok(released > 0);
 });
 
 const BARE = { maxWaitMs: 0, minBytes: 1, topics: [] };

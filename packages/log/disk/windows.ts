@@ -10,6 +10,7 @@ import {
   Fault,
   type Lease,
   type MappedPlace,
+  revokeLease,
   sleep,
 } from "@odradek/base";
 import { map, type Mapping, PAGE_BYTES, unmap } from "../native/mapping.ts";
@@ -171,7 +172,7 @@ export async function endLeasesAbove(
   while (above().length > 0 && clock.monotonic() < deadline) await sleep(clock, LEASES_CHECK_MS);
   const cause = new Fault("disk", `Bytes of "${path}" were truncated while they were read`);
   for (const lease of above()) {
-    lease.holder?.destroy(cause);
+    revokeLease(lease, cause);
     lease.release();
   }
 }

@@ -8,6 +8,7 @@ import {
   Fault,
   type Files,
   type Lease,
+  revokeLease,
   sleep,
 } from "@odradek/base";
 import { type MemoryContent, put } from "../memory/file_tree.ts";
@@ -237,7 +238,7 @@ export class SimulatedFile implements DataFile {
     }
     const cause = new Fault("disk", `Bytes of "${this.path}" were truncated while they were read`);
     for (const lease of this.#leasesAbove(size)) {
-      lease.holder?.destroy(cause);
+      revokeLease(lease, cause);
       lease.release();
     }
   }

@@ -2,7 +2,7 @@
 // The bytes are never looked at here: they may be cut off any time, and reading them would end the
 // process.
 
-import type { Lease } from "@odradek/base";
+import { type Lease, revokeLease } from "@odradek/base";
 import type { LentStretch } from "../../partitions/serving/lent.ts";
 
 /** What a fetch gets. */
@@ -45,7 +45,7 @@ export class BorrowedStretch {
     lease.holder = {
       destroy: (cause) => {
         this.#isOver = true;
-        for (const part of this.#parts) part.holder?.destroy(cause);
+        for (const part of this.#parts) revokeLease(part, cause);
       },
     };
   }

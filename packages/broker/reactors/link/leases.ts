@@ -1,7 +1,7 @@
 // Lends fetched bytes to another reactor, which reads them where they are until it releases them.
 
-import { assert, Fault, type Lease, type MappedPlace } from "@odradek/base";
-import { type CallOutcome, isRefused, refusedBy } from "../../partitions/refused.ts";
+import { assert, Fault, type Lease, type MappedPlace, revokeLease } from "@odradek/base";
+import { type CallOutcome, isRefused, refusedBy, unlessRevoked } from "../../partitions/refused.ts";
 import type { FetchAnswer } from "../../partitions/service.ts";
 import type { PlaceViews } from "../ring/asked_calls.ts";
 import type { LeaseMessage, MessageWay } from "./way.ts";
@@ -34,7 +34,8 @@ export class CrossingLeases {
   }
 
   /** Returns the answer as it crosses. It must be posted in the same turn. */
-  lend(outcome: CallOutcome<FetchAnswer>): unknown {
+  lend(read: CallOutcome<FetchAnswer>): unknown {
+    const outcome = unlessRevoked(read);
     if (isRefused(outcome) || outcome.lease === undefined) return outcome;
     const { lease } = outcome;
     const lent = this.#nextId++;
@@ -78,7 +79,7 @@ export class CrossingLeases {
 
   take(message: LeaseMessage): void {
     if (message.kind === "revoke") {
-      this.#borrowed.get(message.lease)?.holder?.destroy(new Fault("disk", message.why));
+      revokeLease(this.#borrowed.get(message.lease), new Fault("disk", message.why));
       return;
     }
     this.#lent?.get(message.lease)?.release();

@@ -276,6 +276,15 @@ test("ReactorLink.partitions.fetch gives up a lease whose bytes must go over the
   });
 });
 
+test("ReactorLink.partitions.fetch does not lend bytes that were truncated", async () => {
+  const lease: Lease = { bytes: text("gone"), isRevoked: true, release: () => undefined };
+  const serve: FakeAnswers = { fetch: () => ({ ...fetchedBytes(text("")), lease }) };
+  await between({ partitions: serve }, async ({ near }) => {
+    const [answer] = await near.partitions.fetch([fetch()], LIMITS);
+    assert.is((answer as { refused?: string }).refused, "NOT_LEADER_OR_FOLLOWER");
+  });
+});
+
 test("ReactorLink.letGo resolves when the other reactor has forgotten the window", async () => {
   const forgotten: number[] = [];
   const windows = { letGo: (window: number) => forgotten.push(window) };

@@ -69,13 +69,14 @@ for (const isBack of [false, true]) {
   test(`a truncation by ${owner} revokes the leases on the removed bytes only`, () =>
     withLog(async (before, first, second) => {
       const [below, belowCauses] = await stall(before, 9);
-      const [, aboveCauses] = await stall(before, 10);
+      const [above, aboveCauses] = await stall(before, 10);
       let log = await move(before, second);
       if (isBack) log = await move(log, first);
       assert.equal(aboveCauses, [], "a move revokes nothing");
       await log.truncateTo(10);
       assert.match(aboveCauses.join(), /were truncated while they were read/);
       assert.equal(belowCauses, []);
+      assert.equal([below.isRevoked, above.isRevoked], [undefined, true]);
       assert.equal(textsIn(below.bytes), [[9, textAt(9)]]);
       below.release();
       return log;

@@ -1,7 +1,15 @@
 // The hot calls on another reactor's partitions: what was asked and is not answered, and what was
 // borrowed and is not given back.
 
-import { assert, Bug, type Clock, Fault, type Lease, type MappedPlace } from "@odradek/base";
+import {
+  assert,
+  Bug,
+  type Clock,
+  Fault,
+  type Lease,
+  type MappedPlace,
+  revokeLease,
+} from "@odradek/base";
 import { type CallOutcome, isRefused, type Refused, refusedBy } from "../../partitions/refused.ts";
 import type {
   AppendAnswer,
@@ -151,7 +159,7 @@ export class AskedCalls implements HotCalls {
 
   /** The bytes of a lease must go. */
   revoked(lent: number, why: string): void {
-    this.#borrowed.get(lent)?.holder?.destroy(new Fault("disk", why));
+    revokeLease(this.#borrowed.get(lent), new Fault("disk", why));
   }
 
   /** No further responses will arrive. */

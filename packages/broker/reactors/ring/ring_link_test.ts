@@ -379,4 +379,13 @@ test("RingLink.end rejects what was asked, and gives back what was lent", async 
   });
 });
 
+test("bytes that were truncated during the fetch are not lent", async () => {
+  const lease: Lease = { bytes: new Uint8Array(9), isRevoked: true, release: () => undefined };
+  const partitions: FakeAnswers = { fetch: () => ({ ...fetchedBytes(lease.bytes), lease }) };
+  await between({ partitions }, async ({ near }) => {
+    const [answer] = await near.partitions.fetch([fetch()], LIMITS);
+    assert.is((answer as { refused?: string }).refused, "NOT_LEADER_OR_FOLLOWER");
+  });
+});
+
 test.run();

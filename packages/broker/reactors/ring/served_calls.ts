@@ -2,7 +2,7 @@
 // answered when they are done. What it fetches is lent to it.
 
 import { assert, Bug, type Lease, reason } from "@odradek/base";
-import { isRefused, type Refused } from "../../partitions/refused.ts";
+import { isRefused, type Refused, unlessRevoked } from "../../partitions/refused.ts";
 import type { FetchTerms } from "../../partitions/fetch.ts";
 import type {
   AppendAnswer,
@@ -180,10 +180,11 @@ export class ServedCalls {
 
   /** Adds what lets the other reactor answer the next fetches by itself. */
   #complete(
-    outcome: Outcomes<FetchAnswer>[number],
+    read: Outcomes<FetchAnswer>[number],
     call: FetchCall,
     terms: FetchTerms,
   ): FetchedPart | Refused {
+    const outcome = unlessRevoked(read);
     if (isRefused(outcome)) return outcome;
     const lent = this.#service?.partitions.lend?.(call, terms, outcome);
     if (lent === undefined) return this.#lend(outcome);
