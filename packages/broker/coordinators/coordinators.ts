@@ -49,8 +49,11 @@ export class Coordinators<T extends CallTypes> {
     claim?: TransactionClaim,
   ): Promise<ReplyTo<T, C>> {
     const { service } = this.#options;
-    const outcome = await service.ask(this.#partitionOf(key), command, claim).catch(refuseStopped);
-    return replyOf(outcome) as ReplyTo<T, C>;
+    try {
+      return replyOf(await service.ask(this.#partitionOf(key), command, claim)) as ReplyTo<T, C>;
+    } catch (error) {
+      return refuseStopped(error);
+    }
   }
 
   /** Answers a query from the committed state. Rejects with Refusal. */

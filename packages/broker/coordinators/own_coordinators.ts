@@ -1,7 +1,7 @@
 // The coordinators of this reactor: one for each partition of an internal topic that it leads. They
 // come and go with the leadership.
 
-import { assert, type Clock, type Fault, idKeyOf, type PartitionRef } from "@odradek/base";
+import { assert, type Clock, type Fault, type PartitionRef, type Uuid } from "@odradek/base";
 import type { ClusterImage } from "@odradek/metadata";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
 import { Refusal } from "@odradek/protocol/refusal";
@@ -9,7 +9,13 @@ import type { BrokerLinks } from "../broker_links.ts";
 import { TransactionCounts } from "../figures/transaction_figures.ts";
 import type { Partition } from "../partitions/partition.ts";
 import type { TransactionEntryOptions } from "../partitions/serving/transaction_entry.ts";
-import { attempt, attemptAsync, type CallOutcome, isRefused } from "../partitions/refused.ts";
+import {
+  attempt,
+  attemptAsync,
+  type CallOutcome,
+  isRefused,
+  refusedBy,
+} from "../partitions/refused.ts";
 import type { Driver } from "./driver.ts";
 import type { FoldTypes, TransactionMarker } from "./fold.ts";
 import type { CoordinatorKind } from "./kinds.ts";
@@ -36,7 +42,9 @@ export interface OwnCoordinatorsOptions {
 
 export class OwnCoordinators implements CoordinatorService {
   readonly #options: OwnCoordinatorsOptions;
-  readonly #shards = new Map<string, Shard<FoldTypes>>();
+  readonly #shards = new Set<Shard<FoldTypes>>();
+  /** The same, by topic id and partition index. */
+  readonly #byPartition = new Map<Uuid, (Shard<FoldTypes> | undefined)[]>();
   readonly #metadata = new Metadata();
   /** Settings by the name of the internal topic. */
   readonly #settings: ReadonlyMap<string, () => CoordinatorSettings<unknown>>;
@@ -60,15 +68,19 @@ export class OwnCoordinators implements CoordinatorService {
   follow(partition: Partition): void {
     const kind = this.#options.kinds.find(({ topic }) => topic.name === partition.topic);
     if (kind === undefined) return;
-    const key = idKeyOf(partition);
-    const shard = this.#shards.get(key);
+    const ofTopic = this.#byPartition.get(partition.topicId) ?? [];
+    const shard = ofTopic[partition.partition];
     if (partition.isLeader && shard?.partition === partition) {
       return shard.lead(partition.leaderEpoch);
     }
     shard?.close();
-    this.#shards.delete(key);
+    if (shard !== undefined) this.#shards.delete(shard);
+    ofTopic[partition.partition] = undefined;
     if (!partition.isLeader || this.#isClosed) return;
-    this.#shards.set(key, this.#open(kind, partition));
+    const opened = this.#open(kind, partition);
+    this.#shards.add(opened);
+    ofTopic[partition.partition] = opened;
+    this.#byPartition.set(partition.topicId, ofTopic);
   }
 
   /**
@@ -90,6 +102,7 @@ export class OwnCoordinators implements CoordinatorService {
     this.#isClosed = true;
     for (const shard of this.#shards.values()) shard.close();
     this.#shards.clear();
+    this.#byPartition.clear();
   }
 
   ask(
@@ -97,11 +110,11 @@ export class OwnCoordinators implements CoordinatorService {
     command: unknown,
     claim?: TransactionClaim,
   ): Promise<CallOutcome<object>> {
-    return attemptAsync(async () => {
-      const shard = this.#find(partition);
-      if (claim === undefined) return await shard.ask(command);
-      return await this.#claims.join(shard.partition, claim, () => shard.ask(command));
-    });
+    const shard = this.#byPartition.get(partition.topicId)?.[partition.partition];
+    if (shard === undefined) return Promise.resolve({ refused: "NOT_COORDINATOR" });
+    // No async function: each heartbeat would pay for its promises.
+    if (claim === undefined) return shard.ask(command).catch(refusedBy);
+    return attemptAsync(() => this.#claims.join(shard.partition, claim, () => shard.ask(command)));
   }
 
   endTransaction(partition: PartitionRef, marker: TransactionMarker): Promise<CallOutcome<object>> {
@@ -149,7 +162,7 @@ export class OwnCoordinators implements CoordinatorService {
   }
 
   #find(partition: PartitionRef): Shard<FoldTypes> {
-    const shard = this.#shards.get(idKeyOf(partition));
+    const shard = this.#byPartition.get(partition.topicId)?.[partition.partition];
     if (shard === undefined) throw new Refusal("NOT_COORDINATOR");
     return shard;
   }

@@ -36,12 +36,21 @@ export function consumerGroupHeartbeatEndpoint(services: HeartbeatServices): End
   const resolver = new PatternResolver(services);
   warnOfUnknownAssignors(services);
   return endpoint(ConsumerGroupHeartbeat, {
-    handle: async (sent, context) => {
+    readsInPlace: true,
+    handle: (sent, context) => {
       const request = checked(services, sent, context);
-      const response = await heartbeat(services, request, context);
-      const { patternsToResolve } = response;
-      if (patternsToResolve) resolver.resolve(request.groupId, patternsToResolve, context);
-      return response;
+      const { groupId } = request;
+      return heartbeat(services, request, context).then(
+        (response) => {
+          const { patternsToResolve } = response;
+          if (patternsToResolve) resolver.resolve(groupId, patternsToResolve, context);
+          return response;
+        },
+        (error: unknown) => {
+          reportFullConsumerGroup(services, groupId, error);
+          throw error;
+        },
+      );
     },
     refuse: (_, { code, detail }): ConsumerGroupHeartbeatResponse => ({
       errorCode: code,
@@ -118,22 +127,17 @@ function checkAssignor({ config }: HeartbeatServices, name: string): void {
   );
 }
 
-async function heartbeat(
+function heartbeat(
   services: HeartbeatServices,
   request: ConsumerGroupHeartbeatRequest,
   context: RequestContext,
 ) {
   const { groupId } = request;
   countCoordinator(services, context, groupId);
-  try {
-    return await services.groups.ask(groupId, {
-      type: "consumerHeartbeat",
-      request,
-      clientId: context.clientId ?? "",
-      clientHost: `/${context.connection.clientAddress}`,
-    });
-  } catch (error) {
-    reportFullConsumerGroup(services, groupId, error);
-    throw error;
-  }
+  return services.groups.ask(groupId, {
+    type: "consumerHeartbeat",
+    request,
+    clientId: context.clientId ?? "",
+    clientHost: `/${context.connection.clientAddress}`,
+  });
 }

@@ -16,6 +16,7 @@ type HeartbeatServices = GroupServices & Pick<Services, "image" | "ownerOf">;
 
 export function heartbeatEndpoint(services: HeartbeatServices): Endpoint {
   return endpoint(Heartbeat, {
+    readsInPlace: true,
     handle: (request, context) => handleHeartbeat(services, request, context),
     refuse: (_, { code }) => ({ errorCode: code }),
   });

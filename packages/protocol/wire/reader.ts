@@ -12,6 +12,11 @@ const SHORT_STRING_BYTES = 24;
 const KNOWN_STRINGS = 256;
 /** By a hash of their bytes, whatever came last. */
 const known: (string | undefined)[] = Array.from({ length: KNOWN_STRINGS });
+/** Reused argument lists: spreading a typed array costs a view, an iterator and a list. */
+const codesByLength: readonly number[][] = Array.from(
+  { length: SHORT_STRING_BYTES + 1 },
+  (_, length) => Array.from({ length }, () => 0),
+);
 /** A power of two. */
 const KNOWN_UUIDS = 1024;
 /** The same topics are named again and again: whatever came last, and its bytes as words. */
@@ -174,7 +179,9 @@ export class Reader {
     const place = (hash ^ (hash >>> 15)) & (KNOWN_STRINGS - 1);
     const candidate = known[place];
     if (candidate?.length === length && this.#holds(candidate, at)) return candidate;
-    const text = String.fromCharCode(...bytes.subarray(at, end));
+    const codes = codesByLength[length] as number[];
+    for (let i = 0; i < length; i++) codes[i] = bytes[at + i] as number;
+    const text = String.fromCharCode.apply(null, codes);
     known[place] = text;
     return text;
   }

@@ -59,8 +59,10 @@ export class KeyedTimers<Command> {
     if (due === undefined) return;
     const leftMs = due.deadlineMs - this.#clock.monotonic();
     if (leftMs >= EARLY_MS_MAX) {
-      due.firesAtMs = due.deadlineMs;
-      due.timer = this.#clock.schedule(leftMs, () => this.#run(key));
+      // It will probably be extended again. Such timers run together, in one wakeup per second.
+      const earlyMs = leftMs > 2 * ALIGNMENT_MS ? due.deadlineMs % ALIGNMENT_MS : 0;
+      due.firesAtMs = due.deadlineMs - earlyMs;
+      due.timer = this.#clock.schedule(leftMs - earlyMs, () => this.#run(key));
       return;
     }
     this.#due.delete(key);
@@ -70,3 +72,4 @@ export class KeyedTimers<Command> {
 
 /** Timers of the system may run early by less than this. */
 const EARLY_MS_MAX = 1;
+const ALIGNMENT_MS = 1000;

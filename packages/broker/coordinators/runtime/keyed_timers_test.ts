@@ -58,6 +58,25 @@ test("KeyedTimers costs no timer of the clock for being put off", async () => {
   assert.equal(fired, ["a session 1098"]);
 });
 
+test("extended timers wake the thread together, and still expire on time", async () => {
+  const clock = new SimulatedClock();
+  const wakeups = new Set<number>();
+  const { schedule } = clock;
+  clock.schedule = (ms, run) => {
+    wakeups.add(clock.monotonic() + ms);
+    return schedule.call(clock, ms, run);
+  };
+  const fired: number[] = [];
+  const timers = new KeyedTimers<string>(clock, () => fired.push(clock.monotonic()));
+  for (let ms = 0; ms < 100_000; ms += 50) {
+    await clock.runUntil(ms);
+    timers.set(`member ${ms % 5000}`, 45_000, "session");
+  }
+  assert.ok([...wakeups].filter((ms) => ms > 50_000).length <= 20);
+  await clock.runUntil(200_000);
+  assert.equal(fired, Array.from({ length: 100 }, (_, i) => 140_000 + 50 * i));
+});
+
 test("KeyedTimers.cancel and cancelAll keep what was due from happening", async () => {
   const { clock, timers, fired } = timing();
   for (const key of ["a", "b", "c"]) timers.set(key, 10, "due");
