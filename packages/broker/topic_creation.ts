@@ -46,12 +46,27 @@ export class TopicCreation {
    * that may still change. A topic that a client has named gets the defaults of partitions and
    * replicas.
    */
-  async want(name: string, asked: ForwardedFor): Promise<Refusal | undefined> {
+  want(name: string, asked: ForwardedFor): Promise<Refusal | undefined> {
+    // Clients need internal topics, but few of them may create any.
+    return internalTopic(name) ? this.ensure(name) : this.#await(plain(name), asked);
+  }
+
+  /** Like `want`, but in the broker's own name. `settings` apply unless the topic is internal. */
+  ensure(
+    name: string,
+    settings: Readonly<Record<string, string>> = {},
+  ): Promise<Refusal | undefined> {
+    const configs = Object.entries(settings).map(([key, value]) => ({ name: key, value }));
+    return this.#await(this.#internal(name) ?? { ...plain(name), configs }, undefined);
+  }
+
+  async #await(topic: NewTopic, asked: ForwardedFor | undefined): Promise<Refusal | undefined> {
+    const { name } = topic;
     const { clock, metadata } = this.#options;
     const { promise: late, resolve } = Promise.withResolvers<Refusal>();
     const timer = clock.schedule(PATIENCE_MS, () => resolve(new Refusal("REQUEST_TIMED_OUT")));
     try {
-      const creating = this.#underWay.get(name) ?? this.#begin(name, asked);
+      const creating = this.#underWay.get(name) ?? this.#begin(topic, asked);
       let refusal = await Promise.race([creating, late]);
       // A controller on another node may be ahead of what is known here.
       while (refusal === undefined && topicNamed(metadata.image, name) === undefined) {
@@ -63,26 +78,22 @@ export class TopicCreation {
     }
   }
 
-  #begin(name: string, asked: ForwardedFor): Promise<Refusal | undefined> {
-    const creating = this.#create(this.#internal(name) ?? plain(name), asked)
-      .finally(() => this.#underWay.delete(name));
+  #begin(topic: NewTopic, asked: ForwardedFor | undefined): Promise<Refusal | undefined> {
+    const { name } = topic;
+    const creating = this.#create(topic, asked).finally(() => this.#underWay.delete(name));
     this.#underWay.set(name, creating);
     return creating;
   }
 
-  /** Also if whoever asked first has gone meanwhile: others may wait for the topic. */
-  async #create(
-    topic: NewTopic,
-    { signal: _, ...asked }: ForwardedFor,
-  ): Promise<Refusal | undefined> {
+  /** Continues if the first client disconnects, since others may wait for the topic. */
+  async #create(topic: NewTopic, asked: ForwardedFor | undefined): Promise<Refusal | undefined> {
     const { controller } = this.#options;
     const body = { topics: [topic], timeoutMs: TIMEOUT_MS };
     const request = { version: CREATE_VERSION, body };
     try {
-      // Clients need internal topics, but few of them may create any.
-      const answer = internalTopic(topic.name)
+      const answer = asked === undefined
         ? await controller.askApart(CreateTopics, CREATE_VERSION, body)
-        : await controller.forward(CreateTopics, request, asked);
+        : await controller.forward(CreateTopics, request, withoutSignal(asked));
       const { errorCode = 0, errorMessage } = answer.topics[0] ?? {};
       const error = errorName(errorCode);
       if (error === "NONE" || error === "TOPIC_ALREADY_EXISTS") return undefined;
@@ -114,6 +125,10 @@ export class TopicCreation {
     const configs = [...made.settings].map(([key, value]) => ({ name: key, value }));
     return { ...made, name, assignments: [], configs };
   }
+}
+
+function withoutSignal({ signal: _, ...asked }: ForwardedFor): ForwardedFor {
+  return asked;
 }
 
 function plain(name: string): NewTopic {

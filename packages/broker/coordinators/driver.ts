@@ -6,6 +6,8 @@ import type { ClusterImage } from "@odradek/metadata";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
 import type { BrokerLinks } from "../broker_links.ts";
 import type { TransactionCounts } from "../figures/transaction_figures.ts";
+import type { Partition } from "../partitions/partition.ts";
+import type { ShareStateClient } from "../share/state.ts";
 import type { FoldTypes } from "./fold.ts";
 
 /** What the drivers of a reactor use to carry out effects. */
@@ -15,6 +17,7 @@ export interface DriverServices {
   readonly image: () => ClusterImage;
   readonly clock: Clock;
   readonly links: BrokerLinks;
+  readonly shareState: ShareStateClient;
   readonly counts: TransactionCounts;
   readonly warn: (message: string, error: unknown) => void;
 }
@@ -31,9 +34,9 @@ export interface Driver<T extends FoldTypes> {
   /**
    * Carries out an effect, and resolves with a command that tells the coordinator the result. It
    * may be called again for the same effect: after a rejection, after a restart of the coordinator,
-   * or on another broker.
+   * or on another broker. `partition` has the coordinator's log.
    */
-  carryOut(effect: T["effect"], term: CoordinatorTerm): Promise<T["command"]>;
+  carryOut(effect: T["effect"], term: CoordinatorTerm, partition: Partition): Promise<T["command"]>;
 }
 
 /** The driver of a fold without effects. */

@@ -16,6 +16,7 @@ import {
   isRefused,
   refusedBy,
 } from "../partitions/refused.ts";
+import type { ShareStateClient } from "../share/state.ts";
 import type { Driver } from "./driver.ts";
 import type { FoldTypes, TransactionMarker } from "./fold.ts";
 import type { CoordinatorKind } from "./kinds.ts";
@@ -31,6 +32,7 @@ export interface OwnCoordinatorsOptions {
   readonly clock: Clock;
   /** Connections to brokers, for the effects of coordinators. */
   readonly links: BrokerLinks;
+  readonly shareState: ShareStateClient;
   /** How transactions are confirmed that records of coordinators join. */
   readonly transactions: TransactionEntryOptions;
   /** Counts the transactions that coordinators here end. */
@@ -60,7 +62,8 @@ export class OwnCoordinators implements CoordinatorService {
     this.#settings = new Map(
       kinds.map(({ topic, settings }) => [topic.name, liveSettings(config, settings)]),
     );
-    const services = { config, clock, links, counts, warn, image: () => this.#metadata.newest };
+    const image = (): ClusterImage => this.#metadata.newest;
+    const services = { config, clock, links, shareState: options.shareState, counts, warn, image };
     this.#drivers = new Map(kinds.map((kind) => [kind.topic.name, kind.driver(services)]));
   }
 

@@ -9,6 +9,7 @@ import type { BrokerLinks } from "../broker_links.ts";
 import { OFFSETS_TOPIC } from "../internal_topics/definitions.ts";
 import { type CallOutcome, isRefused } from "../partitions/refused.ts";
 import type { Partition } from "../partitions/partition.ts";
+import type { ShareStateClient } from "../share/state.ts";
 import { clusterImage, partitionImage, testUuid } from "../testing/images.ts";
 import {
   TALLY_SETTINGS,
@@ -21,7 +22,7 @@ import type { ReactorServices } from "../reactors/link/calls.ts";
 import { routedOver } from "../reactors/link/routed.ts";
 import { openPartition, simulatedWorld, type World } from "../testing/world.ts";
 import { type DriverServices, noEffects } from "./driver.ts";
-import type { CoordinatorKind } from "./kinds.ts";
+import { type CoordinatorKind, GROUPS } from "./kinds.ts";
 import { OwnCoordinators, type OwnCoordinatorsOptions } from "./own_coordinators.ts";
 
 const test = suite("coordinators/own_coordinators");
@@ -30,6 +31,7 @@ const TOPIC = "__tallies";
 const ID = testUuid(1);
 const KIND: CoordinatorKind<TallyTypes> = {
   keyType: 9,
+  lookup: GROUPS.lookup,
   topic: { ...OFFSETS_TOPIC, name: TOPIC },
   fold: tallyFold,
   driver: noEffects,
@@ -52,6 +54,7 @@ function optionsOf({ clock }: World): OwnCoordinatorsOptions {
     config: () => CONFIG,
     clock,
     links: NO_LINKS,
+    shareState: {} as ShareStateClient,
     transactions: { ask: async () => "NONE", isEnabled: () => true },
     warn: (message) => {
       throw new Error(message);

@@ -5,6 +5,7 @@ import type { ErrorName } from "@odradek/protocol/errors";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import type { BrokerLinks } from "../broker_links.ts";
+import type { ShareStateClient } from "../share/state.ts";
 import { OFFSETS_TOPIC } from "../internal_topics/definitions.ts";
 import { type CallOutcome, isRefused } from "../partitions/refused.ts";
 import { testUuid } from "../testing/images.ts";
@@ -12,6 +13,7 @@ import { TALLY_SETTINGS, tallyFold, type TallyReply } from "../testing/tally_fol
 import { openPartition, simulatedWorld } from "../testing/world.ts";
 import type { MembershipQuestion } from "../transactions/verification/request.ts";
 import { noEffects } from "./driver.ts";
+import { GROUPS } from "./kinds.ts";
 import { OwnCoordinators } from "./own_coordinators.ts";
 
 const test = suite("coordinators/transaction_claims");
@@ -29,11 +31,12 @@ async function bench(isEnabled = true) {
   const topic = { ...OFFSETS_TOPIC, name: TOPIC };
   const own = new OwnCoordinators({
     kinds: [
-      { keyType: 9, topic, fold: tallyFold, driver: noEffects, settings: () => TALLY_SETTINGS },
+      { ...GROUPS, topic, fold: tallyFold, driver: noEffects, settings: () => TALLY_SETTINGS },
     ],
     config: () => config,
     clock: world.clock,
     links: {} as BrokerLinks,
+    shareState: {} as ShareStateClient,
     transactions: { ask, isEnabled: () => isEnabled },
     warn: (message) => assert.unreachable(message),
   });

@@ -6,6 +6,7 @@ import type { GuardTotals } from "../identity/replica_guard.ts";
 import type { Partition } from "../partitions/partition.ts";
 import type { BalancerTotals } from "../reactors/moves/balancer.ts";
 import type { ScrubTotals } from "../scrubbing/scrubber.ts";
+import type { ShareStateCounts } from "../share/counts.ts";
 import type { GroupFigures } from "./group_figures.ts";
 import type { TransactionCounts, TransactionFigures } from "./transaction_figures.ts";
 import { type Traffic, TRAFFIC } from "./traffic.ts";
@@ -28,6 +29,7 @@ export type FigureName = (typeof FIGURES)[number];
 /** Figures of a reactor as a whole. */
 export interface Totals
   extends PartitionTotals,
+    ShareStateCounts,
     TransactionCounts,
     TransactionFigures,
     BalancerTotals {}

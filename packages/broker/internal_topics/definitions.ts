@@ -40,7 +40,7 @@ export const TRANSACTIONS_TOPIC: InternalTopic = {
   },
 };
 
-const SHARE_STATE_TOPIC: InternalTopic = {
+export const SHARE_STATE_TOPIC: InternalTopic = {
   name: "__share_group_state",
   partitions: "share.coordinator.state.topic.num.partitions",
   replicationFactor: "share.coordinator.state.topic.replication.factor",

@@ -5,6 +5,7 @@ import type { Random } from "@odradek/base";
 import type { LogConfig } from "@odradek/log";
 import { type ClusterImage, CONFIG_RESOURCE, configKey } from "@odradek/metadata";
 import { type ResolvedConfig, type TopicConfig, topicConfig } from "@odradek/metadata/configs/mod";
+import { SHARE_STATE_TOPIC } from "../internal_topics/definitions.ts";
 
 export interface LogConfigContext {
   /** Returns the node's current configuration. */
@@ -36,7 +37,10 @@ export class TopicConfigs {
     }
     const known = this.#topics.get(overrides);
     if (known !== undefined) return known;
-    const made = topicConfig(overrides, node);
+    let made = topicConfig(overrides, node);
+    // The node's log.retention.bytes would delete snapshots of share partitions that are in use.
+    const isPruned = topic === SHARE_STATE_TOPIC.name && overrides !== NO_OVERRIDES;
+    if (isPruned && !overrides.has("retention.bytes")) made = { ...made, retentionBytes: -1 };
     this.#topics.set(overrides, made);
     return made;
   }

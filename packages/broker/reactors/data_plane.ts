@@ -18,6 +18,8 @@ import { Upkeep } from "../partitions/upkeep/upkeep.ts";
 import { DirectoryAssignments } from "../replication/directory_assignments.ts";
 import { Replication } from "../replication/replication.ts";
 import { Scrubber } from "../scrubbing/scrubber.ts";
+import type { DeadLetterQueue } from "../share/dead_letters.ts";
+import type { ShareStateClient } from "../share/state.ts";
 import type { ReleasedPartition } from "./moves/service.ts";
 import type { ReactorOptions } from "./reactor_options.ts";
 
@@ -34,6 +36,8 @@ export interface DataPlaneOptions {
   readonly controller: ControllerLink;
   /** How transactions are confirmed that records join. */
   readonly transactions: TransactionEntryOptions;
+  readonly shareState: ShareStateClient;
+  readonly deadLetters: DeadLetterQueue;
   /** Hears of each partition before replication does. */
   readonly follower: PartitionFollower;
 }

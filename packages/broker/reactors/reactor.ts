@@ -27,6 +27,9 @@ import { InternalTopicGrowth } from "../internal_topics/growth.ts";
 import { MetadataFeed } from "../metadata_feed.ts";
 import { forgetOthers, type LogDirectory } from "../partitions/log_directories.ts";
 import type { Partition } from "../partitions/partition.ts";
+import type { TransactionEntryOptions } from "../partitions/serving/transaction_entry.ts";
+import { ShareStateServices } from "../share/services.ts";
+import { TopicCreation } from "../topic_creation.ts";
 import { HangingTransactionResolver } from "../transactions/hanging/resolver.ts";
 import { TransactionMembership } from "../transactions/verification/membership.ts";
 import type { MembershipQuestion } from "../transactions/verification/request.ts";
@@ -47,6 +50,8 @@ export class Reactor {
   readonly #feed: MetadataFeed;
   readonly #controller: ControllerLink;
   readonly #links: ConnectedBrokers;
+  readonly #creation: TopicCreation;
+  readonly #share: ShareStateServices;
   readonly #coordinators: OwnCoordinators;
   readonly #growth: InternalTopicGrowth;
   readonly #data: DataPlane;
@@ -74,21 +79,17 @@ export class Reactor {
     const route = this.#routeToBrokers();
     this.#links = this.#linkBrokers(route);
     const links = this.#links;
-    const kinds = COORDINATOR_KINDS;
-    const image = () => this.#feed.image;
-    const membership = new TransactionMembership({ config, image, clock, links });
-    const counts = this.#counts;
-    const transactions = {
-      ask: async (question: MembershipQuestion) => {
-        const error = await membership.ask(question);
-        if (error !== "NONE") counts.unconfirmedTransactions++;
-        return error;
-      },
-      isEnabled: () => config().value("transaction.partition.verification.enable"),
-    };
-    const confirming = { links, transactions, counts };
+    const controller = this.#linkController();
+    this.#controller = controller;
+    this.#feed = this.#followMetadata(warn);
+    this.#creation = new TopicCreation({ controller, config, metadata: this.#feed, clock, logger });
+    this.#share = this.#makeShareState();
+    const { state: shareState, deadLetters } = this.#share;
+    const transactions = this.#confirmTransactions();
+    const confirming = { links, transactions, counts: this.#counts };
     this.#coordinators = new OwnCoordinators({
-      kinds,
+      kinds: COORDINATOR_KINDS,
+      shareState,
       config,
       clock,
       ...confirming,
@@ -97,8 +98,6 @@ export class Reactor {
         this.#data.partitions.failed(partition, fault, "coordinator"),
     });
     const coordinators = this.#coordinators;
-    const controller = this.#linkController();
-    this.#controller = controller;
     this.#growth = new InternalTopicGrowth({ nodeId, owns, config, controller, clock, logger });
     this.#data = new DataPlane({
       reactor: options,
@@ -108,12 +107,43 @@ export class Reactor {
       isGathered: () => this.isGathered,
       controller,
       transactions,
+      shareState,
+      deadLetters,
       follower: coordinators,
     });
-    this.#feed = this.#followMetadata(warn);
     this.#serving = this.#serve();
     this.#hanging = this.#resolveHanging();
     this.#balancer = this.#balance();
+  }
+
+  #confirmTransactions(): TransactionEntryOptions {
+    const config = (): ResolvedConfig => this.#config.current;
+    const image = (): ClusterImage => this.#feed.image;
+    const { clock } = this.#options.ports;
+    const membership = new TransactionMembership({ config, image, clock, links: this.#links });
+    return {
+      ask: async (question: MembershipQuestion) => {
+        const error = await membership.ask(question);
+        if (error !== "NONE") this.#counts.unconfirmedTransactions++;
+        return error;
+      },
+      isEnabled: () => config().value("transaction.partition.verification.enable"),
+    };
+  }
+
+  #makeShareState(): ShareStateServices {
+    const { broker, ports, diagnostics } = this.#options;
+    return new ShareStateServices({
+      nodeId: broker.node.nodeId,
+      config: () => this.#config.current,
+      image: () => this.#feed.image,
+      links: this.#links,
+      creation: this.#creation,
+      coordinators: () => this.#serving.coordinators,
+      logOf: ({ topicId, partition }) => this.#data.partitions.get(topicId, partition)?.log,
+      clock: ports.clock,
+      logger: diagnostics.logger,
+    });
   }
 
   #serve(): Serving {
@@ -126,6 +156,8 @@ export class Reactor {
       coordinators: this.#coordinators,
       metadata: this.#feed,
       controller: this.#controller,
+      creation: this.#creation,
+      share: this.#share,
     });
   }
 
@@ -319,7 +351,8 @@ export class Reactor {
       clock,
     );
     const moves = this.#balancer?.totals ?? NO_BALANCER;
-    const totals = () => ({ ...this.#data.totals(), ...transactions, ...this.#counts, ...moves });
+    const counts = () => ({ ...this.#counts, ...this.#share.counts });
+    const totals = () => ({ ...this.#data.totals(), ...transactions, ...counts(), ...moves });
     const sheet = this.#sheet;
     return await reactorFigures(this.#data.partitions, { sheet, knownMark, clock, totals });
   }
@@ -340,6 +373,7 @@ export class Reactor {
     this.#balancer?.stop();
     // Some of what was asked would only be answered by the next rebalance.
     this.#coordinators.close();
+    this.#share.stop();
     await this.#serving.close();
   }
 

@@ -24,7 +24,8 @@ import type { MetadataFeed } from "../metadata_feed.ts";
 import { ProducerIds } from "../producer_ids.ts";
 import { brokerEndpoints } from "../requests/mod.ts";
 import { SessionCache } from "../sessions/session_cache.ts";
-import { TopicCreation } from "../topic_creation.ts";
+import type { ShareStateServices } from "../share/services.ts";
+import type { TopicCreation } from "../topic_creation.ts";
 import type { DataPlane } from "./data_plane.ts";
 import type { ReactorServices } from "./link/calls.ts";
 import type { Served } from "./link/exchange.ts";
@@ -46,6 +47,8 @@ export interface ServingOptions {
   readonly tls: ThreadTls<ResolvedConfig>;
   readonly metadata: MetadataFeed;
   readonly controller: ControllerLink;
+  readonly creation: TopicCreation;
+  readonly share: ShareStateServices;
   readonly ownership: Ownership;
   /** The partitions and coordinators that this reactor owns. */
   readonly data: DataPlane;
@@ -163,7 +166,7 @@ export class Serving {
     { partitions, coordinators }: ReactorServices,
     doConnectionsMove: boolean,
   ): Dispatch {
-    const { reactor, config, metadata, controller } = this.#options;
+    const { reactor, config, metadata, controller, creation, share } = this.#options;
     const {
       broker,
       ports: { files, clock, random },
@@ -196,7 +199,9 @@ export class Serving {
       transactions: new Coordinators(TRANSACTIONS, { service: coordinators, image }),
       controller,
       producerIds: new ProducerIds({ nodeId, controller, brokerEpoch: shared.brokerEpoch }),
-      creation: new TopicCreation({ controller, config, metadata, clock, logger }),
+      creation,
+      shareState: share.state,
+      shareCoordinators: share.local,
       hooks,
       quotas: this.#quotas,
       loggers,

@@ -1,5 +1,5 @@
-// FindCoordinator: which broker keeps a group or a transactional id. That is the leader of the
-// partition of an internal topic, which is made when the first client asks.
+// FindCoordinator: returns the broker that coordinates a group, a transactional id or a share
+// partition. That is the leader of a partition of an internal topic, which is created on first use.
 
 import type { ClusterImage } from "@odradek/metadata";
 import { type Endpoint, endpoint, type RequestContext } from "@odradek/network";
@@ -10,13 +10,11 @@ import {
   type FindCoordinatorResponse,
 } from "@odradek/protocol/messages/find_coordinator";
 import { Refusal } from "@odradek/protocol/refusal";
-import { COORDINATOR_KINDS, GROUPS, TRANSACTIONS } from "../coordinators/kinds.ts";
+import { COORDINATOR_KINDS, GROUPS } from "../coordinators/kinds.ts";
 import { refusedBy } from "../partitions/refused.ts";
 import { createdPlaceOf, type PlaceServices } from "./coordinator_place.ts";
-import { authorizeGroup } from "./group_requests.ts";
 import { addressOf, type NodeAddress } from "./nodes.ts";
 import type { Services } from "./services.ts";
-import { authorizeTransaction } from "./transaction_requests.ts";
 
 type FindCoordinatorServices = PlaceServices & Pick<Services, "hooks">;
 type CoordinatorAnswer = NonNullable<FindCoordinatorResponse["coordinators"]>[number];
@@ -80,12 +78,16 @@ async function coordinatorOf(
   if (kind === undefined) {
     throw new Refusal("INVALID_REQUEST", `Unknown coordinator key type ${keyType}`);
   }
-  if (kind === TRANSACTIONS) {
-    authorizeTransaction(services, context, { operation: "Describe", transactionalId: key });
-  } else {
-    authorizeGroup(services, context, { operation: "Describe", groupId: key });
+  const { lookup, topic } = kind;
+  if (context.version < lookup.since) {
+    const detail = `Coordinator key type ${keyType} needs version ${lookup.since} or later`;
+    throw new Refusal("INVALID_REQUEST", detail);
   }
-  const { partition } = await createdPlaceOf(services, kind.topic, { key, context });
+  if (!services.hooks.authorize(context, lookup.operation, lookup.resource(key))) {
+    throw new Refusal(lookup.denial);
+  }
+  const hashed = lookup.normalize?.(key) ?? key;
+  const { partition } = await createdPlaceOf(services, topic, { key: hashed, context });
   return leaderOf(services.image(), context, partition.leader);
 }
 

@@ -49,6 +49,7 @@ import { offsetDeleteEndpoint } from "./offset_delete.ts";
 import { offsetFetchEndpoint } from "./offset_fetch.ts";
 import { offsetForLeaderEpochEndpoint } from "./offset_for_leader_epoch.ts";
 import { produceEndpoint } from "./produce.ts";
+import { shareGroupStateEndpoints } from "./share_group_state.ts";
 import { streamsGroupDescribeEndpoint } from "./streams_group_describe.ts";
 import { streamsGroupHeartbeatEndpoint } from "./streams_group_heartbeat.ts";
 import { topologyDescriptionUpdateEndpoint } from "./streams_group_topology_description_update.ts";
@@ -89,6 +90,7 @@ export function brokerEndpoints(
     ...SASL_ENDPOINTS,
     ...delegationTokenEndpoints(services),
     ...groupEndpoints(services),
+    ...shareGroupStateEndpoints(services),
     addPartitionsToTxnEndpoint(services),
     addOffsetsToTxnEndpoint(services),
     endTxnEndpoint(services),

@@ -18,6 +18,8 @@ import type { LogDirectory } from "../partitions/log_directories.ts";
 import type { PartitionService } from "../partitions/service.ts";
 import type { ProducerIds } from "../producer_ids.ts";
 import type { SessionCache } from "../sessions/session_cache.ts";
+import type { LocalShareCoordinators } from "../share/client/local.ts";
+import type { ShareStateClient } from "../share/state.ts";
 import type { TransactionTypes } from "../transactions/types.ts";
 
 /** The log directories of this broker, as requests see them. */
@@ -43,6 +45,9 @@ export interface Services {
   readonly ownerOf?: (topicId: Uuid, partition: number) => number;
   readonly groups: Coordinators<GroupTypes>;
   readonly transactions: Coordinators<TransactionTypes>;
+  /** The share coordinators of the cluster, and those of this broker. */
+  readonly shareState: ShareStateClient;
+  readonly shareCoordinators: Pick<LocalShareCoordinators, "send">;
   readonly hooks: Hooks;
   /** Absent: no client has a quota. */
   readonly quotas?: ClientQuotas;

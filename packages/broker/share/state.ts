@@ -19,7 +19,7 @@ export interface StateBatch {
   readonly deliveryCount: number;
 }
 
-/** Replaces the state with one that has no batches. */
+/** Replaces the state with one that has no batches. Repeating the same call changes nothing. */
 export interface InitializeState extends SharePartitionRef {
   /** The group epoch. Writes with a lower state epoch are fenced from now on. */
   readonly stateEpoch: number;
@@ -77,14 +77,20 @@ export type StateChanged = Record<never, never>;
  * give the same state in any order.
  */
 export interface ShareStateClient {
-  /** Errors: INVALID_REQUEST, FENCED_STATE_EPOCH, UNKNOWN_TOPIC_OR_PARTITION. */
-  initialize(call: InitializeState): Promise<CallOutcome<StateChanged>>;
+  /**
+   * No attempt begins after `signal` aborts. Errors: INVALID_REQUEST, FENCED_STATE_EPOCH,
+   * UNKNOWN_TOPIC_OR_PARTITION.
+   */
+  initialize(call: InitializeState, signal?: AbortSignal): Promise<CallOutcome<StateChanged>>;
   /** Errors: INVALID_REQUEST (not initialized), FENCED_LEADER_EPOCH, UNKNOWN_TOPIC_OR_PARTITION. */
   read(call: ReadState): Promise<CallOutcome<StoredState>>;
   /** Resolves when the write is committed. Errors: those of `read`, and FENCED_STATE_EPOCH. */
   write(call: WriteState): Promise<CallOutcome<StateChanged>>;
-  /** Succeeds if there is no state. Errors: INVALID_REQUEST, UNKNOWN_TOPIC_OR_PARTITION. */
-  delete(call: SharePartitionRef): Promise<CallOutcome<StateChanged>>;
+  /**
+   * Succeeds if there is no state. No epoch fences it, so a caller that loses its role must abort
+   * `signal`. Errors: INVALID_REQUEST, UNKNOWN_TOPIC_OR_PARTITION.
+   */
+  delete(call: SharePartitionRef, signal?: AbortSignal): Promise<CallOutcome<StateChanged>>;
   /** Errors: INVALID_REQUEST, UNKNOWN_TOPIC_OR_PARTITION. */
   summary(call: SharePartitionRef): Promise<CallOutcome<StateSummary>>;
 }

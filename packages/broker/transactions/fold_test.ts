@@ -10,6 +10,7 @@ import type { RequestDraft } from "@odradek/protocol/schema/mod";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import type { BrokerLinks } from "../broker_links.ts";
+import type { ShareStateClient } from "../share/state.ts";
 import { Coordinators } from "../coordinators/coordinators.ts";
 import { TRANSACTIONS } from "../coordinators/kinds.ts";
 import { OwnCoordinators } from "../coordinators/own_coordinators.ts";
@@ -55,6 +56,7 @@ async function bench() {
     config: () => configOf({}),
     clock: world.clock,
     links: { ask, close: () => undefined } as unknown as BrokerLinks,
+    shareState: {} as ShareStateClient,
     transactions: { ask: async () => "NONE", isEnabled: () => true },
     warn: (message) => {
       throw new Error(message);

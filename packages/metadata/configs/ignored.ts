@@ -45,15 +45,7 @@ export const IGNORED: readonly string[] = [
   "remote.log.*",
   // The fine points of the coordinator of share groups.
   "share.coordinator.threads",
-  "share.coordinator.append.linger.ms",
   "share.coordinator.cached.buffer.max.bytes",
-  "share.coordinator.load.buffer.size",
-  "share.coordinator.write.timeout.ms",
-  "share.coordinator.snapshot.update.records.per.snapshot",
-  "share.coordinator.cold.partition.snapshot.interval.ms",
-  "share.coordinator.state.topic.prune.interval.ms",
-  "share.coordinator.state.topic.segment.bytes",
-  "share.coordinator.state.topic.compression.codec",
 ];
 
 export function isIgnored(name: string): boolean {

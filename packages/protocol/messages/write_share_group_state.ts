@@ -38,6 +38,7 @@ export const WriteShareGroupState = api({
   name: "WriteShareGroupState",
   versions: [0, 1],
   flexibleSince: 0,
+  isFrequent: true,
   request: {
     groupId: string,
     topics: array({ topicId: uuid, partitions: array(partitionState) }),

@@ -115,8 +115,7 @@ const BROKER_SETTINGS = namesOf(`allow.everyone.if.no.acl.found sasl.enabled.mec
   sasl.oauthbearer.allow.unverified.audience
   sasl.oauthbearer.allow.unverified.issuer`);
 const OTHER_APIS = namesOf(`ShareGroupHeartbeat ShareGroupDescribe ShareFetch ShareAcknowledge
-  InitializeShareGroupState ReadShareGroupState WriteShareGroupState DeleteShareGroupState
-  ReadShareGroupStateSummary DescribeShareGroupOffsets
+  DescribeShareGroupOffsets
   AlterShareGroupOffsets DeleteShareGroupOffsets
   UnregisterController TxnOffsetCommit
   StreamsGroupHeartbeat StreamsGroupDescribe StreamsGroupTopologyDescriptionUpdate`);

@@ -9,7 +9,7 @@ import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { ChangingNode } from "./changing_node.ts";
 import { type Client, errorsIn } from "./client.ts";
-import type { AccessRow, Names } from "./row.ts";
+import { type AccessRow, type Names, NODE } from "./row.ts";
 import { ACCESS_ROWS } from "./rows.ts";
 import { topicIdRows } from "./topic_id_rows.ts";
 
@@ -109,8 +109,10 @@ function hasField(type: object, name: string): boolean {
 
 test("each API of a broker that takes topic ids has a row with an id", () => {
   const takingIds = ACCESS_ROWS.filter(
-    ({ listener, api }) =>
+    ({ listener, api, needs }) =>
       listener === "broker" &&
+      // Requests between brokers need no permission on their topics.
+      needs !== NODE &&
       hasField(api.request.type, "topicId") &&
       // Its ids only report what the member already owns; it subscribes by name. As in Kafka, they
       // select no data and are not authorized.

@@ -3,6 +3,7 @@
 import { CLUSTER, NODES } from "./cluster_rows.ts";
 import { GROUPS, TRANSACTIONS } from "./group_rows.ts";
 import type { AccessRow } from "./row.ts";
+import { SHARE_STATE_ROWS } from "./share_state_rows.ts";
 import { DATA, TOPICS } from "./topic_rows.ts";
 
 export const ACCESS_ROWS: readonly AccessRow[] = [
@@ -11,6 +12,7 @@ export const ACCESS_ROWS: readonly AccessRow[] = [
   ...TRANSACTIONS,
   ...CLUSTER,
   ...NODES,
+  ...SHARE_STATE_ROWS,
   ...TOPICS,
 ];
 
@@ -37,11 +39,6 @@ export const WAITING_APIS: readonly string[] = [
   "ShareGroupDescribe",
   "ShareFetch",
   "ShareAcknowledge",
-  "InitializeShareGroupState",
-  "ReadShareGroupState",
-  "WriteShareGroupState",
-  "DeleteShareGroupState",
-  "ReadShareGroupStateSummary",
   "DescribeShareGroupOffsets",
   "AlterShareGroupOffsets",
   "DeleteShareGroupOffsets",

@@ -3,11 +3,13 @@
 
 import { type Clock, reason, sleep } from "@odradek/base";
 import { Refusal } from "@odradek/protocol/refusal";
+import type { Partition } from "../../partitions/partition.ts";
 import type { Driver } from "../driver.ts";
 import type { FoldTypes } from "../fold.ts";
 
 export interface EffectsOptions<T extends FoldTypes> {
   readonly driver: Driver<T>;
+  readonly partition: Partition;
   readonly leaderEpoch: () => number;
   readonly clock: Clock;
   readonly warn: (message: string, error: unknown) => void;
@@ -31,11 +33,11 @@ export class Effects<T extends FoldTypes> {
   }
 
   async #complete(effect: T["effect"]): Promise<void> {
-    const { driver, leaderEpoch, decide, warn, signal } = this.#options;
+    const { driver, partition, leaderEpoch, decide, warn, signal } = this.#options;
     const term = { leaderEpoch: leaderEpoch(), signal };
     let isTold = false;
     const command = await this.#untilDone(
-      () => driver.carryOut(effect, term),
+      () => driver.carryOut(effect, term, partition),
       (error) => {
         // One warning is enough: a broker may be down for long, with many effects waiting for it.
         if (!isTold) warn(`Retrying a failed coordinator operation: ${reason(error)}`, error);

@@ -90,7 +90,7 @@ export const TOPIC_KEYS = table({
     "Replicas whose replication is throttled on the leader, as partition:broker; * for all."),
   "follower.replication.throttled.replicas": list([], { validity: throttledReplicas },
     "Replicas whose replication is throttled on the follower, as partition:broker; * for all."),
-  "errors.deadletterqueue.group.enable": boolean(false, { noEffect: true },
+  "errors.deadletterqueue.group.enable": boolean(false, {},
     "Whether share groups may write dead letters to this topic (KIP-1191)."),
 
   // Tiered storage: only the defaults are accepted where another value would promise something.

@@ -28,6 +28,7 @@ export const ShareUpdate = coordinatorRecord({
   value: {
     versions: [0, 0],
     flexibleSince: 0,
+    isFrequent: true,
     fields: {
       /** Of the snapshot that it goes with. */
       snapshotEpoch: int32,
