@@ -12,6 +12,7 @@ import { type LogConfig, LogCore, type LogState } from "./core.ts";
 import type { EpochEnd, LeaderEpochs } from "./epochs.ts";
 import { type ProducerStates, replay } from "./producers/producers.ts";
 import { writeSnapshot } from "./producers/snapshot_files.ts";
+import { BatchList, type ListRequest } from "./reading/batch_list.ts";
 import { ColdBytes, warmFor, withoutBlocking } from "./reading/cold.ts";
 import { abortedBetween, bytesBetween, readSlice, readTail } from "./reading/lookups.ts";
 import type { LogSlice, ReadRequest } from "./reads.ts";
@@ -182,6 +183,15 @@ export class PartitionLog {
       if (offset >= this.startOffset && offset <= this.endOffset) return this.read(request);
       throw new Refusal("OFFSET_OUT_OF_RANGE");
     });
+  }
+
+  /**
+   * Passes the batches from `request.offset`, which is below `upTo`, to a lookup. If bytes must be
+   * loaded first, the lookup is abandoned: call again when the returned promise resolves.
+   */
+  withBatches<T>(request: ListRequest, lookup: (batches: BatchList) => T): T | Promise<void> {
+    const result = withoutBlocking(() => lookup(BatchList.read(this.#core, request)));
+    return result instanceof ColdBytes ? warmFor(this, result) : result;
   }
 
   /** Whether a file belongs to one of the log's current segments. */

@@ -171,6 +171,7 @@ export class Connection implements Receiver {
     this.#frames.end();
     this.#pacing.end();
     this.#abort.abort(cause ?? new DOMException("The connection has ended", "AbortError"));
+    if (this.facts.reportsEnd === true) this.#dispatch.connectionEnded?.(this.facts);
     this.#options.ended(this);
   }
 

@@ -44,6 +44,8 @@ export interface ConnectionFacts {
   login?: LoginState | undefined;
   /** Where the connection belongs. Absent: it stays on this thread. */
   affinity?: Affinity;
+  /** Set by a handler that needs `DispatchOptions.connectionEnded`. It survives a move. */
+  reportsEnd?: boolean;
 }
 
 export interface RequestContext {

@@ -12,7 +12,7 @@ import type { Writer } from "@odradek/protocol/wire/writer";
 import { FETCH_OF_FOLLOWER, OWN_API } from "./counters/request_counters.ts";
 import { ThreadCounters } from "./counters/thread_counters.ts";
 import type { Logger } from "./logging.ts";
-import type { Hooks, RequestContext } from "./context.ts";
+import type { ConnectionFacts, Hooks, RequestContext } from "./context.ts";
 import type { Endpoint } from "./endpoint.ts";
 import type { ClientQuotas } from "./quotas/client_quotas.ts";
 import { throttled } from "./quotas/throttled.ts";
@@ -57,6 +57,8 @@ export interface DispatchOptions {
   readonly counters?: ThreadCounters | undefined;
   /** The quotas of clients. Absent: no client has any. */
   readonly quotas?: ClientQuotas | undefined;
+  /** Called when a connection with `reportsEnd` ends, on the thread that has it then. */
+  readonly connectionEnded?: (connection: ConnectionFacts) => void;
 }
 
 export class Dispatch {
@@ -67,8 +69,11 @@ export class Dispatch {
   readonly #quotas: ClientQuotas | undefined;
   /** The counters of the thread. */
   readonly counters: ThreadCounters;
+  readonly connectionEnded: DispatchOptions["connectionEnded"];
 
-  constructor({ endpoints, hooks, logger, fatal, counters, quotas }: DispatchOptions) {
+  constructor(options: DispatchOptions) {
+    const { endpoints, hooks, logger, fatal, counters, quotas } = options;
+    this.connectionEnded = options.connectionEnded;
     this.#endpoints = new Map(endpoints.map((one) => [one.api.key, one]));
     this.hooks = hooks;
     this.#logger = logger;

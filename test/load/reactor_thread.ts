@@ -57,6 +57,8 @@ link.serve({
     fetch: (calls) => calls.map(() => ({ ...fetched, lease: lent() })),
   } as Partial<PartitionService> as PartitionService,
   sessions: {} as never,
+  shares: {} as never,
+  shareSessions: {} as never,
   coordinators: {} as never,
   connections: {} as never,
   moves: {} as never,

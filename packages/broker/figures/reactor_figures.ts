@@ -4,8 +4,10 @@
 import type { Clock, Uuid } from "@odradek/base";
 import type { GuardTotals } from "../identity/replica_guard.ts";
 import type { Partition } from "../partitions/partition.ts";
+import type { ShareTotals } from "../partitions/share/share_partitions.ts";
 import type { BalancerTotals } from "../reactors/moves/balancer.ts";
 import type { ScrubTotals } from "../scrubbing/scrubber.ts";
+import type { ShareSessionTotals } from "../sessions/share_sessions.ts";
 import type { ShareStateCounts } from "../share/counts.ts";
 import type { GroupFigures } from "./group_figures.ts";
 import type { TransactionCounts, TransactionFigures } from "./transaction_figures.ts";
@@ -30,12 +32,13 @@ export type FigureName = (typeof FIGURES)[number];
 export interface Totals
   extends PartitionTotals,
     ShareStateCounts,
+    ShareSessionTotals,
     TransactionCounts,
     TransactionFigures,
     BalancerTotals {}
 
 /** Figures of all partitions of a reactor together. */
-export interface PartitionTotals extends ScrubTotals, GuardTotals {
+export interface PartitionTotals extends ScrubTotals, GuardTotals, ShareTotals {
   readonly inSyncShrinks: number;
   readonly inSyncExpands: number;
   readonly failedInSyncChanges: number;

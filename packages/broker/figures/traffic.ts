@@ -13,6 +13,10 @@ export const TRAFFIC = [
   "failedFetchRequests",
   "replicationBytesIn",
   "replicationBytesOut",
+  "shareFetchRequests",
+  "failedShareFetchRequests",
+  "shareAcknowledgeRequests",
+  "failedShareAcknowledgeRequests",
 ] as const;
 export type TrafficName = (typeof TRAFFIC)[number];
 
@@ -30,6 +34,10 @@ export class Traffic implements Record<TrafficName, number> {
   /** From leaders, and to followers. */
   replicationBytesIn = 0;
   replicationBytesOut = 0;
+  shareFetchRequests = 0;
+  failedShareFetchRequests = 0;
+  shareAcknowledgeRequests = 0;
+  failedShareAcknowledgeRequests = 0;
 
   add(other: Traffic): void {
     for (const name of TRAFFIC) this[name] += other[name];

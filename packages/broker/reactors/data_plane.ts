@@ -2,11 +2,12 @@
 // brokers lead, and the upkeep of their logs.
 
 import type { Uuid } from "@odradek/base";
-import { type ClusterImage, EMPTY_IMAGE } from "@odradek/metadata";
+import { type ClusterImage, EMPTY_IMAGE, shareVersion } from "@odradek/metadata";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
 import { NodeBounds, type NodeRoute } from "@odradek/network";
 import type { ControllerLink } from "../controller_link.ts";
 import type { PartitionTotals } from "../figures/reactor_figures.ts";
+import { shareGroupConfig } from "../groups/share/config.ts";
 import { ReplicaGuard } from "../identity/replica_guard.ts";
 import { LogDirectories } from "../partitions/log_directories.ts";
 import { OwnPartitions } from "../partitions/serving/own_partitions.ts";
@@ -14,6 +15,8 @@ import type { Partition } from "../partitions/partition.ts";
 import { Partitions } from "../partitions/partitions.ts";
 import type { PartitionFollower } from "../partitions/partitions_options.ts";
 import type { TransactionEntryOptions } from "../partitions/serving/transaction_entry.ts";
+import { ShareCounts } from "../partitions/share/context.ts";
+import { SharePartitions } from "../partitions/share/share_partitions.ts";
 import { Upkeep } from "../partitions/upkeep/upkeep.ts";
 import { DirectoryAssignments } from "../replication/directory_assignments.ts";
 import { Replication } from "../replication/replication.ts";
@@ -48,6 +51,7 @@ export class DataPlane {
   readonly partitions: Partitions;
   /** What requests ask of them. */
   readonly service: OwnPartitions;
+  readonly shares: SharePartitions;
   readonly #options: DataPlaneOptions;
   readonly #replication: Replication;
   readonly #assignments: DirectoryAssignments;
@@ -79,6 +83,14 @@ export class DataPlane {
     const { transactions } = options;
     const more = { throttle, gathering, transactions, board };
     this.service = new OwnPartitions(partitions, { clock, ...more });
+    this.shares = new SharePartitions(partitions, {
+      clock,
+      stateClient: options.shareState,
+      deadLetters: options.deadLetters,
+      configOf: (groupId) => shareGroupConfig(config(), this.#image, groupId),
+      supportsDeadLetters: () => shareVersion(this.#image) >= 2,
+      counts: new ShareCounts(),
+    });
   }
 
   #makeGuard(): ReplicaGuard {
@@ -191,27 +203,33 @@ export class DataPlane {
 
   /** After the settings of the same image have become the newest. */
   async apply(image: ClusterImage): Promise<void> {
+    const hasNewConfigs = image.configs !== this.#image.configs;
     this.#image = image;
     this.#upkeep.configured();
+    if (hasNewConfigs) this.shares.wakeAll();
     await this.#guard.apply(image, () => this.partitions.apply(image));
   }
 
   /** Whether no component keeps state on a partition that a move would lose. */
   isMovable(partition: Partition): boolean {
     const isWatched = this.#guard.watches(partition) || this.#scrubber.watches(partition);
-    return !isWatched && this.partitions.isMovable(partition);
+    return !isWatched && this.shares.isMovable(partition) && this.partitions.isMovable(partition);
   }
 
   /** As `Partitions.release`. */
   release(partition: Partition): ReleasedPartition | undefined {
+    // Releasing the partition drops its share partitions.
+    const shares = this.shares.handOver(partition);
     const handover = this.partitions.release(partition);
-    return handover && { handover, verifiedUntilMs: this.#scrubber.verifiedUntilMs(partition) };
+    const verifiedUntilMs = this.#scrubber.verifiedUntilMs(partition);
+    return handover && { handover, verifiedUntilMs, shares };
   }
 
-  adopt({ handover, verifiedUntilMs }: ReleasedPartition): void {
+  adopt({ handover, verifiedUntilMs, shares }: ReleasedPartition): void {
     this.partitions.adopt(handover);
     const adopted = this.partitions.get(handover.topicId, handover.partition) as Partition;
     this.#scrubber.adopt(adopted, verifiedUntilMs);
+    this.shares.adopt(adopted, shares);
   }
 
   /** For metrics. */
@@ -227,6 +245,7 @@ export class DataPlane {
       offlineReplicas: this.partitions.offline.count,
       replicaWithdrawals: this.partitions.offline.withdrawals,
       ...this.#guard.totals(),
+      ...this.shares.totals(),
       waitingFetches: fetches,
       waitingProduces: produces,
       waitingDeletes: deletes,

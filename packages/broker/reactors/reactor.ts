@@ -351,7 +351,8 @@ export class Reactor {
       clock,
     );
     const moves = this.#balancer?.totals ?? NO_BALANCER;
-    const counts = () => ({ ...this.#counts, ...this.#share.counts });
+    const { shareSessions } = this.#serving;
+    const counts = () => ({ ...this.#counts, ...this.#share.counts, ...shareSessions.totals() });
     const totals = () => ({ ...this.#data.totals(), ...transactions, ...counts(), ...moves });
     const sheet = this.#sheet;
     return await reactorFigures(this.#data.partitions, { sheet, knownMark, clock, totals });
@@ -373,6 +374,7 @@ export class Reactor {
     this.#balancer?.stop();
     // Some of what was asked would only be answered by the next rebalance.
     this.#coordinators.close();
+    this.#data.shares.close();
     this.#share.stop();
     await this.#serving.close();
   }

@@ -4,7 +4,7 @@
 import type { Socket } from "@odradek/base";
 import { hasAuthorizer, LiveAuthorizer } from "@odradek/metadata/access/live_authorizer";
 import { checkTlsKeysUsed, type ResolvedConfig } from "@odradek/metadata/configs/mod";
-import { type ClusterImage, scramLogins, tokenLogins } from "@odradek/metadata";
+import { type ClusterImage, scramLogins, shareVersion, tokenLogins } from "@odradek/metadata";
 import {
   accessHooks,
   allowAll,
@@ -24,6 +24,7 @@ import type { MetadataFeed } from "../metadata_feed.ts";
 import { ProducerIds } from "../producer_ids.ts";
 import { brokerEndpoints } from "../requests/mod.ts";
 import { SessionCache } from "../sessions/session_cache.ts";
+import { ShareSessions } from "../sessions/share_sessions.ts";
 import type { ShareStateServices } from "../share/services.ts";
 import type { TopicCreation } from "../topic_creation.ts";
 import type { DataPlane } from "./data_plane.ts";
@@ -34,6 +35,7 @@ import { type ListenerPlace, Listeners } from "./listeners.ts";
 import { MoveParticipant } from "./moves/participant.ts";
 import { PartitionRouter } from "./moves/partition_router.ts";
 import type { MoveService } from "./moves/service.ts";
+import { ShareRouter } from "./moves/share_router.ts";
 import type { Ownership } from "./ownership.ts";
 import type { ReactorOptions } from "./reactor_options.ts";
 import { QuotaFollower } from "./quota_follower.ts";
@@ -60,6 +62,7 @@ export class Serving {
   readonly coordinators: CoordinatorService;
   /** The part that each reactor plays in moves of partitions. */
   readonly moves: MoveService;
+  readonly shareSessions: ShareSessions;
   /** The number of calls that this reactor has made on others. */
   crossings = 0;
   readonly #options: ServingOptions;
@@ -100,6 +103,7 @@ export class Serving {
       reactor: options.reactor.index,
       reactors: neighbours.length,
     });
+    this.shareSessions = this.#makeShareSessions(() => services);
     const services = this.#reachAll();
     this.coordinators = services.coordinators;
     this.moves = services.moves;
@@ -136,9 +140,12 @@ export class Serving {
     return this.#dispatch.bugs;
   }
 
-  /** Applies the quotas in an image. */
+  /** Applies the quotas and features in an image. */
   follow(image: ClusterImage): void {
     this.#quotaFollower.follow(image);
+    if (shareVersion(image) > 0) return;
+    this.#options.data.shares.dropAll();
+    this.shareSessions.closeAll();
   }
 
   /** Takes connections from now on. Fault "in use". */
@@ -162,8 +169,18 @@ export class Serving {
     this.#listeners.destroy();
   }
 
+  #makeShareSessions(services: () => ReactorServices): ShareSessions {
+    const { reactor, config } = this.#options;
+    return new ShareSessions({
+      reactor: reactor.index,
+      all: () => services().shareSessions,
+      shares: () => services().shares,
+      sessionsMax: () => config().value("group.share.max.share.sessions"),
+    });
+  }
+
   #makeDispatch(
-    { partitions, coordinators }: ReactorServices,
+    { partitions, shares, coordinators }: ReactorServices,
     doConnectionsMove: boolean,
   ): Dispatch {
     const { reactor, config, metadata, controller, creation, share } = this.#options;
@@ -194,6 +211,8 @@ export class Serving {
       image,
       partitions,
       sessions: this.#sessions,
+      shares,
+      shareSessions: this.shareSessions,
       ...(doConnectionsMove && { ownerOf: this.#options.ownership.ownerOf }),
       groups: new Coordinators(GROUPS, { service: coordinators, image }),
       transactions: new Coordinators(TRANSACTIONS, { service: coordinators, image }),
@@ -214,7 +233,8 @@ export class Serving {
     });
     const endpoints = reactor.interpose === undefined ? own : own.map(reactor.interpose);
     const quotas = this.#quotas;
-    return new Dispatch({ endpoints, hooks, logger, fatal, counters, quotas });
+    const { connectionEnded } = this.shareSessions;
+    return new Dispatch({ endpoints, hooks, logger, fatal, counters, quotas, connectionEnded });
   }
 
   /** Without an authorizer nothing is asked, which costs nothing. */
@@ -254,6 +274,8 @@ export class Serving {
       },
       partitions: data.service,
       sessions: this.#sessions,
+      shares: data.shares,
+      shareSessions: this.shareSessions,
       moves: new MoveParticipant({
         ownership,
         router: () => router,
@@ -277,6 +299,8 @@ export class Serving {
       own: data.service,
       all,
     });
-    return neighbours.length === 1 ? own : { ...services, partitions: router };
+    const routes = { index, ownership, moves: router, own: data.shares, all: services.shares };
+    const shares = new ShareRouter(routes);
+    return neighbours.length === 1 ? own : { ...services, partitions: router, shares };
   }
 }

@@ -50,6 +50,8 @@ import { offsetFetchEndpoint } from "./offset_fetch.ts";
 import { offsetForLeaderEpochEndpoint } from "./offset_for_leader_epoch.ts";
 import { produceEndpoint } from "./produce.ts";
 import { shareGroupStateEndpoints } from "./share_group_state.ts";
+import { shareAcknowledgeEndpoint } from "./share_acknowledge.ts";
+import { shareFetchEndpoint } from "./share_fetch.ts";
 import { streamsGroupDescribeEndpoint } from "./streams_group_describe.ts";
 import { streamsGroupHeartbeatEndpoint } from "./streams_group_heartbeat.ts";
 import { topologyDescriptionUpdateEndpoint } from "./streams_group_topology_description_update.ts";
@@ -64,6 +66,8 @@ export function brokerEndpoints(
   const endpoints: Endpoint[] = [
     produceEndpoint(services),
     fetchEndpoint(services),
+    shareFetchEndpoint(services),
+    shareAcknowledgeEndpoint(services),
     listOffsetsEndpoint(services),
     metadataEndpoint(services),
     findCoordinatorEndpoint(services),

@@ -16,10 +16,12 @@ import type { GroupTypes } from "../groups/fold.ts";
 import type { ControllerLink } from "../controller_link.ts";
 import type { LogDirectory } from "../partitions/log_directories.ts";
 import type { PartitionService } from "../partitions/service.ts";
+import type { ShareService } from "../partitions/share/service.ts";
 import type { ProducerIds } from "../producer_ids.ts";
 import type { SessionCache } from "../sessions/session_cache.ts";
 import type { LocalShareCoordinators } from "../share/client/local.ts";
 import type { ShareStateClient } from "../share/state.ts";
+import type { ShareSessions } from "../sessions/share_sessions.ts";
 import type { TransactionTypes } from "../transactions/types.ts";
 
 /** The log directories of this broker, as requests see them. */
@@ -41,6 +43,8 @@ export interface Services {
   readonly controller: ControllerLink;
   readonly producerIds: ProducerIds;
   readonly sessions: SessionCache;
+  readonly shares: ShareService;
+  readonly shareSessions: ShareSessions;
   /** The reactor that owns a partition, by number. Absent: connections do not move to it. */
   readonly ownerOf?: (topicId: Uuid, partition: number) => number;
   readonly groups: Coordinators<GroupTypes>;

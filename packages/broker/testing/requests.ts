@@ -23,6 +23,7 @@ export interface Asking<A extends AnyApi> {
   readonly body: RequestDraft<A>;
   readonly clientId?: string;
   readonly signal?: AbortSignal;
+  readonly receivedAtMs?: number;
   readonly connection?: Partial<ConnectionFacts>;
 }
 
@@ -116,7 +117,7 @@ function contextOf<A extends AnyApi>(api: A, asking: Asking<A>) {
     correlationId: 77,
     clientId: asking.clientId ?? "client",
     version: asking.version,
-    receivedAtMs: 0,
+    receivedAtMs: asking.receivedAtMs ?? 0,
     signal: asking.signal ?? new AbortController().signal,
     hold: (lease) => void held.push(lease),
     closeConnection: () => void (seen.isClosed = true),

@@ -108,6 +108,34 @@ function findInChunk(
   return position + at;
 }
 
+/** Gets a header, at `at` in `headers` and at `position` in the file. Returns whether to go on. */
+export type BatchVisitor = (headers: BatchHeaders, at: number, position: number) => boolean;
+
+/**
+ * Visits the batches from `start` on, without creating an object for each. Returns whether it has
+ * reached the end of the file. The visitor must not read files.
+ */
+export function visitBatches(chunks: Chunks, start: number, visit: BatchVisitor): boolean {
+  const { file } = chunks;
+  if (start < 0) throw noBatch(file, start);
+  for (let next = start; next < file.size; ) {
+    const chunk = chunks.read(next);
+    const { start: position } = chunk;
+    const headers = headersOf(chunk);
+    const length = Math.min(chunk.end, file.size) - position;
+    let at = 0;
+    while (hasHeader(headers, at, length) && isWhole(file, { headers, at, position })) {
+      const sizeBytes = headers.sizeBytes(at);
+      chunks.noteBatch(sizeBytes);
+      if (!visit(headers, at, position + at)) return false;
+      at += sizeBytes;
+    }
+    if (at === 0) throw noBatch(file, next);
+    next += at;
+  }
+  return true;
+}
+
 const blockHeaders = new WeakMap<Block, BatchHeaders>();
 
 function headersOf(block: Block): BatchHeaders {

@@ -14,7 +14,14 @@ import { Chunks } from "../reading/chunks.ts";
 import { requireWarm, whenWarm } from "../reading/cold.ts";
 import { NO_ENTRY, type TailRange, TailRing } from "../reading/tail.ts";
 import { type FoundParts, SegmentParts, type SegmentPlace } from "./parts.ts";
-import { type BatchPlace, findBatch, findNextBatch, walk } from "./places.ts";
+import {
+  type BatchPlace,
+  type BatchVisitor,
+  findBatch,
+  findNextBatch,
+  visitBatches,
+  walk,
+} from "./places.ts";
 import { scan } from "./scan.ts";
 import type { TimeEntry } from "./time_index.ts";
 import type { TransactionIndexHandover } from "./transaction_index.ts";
@@ -217,6 +224,11 @@ export class Segment extends SegmentParts {
   /** As `locateFrom`, for a position near the batch that was located last. */
   locateNext(position: number, offset: number): BatchPlace | undefined {
     return findNextBatch(this.chunks, position, offset);
+  }
+
+  /** Visits the batches from the index entry before an offset on. Returns whether it saw all. */
+  visitBatches(offset: number, visit: BatchVisitor): boolean {
+    return visitBatches(this.chunks, this.positionBefore(offset), visit);
   }
 
   /** The batches from a position on, where one begins. */

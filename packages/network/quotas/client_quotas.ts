@@ -112,6 +112,21 @@ export class ClientQuotas {
     });
   }
 
+  /**
+   * Counts a ShareFetch response, which is always sent because its records are locked. The client
+   * is throttled by its next fetch instead, which calls `fetched` with no bytes before it acquires.
+   */
+  sent(context: QuotaContext, bytes: number): void {
+    const allowance = this.#allowance("Fetch", context);
+    if (allowance === undefined) return;
+    const isOversized = bytes > this.fetchBytesMax(context);
+    const nowMs = this.#clock.now();
+    allowance.account.use(nowMs, ({ bucket, rate }) => {
+      rate.add(bytes, nowMs);
+      if (isOversized) bucket.take(bytes, nowMs);
+    });
+  }
+
   /** Counts the time that a thread has worked for a request. Returns as `produced`. */
   worked(context: QuotaContext, workedMs: number): number {
     const { windowMs } = this.#table.memory.terms.clients;

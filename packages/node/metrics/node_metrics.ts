@@ -41,6 +41,7 @@ import { diskFamilies, syncFamilies } from "./families/syncs.ts";
 import { lossFamilies } from "./families/losses.ts";
 import { type DirectoryView, directoryFamilies, trafficFamilies } from "./families/traffic.ts";
 import { scrubbingFamilies } from "./families/scrubbing.ts";
+import { sharePartitionFamilies } from "./families/share/partitions.ts";
 import { shareStateFamilies } from "./families/share/state.ts";
 import { transactionFamilies } from "./families/transactions.ts";
 import type { Family } from "./family.ts";
@@ -274,6 +275,7 @@ export class NodeMetrics {
         timeoutMsMax: this.#config.current.value("transaction.max.timeout.ms"),
         nowMs: systemClock.now(),
       }),
+      ...sharePartitionFamilies(figures),
       ...shareStateFamilies(figures),
       ...scrubbingFamilies(figures),
       ...trafficFamilies(hosted, figures),

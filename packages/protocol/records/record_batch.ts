@@ -195,6 +195,14 @@ export class BatchHeaders {
   maxTimestamp(at: number): number {
     return int64(this.#view, at + 35);
   }
+  producerId(at: number): number {
+    return int64(this.#view, at + 43);
+  }
+  /** Whether the batch belongs to a transaction, and is not its marker. */
+  hasTransactionalRecords(at: number): boolean {
+    const { transactional, control } = ATTRIBUTES;
+    return (this.#view.getInt16(at + 21) & (transactional | control)) === transactional;
+  }
 }
 
 /** The header fields of a batch to write; offsets count from 0. */

@@ -114,7 +114,7 @@ const BROKER_SETTINGS = namesOf(`allow.everyone.if.no.acl.found sasl.enabled.mec
   log.remote.copy.lag.bytes log.remote.copy.lag.ms max.decompressed.message.bytes
   sasl.oauthbearer.allow.unverified.audience
   sasl.oauthbearer.allow.unverified.issuer`);
-const OTHER_APIS = namesOf(`ShareGroupHeartbeat ShareGroupDescribe ShareFetch ShareAcknowledge
+const OTHER_APIS = namesOf(`ShareGroupHeartbeat ShareGroupDescribe
   DescribeShareGroupOffsets
   AlterShareGroupOffsets DeleteShareGroupOffsets
   UnregisterController TxnOffsetCommit

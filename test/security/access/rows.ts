@@ -3,6 +3,7 @@
 import { CLUSTER, NODES } from "./cluster_rows.ts";
 import { GROUPS, TRANSACTIONS } from "./group_rows.ts";
 import type { AccessRow } from "./row.ts";
+import { shareFetchRows } from "./share_fetch_rows.ts";
 import { SHARE_STATE_ROWS } from "./share_state_rows.ts";
 import { DATA, TOPICS } from "./topic_rows.ts";
 
@@ -13,6 +14,7 @@ export const ACCESS_ROWS: readonly AccessRow[] = [
   ...CLUSTER,
   ...NODES,
   ...SHARE_STATE_ROWS,
+  ...shareFetchRows(),
   ...TOPICS,
 ];
 
@@ -37,8 +39,6 @@ export const TOKEN_APIS: readonly string[] = [
 export const WAITING_APIS: readonly string[] = [
   "ShareGroupHeartbeat",
   "ShareGroupDescribe",
-  "ShareFetch",
-  "ShareAcknowledge",
   "DescribeShareGroupOffsets",
   "AlterShareGroupOffsets",
   "DeleteShareGroupOffsets",

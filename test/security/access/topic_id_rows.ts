@@ -10,6 +10,7 @@ import { Produce } from "@odradek/protocol/messages/produce";
 import { TxnOffsetCommit } from "@odradek/protocol/messages/txn_offset_commit";
 import { buildBatch } from "@odradek/protocol/records/builder";
 import { type AccessRow, broker, needs, producer, timeoutMs } from "./row.ts";
+import { shareFetchRows } from "./share_fetch_rows.ts";
 
 export function topicIdRows(topicId: Uuid): AccessRow[] {
   const partitionData = [{ index: 0, records: buildBatch([{ value: null }]) }];
@@ -48,6 +49,7 @@ export function topicIdRows(topicId: Uuid): AccessRow[] {
       }),
       needs: [needs("Write TransactionalId"), needs("Read Group"), needs("Read Topic")],
     }),
+    ...shareFetchRows(topicId),
     broker(DeleteTopics, 6, {
       body: () => ({ timeoutMs, topics: [{ name: null, topicId }] }),
       needs: [needs("Delete Topic")],

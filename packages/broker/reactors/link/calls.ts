@@ -4,8 +4,10 @@
 import type { MovedConnection } from "@odradek/network";
 import type { CoordinatorService } from "../../coordinators/service.ts";
 import type { MaybePromise, PartitionService } from "../../partitions/service.ts";
+import type { ShareService } from "../../partitions/share/service.ts";
 import type { MoveService } from "../moves/service.ts";
 import type { FetchSessions } from "../../sessions/fetch_sessions.ts";
+import type { ShareSessionService } from "../../sessions/share_sessions.ts";
 import {
   type AnyCall,
   eachPartition,
@@ -22,6 +24,8 @@ import {
 export interface ReactorServices {
   readonly partitions: PartitionService;
   readonly sessions: FetchSessions;
+  readonly shares: ShareService;
+  readonly shareSessions: ShareSessionService;
   readonly coordinators: CoordinatorService;
   readonly connections: ConnectionService;
   readonly moves: MoveService;
@@ -75,6 +79,17 @@ const CALLS: CallTable = {
     surrender: { route: firstOfOthers() },
     giveSlot: { route: firstOfOthers() },
   },
+  shares: {
+    acquire: { route: eachPartition(), carries: "leases" },
+    acknowledge: { route: eachPartition() },
+    leave: { route: eachPartition() },
+    waitForRecords: { route: firstOfAny, carries: "signal" },
+  },
+  shareSessions: {
+    surrender: { route: firstOfOthers() },
+    replace: { route: everyReactor() },
+    endConnection: { route: everyReactor() },
+  },
   coordinators: {
     ask: { route: onePartition() },
     endTransaction: { route: onePartition() },
@@ -113,7 +128,8 @@ export const CALL_LIST: readonly ReactorCall[] = Object.entries(CALLS)
 export function servicesBy(
   carryOut: (call: ReactorCall, args: unknown[]) => unknown,
 ): ReactorServices {
-  const services = { partitions: {}, sessions: {}, coordinators: {}, connections: {}, moves: {} };
+  const entries = Object.keys(CALLS).map((service) => [service, {}]);
+  const services = Object.fromEntries(entries) as Record<ServiceName, object>;
   for (const call of CALL_LIST) {
     const { service, name } = call;
     Object.assign(services[service], { [name]: (...args: unknown[]) => carryOut(call, args) });

@@ -34,6 +34,8 @@ export type { ForeignViews };
 export class ReactorLink implements ReactorServices {
   readonly partitions: ReactorServices["partitions"];
   readonly sessions: ReactorServices["sessions"];
+  readonly shares: ReactorServices["shares"];
+  readonly shareSessions: ReactorServices["shareSessions"];
   readonly coordinators: ReactorServices["coordinators"];
   readonly connections: ReactorServices["connections"];
   readonly moves: ReactorServices["moves"];
@@ -56,6 +58,8 @@ export class ReactorLink implements ReactorServices {
     const { partitions, ...others } = servicesBy((call, args) => exchange.ask(call, args));
     this.partitions = hot === undefined ? partitions : { ...partitions, ...hotCalls(hot) };
     this.sessions = others.sessions;
+    this.shares = others.shares;
+    this.shareSessions = others.shareSessions;
     this.coordinators = others.coordinators;
     this.connections = others.connections;
     this.moves = others.moves;

@@ -53,6 +53,8 @@ async function between(
     coordinators: {} as Served["coordinators"],
     connections: {} as Served["connections"],
     moves: {} as Served["moves"],
+    shares: {} as Served["shares"],
+    shareSessions: {} as Served["shareSessions"],
     ...served,
     partitions: fakePartitions(served.partitions),
   });

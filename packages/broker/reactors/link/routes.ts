@@ -111,13 +111,18 @@ export function everyReactor<
   };
 }
 
-type Wait = (calls: readonly FetchCall[], terms: WaitTerms) => Promise<void>;
+/** What `firstOfAny` needs of the options of a wait. */
+type SplitWait = Pick<WaitTerms, "bytesMin" | "bytesFound" | "signal" | "resting">;
 
 /**
  * Waits until one of the reactors has more than the last read found. None of them knows how much
  * the others have, so the caller must read again. Data that came since that read counts as well.
  */
-export const firstOfAny: Route<Wait> = async (circle, ask, [calls, terms]) => {
+export async function firstOfAny<Call extends PartitionRef, Terms extends SplitWait>(
+  circle: ReactorCircle,
+  ask: (reactor: number, args: [readonly Call[], Terms]) => Promise<void>,
+  [calls, terms]: [readonly Call[], Terms],
+): Promise<void> {
   const only = soleOwner(circle, calls);
   const { resting, ...remote } = terms;
   if (only === circle.own || (only !== undefined && resting === undefined)) {
@@ -135,14 +140,14 @@ export const firstOfAny: Route<Wait> = async (circle, ask, [calls, terms]) => {
       Array.from(parts, ([owner, { calls: part, places }]) => {
         const bytesFound = places.map((place) => terms.bytesFound[place] ?? 0);
         const bytesMin = bytesFound.reduce((sum, bytes) => sum + bytes, 1);
-        const shared = owner === circle.own ? terms : remote;
-        return ask(owner, [part as FetchCall[], { ...shared, bytesMin, bytesFound, signal }]);
+        const shared = owner === circle.own ? terms : (remote as Terms);
+        return ask(owner, [part as Call[], { ...shared, bytesMin, bytesFound, signal }]);
       }),
     );
   } finally {
     others.abort();
   }
-};
+}
 
 /**
  * Applies the limit of a fetch to the answers of several reactors, in the order of the request.

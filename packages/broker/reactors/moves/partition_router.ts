@@ -102,6 +102,15 @@ export class PartitionRouter implements PartitionService {
   readonly located: PartitionService["located"] = (calls) =>
     this.#read(calls, () => this.#all.located(calls));
 
+  /**
+   * Makes a call at once, or after the move if one of its partitions is moving. Unlike the writes
+   * above, later calls on the other partitions can overtake it.
+   */
+  afterMoves<T>(calls: readonly PartitionRef[], call: () => MaybePromise<T>): MaybePromise<T> {
+    const hold = this.#holdOf(calls);
+    return hold === undefined ? call() : afterMove(hold, call);
+  }
+
   #serviceFor(calls: readonly PartitionRef[]): PartitionService {
     for (const { topicId, partition } of calls) {
       if (this.#ownership.ownerOf(topicId, partition) !== this.#index) return this.#all;

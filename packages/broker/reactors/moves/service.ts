@@ -2,6 +2,7 @@
 
 import type { PartitionRef } from "@odradek/base";
 import type { PartitionHandover } from "../../partitions/opening/handover.ts";
+import type { ShareHandover } from "../../partitions/share/share_partition.ts";
 import type { OwnerChange } from "../ownership.ts";
 
 /** Addresses a call to a reactor. */
@@ -20,6 +21,7 @@ export interface ReleasedPartition {
   readonly handover: PartitionHandover;
   /** As `Scrubber.verifiedUntilMs`. */
   readonly verifiedUntilMs: number | undefined;
+  readonly shares: readonly ShareHandover[];
 }
 
 /** No call waits for metadata, so a reactor that is busy applying it cannot prolong a move. */

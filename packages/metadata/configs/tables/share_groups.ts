@@ -24,7 +24,7 @@ export const SHARE_GROUPS = table({
     "Maximum assignment interval, in ms, in a group's config."),
   "group.share.max.size": int(200, { min: 1, max: 1000, noEffect: true },
     "Maximum number of members in a share group."),
-  "group.share.max.share.sessions": int(2000, { min: 1, noEffect: true },
+  "group.share.max.share.sessions": int(2000, { min: 1 },
     "Maximum number of share sessions on this broker."),
   "group.share.assignors": list(["simple"], { noEffect: true },
     "Server-side partition assignor of share groups."),

@@ -22,6 +22,22 @@ const OF_TOPICS: readonly Told[] = [
   ["failedfetchrequests", "Failed fetch requests.", "failedFetchRequests"],
 ];
 
+/** Only topics that share groups use have these series. */
+const OF_SHARED_TOPICS: readonly Told[] = [
+  ["totalsharefetchrequests", "ShareFetch requests, per partition.", "shareFetchRequests"],
+  ["failedsharefetchrequests", "Failed ShareFetch requests.", "failedShareFetchRequests"],
+  [
+    "totalshareacknowledgementrequests",
+    "Requests with acknowledgements, per partition.",
+    "shareAcknowledgeRequests",
+  ],
+  [
+    "failedshareacknowledgementrequests",
+    "Requests whose acknowledgements failed.",
+    "failedShareAcknowledgeRequests",
+  ],
+];
+
 const OF_BROKER: readonly Told[] = [
   ["replicationbytesin", "Bytes fetched from leaders.", "replicationBytesIn"],
   ["replicationbytesout", "Bytes sent to followers.", "replicationBytesOut"],
@@ -32,10 +48,15 @@ export function trafficFamilies(hosted: readonly Hosted[], figures: Figures): Fa
   const labels = topics.map(labelOf);
   const total = ([name, help, of]: Told): Family =>
     counter(`${TOPICS}_${name}_total`, help, figures.trafficOfAll(of));
+  const shared = topics.filter(({ id }) => figures.traffic(id, "shareFetchRequests") > 0);
   return [
     ...OF_TOPICS.map((told) => {
       const values = topics.map(({ id }) => figures.traffic(id, told[2]));
       return { ...total(told), rows: { labels, values } };
+    }),
+    ...OF_SHARED_TOPICS.map((told) => {
+      const values = shared.map(({ id }) => figures.traffic(id, told[2]));
+      return { ...total(told), rows: { labels: shared.map(labelOf), values } };
     }),
     ...OF_BROKER.map(total),
     ...waitingFamilies(figures),
@@ -48,6 +69,7 @@ function waitingFamilies(figures: Figures): Family[] {
     ["Fetch", "waitingFetches"],
     ["Produce", "waitingProduces"],
     ["DeleteRecords", "waitingDeletes"],
+    ["ShareFetch", "waitingShareFetches"],
   ] as const;
   return [{
     name: "kafka_server_delayedoperationpurgatory_purgatorysize",

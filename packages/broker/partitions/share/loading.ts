@@ -1,0 +1,91 @@
+// Loads a share partition from the share coordinator, and decides its start offset if it has none.
+
+import { findByTimestamp } from "@odradek/log";
+import type { ShareOffsetReset } from "../../groups/share/config.ts";
+import type { SharePartitionRef } from "../../share/state.ts";
+import type { Partition } from "../partition.ts";
+import { type CallOutcome, isRefused, type Refused } from "../refused.ts";
+import { waitFor } from "../waiters.ts";
+import type { ShareContext } from "./context.ts";
+import { InFlightRecords } from "./state/in_flight.ts";
+
+/** The epochs that every write of a share partition carries. */
+export interface WriteEpochs {
+  readonly stateEpoch: number;
+  readonly leaderEpoch: number;
+}
+
+export interface LoadedShareState {
+  readonly epochs: WriteEpochs;
+  readonly records: InFlightRecords;
+}
+
+export const NOT_LEADER: Refused = { refused: "NOT_LEADER_OR_FOLLOWER" };
+
+/** The longest wait for a new leader to learn its high watermark. */
+const HIGH_WATERMARK_WAIT_MS = 30_000;
+
+/** Rejects with Fault if the disk fails. */
+export async function loadState(
+  partition: Partition,
+  ref: SharePartitionRef,
+  context: ShareContext,
+): Promise<CallOutcome<LoadedShareState>> {
+  const { stateClient, configOf } = context;
+  const { leaderEpoch } = partition;
+  // `latest` means the time of the first fetch, however long the coordinator takes.
+  const knownEnd = partition.isHighWatermarkKnown ? partition.highWatermark : undefined;
+  const stored = await stateClient.read({ ...ref, leaderEpoch });
+  if (isRefused(stored)) return clientErrorOf(stored);
+  const epochs = { stateEpoch: stored.stateEpoch, leaderEpoch };
+  const { offsetReset, deliveryCountLimit } = configOf(ref.groupId);
+  let { startOffset } = stored;
+  if (startOffset < 0) {
+    const offset = await resetOffset(partition, { offsetReset, knownEnd }, context);
+    if (offset === undefined) return NOT_LEADER;
+    startOffset = offset;
+    // Otherwise the next load would decide again, and skip the records produced until then.
+    const changes = { startOffset, deliveryCompleteCount: 0, stateBatches: [] };
+    const written = await stateClient.write({ ...ref, ...epochs, ...changes });
+    if (isRefused(written)) return clientErrorOf(written);
+  }
+  return { epochs, records: InFlightRecords.load({ ...stored, startOffset }, deliveryCountLimit) };
+}
+
+interface Reset {
+  readonly offsetReset: ShareOffsetReset;
+  readonly knownEnd: number | undefined;
+}
+
+/** Returns undefined if this replica does not lead, or cannot tell the end of the log. */
+async function resetOffset(
+  partition: Partition,
+  { offsetReset, knownEnd }: Reset,
+  { clock }: ShareContext,
+): Promise<number | undefined> {
+  if (offsetReset.strategy === "earliest") return partition.log.startOffset;
+  const isReady = (): boolean => partition.isHighWatermarkKnown || !partition.isLeader;
+  await waitFor({ waitables: [partition], isReady, timeoutMs: HIGH_WATERMARK_WAIT_MS, clock });
+  if (!partition.isLeader || !partition.isHighWatermarkKnown) return undefined;
+  const end = knownEnd ?? partition.highWatermark;
+  if (offsetReset.strategy !== "by_duration") return end;
+  const timestamp = Math.max(0, clock.now() - offsetReset.durationMs);
+  return Math.min(end, (await findByTimestamp(partition.log, timestamp))?.offset ?? end);
+}
+
+/** Converts an error of the share coordinator into one that share consumers expect. */
+export function clientErrorOf({ refused, detail }: Refused): Refused {
+  switch (refused) {
+    case "COORDINATOR_NOT_AVAILABLE":
+    case "UNKNOWN_TOPIC_OR_PARTITION":
+      return { refused, detail };
+    case "FENCED_LEADER_EPOCH":
+    case "FENCED_STATE_EPOCH":
+      return { refused: "NOT_LEADER_OR_FOLLOWER", detail };
+    default:
+      return {
+        refused: "UNKNOWN_SERVER_ERROR",
+        detail: `The share coordinator returned ${refused}${detail ? `: ${detail}` : ""}`,
+      };
+  }
+}
