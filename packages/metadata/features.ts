@@ -39,19 +39,25 @@ const FRESH_FEATURES: readonly { name: string; level: number; since: number }[] 
   { name: TRANSACTION_VERSION, level: 2, since: 24 },
 ];
 
-/** The levels of a new cluster. metadata.version is first, since it defines how to write others. */
-export function freshLevels(metadataVersion = FRESH_METADATA_VERSION): Map<string, number> {
+/** The level of share.version that Kafka gives a new cluster, by its lowest metadata.version. */
+const SHARE_LEVELS: readonly { level: number; since: number }[] = [
+  { level: 2, since: 33 },
+  { level: 1, since: 28 },
+];
+
+/**
+ * The levels of a new cluster. metadata.version is first, since it defines how to write others. A
+ * cluster that is formatted for a release has only levels that this release of Kafka supports.
+ */
+export function freshLevels(release?: number): Map<string, number> {
+  const metadataVersion = release ?? FRESH_METADATA_VERSION;
+  const share = SHARE_LEVELS.find(({ since }) => release === undefined || release >= since);
   return new Map([
     [METADATA_VERSION, metadataVersion],
     ...FRESH_FEATURES.filter(({ since }) => metadataVersion >= since)
       .map(({ name, level }) => [name, level] as const),
+    ...(share === undefined ? [] : [[SHARE_VERSION, share.level] as const]),
   ]);
-}
-
-/** Whether this release implements a feature at a level. */
-export function isBuilt(name: string, level: number): boolean {
-  return level === 0 || name === METADATA_VERSION ||
-    FRESH_FEATURES.some((one) => one.name === name && level <= one.level);
 }
 
 /** Kafka's names of the levels from 7 on, the oldest that is supported. */

@@ -13,7 +13,6 @@ import {
   FRESH_METADATA_VERSION,
   freshLevels,
   hasDirectories,
-  isBuilt,
   METADATA_VERSION,
   metadataVersionName,
   recordVersion,
@@ -67,7 +66,11 @@ test("freshLevels have transaction.version 2 from 4.0-IV2 on, as Kafka's cluster
     freshLevels(one).get(TRANSACTION_VERSION)
   );
   assert.equal(levels, [undefined, 2, 2]);
-  assert.equal([1, 2, 3].map((one) => isBuilt(TRANSACTION_VERSION, one)), [true, true, false]);
+});
+
+test("freshLevels have share.version 2, or the level of the release that is named", () => {
+  const levels = [undefined, 27, 28, 30, 33].map((one) => freshLevels(one).get("share.version"));
+  assert.equal(levels, [2, undefined, 1, 1, 2]);
 });
 
 test("transactionVersion is 0 until the feature is raised", () => {

@@ -4,12 +4,7 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { systemClock } from "@odradek/base";
-import {
-  isBuilt,
-  KRAFT_VERSION,
-  METADATA_VERSION,
-  metadataVersionName,
-} from "@odradek/metadata/features";
+import { KRAFT_VERSION, METADATA_VERSION, metadataVersionName } from "@odradek/metadata/features";
 import { Peer, tcpTransport } from "@odradek/network";
 import { askVersions, type NodeVersions } from "@odradek/network/outgoing/node_versions";
 import { API_KEYS, type ApiKey, type ListenerKind } from "@odradek/protocol/apis";
@@ -71,24 +66,18 @@ function featureSection({ supportedFeatures, finalizedFeatures }: NodeVersions):
   const rows = [...supportedFeatures].map(([name, [min, max]]) => {
     const label = (level: number): string =>
       name === METADATA_VERSION ? `${metadataVersionName(level)}` : `${level}`;
-    let implemented = max;
-    // The quorum implements kraft.version, and its configuration selects the initial level.
+    // The quorum's configuration selects the initial level of kraft.version.
     const isQuorum = name === KRAFT_VERSION;
-    while (!isQuorum && !isBuilt(name, implemented)) implemented--;
     const initial = isQuorum
       ? "0 with a static quorum, 1 with a dynamic one"
       : label(finalizedFeatures.get(name) ?? 0);
-    const range = (last: number): string =>
-      last === min ? label(min) : `${label(min)} to ${label(last)}`;
-    return `| \`${name}\` | ${range(max)} | ${range(implemented)} | ${initial} |`;
+    return `| \`${name}\` | ${label(min)} to ${label(max)} | ${initial} |`;
   });
   return [
     "## Feature versions",
     "",
-    "A node accepts some levels that it does not implement, so that it can open Kafka's metadata.",
-    "",
-    "| feature | accepted levels | implemented levels | level of a new cluster |",
-    "|---|---|---|---|",
+    "| feature | supported levels | level of a new cluster |",
+    "|---|---|---|",
     ...rows,
   ];
 }

@@ -6,6 +6,7 @@ import type { ErrorName } from "@odradek/protocol/errors";
 import { groupDriver } from "../groups/driver.ts";
 import { groupsFold, type GroupTypes } from "../groups/fold.ts";
 import { consumerGroupSettings, type GroupSettings } from "../groups/settings.ts";
+import { shareGroupSettings } from "../groups/share/settings.ts";
 import { streamsGroupSettings } from "../groups/streams/settings.ts";
 import {
   type InternalTopic,
@@ -125,6 +126,7 @@ export function groupSettings(config: ResolvedConfig): CoordinatorSettings<Group
       retentionMs: config.value("offsets.retention.minutes") * MINUTE_MS,
       batchBytesMax: config.value("message.max.bytes"),
       consumer: consumerGroupSettings(config),
+      share: shareGroupSettings(config),
       streams: streamsGroupSettings(config),
     },
   };

@@ -1,9 +1,10 @@
 // What a reactor tells of the groups that it coordinates when somebody asks for metrics. States are
 // immutable: they are gone through a slice at a time, and nobody who is served waits for it.
 
-import type { Clock } from "@odradek/base";
 import { typeOf } from "../groups/group_types.ts";
+import type { ShareGroup } from "../groups/share/group.ts";
 import type { Group, GroupsState } from "../groups/state.ts";
+import { type ShareOffsetServices, shareOffsets } from "./share_offsets.ts";
 
 /** Group metrics as parallel arrays, which cross threads faster than objects do. */
 export interface GroupFigures {
@@ -14,7 +15,10 @@ export interface GroupFigures {
   readonly ofGroups: Int32Array;
   readonly ofTopics: Int32Array;
   readonly partitions: Int32Array;
+  /** For a share group, the start offset. */
   readonly offsets: Float64Array;
+  /** The number of records from that offset on that a share group has finished; otherwise 0. */
+  readonly doneCounts: Float64Array;
 }
 
 export interface GroupFigure {
@@ -27,30 +31,49 @@ export interface GroupFigure {
   readonly generation: number;
 }
 
+type OffsetRow = [group: number, topic: number, partition: number, offset: number, done: number];
+
 /** A millisecond's work. */
 const SLICE = 1000;
 const ONLY_OFFSETS = { state: "Empty", memberCount: 0, epoch: 0 };
 
 export async function groupFigures(
   states: readonly GroupsState[],
-  clock: Clock,
+  services: ShareOffsetServices,
 ): Promise<GroupFigures> {
+  const { clock } = services;
+  const shareGroups: ShareGroup[] = [];
+  const groupIndexes = new Map<string, number>();
   const groups: GroupFigure[] = [];
   const topics = new Map<string, number>();
-  const numbers: [ofGroup: number, ofTopic: number, partition: number, offset: number][] = [];
+  const numbers: OffsetRow[] = [];
+  const topicIndexOf = (topic: string): number => {
+    if (!topics.has(topic)) topics.set(topic, topics.size);
+    return topics.get(topic) as number;
+  };
   let done = 0;
   const pause = (): Promise<void> => new Promise((resolve) => clock.soon(resolve));
   for (const state of states) {
     const ids = new Set([...state.groups, ...state.offsets].map(([id]) => id));
     for (const id of ids) {
       if (++done % SLICE === 0) await pause();
-      groups.push(figureOf(id, state.groups.get(id)));
+      const group = state.groups.get(id);
+      groups.push(figureOf(id, group));
+      if (group?.type === "share") {
+        shareGroups.push(group);
+        groupIndexes.set(id, groups.length - 1);
+      }
       for (const { topic, partition, offset } of state.offsets.get(id)?.committed ?? []) {
-        const ofTopic = topics.get(topic) ?? topics.size;
-        topics.set(topic, ofTopic);
-        numbers.push([groups.length - 1, ofTopic, partition, Number(offset)]);
+        numbers.push([groups.length - 1, topicIndexOf(topic), partition, Number(offset), 0]);
         if (++done % SLICE === 0) await pause();
       }
+    }
+  }
+  for (const [id, offsets] of await shareOffsets(shareGroups, services)) {
+    const group = groupIndexes.get(id) as number;
+    for (const { topic, partition, startOffset, doneCount } of offsets) {
+      numbers.push([group, topicIndexOf(topic), partition, startOffset, doneCount]);
+      if (++done % SLICE === 0) await pause();
     }
   }
   const column = (i: 0 | 1 | 2): Int32Array => Int32Array.from(numbers, (one) => one[i]);
@@ -61,6 +84,7 @@ export async function groupFigures(
     ofTopics: column(1),
     partitions: column(2),
     offsets: Float64Array.from(numbers, (one) => one[3]),
+    doneCounts: Float64Array.from(numbers, (one) => one[4]),
   };
 }
 

@@ -7,6 +7,7 @@ import { emptyClassicGroup } from "./classic/group.ts";
 import { CLASSIC_STORAGE } from "./classic/storage.ts";
 import { CONSUMER_STORAGE } from "./consumer/storage.ts";
 import type { GroupStorage } from "./group_storage.ts";
+import { withLeftovers, withoutLeftover } from "./leftovers/leftovers.ts";
 import type { StoredOffset } from "./offsets/offset_table.ts";
 import {
   type GroupOffsets,
@@ -15,7 +16,7 @@ import {
   withoutOffset,
   withPending,
 } from "./offsets/group_offsets.ts";
-import { applyReservedRecord, withLeftovers, withoutLeftover } from "./reserved/reserved_group.ts";
+import { SHARE_STORAGE } from "./share/storage.ts";
 import {
   type Group,
   type GroupOfType,
@@ -35,6 +36,7 @@ const STORAGE: {
 } = {
   classic: CLASSIC_STORAGE,
   consumer: CONSUMER_STORAGE,
+  share: SHARE_STORAGE,
   streams: STREAMS_STORAGE,
 };
 
@@ -60,6 +62,13 @@ export function applyGroupRecord(
     case "ConsumerGroupCurrentMemberAssignment":
     case "ConsumerGroupRegularExpression":
       return applyTypedRecord(state, CONSUMER_STORAGE, record);
+    case "ShareGroupMetadata":
+    case "ShareGroupMemberMetadata":
+    case "ShareGroupTargetAssignmentMetadata":
+    case "ShareGroupTargetAssignmentMember":
+    case "ShareGroupCurrentMemberAssignment":
+    case "ShareGroupStatePartitionMetadata":
+      return applyTypedRecord(state, SHARE_STORAGE, record);
     case "StreamsGroupMetadata":
     case "StreamsGroupTopology":
     case "StreamsGroupMemberMetadata":
@@ -71,8 +80,6 @@ export function applyGroupRecord(
       return applyOffset(state, record, place);
     case "LegacyOffsetCommit":
       return applyOffset(state, asOffsetCommit(record), place);
-    default:
-      return applyReservedRecord(state, record);
   }
 }
 
@@ -92,9 +99,7 @@ function applyTypedRecord<G extends Group, R extends GroupRecord>(
   const known = groupOf(state, storage.type, groupId) as G | undefined;
   if (known === undefined && record.value === null && record.type !== "GroupMetadata") return state;
   const replaced = known === undefined ? state.groups.get(groupId) : undefined;
-  if (replaced !== undefined || state.reserved.has(groupId)) {
-    state = withLeftovers(state, groupId, replaced === undefined ? [] : tombstonesOf(replaced));
-  }
+  if (replaced !== undefined) state = withLeftovers(state, groupId, tombstonesOf(replaced));
   const group = storage.apply(known, record);
   return group === undefined ? withoutGroup(state, groupId) : withGroup(state, group);
 }

@@ -19,6 +19,13 @@ import type {
   TargetsComputedCommand,
 } from "./consumer/commands.ts";
 import type {
+  ShareEffect,
+  ShareInternalCommand,
+  ShareQuery,
+  ShareReplies,
+  ShareRequestCommand,
+} from "./share/commands.ts";
+import type {
   AssignTasksEffect,
   DescribeStreamsGroupQuery,
   StreamsHeartbeatCommand,
@@ -136,6 +143,7 @@ export type RequestCommand =
   | ClassicRequestCommand
   | ConsumerHeartbeatCommand
   | PatternsResolvedCommand
+  | ShareRequestCommand
   | StreamsHeartbeatCommand
   | CommitOffsetsCommand
   | FetchOffsetsCommand
@@ -147,6 +155,7 @@ export type GroupCommand =
   | ClassicTimerCommand
   | MemberTimeoutCommand
   | TargetsComputedCommand
+  | ShareInternalCommand
   | StreamsInternalCommand
   | GroupChore;
 
@@ -154,12 +163,14 @@ export type GroupCommand =
 export type GroupEffect =
   | ComputeTargetsEffect
   | AssignTasksEffect
+  | ShareEffect
   /** Decides a command once this decision is committed, which lets other requests run. */
   | { readonly type: "decideLater"; readonly command: GroupCommand };
 
 export type GroupQuery =
   | DescribeConsumerGroupQuery
   | DescribeStreamsGroupQuery
+  | ShareQuery
   | FetchOffsetsCommand
   | { readonly type: "describeGroup"; readonly groupId: string }
   | {
@@ -175,7 +186,7 @@ export type GroupDescription = DescribeGroupsResponse["groups"][number];
 export type GroupListing = ListGroupsResponse["groups"][number];
 
 /** By the type of the command or query. */
-export interface GroupReplies extends ConsumerReplies, StreamsReplies {
+export interface GroupReplies extends ConsumerReplies, ShareReplies, StreamsReplies {
   readonly joinGroup: JoinGroupResponse;
   readonly syncGroup: SyncGroupResponse;
   readonly heartbeat: { readonly errorCode: number };
@@ -184,7 +195,7 @@ export interface GroupReplies extends ConsumerReplies, StreamsReplies {
   readonly commitOffsets: CommittedReply;
   readonly fetchOffsets: FetchedReply;
   readonly deleteOffsets: DeletedOffsetsReply;
-  readonly deleteGroup: { readonly errorCode: number };
+  readonly deleteGroup: { readonly errorCode: number; readonly errorMessage?: string | null };
   readonly describeGroup: GroupDescription;
   readonly listGroups: { readonly groups: readonly GroupListing[] };
 }

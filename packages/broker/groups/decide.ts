@@ -18,8 +18,13 @@ import { decideDeleteOffsets } from "./decide/delete_offsets.ts";
 import { fetchOffsets } from "./decide/fetch_offsets.ts";
 import { listGroups } from "./decide/list_groups.ts";
 import { decideInConsumerGroup } from "./migration/classic_requests.ts";
-import { guardReservedGroup } from "./reserved/guard.ts";
 import type { GroupSettings } from "./settings.ts";
+import { describeShareGroup, initializedSharePartitions } from "./share/describe.ts";
+import { decideShareHeartbeat } from "./share/heartbeat.ts";
+import { removeShareMember } from "./share/members.ts";
+import { decideShareAdmin, decideShareStateChanged } from "./share/state/admin.ts";
+import { decideShareStateDue } from "./share/state/progress.ts";
+import { decideShareTargetsComputed } from "./share/targets.ts";
 import type { GroupsState } from "./state.ts";
 import { type GroupReply, DecisionDraft } from "./decision_draft.ts";
 import { describeStreamsGroup } from "./streams/decide/describe.ts";
@@ -34,7 +39,7 @@ export function decideGroups(
   given: DecisionContext<GroupSettings>,
 ): DecisionDraft {
   const draft = new DecisionDraft(state, given);
-  if (!guardReservedGroup(draft, command)) carryOut(draft, command);
+  carryOut(draft, command);
   return draft;
 }
 
@@ -51,6 +56,17 @@ function carryOut(draft: DecisionDraft, command: GroupCommand): void {
       return decidePatternsResolved(draft, command);
     case "targetsComputed":
       return decideTargetsComputed(draft, command);
+    case "shareHeartbeat":
+      return decideShareHeartbeat(draft, command);
+    case "alterShareOffsets":
+    case "deleteShareOffsets":
+      return decideShareAdmin(draft, command);
+    case "shareTargetsComputed":
+      return decideShareTargetsComputed(draft, command);
+    case "shareStateChanged":
+      return decideShareStateChanged(draft, command);
+    case "shareStateDue":
+      return decideShareStateDue(draft, command.groupId);
     case "streamsHeartbeat":
       return decideStreamsHeartbeat(draft, command);
     case "initialDelayDue":
@@ -64,6 +80,7 @@ function carryOut(draft: DecisionDraft, command: GroupCommand): void {
     case "deleteOffsets":
       return decideDeleteOffsets(draft, command);
     case "deleteGroup":
+      if (draft.groupOf("share", command.groupId)) return decideShareAdmin(draft, command);
       return decideDeleteGroup(draft, command);
     case "resume":
       return decideResume(draft, command);
@@ -89,6 +106,7 @@ function decideClassicRequest(draft: DecisionDraft, command: ClassicMemberComman
 function decideMemberTimeout(draft: DecisionDraft, command: MemberTimeoutCommand): void {
   const group = draft.group(command.groupId);
   if (group?.type === "consumer") decideConsumerTimeout(draft, group, command);
+  if (group?.type === "share") removeShareMember(draft, group.id, command.memberId);
   if (group?.type === "streams") decideStreamsTimeout(draft, group, command);
 }
 
@@ -101,6 +119,10 @@ export function answerGroups(committed: GroupsState, query: GroupQuery): GroupRe
       return describeGroup(committed, query);
     case "describeConsumerGroup":
       return describeConsumerGroup(committed, query);
+    case "describeShareGroup":
+      return describeShareGroup(committed, query.groupId);
+    case "initializedSharePartitions":
+      return initializedSharePartitions(committed, query.groupId);
     case "describeStreamsGroup":
       return describeStreamsGroup(committed, query);
     case "listGroups":

@@ -11,7 +11,7 @@ import type {
 import { applyGroupRecord, tombstonesOf } from "./apply.ts";
 import { groupTombstone } from "./classic/records.ts";
 import type { GroupCommand, GroupEffect, GroupReplies } from "./commands.ts";
-import { reservedTombstones } from "./reserved/reserved_group.ts";
+import { leftoverTombstones } from "./leftovers/leftovers.ts";
 import type { GroupSettings } from "./settings.ts";
 import { type Group, type GroupOfType, groupOf, type GroupsState, withGroup } from "./state.ts";
 
@@ -72,14 +72,14 @@ export class DecisionDraft {
     this.#deleteLeftovers(groupId);
   }
 
-  /** Deletes the records that reserve an id, or that a replaced group has left under it. */
+  /** Deletes the records that a replaced group has left under an id. */
   #deleteLeftovers(groupId: string): void {
-    const reserved = this.#state.reserved.get(groupId);
-    if (reserved === undefined) return;
+    const leftovers = this.#state.leftovers.get(groupId);
+    if (leftovers === undefined) return;
     const classic = this.groupOf("classic", groupId);
     // Kafka cannot replay these tombstones while it knows the id as a classic group.
-    if (reserved.isOverwritten) this.#append(groupTombstone(groupId));
-    for (const tombstone of reservedTombstones(groupId, reserved)) this.#append(tombstone);
+    this.#append(groupTombstone(groupId));
+    for (const tombstone of leftoverTombstones(groupId, leftovers)) this.#append(tombstone);
     if (classic !== undefined) this.put(classic);
   }
 

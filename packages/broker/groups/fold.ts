@@ -35,6 +35,9 @@ const SPLIT: ReadonlySet<GroupCommand["type"]> = new Set<GroupCommand["type"]>([
   "deleteOffsets",
   "expire",
   "forgetTopics",
+  "shareStateChanged",
+  "shareStateDue",
+  "shareTargetsComputed",
   "targetsComputed",
   "tasksAssigned",
 ]);
@@ -55,18 +58,21 @@ export const groupsFold: Fold<GroupTypes> = {
   apply: applyGroupRecord,
   applyEnd: applyTransactionEnd,
   *resume({ groups }): Generator<GroupChore> {
-    for (const { id: groupId, members } of groups.values()) {
-      if (members.size > 0) yield { type: "resume", groupId };
+    for (const { id: groupId, type, members } of groups.values()) {
+      if (members.size > 0 || type === "share") yield { type: "resume", groupId };
     }
   },
   *chores({ groups }): Generator<GroupChore> {
     for (const { id: groupId } of groups.values()) yield { type: "expire", groupId };
   },
-  *changed({ offsets }, { topics: all }): Generator<GroupChore> {
+  *changed({ groups, offsets }, { topics: all }): Generator<GroupChore> {
     const topics = all.flatMap(({ before, after }) =>
       before !== undefined && after === undefined ? [{ id: before.id, name: before.name }] : [],
     );
     if (topics.length === 0) return;
     for (const [groupId] of offsets) yield { type: "forgetTopics", groupId, topics };
+    for (const { id: groupId, type } of groups.values()) {
+      if (type === "share") yield { type: "forgetTopics", groupId, topics };
+    }
   },
 };

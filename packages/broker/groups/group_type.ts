@@ -21,7 +21,7 @@ export type RetentionStart = (offset: StoredOffset) => number;
 
 export interface GroupType<G extends Group> {
   overview(group: G): GroupOverview;
-  /** Whether the group may be deleted or replaced by one of another type. */
+  /** Whether the group may be deleted or, unless it is a share group, replaced. */
   isEmpty(group: G): boolean;
   /** Whether the group is deleted once it has no offsets. */
   mayExpire(group: G): boolean;
@@ -35,6 +35,6 @@ export interface GroupType<G extends Group> {
   validateFetch(group: G, command: FetchOffsetsCommand): void;
   /** Throws Refusal. */
   validateOffsetDelete(group: G): void;
-  /** Starts the timers of a group with members after the coordinator has loaded it. */
+  /** Starts the timers of a group after the coordinator has loaded it. */
   resume(draft: DecisionDraft, group: G): void;
 }

@@ -7,6 +7,7 @@ import {
   type ResolvedConfig,
 } from "@odradek/metadata/configs/mod";
 import { assignorName } from "./assignors/mod.ts";
+import type { ShareGroupSettings } from "./share/settings.ts";
 import type { StreamsGroupSettings } from "./streams/settings.ts";
 
 export interface GroupSettings {
@@ -19,6 +20,7 @@ export interface GroupSettings {
   /** The broker's limit for a batch, into which the records of a decision must fit. */
   readonly batchBytesMax: number;
   readonly consumer: ConsumerGroupSettings;
+  readonly share: ShareGroupSettings;
   readonly streams: StreamsGroupSettings;
 }
 

@@ -4,19 +4,20 @@
 import { type Edit, PersistentMap } from "@odradek/metadata";
 import type { ClassicGroup } from "./classic/group.ts";
 import type { ConsumerGroup } from "./consumer/group.ts";
+import type { Leftovers } from "./leftovers/leftovers.ts";
 import { type GroupOffsets, NO_OFFSETS } from "./offsets/group_offsets.ts";
-import type { ReservedGroup } from "./reserved/reserved_group.ts";
+import type { ShareGroup } from "./share/group.ts";
 import type { StreamsGroup } from "./streams/group.ts";
 
-/** A group of any served type. */
-export type Group = ClassicGroup | ConsumerGroup | StreamsGroup;
+/** A group of any type. */
+export type Group = ClassicGroup | ConsumerGroup | ShareGroup | StreamsGroup;
 export type GroupOfType<Type extends Group["type"]> = Extract<Group, { readonly type: Type }>;
 
 export interface GroupsState {
   /** By group id. */
   readonly groups: PersistentMap<Group>;
-  /** Groups of the protocols that are not served, by group id. */
-  readonly reserved: PersistentMap<ReservedGroup>;
+  /** The records of replaced groups that are not deleted yet, by group id. */
+  readonly leftovers: PersistentMap<Leftovers>;
   /** By group id; groups without offsets are absent. */
   readonly offsets: PersistentMap<GroupOffsets>;
   /** Groups in which a transaction has offsets that are not decided, by its producer id. */
@@ -25,7 +26,7 @@ export interface GroupsState {
 
 export const NO_GROUPS: GroupsState = {
   groups: PersistentMap.empty(),
-  reserved: PersistentMap.empty(),
+  leftovers: PersistentMap.empty(),
   offsets: PersistentMap.empty(),
   transactions: new Map(),
 };

@@ -158,6 +158,7 @@ export class Reactor {
       controller: this.#controller,
       creation: this.#creation,
       share: this.#share,
+      links: this.#links,
     });
   }
 
@@ -360,7 +361,8 @@ export class Reactor {
 
   /** For metrics: of the groups that it coordinates. */
   groupFigures(): Promise<GroupFigures> {
-    return groupFigures(this.#coordinators.committedOf(GROUPS), this.#options.ports.clock);
+    const services = { clock: this.#options.ports.clock, shareState: this.#share.state };
+    return groupFigures(this.#coordinators.committedOf(GROUPS), services);
   }
 
   /** Mistakes of ours that requests have met. */

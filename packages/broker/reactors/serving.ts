@@ -16,6 +16,7 @@ import {
   type ThreadTls,
   withTokens,
 } from "@odradek/network";
+import type { BrokerLinks } from "../broker_links.ts";
 import type { ControllerLink } from "../controller_link.ts";
 import { Coordinators } from "../coordinators/coordinators.ts";
 import { GROUPS, TRANSACTIONS } from "../coordinators/kinds.ts";
@@ -49,6 +50,7 @@ export interface ServingOptions {
   readonly tls: ThreadTls<ResolvedConfig>;
   readonly metadata: MetadataFeed;
   readonly controller: ControllerLink;
+  readonly links: BrokerLinks;
   readonly creation: TopicCreation;
   readonly share: ShareStateServices;
   readonly ownership: Ownership;
@@ -219,6 +221,7 @@ export class Serving {
       controller,
       producerIds: new ProducerIds({ nodeId, controller, brokerEpoch: shared.brokerEpoch }),
       creation,
+      links: this.#options.links,
       shareState: share.state,
       shareCoordinators: share.local,
       hooks,

@@ -15,6 +15,7 @@ import { enabledAssignors } from "../groups/settings.ts";
 import { countCoordinator } from "./belonging.ts";
 import { authorizeGroup } from "./group_requests.ts";
 import {
+  authorizeSubscription,
   checkHeartbeatIds,
   checkProtocolEnabled,
   invalidRequest,
@@ -28,9 +29,6 @@ type HeartbeatServices = PatternResolverServices &
 
 /** From this version on, the client generates its member id (KIP-1082). */
 const OWN_ID_SINCE = 1;
-/** The names of a member must fit into one record. */
-const SUBSCRIBED_TOPICS_MAX = 20_000;
-const SUBSCRIBED_CHARACTERS_MAX = 1_000_000;
 
 export function consumerGroupHeartbeatEndpoint(services: HeartbeatServices): Endpoint {
   const resolver = new PatternResolver(services);
@@ -77,11 +75,7 @@ function checked(
 ): ConsumerGroupHeartbeatRequest {
   checkProtocolEnabled(services, "consumer");
   authorizeGroup(services, context, { operation: "Read", groupId: sent.groupId });
-  checkSubscriptionSize(sent.subscribedTopicNames ?? []);
-  for (const name of sent.subscribedTopicNames ?? []) {
-    if (services.hooks.authorize(context, "Describe", { type: "Topic", name })) continue;
-    throw new Refusal("TOPIC_AUTHORIZATION_FAILED");
-  }
+  authorizeSubscription(services, context, sent.subscribedTopicNames ?? []);
   const needsId =
     context.version < OWN_ID_SINCE && sent.memberId === "" && sent.memberEpoch === JOIN_EPOCH;
   const request = needsId ? { ...sent, memberId: uuidFromBytes(services.random.bytes(16)) } : sent;
@@ -91,15 +85,6 @@ function checked(
   if (serverAssignor !== null) checkAssignor(services, serverAssignor);
   if (subscribedTopicRegex && memberEpoch >= JOIN_EPOCH) checkTopicPattern(subscribedTopicRegex);
   return request;
-}
-
-function checkSubscriptionSize(names: readonly string[]): void {
-  const characters = names.reduce((sum, { length }) => sum + length, 0);
-  if (names.length <= SUBSCRIBED_TOPICS_MAX && characters <= SUBSCRIBED_CHARACTERS_MAX) return;
-  throw invalidRequest(
-    `SubscribedTopicNames has ${names.length} topics with ${characters} characters; the limits ` +
-      `are ${SUBSCRIBED_TOPICS_MAX} and ${SUBSCRIBED_CHARACTERS_MAX}: use several groups`,
-  );
 }
 
 function checkEpoch(request: ConsumerGroupHeartbeatRequest): void {

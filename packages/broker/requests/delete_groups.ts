@@ -1,4 +1,4 @@
-// DeleteGroups: deletes groups without members, and their offsets.
+// DeleteGroups: deletes groups without members, and their offsets or share state.
 
 import { type Endpoint, endpoint, type RequestContext } from "@odradek/network";
 import {
@@ -30,8 +30,8 @@ async function handleDeleteGroups(
 async function remove(services: GroupServices, context: RequestContext, groupId: string) {
   try {
     authorizeGroup(services, context, { operation: "Delete", groupId });
-    const { errorCode } = await services.groups.ask(groupId, { type: "deleteGroup", groupId });
-    return { groupId, errorCode };
+    const reply = await services.groups.ask(groupId, { type: "deleteGroup", groupId });
+    return { groupId, errorCode: reply.errorCode, errorMessage: reply.errorMessage ?? null };
   } catch (error) {
     if (!(error instanceof Refusal)) throw error;
     return { groupId, errorCode: error.code, errorMessage: error.detail ?? null };

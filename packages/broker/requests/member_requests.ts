@@ -1,4 +1,4 @@
-// What the requests for consumer groups and streams groups have in common: checks and limits.
+// What the requests for consumer, share and streams groups have in common: checks and limits.
 
 import type { RequestContext } from "@odradek/network";
 import { Refusal } from "@odradek/protocol/refusal";
@@ -7,9 +7,16 @@ import type { Services } from "./services.ts";
 
 /** The maximum length of a member, instance or rack id. Each member keeps them in memory. */
 const ID_LENGTH_MAX = 1024;
+/** The names of a member must fit into one record. */
+const SUBSCRIBED_TOPICS_MAX = 20_000;
+const SUBSCRIBED_CHARACTERS_MAX = 1_000_000;
 
 /** The features that enable the group protocols. */
-const FEATURES = { consumer: "group.version", streams: "streams.version" } as const;
+const FEATURES = {
+  consumer: "group.version",
+  share: "share.version",
+  streams: "streams.version",
+} as const;
 
 /** Throws Refusal with UNSUPPORTED_VERSION unless the cluster and this broker enable a protocol. */
 export function checkProtocolEnabled(
@@ -19,9 +26,12 @@ export function checkProtocolEnabled(
   const feature = FEATURES[protocol];
   const disabled = `The ${protocol} group protocol is disabled`;
   if (!image().features.has(feature)) {
-    const remedy = `run "odradek features upgrade --feature ${feature}=1"`;
+    const level = protocol === "share" ? 2 : 1;
+    const remedy = `run "odradek features upgrade --feature ${feature}=${level}"`;
     throw new Refusal("UNSUPPORTED_VERSION", `${disabled}: ${remedy}`);
   }
+  // As in Kafka, only the feature enables share groups.
+  if (protocol === "share") return;
   if (!config.value("group.coordinator.rebalance.protocols").includes(protocol)) {
     const remedy = "add it to group.coordinator.rebalance.protocols";
     throw new Refusal("UNSUPPORTED_VERSION", `${disabled}: ${remedy}`);
@@ -49,6 +59,28 @@ function checkId(field: string, id: string | null): void {
   if (id.length > ID_LENGTH_MAX) {
     throw invalidRequest(`${field} has ${id.length} characters; the limit is ${ID_LENGTH_MAX}`);
   }
+}
+
+/** Throws Refusal if a member subscribes to too many topics, or to one that it may not describe. */
+export function authorizeSubscription(
+  { hooks }: Pick<Services, "hooks">,
+  context: RequestContext,
+  names: readonly string[],
+): void {
+  checkSubscriptionSize(names);
+  for (const name of names) {
+    if (hooks.authorize(context, "Describe", { type: "Topic", name })) continue;
+    throw new Refusal("TOPIC_AUTHORIZATION_FAILED");
+  }
+}
+
+function checkSubscriptionSize(names: readonly string[]): void {
+  const characters = names.reduce((sum, { length }) => sum + length, 0);
+  if (names.length <= SUBSCRIBED_TOPICS_MAX && characters <= SUBSCRIBED_CHARACTERS_MAX) return;
+  throw invalidRequest(
+    `SubscribedTopicNames has ${names.length} topics with ${characters} characters; the limits ` +
+      `are ${SUBSCRIBED_TOPICS_MAX} and ${SUBSCRIBED_CHARACTERS_MAX}: use several groups`,
+  );
 }
 
 export function invalidRequest(message: string): Refusal {

@@ -13,6 +13,7 @@ import { addOffsetsToTxnEndpoint } from "./add_offsets_to_txn.ts";
 import { addPartitionsToTxnEndpoint } from "./add_partitions_to_txn.ts";
 import { alterConfigsEndpoint, incrementalAlterConfigsEndpoint } from "./alter_configs.ts";
 import { alterReplicaLogDirsEndpoint } from "./alter_replica_log_dirs.ts";
+import { alterShareGroupOffsetsEndpoint } from "./alter_share_group_offsets.ts";
 import { consumerGroupDescribeEndpoint } from "./consumer_group_describe.ts";
 import { consumerGroupHeartbeatEndpoint } from "./consumer_group_heartbeat.ts";
 import { createPartitionsEndpoint } from "./create_partitions.ts";
@@ -20,6 +21,7 @@ import { createTopicsEndpoint } from "./create_topics.ts";
 import { deleteGroupsEndpoint } from "./delete_groups.ts";
 import { deleteRecordsEndpoint } from "./delete_records.ts";
 import { delegationTokenEndpoints } from "./delegation_tokens.ts";
+import { deleteShareGroupOffsetsEndpoint } from "./delete_share_group_offsets.ts";
 import { deleteTopicsEndpoint } from "./delete_topics.ts";
 import { describeAclsEndpoint } from "./describe_acls.ts";
 import { describeClientQuotasEndpoint } from "./describe_client_quotas.ts";
@@ -28,6 +30,7 @@ import { describeConfigsEndpoint } from "./describe_configs.ts";
 import { describeGroupsEndpoint } from "./describe_groups.ts";
 import { describeLogDirsEndpoint } from "./describe_log_dirs.ts";
 import { describeProducersEndpoint } from "./describe_producers.ts";
+import { describeShareGroupOffsetsEndpoint } from "./describe_share_group_offsets.ts";
 import { describeTopicPartitionsEndpoint } from "./describe_topic_partitions.ts";
 import { describeTransactionsEndpoint } from "./describe_transactions.ts";
 import { describeUserScramCredentialsEndpoint } from "./describe_user_scram_credentials.ts";
@@ -52,6 +55,8 @@ import { produceEndpoint } from "./produce.ts";
 import { shareGroupStateEndpoints } from "./share_group_state.ts";
 import { shareAcknowledgeEndpoint } from "./share_acknowledge.ts";
 import { shareFetchEndpoint } from "./share_fetch.ts";
+import { shareGroupDescribeEndpoint } from "./share_group_describe.ts";
+import { shareGroupHeartbeatEndpoint } from "./share_group_heartbeat.ts";
 import { streamsGroupDescribeEndpoint } from "./streams_group_describe.ts";
 import { streamsGroupHeartbeatEndpoint } from "./streams_group_heartbeat.ts";
 import { topologyDescriptionUpdateEndpoint } from "./streams_group_topology_description_update.ts";
@@ -120,6 +125,11 @@ function groupEndpoints(services: Services): Endpoint[] {
     leaveGroupEndpoint(services),
     consumerGroupHeartbeatEndpoint(services),
     consumerGroupDescribeEndpoint(services),
+    shareGroupHeartbeatEndpoint(services),
+    shareGroupDescribeEndpoint(services),
+    describeShareGroupOffsetsEndpoint(services),
+    alterShareGroupOffsetsEndpoint(services),
+    deleteShareGroupOffsetsEndpoint(services),
     streamsGroupHeartbeatEndpoint(services),
     streamsGroupDescribeEndpoint(services),
     topologyDescriptionUpdateEndpoint(services),

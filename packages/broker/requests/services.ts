@@ -11,6 +11,7 @@ import type {
   TellReport,
   ThreadBounds,
 } from "@odradek/network";
+import type { BrokerLinks } from "../broker_links.ts";
 import type { Coordinators } from "../coordinators/coordinators.ts";
 import type { GroupTypes } from "../groups/fold.ts";
 import type { ControllerLink } from "../controller_link.ts";
@@ -41,6 +42,8 @@ export interface Services {
   readonly image: () => ClusterImage;
   readonly partitions: PartitionService;
   readonly controller: ControllerLink;
+  /** Connections to other brokers. */
+  readonly links: BrokerLinks;
   readonly producerIds: ProducerIds;
   readonly sessions: SessionCache;
   readonly shares: ShareService;

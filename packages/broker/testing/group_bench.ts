@@ -14,6 +14,7 @@ import type { GroupCommand, GroupEffect, GroupReplies } from "../groups/commands
 import { decideGroups } from "../groups/decide.ts";
 import { groupOf, type GroupsState, NO_GROUPS } from "../groups/state.ts";
 import { consumerGroupSettings, type GroupSettings } from "../groups/settings.ts";
+import { shareGroupSettings } from "../groups/share/settings.ts";
 import { streamsGroupSettings } from "../groups/streams/settings.ts";
 
 export const GROUP_SETTINGS: GroupSettings = {
@@ -23,12 +24,16 @@ export const GROUP_SETTINGS: GroupSettings = {
   retentionMs: 1000,
   batchBytesMax: 1_000_000,
   consumer: consumerGroupSettings(configOf({})),
+  share: shareGroupSettings(configOf({})),
   streams: streamsGroupSettings(configOf({})),
 };
 
 export const TEST_GROUP = "g";
 
-const CHORES = new Set(["resume", "expire", "forgetTopics", "targetsComputed", "tasksAssigned"]);
+const CHORES = new Set([
+  ...["resume", "expire", "forgetTopics", "targetsComputed", "tasksAssigned"],
+  ...["shareTargetsComputed", "shareStateChanged"],
+]);
 
 interface Due {
   readonly atMs: number;

@@ -46,6 +46,7 @@ test("decideBootstrap takes a level of its own where none was formatted", () => 
       [METADATA_VERSION, FRESH_METADATA_VERSION],
       ["eligible.leader.replicas.version", 1],
       ["group.version", 1],
+      ["share.version", 2],
       ["streams.version", 1],
       ["transaction.version", 2],
     ]));

@@ -5,7 +5,6 @@ import {
   type ClusterImage,
   ELIGIBLE_LEADERS,
   finalizedFeatures,
-  isBuilt,
   KRAFT_VERSION,
   losesMetadata,
   METADATA_VERSION,
@@ -101,9 +100,7 @@ function problemOf(
     return `Unsupported metadata.version downgrade from ${present} to ${level}. ${why}`;
   }
   const dependency = problemOfDependency(feature, level, proposed);
-  if (dependency !== undefined) return `${what} ${dependency}`;
-  if (level <= present || isBuilt(feature, level)) return undefined;
-  return `${what} The features of this level are not implemented: keep it at ${present}.`;
+  return dependency === undefined ? undefined : `${what} ${dependency}`;
 }
 
 /** Every node must be able to read what is written at the level. */

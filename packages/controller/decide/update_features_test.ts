@@ -71,13 +71,13 @@ test("decideUpdateFeatures refuses all for one that cannot be", () => {
   }
 });
 
-test("decideUpdateFeatures turns nothing on that is not built", () => {
+test("decideUpdateFeatures raises share.version in an existing cluster", () => {
   const level = { type: "FeatureLevelRecord", name: "metadata.version", featureLevel: 30 } as const;
   const alone = imageOf([level]);
-  const updates: FeatureUpdate[] = [{ feature: "share.version", level: 1, way: "upgrade" }];
+  const updates: FeatureUpdate[] = [{ feature: "share.version", level: 2, way: "upgrade" }];
   const command = { updates, validateOnly: false, nodeId: nodeId(1) };
-  const decideAlone = () => decideUpdateFeatures(alone, command, circumstances());
-  refuses(decideAlone, "INVALID_UPDATE_VERSION", /not implemented: keep it at 0/);
+  const { records } = decideUpdateFeatures(alone, command, circumstances());
+  assert.equal(records, [{ ...level, name: "share.version", featureLevel: 2 }]);
 });
 
 test("decideUpdateFeatures raises transaction.version in a cluster of any metadata.version", () => {

@@ -21,6 +21,7 @@ export const BOUNDS = [
   "max.incremental.fetch.session.cache.slots",
   "group.max.size",
   "group.consumer.max.size",
+  "group.share.max.size",
   "group.streams.max.size",
   "connection_creation_rate",
   "malformed",

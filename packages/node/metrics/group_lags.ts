@@ -73,12 +73,14 @@ export class GroupLags {
     return this.#last ?? [];
   }
 
-  #behind(one: Committed, ends: Ends): PartitionLag {
+  #behind({ doneCount, ...one }: Committed, ends: Ends): PartitionLag {
     const key = keyOf(one);
     const end = ends.get(key);
-    const lag = end === undefined ? undefined : Math.max(0, end - one.offset);
+    // The stored start offset of a share group trails, so its finished records count as read.
+    const position = one.offset + doneCount;
+    const lag = end === undefined ? undefined : Math.max(0, end - position);
     const nowMs = this.#options.clock.monotonic();
-    return { ...one, lag, lagMs: lag ? this.#history.ageOf(key, one.offset, nowMs) : 0 };
+    return { ...one, lag, lagMs: lag ? this.#history.ageOf(key, position, nowMs) : 0 };
   }
 
   async #ends(partitions: readonly TopicPartition[]): Promise<Ends> {
@@ -92,17 +94,18 @@ export class GroupLags {
 
 interface Committed extends TopicPartition {
   readonly offset: number;
+  readonly doneCount: number;
 }
 
 function committedIn(
   figures: GroupFigures,
 ): (GroupFigure & { readonly offsets: readonly Committed[] })[] {
-  const { groups, topics, ofGroups, ofTopics, partitions, offsets } = figures;
+  const { groups, topics, ofGroups, ofTopics, partitions, offsets, doneCounts } = figures;
   const all = groups.map((group) => ({ ...group, offsets: [] as Committed[] }));
   for (const [i, ofGroup] of ofGroups.entries()) {
     const topic = topics[ofTopics[i] ?? 0] ?? "";
     const committed = { topic, partition: partitions[i] ?? 0, offset: offsets[i] ?? 0 };
-    all[ofGroup]?.offsets.push(committed);
+    all[ofGroup]?.offsets.push({ ...committed, doneCount: doneCounts[i] ?? 0 });
   }
   return all;
 }

@@ -268,7 +268,7 @@ export const DIFFERENCES: readonly Difference[] = [
     rewrite: linesOf((line) =>
       line.replace("versions 7-30", "versions 7-33")
         .replace(/(metadata\.version .*MaxVersion: )4\.3-IV0/, "$14.4-IV2")
-        .replace(/(share\.version .*MaxVersion: )1/, "$12")
+        .replace(/(share\.version .*MaxVersion: )1(.*Level: )1/, "$12$22")
         .replace("ApiVersions(18): 0 to 4 [usable: 4]", "ApiVersions(18): 0 to 5 [usable: 5]")
     ),
   },
@@ -296,14 +296,6 @@ export const DIFFERENCES: readonly Difference[] = [
       "requests and versions.",
     files: "broker-api-versions",
     without: OTHER_APIS.map((name) => `\t${name}(`),
-  },
-  {
-    ours: "Unimplemented features are not finalized.",
-    reason: "Share groups are not implemented.",
-    files: "features-describe",
-    rewrite: linesOf((line) =>
-      line.replace(/^(Feature: share.*FinalizedVersionLevel: )[12] /, "$10 ")
-    ),
   },
   {
     ours: "Every partition already has its preferred leader.",

@@ -7,6 +7,7 @@ import type { Steps } from "@odradek/broker/groups/assignors/steps";
 import type { GroupCommand, GroupEffect } from "@odradek/broker/groups/commands";
 import { computeTargets } from "@odradek/broker/groups/consumer/targets";
 import { groupsFold } from "@odradek/broker/groups/fold";
+import { computeShareTargets } from "@odradek/broker/groups/share/targets";
 import { computeTaskTargets } from "@odradek/broker/groups/streams/decide/targets";
 import type { ClusterImage } from "@odradek/metadata";
 import { configOf } from "@odradek/metadata/configs/mod";
@@ -77,10 +78,15 @@ export class TimedCoordinator {
 
   #carryOut(effect: GroupEffect): GroupCommand {
     if (effect.type === "decideLater") return effect.command;
+    if (effect.type === "changeShareState") throw new Error("The benchmark has no share coordinator");
     const part = { groupId: effect.job.group.id, written: 0 };
     if (effect.type === "computeTargets") {
       const changes = this.#inSlices(computeTargets(effect.job));
       return { type: "targetsComputed", job: effect.job, changes, ...part };
+    }
+    if (effect.type === "computeShareTargets") {
+      const changes = this.#inSlices(computeShareTargets(effect.job));
+      return { type: "shareTargetsComputed", job: effect.job, changes, ...part };
     }
     const changes = this.#inSlices(computeTaskTargets(effect.job));
     return { type: "tasksAssigned", job: effect.job, changes, ...part };

@@ -4,6 +4,7 @@ import { CLUSTER, NODES } from "./cluster_rows.ts";
 import { GROUPS, TRANSACTIONS } from "./group_rows.ts";
 import type { AccessRow } from "./row.ts";
 import { shareFetchRows } from "./share_fetch_rows.ts";
+import { SHARE_GROUP_ROWS } from "./share_group_rows.ts";
 import { SHARE_STATE_ROWS } from "./share_state_rows.ts";
 import { DATA, TOPICS } from "./topic_rows.ts";
 
@@ -13,6 +14,7 @@ export const ACCESS_ROWS: readonly AccessRow[] = [
   ...TRANSACTIONS,
   ...CLUSTER,
   ...NODES,
+  ...SHARE_GROUP_ROWS,
   ...SHARE_STATE_ROWS,
   ...shareFetchRows(),
   ...TOPICS,
@@ -36,11 +38,4 @@ export const TOKEN_APIS: readonly string[] = [
 ];
 
 /** APIs that no listener serves yet. One that is served needs a row. */
-export const WAITING_APIS: readonly string[] = [
-  "ShareGroupHeartbeat",
-  "ShareGroupDescribe",
-  "DescribeShareGroupOffsets",
-  "AlterShareGroupOffsets",
-  "DeleteShareGroupOffsets",
-  "UnregisterController",
-];
+export const WAITING_APIS: readonly string[] = ["UnregisterController"];

@@ -1,4 +1,4 @@
-// The range of the epochs of consumer and streams groups, and how often their members heartbeat.
+// The range of the epochs of all but classic groups, and how often their members heartbeat.
 
 /**
  * The group epoch and assignment epoch of a new group, as in Kafka. Members get the assignment

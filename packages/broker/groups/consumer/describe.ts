@@ -18,9 +18,8 @@ import { preferredAssignor } from "./subscriptions.ts";
 const MEMBER_TYPES = { classic: 0, consumer: 1 } as const;
 
 /** The error for an id without a consumer group. Kafka's tools print its message. */
-export function missingGroup({ groups, reserved }: GroupsState, groupId: string): Refusal {
-  const isTaken = groups.has(groupId) || reserved.get(groupId)?.isOverwritten === false;
-  const problem = isTaken ? "is not a consumer group" : "not found";
+export function missingGroup({ groups }: GroupsState, groupId: string): Refusal {
+  const problem = groups.has(groupId) ? "is not a consumer group" : "not found";
   return new Refusal("GROUP_ID_NOT_FOUND", `Group ${groupId} ${problem}.`);
 }
 

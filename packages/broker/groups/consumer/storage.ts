@@ -1,9 +1,9 @@
 // Replays the records of consumer groups, and maintains the indexes of their members.
 
 import { safeInteger, type Uuid } from "@odradek/base";
-import type { PersistentMap } from "@odradek/metadata";
 import type { GroupRecord } from "@odradek/protocol/schemas/group/mod";
 import { parseAssignment } from "../assignments/assignment.ts";
+import { counted, type MemberCounts, recounted } from "../assignments/counts.ts";
 import { INITIAL_EPOCH } from "../assignments/epochs.ts";
 import { ascending } from "../assignments/sorted_partitions.ts";
 import type { GroupStorage } from "../group_storage.ts";
@@ -91,38 +91,25 @@ function withMetadataIndexed(
   before: ConsumerGroupMember,
   after: ConsumerGroupMember,
 ): ConsumerGroup {
-  let { instances, topicCounts } = group;
+  let { instances } = group;
   // During replay, a replacement can appear before the tombstone of the member that it replaces.
   if (before.instanceId !== null && instances.get(before.instanceId) === before.id) {
     instances = instances.without(before.instanceId);
   }
   if (after.instanceId !== null) instances = instances.with(after.instanceId, after.id);
-  for (const name of before.topics.difference(after.topics)) {
-    topicCounts = counted(topicCounts, name, -1);
-  }
-  for (const name of after.topics.difference(before.topics)) {
-    topicCounts = counted(topicCounts, name, 1);
-  }
   return {
     ...group,
     instances,
-    topicCounts,
+    topicCounts: recounted(group.topicCounts, before.topics, after.topics),
     patternCounts: moved(group.patternCounts, before.pattern || null, after.pattern || null),
     assignorCounts: moved(group.assignorCounts, before.assignor, after.assignor),
   };
 }
 
-type Counts = PersistentMap<number>;
-
-function moved(counts: Counts, from: string | null, to: string | null): Counts {
+function moved(counts: MemberCounts, from: string | null, to: string | null): MemberCounts {
   if (from === to) return counts;
   const rest = from === null ? counts : counted(counts, from, -1);
   return to === null ? rest : counted(rest, to, 1);
-}
-
-function counted(counts: Counts, key: string, change: number): Counts {
-  const count = (counts.get(key) ?? 0) + change;
-  return count > 0 ? counts.with(key, count) : counts.without(key);
 }
 
 function applyTarget(

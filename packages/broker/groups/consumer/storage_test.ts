@@ -157,7 +157,7 @@ test("the later type wins if compaction removed a tombstone during loading", () 
   bench.joinAs("a");
   const classic = { ...emptyClassicGroup(groupId, 0), protocolType: "consumer", generation: 7 };
   const state = loadedFrom([groupRecord(classic, 0), ...bench.log]);
-  assert.equal([stored(state), state.reserved.size], [stored(bench.state), 0]);
+  assert.equal([stored(state), state.leftovers.size], [stored(bench.state), 0]);
 });
 
 test.run();

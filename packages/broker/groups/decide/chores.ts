@@ -11,6 +11,9 @@ import type { StoredOffset } from "../offsets/offset_table.ts";
 import { allOffsets } from "../offsets/group_offsets.ts";
 import { typeOf } from "../group_types.ts";
 import { offsetTombstone } from "../records.ts";
+import type { ShareGroup } from "../share/group.ts";
+import { restartShareEpochs } from "../share/members.ts";
+import { forgetShareTopics } from "../share/state/progress.ts";
 import { type GroupOfType, offsetsOf } from "../state.ts";
 import { emptyStreamsGroup } from "../streams/group.ts";
 import { streamsGroupRecord } from "../streams/records.ts";
@@ -26,12 +29,19 @@ export function decideResume(draft: DecisionDraft, { groupId }: Chore<"resume">)
 export function decideExpire(draft: DecisionDraft, { groupId }: Chore<"expire">): void {
   const group = draft.group(groupId);
   if (group === undefined) return;
+  if (group.type === "share") return maintainShareGroup(draft, group);
   const given = { now: draft.now, retentionMs: draft.settings.retentionMs };
   for (const one of expiredOffsets(group, offsetsOf(draft.state, groupId), given)) {
     draft.write(offsetTombstone(groupId, one));
   }
   if (!draft.state.offsets.has(groupId) && typeOf(group).mayExpire(group)) draft.releaseId(groupId);
   else if (group.type !== "classic") restartEpochs(draft, group);
+}
+
+/** A topic may have been deleted while no coordinator had the group loaded. */
+function maintainShareGroup(draft: DecisionDraft, group: ShareGroup): void {
+  forgetShareTopics(draft, group, (topicId) => !draft.image.topics.has(topicId));
+  if (group.epoch >= RESTART_EPOCH) restartShareEpochs(draft, group);
 }
 
 /** Replaces a group whose epoch would soon overflow with an empty one, which its members rejoin. */
@@ -51,6 +61,10 @@ export function decideForgetTopics(
   draft: DecisionDraft,
   { groupId, topics }: Chore<"forgetTopics">,
 ): void {
+  const shareGroup = draft.groupOf("share", groupId);
+  if (shareGroup !== undefined) {
+    forgetShareTopics(draft, shareGroup, (topicId) => topics.some(({ id }) => id === topicId));
+  }
   for (const one of allOffsets(offsetsOf(draft.state, groupId))) {
     if (topics.some((topic) => isOf(one, topic))) draft.write(offsetTombstone(groupId, one));
   }

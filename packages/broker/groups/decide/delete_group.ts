@@ -9,15 +9,20 @@ import { offsetTombstone } from "../records.ts";
 import { offsetsOf } from "../state.ts";
 import type { DecisionDraft } from "../decision_draft.ts";
 
-/** Refuses with GROUP_ID_NOT_FOUND or NON_EMPTY_GROUP. */
+/** For all types but share groups. Throws Refusal with GROUP_ID_NOT_FOUND or NON_EMPTY_GROUP. */
 export function decideDeleteGroup(draft: DecisionDraft, { groupId }: DeleteGroupCommand): void {
   const group = draft.group(groupId);
-  const exists = group !== undefined || draft.state.reserved.has(groupId);
+  const exists = group !== undefined || draft.state.leftovers.has(groupId);
   if (!exists) throw new Refusal("GROUP_ID_NOT_FOUND");
   if (group !== undefined && !typeOf(group).isEmpty(group)) throw new Refusal("NON_EMPTY_GROUP");
+  deleteGroupRecords(draft, groupId);
+  draft.reply(draft.call, { errorCode: errors.NONE.code });
+}
+
+/** Deletes a group and its offsets. */
+export function deleteGroupRecords(draft: DecisionDraft, groupId: string): void {
   for (const one of allOffsets(offsetsOf(draft.state, groupId))) {
     draft.write(offsetTombstone(groupId, one));
   }
   draft.releaseId(groupId);
-  draft.reply(draft.call, { errorCode: errors.NONE.code });
 }

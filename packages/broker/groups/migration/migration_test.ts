@@ -147,8 +147,8 @@ test("a group migrates to the consumer protocol and back, with records in Kafka'
   assert.equal([member.owned, bench.committed, bench.due.size], [ALL, ["t 0"], 1]);
   assert.is(kafkaReplayProblem(bench.log), undefined);
   for (let end = 0; end <= bench.log.length; end++) {
-    const { groups, reserved } = loadedFrom(compacted(bench.log, end, true));
-    assert.equal([groups.get(groupId)?.type, reserved.size], ["classic", 0]);
+    const { groups, leftovers } = loadedFrom(compacted(bench.log, end, true));
+    assert.equal([groups.get(groupId)?.type, leftovers.size], ["classic", 0]);
   }
 });
 

@@ -1,6 +1,6 @@
 // `features upgrade` and `downgrade` with --release-version: the levels to request.
 
-import { isBuilt, KRAFT_VERSION, METADATA_VERSION } from "@odradek/metadata/features";
+import { KRAFT_VERSION, METADATA_VERSION } from "@odradek/metadata/features";
 import { releaseNamed } from "../storage/releases.ts";
 
 export interface ReleaseChanges {
@@ -22,8 +22,6 @@ export function releaseChanges(
     if (!isInDirection && feature !== METADATA_VERSION) continue;
     if (feature === KRAFT_VERSION) {
       skipped.push(`Skipping ${feature}=${level}: it is set when the controllers are formatted`);
-    } else if (direction === "up" && !isBuilt(feature, level)) {
-      skipped.push(`Skipping ${feature}=${level}: Odradek does not implement it`);
     } else {
       changes.push({ feature, level });
     }

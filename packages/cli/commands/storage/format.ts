@@ -148,10 +148,10 @@ async function readNode(
 }
 
 function firstRecords(
-  { feature = new Map() }: FormatFlags,
+  { feature = new Map(), releaseVersion }: FormatFlags,
   { level, node }: { readonly level: number; readonly node: NodeConfig },
 ): MetadataRecordDraft[] {
-  const levels = freshLevels(level);
+  const levels = freshLevels(releaseVersion === undefined ? undefined : level);
   for (const [name, text] of feature) {
     const asked = levelOf(name, text);
     if (name !== KRAFT_VERSION) levels.set(name, asked);

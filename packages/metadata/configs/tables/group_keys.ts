@@ -20,13 +20,13 @@ export const GROUP_KEYS = table({
 
   // Share groups.
   "share.session.timeout.ms": int(45_000,
-    { min: 1, broker: "group.share.session.timeout.ms", noEffect: true },
+    { min: 1, broker: "group.share.session.timeout.ms" },
     "Time without a heartbeat, in ms, after which a member is removed."),
   "share.heartbeat.interval.ms": int(5000,
-    { min: 1, broker: "group.share.heartbeat.interval.ms", noEffect: true },
+    { min: 1, broker: "group.share.heartbeat.interval.ms" },
     "Heartbeat interval of members, in ms."),
   "share.assignment.interval.ms": int(1000,
-    { min: 0, broker: "group.share.assignment.interval.ms", noEffect: true },
+    { min: 0, broker: "group.share.assignment.interval.ms" },
     "Minimum time, in ms, between two assignments of the group."),
   "share.assignor.offload.enable": boolean(true,
     { broker: "group.share.assignor.offload.enable", internal: true, noEffect: true },

@@ -35,8 +35,9 @@ export const OWN = table({
     "Whether partitions move between reactors to follow the load. If false, each partition is on " +
       "the reactor that its topic id and number determine."),
   "odradek.group.rebalance.heartbeat.interval.ms": int(null, { min: 10, scope: "both" },
-    "Heartbeat interval, in ms, of members of consumer and streams groups during a rebalance and " +
-      "for one normal interval after it. If unset, they keep the normal interval, as in Kafka."),
+    "Heartbeat interval, in ms, of members of consumer, share and streams groups during a " +
+      "rebalance and for one normal interval after it. If unset, they keep the normal interval, " +
+      "as in Kafka."),
   "odradek.metrics.listener": string(null,
     { validity: form("host:port, :port, or nothing", /^$|^(\[.+\]|[^:]*):\d{1,5}$/) },
     "Address, as host:port, of the HTTP listener for metrics and health checks. Defaults to " +

@@ -12,7 +12,9 @@ export function groupFamilies(
   groups: readonly GroupLag[],
   { withLags }: { readonly withLags: boolean },
 ): Family[] {
-  const offsetCount = groups.reduce((sum, { offsets }) => sum + offsets.length, 0);
+  const offsetCount = groups
+    .filter(({ type }) => type !== "share")
+    .reduce((sum, { offsets }) => sum + offsets.length, 0);
   return [
     gauge(
       "kafka_coordinator_group_groupmetadatamanager_numgroups",
@@ -34,6 +36,7 @@ export function groupFamilies(
       })),
     },
     stateFamily(groups, "consumer"),
+    stateFamily(groups, "share"),
     stateFamily(groups, "streams"),
     ...(withLags ? lagFamilies(groups) : []),
   ];
@@ -42,6 +45,7 @@ export function groupFamilies(
 /** Kafka's labels of the states, by group type. */
 const STATES = {
   consumer: ["Empty", "Assigning", "Reconciling", "Stable"],
+  share: ["Empty", "Stable"],
   streams: ["Empty", "NotReady", "Assigning", "Reconciling", "Stable"],
 } as const;
 

@@ -33,7 +33,7 @@ export function decideJoinGroup(draft: DecisionDraft, command: JoinGroupCommand)
   const isNewcomer = memberId === "";
   if (draft.groupOf("classic", groupId) === undefined) {
     const other = draft.group(groupId);
-    if (other !== undefined && !typeOf(other).isEmpty(other)) {
+    if (other !== undefined && (other.type === "share" || !typeOf(other).isEmpty(other))) {
       return refuse(draft, "INCONSISTENT_GROUP_PROTOCOL", "");
     }
     if (!isNewcomer) return refuse(draft, "UNKNOWN_MEMBER_ID", memberId);

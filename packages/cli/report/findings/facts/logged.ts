@@ -32,6 +32,7 @@ const BOUNDS = [
   "queued.max.request.bytes",
   "group.max.size",
   "group.consumer.max.size",
+  "group.share.max.size",
   "group.streams.max.size",
 ];
 

@@ -1,0 +1,174 @@
+// ShareGroupHeartbeat: a member joins, gets its assignment, or leaves.
+
+import { errors } from "@odradek/protocol/errors";
+import { Refusal } from "@odradek/protocol/refusal";
+import { nextHeartbeatMs } from "../assignments/epochs.ts";
+import type { TopicAssignment } from "../assignors/assignor.ts";
+import { metadataHash } from "../assignors/metadata_hash.ts";
+import { JOIN_EPOCH, NO_TARGET } from "../consumer/group.ts";
+import { isSameSet } from "../consumer/subscriptions.ts";
+import type { DecisionDraft } from "../decision_draft.ts";
+import { groupSetting } from "../settings.ts";
+import { topicsVersion } from "../topics_version.ts";
+import { isSameTarget } from "./assignor.ts";
+import type { ShareHeartbeatCommand } from "./commands.ts";
+import { requireShareGroup } from "./describe.ts";
+import {
+  emptyShareGroup,
+  newShareMember,
+  type ShareGroup,
+  type ShareGroupMember,
+  subscribedNames,
+} from "./group.ts";
+import { latestShareGroup, removeShareMember, renewShareSession } from "./members.ts";
+import {
+  listAssignment,
+  shareAssignmentRecord,
+  shareEpochRecord,
+  shareMemberRecord,
+} from "./records.ts";
+import { startDueOperation } from "./state/progress.ts";
+import { areTargetsComplete, updateShareTargets } from "./targets.ts";
+
+type MemberRequest = ShareHeartbeatCommand["request"];
+
+/** Throws Refusal with the errors of ShareGroupHeartbeat. */
+export function decideShareHeartbeat(draft: DecisionDraft, command: ShareHeartbeatCommand): void {
+  const { request } = command;
+  const { groupId, memberId, memberEpoch } = request;
+  if (memberEpoch === JOIN_EPOCH) createShareGroup(draft, groupId);
+  const found = requireShareGroup(draft.state, groupId);
+  if (memberEpoch < JOIN_EPOCH) return leave(draft, found, request);
+  const before = admit(draft, found, request);
+  const hasNewTopics = updateMember(draft, before, command);
+  const mayLackState = hasNewTopics || found.checkedTopics !== topicsVersion(draft.image);
+  updateEpoch(draft, latestShareGroup(draft, groupId), hasNewTopics);
+  if (mayLackState) startDueOperation(draft, groupId);
+  updateShareTargets(draft, latestShareGroup(draft, groupId));
+  const group = latestShareGroup(draft, groupId);
+  const member = reconcile(draft, group, { memberId, isForced: group.epoch !== found.epoch });
+  renewShareSession(draft, groupId, memberId);
+  const isSent =
+    request.subscribedTopicNames !== null || !isSameTarget(before.assigned, member.assigned);
+  draft.reply(draft.call, {
+    errorCode: errors.NONE.code,
+    memberId,
+    memberEpoch: member.epoch,
+    heartbeatIntervalMs: heartbeatIntervalOf(draft, group, member),
+    assignment: isSent ? { topicPartitions: listAssignment(member.assigned) } : null,
+  });
+}
+
+/**
+ * Creates the group unless its id is in use. A share group never takes over the id of another, even
+ * an empty one. The caller's first record creates it in the log.
+ */
+export function createShareGroup(draft: DecisionDraft, groupId: string): void {
+  if (draft.group(groupId) !== undefined) return;
+  draft.releaseId(groupId);
+  draft.put(emptyShareGroup(groupId));
+}
+
+function admit(draft: DecisionDraft, group: ShareGroup, request: MemberRequest): ShareGroupMember {
+  const { memberId, memberEpoch } = request;
+  const { membersMax } = draft.settings.share;
+  if (group.members.size >= membersMax && !group.members.has(memberId)) {
+    throw new Refusal(
+      "GROUP_MAX_SIZE_REACHED",
+      `Group ${group.id} is full: group.share.max.size is ${membersMax}`,
+    );
+  }
+  if (memberEpoch === JOIN_EPOCH) return group.members.get(memberId) ?? newShareMember(memberId);
+  const member = requireMember(group, memberId);
+  const hasMissedResponse = memberEpoch < member.epoch && memberEpoch === member.previousEpoch;
+  if (memberEpoch === member.epoch || hasMissedResponse) return member;
+  throw new Refusal(
+    "FENCED_MEMBER_EPOCH",
+    `Member ${memberId} has epoch ${member.epoch}, not ${memberEpoch}: it must rejoin`,
+  );
+}
+
+function requireMember(group: ShareGroup, memberId: string): ShareGroupMember {
+  const member = group.members.get(memberId);
+  if (member !== undefined) return member;
+  throw new Refusal("UNKNOWN_MEMBER_ID", `Member ${memberId} is not in group ${group.id}`);
+}
+
+/** Null fields have not changed. Returns whether the member's subscription has. */
+function updateMember(
+  draft: DecisionDraft,
+  before: ShareGroupMember,
+  { request, clientId, clientHost }: ShareHeartbeatCommand,
+): boolean {
+  const names = request.subscribedTopicNames;
+  const topics = names === null ? before.topics : new Set(names);
+  const rackId = request.rackId ?? before.rackId;
+  const hasNewTopics = !isSameSet(before.topics, topics);
+  const isSameClient =
+    rackId === before.rackId && clientId === before.clientId && clientHost === before.clientHost;
+  if (isSameClient && !hasNewTopics) return false;
+  const after = { ...before, rackId, clientId, clientHost, topics };
+  draft.write(shareMemberRecord(request.groupId, after));
+  return hasNewTopics;
+}
+
+/** Raises the group epoch after a change of subscriptions, topics or initialized partitions. */
+function updateEpoch(draft: DecisionDraft, group: ShareGroup, hasNewTopics: boolean): void {
+  const checkedTopics = topicsVersion(draft.image);
+  // While an assignment is due or in progress, the old targets say nothing about its result.
+  const isChecking =
+    group.assignmentEpoch >= group.epoch && group.checkedPartitions !== group.statePartitions;
+  if (!hasNewTopics && !isChecking && group.checkedTopics === checkedTopics) return;
+  const hash = metadataHash(subscribedNames(group), draft.image);
+  const isOutdated =
+    hasNewTopics ||
+    hash !== group.metadataHash ||
+    (isChecking && !areTargetsComplete(group, draft.image));
+  if (isOutdated) draft.write(shareEpochRecord(group.id, group.epoch + 1, hash));
+  const checkedPartitions = isChecking ? group.statePartitions : group.checkedPartitions;
+  draft.put({ ...latestShareGroup(draft, group.id), checkedTopics, checkedPartitions });
+}
+
+/**
+ * Gives the member its target, without the topics that it has dropped or that are deleted.
+ * `isForced`: that may have happened although there is no new target yet.
+ */
+function reconcile(
+  draft: DecisionDraft,
+  group: ShareGroup,
+  { memberId, isForced }: { readonly memberId: string; readonly isForced: boolean },
+): ShareGroupMember {
+  const member = requireMember(group, memberId);
+  const { assignmentEpoch: epoch } = group;
+  if (member.epoch === epoch && !isForced) return member;
+  const target = [...(group.targets.get(memberId) ?? NO_TARGET)];
+  const assigned: TopicAssignment = new Map(
+    target.filter(([topicId]) => member.topics.has(draft.image.topics.get(topicId)?.name ?? "")),
+  );
+  if (member.epoch === epoch && isSameTarget(assigned, member.assigned)) return member;
+  const previousEpoch = member.epoch === epoch ? member.previousEpoch : member.epoch;
+  const reconciled = { ...member, epoch, previousEpoch, assigned };
+  draft.write(shareAssignmentRecord(group.id, reconciled));
+  return reconciled;
+}
+
+function heartbeatIntervalOf(
+  { image, now, settings: { share } }: DecisionDraft,
+  group: ShareGroup,
+  member: ShareGroupMember,
+): number {
+  return nextHeartbeatMs({
+    intervalMs: groupSetting(image, group.id, share.heartbeatInterval),
+    rebalanceIntervalMs: share.rebalanceHeartbeatMs,
+    isAssigning: group.pendingAssignment !== undefined,
+    isSettled: member.epoch === group.epoch && group.work.operation === undefined,
+    assignmentAgeMs: now - group.assignedMs,
+  });
+}
+
+function leave(draft: DecisionDraft, group: ShareGroup, request: MemberRequest): void {
+  const { memberId, memberEpoch } = request;
+  removeShareMember(draft, group.id, requireMember(group, memberId).id);
+  const response = { errorCode: errors.NONE.code, memberId, memberEpoch, heartbeatIntervalMs: 0 };
+  draft.reply(draft.call, response);
+}

@@ -1,0 +1,65 @@
+// Carries out a state operation of a share group at the share coordinators.
+
+import type { Uuid } from "@odradek/base";
+import { isRefused, type Refused } from "../../../partitions/refused.ts";
+import type { ShareStateClient } from "../../../share/state.ts";
+import type { Slices } from "../../../slices.ts";
+import type { OperationResult, OperationTopic, StateOperation } from "./operation.ts";
+
+export interface OperationServices {
+  readonly shareState: Pick<ShareStateClient, "initialize" | "delete" | "summary">;
+  readonly slices: Slices;
+  /** Aborts when the group coordinator resigns. */
+  readonly signal: AbortSignal;
+}
+
+/** Rejects only if the signal aborts. */
+export async function runStateOperation(
+  operation: StateOperation,
+  { shareState, slices, signal }: OperationServices,
+): Promise<OperationResult> {
+  const { kind, groupId, stateEpoch } = operation;
+  const failures = new Map<Uuid, Map<number, Refused>>();
+  let fencedBy = -1;
+  const change = async (topic: OperationTopic, index: number): Promise<void> => {
+    const { id: topicId, partitions, startOffsets } = topic;
+    const key = { groupId, topicId, partition: partitions[index] as number };
+    const startOffset = typeof startOffsets === "number" ? startOffsets : startOffsets[index];
+    const outcome = await (kind === "delete"
+      ? shareState.delete(key, signal)
+      : shareState.initialize({ ...key, stateEpoch, startOffset: startOffset as number }, signal));
+    if (!isRefused(outcome)) return;
+    failures.set(topicId, (failures.get(topicId) ?? new Map()).set(key.partition, outcome));
+    if (outcome.refused !== "FENCED_STATE_EPOCH") return;
+    const stored = await shareState.summary(key);
+    if (!isRefused(stored)) fencedBy = Math.max(fencedBy, stored.stateEpoch);
+  };
+  const calls: Promise<void>[] = [];
+  for (const topic of operation.topics) {
+    for (const index of topic.partitions.keys()) {
+      calls.push(change(topic, index));
+      if (calls.length % CALLS_PER_TURN === 0) await slices.pause();
+    }
+  }
+  await Promise.all(calls);
+  return { failures, fencedBy };
+}
+
+/** The client sends the calls of a turn together, so their cost is not seen by the time slices. */
+const CALLS_PER_TURN = 50;
+
+/** Describes a failure for the log; undefined: there is none, or only metadata is lagging. */
+export function describeFailure(
+  { kind, groupId, topics }: StateOperation,
+  { failures }: OperationResult,
+): string | undefined {
+  for (const { id, name } of topics) {
+    for (const [partition, { refused, detail }] of failures.get(id) ?? []) {
+      if (refused === "UNKNOWN_TOPIC_OR_PARTITION" || refused === "FENCED_STATE_EPOCH") continue;
+      const cause = detail === undefined ? refused : `${refused}: ${detail}`;
+      const subject = `the state of share group ${groupId} for ${name}-${partition}`;
+      return `Cannot ${kind} ${subject}: ${cause}`;
+    }
+  }
+  return undefined;
+}
