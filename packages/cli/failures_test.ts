@@ -35,6 +35,7 @@ const ASKING: readonly (readonly string[])[] = [
   ["replicas", "verify"],
   ["api-versions"],
   ["transactions", "list"],
+  ["share-groups", "--list"],
   ["streams-groups", "--list"],
   ["streams-application-reset", "--application-id", "a"],
   ["dead-letters", "list", "--topic", "t"],

@@ -58,6 +58,12 @@ export const COMMANDS: readonly CommandEntry[] = [
     load: async () => (await import("./commands/groups.ts")).groups,
   },
   {
+    name: "share-groups",
+    summary: "manage share groups: show members and lag, reset offsets, delete",
+    tools: ["kafka-share-groups"],
+    load: async () => (await import("./commands/share_groups.ts")).shareGroups,
+  },
+  {
     name: "streams-groups",
     summary: "manage streams groups: show tasks and lag, reset offsets, delete",
     tools: ["kafka-streams-groups"],

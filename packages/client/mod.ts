@@ -43,6 +43,12 @@ export type { GroupFilter, ListedGroup } from "./admin/groups.ts";
 export type { DescribedGroup, DescribedMember } from "./admin/groups/descriptions.ts";
 export type { RemovedMember } from "./admin/groups/remove_members.ts";
 export type {
+  DescribedShareMember,
+  ShareGroupDescription,
+  SharePartitionOffset,
+  ShareStartOffset,
+} from "./admin/groups/share_groups.ts";
+export type {
   StreamsGroupDescription,
   DescribedStreamsMember,
   DescribedSubtopology,

@@ -58,7 +58,7 @@ export const groups: CliCommand = {
         "--state [states]",
         "with --describe or --list: show the state, or filter by state",
       )
-      .option("--type [types]", "with --list: show the type, or filter by type")
+      .option("--type [types]", "with --list: show groups of all types, or of these")
       .option("--verbose", "with --describe: more columns")
       .option("--topic <topic[:0,1]>", "a topic, or partitions of it; repeatable", gather)
       .option("--all-topics", "all topics for which the group has committed offsets");

@@ -19,7 +19,8 @@ const TYPES = ["Classic", "Consumer", "Share", "Streams"] as const;
 
 export async function listGroups({ admin, flags, terminal }: GroupsContext): Promise<void> {
   const states = wanted("state", flags.state, STATES);
-  const types = wanted("type", flags.type, TYPES);
+  // With a column for the type, groups of all types are listed.
+  const types = flags.type === true ? [] : wanted("type", flags.type, TYPES);
   const groups = await sortedGroups(admin, { states, types });
   if (flags.json === true) return terminal.print(JSON.stringify({ groups }));
   if (flags.state === undefined && flags.type === undefined) {
@@ -43,6 +44,36 @@ export async function sortedGroups(admin: Admin, filter: GroupFilter = {}): Prom
   return (await admin.listGroups(filter))
     .filter(({ type }) => filter.types !== undefined || !/^(streams|share)$/i.test(type))
     .sort((a, b) => (a.groupId < b.groupId ? -1 : 1));
+}
+
+/** The --list of the tools for share groups and streams groups. */
+export async function listGroupsOfType(
+  { admin, flags, terminal }: GroupsContext,
+  type: (typeof TYPES)[number],
+  allStates: readonly string[],
+): Promise<void> {
+  const groups = await groupsOfType(admin, type, wanted("state", flags.state, allStates));
+  if (flags.json === true) return terminal.print(JSON.stringify({ groups }));
+  if (flags.state === undefined) {
+    for (const { groupId } of groups) terminal.print(groupId);
+    return;
+  }
+  const columns = [
+    { title: "GROUP", width: 15 },
+    { title: "STATE", width: 0, isRagged: true },
+  ];
+  printTable(terminal, columns, groups.map(({ groupId, state }) => [groupId, state]));
+}
+
+/** Sorted by id. */
+export async function groupsOfType(
+  admin: Admin,
+  type: (typeof TYPES)[number],
+  states?: readonly string[],
+): Promise<ListedGroup[]> {
+  const groups = await sortedGroups(admin, { states, types: [type] });
+  // Old brokers ignore the filter.
+  return groups.filter((group) => group.type.toLowerCase() === type.toLowerCase());
 }
 
 /** Parses a comma-separated filter; undefined selects all. Throws Failure for an unknown value. */

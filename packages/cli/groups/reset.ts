@@ -38,7 +38,7 @@ export async function resetOffsets(context: GroupsContext): Promise<void> {
     const line = `\nError: Assignments can only be reset if ${why}`;
     showFailure(terminal, line, flags.json);
   }
-  show(context, [...plans.values()].flat(), groupIds.length > 1);
+  showReset(context, [...plans.values()].flat(), groupIds.length > 1);
   if (active.size > 0) throw new Failure("");
 }
 
@@ -65,7 +65,7 @@ async function carryOut(
   for (const outcome of (await admin.alterGroupOffsets(groupId, plan)).values()) unwrap(outcome);
 }
 
-function show(
+export function showReset(
   { flags, terminal }: GroupsContext,
   planned: readonly Planned[],
   hasSeveral: boolean,

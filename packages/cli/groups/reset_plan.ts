@@ -2,7 +2,6 @@
 
 import {
   BrokerRefused,
-  type CommittedOffset,
   type FoundOffset,
   OFFSET_TIMES,
   type Outcome,
@@ -20,13 +19,28 @@ export async function planReset(
   groupId: string,
   file: OffsetsOfGroup | undefined,
 ): Promise<Planned[]> {
-  const { admin, flags } = context;
-  const committed = await admin.listGroupOffsets(groupId);
+  const current = await context.admin.listGroupOffsets(groupId);
+  return planResetFrom(context, { groupId, current }, file);
+}
+
+/** A partition that a group knows. */
+export interface CurrentOffset extends Which {
+  /** Undefined: the group has no offset there yet. */
+  readonly offset: number | undefined;
+}
+
+/** As `planReset`, for a group whose current offsets the caller has read. */
+export async function planResetFrom(
+  context: GroupsContext,
+  { groupId, current }: { readonly groupId: string; readonly current: readonly CurrentOffset[] },
+  file: OffsetsOfGroup | undefined,
+): Promise<Planned[]> {
+  const { flags } = context;
   const wishes =
     file?.(groupId).map(({ topic, partition, offset }) => ({
       which: { topic, partition },
       offset,
-    })) ?? (await wishesOf(context, committed));
+    })) ?? (await wishesOf(context, current));
   const bounds = await boundsOf(context, wishes.map(({ which }) => which));
   const planned = wishes.map(({ which, offset }): Planned => {
     const { first, end } = bounds.get(textOf(which)) as Bounds;
@@ -46,7 +60,7 @@ interface Wish {
 
 async function wishesOf(
   context: GroupsContext,
-  committed: readonly CommittedOffset[],
+  committed: readonly CurrentOffset[],
 ): Promise<Wish[]> {
   const { flags } = context;
   const partitions = flags.allTopics === true

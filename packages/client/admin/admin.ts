@@ -6,7 +6,6 @@ import type { NodeVersions } from "@odradek/network/outgoing/node_versions";
 import type { Connections } from "../cluster/connections.ts";
 import type { TopicView } from "../cluster/view.ts";
 import type { FoundOffset, OffsetOptions, OffsetQuery } from "../consumer/offsets.ts";
-import type { CommittedOffset, GroupOffset } from "../groups/offsets.ts";
 import { owning } from "../options/owning.ts";
 import { type Acl, type AclFilter, createAcls, deleteAcls, describeAcls } from "./security/acls.ts";
 import {
@@ -33,18 +32,7 @@ import {
   type DescribeTopicsOptions,
 } from "./describe_topics.ts";
 import { type ElectedPartition, electLeaders, type ElectionType } from "./elections.ts";
-import {
-  alterGroupOffsets,
-  deleteGroupOffsets,
-  deleteGroups,
-  type GroupFilter,
-  type ListedGroup,
-  listGroupOffsets,
-  listGroups,
-} from "./groups.ts";
-import { type DescribedGroup, describeGroups } from "./groups/descriptions.ts";
-import { type RemovedMember, removeGroupMembers } from "./groups/remove_members.ts";
-import { type StreamsGroupDescription, describeStreamsGroups } from "./groups/streams_groups.ts";
+import { GroupAdmin } from "./groups/group_admin.ts";
 import {
   alterReplicaLogDirs,
   type DescribedLogDir,
@@ -124,10 +112,11 @@ import {
  * BrokerRefused if a broker rejects the whole request. A returned map is keyed by the items that
  * were passed in; read its values with `unwrap`.
  */
-export class Admin {
+export class Admin extends GroupAdmin {
   readonly #cluster: Connections;
 
   constructor(cluster: Connections) {
+    super(cluster);
     this.#cluster = cluster;
   }
 
@@ -319,51 +308,6 @@ export class Admin {
     return owning(describeDelegationTokens)(this.#cluster, owners);
   }
 
-  listGroups(filter?: GroupFilter): Promise<ListedGroup[]> {
-    return owning(listGroups)(this.#cluster, filter);
-  }
-
-  describeGroups(groupIds: readonly string[]): Promise<Map<string, Outcome<DescribedGroup>>> {
-    return owning(describeGroups)(this.#cluster, groupIds);
-  }
-
-  describeStreamsGroups(
-    ids: readonly string[],
-  ): Promise<Map<string, Outcome<StreamsGroupDescription>>> {
-    return owning(describeStreamsGroups)(this.#cluster, ids);
-  }
-
-  /** Removes members of a classic or consumer group. A member that is still running rejoins. */
-  removeGroupMembers<M extends RemovedMember>(
-    groupId: string,
-    members: readonly M[],
-  ): Promise<Map<M, Outcome<true>>> {
-    return owning(removeGroupMembers)(this.#cluster, groupId, members);
-  }
-
-  deleteGroups(groupIds: readonly string[]): Promise<Map<string, Outcome<true>>> {
-    return owning(deleteGroups)(this.#cluster, groupIds);
-  }
-
-  /** The offsets that a group has committed; empty if there is no such group. */
-  listGroupOffsets(groupId: string): Promise<CommittedOffset[]> {
-    return listGroupOffsets(this.#cluster, groupId);
-  }
-
-  /** Sets the committed offsets of a group that has no active members. */
-  alterGroupOffsets<O extends GroupOffset>(
-    groupId: string,
-    offsets: readonly O[],
-  ): Promise<Map<O, Outcome<true>>> {
-    return owning(alterGroupOffsets)(this.#cluster, groupId, offsets);
-  }
-
-  deleteGroupOffsets<P extends TopicPartition>(
-    groupId: string,
-    partitions: readonly P[],
-  ): Promise<Map<P, Outcome<true>>> {
-    return owning(deleteGroupOffsets)(this.#cluster, groupId, partitions);
-  }
   listTransactions(filter?: TransactionFilter): Promise<ListedTransaction[]> {
     return owning(listTransactions)(this.#cluster, filter);
   }

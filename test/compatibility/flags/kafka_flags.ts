@@ -97,6 +97,11 @@ export const KAFKA_FLAGS: Readonly<Record<string, string>> = {
     --version`,
   "kafka-server-start": "--override= --version",
   "kafka-storage": "",
+  "kafka-share-groups": `
+    --all-groups --all-topics --bootstrap-server= --command-config= --delete --delete-offsets
+    --describe --dry-run --execute --export --from-file= --group= --list --members --offsets
+    --reset-offsets --state= --timeout= --to-current --to-datetime= --to-earliest --to-latest
+    --to-offset= --topic= --verbose --version`,
   "kafka-storage feature-dependencies": "--feature= -f=",
   "kafka-storage format": `
     --add-scram= --cluster-id= --config= --feature= --ignore-formatted --initial-controllers=

@@ -12,6 +12,7 @@ import { StreamsMember } from "./members.ts";
 const CONFIG = {
   "auto.create.topics.enable": false,
   "group.consumer.assignment.interval.ms": 0,
+  "group.share.assignment.interval.ms": 0,
   "group.streams.assignment.interval.ms": 0,
   "group.streams.initial.rebalance.delay.ms": 0,
 };

@@ -9,6 +9,7 @@ import { parseArgs } from "node:util";
 import type { ConsumerHeartbeatReply } from "@odradek/broker/groups/consumer/commands";
 import type { StreamsHeartbeatReply } from "@odradek/broker/groups/streams/commands";
 import { heartbeatCommand } from "@odradek/broker/testing/groups/consumer_bench";
+import { shareHeartbeat } from "@odradek/broker/testing/groups/share_bench";
 import {
   type StreamsFields,
   streamsRequest,
@@ -18,11 +19,15 @@ import {
 import { clusterImage, testUuid } from "@odradek/broker/testing/images";
 import { type ClusterImage, PersistentMap } from "@odradek/metadata";
 import { ConsumerGroupHeartbeat } from "@odradek/protocol/messages/consumer_group_heartbeat";
+import {
+  ShareGroupHeartbeat,
+  type ShareGroupHeartbeatResponse,
+} from "@odradek/protocol/messages/share_group_heartbeat";
 import { StreamsGroupHeartbeat } from "@odradek/protocol/messages/streams_group_heartbeat";
 import { TimedCoordinator, type TimedWork } from "./timed_coordinator.ts";
 
 interface Shape {
-  readonly type: "consumer" | "streams";
+  readonly type: "consumer" | "share" | "streams";
   readonly members: number;
   /** A streams group has a subtopology with a changelog for each topic. */
   readonly topics: number;
@@ -35,6 +40,10 @@ const SHAPES: readonly Shape[] = [
   { type: "consumer", members: 10, topics: 10, partitions: 2000 },
   { type: "consumer", members: 10, topics: 500, partitions: 20 },
   { type: "consumer", members: 2000, topics: 20, partitions: 500 },
+  { type: "share", members: 50, topics: 1, partitions: 10 },
+  { type: "share", members: 10, topics: 10, partitions: 2000 },
+  { type: "share", members: 10, topics: 500, partitions: 20 },
+  { type: "share", members: 1000, topics: 20, partitions: 500 },
   { type: "streams", members: 10, topics: 10, partitions: 1000 },
   { type: "streams", members: 10, topics: 100, partitions: 20 },
   { type: "streams", members: 200, topics: 10, partitions: 200 },
@@ -61,6 +70,23 @@ function consumer(coordinator: TimedCoordinator, memberId: string, shape: Shape)
     const topicPartitions = (assignment?.topicPartitions ?? null) as typeof sent.topicPartitions;
     request = heartbeatCommand(memberId, memberEpoch, { topicPartitions }).request;
     return topicPartitions !== null || memberEpoch !== sent.memberEpoch;
+  };
+}
+
+function shareConsumer(coordinator: TimedCoordinator, memberId: string, shape: Shape): Heartbeat {
+  let { request } = shareHeartbeat(memberId, 0, { subscribedTopicNames: names("t", shape) });
+  return (isLeaving) => {
+    const sent = isLeaving ? { ...request, memberEpoch: -1 } : request;
+    const bytes = ShareGroupHeartbeat.request.encode(sent, VERSION);
+    const { memberEpoch } = coordinator.timed(() => {
+      const decoded = ShareGroupHeartbeat.request.decode(bytes, VERSION);
+      const command = shareHeartbeat(memberId, decoded.memberEpoch, decoded);
+      const reply = coordinator.decide(command) as ShareGroupHeartbeatResponse;
+      ShareGroupHeartbeat.response.encode(reply, VERSION);
+      return reply;
+    });
+    request = shareHeartbeat(memberId, memberEpoch).request;
+    return memberEpoch !== sent.memberEpoch;
   };
 }
 
@@ -124,7 +150,7 @@ function withAnotherTopic(image: ClusterImage): ClusterImage {
 
 function runRound(shape: Shape): TimedWork[] {
   const coordinator = new TimedCoordinator(imageOf(shape));
-  const member = shape.type === "consumer" ? consumer : streamThread;
+  const member = { consumer, share: shareConsumer, streams: streamThread }[shape.type];
   const all = Array.from({ length: shape.members }, (_, i) => member(coordinator, `m${i}`, shape));
   const settle = (phase: string, members: readonly Heartbeat[]): void => {
     coordinator.phase = phase;

@@ -14,6 +14,7 @@ import { configOf } from "@odradek/metadata/configs/mod";
 
 const { decisions: SETTINGS } = groupSettings(
   configOf({
+    "group.share.max.size": "1000",
     "group.streams.initial.rebalance.delay.ms": "0",
     "group.streams.num.standby.replicas": "1",
   }),
@@ -78,7 +79,11 @@ export class TimedCoordinator {
 
   #carryOut(effect: GroupEffect): GroupCommand {
     if (effect.type === "decideLater") return effect.command;
-    if (effect.type === "changeShareState") throw new Error("The benchmark has no share coordinator");
+    if (effect.type === "changeShareState") {
+      const { operation } = effect;
+      const result = { failures: new Map(), fencedBy: -1 };
+      return { type: "shareStateChanged", groupId: operation.groupId, operation, result };
+    }
     const part = { groupId: effect.job.group.id, written: 0 };
     if (effect.type === "computeTargets") {
       const changes = this.#inSlices(computeTargets(effect.job));

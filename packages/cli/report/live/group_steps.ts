@@ -117,11 +117,12 @@ async function* look(live: LiveCluster, { look, groups }: Look) {
 }
 
 async function describeByType(admin: Admin, groups: readonly ListedGroup[]) {
-  const idsOf = (isStreams: boolean): string[] =>
-    groups.flatMap(({ groupId, type }) => (/^streams$/i.test(type) === isStreams ? groupId : []));
+  const idsOf = (types: RegExp): string[] =>
+    groups.flatMap(({ groupId, type }) => (types.test(type) ? groupId : []));
   return new Map<string, object>([
-    ...(await admin.describeGroups(idsOf(false))),
-    ...(await admin.describeStreamsGroups(idsOf(true))),
+    ...(await admin.describeGroups(idsOf(/^(?!share$|streams$)/i))),
+    ...(await admin.describeShareGroups(idsOf(/^share$/i))),
+    ...(await admin.describeStreamsGroups(idsOf(/^streams$/i))),
   ]);
 }
 
