@@ -41,12 +41,8 @@ async function handleListOffsets(
   const all = request.topics.flatMap(({ name, partitions: asked }) =>
     asked.map((one) => ({ name, ...one }))
   );
-  const isTwice = twice(all.map(({ name, partitionIndex }) => `${name} ${partitionIndex}`));
-  const items = all.filter((item, i) => {
-    const isSame = (other: typeof item): boolean =>
-      other.name === item.name && other.partitionIndex === item.partitionIndex;
-    return all.findIndex(isSame) === i;
-  });
+  const mentions = Map.groupBy(all, ({ name, partitionIndex }) => `${name} ${partitionIndex}`);
+  const items = [...mentions.values()].flatMap((same) => same.slice(0, 1));
   const isReadCommitted = request.isolationLevel === READ_COMMITTED;
   // A follower that may fetch all records may also ask where they begin and end.
   const isFollower = request.replicaId >= 0 && hooks.allows(context, "ClusterAction", CLUSTER);
@@ -54,7 +50,8 @@ async function handleListOffsets(
   const outcomes = await askPartitions(items, (item) => {
     const resolved = resolveTopic(services, context, { operation, name: item.name });
     if (resolved === "TOPIC_AUTHORIZATION_FAILED") throw new Refusal(resolved);
-    if (isTwice(`${item.name} ${item.partitionIndex}`)) throw new Refusal("INVALID_REQUEST");
+    const isRepeated = mentions.get(`${item.name} ${item.partitionIndex}`)?.length !== 1;
+    if (isRepeated) throw new Refusal("INVALID_REQUEST");
     const topic = requirePartition(resolved, item.partitionIndex);
     return {
       topicId: topic.id,
@@ -70,20 +67,8 @@ async function handleListOffsets(
     partitionAnswer(partitionIndex, outcomes[i] as CallOutcome<OffsetAtTime>, context.version)
   );
   const names = [...new Set(request.topics.map(({ name }) => name))];
-  return {
-    topics: names.map((name) => ({
-      name,
-      partitions: answers.filter((_, i) => items[i]?.name === name),
-    })),
-  };
-}
-
-/** Whether a key is there more than once. */
-function twice(keys: readonly string[]): (key: string) => boolean {
-  const seen = new Set<string>();
-  const again = new Set<string>();
-  for (const key of keys) (seen.has(key) ? again : seen).add(key);
-  return (key) => again.has(key);
+  const byName = Map.groupBy(answers, (_, i) => items[i]?.name);
+  return { topics: names.map((name) => ({ name, partitions: byName.get(name) ?? [] })) };
 }
 
 /** From here on the answer tells the epoch of the offset. */
