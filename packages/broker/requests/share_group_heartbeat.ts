@@ -25,6 +25,7 @@ const MEMBER_ID_LENGTH_MAX = 36;
 
 export function shareGroupHeartbeatEndpoint(services: HeartbeatServices): Endpoint {
   return endpoint(ShareGroupHeartbeat, {
+    readsInPlace: true,
     handle: (request, context) => heartbeat(services, request, context),
     refuse: (_, { code, detail }): ShareGroupHeartbeatResponse => ({
       errorCode: code,

@@ -32,7 +32,7 @@ export const TEST_GROUP = "g";
 
 const CHORES = new Set([
   ...["resume", "expire", "forgetTopics", "targetsComputed", "tasksAssigned"],
-  ...["shareTargetsComputed", "shareStateChanged"],
+  ...["shareTargetsComputed", "shareStateChanged", "shareStateDue"],
 ]);
 
 interface Due {

@@ -48,7 +48,7 @@ export interface ShareStateChangedCommand {
 export type ShareInternalCommand =
   | ShareTargetsComputedCommand
   | ShareStateChangedCommand
-  /** The backoff after a failed operation has ended. */
+  /** The backoff has ended, or a heartbeat has deferred the search for missing state. */
   | { readonly type: "shareStateDue"; readonly groupId: string };
 
 export type ShareEffect =

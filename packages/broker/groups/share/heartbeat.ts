@@ -27,7 +27,7 @@ import {
   shareEpochRecord,
   shareMemberRecord,
 } from "./records.ts";
-import { startDueOperation } from "./state/progress.ts";
+import { startDueOperationSoon } from "./state/progress.ts";
 import { areTargetsComplete, updateShareTargets } from "./targets.ts";
 
 type MemberRequest = ShareHeartbeatCommand["request"];
@@ -43,7 +43,7 @@ export function decideShareHeartbeat(draft: DecisionDraft, command: ShareHeartbe
   const hasNewTopics = updateMember(draft, before, command);
   const mayLackState = hasNewTopics || found.checkedTopics !== topicsVersion(draft.image);
   updateEpoch(draft, latestShareGroup(draft, groupId), hasNewTopics);
-  if (mayLackState) startDueOperation(draft, groupId);
+  if (mayLackState) startDueOperationSoon(draft, groupId);
   updateShareTargets(draft, latestShareGroup(draft, groupId));
   const group = latestShareGroup(draft, groupId);
   const member = reconcile(draft, group, { memberId, isForced: group.epoch !== found.epoch });

@@ -205,6 +205,10 @@ test("epochs restart before they overflow, and the state stays usable", async ()
   await bench.settle();
   assert.is(bench.answers.get(reset)?.error, "NONE");
   assert.is(bench.shareState.stored.get("u0")?.startOffset, 7);
+  const stateEpoch = bench.shareState.stored.get("u0")?.stateEpoch ?? 0;
+  bench.alter({ u0: 7 });
+  await bench.settle();
+  assert.is(bench.shareState.stored.get("u0")?.stateEpoch, stateEpoch + 1);
   const { epoch, assigned } = bench.joinAs("b", "u");
   assert.equal([epoch < 5, assigned], [true, "u0,u1"]);
 });

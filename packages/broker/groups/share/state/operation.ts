@@ -69,11 +69,11 @@ export interface StateWork {
   readonly queue: readonly ShareAdminCall[];
   /** The lowest state epoch that fences all earlier attempts whose outcome is unknown. */
   readonly minStateEpoch: number;
-  /** The state epoch of the latest initialization; Infinity: it is unknown. */
-  readonly lastStateEpoch: number;
+  /** The state epoch of the latest initialization; undefined: none since loading. */
+  readonly lastStateEpoch: number | undefined;
   /** The number of consecutive failed operations. */
   readonly failureCount: number;
-  /** Whether a timer is running, before whose end only admin requests start operations. */
+  /** Whether a `shareStateDue` is pending, before which only admin requests start operations. */
   readonly isBackingOff: boolean;
 }
 
@@ -81,7 +81,7 @@ export const NO_STATE_WORK: StateWork = {
   operation: undefined,
   queue: [],
   minStateEpoch: 0,
-  lastStateEpoch: Infinity,
+  lastStateEpoch: undefined,
   failureCount: 0,
   isBackingOff: false,
 };

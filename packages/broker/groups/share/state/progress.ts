@@ -25,6 +25,10 @@ import type { OperationResult, OperationTopic, StateOperation, StateWork } from 
 const UNDECIDED = -1;
 /** The backoff after the first failure; it doubles with each further one. */
 const BACKOFF_MS = 100;
+const STATE_EPOCH_MAX = 2 ** 31 - 1;
+/** For a group with more topics or partitions, a heartbeat has done enough work by hashing them. */
+const INLINE_TOPICS_MAX = 20;
+const INLINE_PARTITIONS_MAX = 2000;
 
 type OperationPlan = Pick<StateOperation, "groupId" | "topics" | "requester">;
 
@@ -53,6 +57,22 @@ export function decideShareStateDue(draft: DecisionDraft, groupId: string): void
   if (draft.groupOf("share", groupId) === undefined) return;
   updateStateWork(draft, groupId, { isBackingOff: false });
   startDueOperation(draft, groupId);
+}
+
+/** As `startDueOperation`, but a large group continues in a later decision. */
+export function startDueOperationSoon(draft: DecisionDraft, groupId: string): void {
+  const { topicCounts, work } = latestShareGroup(draft, groupId);
+  if (work.operation !== undefined || work.isBackingOff) return;
+  let count = 0;
+  const isSmall =
+    topicCounts.size <= INLINE_TOPICS_MAX &&
+    [...topicCounts].every(([name]) => {
+      count += topicNamed(draft.image, name)?.partitions.length ?? 0;
+      return count <= INLINE_PARTITIONS_MAX;
+    });
+  if (isSmall) return startDueOperation(draft, groupId);
+  updateStateWork(draft, groupId, { isBackingOff: true });
+  draft.effects.push({ type: "decideLater", command: { type: "shareStateDue", groupId } });
 }
 
 /** Initializes subscribed partitions that have no state, or else completes a deletion. */
@@ -99,8 +119,9 @@ export function startInitialization(draft: DecisionDraft, plan: OperationPlan): 
   const { initializing, initialized, deleting, names } = group.statePartitions;
   const partitions = partitionsOf(topics);
   // Only a higher epoch fences a leader that has the replaced state in memory.
-  const isEpochUsed = group.work.lastStateEpoch >= group.epoch && overlaps(partitions, initialized);
-  const stateEpoch = Math.max(group.epoch + Number(isEpochUsed), group.work.minStateEpoch);
+  const { lastStateEpoch = group.epoch, minStateEpoch } = group.work;
+  const replacing = overlaps(partitions, initialized) ? lastStateEpoch + 1 : 0;
+  const stateEpoch = Math.min(Math.max(group.epoch, minStateEpoch, replacing), STATE_EPOCH_MAX);
   // Stored state can have an epoch from before the group's epochs were restarted.
   if (stateEpoch > group.epoch && stateEpoch < RESTART_EPOCH) {
     setShareEpoch(draft, group, stateEpoch);
