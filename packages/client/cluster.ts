@@ -10,6 +10,8 @@ import type { GroupConsumerOptions } from "./groups/options.ts";
 import type { ProcessorOptions } from "./processor/options.ts";
 import { Processor } from "./processor/processor.ts";
 import { Producer, type ProducerSettings } from "./producer/producer.ts";
+import type { QueueOptions } from "./queue/options.ts";
+import { Queue } from "./queue/queue.ts";
 import type { Topic } from "./serdes/topic.ts";
 import type { TopicSource } from "./serdes/topic_pattern.ts";
 import type { TableOptions } from "./table/options.ts";
@@ -58,6 +60,11 @@ export class Cluster extends Connections {
     return this.#adopted.add(new Processor(this, groupId, options), "consumers");
   }
 
+  /** Creates a worker of a work queue. `name` is the id of its share group. */
+  queue(name: string, options?: QueueOptions): Queue {
+    return this.#adopted.add(new Queue(this, name, options), "consumers");
+  }
+
   /**
    * Loads a compacted topic into a map that follows it, and resolves when it has caught up. Throws
    * like `read`, RecordError for an undecodable record, and Fault "network" if the load stalls.
@@ -73,7 +80,7 @@ export class Cluster extends Connections {
   }
 
   /**
-   * Closes this object's consumers and processors, then its producers and tables, then the
+   * Closes this object's consumers, processors and queues, then its producers and tables, then the
    * connections.
    * After `timeoutMs` (default: 25 s) it warns and closes the connections anyway. Every call
    * returns the same promise.

@@ -141,6 +141,7 @@ export type { Rebalance } from "./groups/rebalancing.ts";
 export { DEAD_LETTER_HEADERS } from "./groups/running/dead_letters.ts";
 export type { RecordOrder } from "./groups/running/partition_work.ts";
 export type { HandlerContext } from "./groups/running/record_task.ts";
+export { Rejected } from "./groups/running/rejected.ts";
 export type { RetryOptions, RunOptions } from "./groups/running/run_options.ts";
 export type { ClientCredentials, OAuthClientCredentials } from "./options/credentials.ts";
 export type { ProcessorContext } from "./processor/attempt.ts";
@@ -157,6 +158,14 @@ export type {
 } from "./producer/record.ts";
 export type { RecordSender } from "./producer/sending/record_sender.ts";
 export { SendAllError } from "./producer/sending/send_all_error.ts";
+export type { QueueContext } from "./queue/handlers.ts";
+export type {
+  Acknowledgement,
+  QueueCloseOptions,
+  QueueOptions,
+  QueueRunOptions,
+} from "./queue/options.ts";
+export type { Queue } from "./queue/queue.ts";
 export { RecordError, type RecordPlace } from "./record_error.ts";
 export { BrokerRefused } from "./refused.ts";
 export type { Content } from "./serdes/content.ts";

@@ -19,6 +19,10 @@ export type WarningCode =
   | "ODRADEK_RETRY"
   /** A record was written to the dead letter topic. */
   | "ODRADEK_DEAD_LETTER"
+  /** A queue has rejected a record, which is not delivered again. */
+  | "ODRADEK_REJECTED"
+  /** A queue has lost a record's lock, so the record may be delivered again. */
+  | "ODRADEK_LOCK_LOST"
   /** A record that cannot be deserialized was skipped. */
   | "ODRADEK_SKIPPED"
   /** The log does not contain the consumer's position, so `reset` was applied. */

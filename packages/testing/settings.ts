@@ -14,8 +14,10 @@ const DEFAULTS: BrokerConfig = {
   // Each partition takes time at the start, and no coordinator has many groups.
   "offsets.topic.num.partitions": 1,
   "transaction.state.log.num.partitions": 1,
+  "share.coordinator.state.topic.num.partitions": 1,
   // A member that is alone need not wait for others.
   "group.initial.rebalance.delay.ms": 0,
+  "group.share.assignment.interval.ms": 0,
   // No other node could take over, and a clock that passes hours has less to do.
   "broker.heartbeat.interval.ms": HOURS,
   "broker.session.timeout.ms": 24 * HOURS,

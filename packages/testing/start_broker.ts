@@ -6,7 +6,7 @@ import { inlineJobs } from "@odradek/base/inline_jobs";
 import { BrokerEpoch, MetadataProgress } from "@odradek/broker";
 import { Reactor } from "@odradek/broker/reactors/reactor";
 import { memoryFiles } from "@odradek/log/memory/memory_files";
-import { localSockets } from "@odradek/network";
+import { type Endpoint, localSockets } from "@odradek/network";
 import { type ComposedNode, composeNode } from "@odradek/node/compose";
 import { OneThread } from "@odradek/node/one_thread";
 import { prepare } from "@odradek/node/prepare";
@@ -15,6 +15,7 @@ import { BrokerFailure } from "./broker_failed.ts";
 import { brokerLog } from "./broker_log.ts";
 import { makeTopics } from "./first_topics.ts";
 import { guardedClock } from "./time/guarded_clock.ts";
+import { heldShareRequests } from "./time/held_share_requests.ts";
 import { PlannedFaults } from "./planned_faults.ts";
 import { promptFetches } from "./prompt_fetches.ts";
 import { type ListenerSecurity, listenerSecurity } from "./security/listener_security.ts";
@@ -42,7 +43,9 @@ export async function startBroker(options: TestBrokerOptions = {}): Promise<Test
   const awake = setInterval(() => undefined, AWAKE_MS);
   let node: ComposedNode<OneThread> | undefined;
   try {
-    node = await compose({ transport, clock: guarded, faults, failure, config, security, log });
+    const interpose = (endpoint: Endpoint): Endpoint =>
+      faults.interpose(heldShareRequests(promptFetches(endpoint), clock));
+    node = await compose({ transport, clock: guarded, interpose, failure, config, security, log });
     await node.start();
     if (topics.length > 0) {
       await makeTopics(topics, { socket: transport.connectInProcess(), clock: guarded });
@@ -88,7 +91,7 @@ function checkNames(options: object, names: readonly string[], of: string): void
 interface Composed {
   readonly transport: TestTransport;
   readonly clock: Clock;
-  readonly faults: PlannedFaults;
+  readonly interpose: (endpoint: Endpoint) => Endpoint;
   readonly failure: BrokerFailure;
   readonly config: BrokerConfig;
   readonly security: ListenerSecurity;
@@ -96,7 +99,7 @@ interface Composed {
 }
 
 async function compose(options: Composed): Promise<ComposedNode<OneThread>> {
-  const { transport, clock, faults, failure, config, security, log } = options;
+  const { transport, clock, interpose, failure, config, security, log } = options;
   const node = readSettings(transport.address.port, config, security);
   const files = memoryFiles(clock);
   const logger = brokerLog(log, failure);
@@ -119,11 +122,7 @@ async function compose(options: Composed): Promise<ComposedNode<OneThread>> {
         fatal: failure.report,
         crossing: () => queueMicrotask,
         connection: localSockets,
-        makeReactor: (own) =>
-          new Reactor({
-            ...own,
-            interpose: (endpoint) => faults.interpose(promptFetches(endpoint)),
-          }),
+        makeReactor: (own) => new Reactor({ ...own, interpose }),
       }),
   });
 }

@@ -20,7 +20,7 @@ import type { ProducerIdentity } from "./identity.ts";
 import { type BatchTerms, PendingBatch } from "./pending_batch.ts";
 import type { SendBuffer } from "./sending/send_buffer.ts";
 
-export interface QueueOptions {
+export interface PartitionQueueOptions {
   readonly topic: string;
   readonly partition: number;
   /** Counts the bytes of its batches. */
@@ -44,7 +44,7 @@ export class PartitionQueue {
   failures = 0;
   /** The leader that is known has failed, or is none. */
   awaitsMetadata = false;
-  readonly #options: QueueOptions;
+  readonly #options: PartitionQueueOptions;
   #waiting: PendingBatch[] = [];
   readonly #inFlight: PendingBatch[] = [];
   /** Came back, and go again. */
@@ -64,7 +64,7 @@ export class PartitionQueue {
   /** The largest batch: less than configured where the topic has refused some as too large. */
   #batchBytesMax: number;
 
-  constructor(options: QueueOptions) {
+  constructor(options: PartitionQueueOptions) {
     this.topic = options.topic;
     this.partition = options.partition;
     this.#options = options;

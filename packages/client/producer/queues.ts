@@ -1,15 +1,15 @@
 // The queues of a producer, by partition. Only those with something on its way are walked: there
 // are few, however many partitions have ever been written to.
 
-import { PartitionQueue, type QueueOptions } from "./partition_queue.ts";
+import { PartitionQueue, type PartitionQueueOptions } from "./partition_queue.ts";
 
 export class Queues {
-  readonly #options: Omit<QueueOptions, "topic" | "partition">;
+  readonly #options: Omit<PartitionQueueOptions, "topic" | "partition">;
   /** By topic and partition. */
   readonly #all = new Map<string, Map<number, PartitionQueue>>();
   readonly #busy = new Set<PartitionQueue>();
 
-  constructor(options: Omit<QueueOptions, "topic" | "partition">) {
+  constructor(options: Omit<PartitionQueueOptions, "topic" | "partition">) {
     this.#options = options;
   }
 

@@ -46,6 +46,8 @@ const CONSUMER_COUNTERS = {
   deadLettered: ["dead_letters", "Records written to a dead letter topic"],
   skipped: ["skipped_records", "Records skipped because they could not be deserialized"],
   reset: ["offset_resets", "Positions reset because the log no longer contained them"],
+  rejected: ["rejected_records", "Records that a queue has rejected"],
+  lockLost: ["lost_locks", "Records whose lock a queue lost before their acknowledgement"],
 } as const;
 
 export type ConsumerEvent = keyof typeof CONSUMER_COUNTERS;

@@ -62,6 +62,11 @@ export class TestClock implements Clock {
     return this.#passing;
   }
 
+  /** Resolves when the advance in progress is complete; undefined if there is none. */
+  get advancing(): Promise<void> | undefined {
+    return this.#isPassing ? this.#passing : undefined;
+  }
+
   /** @deprecated use `advance` */
   pass(ms: number): Promise<void> {
     return this.advance(ms);

@@ -5,6 +5,7 @@ import "./errors.ts";
 import "./groups.ts";
 import "./handlers.ts";
 import "./logins.ts";
+import "./queues.ts";
 import "./tracing.ts";
 import "./transactions.ts";
 import "./writing.ts";

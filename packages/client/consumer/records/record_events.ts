@@ -52,6 +52,24 @@ export class RecordEvents {
     this.warn("ODRADEK_RETRY", `${what}: ${reason(error)}`);
   }
 
+  /** A queue's handler has failed, and the broker decides whether to deliver the record again. */
+  released(record: RecordPlace, deliveryCount: number, error: unknown): void {
+    this.#cluster.meter.consumerEvent("retried", record.topic);
+    const what = `Releasing ${placeText(record)} after delivery ${deliveryCount}`;
+    this.warn("ODRADEK_RETRY", `${what}: ${reason(error)}`);
+  }
+
+  rejected(record: RecordPlace, error: unknown): void {
+    this.#cluster.meter.consumerEvent("rejected", record.topic);
+    this.warn("ODRADEK_REJECTED", `Rejecting ${placeText(record)}: ${reason(error)}`);
+  }
+
+  lockLost(record: RecordPlace, error: unknown): void {
+    this.#cluster.meter.consumerEvent("lockLost", record.topic);
+    const what = `Lost the lock of ${placeText(record)}, so it may be delivered again`;
+    this.warn("ODRADEK_LOCK_LOST", `${what}: ${reason(error)}`);
+  }
+
   deadLettered(record: RecordPlace, deadLetterTopic: string, error: unknown): void {
     this.#cluster.meter.consumerEvent("deadLettered", record.topic);
     const what = `Wrote ${placeText(record)} to the dead letter topic "${deadLetterTopic}"`;

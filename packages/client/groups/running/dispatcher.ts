@@ -17,6 +17,7 @@ import type { RecordSink } from "../group_reading.ts";
 import type { HandlerFailure } from "./dead_letters.ts";
 import type { PartitionTask, PartitionWork } from "./partition_work.ts";
 import type { HandlerContext } from "./record_task.ts";
+import { allowsRetry } from "./rejected.ts";
 import type { RunSettings } from "./run_options.ts";
 import { WorkQueue } from "./work_queue.ts";
 
@@ -244,7 +245,7 @@ export class Dispatcher {
     task.failures++;
     task.work.occupy(task);
     if (task.work.isStopped) return this.#release(task);
-    const isFinal = task.failures >= maxAttempts || !this.#shouldRetry(error);
+    const isFinal = task.failures >= maxAttempts || !allowsRetry(error, this.#options);
     if (isFinal) return void this.#deadLetter(task, error);
     this.#retry(task, task.failures);
     events.retried(task.record, task.failures, error);
@@ -288,20 +289,6 @@ export class Dispatcher {
       this.list(work);
     });
     this.#release(task);
-  }
-
-  #shouldRetry(error: unknown): boolean {
-    try {
-      const result = this.#options.shouldRetry(error);
-      if (!isPromise<unknown>(result)) return result;
-      result.then(undefined, this.#options.failed);
-      const message = "retry.shouldRetry is ignored: it returned a promise. Make it synchronous";
-      this.#options.events.warn("ODRADEK_UNKNOWN_OPTION", message);
-      return true;
-    } catch (failure) {
-      this.#options.failed(failure);
-      return true;
-    }
   }
 
   /**

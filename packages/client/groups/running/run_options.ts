@@ -132,12 +132,14 @@ export interface RunContext {
   /** The topics that are consumed by name. */
   readonly topics: ReadonlyMap<string, unknown>;
   readonly usualTimeoutMs: number;
+  /** Replaces defaults of `retry`. */
+  readonly retryDefaults?: Partial<typeof RETRY_DEFAULTS>;
 }
 
 /** Throws Fault "configuration" for an invalid option. */
 export function runSettings(
   options: RunOptions,
-  { cluster, topics, usualTimeoutMs }: RunContext,
+  { cluster, topics, usualTimeoutMs, retryDefaults }: RunContext,
 ): RunSettings {
   const { retry, deadLetters, signal: _, ...others } = checkOptions(options, RUN_NAMES, cluster);
   const all = withDefaults({ ...DEFAULTS, timeoutMs: usualTimeoutMs }, others, CHOICES);
@@ -145,7 +147,7 @@ export function runSettings(
   if (!(concurrency >= 1)) throw wrongArgument("concurrency", concurrency, "a number >= 1");
   return {
     ...{ concurrency, order, deadLetterTimeoutMs, timeoutMs, onTimeout },
-    ...retrySettings(retry, cluster),
+    ...retrySettings(retry, cluster, retryDefaults),
     deadLetters: deadLetterTopicOf(deadLetters, topics),
   };
 }
@@ -154,12 +156,14 @@ export function runSettings(
 export function retrySettings(
   retry: RetryOptions | undefined,
   cluster: OptionContext,
+  defaults: RunContext["retryDefaults"] = {},
 ): RetrySettings {
   if (retry !== undefined && (typeof retry !== "object" || retry === null)) {
     throw wrongArgument("retry", retry, "{ maxAttempts, initialMs, maxMs, shouldRetry }");
   }
   const given = checkOptions(retry ?? {}, RETRY_NAMES, cluster);
-  const { maxAttempts, initialMs, maxMs, shouldRetry } = withDefaults(RETRY_DEFAULTS, given);
+  const all = withDefaults({ ...RETRY_DEFAULTS, ...defaults }, given);
+  const { maxAttempts, initialMs, maxMs, shouldRetry } = all;
   if (!(maxAttempts >= 1)) throw wrongArgument("maxAttempts", maxAttempts, "a number >= 1");
   return { maxAttempts, shouldRetry, backoff: { firstMs: initialMs, mostMs: maxMs } };
 }

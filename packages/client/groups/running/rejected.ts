@@ -1,0 +1,42 @@
+// Distinguishes a permanent failure of a handler from one that another attempt may fix.
+
+import type { RecordEvents } from "../../consumer/records/record_events.ts";
+import { isPromise } from "../../serdes/is_promise.ts";
+
+/** Also matches another copy of this package, but no application's class of the same name. */
+const BRAND = Symbol.for("odradek.Rejected");
+
+/**
+ * Thrown by a handler for a record that can never be processed. The record is not retried: it goes
+ * to `deadLetters`. Without that option a queue rejects it, and a consumer's `run` throws.
+ */
+export class Rejected extends Error {
+  override readonly name = "Rejected";
+
+  static {
+    Object.defineProperty(Rejected.prototype, BRAND, { value: true });
+  }
+}
+
+export interface RetryPolicy {
+  readonly shouldRetry: (error: unknown) => boolean;
+  readonly events: RecordEvents;
+  /** Fails the run with an error of `shouldRetry` itself. */
+  readonly failed: (error: unknown) => void;
+}
+
+/** Whether a handler's error allows another attempt. */
+export function allowsRetry(error: unknown, { shouldRetry, events, failed }: RetryPolicy): boolean {
+  if (typeof error === "object" && error !== null && BRAND in error) return false;
+  try {
+    const result = shouldRetry(error);
+    if (!isPromise<unknown>(result)) return result;
+    result.then(undefined, failed);
+    const message = "retry.shouldRetry is ignored: it returned a promise. Make it synchronous";
+    events.warn("ODRADEK_UNKNOWN_OPTION", message);
+    return true;
+  } catch (failure) {
+    failed(failure);
+    return true;
+  }
+}

@@ -1,0 +1,138 @@
+// The options of a queue and of its run, with their defaults.
+
+import { Fault } from "@odradek/base";
+import {
+  type RetryOptions,
+  RUN_NAMES,
+  type RunContext,
+  type RunOptions,
+  type RunSettings,
+  runSettings,
+} from "../groups/running/run_options.ts";
+import {
+  checkCloseOptions,
+  checkOptions,
+  type OptionContext,
+  type OptionNames,
+} from "../options/check_options.ts";
+import type { RecordPlace } from "../record_error.ts";
+import { DURATION_MS_MAX, withDefaults, wrongArgument } from "../settings.ts";
+
+/** The result of acknowledging one delivery. */
+export interface Acknowledgement extends RecordPlace {
+  readonly deliveryCount: number;
+  readonly type: "accept" | "release" | "reject";
+  /** Undefined if the broker has confirmed it. Otherwise the record may be delivered again. */
+  readonly error: Error | undefined;
+}
+
+export interface QueueOptions {
+  /** The worker's rack (`client.rack`), for an assignor that uses it. */
+  readonly rack?: string | undefined;
+  /** Called when an acknowledgement is confirmed or has failed. If it throws, `run` does. */
+  readonly onAcknowledgement?: ((acknowledgement: Acknowledgement) => void) | undefined;
+}
+
+export interface QueueRunOptions extends Omit<RunOptions, "order"> {
+  /** Maximum number of concurrent handlers, and of records that the worker takes. Default: 1. */
+  readonly concurrency?: number;
+  /**
+   * An attempt is a delivery, to any worker. During a backoff the worker holds the record, and
+   * releases it afterwards. Default: no backoff, and the group's `share.delivery.count.limit`.
+   */
+  readonly retry?: RetryOptions;
+  /**
+   * The topic to which the worker writes records that fail permanently; it is created if missing. A
+   * crash may duplicate a dead letter. Default: none, so such records are rejected.
+   */
+  readonly deadLetters?: NonNullable<RunOptions["deadLetters"]>;
+  /** Timeout of one attempt, which aborts the handler's signal. Default: 5 minutes. */
+  readonly timeoutMs?: number;
+  /**
+   * What follows a timeout. "wait": the handler may finish, but its lock is no longer renewed.
+   * "abandon": the attempt fails immediately. Default: "wait".
+   */
+  readonly onTimeout?: "wait" | "abandon";
+}
+
+export interface QueueCloseOptions {
+  /**
+   * How long to wait for handlers. Then their signals abort, and their records are released.
+   * Default: 5 minutes, or the run's `timeoutMs` if that is longer.
+   */
+  readonly drainTimeoutMs?: number;
+}
+
+export const DEFAULT_TIMEOUT_MS = 300_000;
+
+const GROUP_CONFIGS = {
+  reset: "the group config share.auto.offset.reset",
+  autoOffsetReset: "the group config share.auto.offset.reset",
+  fromBeginning: "the group config share.auto.offset.reset",
+  isolationLevel: "the group config share.isolation.level",
+  lockDuration: "the group config share.record.lock.duration.ms",
+  visibilityTimeout: "the group config share.record.lock.duration.ms",
+};
+
+const QUEUE_NAMES: OptionNames<QueueOptions> = {
+  of: "queue()",
+  known: { rack: true, onAcknowledgement: true },
+  foreign: {
+    ...GROUP_CONFIGS,
+    clientRack: "rack",
+    concurrency: "concurrency in run()",
+    deadLetters: "deadLetters in run()",
+  },
+};
+
+const { order: _, ...RUN_OPTIONS } = RUN_NAMES.known;
+const { autoCommit: _auto, autoCommitInterval: _interval, ...FOREIGN } = RUN_NAMES.foreign ?? {};
+
+const QUEUE_RUN_NAMES: OptionNames<QueueRunOptions> = {
+  of: "run() of a queue",
+  known: RUN_OPTIONS as OptionNames<QueueRunOptions>["known"],
+  foreign: { ...FOREIGN, ...GROUP_CONFIGS },
+};
+
+const CLOSE_NAMES: OptionNames<QueueCloseOptions> = {
+  of: "close()",
+  known: { drainTimeoutMs: true },
+  foreign: { timeoutMs: "drainTimeoutMs" },
+};
+
+/** Throws Fault "configuration" for an invalid name or option. */
+export function queueSettings(
+  name: string,
+  given: QueueOptions,
+  cluster: OptionContext,
+): QueueOptions {
+  if (typeof name !== "string" || name.trim() === "") {
+    throw wrongArgument("queue name", name, "a non-empty string");
+  }
+  const { rack, onAcknowledgement } = checkOptions(given, QUEUE_NAMES, cluster);
+  withDefaults({ rack: "", onAcknowledgement: (): void => undefined }, { rack, onAcknowledgement });
+  return { rack, onAcknowledgement };
+}
+
+/** Throws Fault "configuration" for an invalid option. */
+export function queueRunSettings(
+  given: QueueRunOptions,
+  { cluster, topics }: Omit<RunContext, "usualTimeoutMs">,
+): RunSettings {
+  // A warning is not enough: the handler would rely on an order that it does not get.
+  if ((given as RunOptions | null)?.order !== undefined) {
+    const remedy = "Set the group config odradek.share.key.order.enable, or use a consumer";
+    throw new Fault("configuration", `A queue has no option "order". ${remedy}`);
+  }
+  const all = Object.entries(checkOptions(given, QUEUE_RUN_NAMES, cluster));
+  const options = Object.fromEntries(all.filter(([name]) => Object.hasOwn(RUN_OPTIONS, name)));
+  const retryDefaults = { maxAttempts: Number.POSITIVE_INFINITY, initialMs: 0 };
+  const context = { cluster, topics, usualTimeoutMs: DEFAULT_TIMEOUT_MS, retryDefaults };
+  return runSettings(options, context);
+}
+
+/** Throws Fault "configuration" for an invalid option. */
+export function drainTimeoutOf(given: QueueCloseOptions, cluster: OptionContext): number {
+  const options = checkCloseOptions(given, CLOSE_NAMES, cluster);
+  return withDefaults({ drainTimeoutMs: DURATION_MS_MAX }, options).drainTimeoutMs;
+}

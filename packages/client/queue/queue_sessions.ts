@@ -1,0 +1,142 @@
+// Routes a member's assignment to sessions with the partitions' leaders, and sends their requests.
+
+import type { Lane } from "../cluster/links.ts";
+import type { ClusterView } from "../cluster/view.ts";
+import { within } from "../groups/running/within.ts";
+import { mayRetry } from "../refused.ts";
+import { planFetches } from "./fetch_plan.ts";
+import type { QueuePartition } from "./locks.ts";
+import type { ShareAssignment } from "./membership.ts";
+import { QueueSession, type QueueSessionOptions } from "./queue_session.ts";
+import { Timers } from "./timers.ts";
+
+export interface QueueSessionsOptions
+  extends Omit<QueueSessionOptions, "node" | "lane" | "timers" | "wake"> {
+  /** The number of records that the worker could start now. */
+  readonly capacity: () => number;
+}
+
+export class QueueSessions {
+  readonly #options: QueueSessionsOptions;
+  readonly #lane: Lane;
+  readonly #timers: Timers;
+  /** By node id. */
+  readonly #sessions = new Map<number, QueueSession>();
+  #assignment: ShareAssignment = { topics: [], partitions: [] };
+  /** The metadata by which the assignment is routed; undefined: it has changed since. */
+  #routedBy: ClusterView | undefined;
+  #isRefreshing = false;
+  #isWaking = false;
+  #isStopping = false;
+  #isClosed = false;
+  #onSettled: (() => void) | undefined;
+
+  constructor(options: QueueSessionsOptions) {
+    this.#options = options;
+    this.#lane = options.cluster.newLane("fetches");
+    this.#timers = new Timers(options.cluster.clock);
+  }
+
+  get isAssigned(): boolean {
+    return this.#assignment.partitions.some(({ partitions }) => partitions.length > 0);
+  }
+
+  assign(assignment: ShareAssignment): void {
+    this.#assignment = assignment;
+    this.#routedBy = undefined;
+    this.wake();
+  }
+
+  /** Plans requests after this turn of the event loop, so that its acknowledgements share one. */
+  readonly wake = (): void => {
+    if (this.#isWaking || this.#isClosed) return;
+    this.#isWaking = true;
+    this.#options.cluster.clock.soon(() => {
+      this.#isWaking = false;
+      if (!this.#isClosed) this.#step();
+    });
+  };
+
+  /** Sends no more fetches. Locks are still renewed and acknowledged. */
+  stop(): void {
+    this.#isStopping = true;
+  }
+
+  /** Sends the remaining acknowledgements, and closes the sessions. Each step has the timeout. */
+  async close(timeoutMs: number): Promise<void> {
+    const { cluster } = this.#options;
+    const settled = new Promise<void>((resolve) => (this.#onSettled = resolve));
+    this.wake();
+    await within(cluster.clock, timeoutMs, settled);
+    this.#isClosed = true;
+    this.#timers.close();
+    const closing = [...this.#sessions.values()].map((session) => session.close());
+    // Closing its connection also closes a session.
+    await within(cluster.clock, timeoutMs, Promise.allSettled(closing));
+    cluster.closeLane(this.#lane);
+  }
+
+  #step(): void {
+    const { cluster, capacity } = this.#options;
+    const isStopping = this.#isStopping;
+    if (!isStopping && this.isAssigned && !cluster.isFresh) void this.#refresh();
+    if (this.#routedBy !== cluster.view) this.#route(cluster.view);
+    const sessions = [...this.#sessions.values()];
+    const sources = isStopping ? [] : sessions.filter(({ isSource }) => isSource);
+    const fetches = planFetches(sources, capacity());
+    for (const session of sessions) session.step(fetches.get(session), isStopping);
+    if (sessions.every(({ isSettled }) => isSettled)) this.#onSettled?.();
+  }
+
+  #route(view: ClusterView): void {
+    const { topics, partitions: assigned } = this.#assignment;
+    const known = topics.flatMap((name) => view.topics.get(name) ?? []);
+    const byId = new Map(known.map((topic) => [topic.topicId, topic]));
+    const byLeader = new Map<number, QueuePartition[]>();
+    let isComplete = true;
+    for (const { topicId, partitions } of assigned) {
+      const topic = byId.get(topicId);
+      for (const partition of partitions) {
+        const leader = topic?.partitions[partition]?.leader;
+        isComplete &&= leader !== undefined;
+        if (topic === undefined || leader === undefined) continue;
+        const led = byLeader.get(leader) ?? [];
+        byLeader.set(leader, led);
+        led.push({ topic: topic.name, topicId, partition });
+      }
+    }
+    for (const node of byLeader.keys()) this.#ensureSession(node);
+    for (const [node, { partitions }] of this.#sessions)
+      partitions.assign(byLeader.get(node) ?? []);
+    this.#routedBy = view;
+    if (isComplete) return;
+    this.#options.cluster.invalidate();
+    this.wake();
+  }
+
+  #ensureSession(node: number): void {
+    if (this.#sessions.has(node)) return;
+    const own = { node, lane: this.#lane, timers: this.#timers, wake: this.wake };
+    this.#sessions.set(node, new QueueSession({ ...this.#options, ...own }));
+  }
+
+  /** Fetches continue with the old metadata meanwhile. */
+  async #refresh(): Promise<void> {
+    const { cluster, failed } = this.#options;
+    if (this.#isRefreshing) return;
+    this.#isRefreshing = true;
+    try {
+      await cluster.refresh();
+    } catch (error) {
+      if (!mayRetry(error)) failed(error);
+    }
+    this.wake();
+    this.#timers.schedule(REFRESH_INTERVAL_MS, () => {
+      this.#isRefreshing = false;
+      this.wake();
+    });
+  }
+}
+
+/** The shortest time between two metadata requests. */
+const REFRESH_INTERVAL_MS = 200;

@@ -1,0 +1,120 @@
+// An embedded broker with the topic `jobs`, and workers whose handlers a test finishes itself.
+
+import {
+  type Cluster,
+  type Queue,
+  type QueueContext,
+  type QueueRunOptions,
+  text,
+  topic,
+  unwrap,
+  type Warning,
+} from "@odradek/client";
+import { type BrokerConfig, startBroker, type TestBroker } from "@odradek/testing";
+
+export const JOBS = topic("jobs", { value: text });
+export const GROUP = "workers";
+
+const DEADLINE_MS = 30_000;
+
+/** Resolves with the first result that is neither undefined nor false. */
+export async function until<T>(read: () => T | undefined | false): Promise<T> {
+  const endMs = Date.now() + DEADLINE_MS;
+  for (;;) {
+    const result = read();
+    if (result !== undefined && result !== false) return result;
+    if (Date.now() > endMs) throw new Error(`Timed out waiting for ${read}`);
+    await new Promise((resolve) => setTimeout(resolve, 2));
+  }
+}
+
+export interface Call extends Omit<PromiseWithResolvers<void>, "promise"> {
+  readonly offset: number;
+  readonly context: QueueContext;
+}
+
+export interface Worker {
+  readonly queue: Queue;
+  readonly running: Promise<void>;
+  readonly calls: readonly Call[];
+  /** "offset type", with " failed" if the broker has not confirmed it. */
+  readonly acknowledged: readonly string[];
+  /** Resolves with the handler's call of that index. */
+  call(index: number): Promise<Call>;
+}
+
+export interface QueueBenchOptions {
+  readonly records?: number;
+  readonly group?: Readonly<Record<string, string>>;
+  readonly config?: BrokerConfig;
+}
+
+export class QueueBench {
+  readonly broker: TestBroker;
+  readonly kafka: Cluster;
+  readonly warnings: Warning[] = [];
+  readonly #workers: Worker[] = [];
+
+  private constructor(broker: TestBroker) {
+    this.broker = broker;
+    this.kafka = broker.connect({
+      onWarning: (warning) => this.warnings.push(warning),
+      retryBackoff: { initialMs: 5 },
+    });
+    this.kafka.metrics();
+  }
+
+  static async start(options: QueueBenchOptions = {}): Promise<QueueBench> {
+    const { records = 1, group = {}, config = {} } = options;
+    const bench = new QueueBench(await startBroker({ topics: [JOBS], config }));
+    const set = { "share.auto.offset.reset": "earliest", ...group };
+    const change = { type: "group", name: GROUP, set } as const;
+    unwrap((await bench.kafka.admin.alterConfigs([change])).get(change));
+    await bench.send(records);
+    return bench;
+  }
+
+  async send(count: number): Promise<void> {
+    await using producer = this.kafka.producer();
+    const records = Array.from({ length: count }, () => ({ key: "k", value: "job" }));
+    await producer.sendAll(JOBS, records);
+  }
+
+  worker(options: QueueRunOptions = {}): Worker {
+    const calls: Call[] = [];
+    const acknowledged: string[] = [];
+    const queue = this.kafka.queue(GROUP, {
+      onAcknowledgement: ({ offset, type, error }) =>
+        acknowledged.push(`${offset} ${type}${error === undefined ? "" : " failed"}`),
+    });
+    const running = queue.run(
+      JOBS,
+      ({ offset }, context) =>
+        new Promise<void>((resolve, reject) => calls.push({ offset, context, resolve, reject })),
+      options,
+    );
+    // A test that expects an error awaits `running`.
+    running.catch(() => undefined);
+    const call = (index: number): Promise<Call> => until(() => calls[index]);
+    const worker = { queue, running, calls, acknowledged, call };
+    this.#workers.push(worker);
+    return worker;
+  }
+
+  /** The sum of a client metric, optionally for one API. */
+  counted(name: string, api?: string): number {
+    const metric = this.kafka.metrics().find((one) => one.name === `odradek_client_${name}_total`);
+    const values = metric?.values.filter(({ labels }) => labels["api"] === api) ?? [];
+    return values.reduce((sum, { value }) => sum + value, 0);
+  }
+
+  messages(code: Warning["code"]): string[] {
+    return this.warnings.filter((one) => one.code === code).map(({ message }) => message);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all(this.#workers.map(({ queue }) => queue.close({ drainTimeoutMs: 0 })));
+    await this.kafka.close();
+    await this.broker.close();
+  }
+}

@@ -1,0 +1,173 @@
+// The options, errors and shutdown of a queue's `run`, on the embedded broker.
+
+import { RecordError, RetriableSerdeError, Rejected, topic } from "@odradek/client";
+import { suite } from "uvu";
+import * as assert from "uvu/assert";
+import { GROUP, JOBS, QueueBench, until } from "./queue_bench.ts";
+
+const test = suite("queue run");
+
+function errorOf(running: Promise<unknown>): Promise<Error> {
+  return running.then(
+    () => assert.unreachable("expected an error") as never,
+    (error: Error) => error,
+  );
+}
+
+test("maxAttempts counts deliveries, and shouldRetry rejects at once", async () => {
+  await using b = await QueueBench.start();
+  const shouldRetry = (error: unknown): boolean => !(error instanceof TypeError);
+  const worker = b.worker({ retry: { maxAttempts: 2, shouldRetry } });
+  for (const index of [0, 1]) (await worker.call(index)).reject(new Error("on purpose"));
+  await b.send(1);
+  (await worker.call(2)).reject(new TypeError("permanent"));
+  await worker.queue.close();
+  assert.equal(worker.acknowledged, ["0 release", "0 reject", "1 reject"]);
+  assert.equal([b.counted("retried_records"), b.counted("rejected_records")], [1, 2]);
+  assert.match(b.messages("ODRADEK_REJECTED")[1] ?? "", /jobs-0 at offset 1: permanent/);
+});
+
+test("a backoff holds the record and its slot, until the worker stops", async () => {
+  await using b = await QueueBench.start({ records: 2 });
+  const worker = b.worker({ retry: { initialMs: 3_600_000 } });
+  (await worker.call(0)).reject(new Error("on purpose"));
+  await until(() => b.counted("requests", "ShareAcknowledge") > 0);
+  assert.equal([worker.calls.length, worker.acknowledged], [1, []]);
+  await worker.queue.close();
+  assert.equal(worker.acknowledged, ["0 release"]);
+});
+
+test("deadLetters acts at the group's delivery limit", async () => {
+  await using b = await QueueBench.start({ group: { "share.delivery.count.limit": "2" } });
+  const worker = b.worker({ deadLetters: "jobs.dead", retry: { maxAttempts: 10 } });
+  for (const index of [0, 1]) (await worker.call(index)).reject(new Error("on purpose"));
+  const [letter] = await b.broker.records("jobs.dead", { count: 1, timeoutMs: 30_000 });
+  assert.is(letter?.headers["__dlq.errors.delivery.count"], "2");
+  await worker.queue.close();
+  assert.equal(worker.acknowledged, ["0 release", "0 accept"]);
+});
+
+test("a dead letter that cannot be written fails the run, and releases the record", async () => {
+  await using b = await QueueBench.start();
+  const worker = b.worker({ deadLetters: "jobs.dead" });
+  b.broker.refuse("Produce", "TOPIC_AUTHORIZATION_FAILED");
+  (await worker.call(0)).reject(new Rejected("no address"));
+  assert.instance(await errorOf(worker.running), RecordError);
+  assert.equal([worker.acknowledged, worker.queue.health], [["0 release"], "ended"]);
+});
+
+test("after a timeout, a handler that has read its signal is not accepted", async () => {
+  await using b = await QueueBench.start();
+  const worker = b.worker({ timeoutMs: 20 });
+  const { context, resolve } = await worker.call(0);
+  await until(() => context.signal.aborted);
+  assert.equal([context.signal.reason.name, worker.queue.health], ["TimeoutError", "stuck"]);
+  resolve();
+  // The second handler ignores its signal, so it may succeed late.
+  const second = await worker.call(1);
+  await until(() => b.messages("ODRADEK_STUCK").length === 2);
+  second.resolve();
+  await worker.queue.close();
+  assert.equal(worker.acknowledged, ["0 release", "0 accept"]);
+});
+
+test("the lock of a handler that ignores its timeout expires", async () => {
+  await using b = await QueueBench.start({
+    group: { "share.record.lock.duration.ms": "1000" },
+    config: { "group.share.min.record.lock.duration.ms": 1000 },
+  });
+  await b.worker({ timeoutMs: 20 }).call(0);
+  assert.is((await b.worker().call(0)).context.deliveryCount, 2);
+});
+
+test('onTimeout "abandon" releases the record without waiting', async () => {
+  await using b = await QueueBench.start();
+  const worker = b.worker({ timeoutMs: 20, onTimeout: "abandon" });
+  assert.is((await worker.call(1)).context.failures, 1);
+  assert.is(worker.acknowledged[0], "0 release");
+});
+
+test("close waits for handlers, and after drainTimeoutMs releases their records", async () => {
+  await using b = await QueueBench.start({ records: 2 });
+  const worker = b.worker({ concurrency: 2 });
+  const [first, second] = [await worker.call(0), await worker.call(1)];
+  const closed = worker.queue.close({ drainTimeoutMs: 50 });
+  assert.is(worker.queue.close(), closed);
+  assert.is(first.context.signal.aborted, false);
+  first.resolve();
+  await Promise.all([closed, worker.running]);
+  assert.equal(worker.acknowledged, ["0 accept", "1 release"]);
+  assert.is(second.context.signal.aborted, true);
+});
+
+test("destroying the cluster fails the run, and aborts its handlers", async () => {
+  await using b = await QueueBench.start();
+  const worker = b.worker({ concurrency: 2 });
+  const { context, resolve } = await worker.call(0);
+  b.kafka.destroy();
+  await until(() => context.signal.aborted);
+  await until(() => b.counted("failed_requests", "ShareFetch") > 0);
+  resolve();
+  assert.match((await errorOf(worker.running)).message, /The client is closed/);
+});
+
+test("an unavailable serde uses no delivery", async () => {
+  await using b = await QueueBench.start();
+  let failures = 0;
+  const decode = async (): Promise<string> => {
+    if (failures++ < 2) throw new RetriableSerdeError("the registry is down");
+    return await Promise.resolve("decoded");
+  };
+  const jobs = topic(JOBS.name, { value: { encode: (value: string) => value, decode } });
+  const stop = new AbortController();
+  const seen: unknown[] = [];
+  await b.kafka.queue(GROUP).run(
+    jobs,
+    ({ value }, { deliveryCount }) => {
+      seen.push(value, deliveryCount);
+      stop.abort();
+    },
+    { signal: stop.signal },
+  );
+  assert.equal(seen, ["decoded", 1]);
+});
+
+test("a missing topic is reported, and consumed once it exists", async () => {
+  await using b = await QueueBench.start();
+  const stop = new AbortController();
+  const later = topic("later");
+  const running = b.kafka.queue(GROUP).run(later, () => stop.abort(), { signal: stop.signal });
+  assert.match(await until(() => b.messages("ODRADEK_REFUSED")[0]), /waiting for topic "later"/);
+  await b.kafka.admin.createTopics([{ name: later.name }]);
+  await b.kafka.producer().send({ topic: later.name, value: "job" });
+  await running;
+});
+
+test("a cluster without share groups fails the run with a remedy", async () => {
+  await using b = await QueueBench.start();
+  b.broker.refuse("ShareGroupHeartbeat", "UNSUPPORTED_VERSION");
+  const { message } = await errorOf(b.worker().running);
+  assert.match(message, /^Cannot run queue "workers": .*--feature share.version=1/);
+});
+
+test("a denied fetch fails the run", async () => {
+  await using b = await QueueBench.start();
+  b.broker.refuse("ShareFetch", "GROUP_AUTHORIZATION_FAILED");
+  assert.match((await errorOf(b.worker().running)).message, /needs READ on the group/);
+});
+
+test("a queue has one run at a time", async () => {
+  await using b = await QueueBench.start();
+  const { queue } = b.worker();
+  assert.match((await errorOf(queue.run(JOBS, () => undefined))).message, /already running/);
+});
+
+test("a consumer's run does not retry Rejected either", async () => {
+  await using b = await QueueBench.start();
+  const error = await errorOf(
+    b.kafka.consumer("readers").run(JOBS, () => Promise.reject(new Rejected("no address"))),
+  );
+  assert.match(error.message, /failed once on jobs-0 at offset 0: no address/);
+});
+
+test.run();
