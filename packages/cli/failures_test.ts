@@ -19,6 +19,7 @@ const ASKING: readonly (readonly string[])[] = [
   ["produce", "--topic", "t"],
   ["consume", "--topic", "t"],
   ["consume", "--topic", "t", "--group", "g"],
+  ["share-consume", "--topic", "t"],
   ["groups", "--list"],
   ["groups", "--describe", "--group", "g"],
   ["configs", "--describe", "--entity-type", "topics", "--entity-name", "t"],

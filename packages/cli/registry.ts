@@ -51,6 +51,13 @@ export const COMMANDS: readonly CommandEntry[] = [
     load: async () => (await import("./commands/consume.ts")).consume,
   },
   {
+    name: "share-consume",
+    aliases: ["console-share-consumer"],
+    summary: "consume and print records in a share group",
+    tools: ["kafka-console-share-consumer"],
+    load: async () => (await import("./commands/share_consume.ts")).shareConsume,
+  },
+  {
     name: "groups",
     aliases: ["consumer-groups"],
     summary: "manage consumer groups: show lag, reset offsets, delete",

@@ -1,19 +1,15 @@
 // odradek consume: writes the records of topics to standard output (kafka-console-consumer).
 
-import { Fault, reason } from "@odradek/base";
 import type { ConsumerRecord } from "@odradek/client";
-import { Option } from "commander";
 import type { CliCommand } from "../command.ts";
 import { awaited } from "../console/awaited.ts";
 import { checkConsumeFlags, type ConsumeFlags } from "../console/consume_flags.ts";
-import { type Formatter, formatterNamed } from "../console/formatters.ts";
+import { addFormatFlags, formatterOf, printRecord } from "../console/formatters.ts";
 import { untilIdle } from "../console/idle.ts";
 import { readable } from "../console/readable.ts";
 import { recordSource } from "../console/record_source.ts";
-import { Failure } from "../failure.ts";
 import { addConnectionFlags, connection, reach } from "../flags/connection.ts";
-import { readProperties } from "../flags/text_file.ts";
-import { gatherProperty, integer } from "../flags/values.ts";
+import { integer } from "../flags/values.ts";
 import { ProgressLine } from "../progress.ts";
 import { Silence } from "../silence.ts";
 import type { Terminal } from "../terminal.ts";
@@ -39,27 +35,15 @@ export const consume: CliCommand = {
       .option("--max-messages <n>", "exit after this many records", integer)
       .option("--timeout-ms <ms>", "exit if no record arrives for this long", integer)
       .option("--isolation-level <level>", "read_uncommitted or read_committed", "read_uncommitted")
-      .option("--skip-message-on-error", "skip records that cannot be formatted")
-      .option("--key-deserializer <name>", "key format: string, json, hex, integer, long, …")
-      .option("--value-deserializer <name>", "value format; same choices as for keys")
-      .option("--json", "print each record as a JSON line, with key, headers, timestamp and offset")
-      .option("--formatter <name>", "line, json, offsets, group-metadata, transaction-log", "line")
-      .option(
-        "--formatter-property <key=value>",
-        "formatter property, such as print.key=true; repeatable",
-        gatherProperty,
-      )
-      .option("--formatter-config <file>", "file with formatter properties");
-    program.addOption(new Option("--property <key=value>").argParser(gatherProperty).hideHelp());
-    program.addOption(new Option("--enable-systest-events").hideHelp());
+      .option("--skip-message-on-error", "skip records that cannot be formatted");
+    addFormatFlags(program);
     program.action((flags: ConsumeFlags) => run(flags, terminal));
   },
 };
 
 async function run(flags: ConsumeFlags, terminal: Terminal): Promise<void> {
   checkConsumeFlags(flags);
-  const name = flags.json === true ? "json" : flags.formatter;
-  const formatter = formatterNamed(name, await formatterProperties(flags));
+  const formatter = await formatterOf(flags);
   const clientId = "console-consumer";
   const { cluster, properties } = await connection({ ...flags }, { terminal, clientId });
   await using _ = cluster;
@@ -84,7 +68,7 @@ async function run(flags: ConsumeFlags, terminal: Terminal): Promise<void> {
     for await (const record of limited(source.records, flags.maxMessages)) {
       idle.postpone();
       silence.break();
-      show(record, { formatter, isLenient: flags.skipMessageOnError === true, terminal });
+      printRecord(record, { formatter, isLenient: flags.skipMessageOnError === true, terminal });
       count++;
       progress?.reach(count);
     }
@@ -107,32 +91,4 @@ async function* limited(
     yield record;
     if (--left <= 0) return;
   }
-}
-
-interface Showing {
-  readonly formatter: Formatter;
-  readonly isLenient: boolean;
-  readonly terminal: Terminal;
-}
-
-function show(record: ConsumerRecord, { formatter, isLenient, terminal }: Showing): void {
-  try {
-    terminal.write(formatter(record));
-  } catch (error) {
-    if (!(error instanceof Failure) && !(error instanceof Fault)) throw error;
-    const { topic, partition, offset } = record;
-    const message = `Cannot format ${topic}-${partition} at offset ${offset}: ${reason(error)}`;
-    if (!isLenient) throw new Failure(message);
-    terminal.remark(message, isLenient ? "warning" : "bad");
-  }
-}
-
-async function formatterProperties(flags: ConsumeFlags): Promise<Map<string, string>> {
-  const { formatterConfig, property = [], formatterProperty = [] } = flags;
-  const fromFile = formatterConfig === undefined ? [] : await readProperties(formatterConfig);
-  const properties = new Map([...fromFile, ...property, ...formatterProperty]);
-  const { keyDeserializer, valueDeserializer } = flags;
-  if (keyDeserializer !== undefined) properties.set("key.deserializer", keyDeserializer);
-  if (valueDeserializer !== undefined) properties.set("value.deserializer", valueDeserializer);
-  return properties;
 }

@@ -2,8 +2,9 @@
 
 import type { ConsumeOptions, StartOffset } from "@odradek/client";
 import { Failure } from "../failure.ts";
+import { checkFormatFlags, type FormatFlags } from "./formatters.ts";
 
-export interface ConsumeFlags {
+export interface ConsumeFlags extends FormatFlags {
   readonly topic?: string;
   readonly include?: string;
   readonly group?: string;
@@ -14,13 +15,6 @@ export interface ConsumeFlags {
   readonly timeoutMs?: number;
   readonly isolationLevel: string;
   readonly skipMessageOnError?: boolean;
-  readonly keyDeserializer?: string;
-  readonly valueDeserializer?: string;
-  readonly formatter: string;
-  readonly json?: boolean;
-  readonly formatterConfig?: string;
-  readonly formatterProperty?: ReadonlyMap<string, string>;
-  readonly property?: ReadonlyMap<string, string>;
 }
 
 /** Failure if they contradict each other. */
@@ -38,9 +32,7 @@ export function checkConsumeFlags(flags: ConsumeFlags): void {
   if (offset !== undefined && partition === undefined) {
     throw new Failure("The partition is required when offset is specified.");
   }
-  if (flags.json === true && !["line", "json"].includes(flags.formatter)) {
-    throw new Failure(`--json and --formatter ${flags.formatter} cannot be used together`);
-  }
+  checkFormatFlags(flags);
   if (offset !== undefined && fromBeginning) {
     throw new Failure("from-beginning and offset options cannot be specified together.");
   }

@@ -52,7 +52,12 @@ export function formatterOptions(properties: ReadonlyMap<string, string>): Forma
 }
 
 /** What a record becomes. Bytes, since keys and values need not be text. */
-export type Formatter = (record: ConsumerRecord) => Uint8Array;
+export type Formatter = (record: PrintedRecord) => Uint8Array;
+
+export interface PrintedRecord extends ConsumerRecord {
+  /** Only a share group counts deliveries. */
+  readonly deliveryCount?: number;
+}
 
 export function lineFormatter(options: FormatterOptions): Formatter {
   const shown = FIELDS.filter((field) => options.isShown[field]);
@@ -67,7 +72,7 @@ export function lineFormatter(options: FormatterOptions): Formatter {
   };
 }
 
-function fieldParts(field: Field, record: ConsumerRecord, options: FormatterOptions): Uint8Array[] {
+function fieldParts(field: Field, record: PrintedRecord, options: FormatterOptions): Uint8Array[] {
   switch (field) {
     case "timestamp":
       return [encodeText(timestampText(record))];
@@ -76,8 +81,7 @@ function fieldParts(field: Field, record: ConsumerRecord, options: FormatterOpti
     case "offset":
       return [encodeText(`Offset:${record.offset}`)];
     case "delivery":
-      // A consumer reads a record once; only share groups count more.
-      return [encodeText("Delivery:1")];
+      return [encodeText(`Delivery:${record.deliveryCount ?? 1}`)];
     case "epoch":
       return [encodeText(`Epoch:${record.leaderEpoch < 0 ? "NOT_PRESENT" : record.leaderEpoch}`)];
     case "headers":

@@ -1,12 +1,23 @@
-// The formatters of `consume`, by name: lines, JSON, or the records of an internal topic.
+// The formatters of `consume` and `share-consume`, and the flags that select them: lines, JSON, or
+// the records of an internal topic.
 
+import { Fault, reason } from "@odradek/base";
 import type { JsonObject } from "@odradek/protocol/schema/json";
 import { encodeText } from "@odradek/protocol/wire/writer";
+import { type Command, Option } from "commander";
 import type { CoordinatorLog } from "../dump/decoders/coordinator_decoder.ts";
 import { groupLog, transactionLog } from "../dump/decoders/coordinator_logs.ts";
 import { javaJsonText } from "../dump/java_json.ts";
 import { Failure } from "../failure.ts";
-import { type Formatter, formatterOptions, lineFormatter } from "./formatter.ts";
+import { readProperties } from "../flags/text_file.ts";
+import { gatherProperty } from "../flags/values.ts";
+import type { Terminal } from "../terminal.ts";
+import {
+  type Formatter,
+  formatterOptions,
+  lineFormatter,
+  type PrintedRecord,
+} from "./formatter.ts";
 import { jsonFormatter } from "./json_formatter.ts";
 
 export type { Formatter } from "./formatter.ts";
@@ -15,7 +26,10 @@ const NAMES = "line, json, offsets, group-metadata, transaction-log";
 
 /** By a short name or that of Kafka's class. Failure if there is none. */
 export function formatterNamed(name: string, properties: ReadonlyMap<string, string>): Formatter {
-  const short = name.replace(/^.*[.$]/, "").replace(/MessageFormatter$/, "").toLowerCase();
+  const short = name
+    .replace(/^.*[.$]/, "")
+    .replace(/MessageFormatter$/, "")
+    .toLowerCase();
   switch (short.replaceAll("-", "")) {
     case "line":
     case "default":
@@ -54,4 +68,73 @@ function withNumber(json: JsonObject): JsonObject {
   return Object.fromEntries(
     Object.entries(json).map(([name, value]) => [name, name === "data" ? value : Number(value)]),
   );
+}
+
+export interface FormatFlags {
+  readonly keyDeserializer?: string;
+  readonly valueDeserializer?: string;
+  readonly formatter: string;
+  readonly json?: boolean;
+  readonly formatterConfig?: string;
+  readonly formatterProperty?: ReadonlyMap<string, string>;
+  readonly property?: ReadonlyMap<string, string>;
+}
+
+export function addFormatFlags(program: Command): void {
+  program
+    .option("--key-deserializer <name>", "key format: string, json, hex, integer, long, …")
+    .option("--value-deserializer <name>", "value format; same choices as for keys")
+    .option("--json", "print each record as a JSON line, with key, headers, timestamp and offset")
+    .option("--formatter <name>", "line, json, offsets, group-metadata, transaction-log", "line")
+    .option(
+      "--formatter-property <key=value>",
+      "formatter property, such as print.key=true; repeatable",
+      gatherProperty,
+    )
+    .option("--formatter-config <file>", "file with formatter properties");
+  program.addOption(new Option("--property <key=value>").argParser(gatherProperty).hideHelp());
+  program.addOption(new Option("--enable-systest-events").hideHelp());
+}
+
+/** Throws Failure if the flags contradict each other. */
+export function checkFormatFlags({ json, formatter }: FormatFlags): void {
+  if (json === true && !["line", "json"].includes(formatter)) {
+    throw new Failure(`--json and --formatter ${formatter} cannot be used together`);
+  }
+}
+
+/** Throws Failure for an unknown formatter or deserializer. */
+export async function formatterOf(flags: FormatFlags): Promise<Formatter> {
+  const { formatterConfig, property = [], formatterProperty = [] } = flags;
+  const fromFile = formatterConfig === undefined ? [] : await readProperties(formatterConfig);
+  const properties = new Map([...fromFile, ...property, ...formatterProperty]);
+  const { keyDeserializer, valueDeserializer } = flags;
+  if (keyDeserializer !== undefined) properties.set("key.deserializer", keyDeserializer);
+  if (valueDeserializer !== undefined) properties.set("value.deserializer", valueDeserializer);
+  return formatterNamed(flags.json === true ? "json" : flags.formatter, properties);
+}
+
+export interface PrintOptions {
+  readonly formatter: Formatter;
+  /** Whether a record that cannot be formatted is a warning instead of a Failure. */
+  readonly isLenient: boolean;
+  readonly terminal: Terminal;
+}
+
+/** Returns whether the record was printed. */
+export function printRecord(
+  record: PrintedRecord,
+  { formatter, isLenient, terminal }: PrintOptions,
+): boolean {
+  try {
+    terminal.write(formatter(record));
+    return true;
+  } catch (error) {
+    if (!(error instanceof Failure) && !(error instanceof Fault)) throw error;
+    const { topic, partition, offset } = record;
+    const message = `Cannot format ${topic}-${partition} at offset ${offset}: ${reason(error)}`;
+    if (!isLenient) throw new Failure(message);
+    terminal.remark(message, "warning");
+    return false;
+  }
 }

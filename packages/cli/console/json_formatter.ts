@@ -1,9 +1,8 @@
 // A record as a line of JSON: everything that is known of it, for programs.
 
-import type { ConsumerRecord } from "@odradek/client";
 import { encodeText } from "@odradek/protocol/wire/writer";
 import { type ContentText, contentText } from "./content_text.ts";
-import type { Formatter } from "./formatter.ts";
+import type { Formatter, PrintedRecord } from "./formatter.ts";
 
 type Shown = (bytes: Uint8Array | null) => unknown;
 
@@ -18,7 +17,7 @@ export function jsonFormatter(properties: ReadonlyMap<string, string>): Formatte
       return isJson ? JSON.parse(text(bytes)) : text(bytes);
     };
   }) as [Shown, Shown, Shown];
-  return (record: ConsumerRecord) => {
+  return (record: PrintedRecord) => {
     const { topic, partition, offset, timestamp, timestampType } = record;
     const line = JSON.stringify({
       topic,
@@ -26,6 +25,7 @@ export function jsonFormatter(properties: ReadonlyMap<string, string>): Formatte
       offset,
       timestamp,
       timestampType,
+      deliveryCount: record.deliveryCount,
       headers: record.headers.map((one) => ({ key: one.key, value: header(one.value) })),
       key: key(record.key),
       value: value(record.value),

@@ -61,9 +61,9 @@ export function recordSource(
   };
 }
 
-/** Undefined: none is asked for. Failure if two are. */
-function groupOf(
-  { group, partition }: ConsumeFlags,
+/** The group of the flag or the property, if any. Throws Failure if they differ. */
+export function groupOf(
+  { group, partition }: Pick<ConsumeFlags, "group" | "partition">,
   properties: ReadonlyMap<string, string>,
 ): string | undefined {
   const property = properties.get("group.id");

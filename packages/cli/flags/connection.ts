@@ -10,7 +10,7 @@ import { type Command, Option } from "commander";
 import { Failure } from "../failure.ts";
 import { ProgressLine } from "../progress.ts";
 import type { Terminal } from "../terminal.ts";
-import { PatientCluster } from "./patient_cluster.ts";
+import { type IgnoredWarnings, PatientCluster } from "./patient_cluster.ts";
 import { readClientProperties } from "./references.ts";
 import { securityOf } from "./security.ts";
 import { withTypedPassword } from "./typed_login.ts";
@@ -18,7 +18,7 @@ import { gatherProperty } from "./values.ts";
 
 export interface ConnectionFlagsOptions {
   /** Old spellings of `--command-config` and `--command-property` that the command knows. */
-  readonly oldConfig?: "--producer.config" | "--consumer.config" | "--admin.config";
+  readonly oldConfig?: `--${"producer" | "consumer" | "admin"}.config` | "--consumer-config";
   readonly oldProperty?: "--producer-property" | "--consumer-property";
   /** --bootstrap-controller as well: the command asks nothing that only brokers know. */
   readonly withController?: boolean;
@@ -73,7 +73,7 @@ export interface ConnectedCluster {
   readonly properties: ReadonlyMap<string, string>;
 }
 
-export interface ConnectionDefaults extends ClusterSettings {
+export interface ConnectionDefaults extends ClusterSettings, IgnoredWarnings {
   readonly terminal: Terminal;
   /** The command tells by itself who does not answer. */
   readonly isQuiet?: boolean;
@@ -129,7 +129,13 @@ export async function reach(
   });
 }
 
-const FILE_FLAGS = ["commandConfig", "producer.config", "consumer.config", "admin.config"];
+const FILE_FLAGS = [
+  "commandConfig",
+  "producer.config",
+  "consumer.config",
+  "consumerConfig",
+  "admin.config",
+];
 const PROPERTY_FLAGS = ["producerProperty", "consumerProperty", "commandProperty"];
 
 async function clientProperties(

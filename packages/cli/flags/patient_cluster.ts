@@ -1,13 +1,18 @@
 // A cluster that says what keeps a command waiting: brokers out of reach, or a "not yet" that
 // lasts. In one line for each time of trouble; the wait goes on.
 
-import { type CallOptions, Cluster, type ClusterOptions } from "@odradek/client";
+import { type CallOptions, Cluster, type ClusterOptions, type WarningCode } from "@odradek/client";
 import { BrokerRefused, mayRetry } from "@odradek/client/refused";
 import { failureText } from "../failure_text.ts";
 import { Silence, SILENT_MS } from "../silence.ts";
 import type { Terminal } from "../terminal.ts";
 
-export interface PatientClusterOptions extends ClusterOptions {
+export interface IgnoredWarnings {
+  /** Warnings that the command causes on purpose. */
+  readonly ignoredWarnings?: readonly WarningCode[];
+}
+
+export interface PatientClusterOptions extends ClusterOptions, IgnoredWarnings {
   readonly terminal: Pick<Terminal, "notice">;
   /** As they were given: `host:port,…`. */
   readonly servers: string;
@@ -25,11 +30,12 @@ export class PatientCluster extends Cluster {
   #failedMs = Number.NEGATIVE_INFINITY;
   #isTold = false;
 
-  constructor({ terminal, servers, ...options }: PatientClusterOptions) {
+  constructor({ terminal, servers, ignoredWarnings, ...options }: PatientClusterOptions) {
     super({
       ...options,
       // `noteFailure` tells sooner who cannot be reached or refuses, and with a remedy.
       onWarning({ code, message }) {
+        if (ignoredWarnings?.includes(code) === true) return;
         if (code !== "ODRADEK_UNREACHABLE" && code !== "ODRADEK_REFUSED") terminal.notice(message);
       },
     });
