@@ -17,6 +17,8 @@ export interface NodesOptions {
   readonly peer: string;
   readonly isKafka: boolean;
   readonly reactors: string;
+  /** Additional broker configuration, as `key=value`. */
+  readonly settings?: readonly string[];
 }
 
 const SETTINGS = [
@@ -37,7 +39,9 @@ export async function startNodes({
   peer,
   isKafka,
   reactors,
+  settings = [],
 }: NodesOptions): Promise<KillableNodes> {
-  if (isKafka) return await KafkaNodes.start(peer, SETTINGS);
-  return await ThreeNodes.start({ overrides: [...SETTINGS, `odradek.reactors=${reactors}`] });
+  const all = [...SETTINGS, ...settings];
+  if (isKafka) return await KafkaNodes.start(peer, all);
+  return await ThreeNodes.start({ overrides: [...all, `odradek.reactors=${reactors}`] });
 }
