@@ -18,7 +18,6 @@ import { Facts } from "./facts.ts";
 import { segmentsOf, unpack } from "./files.ts";
 import { checkGroups } from "./group_facts.ts";
 import { KEEP_ALL } from "./keep_all.ts";
-import { partsThere, SKIPPED, skipLater } from "./later.ts";
 import { checkLeaderEpochs, checkOffsets, checkProducers } from "./partition_facts.ts";
 import { checkBatches, checkRecords } from "./record_facts.ts";
 import { ALICE, checkLogins } from "./security/login_facts.ts";
@@ -97,7 +96,6 @@ async function checkOnNode(check: Check): Promise<void> {
     await facts.attempt("quotas", () => checkQuotas(facts, cluster, expected));
     await facts.attempt("SCRAM users", () => checkScramUsers(facts, cluster, expected));
     await facts.attempt("ACLs", () => checkAcls(facts, cluster, expected));
-    skipLater(facts, expected, await partsThere(cluster));
     await checkSecurity(check, { address: node.address, loginAddress: `127.0.0.1:${loginPort}` });
   } finally {
     cluster.close();
@@ -160,17 +158,11 @@ async function readDump(folder: string, name: string): Promise<string[]> {
   return (await readFile(join(folder, `${file}.log.txt`), "utf8")).split("\n");
 }
 
-function report(facts: Facts, skippedWanted: number | undefined): number {
+function report(facts: Facts): number {
   for (const failure of facts.failures.slice(0, SHOWN_MAX)) console.log(`failed: ${failure}`);
-  for (const [part, names] of facts.skipped) {
-    console.log(`skipped until there is the ${part}: ${names.length} facts`);
-    for (const name of names) console.log(`  ${name}`);
-  }
-  const { passed, failures: { length: failed }, skippedCount: skipped } = facts;
-  const isAsWanted = skippedWanted === undefined || skippedWanted === skipped;
-  if (!isAsWanted) console.log(`${skipped} facts were skipped, and ${skippedWanted} may be`);
-  console.log(`${passed} passed, ${failed} failed, ${skipped} skipped`);
-  return failed === 0 && passed > 0 && isAsWanted ? 0 : 1;
+  const { passed, failures: { length: failed } } = facts;
+  console.log(`${passed} passed, ${failed} failed`);
+  return failed === 0 && passed > 0 ? 0 : 1;
 }
 
 async function main(): Promise<number> {
@@ -187,7 +179,7 @@ async function main(): Promise<number> {
     return 1;
   }
   const facts = await checkDataDirectory(archive, expectedFile, peers);
-  return report(facts, SKIPPED.get(basename(archive)));
+  return report(facts);
 }
 
 if (import.meta.main) process.exit(await main());

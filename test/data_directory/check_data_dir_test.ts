@@ -8,7 +8,6 @@ import { requiring } from "@odradek/base/testing/requirements";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { checkDataDirectory } from "./check_data_dir.ts";
-import { SKIPPED } from "./later.ts";
 
 const REFERENCE = fileURLToPath(
   new URL("../../../shared/reference/kafka-data-dir", import.meta.url),
@@ -26,7 +25,6 @@ for (const [kind, expected] of [
     const archive = `kafka-data-dir-${kind}.tar.gz`;
     const facts = await checkDataDirectory(join(REFERENCE, archive), join(REFERENCE, expected));
     assert.equal(facts.failures, []);
-    assert.is(facts.skippedCount, SKIPPED.get(archive));
     assert.ok(facts.passed > 100);
   });
 }

@@ -98,6 +98,8 @@ export interface ExpectedGroup {
       { readonly offset: number; readonly metadata: string; readonly leaderEpoch?: number }
     >
   >;
+  /** A share group's start offsets, by `topic-partition`. */
+  readonly startOffsets?: Readonly<Record<string, number>>;
 }
 
 export interface ExpectedTransaction {

@@ -1,4 +1,4 @@
-// The tally of a check: facts that hold, those that don't, and those that wait for a later part.
+// The tally of a check: the facts that hold and those that do not.
 
 import { isDeepStrictEqual } from "node:util";
 
@@ -8,8 +8,6 @@ export class Facts {
   passed = 0;
   /** A line for each. */
   readonly failures: string[] = [];
-  /** Names by the part that they wait for. */
-  readonly skipped = new Map<string, string[]>();
 
   compare(name: string, expected: unknown, actual: unknown): void {
     if (isDeepStrictEqual(actual, expected)) this.passed++;
@@ -28,16 +26,6 @@ export class Facts {
     } catch (error) {
       this.failures.push(`${name}: ${String(error)}`);
     }
-  }
-
-  skip(part: string, name: string): void {
-    const names = this.skipped.get(part);
-    if (names === undefined) this.skipped.set(part, [name]);
-    else names.push(name);
-  }
-
-  get skippedCount(): number {
-    return [...this.skipped.values()].reduce((sum, { length }) => sum + length, 0);
   }
 }
 

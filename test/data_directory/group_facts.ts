@@ -2,6 +2,7 @@
 
 import { Admin, type Cluster, unwrap } from "@odradek/client";
 import { ConsumerGroupDescribe } from "@odradek/protocol/messages/consumer_group_describe";
+import { DescribeShareGroupOffsets } from "@odradek/protocol/messages/describe_share_group_offsets";
 import { type Expected, type ExpectedGroup, nameOf } from "./expected.ts";
 import type { Facts } from "./facts.ts";
 
@@ -13,16 +14,17 @@ export async function checkGroups(
   const admin = new Admin(cluster);
   const listed = new Map((await admin.listGroups()).map((group) => [group.groupId, group]));
   for (const [name, expected] of Object.entries(groups)) {
-    if (expected.type === "Share") continue;
     await checkOffsets(facts, admin, { name, ...expected });
     const { protocol: protocolType, state } = expected;
     const told = listed.get(name);
     const wanted = { groupId: name, protocolType, state, type: expected.type.toLowerCase() };
     facts.compare(`group ${name} is listed`, wanted, told);
     if (expected.type === "Classic") await checkDescription(facts, admin, { name, ...expected });
-    else await checkConsumerGroup(facts, cluster, { name, ...expected });
+    else await CHECKS[expected.type](facts, cluster, { name, ...expected });
   }
 }
+
+const CHECKS = { Consumer: checkConsumerGroup, Share: checkShareGroup };
 
 type Named = ExpectedGroup & { readonly name: string };
 
@@ -64,6 +66,18 @@ async function checkConsumerGroup(facts: Facts, cluster: Cluster, expected: Name
           .sort(),
       })),
     };
+  });
+}
+
+async function checkShareGroup(facts: Facts, cluster: Cluster, expected: Named): Promise<void> {
+  const { name, startOffsets } = expected;
+  await facts.check(`start offsets of group ${name}`, startOffsets, async () => {
+    const request = { groups: [{ groupId: name, topics: null }] };
+    const [group] = (await cluster.ask("any", DescribeShareGroupOffsets, request)).groups;
+    const offsets = group?.topics.flatMap(({ topicName, partitions }) =>
+      partitions.map((one) => [`${topicName}-${one.partitionIndex}`, Number(one.startOffset)])
+    );
+    return Object.fromEntries(offsets ?? []);
   });
 }
 

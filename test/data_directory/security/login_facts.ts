@@ -48,7 +48,7 @@ async function checkRights(
     const read = await fetchLog(alice, { ...request, isolationLevel: "read_uncommitted" });
     return recordsOf(read, from).length;
   });
-  const ids = Object.keys(groups).filter((id) => groups[id]?.type !== "Share");
+  const ids = Object.keys(groups);
   await facts.check("alice sees all groups", ids.sort(), async () =>
     (await admin.listGroups()).map(({ groupId }) => groupId).sort(),
   );

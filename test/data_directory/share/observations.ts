@@ -1,0 +1,126 @@
+// What a single broker reports about share groups, and what its logs contain.
+
+import type { TopicPartition } from "@odradek/base";
+import { type Cluster, OFFSET_TIMES, unwrap } from "@odradek/client";
+import { DescribeShareGroupOffsets } from "@odradek/protocol/messages/describe_share_group_offsets";
+import { ReadShareGroupState } from "@odradek/protocol/messages/read_share_group_state";
+import { ShareGroupDescribe } from "@odradek/protocol/messages/share_group_describe";
+import { decodeShareRecord } from "@odradek/protocol/schemas/share/mod";
+import { pause } from "../../chaos/settled.ts";
+import { fetchLog, recordsOf, type SeenRecord } from "../partition_log.ts";
+
+const POLL_MS = 50;
+const WAIT_MS_MAX = 120_000;
+const STATE_TOPIC = "__share_group_state";
+
+export async function eventually(what: string, isMet: () => Promise<boolean>): Promise<void> {
+  const deadline = Date.now() + WAIT_MS_MAX;
+  while (!(await isMet())) {
+    if (Date.now() > deadline) throw new Error(`Timed out waiting for ${what}`);
+    await pause(POLL_MS);
+  }
+}
+
+/** A group's members and epochs, and the lag and stored state of its partitions, as plain JSON. */
+export async function describeShareGroup(cluster: Cluster, groupId: string): Promise<unknown> {
+  let text = "";
+  await eventually(`the coordinators of ${groupId}`, async () => {
+    const description = await cluster.persist(() => describeOnce(cluster, groupId));
+    text = JSON.stringify(description, (_, value) =>
+      typeof value === "bigint" ? Number(value) : value,
+    );
+    return !/"errorCode":1[456]\b/.test(text);
+  });
+  if (/"errorCode":[^0]/.test(text)) throw new Error(`Cannot describe ${groupId}: ${text}`);
+  return JSON.parse(text, (key, value: unknown) => {
+    if (key === "errorMessage") return undefined;
+    // The brokers list partitions in different orders.
+    const isUnordered = Array.isArray(value) && key !== "stateBatches";
+    return isUnordered
+      ? value.toSorted((a, b) => JSON.stringify(a).localeCompare(JSON.stringify(b)))
+      : value;
+  });
+}
+
+async function describeOnce(cluster: Cluster, groupId: string): Promise<unknown> {
+  const describe = { groupIds: [groupId], includeAuthorizedOperations: false };
+  const [group] = (await cluster.ask("any", ShareGroupDescribe, describe)).groups;
+  const list = { groups: [{ groupId, topics: null }] };
+  const [offsets] = (await cluster.ask("any", DescribeShareGroupOffsets, list)).groups;
+  // With the stored leader epoch, a read changes nothing.
+  const topics = (offsets?.topics ?? []).map(({ topicId, partitions }) => ({
+    topicId,
+    partitions: partitions.map((one) => ({
+      partition: one.partitionIndex,
+      leaderEpoch: one.leaderEpoch,
+    })),
+  }));
+  if (
+    /"errorCode":[^0]/.test(
+      JSON.stringify(offsets, (_, one) => (typeof one === "bigint" ? 0 : one)),
+    )
+  ) {
+    return offsets;
+  }
+  const { results: states } = await cluster.ask("any", ReadShareGroupState, { groupId, topics });
+  return { group, offsets, states };
+}
+
+/** Each as `PARTITION:OFFSET is VALUE after DELIVERY_COUNT`. */
+export async function deadLettersOf(cluster: Cluster, topic: string): Promise<string[]> {
+  const { records } = await readPartition(cluster, { topic, partition: 0 });
+  const textOf = (bytes: Uint8Array | null | undefined): string =>
+    Buffer.from(bytes ?? []).toString();
+  return records.map(({ headers, value }) => {
+    const [, partition, offset, , count] = headers.map((header) => textOf(header.value));
+    return `${partition}:${offset} is ${textOf(value)} after ${count}`;
+  });
+}
+
+export interface StateLogSummary {
+  pruned: number;
+  snapshots: number;
+  updates: number;
+  tombstones: number;
+}
+
+/** Counts the records of `__share_group_state`. */
+export async function summarizeStateLog(cluster: Cluster): Promise<StateLogSummary> {
+  const summary = { pruned: 0, snapshots: 0, updates: 0, tombstones: 0 };
+  for (const partition of (await cluster.topic(STATE_TOPIC)).partitions.keys()) {
+    const { from, records } = await readPartition(cluster, { topic: STATE_TOPIC, partition });
+    summary.pruned += from;
+    for (const { key, value } of records) {
+      const type = key && decodeShareRecord({ key, value })?.type;
+      if (value === null) summary.tombstones++;
+      else summary[type === "ShareSnapshot" ? "snapshots" : "updates"]++;
+    }
+  }
+  return summary;
+}
+
+async function readPartition(
+  cluster: Cluster,
+  partition: TopicPartition,
+): Promise<{ readonly from: number; readonly records: SeenRecord[] }> {
+  const offsetAt = async (timestamp: number): Promise<number> => {
+    const query = { ...partition, timestamp };
+    return unwrap((await cluster.admin.listOffsets([query])).get(query)).offset;
+  };
+  for (;;) {
+    const [from, to] = [await offsetAt(OFFSET_TIMES.earliest), await offsetAt(OFFSET_TIMES.latest)];
+    try {
+      const request = {
+        ...partition,
+        from,
+        to,
+        isolationLevel: "read_uncommitted",
+      } as const;
+      const log = await cluster.persist(() => fetchLog(cluster, request));
+      return { from, records: recordsOf(log, from) };
+    } catch (error) {
+      // Otherwise the log was pruned meanwhile.
+      if ((await offsetAt(OFFSET_TIMES.earliest)) === from) throw error;
+    }
+  }
+}
