@@ -215,6 +215,20 @@ groups:
         annotations:
           summary: Hanging transactions block read_committed consumers of {{ $value }} partitions led by {{ $labels.broker }}
           description: Find them with `odradek transactions find-hanging --broker-id` and the node.id of this broker, then run `odradek transactions abort`.
+      - alert: DeadLettersFailing
+        expr: odradek_share_dead_letters_pending > 0 and increase(kafka_server_sharegroupmetrics_deadletterqueuefailedproducerequests_total[1m]) > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: Broker {{ $labels.broker }} cannot write the dead letters of {{ $value }} records, which will stop their share groups
+          description: Its log names the group, the topic and the remedy after "Cannot write dead letters". The writes are retried, so no record is lost.
+      - alert: ShareStateUnavailable
+        expr: increase(odradek_share_state_failures_total[2m]) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Broker {{ $labels.broker }} cannot read or store the state of share groups
+          description: Run `odradek topics --describe --topic __share_group_state`, and restore partitions that have no leader or too few in-sync replicas.
       - alert: ThrottledClient
         expr: kafka_server_produce_throttle_time > 0 or kafka_server_fetch_throttle_time > 0 or kafka_server_request_throttle_time > 0 or kafka_server_controllermutation_throttle_time > 0
         for: 10m

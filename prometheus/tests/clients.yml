@@ -63,3 +63,19 @@ tests:
         eval_time: 12m
         exp_samples:
           - { labels: '{alertname="ThrottledClient",client_id="greedy"}', value: 1 }
+
+  - name: broker 1 keeps failing to write dead letters and share state, and broker 2 fails once
+    interval: 10s
+    input_series:
+      - { series: 'odradek_share_dead_letters_pending{cluster="c",broker="1"}', values: "3x90" }
+      - { series: 'kafka_server_sharegroupmetrics_deadletterqueuefailedproducerequests_total{cluster="c",broker="1"}', values: "0+2x90" }
+      - { series: 'odradek_share_state_failures_total{cluster="c",broker="1"}', values: "0+1x90" }
+      - { series: 'odradek_share_dead_letters_pending{cluster="c",broker="2"}', values: "3x90" }
+      - { series: 'kafka_server_sharegroupmetrics_deadletterqueuefailedproducerequests_total{cluster="c",broker="2"}', values: "0x50 2x40" }
+      - { series: 'odradek_share_state_failures_total{cluster="c",broker="2"}', values: "0x50 1x40" }
+    promql_expr_test:
+      - expr: count by (alertname, broker) (ALERTS{alertstate="firing"})
+        eval_time: 9m
+        exp_samples:
+          - { labels: '{alertname="DeadLettersFailing",broker="1"}', value: 1 }
+          - { labels: '{alertname="ShareStateUnavailable",broker="1"}', value: 1 }

@@ -20,6 +20,9 @@ tests:
       - { series: 'kafka_server_replicamanager_underminisrpartitioncount{cluster="c",broker="1"}', values: "0x200" }
       - { series: 'kafka_server_replicamanager_isrshrinks_total{cluster="c",broker="1"}', values: "7x200" }
       - { series: 'kafka_server_replicamanager_partitionswithlatetransactionscount{cluster="c",broker="1"}', values: "0x200" }
+      - { series: 'odradek_share_dead_letters_pending{cluster="c",broker="1"}', values: "2x200" }
+      - { series: 'kafka_server_sharegroupmetrics_deadletterqueuefailedproducerequests_total{cluster="c",broker="1"}', values: "0x50 1x150" }
+      - { series: 'odradek_share_state_failures_total{cluster="c",broker="1"}', values: "0x200" }
       - { series: 'odradek_raft_elections_total{cluster="c",broker="1"}', values: "1x50 2x150" }
       - { series: 'nodejs_eventloop_lag_p99_seconds{cluster="c",broker="1",thread="main"}', values: "0.01x50 0.4x6 0.01x144" }
       - { series: 'odradek_certificate_expiry_timestamp_seconds{cluster="c",broker="1"}', values: "7776000x200" }

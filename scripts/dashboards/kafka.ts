@@ -3,6 +3,7 @@
 import type { Dashboard } from "./dashboard.ts";
 import { byBroker, graph, of, type Panel, type Query, rate, stat, table } from "./panels.ts";
 import { PROCESS } from "./process.ts";
+import { SHARE_GROUPS } from "./share_groups.ts";
 
 const MANAGER = "kafka_server_replicamanager";
 const LATE = `${MANAGER}_partitionswithlatetransactionscount`;
@@ -86,6 +87,7 @@ export const kafka: Dashboard = {
         ], { unit: "ops", about: "Writes rejected because their transaction was not open" }),
       ],
     ],
+    "Share groups": SHARE_GROUPS,
     "Threads and connections": [[
       idle("Network Processor Avg Idle", "kafka_network_socketserver_networkprocessoravgidle"),
       idle(
