@@ -217,6 +217,22 @@ test("formatterNamed shows records of internal topics as JSON, and leaves out th
   assert.throws(() => format("xml"), /Unknown formatter xml/);
 });
 
+test("formatterNamed shows the records of share groups and of their state", () => {
+  const format = (name: string, key: string): string => {
+    const record = { ...RECORD, key: Uint8Array.fromHex(key), value: null };
+    return new TextDecoder().decode(formatterNamed(name, new Map())(record));
+  };
+  const state = `0000000167${"00".repeat(16)}00000002`;
+  assert.is(
+    format("share-group-state", state),
+    '{"key":{"type":0,"data":{"groupId":"g","topicId":"AAAAAAAAAAAAAAAAAAAAAA","partition":2}},' +
+      '"value":null}\n',
+  );
+  const group = '{"key":{"type":11,"data":{"groupId":"g"}},"value":null}\n';
+  assert.is(format("ShareGroupMessageFormatter", "000b000167"), group);
+  assert.is(format("share-group", "0003000167"), "");
+});
+
 test("contentText knows short names and those of Kafka's classes", () => {
   const cases: [string, string, string][] = [
     ["string", "77c3a9", "wé"],

@@ -6,7 +6,7 @@ import type { JsonObject } from "@odradek/protocol/schema/json";
 import { encodeText } from "@odradek/protocol/wire/writer";
 import { type Command, Option } from "commander";
 import type { CoordinatorLog } from "../dump/decoders/coordinator_decoder.ts";
-import { groupLog, transactionLog } from "../dump/decoders/coordinator_logs.ts";
+import { groupLog, shareLog, transactionLog } from "../dump/decoders/coordinator_logs.ts";
 import { javaJsonText } from "../dump/java_json.ts";
 import { Failure } from "../failure.ts";
 import { readProperties } from "../flags/text_file.ts";
@@ -22,7 +22,17 @@ import { jsonFormatter } from "./json_formatter.ts";
 
 export type { Formatter } from "./formatter.ts";
 
-const NAMES = "line, json, offsets, group-metadata, transaction-log";
+const NAMES =
+  "line, json, offsets, group-metadata, transaction-log, share-group, share-group-state";
+
+const SHARE_GROUP_RECORDS = [
+  "ShareGroupMetadata",
+  "ShareGroupMemberMetadata",
+  "ShareGroupTargetAssignmentMetadata",
+  "ShareGroupTargetAssignmentMember",
+  "ShareGroupCurrentMemberAssignment",
+  "ShareGroupStatePartitionMetadata",
+];
 
 /** By a short name or that of Kafka's class. Failure if there is none. */
 export function formatterNamed(name: string, properties: ReadonlyMap<string, string>): Formatter {
@@ -42,6 +52,10 @@ export function formatterNamed(name: string, properties: ReadonlyMap<string, str
       return coordinatorFormatter(groupLog, ["GroupMetadata"]);
     case "transactionlog":
       return coordinatorFormatter(transactionLog, ["TransactionLog"]);
+    case "sharegroup":
+      return coordinatorFormatter(groupLog, SHARE_GROUP_RECORDS);
+    case "sharegroupstate":
+      return coordinatorFormatter(shareLog, ["ShareSnapshot", "ShareUpdate"]);
     case "noop":
       return () => new Uint8Array(0);
     default:
@@ -85,7 +99,7 @@ export function addFormatFlags(program: Command): void {
     .option("--key-deserializer <name>", "key format: string, json, hex, integer, long, …")
     .option("--value-deserializer <name>", "value format; same choices as for keys")
     .option("--json", "print each record as a JSON line, with key, headers, timestamp and offset")
-    .option("--formatter <name>", "line, json, offsets, group-metadata, transaction-log", "line")
+    .option("--formatter <name>", NAMES, "line")
     .option(
       "--formatter-property <key=value>",
       "formatter property, such as print.key=true; repeatable",

@@ -57,7 +57,15 @@ export function controllerFinding(trouble: string | undefined): Finding {
 }
 
 /** `name`: of the topic that was asked for, if one was. */
-export function topicFindings(
+export function topicFindings(wanted: WantedTopics, name: string | undefined): Finding[] {
+  const findings = commonTopicFindings(wanted, name);
+  if (wanted.shareState === undefined) return findings;
+  const key = "share.coordinator.state.topic.replication.factor";
+  const problem = uncreatable("__share_group_state", wanted.shareState, key);
+  return [...findings, { hop: "share groups", ...problem }];
+}
+
+function commonTopicFindings(
   { offsets, named, isThere, isAutomatic }: WantedTopics,
   name: string | undefined,
 ): Finding[] {

@@ -60,6 +60,7 @@ test("topicFindings say which topic cannot be made, and what to set", () => {
   const cases: readonly (readonly [string | undefined, RegExp])[] = [
     [told({ offsets: few })[0], /^groups: __consumer_offsets cannot be created: only 1 broker/],
     [told({ offsets: few })[0], /set offsets\.topic\.replication\.factor to the number of brokers/],
+    [told({ shareState: few })[2], /^share groups: __share_group_state .* set share\.coordinator/],
     [told({ named: few })[1], /^new topics: .* set default\.replication\.factor to the number/],
     [told({ named: taken }, "a_b")[1], /^topic a_b: .*it collides.* choose another name/],
     [told({ isAutomatic: false }, "t")[1], /^topic t: the topic does not exist.* topics --create/],

@@ -15,6 +15,8 @@ export interface TopicTrouble {
 export interface WantedTopics {
   /** What keeps the topic that groups commit to from being created; undefined: nothing. */
   readonly offsets: TopicTrouble | undefined;
+  /** The same for the topic with the state of share groups. */
+  readonly shareState?: TopicTrouble | undefined;
   /** The same for a topic that a client names. */
   readonly named: TopicTrouble | undefined;
   readonly isThere: boolean;
@@ -24,6 +26,8 @@ export interface WantedTopics {
 
 const OFFSETS_TOPIC = "__consumer_offsets";
 const FACTOR = "offsets.topic.replication.factor";
+const SHARE_TOPIC = "__share_group_state";
+const SHARE_FACTOR = "share.coordinator.state.topic.replication.factor";
 const AUTOMATIC = "auto.create.topics.enable";
 const BROKER = 4;
 const DEFAULT_SOURCE = 5;
@@ -49,18 +53,22 @@ export async function wantedTopics(
       const resource = {
         resourceType: BROKER,
         resourceName: `${node.id}`,
-        configurationKeys: [FACTOR, AUTOMATIC],
+        configurationKeys: [FACTOR, SHARE_FACTOR, AUTOMATIC],
       };
       const { results } = await link.ask(DescribeConfigs, { resources: [resource] });
       const found = new Map(results[0]?.configs.map((one) => [one.name, one]));
-      const factor = found.get(FACTOR);
-      // One that nobody has set adapts itself.
-      const isSet = factor !== undefined && factor.configSource !== DEFAULT_SOURCE;
+      const internal = (topic: string, key: string) => {
+        const factor = found.get(key);
+        // A replication factor that is not set adapts to the number of brokers.
+        const isSet = factor !== undefined && factor.configSource !== DEFAULT_SOURCE;
+        return newTopic(topic, { partitions: 1, replicas: isSet ? Number(factor.value) : 1 });
+      };
       const { topics } = await link.ask(CreateTopics, {
         validateOnly: true,
         timeoutMs: settings.requestTimeoutMs,
         topics: [
-          newTopic(OFFSETS_TOPIC, { partitions: 1, replicas: isSet ? Number(factor.value) : 1 }),
+          internal(OFFSETS_TOPIC, FACTOR),
+          internal(SHARE_TOPIC, SHARE_FACTOR),
           newTopic(name, { partitions: -1, replicas: -1 }),
         ],
       });
@@ -72,6 +80,7 @@ export async function wantedTopics(
       const told = topics.find((one) => one.name === name);
       return {
         offsets: troubleOf(OFFSETS_TOPIC),
+        shareState: troubleOf(SHARE_TOPIC),
         named: troubleOf(name),
         isThere: told?.errorCode === errors.TOPIC_ALREADY_EXISTS.code,
         isAutomatic: found.get(AUTOMATIC)?.value !== "false",
