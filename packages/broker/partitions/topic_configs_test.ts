@@ -1,9 +1,12 @@
 // What a topic's configuration means to its partitions and their logs.
 
+import { seededRandom } from "@odradek/base";
+import { configOf } from "@odradek/metadata/configs/mod";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { testTopic, testUuid } from "../testing/images.ts";
+import { clusterImage, testTopic, testUuid } from "../testing/images.ts";
 import { ownedPartitions } from "../testing/owned.ts";
+import { TopicConfigs } from "./topic_configs.ts";
 
 const test = suite("partitions/topic_configs");
 
@@ -78,6 +81,19 @@ test("compactions share the memory that the node has for them", async () => {
   assert.equal(await memory(keys), [450_000, 131_072]);
   const io = { "log.cleaner.io.buffer.load.factor": "0.5", "log.cleaner.io.buffer.size": "80000" };
   assert.equal(await memory({ ...keys, ...io }), [250_000, 20_000]);
+});
+
+test("the node's log.retention.bytes does not apply to the state of share groups", () => {
+  const config = configOf({ "log.retention.bytes": "1000" });
+  const topics = ["t", "__share_group_state"].map((name, i) => {
+    return { name, id: testUuid(i + 1), configs: { "retention.ms": "-1" } };
+  });
+  const configs = new TopicConfigs({ config: () => config, random: seededRandom(1) });
+  const image = clusterImage({ topics });
+  assert.equal(
+    topics.map(({ name }) => configs.of(image, name).retentionBytes),
+    [1000, -1],
+  );
 });
 
 test.run();
