@@ -93,7 +93,11 @@ function check(errorCodes: readonly number[]): void {
 
 interface Held {
   readonly partitionIndex: number;
-  readonly acquiredRecords: readonly { firstOffset: bigint; lastOffset: bigint }[];
+  readonly acquiredRecords: readonly {
+    readonly firstOffset: bigint;
+    readonly lastOffset: bigint;
+    readonly deliveryCount: number;
+  }[];
 }
 
 export class ShareConsumer {
@@ -118,6 +122,18 @@ export class ShareConsumer {
 
   static async connect(queue: Queue, groupId: string): Promise<ShareConsumer> {
     return new ShareConsumer(await openLink(queue.address), queue, groupId);
+  }
+
+  /** The records that it holds, such as "2:7x1" for the first delivery of partition 2, offset 7. */
+  get held(): string[] {
+    return this.#held.flatMap(({ partitionIndex, acquiredRecords }) =>
+      acquiredRecords.flatMap(({ firstOffset, lastOffset, deliveryCount }) =>
+        Array.from(
+          { length: Number(lastOffset - firstOffset) + 1 },
+          (_, i) => `${partitionIndex}:${Number(firstOffset) + i}x${deliveryCount}`,
+        ),
+      ),
+    );
   }
 
   /** Accepts what it holds, and acquires at most so many records. */

@@ -188,10 +188,14 @@ test("a fenced write drops the share partition, and the next fetch loads the res
 });
 
 test("a new member notices a reset while a dead member's session keeps the old state", async () => {
-  const { bench, a, b } = await acquired(3);
-  await a.acknowledge("accept 0-2");
-  bench.store.initialize(FIRST_PARTITION, { stateEpoch: 2, startOffset: 0 });
-  assert.is(await b.fetch(WAIT), "0-2");
+  // With the same epoch, the group was deleted and created again.
+  for (const stateEpoch of [2, 1]) {
+    const { bench, a, b } = await acquired(3);
+    await a.acknowledge("accept 0");
+    await a.acknowledge("accept 1-2");
+    bench.store.initialize(FIRST_PARTITION, { stateEpoch, startOffset: 0 });
+    assert.is(await b.fetch(WAIT), "0-2");
+  }
 });
 
 test("each record wakes one waiting fetch, in the order of their arrival", async () => {

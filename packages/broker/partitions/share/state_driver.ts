@@ -55,6 +55,8 @@ export class StateDriver {
   #current: Write | undefined;
   #hasFailed = false;
   #isVerifying = false;
+  /** The stored start offset is at least this. */
+  #storedStartOffset = 0;
   #deadLetterWrites = 0;
   /** One timer serves all locks. Acknowledging leaves it set, since that is cheaper. */
   #timer: Timer | undefined;
@@ -119,12 +121,14 @@ export class StateDriver {
     if (this.#isVerifying) return;
     const { context, ref, fenced } = this.#options;
     const { leaderEpoch, stateEpoch } = this.epochs;
+    const startOffset = this.#storedStartOffset;
     this.#isVerifying = true;
     void context.stateClient.read({ ...ref, leaderEpoch }).then((stored) => {
       this.#isVerifying = false;
+      // A group that was deleted and created again can have the same state epoch.
       const isStale = isRefused(stored)
         ? FENCING.has(stored.refused)
-        : stored.stateEpoch !== stateEpoch || stored.startOffset < 0;
+        : stored.stateEpoch !== stateEpoch || stored.startOffset < startOffset;
       if (isStale && !this.#isClosed) fenced();
     });
   }
@@ -194,6 +198,7 @@ export class StateDriver {
       this.#setTimer(context.clock.monotonic() + RETRY_BACKOFF_MS);
     } else {
       const event = this.#event();
+      this.#storedStartOffset = changes.startOffset;
       for (const range of this.records.commitWrite(event)) this.#writeDeadLetters(range);
       if (event.config.backoffMs > 0) this.#setTimer(this.records.nextDueMs);
       this.#settle(write, DONE);
