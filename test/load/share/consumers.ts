@@ -4,7 +4,8 @@
 
 import { randomBytes, randomUUID } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Address, type Uuid, uuidFromBytes } from "@odradek/base";
+import type { Address, Uuid } from "@odradek/base";
+import type { ShareMember } from "@odradek/broker/partitions/share/service";
 import type { Link } from "@odradek/client/cluster/link";
 import { errorName } from "@odradek/protocol/errors";
 import { AlterShareGroupOffsets } from "@odradek/protocol/messages/alter_share_group_offsets";
@@ -100,28 +101,33 @@ interface Held {
   }[];
 }
 
+type Assignment = Pick<Queue, "address" | "topicId" | "partitions">;
+
 export class ShareConsumer {
   /** The number of records that it has acquired and not acknowledged. */
   heldCount = 0;
   readonly #link: Link;
-  readonly #queue: Queue;
-  readonly #groupId: string;
-  readonly #memberId = uuidFromBytes(randomBytes(16));
+  readonly #queue: Assignment;
+  readonly #member: ShareMember;
   #epoch = 0;
   #held: readonly Held[];
 
-  private constructor(link: Link, queue: Queue, groupId: string) {
+  private constructor(link: Link, queue: Assignment, member: ShareMember) {
     this.#link = link;
     this.#queue = queue;
-    this.#groupId = groupId;
+    this.#member = member;
     this.#held = queue.partitions.map((partitionIndex) => ({
       partitionIndex,
       acquiredRecords: [],
     }));
   }
 
-  static async connect(queue: Queue, groupId: string): Promise<ShareConsumer> {
-    return new ShareConsumer(await openLink(queue.address), queue, groupId);
+  static async connect(
+    queue: Assignment,
+    groupId: string,
+    memberId: string = randomUUID(),
+  ): Promise<ShareConsumer> {
+    return new ShareConsumer(await openLink(queue.address), queue, { groupId, memberId });
   }
 
   /** The records that it holds, such as "2:7x1" for the first delivery of partition 2, offset 7. */
@@ -179,6 +185,6 @@ export class ShareConsumer {
     this.heldCount = 0;
     const topics = partitions.length === 0 ? [] : [{ topicId: this.#queue.topicId, partitions }];
     const shareSessionEpoch = this.#epoch++;
-    return { groupId: this.#groupId, memberId: this.#memberId, shareSessionEpoch, topics };
+    return { ...this.#member, shareSessionEpoch, topics };
   }
 }
