@@ -70,16 +70,17 @@ export interface Services {
 }
 
 /**
- * Copies the services of Produce and Fetch. V8 stores an object literal with a getter as a hash
- * table, which is slow to read; a getter on the prototype avoids that.
+ * Copies the services of Produce, Fetch and ShareFetch. V8 stores an object literal with a getter
+ * as a hash table, which is slow to read; a getter on the prototype avoids that.
  */
 export function forDataPath<S extends Partial<Services>>(services: S): S {
   const { image, partitions, sessions, hooks, quotas, clock, ownerOf } = services;
+  const { shares, shareSessions } = services;
   const prototype = {
     get config() {
       return services.config;
     },
   };
   const fields = { image, partitions, sessions, hooks, quotas, clock, ownerOf };
-  return Object.assign(Object.create(prototype), fields);
+  return Object.assign(Object.create(prototype), fields, { shares, shareSessions });
 }

@@ -12,6 +12,7 @@ import { Refusal } from "@odradek/protocol/refusal";
 import { codeOf } from "../partitions/refused.ts";
 import { CLOSING_EPOCH, OPENING_EPOCH } from "../sessions/share_sessions.ts";
 import { countOwner } from "./belonging.ts";
+import { forDataPath } from "./services.ts";
 import {
   acknowledgeAll,
   type IncomingShare,
@@ -25,7 +26,8 @@ import {
 
 type PartitionResponse = ShareAcknowledgeResponse["responses"][number]["partitions"][number];
 
-export function shareAcknowledgeEndpoint(services: ShareServices): Endpoint {
+export function shareAcknowledgeEndpoint(all: ShareServices): Endpoint {
+  const services = forDataPath(all);
   return endpoint(ShareAcknowledge, {
     // There are no byte fields that could be a view of the buffer.
     readsInPlace: true,

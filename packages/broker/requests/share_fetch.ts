@@ -25,6 +25,7 @@ import {
   OPENING_EPOCH,
   type ShareSession,
 } from "../sessions/share_sessions.ts";
+import { forDataPath } from "./services.ts";
 import { RECORD_LIMIT_MODE, ShareFetchReading, type SharePart } from "./share_fetch_reading.ts";
 import {
   acknowledgeAll,
@@ -53,7 +54,8 @@ const INVALID_PARTITIONS_MAX = 1000;
 /** About the size of a partition's fields in a response, for quotas. */
 const PARTITION_BYTES = 60;
 
-export function shareFetchEndpoint(services: ShareServices): Endpoint {
+export function shareFetchEndpoint(all: ShareServices): Endpoint {
+  const services = forDataPath(all);
   return endpoint(ShareFetch, {
     // There are no byte fields that could be a view of the buffer.
     readsInPlace: true,

@@ -41,9 +41,11 @@ for (const [resource, error] of [
 ]) {
   test(`a waiting fetch gets no records after it has lost Read on ${resource}`, async () => {
     const bench = await ShareBench.open();
+    const hooks = { ...allowAll };
+    bench.services.hooks = hooks;
     const waiting = bench.member("a").send(WAIT);
     await bench.pass(10);
-    bench.services.hooks = { ...denying(`Read ${resource}`), revision: () => 1 };
+    Object.assign(hooks, denying(`Read ${resource}`), { revision: () => 1 });
     await bench.produce(1);
     assert.is(summaryOf(await bench.settle(waiting)), error);
     bench.services.hooks = allowAll;
