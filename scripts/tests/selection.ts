@@ -18,7 +18,7 @@ export const SLOW_SUITES: readonly RegExp[] = [
   /^test\/simulation\/(cluster\/growth_test|controllers\/scenarios\/)/,
   /^test\/simulation\/cluster\/age\//,
   /^test\/simulation\/scenarios\/moves_test/,
-  /^test\/simulation\/groups\//,
+  /^test\/simulation\/(groups|queues)\//,
 ];
 
 export interface Selection {

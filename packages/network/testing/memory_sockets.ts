@@ -54,6 +54,15 @@ interface SocketOptions {
   readonly endedEarly: (() => void) | undefined;
 }
 
+/** Watches one socket, whichever thread owns it. The bytes are valid only during the call. */
+export interface SocketObserver {
+  /** Called before the socket's receiver gets the bytes. */
+  received(bytes: Uint8Array): void;
+  /** Also called for a write after the connection has ended. */
+  sent(bytes: Uint8Array): void;
+  ended(): void;
+}
+
 /** A write that waits for a slow reader. Its parts are read only when they are sent. */
 interface PendingWrite {
   readonly parts: readonly Uint8Array[];
@@ -74,6 +83,7 @@ export class MemorySocket implements Socket {
   #pending: PendingWrite[] | undefined;
   #isClosing = false;
   other: MemorySocket | undefined;
+  observer: SocketObserver | undefined;
   #receiver: Receiver | undefined;
   isPaused = false;
   #isEnded = false;
@@ -140,11 +150,16 @@ export class MemorySocket implements Socket {
   #send({ parts, leases }: PendingWrite): void {
     const bytes = joined(parts);
     for (const lease of leases) lease.release();
+    this.observer?.sent(bytes);
     if (this.#isEnded) return;
     const cut = this.#cutAt(bytes.length);
     this.#deliver(() => {
       for (const piece of [bytes.subarray(0, cut), bytes.subarray(cut)]) {
-        if (piece.length > 0) this.other?.arrive((to) => hand(piece, to));
+        if (piece.length === 0) continue;
+        this.other?.arrive((to) => {
+          this.other?.observer?.received(piece);
+          hand(piece, to);
+        });
       }
     });
   }
@@ -216,6 +231,7 @@ export class MemorySocket implements Socket {
     if (this.#isEnded) return;
     this.#isEnded = true;
     this.#dropPending();
+    this.observer?.ended();
     this.#receiver?.ended(cause);
   }
 

@@ -62,6 +62,8 @@ export class SimulatedNetwork {
   takenOver = 0;
   /** Paused sockets that have reported the end of their connection. */
   endedEarly = 0;
+  /** Called with the server's socket of each new connection, before the server accepts it. */
+  onConnection: ((server: string, socket: MemorySocket) => void) | undefined;
 
   constructor({ clock, random, latencyMsMax = 2 }: SimulatedNetworkOptions) {
     this.#clock = clock;
@@ -180,6 +182,7 @@ export class SimulatedNetwork {
     });
     this.#links = this.#links.filter(({ sockets }) => !sockets.every((socket) => socket.isEnded));
     this.#links.push({ owners: [owner, to], sockets: [near, far] });
+    this.onConnection?.(to, far);
     accept(far);
     return near;
   }

@@ -9,6 +9,11 @@ import type { AnyApi, RequestDraft, Response } from "@odradek/protocol/schema/mo
 import { oneOf } from "../workload/chances.ts";
 import type { Model } from "./model.ts";
 
+/** The part of a simulation's model that the client needs. */
+interface ClientModel extends Pick<Model, "world" | "nodes" | "now"> {
+  readonly coverage: { count(event: "deposed responses"): void };
+}
+
 export interface Call<A extends AnyApi> {
   readonly version: number;
   readonly body: RequestDraft<A>;
@@ -45,7 +50,7 @@ const UNAVAILABLE: ReadonlySet<ErrorName> = new Set<ErrorName>([
 ]);
 
 export class CoordinatorClient {
-  readonly #model: Model;
+  readonly #model: ClientModel;
   readonly #name: string;
   readonly #groupId: string;
   readonly #random: Random;
@@ -53,7 +58,7 @@ export class CoordinatorClient {
   #connecting: Promise<void> | undefined;
   #isClosed = false;
 
-  constructor(model: Model, name: string, groupId: string) {
+  constructor(model: ClientModel, name: string, groupId: string) {
     this.#model = model;
     this.#name = name;
     this.#groupId = groupId;

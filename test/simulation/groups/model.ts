@@ -5,7 +5,7 @@ import { FAULTS } from "../cluster/coverage.ts";
 import { Counts } from "../run/counts.ts";
 import type { World } from "../world/world.ts";
 import { Nodes } from "./nodes.ts";
-import type { Plan } from "./plan.ts";
+import { groupProperties, type Plan } from "./plan.ts";
 
 /** Events that are counted. Over 100 or more seeds, each must occur. */
 const EVENTS = [
@@ -48,7 +48,11 @@ export class Model {
   constructor(world: World, plan: Plan) {
     this.world = world;
     this.plan = plan;
-    this.nodes = new Nodes(world, plan, () => this.coverage.count("loads after compaction"));
+    this.nodes = new Nodes(world, {
+      ...plan,
+      properties: groupProperties(plan),
+      onCompactedLoad: () => this.coverage.count("loads after compaction"),
+    });
   }
 
   /** Monotonic ms. */

@@ -5,15 +5,25 @@ import type { Address, Random } from "@odradek/base";
 import { type ClusterImage, type TopicImage, topicNamed } from "@odradek/metadata";
 import { CLIENT_PORT, hostOf, rackOf } from "../cluster/properties.ts";
 import { type SimulatedNode, startNode } from "../node/composition.ts";
+import type { OnRelease } from "../node/threaded_reactor.ts";
 import { between, oneOf } from "../workload/chances.ts";
 import { transcriptLogger } from "../world/log_lines.ts";
 import { Machine } from "../world/machine.ts";
 import type { World } from "../world/world.ts";
-import { HEARTBEAT_MS, type Plan, SESSION_TIMEOUT_MS } from "./plan.ts";
 
 export const OFFSETS_TOPIC = "__consumer_offsets";
 
-type Properties = Readonly<Record<string, string | number | boolean>>;
+export type Properties = Readonly<Record<string, string | number | boolean>>;
+
+export interface NodesOptions {
+  readonly nodes: number;
+  readonly reactors: number;
+  /** Added to the configuration of every node. */
+  readonly properties: Properties;
+  /** Called when a node whose offsets topic was compacted becomes leader. */
+  readonly onCompactedLoad?: () => void;
+  readonly onRelease?: OnRelease;
+}
 
 export class Nodes {
   readonly ids: readonly number[];
@@ -21,14 +31,14 @@ export class Nodes {
   readonly addresses: readonly Address[];
   #newest: ClusterImage | undefined;
 
-  /** `onCompactedLoad` is called when a node whose offsets topic was compacted becomes leader. */
-  constructor(world: World, plan: Plan, onCompactedLoad: () => void) {
-    this.ids = Array.from({ length: plan.nodes }, (_, i) => i + 1);
+  constructor(world: World, options: NodesOptions) {
+    const { onRelease = () => undefined } = options;
+    this.ids = Array.from({ length: options.nodes }, (_, i) => i + 1);
     this.addresses = this.ids.map((id) => ({ host: hostOf(id), port: CLIENT_PORT }));
     const shared = {
-      ...clusterProperties(plan, this.ids),
-      ...groupProperties(plan),
-      ...compactionProperties(plan, world.chance()),
+      ...clusterProperties(options, this.ids),
+      ...options.properties,
+      ...compactionProperties(options, world.chance()),
     };
     this.machines = this.ids.map(
       (id) =>
@@ -37,11 +47,12 @@ export class Nodes {
           name: hostOf(id),
           start: (process, fatal) => {
             const logger = transcriptLogger(world, process);
-            return startNode(process, { properties: propertiesText(id, shared), logger, fatal });
+            const properties = propertiesText(id, shared);
+            return startNode(process, { properties, logger, fatal, onRelease });
           },
         }),
     );
-    for (const machine of this.machines) this.#watch(machine, onCompactedLoad);
+    for (const machine of this.machines) this.#watch(machine, options);
   }
 
   get areServing(): boolean {
@@ -70,7 +81,7 @@ export class Nodes {
     }
   }
 
-  #watch(machine: Machine<SimulatedNode>, onCompactedLoad: () => void): void {
+  #watch(machine: Machine<SimulatedNode>, { onCompactedLoad }: NodesOptions): void {
     let isCompacted = false;
     machine.watchers.push({
       ending: () => this.#refresh(),
@@ -78,7 +89,7 @@ export class Nodes {
         isCompacted ||= operation === "rename" && path.endsWith(".log.cleaned");
       },
       ready: () => {
-        if (isCompacted && machine.name === hostOf(this.coordinator)) onCompactedLoad();
+        if (isCompacted && machine.name === hostOf(this.coordinator)) onCompactedLoad?.();
       },
     });
   }
@@ -95,7 +106,7 @@ function propertiesText(id: number, shared: Properties): string {
     .join("\n");
 }
 
-function clusterProperties({ nodes, reactors }: Plan, ids: readonly number[]): Properties {
+function clusterProperties({ nodes, reactors }: NodesOptions, ids: readonly number[]): Properties {
   return {
     "process.roles": "broker,controller",
     "controller.listener.names": "CONTROLLER",
@@ -117,26 +128,7 @@ function clusterProperties({ nodes, reactors }: Plan, ids: readonly number[]): P
   };
 }
 
-function groupProperties(plan: Plan): Properties {
-  const ofProtocol = (protocol: string): Properties => ({
-    [`group.${protocol}.min.session.timeout.ms`]: SESSION_TIMEOUT_MS,
-    [`group.${protocol}.session.timeout.ms`]: SESSION_TIMEOUT_MS,
-    [`group.${protocol}.min.heartbeat.interval.ms`]: HEARTBEAT_MS,
-    [`group.${protocol}.heartbeat.interval.ms`]: HEARTBEAT_MS,
-    [`group.${protocol}.assignment.interval.ms`]: plan.assignmentIntervalMs,
-  });
-  return {
-    ...ofProtocol("consumer"),
-    ...ofProtocol("streams"),
-    "group.min.session.timeout.ms": SESSION_TIMEOUT_MS,
-    "group.initial.rebalance.delay.ms": plan.initialDelayMs,
-    "group.consumer.assignors": "uniform,range,rack-aware",
-    "group.streams.initial.rebalance.delay.ms": plan.initialDelayMs,
-    "group.streams.num.standby.replicas": plan.standbyReplicas,
-  };
-}
-
-function compactionProperties({ nodes }: Plan, random: Random): Properties {
+function compactionProperties({ nodes }: NodesOptions, random: Random): Properties {
   return {
     "log.roll.ms": between(random, 8000, 30_000),
     "log.cleaner.backoff.ms": between(random, 3000, 8000),

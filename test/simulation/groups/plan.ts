@@ -2,6 +2,7 @@
 
 import type { Random } from "@odradek/base";
 import { oneOf, weighted } from "../workload/chances.ts";
+import type { Properties } from "./nodes.ts";
 
 /** Each seed has one group of each kind, named after it. */
 export const GROUP_KINDS = ["classic", "consumer", "mixed", "streams"] as const;
@@ -55,5 +56,24 @@ export function planOf(random: Random, reactors: number | undefined): Plan {
     standbyReplicas: oneOf(random, [0, 1, 1, 2]),
     sources: TOPICS.filter((topic) => topic !== TRANSIENT_TOPIC || random.below(4) === 0),
     hasLargeMembers: random.below(8) === 0,
+  };
+}
+
+export function groupProperties(plan: Plan): Properties {
+  const ofProtocol = (protocol: string): Properties => ({
+    [`group.${protocol}.min.session.timeout.ms`]: SESSION_TIMEOUT_MS,
+    [`group.${protocol}.session.timeout.ms`]: SESSION_TIMEOUT_MS,
+    [`group.${protocol}.min.heartbeat.interval.ms`]: HEARTBEAT_MS,
+    [`group.${protocol}.heartbeat.interval.ms`]: HEARTBEAT_MS,
+    [`group.${protocol}.assignment.interval.ms`]: plan.assignmentIntervalMs,
+  });
+  return {
+    ...ofProtocol("consumer"),
+    ...ofProtocol("streams"),
+    "group.min.session.timeout.ms": SESSION_TIMEOUT_MS,
+    "group.initial.rebalance.delay.ms": plan.initialDelayMs,
+    "group.consumer.assignors": "uniform,range,rack-aware",
+    "group.streams.initial.rebalance.delay.ms": plan.initialDelayMs,
+    "group.streams.num.standby.replicas": plan.standbyReplicas,
   };
 }

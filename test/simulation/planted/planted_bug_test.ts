@@ -5,6 +5,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { GROUP_BUGS } from "../groups/planted_bugs.ts";
+import { QUEUE_BUGS } from "../queues/planted_bugs.ts";
 import { SeedProcess } from "../run/seed_process.ts";
 import {
   CLUSTER_BUGS,
@@ -80,6 +81,17 @@ for (const bug of GROUP_BUGS) {
     assert.is.not(withBug(bug, source), source);
     const ofCommits = ["fenced_commit", "committed_offsets"];
     const known = ["single_owner", "membership", "convergence", ...ofCommits];
+    assert.ok(bug.caughtBy.length > 0);
+    assert.equal(bug.caughtBy.filter((name) => !known.includes(name)), []);
+  });
+}
+
+for (const bug of QUEUE_BUGS) {
+  test(`planted bugs: ${bug.name} fits its file, and names checkers of queues`, () => {
+    const source = readFileSync(new URL(bug.file, ROOT), "utf8");
+    assert.is.not(withBug(bug, source), source);
+    const ofClients = ["responses", "sessions", "handlers"];
+    const known = ["history", "deliveries", "start_offsets", "liveness", ...ofClients];
     assert.ok(bug.caughtBy.length > 0);
     assert.equal(bug.caughtBy.filter((name) => !known.includes(name)), []);
   });

@@ -31,18 +31,19 @@ SIMULATION
   --cluster    three nodes, replicas of each partition on all, and the network between
   --client     the model test of @odradek/client: random API calls on one or three nodes
   --groups     classic, consumer, mixed and streams groups on one or three nodes
+  --queues     share groups on one or three nodes
 
 MODE
   --seed N     one seed: a line for each event; the same lines each time
   --seeds N    N seeds, shared over the cores: a line for each, a summary last
   --planted    every planted bug, until a seed catches it: a line for each; with --seeds N at most
                N seeds for each of them, else 20, of --raft 4000, of --ring 2000, of --controllers
-               40, of --cluster 100, of --client and --groups 200
+               40, of --cluster 100, of --client, --groups and --queues 200
   --terms      of --cluster: clients on terms that promise less, until a seed shows what they cost,
                loss or doubles, as expected; with --seeds N in at most N seeds
   --bugs LIST  with --planted: only these, by their names
   --from SEED  the first seed of --seeds, --planted and --terms, else 1
-  --reactors N  of --node, --cluster and --groups: reactors per node, else 1 or 3 by the seed`;
+  --reactors N  of --node, --cluster, --groups and --queues: reactors per node, else 1 or 3`;
 
 /** Fault "configuration" if nothing can be made of it. */
 export function readArguments(argv: readonly string[]): Command {

@@ -14,6 +14,7 @@ import {
   RING_BUGS,
   TRANSACTION_BUGS,
 } from "../planted/mod.ts";
+import { QUEUE_BUGS } from "../queues/planted_bugs.ts";
 import type { Outcome, SeedOptions } from "./outcome.ts";
 
 export type Simulate = (seed: number, options?: SeedOptions) => Promise<Outcome>;
@@ -67,6 +68,12 @@ export const SIMULATIONS = {
   groups: {
     load: async () => (await import("../groups/simulation.ts")).simulateGroups,
     planted: GROUP_BUGS,
+    plantedSeeds: 200,
+    hasReactors: true,
+  },
+  queues: {
+    load: async () => (await import("../queues/simulation.ts")).simulateQueues,
+    planted: QUEUE_BUGS,
     plantedSeeds: 200,
     hasReactors: true,
   },
