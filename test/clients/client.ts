@@ -2,6 +2,7 @@
 
 import type { ClientGroups } from "./groups/scenarios.ts";
 import type { ClientSecurity } from "./security.ts";
+import type { ClientShare } from "./share/scenarios.ts";
 
 export interface Client {
   readonly name: string;
@@ -13,6 +14,8 @@ export interface Client {
   readonly transactions?: ClientTransactions | undefined;
   /** Absent: the library does not have the consumer group protocol (KIP-848), or is not tested. */
   readonly groups?: ClientGroups | undefined;
+  /** Absent: the library has no share consumer (KIP-932), or is not tested. */
+  readonly share?: ClientShare | undefined;
   /** Other ways to log in that its program has, beside a password over TLS. */
   readonly logins?: readonly ClientSecurity[];
   /** Into an empty folder. Tells the version. */
@@ -22,7 +25,7 @@ export interface Client {
 }
 
 /** A library whose records and transactions have other tests. */
-export type GroupsOnlyClient = Pick<Client, "name" | "install" | "groups">;
+export type GroupsOnlyClient = Pick<Client, "name" | "install" | "groups" | "share">;
 
 export interface ClientTransactions {
   /** Its reader hides only some of the aborted transactions. */

@@ -1,6 +1,6 @@
 // Installs real clients into temporary folders and runs each through the scenario, on a node of its
-// own, through its transactions and through the consumer group protocol. A client that cannot be
-// installed has failed.
+// own, through its transactions, the consumer group protocol and a share group. A client that
+// cannot be installed has failed.
 
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
@@ -16,9 +16,10 @@ import { nodeClients, ownClient } from "./node_clients.ts";
 import { javaClient, otherClients } from "./other_clients.ts";
 import { runScenario } from "./scenario.ts";
 import { BY_SCRAM } from "./security.ts";
+import { runShare } from "./share/scenarios.ts";
 import { TransactionsBesideKafka } from "./transactions_beside_kafka.ts";
 
-const PARTS = ["records", "transactions", "groups"] as const;
+const PARTS = ["records", "transactions", "groups", "share"] as const;
 
 interface Options {
   readonly records: number;
@@ -53,8 +54,11 @@ async function main(): Promise<number> {
   const reactors = Number(values.reactors);
   const features = values.features?.split(",").map((name) => oneOf(GROUP_FEATURES, name));
   const groups = { broker: brokerOf(values.of), kafka: values.kafka, reactors, features };
-  if ((groups.broker === "Kafka" || features !== undefined) && parts.join() !== "groups") {
-    throw unusable("--of kafka and --features need --only groups");
+  if (features !== undefined && parts.join() !== "groups") {
+    throw unusable("--features needs --only groups");
+  }
+  if (groups.broker === "Kafka" && parts.some((part) => part !== "groups" && part !== "share")) {
+    throw unusable("--of kafka needs --only with groups, share or both");
   }
   const all = [...nodeClients, ownClient, javaClient(values.kafka), ...otherClients];
   const wanted = all.filter((client) =>
@@ -85,7 +89,7 @@ function oneOf<T extends string>(names: readonly T[], name: string): T {
 }
 
 function hasPart(client: Client | GroupsOnlyClient, part: (typeof PARTS)[number]): boolean {
-  if (part === "groups") return client.groups !== undefined;
+  if (part === "groups" || part === "share") return client[part] !== undefined;
   return "command" in client && (part === "records" || client.transactions !== undefined);
 }
 
@@ -101,6 +105,10 @@ async function tryOne(client: Client | GroupsOnlyClient, options: Options) {
     if (options.parts.includes("groups") && client.groups !== undefined) {
       const outcomes = await runGroups(client.groups, folder, options.groups);
       done.push(`consumer protocol: ${outcomes.join(", ")}`);
+    }
+    if (options.parts.includes("share") && client.share !== undefined) {
+      const steps = await runShare(client.share, folder, options.groups);
+      done.push(`share group: ${steps.join(", ")}`);
     }
     const seconds = ((performance.now() - beganMs) / 1000).toFixed(0);
     return { isWell: true, text: `${client.name} ${version}: ${done.join(", ")} (${seconds} s)` };

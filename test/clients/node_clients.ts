@@ -59,6 +59,13 @@ export const ownClient: GroupsOnlyClient = {
     command: () => [process.execPath, ...process.execArgv, join(programs, "odradek_member.ts")],
     matchesPatterns: true,
   },
+  share: {
+    command: () => [
+      process.execPath,
+      ...process.execArgv,
+      join(programs, "..", "share", "odradek_worker.ts"),
+    ],
+  },
 };
 
 function programCommand(program: string): (folder: string) => readonly string[] {

@@ -67,14 +67,15 @@ function python(
 function go(
   name: string,
   module: string,
-  { file, transactions, groups, mayRepeat = false }: {
+  { file, transactions, groups, share, mayRepeat = false }: {
     readonly file: string;
     readonly transactions?: string;
     readonly groups?: Omit<ClientGroups, "command"> & { readonly file: string };
+    readonly share?: string;
     readonly mayRepeat?: boolean;
   },
 ): Client {
-  const files = [file, transactions, groups?.file].filter((one) => one !== undefined);
+  const files = [file, transactions, groups?.file, share].filter((one) => one !== undefined);
   const run = (wanted: string) => (folder: string) => [join(folder, basename(wanted, ".go"))];
   return {
     name,
@@ -96,6 +97,7 @@ function go(
     command: run(file),
     transactions: transactions === undefined ? undefined : { command: run(transactions) },
     groups: groups && { ...groups, command: run(groups.file) },
+    share: share === undefined ? undefined : { command: run(share) },
   };
 }
 
@@ -112,7 +114,8 @@ export function javaClient(peer: string): Client & { readonly groups: ClientGrou
       if (!existsSync(peer)) throw new Error(missingKafka(peer));
       classpath = (await runCommand(peer, ["classpath"])).trim();
       const flags = [...QUICK_JAVA.map((flag) => `-J${flag}`), "-cp", classpath, "-d", folder];
-      const sources = ["JavaClient.java", "JavaTransactions.java", "JavaMember.java"].map(program);
+      const sources = ["Client", "Transactions", "Member", "Worker"]
+        .map((name) => program(`Java${name}.java`));
       await runCommand("javac", [...flags, ...sources]);
       return /kafka-clients-([\d.]+)\.jar/.exec(
         await runCommand("bash", ["-c", `ls -d ${classpath.replaceAll(":", " ")}`]),
@@ -121,6 +124,7 @@ export function javaClient(peer: string): Client & { readonly groups: ClientGrou
     command: run("JavaClient"),
     transactions: { command: run("JavaTransactions") },
     groups: { command: run("JavaMember") },
+    share: { command: run("JavaWorker") },
   };
 }
 
@@ -146,6 +150,7 @@ export const otherClients: readonly Client[] = [
     transactions: "franz_go_transactions.go",
     // A GroupTransactSession reports only the first revocation between two transactions.
     groups: { file: "franz_go_member.go", lacksCallbacks: ["transactions"] },
+    share: "franz_go_worker.go",
   }),
   go("sarama", "github.com/IBM/sarama@v1.61.1", {
     file: "sarama.go",
