@@ -13,6 +13,7 @@ import { CLIENT_CHECKS } from "./tools/client_checks.ts";
 import { checkThreeNodes } from "./tools/cluster/check.ts";
 import { FILE_CHECKS } from "./tools/file_checks.ts";
 import { checkServed } from "./tools/served.ts";
+import { SHARE_CHECKS } from "./tools/share_checks.ts";
 import { type Tools, toolsIn } from "./tools/tools.ts";
 
 interface Tally {
@@ -53,7 +54,9 @@ async function checkNode(tools: Tools, reactors: string, tally: Tally): Promise<
   const bench: Bench = { tools, address: node.address, port, folder, dataDir };
   const at = { title: `${reactors} ${reactors === "1" ? "reactor" : "reactors"}`, tally };
   try {
-    for (const check of CLIENT_CHECKS) await run(check.name, () => check.run(bench), at);
+    for (const check of [...CLIENT_CHECKS, ...SHARE_CHECKS]) {
+      await run(check.name, () => check.run(bench), at);
+    }
     const code = await node.stop();
     await run(
       "a node that is told to stop does so in order",

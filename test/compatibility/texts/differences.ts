@@ -114,10 +114,7 @@ const BROKER_SETTINGS = namesOf(`allow.everyone.if.no.acl.found sasl.enabled.mec
   log.remote.copy.lag.bytes log.remote.copy.lag.ms max.decompressed.message.bytes
   sasl.oauthbearer.allow.unverified.audience
   sasl.oauthbearer.allow.unverified.issuer`);
-const OTHER_APIS = namesOf(`ShareGroupHeartbeat ShareGroupDescribe
-  DescribeShareGroupOffsets
-  AlterShareGroupOffsets DeleteShareGroupOffsets
-  UnregisterController TxnOffsetCommit
+const OTHER_APIS = namesOf(`UnregisterController TxnOffsetCommit
   StreamsGroupHeartbeat StreamsGroupDescribe StreamsGroupTopologyDescriptionUpdate`);
 
 const UNLISTED = /^console-consumer-N(?: |$)|'console-consumer-N'/;
@@ -269,6 +266,8 @@ export const DIFFERENCES: readonly Difference[] = [
       line.replace("versions 7-30", "versions 7-33")
         .replace(/(metadata\.version .*MaxVersion: )4\.3-IV0/, "$14.4-IV2")
         .replace(/(share\.version .*MaxVersion: )1(.*Level: )1/, "$12$22")
+        .replace("DeleteGroups(42): 0 to 2 [usable: 2]", "DeleteGroups(42): 0 to 3 [usable: 3]")
+        .replace(/^\tDeleteShareGroupOffsets\(92\).*\]$/, "$&,")
         .replace("ApiVersions(18): 0 to 4 [usable: 4]", "ApiVersions(18): 0 to 5 [usable: 5]")
     ),
   },
@@ -291,9 +290,8 @@ export const DIFFERENCES: readonly Difference[] = [
     without: [...BROKER_SETTINGS.map((name) => `  ${name}=`), "  odradek."],
   },
   {
-    ours: "Requests for unimplemented features are UNSUPPORTED.",
-    reason: "Share groups are not implemented. The recording predates Kafka 4.4, which adds " +
-      "requests and versions.",
+    ours: "The APIs and versions of Kafka 4.4 are listed; UnregisterController is UNSUPPORTED.",
+    reason: "The recordings come from Kafka 4.3.",
     files: "broker-api-versions",
     without: OTHER_APIS.map((name) => `\t${name}(`),
   },

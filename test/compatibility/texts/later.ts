@@ -8,10 +8,7 @@ export const LATER: Readonly<Record<string, string>> = {
   "`consume` with `group.protocol=consumer`, and the records that it leaves":
     "kafka-console-consumer-group-848 kafka-dump-log-offsets-1",
   "a tool that lists groups of all types": "kafka-groups-list",
-  "share groups": `
-    kafka-console-share-consumer kafka-dump-log-offsets-2 kafka-share-groups-describe
-    kafka-share-groups-list kafka-share-groups-members kafka-share-groups-reset
-    kafka-share-groups-state`,
+  "the records of a share group in `__consumer_offsets`": "kafka-dump-log-offsets-2",
   "transactions":
     "kafka-dump-log-transactions-0 kafka-dump-log-transactions-1 kafka-dump-log-transactions-2",
   "multi-node clusters": `

@@ -51,6 +51,8 @@ export const ORDER: readonly string[] = `
   kafka-configs-describe-broker-all kafka-configs-alter-quota kafka-configs-alter-client-default
   kafka-configs-alter-ip kafka-configs-alter-group kafka-configs-describe-quota
   kafka-configs-describe-clients kafka-configs-describe-ips kafka-configs-describe-group
+  kafka-console-share-consumer kafka-share-groups-list kafka-share-groups-describe
+  kafka-share-groups-state kafka-share-groups-members kafka-share-groups-reset
   kafka-configs-alter-user-scram kafka-configs-alter-user-scram-one kafka-configs-describe-users
   kafka-configs-delete-scram kafka-acls-add kafka-acls-add-consumer kafka-acls-add-deny-prefixed
   kafka-acls-add-bad-operation kafka-acls-list kafka-acls-list-topic kafka-acls-list-principal

@@ -28,7 +28,8 @@ const ON_ONE_NODE: readonly (readonly [RegExp, string])[] = [
   [/--replication-factor\n3/, "--replication-factor\n1"],
   [/--replica-assignment\n1:2,2:3/, "--replica-assignment\n1,1"],
   [/--broker-list\n[\d,]+/, "--broker-list\n1"],
-  [/--timeout-ms\n\d+/, "--timeout-ms\n1500"],
+  // A share consumer keeps its timeout: it gets its partitions only with a later heartbeat.
+  [/(?<!--group\nsg\n.*)--timeout-ms\n\d+/s, "--timeout-ms\n1500"],
   [/max\.block\.ms=\d+/, "max.block.ms=500"],
 ];
 

@@ -63,6 +63,9 @@ export const VIEWS: Readonly<Record<string, View>> = {
     ...head(Infinity)(text),
     out: [...new Set(text.out)].sort(),
   }),
+  "kafka-console-share-consumer": countOnly,
+  // The lags depend on the partition that was read first.
+  "kafka-share-groups-describe": figures,
   "kafka-get-offsets-max-timestamp": figures,
   "kafka-get-offsets-all": figures,
   "kafka-log-dirs": figures,

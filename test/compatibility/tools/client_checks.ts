@@ -126,7 +126,7 @@ function topics({ tools, address }: Bench, ...args: readonly string[]): Promise<
   return tools.kafka("kafka-topics", ["--bootstrap-server", address, ...args]);
 }
 
-async function succeeds(running: Promise<Ended>): Promise<Ended> {
+export async function succeeds(running: Promise<Ended>): Promise<Ended> {
   const ended = await running;
   assert.is(ended.code, 0, `${ended.output}${ended.errors}`);
   return ended;
