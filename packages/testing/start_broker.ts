@@ -30,7 +30,15 @@ import { TestTransport } from "./test_transport.ts";
  * Starts a broker, and resolves when it is ready for clients. Throws Fault "configuration" for
  * invalid options, and Fault "in use" if the port is taken.
  */
-export async function startBroker(options: TestBrokerOptions = {}): Promise<TestBroker> {
+export function startBroker(options: TestBrokerOptions = {}): Promise<TestBroker> {
+  return startBrokerWith(options, promptFetches);
+}
+
+/** Not public. `adapt` replaces the wrapper that shortens the wait of fetches. */
+export async function startBrokerWith(
+  options: TestBrokerOptions,
+  adapt: (endpoint: Endpoint) => Endpoint,
+): Promise<TestBroker> {
   const { port = 0, topics = [], config = {}, clock = new TestClock(), log } = options;
   checkNames(options, NAMES, "startBroker()");
   checkTopics(topics);
@@ -44,7 +52,7 @@ export async function startBroker(options: TestBrokerOptions = {}): Promise<Test
   let node: ComposedNode<OneThread> | undefined;
   try {
     const interpose = (endpoint: Endpoint): Endpoint =>
-      faults.interpose(heldShareRequests(promptFetches(endpoint), clock));
+      faults.interpose(heldShareRequests(adapt(endpoint), clock));
     node = await compose({ transport, clock: guarded, interpose, failure, config, security, log });
     await node.start();
     if (topics.length > 0) {

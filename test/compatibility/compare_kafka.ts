@@ -7,6 +7,7 @@ import { existsSync } from "node:fs";
 import { basename, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
+import { reason } from "@odradek/base";
 import {
   freePort,
   removeFolder,
@@ -17,8 +18,10 @@ import {
 import { PEER_SCRIPTS, scriptsFor } from "../kafka/launcher.ts";
 import { compareControllers } from "./controllers.ts";
 import { controllerOf, startKafka } from "./kafka_beside.ts";
+import { record } from "./replay/recordings.ts";
 import { DIFFERENT, SCENARIOS, SECURED, TRANSACTIONS } from "./scenarios.ts";
 import { startSecuredPair } from "./secured_pair.ts";
+import { SHARE_SCENARIOS, shareSetsOf } from "./share_scenarios.ts";
 import { setTransactionVersion, TRANSACTION_VERSION_MAX } from "./transaction_version.ts";
 
 /** Security features that are not built: a node refuses to start with them. */
@@ -38,47 +41,85 @@ async function main(): Promise<number> {
     options: {
       peers: { type: "string", default: PEER_SCRIPTS },
       reactors: { type: "string", default: TEST_REACTORS },
+      record: { type: "boolean", default: false },
       secure: { type: "boolean", default: false },
       theirs: { type: "string" },
     },
   });
+  const named = positionals.flatMap((name) => name === "share" ? SHARE_SCENARIOS : [name]);
+  if (values.record) return await recordShare(values, named.length > 0 ? named : SHARE_SCENARIOS);
   const compare = join(values.peers, "compare");
   if (!existsSync(compare)) {
     console.error(`Needs the scenario runner ${compare}: pass its folder with --peers`);
     return 1;
   }
   if (values.secure) return await compareSecured(values.peers, positionals);
-  const settings = (await run(compare, ["--settings"], false)).output.split("\n")
+  const names = named.length > 0 ? named : [...SCENARIOS, ...SHARE_SCENARIOS];
+  const general = names.filter((name) => !SHARE_SCENARIOS.includes(name));
+  const problems = general.length > 0 ? await compareGeneral(values, general) : [];
+  for (const set of shareSetsOf(names)) {
+    await using pair = await startPair(values, set.settings);
+    problems.push(...await compareScenarios(values.peers, pair, set.names));
+  }
+  return report(names, problems);
+}
+
+interface Options {
+  readonly peers: string;
+  readonly reactors: string;
+  /** The address of a running Kafka. Default: one is started. */
+  readonly theirs?: string | undefined;
+}
+
+async function compareGeneral(options: Options, names: readonly string[]): Promise<Problem[]> {
+  const { peers } = options;
+  const settings = (await run(join(peers, "compare"), ["--settings"], false)).output.split("\n")
     .filter((line) => line.includes("="));
-  await using kafka = values.theirs === undefined
-    ? await startKafka(scriptsFor(values.peers), { settings })
-    : undefined;
-  const theirs = values.theirs ?? kafka?.address ?? "";
-  const dataDir = await temporaryFolder("compare");
+  await using pair = await startPair(options, settings);
+  // Controllers are compared first, before the scenarios change the metadata.
+  const differences = SCENARIOS.every((name) => names.includes(name))
+    ? await compareControllers(controllerOf(pair.ours), controllerOf(pair.theirs))
+    : [];
+  const problems = await compareScenarios(peers, pair, names);
+  const transactional = names.filter((name) => TRANSACTIONS.includes(name));
+  if (transactional.length > 0) {
+    problems.push(...await compareOlderLevels(peers, pair, transactional));
+  }
+  return [...problems, ...differences.map((text) => ({ scenario: "controllers", text }))];
+}
+
+async function startPair(
+  options: Options,
+  settings: readonly string[],
+): Promise<Addresses & AsyncDisposable> {
+  await using stack = new AsyncDisposableStack();
+  const theirs = options.theirs ??
+    stack.use(await startKafka(scriptsFor(options.peers), { settings })).address;
+  const dataDir = stack.adopt(await temporaryFolder("compare"), removeFolder);
   const own = settings.filter((line) => !SECURITY.test(line));
   const node = await startProcess({
     port: await freePort(),
     dataDir,
-    overrides: [...own, ...OF_KAFKA, `odradek.reactors=${values.reactors}`],
+    overrides: [...own, ...OF_KAFKA, `odradek.reactors=${options.reactors}`],
   });
-  try {
-    const names = positionals.length > 0 ? positionals : SCENARIOS;
-    // First, while both are as they have begun.
-    const differences = positionals.length > 0
-      ? []
-      : await compareControllers(controllerOf(node.address), controllerOf(theirs));
-    const addresses = { ours: node.address, theirs };
-    const problems = await compareScenarios(values.peers, addresses, names);
-    const transactional = names.filter((name) => TRANSACTIONS.includes(name));
-    if (transactional.length > 0) {
-      problems.push(...await compareOlderLevels(values.peers, addresses, transactional));
-    }
-    const ofControllers = differences.map((text) => ({ scenario: "controllers", text }));
-    return report(names, [...problems, ...ofControllers]);
-  } finally {
-    await node.stop();
-    await removeFolder(dataDir);
+  stack.defer(async () => void await node.stop());
+  return Object.assign(stack.move(), { ours: node.address, theirs });
+}
+
+/** Rewrites the recordings that `replay/share_test.ts` compares with. */
+async function recordShare(options: Options, names: readonly string[]): Promise<number> {
+  const problems: Problem[] = names.filter((name) => !SHARE_SCENARIOS.includes(name))
+    .map((scenario) => ({ scenario, text: "only the scenarios in share/ can be recorded" }));
+  for (const { settings, names: some } of shareSetsOf(names)) {
+    await using kafka = options.theirs === undefined
+      ? await startKafka(scriptsFor(options.peers), { settings })
+      : undefined;
+    await Promise.all(some.map((scenario) =>
+      record(scenario, options.theirs ?? kafka?.address ?? "")
+        .catch((error: unknown) => problems.push({ scenario, text: reason(error) }))
+    ));
   }
+  return report(names, problems);
 }
 
 /** The scenarios with logins, ACLs, tokens and quotas. */
@@ -163,8 +204,9 @@ interface Printed {
   readonly steps: readonly string[];
 }
 
-/** A step whose only differences are in status details, which are free text like error messages. */
-const OTHER_WORDING = /^ {3}(\S[^:\n]*): .*\n(?: {6}\S+\.statusDetail: .*\n)+(?! {6})/gm;
+/** A step whose only differences are in fields that hold free text, like error messages. */
+const OTHER_WORDING =
+  /^ {3}(\S[^:\n]*): .*\n(?: {6}\S+\.(?:statusDetail|acknowledgeErrorMessage): .*\n)+(?! {6})/gm;
 
 export function parse(output: string): Printed[] {
   const printed: (Printed & { readonly steps: string[] })[] = [];

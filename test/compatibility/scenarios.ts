@@ -1,18 +1,15 @@
 // The scenarios that are compared, and the cases in which a node means to answer otherwise than
 // Kafka. A case that is not here must pass; one that is here must not.
 
-export interface DifferentCase {
-  /** File of the scenario, without its suffix. */
-  readonly scenario: string;
-  readonly case: string;
-  readonly because: string;
-}
+import type { DifferentCase } from "./different_case.ts";
+import { SHARE_DIFFERENCES } from "./share_differences.ts";
 
 const METADATA_VERSIONS = 14;
 const MADE_AT_ONCE = "a topic that is made is told once it is there: kafkajs gives up others";
 
 /** It is better so. */
 export const DIFFERENT: readonly DifferentCase[] = [
+  ...SHARE_DIFFERENCES,
   ...[
     ["security/logins", "SCRAM: wrong password, unknown user [m=SCRAM-SHA-256]"],
     ["security/logins", "SCRAM: wrong password, unknown user [m=SCRAM-SHA-512]"],
@@ -107,6 +104,7 @@ export const SECURED: readonly string[] = [
   "security/authorized_operations",
   "security/denied_topics",
   "security/denied_groups",
+  "security/denied_share_groups",
   "security/denied_transactions",
   "security/denied_cluster",
 ];
