@@ -51,8 +51,8 @@ async function acknowledge(
   if (epoch === OPENING_EPOCH) {
     throw new Refusal("INVALID_SHARE_SESSION_EPOCH", "Only ShareFetch can open a share session");
   }
-  const session = await services.shareSessions.resume(member, epoch);
   const listed = listedPartitions(request);
+  const session = await services.shareSessions.resume(member, epoch);
   if (services.ownerOf !== undefined) {
     countOwner(
       services,

@@ -49,8 +49,8 @@ interface IncomingShareFetch extends IncomingShare {
 const NO_ERROR = errors.NONE.code;
 const NO_RECORDS = new Uint8Array(0);
 const NOT_FETCHED = nothingAcquired("read");
-/** Further unknown or unauthorized partitions leave a session, which limits its memory. */
-const INVALID_PARTITIONS_MAX = 1000;
+/** A session does not keep further partitions that do not exist, which limits its memory. */
+const UNKNOWN_PARTITIONS_MAX = 1000;
 /** About the size of a partition's fields in a response, for quotas. */
 const PARTITION_BYTES = 60;
 
@@ -61,7 +61,8 @@ export function shareFetchEndpoint(all: ShareServices): Endpoint {
     readsInPlace: true,
     handle(request, context) {
       const { member } = incomingShare(services, request, context);
-      return shareFetch({ services, context, member, request, listed: listedPartitions(request) });
+      const listed = listedPartitions(request, request.forgottenTopicsData);
+      return shareFetch({ services, context, member, request, listed });
     },
     refuse: (_, { code, detail }) => ({
       errorCode: code,
@@ -82,6 +83,7 @@ async function shareFetch(fetch: IncomingShareFetch): Promise<ShareFetchResponse
     ? openSession(fetch, hasAcknowledgements)
     : services.shareSessions.resume(fetch.member, epoch));
   if (epoch > OPENING_EPOCH) updateSession(fetch, session);
+  dropUnknown(fetch, session);
   const acquires = epoch !== CLOSING_EPOCH && !isRenewAck;
   if (acquires) checkAcquireMode(request);
   const acknowledging = hasAcknowledgements ? acknowledgeAll(fetch, listed, isRenewAck) : [];
@@ -154,6 +156,17 @@ function updateSession(fetch: IncomingShareFetch, session: ShareSession): void {
   fetch.services.shareSessions.forget(session, forgotten);
 }
 
+/** Keeps the newest, which have not been reported yet. */
+function dropUnknown({ services, listed }: IncomingShareFetch, session: ShareSession): void {
+  if (listed.length === 0 || session.partitions.size <= UNKNOWN_PARTITIONS_MAX) return;
+  const { topics } = services.image();
+  const isUnknown = ({ topicId, partition }: PartitionRef): boolean =>
+    topics.get(topicId)?.partitions[partition] === undefined;
+  const unknown = [...session.partitions.values()].filter(isUnknown);
+  for (const one of unknown.slice(0, -UNKNOWN_PARTITIONS_MAX))
+    session.partitions.delete(idKeyOf(one));
+}
+
 /** The request keeps the leases of the records until the response is sent. */
 async function acquire(
   fetch: IncomingShareFetch,
@@ -200,16 +213,14 @@ function topicsOf(
   const topics = new TopicResponses<PartitionResponse>();
   const unreported = new Map<string, ListedPartition>();
   for (const one of acknowledged) unreported.set(idKeyOf(one), one);
-  let invalid = 0;
   for (const part of parts) {
-    const { entry, call } = part;
+    const { entry } = part;
     const outcome = unlessRevoked(part.outcome);
     const hasRecords = !isRefused(outcome) && outcome.lease !== undefined;
     const wasRead = isRefused(outcome) || outcome.status === "read" || outcome.status === "deleted";
     if (!(hasRecords || isRefused(outcome) || (entry.mustReport && wasRead))) continue;
     const key = idKeyOf(entry);
     entry.mustReport = isRefused(outcome);
-    if (call === undefined && ++invalid > INVALID_PARTITIONS_MAX) session.partitions.delete(key);
     entry.wasServed ||= hasRecords;
     if (hasRecords && parts.length > 1 && session.partitions.delete(key)) {
       session.partitions.set(key, entry);

@@ -4,7 +4,7 @@ import { allowAll, ClientQuotas, UsageTable } from "@odradek/network";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { denying } from "../testing/requests.ts";
-import { GROUP_ID, ShareBench, summaryOf } from "../testing/share/share_bench.ts";
+import { GROUP_ID, ShareBench, summaryOf, TOPIC_ID } from "../testing/share/share_bench.ts";
 
 const test = suite("requests/share_fetch");
 
@@ -101,10 +101,19 @@ test("the waiting fetch of a replaced session acquires nothing", async () => {
   assert.equal((await bench.settle(Promise.all([stale, current]))).map(summaryOf), ["", "0"]);
 });
 
-test("a session keeps a limited number of unknown partitions", async () => {
+test("a session keeps a limited number of unknown partitions, however a fetch ends", async () => {
+  const renewal = { isRenewAck: true, minBytes: 0, maxBytes: 0, maxRecords: 0 };
+  for (const draft of [{}, renewal, { shareAcquireMode: 7 }]) {
+    const bench = await ShareBench.open();
+    await bench.member("a", [...Array(3000).keys()]).fetch(draft);
+    assert.is(bench.sessions.totals().shareSessionPartitions, 1001);
+  }
+});
+
+test("a request that lists too many partitions is rejected", async () => {
   const bench = await ShareBench.open();
-  await bench.member("a", [...Array(3000).keys()]).fetch();
-  assert.is(bench.sessions.totals().shareSessionPartitions, 1001);
+  const forgottenTopicsData = [{ topicId: TOPIC_ID, partitions: Array(100_000).fill(1) }];
+  assert.is(await bench.member("a").fetch({ forgottenTopicsData }), "INVALID_REQUEST");
 });
 
 test.run();

@@ -41,6 +41,8 @@ export interface ListedPartition extends AcknowledgeCall {
 }
 
 const MEMBER_ID_LENGTH_MAX = 36;
+/** Limits the time for which one request blocks a reactor. */
+const LISTED_MAX = 100_000;
 /** The first version that can renew locks (KIP-1222). */
 const RENEW_SINCE = 2;
 
@@ -66,8 +68,23 @@ export function lockDurationOf({ services, member }: IncomingShare): number {
   return shareGroupConfig(services.config, services.image(), member.groupId).lockDurationMs;
 }
 
-/** A partition that is listed twice gets the acknowledgements of both entries. */
-export function listedPartitions({ topics }: ShareRequest): ListedPartition[] {
+/**
+ * A partition that is listed twice gets the acknowledgements of both entries. Refuses a request
+ * with too many entries.
+ */
+export function listedPartitions(
+  { topics }: ShareRequest,
+  forgotten: readonly { readonly partitions: readonly unknown[] }[] = [],
+): ListedPartition[] {
+  let count = 0;
+  for (const { partitions } of topics) count += partitions.length;
+  for (const { partitions } of forgotten) count += partitions.length;
+  if (count > LISTED_MAX) {
+    throw new Refusal(
+      "INVALID_REQUEST",
+      `Too many partitions: ${count}, the limit is ${LISTED_MAX}`,
+    );
+  }
   const listed: (ListedPartition & { batches: AcknowledgementBatch[] })[] = [];
   for (const { topicId, partitions } of topics) {
     for (const { partitionIndex: partition, acknowledgementBatches } of partitions) {

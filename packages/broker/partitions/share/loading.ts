@@ -18,6 +18,8 @@ export interface WriteEpochs {
 export interface LoadedShareState {
   readonly epochs: WriteEpochs;
   readonly records: InFlightRecords;
+  /** The start offset at the share coordinator is at least this. */
+  readonly storedStartOffset: number;
 }
 
 export const NOT_LEADER: Refused = { refused: "NOT_LEADER_OR_FOLLOWER" };
@@ -49,7 +51,8 @@ export async function loadState(
     const written = await stateClient.write({ ...ref, ...epochs, ...changes });
     if (isRefused(written)) return clientErrorOf(written);
   }
-  return { epochs, records: InFlightRecords.load({ ...stored, startOffset }, deliveryCountLimit) };
+  const records = InFlightRecords.load({ ...stored, startOffset }, deliveryCountLimit);
+  return { epochs, records, storedStartOffset: startOffset };
 }
 
 interface Reset {

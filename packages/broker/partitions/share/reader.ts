@@ -20,6 +20,7 @@ import type { OffsetSpan } from "./state/ranges.ts";
 import {
   fairShare,
   freeCapacity,
+  furthestEnd,
   nextOffsetOf,
   orderedWindowEnd,
   WINDOW_FULL,
@@ -162,7 +163,10 @@ export class ShareReader {
     } else {
       const capacity = freeCapacity(ranges, config);
       if (capacity > 0) recordsMax = Math.min(recordsMax, capacity);
-      else endOffset = Math.min(endOffset, ranges.endOffset);
+      endOffset = Math.min(
+        endOffset,
+        capacity > 0 ? furthestEnd(ranges, config) : ranges.endOffset,
+      );
     }
     return {
       recordsMax,

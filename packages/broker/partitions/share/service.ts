@@ -21,7 +21,10 @@ export interface AcquireOptions extends ShareMember {
   readonly batchSize: number;
   /** Limits each partition. */
   readonly bytesMax: number;
-  /** Whether the first batch may exceed `bytesMax`, because the response has no records yet. */
+  /**
+   * Whether the response has no records yet. Only then may the first batch exceed `bytesMax`, and
+   * the call wait for the disk.
+   */
   readonly minOneBatch: boolean;
   /** Whether the request has made this call before. It then gets the error of a failed load. */
   readonly isRetry: boolean;

@@ -36,6 +36,7 @@ export interface SharePartitionOptions {
 export interface ShareHandover {
   readonly groupId: string;
   readonly epochs: WriteEpochs;
+  readonly storedStartOffset: number;
   readonly records: InFlightHandover;
   readonly members: readonly string[];
 }
@@ -156,16 +157,22 @@ export class SharePartition implements Watcher, Waitable {
   /** It must be movable, and have no write pending. Undefined if it is not loaded. */
   handOver(): ShareHandover | undefined {
     if (this.#driver === undefined) return undefined;
-    const { epochs, records } = this.#driver;
+    const { epochs, storedStartOffset, records } = this.#driver;
     const nowMs = this.#options.context.clock.monotonic();
     const members = [...this.#members.keys()];
-    return { groupId: this.groupId, epochs, records: records.handOver(nowMs), members };
+    return {
+      groupId: this.groupId,
+      epochs,
+      storedStartOffset,
+      records: records.handOver(nowMs),
+      members,
+    };
   }
 
-  resume({ epochs, records, members }: ShareHandover): void {
+  resume({ epochs, storedStartOffset, records, members }: ShareHandover): void {
     for (const memberId of members) this.#members.set(memberId, true);
     const nowMs = this.#options.context.clock.monotonic();
-    this.#start({ epochs, records: InFlightRecords.resume(records, nowMs) });
+    this.#start({ epochs, storedStartOffset, records: InFlightRecords.resume(records, nowMs) });
   }
 
   close(): void {

@@ -164,7 +164,9 @@ export class SharePartitions implements ShareService {
       const share = this.#table.get(partition)?.get(groupId) ?? this.#add(partition, groupId);
       const result = share.acquire(options);
       if (result instanceof Promise) {
-        return this.#access.attempt(partition, () => result.then(() => DONE));
+        const prepared = this.#access.attempt(partition, () => result.then(() => DONE));
+        // The locks of earlier partitions are running, so their records must not wait for the disk.
+        return options.minOneBatch ? prepared : nothingAcquired("blocked");
       }
       const { traffic } = partition;
       if (!options.isRetry) traffic.shareFetchRequests++;

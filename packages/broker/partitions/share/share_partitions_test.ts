@@ -263,6 +263,33 @@ test("a read that fails locks nothing", async () => {
   assert.is(await a.fetch(), "2-3");
 });
 
+test("locked records do not wait for the slow read of another partition", async () => {
+  const bench = await ShareBench.open({}, 2);
+  const a = bench.member("a", [0, 1]);
+  await a.fetch();
+  await a.fetch();
+  for (const partition of [0, 1]) await bench.produce(1, { partition });
+  bench.owned.find(TOPIC_ID, 1).log.withBatches = () => new Promise<void>(() => undefined);
+  assert.is(await a.fetch(), "0");
+});
+
+test("a huge batch is cut, so that its stored ranges fit in a snapshot", async () => {
+  const bench = await ShareBench.open();
+  await bench.produce(40_000);
+  const a = bench.member("a");
+  assert.is(await a.fetch(), "0-32767");
+  assert.is(await a.fetch({ acks: "accept 0-32767" }), "32768-39999");
+});
+
+test("a re-created group is noticed even before the first write", async () => {
+  const bench = await ShareBench.open();
+  await bench.produce(3);
+  bench.store.initialize(FIRST_PARTITION, { startOffset: 3 });
+  await bench.member("a").fetch();
+  bench.store.initialize(FIRST_PARTITION, { startOffset: 0 });
+  assert.is(await bench.member("b").fetch(WAIT), "0-2");
+});
+
 test("a move carries locks with their remaining time, and delivery counts", async () => {
   const { bench, a, b } = await acquired(3);
   await a.acknowledge("release 0");

@@ -47,6 +47,7 @@ const FENCING = new Set<Refused["refused"]>([
 export class StateDriver {
   readonly records: InFlightRecords;
   readonly epochs: WriteEpochs;
+  storedStartOffset: number;
   readonly #options: StateDriverOptions;
   readonly #closing = new AbortController();
   #isClosed = false;
@@ -55,16 +56,18 @@ export class StateDriver {
   #current: Write | undefined;
   #hasFailed = false;
   #isVerifying = false;
-  /** The stored start offset is at least this. */
-  #storedStartOffset = 0;
   #deadLetterWrites = 0;
   /** One timer serves all locks. Acknowledging leaves it set, since that is cheaper. */
   #timer: Timer | undefined;
   #timerDueMs = NEVER;
 
-  constructor({ records, epochs }: LoadedShareState, options: StateDriverOptions) {
+  constructor(
+    { records, epochs, storedStartOffset }: LoadedShareState,
+    options: StateDriverOptions,
+  ) {
     this.records = records;
     this.epochs = epochs;
+    this.storedStartOffset = storedStartOffset;
     this.#options = options;
     this.#setTimer(records.nextDueMs);
     for (const range of records.deadLetters) this.#writeDeadLetters(range);
@@ -121,7 +124,7 @@ export class StateDriver {
     if (this.#isVerifying) return;
     const { context, ref, fenced } = this.#options;
     const { leaderEpoch, stateEpoch } = this.epochs;
-    const startOffset = this.#storedStartOffset;
+    const startOffset = this.storedStartOffset;
     this.#isVerifying = true;
     void context.stateClient.read({ ...ref, leaderEpoch }).then((stored) => {
       this.#isVerifying = false;
@@ -198,7 +201,7 @@ export class StateDriver {
       this.#setTimer(context.clock.monotonic() + RETRY_BACKOFF_MS);
     } else {
       const event = this.#event();
-      this.#storedStartOffset = changes.startOffset;
+      this.storedStartOffset = changes.startOffset;
       for (const range of this.records.commitWrite(event)) this.#writeDeadLetters(range);
       if (event.config.backoffMs > 0) this.#setTimer(this.records.nextDueMs);
       this.#settle(write, DONE);

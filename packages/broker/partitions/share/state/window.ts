@@ -9,10 +9,16 @@ export type WindowConfig = Pick<ShareGroupConfig, "maxRecordLocks" | "isFair" | 
 export const WINDOW_FULL = Number.POSITIVE_INFINITY;
 
 /**
- * Limits the distance from the start offset if only open records count. The share coordinator
- * stores up to one range per offset, and a snapshot of them must fit in a record batch.
+ * Limits the distance from the start offset where the window does not: if only open records count,
+ * or a batch is huge. The share coordinator stores up to one range per offset, and a snapshot of
+ * them must fit in a record batch.
  */
-const FAIR_DISTANCE_MAX = 32_768;
+const DISTANCE_MAX = 32_768;
+
+/** No new offset is acquired from here on. */
+export function furthestEnd(ranges: RangeList, config: WindowConfig): number {
+  return ranges.startOffset + Math.max(config.maxRecordLocks, DISTANCE_MAX);
+}
 
 /** The number of new records that the window admits; not positive if it is full. */
 export function freeCapacity(ranges: RangeList, config: WindowConfig): number {
@@ -23,7 +29,7 @@ export function freeCapacity(ranges: RangeList, config: WindowConfig): number {
   for (const range of ranges.all) {
     if (range.deliveryCount > 0 && !isDone(range.state)) open += sizeOf(range);
   }
-  return Math.min(maxRecordLocks - open, Math.max(maxRecordLocks, FAIR_DISTANCE_MAX) - distance);
+  return Math.min(maxRecordLocks - open, furthestEnd(ranges, config) - ranges.endOffset);
 }
 
 /** With key order, the window also limits the keys in memory, so it is always a distance. */
