@@ -5,7 +5,7 @@ import { type Endpoint, endpoint } from "@odradek/network";
 import { errors } from "@odradek/protocol/errors";
 import { Fetch, type FetchRequest, type FetchResponse } from "@odradek/protocol/messages/fetch";
 import type { Refusal } from "@odradek/protocol/refusal";
-import { codeOf, isRefused } from "../partitions/refused.ts";
+import { codeOf, isRefused, unlessRevoked } from "../partitions/refused.ts";
 import type { MaybePromise } from "../partitions/service.ts";
 import type { Session, SessionEntry } from "../sessions/session.ts";
 import {
@@ -64,7 +64,11 @@ function fullFetch(fetch: IncomingFetch, request?: SessionRequest): MaybePromise
     if (!wantsSession || isImpostor) return fetchAnswer(fetch, parts, NO_SESSION);
     const outcomes = parts.map(({ outcome }) => outcome);
     const created = services.sessions.create(request, outcomes);
-    return andThen(created, (sessionId) => fetchAnswer(fetch, parts, sessionId));
+    return andThen(created, (sessionId) => {
+      // A log may have been truncated while a full cache waited for another reactor's slot.
+      for (const part of parts) part.outcome = unlessRevoked(part.outcome);
+      return fetchAnswer(fetch, parts, sessionId);
+    });
   });
 }
 

@@ -353,32 +353,36 @@ test("Fetch reads everything again where a session gets another reader", async (
   assert.equal(reads, [2, 2]);
 });
 
-test("a partition that is truncated while the fetch reads others gets an error", async () => {
-  const { clock } = ownedPartitions().world;
-  const topics = [{ name: "t", id: TOPIC, partitions: [REPLICATED, REPLICATED] }];
-  let released = 0;
-  const [truncated, intact] = [0, 1].map(() => fetchedBytes(new Uint8Array(70), () => released++));
-  const fetch = async () => {
-    await sleep(clock, 1500);
-    revokeLease(truncated?.lease, new Error("They were truncated"));
-    return [truncated, intact];
-  };
-  const endpoint = fetchEndpoint({
-    image: () => clusterImage({ topics }),
-    partitions: { fetch } as unknown as PartitionService,
-    sessions: sessionCache({ clock, slots: 1 }),
-    hooks: allowAll,
-    clock,
-    config: configOf({}),
+for (const step of ["reads others", "waits for a session slot"]) {
+  test(`a partition that is truncated while the fetch ${step} gets an error`, async () => {
+    const { clock } = ownedPartitions().world;
+    const topics = [{ name: "t", id: TOPIC, partitions: [REPLICATED, REPLICATED] }];
+    let released = 0;
+    const reads = [0, 1].map(() => fetchedBytes(new Uint8Array(70), () => released++));
+    const truncateDuring = async <T>(current: string, result: T): Promise<T> => {
+      await sleep(clock, 1500);
+      if (current === step) revokeLease(reads[0]?.lease, new Error("They were truncated"));
+      return result;
+    };
+    const sessions = sessionCache({ clock, slots: 1 });
+    sessions.create = () => truncateDuring("waits for a session slot", 0);
+    const endpoint = fetchEndpoint({
+      image: () => clusterImage({ topics }),
+      partitions: { fetch: () => truncateDuring("reads others", reads) } as never,
+      sessions,
+      hooks: allowAll,
+      clock,
+      config: configOf({}),
+    });
+    const from = { fetchOffset: 0n, partitionMaxBytes: 1000 };
+    const partitions = [0, 1].map((partition) => ({ partition, ...from }));
+    const body = { ...BARE, sessionEpoch: 0, topics: [{ topicId: TOPIC, partitions }] };
+    const { answer } = await clock.runFor(ask(Fetch, endpoint, { version: VERSION, body }));
+    const errors = answer?.responses[0]?.partitions.map(({ errorCode }) => errorName(errorCode));
+    assert.equal(errors, ["NOT_LEADER_OR_FOLLOWER", "NONE"]);
+    assert.ok(released > 0);
   });
-  const from = { fetchOffset: 0n, partitionMaxBytes: 1000 };
-  const partitions = [0, 1].map((partition) => ({ partition, ...from }));
-  const body = { ...BARE, topics: [{ topicId: TOPIC, partitions }] };
-  const { answer } = await clock.runFor(ask(Fetch, endpoint, { version: VERSION, body }));
-  const errors = answer?.responses[0]?.partitions.map(({ errorCode }) => errorName(errorCode));
-  assert.equal(errors, ["NOT_LEADER_OR_FOLLOWER", "NONE"]);
-  assert.ok(released > 0);
-});
+}
 
 const BARE = { maxWaitMs: 0, minBytes: 1, topics: [] };
 
