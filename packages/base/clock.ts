@@ -53,6 +53,39 @@ export const systemClock: Clock = {
   soon: (task) => void setImmediate(task),
 };
 
+interface AbortCallbacks {
+  readonly all: Set<() => void>;
+  readonly listener: () => void;
+}
+
+const abortCallbacks = new WeakMap<AbortSignal, AbortCallbacks>();
+
+/**
+ * Calls `callback` when a signal aborts that has not aborted yet. Returns the function that cancels
+ * this. All callbacks of a signal share one listener, because `addEventListener` takes time in
+ * proportion to the number of listeners, and Node.js 20 warns of more than ten.
+ */
+export function onAbort(signal: AbortSignal, callback: () => void): () => void {
+  const { all, listener } = abortCallbacks.get(signal) ?? newAbortCallbacks(signal);
+  if (all.size === 0) signal.addEventListener("abort", listener, { once: true });
+  all.add(callback);
+  return () => {
+    // A listener keeps the results of `AbortSignal.any` and `AbortSignal.timeout` alive.
+    if (all.delete(callback) && all.size === 0) signal.removeEventListener("abort", listener);
+  };
+}
+
+function newAbortCallbacks(signal: AbortSignal): AbortCallbacks {
+  const all = new Set<() => void>();
+  const listener = (): void => {
+    for (const callback of all) callback();
+    all.clear();
+  };
+  const callbacks = { all, listener };
+  abortCallbacks.set(signal, callbacks);
+  return callbacks;
+}
+
 /** Resolves after `ms`; rejects with the signal's reason as soon as it aborts. */
 export function sleep(
   clock: Clock,
@@ -66,10 +99,10 @@ export function sleep(
       reject(signal?.reason);
     };
     const timer = clock.schedule(ms, () => {
-      signal?.removeEventListener("abort", stop);
+      unsubscribe?.();
       resolve();
     });
-    signal?.addEventListener("abort", stop, { once: true });
+    const unsubscribe = signal && onAbort(signal, stop);
   });
 }
 
@@ -78,8 +111,6 @@ export function unlessAborted<T>(promise: Promise<T>, signal: AbortSignal): Prom
   return new Promise((resolve, reject) => {
     const stop = (): void => reject(signal.reason);
     if (signal.aborted) stop();
-    signal.addEventListener("abort", stop, { once: true });
-    const end = (): void => signal.removeEventListener("abort", stop);
-    promise.then(resolve, reject).finally(end);
+    promise.then(resolve, reject).finally(onAbort(signal, stop));
   });
 }

@@ -1,8 +1,9 @@
 // The machine's clock, over timers that a test lets run.
 
+import { getEventListeners } from "node:events";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { scheduleBy, type SystemTimers } from "./clock.ts";
+import { scheduleBy, sleep, systemClock, type SystemTimers } from "./clock.ts";
 
 const test = suite("clock");
 
@@ -79,6 +80,24 @@ test("Clock.schedule of the longest time does not come back before weeks have pa
   start(Number.MAX_SAFE_INTEGER);
   timers.pass(24 * DAY_MS);
   assert.equal([ran, timers.count], [[], 1]);
+});
+
+test("sleeps share one listener of their signal, and the last one removes it", async () => {
+  const timers = new FakeTimers();
+  const fake = { ...systemClock, schedule: scheduleBy(timers) };
+  const controller = new AbortController();
+  const { signal } = controller;
+  const start = (ms: number) => sleep(fake, ms, signal).then(() => "slept", String);
+  const listeners = () => getEventListeners(signal, "abort").length;
+  const first = [10, 20].map(start);
+  assert.is(listeners(), 1);
+  timers.pass(20);
+  assert.equal([await Promise.all(first), listeners()], [["slept", "slept"], 0]);
+  const second = [10, 20, 30].map(start);
+  timers.pass(10);
+  controller.abort("stopped");
+  assert.equal(await Promise.all(second), ["slept", "stopped", "stopped"]);
+  assert.equal([timers.count, listeners()], [0, 0]);
 });
 
 test.run();

@@ -1,6 +1,6 @@
 // Writes dead letters: one batch at a time per share partition, with retries until it is committed.
 
-import { type Clock, Fault, type PartitionRef, reason, sleep } from "@odradek/base";
+import { type Clock, Fault, onAbort, type PartitionRef, reason, sleep } from "@odradek/base";
 import type { PartitionLog } from "@odradek/log";
 import { Refusal } from "@odradek/protocol/refusal";
 import { type DeadLetterConfig, shareGroupConfig } from "../../groups/share/config.ts";
@@ -73,7 +73,7 @@ export class DeadLetterProducer implements DeadLetterQueue {
       dropping.abort();
       backlog.clear(false);
     };
-    for (const signal of [callerSignal, shutdown]) signal.addEventListener("abort", drop);
+    const subscriptions = [callerSignal, shutdown].map((signal) => onAbort(signal, drop));
     // The other ranges of this turn join the first batch.
     await new Promise<void>((resolve) => clock.soon(resolve));
     for (let backoffMs = BACKOFF_MS; backlog.size > 0; ) {
@@ -85,7 +85,7 @@ export class DeadLetterProducer implements DeadLetterQueue {
         backoffMs = Math.min(BACKOFF_MS_MAX, 2 * backoffMs);
       }
     }
-    for (const signal of [callerSignal, shutdown]) signal.removeEventListener("abort", drop);
+    for (const unsubscribe of subscriptions) unsubscribe();
   }
 
   /** Reads the configuration anew, so that a corrected one takes effect. False: it has failed. */
