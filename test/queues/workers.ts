@@ -27,6 +27,8 @@ export class Workers {
   constructor({ count, addresses, folder, history }: WorkersOptions) {
     const command = [process.execPath, "--conditions=odradek", PROGRAM, addresses, folder];
     this.#history = history;
+    // Each program listens for the exit of this process.
+    process.setMaxListeners(process.getMaxListeners() + count);
     this.#names = Array.from({ length: count }, () => undefined);
     this.#activeAt = this.#names.map(() => 0);
     this.#programs = this.#names.map((_, index) => {

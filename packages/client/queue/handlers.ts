@@ -46,8 +46,6 @@ export interface QueueHandlersOptions extends RunSettings, Pick<QueueOptions, "o
 
 type Outcome = Acknowledgement["type"];
 
-/** The default of `share.delivery.count.limit`. */
-const DEFAULT_DELIVERY_LIMIT = 5;
 const SERDE_BACKOFF: Backoff = { firstMs: 100, mostMs: 30_000 };
 
 class QueueTask extends RecordTask<QueueDelivery> implements QueueContext {
@@ -55,6 +53,8 @@ class QueueTask extends RecordTask<QueueDelivery> implements QueueContext {
   /** Aborts when the worker can no longer acknowledge the record; created for a backoff. */
   waiting: AbortController | undefined;
   isLost = false;
+  /** The write of its dead letter, which a timeout can start before the handler fails. */
+  deadLetter: Promise<void> | undefined;
 
   constructor(delivery: QueueDelivery) {
     super(delivery, delivery.record, undefined);
@@ -95,6 +95,11 @@ export class QueueHandlers {
   /** Whether a handler ignores its timeout, or a serde is unavailable. */
   get isStuck(): boolean {
     return this.#running.values().some((task) => task.isOverdue || task.decodingFailures > 0);
+  }
+
+  /** Resolves when the worker is ready for records. Throws BrokerRefused. */
+  async prepare(): Promise<void> {
+    await this.#deadLetters?.prepare(this.#options.stopping);
   }
 
   take(delivery: QueueDelivery): void {
@@ -209,12 +214,26 @@ export class QueueHandlers {
       task.work.lock.isRenewed = false;
       const what = `The handler of ${placeText(task.record)} exceeded timeoutMs (${timeoutMs} ms)`;
       events.warn("ODRADEK_STUCK", `${what}: its signal is aborted, and its lock will expire`);
+      if (this.#deadLetters !== undefined) void this.#discardOverdue(task, error);
     });
     try {
       return await promise;
     } finally {
       task.timer.cancel();
       task.work.lock.isRenewed = true;
+    }
+  }
+
+  /** If the last delivery's lock expired, the broker would archive the record without a letter. */
+  async #discardOverdue(task: QueueTask, error: unknown): Promise<void> {
+    const { deliveryCount, work } = task;
+    try {
+      if (deliveryCount < (await this.#maxAttempts()) || work.lock.outcome !== undefined) return;
+      work.lock.isRenewed = true;
+      work.finish(await this.#discard(task, error, deliveryCount));
+    } catch (thrown) {
+      work.finish("release");
+      if (!task.isLost) this.#options.failed(thrown);
     }
   }
 
@@ -234,11 +253,8 @@ export class QueueHandlers {
 
   /** With dead letters, the worker must act before the broker archives the record. */
   async #maxAttempts(): Promise<number> {
-    const { maxAttempts } = this.#options;
-    if (this.#deadLetters === undefined) return maxAttempts;
-    const limit = await unlessAborted(this.#deadLetters.deliveryLimit(), this.#abandoning.signal);
-    if (limit !== undefined) return Math.min(limit, maxAttempts);
-    return Number.isFinite(maxAttempts) ? maxAttempts : DEFAULT_DELIVERY_LIMIT;
+    if (this.#deadLetters === undefined) return this.#options.maxAttempts;
+    return await unlessAborted(this.#deadLetters.lastDelivery(), this.#abandoning.signal);
   }
 
   /** A dead-lettered record is accepted, so that the broker does not write a second letter. */
@@ -250,7 +266,8 @@ export class QueueHandlers {
       return "reject";
     }
     const isCancelled = (): boolean => task.isLost;
-    await this.#deadLetters.write({ record, failure: { error, deliveryCount }, isCancelled });
+    const letter = { record, failure: { error, deliveryCount }, isCancelled };
+    await (task.deadLetter ??= this.#deadLetters.write(letter));
     return "accept";
   }
 

@@ -16,7 +16,7 @@ import {
   type OptionNames,
 } from "../options/check_options.ts";
 import type { RecordPlace } from "../record_error.ts";
-import { DURATION_MS_MAX, withDefaults, wrongArgument } from "../settings.ts";
+import { withDefaults, wrongArgument } from "../settings.ts";
 
 /** The result of acknowledging one delivery. */
 export interface Acknowledgement extends RecordPlace {
@@ -42,8 +42,8 @@ export interface QueueRunOptions extends Omit<RunOptions, "order"> {
    */
   readonly retry?: RetryOptions;
   /**
-   * The topic to which the worker writes records that fail permanently; it is created if missing. A
-   * crash may duplicate a dead letter. Default: none, so such records are rejected.
+   * The topic to which the worker writes records that fail permanently; `run` creates it. A crash
+   * may duplicate a dead letter. Default: none, so such records are rejected.
    */
   readonly deadLetters?: NonNullable<RunOptions["deadLetters"]>;
   /** Timeout of one attempt, which aborts the handler's signal. Default: 5 minutes. */
@@ -131,8 +131,12 @@ export function queueRunSettings(
   return runSettings(options, context);
 }
 
-/** Throws Fault "configuration" for an invalid option. */
-export function drainTimeoutOf(given: QueueCloseOptions, cluster: OptionContext): number {
+/** Undefined for the default. Throws Fault "configuration" for an invalid option. */
+export function drainTimeoutOf(
+  given: QueueCloseOptions,
+  cluster: OptionContext,
+): number | undefined {
   const options = checkCloseOptions(given, CLOSE_NAMES, cluster);
-  return withDefaults({ drainTimeoutMs: DURATION_MS_MAX }, options).drainTimeoutMs;
+  if (options.drainTimeoutMs === undefined) return undefined;
+  return withDefaults({ drainTimeoutMs: 0 }, options).drainTimeoutMs;
 }

@@ -108,13 +108,10 @@ export class Queue implements AsyncDisposable {
     await this.close();
   }
 
-  async #close(drainTimeoutMs: number): Promise<void> {
-    const run = this.#run;
+  async #close(drainTimeoutMs: number | undefined): Promise<void> {
     this.#closing.abort();
-    if (run === undefined) return;
-    const timer = this.#cluster.clock.schedule(drainTimeoutMs, () => run.abandon());
+    if (drainTimeoutMs !== undefined) this.#run?.limitDrain(drainTimeoutMs);
     // The caller of `run` gets its error.
     await this.#running?.catch(() => undefined);
-    timer.cancel();
   }
 }

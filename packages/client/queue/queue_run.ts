@@ -1,6 +1,6 @@
 // One run of a queue: a member of the share group, from joining to leaving.
 
-import { uuidFromBytes } from "@odradek/base";
+import { type Timer, uuidFromBytes } from "@odradek/base";
 import type { TopicSelection } from "../consumer/subscribed_topics.ts";
 import type { ConsumerHealth } from "../groups/consumer_state.ts";
 import { within } from "../groups/running/within.ts";
@@ -28,6 +28,9 @@ export class QueueRun {
   readonly #handlers: QueueHandlers;
   readonly #sessions: QueueSessions;
   readonly #membership: ShareMembership;
+  /** Abandons the handlers of a run that is stopping. */
+  #drainTimer: Timer | undefined;
+  #isDrained = false;
   #failure: { readonly error: unknown } | undefined;
 
   constructor(settings: QueueRunSettings) {
@@ -60,27 +63,38 @@ export class QueueRun {
     return this.#sessions.isAssigned ? "reading" : "joining";
   }
 
-  /** Aborts the signals of the running handlers, and stops waiting for them. */
-  abandon(): void {
-    this.#handlers.abandon();
+  /** Replaces the time after which handlers are no longer awaited. The run must be stopping. */
+  limitDrain(timeoutMs: number): void {
+    if (this.#isDrained) return;
+    const { clock } = this.#settings.cluster;
+    this.#drainTimer?.cancel();
+    this.#drainTimer = clock.schedule(timeoutMs, () => this.#handlers.abandon());
   }
 
   /** Resolves when the signal has aborted, or throws what ends the run, after all handlers. */
   async run(): Promise<void> {
-    const { signal, groupId } = this.#settings;
+    const { signal } = this.#settings;
+    this.#isDrained = signal.aborted;
     if (signal.aborted) return;
     const stopping = this.#stopping.signal;
     const stopped = new Promise((resolve) => stopping.addEventListener("abort", resolve));
     const stop = (): void => this.#stop();
     signal.addEventListener("abort", stop, { once: true });
-    this.#membership.run(stopping).catch((error: unknown) => {
-      if (!stopping.aborted) this.#fail(explained(error, groupId));
-    });
+    this.#join().catch((error: unknown) => stopping.aborted || this.#fail(error));
     await stopped;
     signal.removeEventListener("abort", stop);
     // Leaving releases no locks, and lets other members take over the partitions during the drain.
     await Promise.all([this.#leave(), this.#drain()]);
     if (this.#failure !== undefined) throw this.#failure.error;
+  }
+
+  async #join(): Promise<void> {
+    await this.#handlers.prepare();
+    try {
+      await this.#membership.run(this.#stopping.signal);
+    } catch (error) {
+      throw explained(error, this.#settings.groupId);
+    }
   }
 
   #stop(): void {
@@ -105,8 +119,10 @@ export class QueueRun {
   async #drain(): Promise<void> {
     const { cluster, timeoutMs } = this.#settings;
     const handlers = this.#handlers;
-    const waitMs = Math.max(timeoutMs, DEFAULT_TIMEOUT_MS);
-    if (!(await within(cluster.clock, waitMs, handlers.idle()))) handlers.abandon();
+    if (this.#drainTimer === undefined) this.limitDrain(Math.max(timeoutMs, DEFAULT_TIMEOUT_MS));
+    await handlers.idle();
+    this.#isDrained = true;
+    this.#drainTimer?.cancel();
     const closing = handlers.close().catch(() => undefined);
     await Promise.all([
       this.#sessions.close(CLOSE_STEP_MS_MAX),

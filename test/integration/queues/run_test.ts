@@ -56,6 +56,43 @@ test("a dead letter that cannot be written fails the run, and releases the recor
   assert.equal([worker.acknowledged, worker.queue.health], [["0 release"], "ended"]);
 });
 
+test("a worker that may not write dead letters takes no record", async () => {
+  const config = {
+    "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+    "allow.everyone.if.no.acl.found": true,
+  };
+  await using b = await QueueBench.start({ config });
+  await b.kafka.admin.createTopics([{ name: "jobs.dead" }]);
+  const resource = { resourceType: "topic", resourceName: "jobs.dead" } as const;
+  await b.kafka.admin.createAcls([
+    { ...resource, principal: "User:*", operation: "describe", permission: "allow" },
+  ]);
+  const worker = b.worker({ deadLetters: "jobs.dead" });
+  assert.match((await errorOf(worker.running)).message, /"jobs.dead": the user needs WRITE/);
+  assert.is(b.counted("requests", "ShareFetch"), 0);
+});
+
+test("an unknown delivery limit is reported", async () => {
+  await using b = await QueueBench.start();
+  b.broker.refuse("DescribeConfigs", "GROUP_AUTHORIZATION_FAILED");
+  (await b.worker({ deadLetters: "jobs.dead" }).call(0)).reject(new Error("on purpose"));
+  assert.match(await until(() => b.messages("ODRADEK_REFUSED")[0]), /DESCRIBE_CONFIGS.*below 5/);
+});
+
+test("a handler that hangs in the last delivery gets one dead letter", async () => {
+  await using b = await QueueBench.start();
+  const worker = b.worker({ deadLetters: "jobs.dead", retry: { maxAttempts: 1 }, timeoutMs: 20 });
+  const { reject } = await worker.call(0);
+  await until(() => worker.acknowledged.includes("0 accept"));
+  reject(new Error("too late"));
+  await worker.queue.close();
+  const letters = await b.broker.records("jobs.dead");
+  assert.equal(
+    letters.map(({ headers }) => headers["__dlq.errors.class"]),
+    ["TimeoutError"],
+  );
+});
+
 test("after a timeout, a handler that has read its signal is not accepted", async () => {
   await using b = await QueueBench.start();
   const worker = b.worker({ timeoutMs: 20 });

@@ -56,7 +56,8 @@ export class RecordEvents {
   released(record: RecordPlace, deliveryCount: number, error: unknown): void {
     this.#cluster.meter.consumerEvent("retried", record.topic);
     const what = `Releasing ${placeText(record)} after delivery ${deliveryCount}`;
-    this.warn("ODRADEK_RETRY", `${what}: ${reason(error)}`);
+    const note = "the broker archives it at share.delivery.count.limit";
+    this.warn("ODRADEK_RETRY", `${what} (${note}): ${reason(error)}`);
   }
 
   rejected(record: RecordPlace, error: unknown): void {
