@@ -13,6 +13,7 @@ import {
 } from "../partitions/writing/free_space.ts";
 import { isAppendSlow, whenStaged } from "../partitions/writing/staging.ts";
 import type { Partition } from "../partitions/partition.ts";
+import { adoptLeaderOffsets } from "./leader_offsets.ts";
 
 export interface FetchedRecords {
   /** The offset that the follower asked for. */
@@ -35,8 +36,10 @@ export function takeFetched(
   const { leaderEpoch } = fetched;
   const stored = fetched.records.length > 0 ? store(partition, fetched) : undefined;
   partition.traffic.replicationBytesIn += fetched.records.length;
-  if (stored !== undefined) return stored.then(() => partition.followLeader(leaderEpoch, fetched));
-  partition.followLeader(leaderEpoch, fetched);
+  if (stored !== undefined) {
+    return stored.then(() => adoptLeaderOffsets(partition, leaderEpoch, fetched));
+  }
+  adoptLeaderOffsets(partition, leaderEpoch, fetched);
   return undefined;
 }
 

@@ -2,6 +2,7 @@
 // the end both have the same.
 
 import { Fault } from "@odradek/base";
+import { inlineJobs } from "@odradek/base/inline_jobs";
 import { readBatches } from "@odradek/protocol/records/batch";
 import { buildMessages } from "@odradek/protocol/testing/messages";
 import fc from "fast-check";
@@ -19,6 +20,7 @@ import {
   type World,
 } from "../testing/world.ts";
 import { cutDiverging, takeFetched } from "./fetched.ts";
+import { reportedStartOffset } from "./leader_offsets.ts";
 
 const test = suite("replication/fetched");
 
@@ -116,6 +118,53 @@ test("takeFetched makes the log start where the leader's does", async () => {
   leader.partition.deleteRecordsBefore(4);
   await fetchOnce(leader, follower);
   assert.is(follower.partition.log.startOffset, 4);
+});
+
+/** A follower of `__share_group_state-0`, and responses with one record each. */
+async function shareStateFollower() {
+  const leader = await leaderOf([[1, 1], [1, 1], [1, 1]]);
+  const world = simulatedWorld();
+  const partition = await openPartition(world, { topic: "__share_group_state", image: null });
+  partition.follow(FOLLOWED);
+  const take = async (logStartOffset: number): Promise<void> => {
+    const { lease } = ask(leader, { world, partition }, 1);
+    const records = lease?.bytes.slice() ?? new Uint8Array(0);
+    lease?.release();
+    const offsets = { fetchOffset: partition.log.endOffset, highWatermark: 3, logStartOffset };
+    await world.settle(takeFetched(partition, { ...offsets, leaderEpoch: EPOCH, records }));
+    await world.clock.runUntil(world.clock.monotonic() + 1000);
+  };
+  return { world, partition, take };
+}
+
+test("a follower of the share state keeps the snapshots that replace pruned ones", async () => {
+  const { world, partition, take } = await shareStateFollower();
+  for (const logStartOffset of [0, 0, 0, 2]) await take(logStartOffset);
+  assert.is(partition.log.startOffset, 2);
+  world.disk.losePower();
+  const [files, clock] = [world.disk.mount(), world.clock];
+  const context = { files, clock, jobs: inlineJobs(files, clock) };
+  const reopened = await openPartition({ ...world, context }, { topic: partition.topic });
+  assert.is(reopened.log.endOffset, 3);
+});
+
+test("a follower of the share state keeps fetching while it syncs", async () => {
+  const { partition, take } = await shareStateFollower();
+  for (const logStartOffset of [0, 0, 0]) await take(logStartOffset);
+  const offsets = { fetchOffset: 3, highWatermark: 3, logStartOffset: 2 };
+  const records = new Uint8Array(0);
+  assert.is(takeFetched(partition, { ...offsets, leaderEpoch: EPOCH, records }), undefined);
+  assert.equal([partition.log.startOffset, reportedStartOffset(partition.log)], [0, 2]);
+});
+
+test("a follower of the share state prunes only when it has caught up", async () => {
+  const { partition, take } = await shareStateFollower();
+  const seen: number[][] = [];
+  for (const logStartOffset of [0, 1, 1]) {
+    await take(logStartOffset);
+    seen.push([partition.log.startOffset, partition.highWatermark]);
+  }
+  assert.equal(seen, [[0, 1], [0, 2], [1, 3]]);
 });
 
 test("takeFetched begins an empty log within a batch, if the leader's begins there", async () => {

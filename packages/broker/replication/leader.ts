@@ -11,6 +11,7 @@ import { Refusal } from "@odradek/protocol/refusal";
 import type { Response } from "@odradek/protocol/schema/mod";
 import type { Partition } from "../partitions/partition.ts";
 import type { FetchSession, Wish } from "./fetch_session.ts";
+import { reportedStartOffset } from "./leader_offsets.ts";
 
 export interface LeaderOptions extends NodeRoute {
   /** This broker. */
@@ -172,7 +173,7 @@ function wishOf({ partition, leaderEpoch }: FollowedPartition, partitionMaxBytes
     fetchOffset: int64Of(fetchOffset),
     // An empty log cannot differ from the leader's.
     lastFetchedEpoch: fetchOffset > log.startOffset ? log.epochs.epochAt(fetchOffset - 1) : -1,
-    logStartOffset: int64Of(log.startOffset),
+    logStartOffset: int64Of(reportedStartOffset(log)),
     partitionMaxBytes,
     // Without consumers here, the high watermark can wait for the next records. Answers for it
     // alone would double the number of fetches.

@@ -1,0 +1,42 @@
+// Adopts the leader's high watermark and log start offset on a follower.
+//
+// A share coordinator prunes its log once newer snapshots replace the old ones. A follower must
+// have those snapshots on its disk before it prunes. Otherwise a power loss could take them and
+// keep the new start offset, which loses the state of share partitions of any age.
+
+import type { PartitionLog } from "@odradek/log";
+import { SHARE_STATE_TOPIC } from "../internal_topics/definitions.ts";
+import type { LeaderOffsets } from "../partitions/core.ts";
+import type { Partition } from "../partitions/partition.ts";
+
+/** The start offset that a log gets when its sync ends. */
+const pendingStarts = new WeakMap<PartitionLog, number>();
+
+/** Does not wait for the sync, which would delay the other partitions of the fetcher. */
+export function adoptLeaderOffsets(
+  partition: Partition,
+  leaderEpoch: number,
+  offsets: LeaderOffsets,
+): void {
+  if (partition.topic !== SHARE_STATE_TOPIC.name) {
+    return partition.followLeader(leaderEpoch, offsets);
+  }
+  const { log } = partition;
+  const { highWatermark, logStartOffset } = offsets;
+  partition.followLeader(leaderEpoch, { highWatermark, logStartOffset: log.startOffset });
+  // The snapshots were committed before the leader pruned, so they are below its high watermark.
+  const isDue = logStartOffset > reportedStartOffset(log) && log.endOffset >= highWatermark;
+  if (!isDue || !partition.isFollowerIn(leaderEpoch)) return;
+  pendingStarts.set(log, logStartOffset);
+  const prune = (): void => {
+    if (pendingStarts.get(log) === logStartOffset) pendingStarts.delete(log);
+    partition.followLeader(leaderEpoch, { highWatermark, logStartOffset });
+  };
+  // The log keeps the failure of a sync, and its next append throws it.
+  log.flush().then(prune, () => undefined);
+}
+
+/** The start offset in fetch requests. With an outdated one, the leader would never wait. */
+export function reportedStartOffset(log: PartitionLog): number {
+  return Math.max(log.startOffset, pendingStarts.get(log) ?? 0);
+}
