@@ -1,7 +1,7 @@
 // Merges the offset ranges of a share partition's state, and converts them to and from the wire.
 
 import { int64Of, safeInteger } from "@odradek/base";
-import type { StateBatch, WriteState } from "./state.ts";
+import type { StateBatch, StoredState, WriteState } from "./state.ts";
 
 /** A state batch in messages and records. */
 export interface WireStateBatch extends Omit<StateBatch, "firstOffset" | "lastOffset"> {
@@ -28,6 +28,22 @@ export type ShareProgress = Pick<WriteState, "startOffset" | "deliveryCompleteCo
 export function furthest(a: ShareProgress, b: ShareProgress): ShareProgress {
   if (a.startOffset !== b.startOffset) return a.startOffset > b.startOffset ? a : b;
   return a.deliveryCompleteCount > b.deliveryCompleteCount ? a : b;
+}
+
+export type StoredProgress = Pick<StoredState, "startOffset" | "stateBatches">;
+
+/** Whether `stored` includes an earlier state or write, as it does unless it was reset. */
+export function includesProgress(stored: StoredProgress, earlier: StoredProgress): boolean {
+  const { startOffset } = stored;
+  if (startOffset < earlier.startOffset) return false;
+  const known = normalizeBatches(stored.stateBatches, startOffset);
+  const added = normalizeBatches(earlier.stateBatches, startOffset);
+  const merged = mergeBatches(known, added, startOffset);
+  return merged.length === known.length && merged.every((one, i) => isSame(one, known[i]));
+}
+
+function isSame(a: StateBatch, b: StateBatch | undefined): boolean {
+  return a.firstOffset === b?.firstOffset && a.lastOffset === b.lastOffset && compare(a, b) === 0;
 }
 
 /** Sorts and merges batches that may overlap, and drops the offsets below `startOffset`. */

@@ -3,6 +3,7 @@
 import { findByTimestamp } from "@odradek/log";
 import type { ShareOffsetReset } from "../../groups/share/config.ts";
 import type { SharePartitionRef } from "../../share/state.ts";
+import type { StoredProgress } from "../../share/state_batches.ts";
 import type { Partition } from "../partition.ts";
 import { type CallOutcome, isRefused, type Refused } from "../refused.ts";
 import { waitFor } from "../waiters.ts";
@@ -18,8 +19,8 @@ export interface WriteEpochs {
 export interface LoadedShareState {
   readonly epochs: WriteEpochs;
   readonly records: InFlightRecords;
-  /** The start offset at the share coordinator is at least this. */
-  readonly storedStartOffset: number;
+  /** What the share coordinator is known to have: the loaded state, or the last write. */
+  readonly confirmed: StoredProgress;
 }
 
 export const NOT_LEADER: Refused = { refused: "NOT_LEADER_OR_FOLLOWER" };
@@ -51,8 +52,9 @@ export async function loadState(
     const written = await stateClient.write({ ...ref, ...epochs, ...changes });
     if (isRefused(written)) return clientErrorOf(written);
   }
+  const confirmed = { startOffset, stateBatches: stored.stateBatches };
   const records = InFlightRecords.load({ ...stored, startOffset }, deliveryCountLimit);
-  return { epochs, records, storedStartOffset: startOffset };
+  return { epochs, records, confirmed };
 }
 
 interface Reset {

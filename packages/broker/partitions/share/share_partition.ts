@@ -3,6 +3,7 @@
 
 import { Fault } from "@odradek/base";
 import type { SharePartitionRef } from "../../share/state.ts";
+import type { StoredProgress } from "../../share/state_batches.ts";
 import type { Partition } from "../partition.ts";
 import { type CallOutcome, isRefused, type Refused, refusedBy } from "../refused.ts";
 import type { MaybePromise } from "../service.ts";
@@ -36,7 +37,7 @@ export interface SharePartitionOptions {
 export interface ShareHandover {
   readonly groupId: string;
   readonly epochs: WriteEpochs;
-  readonly storedStartOffset: number;
+  readonly confirmed: StoredProgress;
   readonly records: InFlightHandover;
   readonly members: readonly string[];
 }
@@ -100,7 +101,7 @@ export class SharePartition implements Watcher, Waitable {
   acquire(options: AcquireOptions): CallOutcome<Acquisition> | Promise<void> {
     const { memberId, recordsMax, bytesMax } = options;
     // After an offset reset all members are new, and an idle partition has no write to be fenced.
-    if (!this.#members.has(memberId)) this.#driver?.verify();
+    if (!this.#members.has(memberId)) void this.#driver?.verify();
     this.#members.set(memberId, true);
     const reader = this.#reader;
     if (reader === undefined) return this.#awaitLoad(options);
@@ -157,22 +158,16 @@ export class SharePartition implements Watcher, Waitable {
   /** It must be movable, and have no write pending. Undefined if it is not loaded. */
   handOver(): ShareHandover | undefined {
     if (this.#driver === undefined) return undefined;
-    const { epochs, storedStartOffset, records } = this.#driver;
+    const { epochs, confirmed, records } = this.#driver;
     const nowMs = this.#options.context.clock.monotonic();
     const members = [...this.#members.keys()];
-    return {
-      groupId: this.groupId,
-      epochs,
-      storedStartOffset,
-      records: records.handOver(nowMs),
-      members,
-    };
+    return { groupId: this.groupId, epochs, confirmed, records: records.handOver(nowMs), members };
   }
 
-  resume({ epochs, storedStartOffset, records, members }: ShareHandover): void {
+  resume({ epochs, confirmed, records, members }: ShareHandover): void {
     for (const memberId of members) this.#members.set(memberId, true);
     const nowMs = this.#options.context.clock.monotonic();
-    this.#start({ epochs, storedStartOffset, records: InFlightRecords.resume(records, nowMs) });
+    this.#start({ epochs, confirmed, records: InFlightRecords.resume(records, nowMs) });
   }
 
   close(): void {

@@ -198,6 +198,27 @@ test("a new member notices a reset while a dead member's session keeps the old s
   }
 });
 
+test("a new member notices a recreated group, whose state epoch is the same", async () => {
+  const { bench, a, b } = await acquired(3);
+  await a.acknowledge("accept 0-2");
+  bench.store.initialize(FIRST_PARTITION);
+  assert.is(await b.fetch(WAIT), "0-2");
+});
+
+test("a late dead letter does not move the start offset of a recreated group", async () => {
+  const bench = await ShareBench.open({ deadLetters: DEAD_LETTERS });
+  const a = bench.member("a");
+  await bench.produce(3);
+  assert.is(await a.fetch(WAIT), "0-2");
+  await a.acknowledge("accept 0-1, reject 2");
+  await a.disconnect();
+  await bench.pass(60_000);
+  bench.store.initialize(FIRST_PARTITION);
+  bench.deadLetters[0]?.finish();
+  await bench.pass(10);
+  assert.is(await bench.member("b").fetch(WAIT), "0-2");
+});
+
 test("each record wakes one waiting fetch, in the order of their arrival", async () => {
   const bench = await ShareBench.open();
   const members = Array.from({ length: 20 }, (_, i) => bench.member(`m${i}`));

@@ -6,6 +6,7 @@
 
 import type { Timer } from "@odradek/base";
 import type { SharePartitionRef } from "../../share/state.ts";
+import { includesProgress, type StoredProgress } from "../../share/state_batches.ts";
 import type { Mobility } from "../core.ts";
 import { type CallOutcome, isRefused, type Refused } from "../refused.ts";
 import type { MaybePromise } from "../service.ts";
@@ -36,6 +37,8 @@ type Write = PromiseWithResolvers<CallOutcome<Acknowledged>>;
 
 export const DONE: Acknowledged = {};
 const RETRY_BACKOFF_MS = 1000;
+/** While a dead letter takes longer than this, the group may have been deleted and recreated. */
+const SLOW_DEAD_LETTER_MS = 1000;
 /** After these errors the state has been reset or deleted, or another leader has loaded it. */
 const FENCING = new Set<Refused["refused"]>([
   "FENCED_LEADER_EPOCH",
@@ -47,7 +50,8 @@ const FENCING = new Set<Refused["refused"]>([
 export class StateDriver {
   readonly records: InFlightRecords;
   readonly epochs: WriteEpochs;
-  storedStartOffset: number;
+  /** As in `LoadedShareState`. */
+  confirmed: StoredProgress;
   readonly #options: StateDriverOptions;
   readonly #closing = new AbortController();
   #isClosed = false;
@@ -55,22 +59,19 @@ export class StateDriver {
   #next: Write | undefined;
   #current: Write | undefined;
   #hasFailed = false;
-  #isVerifying = false;
+  #verifying: Promise<void> | undefined;
   #deadLetterWrites = 0;
   /** One timer serves all locks. Acknowledging leaves it set, since that is cheaper. */
   #timer: Timer | undefined;
   #timerDueMs = NEVER;
 
-  constructor(
-    { records, epochs, storedStartOffset }: LoadedShareState,
-    options: StateDriverOptions,
-  ) {
+  constructor({ records, epochs, confirmed }: LoadedShareState, options: StateDriverOptions) {
     this.records = records;
     this.epochs = epochs;
-    this.storedStartOffset = storedStartOffset;
+    this.confirmed = confirmed;
     this.#options = options;
     this.#setTimer(records.nextDueMs);
-    for (const range of records.deadLetters) this.#writeDeadLetters(range);
+    for (const range of records.deadLetters) void this.#writeDeadLetters(range);
   }
 
   /** Whether it can be dropped without a loss. */
@@ -119,21 +120,22 @@ export class StateDriver {
     void this.#write();
   }
 
-  /** Checks in the background that the group's offsets were not reset or deleted since the load. */
-  verify(): void {
-    if (this.#isVerifying) return;
+  /** Checks that the group's offsets were not reset or deleted since the load. Never rejects. */
+  verify(): Promise<void> {
+    return (this.#verifying ??= this.#verify());
+  }
+
+  async #verify(): Promise<void> {
     const { context, ref, fenced } = this.#options;
     const { leaderEpoch, stateEpoch } = this.epochs;
-    const startOffset = this.storedStartOffset;
-    this.#isVerifying = true;
-    void context.stateClient.read({ ...ref, leaderEpoch }).then((stored) => {
-      this.#isVerifying = false;
-      // A group that was deleted and created again can have the same state epoch.
-      const isStale = isRefused(stored)
-        ? FENCING.has(stored.refused)
-        : stored.stateEpoch !== stateEpoch || stored.startOffset < startOffset;
-      if (isStale && !this.#isClosed) fenced();
-    });
+    const { confirmed } = this;
+    const stored = await context.stateClient.read({ ...ref, leaderEpoch });
+    this.#verifying = undefined;
+    // The epochs of a recreated group start again, so its state can have the same one.
+    const isStale = isRefused(stored)
+      ? FENCING.has(stored.refused)
+      : stored.stateEpoch !== stateEpoch || !includesProgress(stored, confirmed);
+    if (isStale && !this.#isClosed) fenced();
   }
 
   /** Fails all waiting acknowledgements. Those of the write in flight may still be stored. */
@@ -200,9 +202,9 @@ export class StateDriver {
       this.records.failWrite(changes);
       this.#setTimer(context.clock.monotonic() + RETRY_BACKOFF_MS);
     } else {
+      this.confirmed = changes;
       const event = this.#event();
-      this.storedStartOffset = changes.startOffset;
-      for (const range of this.records.commitWrite(event)) this.#writeDeadLetters(range);
+      for (const range of this.records.commitWrite(event)) void this.#writeDeadLetters(range);
       if (event.config.backoffMs > 0) this.#setTimer(this.records.nextDueMs);
       this.#settle(write, DONE);
     }
@@ -215,15 +217,17 @@ export class StateDriver {
     write.resolve(outcome);
   }
 
-  #writeDeadLetters(range: DeadLetters): void {
+  async #writeDeadLetters(range: DeadLetters): Promise<void> {
     const { context, ref } = this.#options;
+    const startMs = context.clock.monotonic();
     this.#deadLetterWrites++;
-    void context.deadLetters.write({ ...ref, ...range }, this.#closing.signal).then((isWritten) => {
-      this.#deadLetterWrites--;
-      if (!isWritten || this.#isClosed) return;
-      this.records.archive(range);
-      this.#writeChanges();
-    });
+    const isWritten = await context.deadLetters.write({ ...ref, ...range }, this.#closing.signal);
+    const isSlow = context.clock.monotonic() - startMs > SLOW_DEAD_LETTER_MS;
+    if (isWritten && isSlow && !this.#isClosed) await this.verify();
+    this.#deadLetterWrites--;
+    if (!isWritten || this.#isClosed) return;
+    this.records.archive(range);
+    this.#writeChanges();
   }
 
   /** Makes the timer fire by that time. */
