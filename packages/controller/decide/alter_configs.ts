@@ -60,7 +60,7 @@ export interface AlterConfigsCommand {
   readonly isReplacement: boolean;
   readonly validateOnly: boolean;
   /** Why the requester may not alter a resource. */
-  readonly refusalOf: (resource: Resource) => Refusal | undefined;
+  readonly refusalOf: (resource: AlteredResource) => Refusal | undefined;
 }
 
 type ConfigRecordDraft = Extract<MetadataRecordDraft, { readonly type: "ConfigRecord" }>;

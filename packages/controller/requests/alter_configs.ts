@@ -21,6 +21,7 @@ import type { Controller } from "../controller.ts";
 import {
   type AlterConfigsCommand,
   type AlterConfigsReply,
+  type AlteredResource,
   decideAlterConfigs,
   refusedResource,
 } from "../decide/alter_configs.ts";
@@ -125,7 +126,7 @@ async function alter(
 }
 
 function unauthorized(hooks: Hooks, context: RequestContext): AlterConfigsCommand["refusalOf"] {
-  return ({ resourceType, resourceName: name }) => {
+  return ({ resourceType, resourceName: name, configs }) => {
     if (resourceType === CONFIG_RESOURCE.topic) {
       const isAllowed =
         isOwnOfNode(hooks, context, [name]) ||
@@ -134,9 +135,35 @@ function unauthorized(hooks: Hooks, context: RequestContext): AlterConfigsComman
     }
     if (resourceType === CONFIG_RESOURCE.group) {
       const isAllowed = hooks.authorize(context, "AlterConfigs", { type: "Group", name });
-      return isAllowed ? undefined : new Refusal("GROUP_AUTHORIZATION_FAILED");
+      if (!isAllowed) return new Refusal("GROUP_AUTHORIZATION_FAILED");
+      return deadLetterDenial(hooks, context, configs);
     }
     const isAllowed = hooks.authorize(context, "AlterConfigs", CLUSTER);
     return isAllowed ? undefined : new Refusal("CLUSTER_AUTHORIZATION_FAILED");
   };
+}
+
+const DEAD_LETTER_KEY = "errors.deadletterqueue.topic.name";
+const DELETE = 1;
+
+/**
+ * Brokers write dead letters as their own principal, with keys and values that the group's clients
+ * choose. Kafka lets a client that may alter one group direct them to any dead-letter topic.
+ */
+function deadLetterDenial(
+  hooks: Hooks,
+  context: RequestContext,
+  configs: AlteredResource["configs"],
+): Refusal | undefined {
+  for (const { name: key, value, configOperation } of configs) {
+    const name = key === DEAD_LETTER_KEY && configOperation !== DELETE ? value?.trim() : undefined;
+    if (!name) continue;
+    const topic = { type: "Topic", name } as const;
+    const isAllowed =
+      hooks.allows(context, "AlterConfigs", topic) || hooks.authorize(context, "Write", topic);
+    if (isAllowed) continue;
+    const detail = `Setting ${DEAD_LETTER_KEY} requires Write or AlterConfigs on topic ${name}`;
+    return new Refusal("TOPIC_AUTHORIZATION_FAILED", detail);
+  }
+  return undefined;
 }

@@ -16,7 +16,7 @@ import { Metadata } from "@odradek/protocol/messages/metadata";
 import { OffsetForLeaderEpoch } from "@odradek/protocol/messages/offset_for_leader_epoch";
 import { Produce } from "@odradek/protocol/messages/produce";
 import { buildBatch } from "@odradek/protocol/records/builder";
-import { type AccessRow, both, broker, needs, timeoutMs } from "./row.ts";
+import { type AccessRow, both, broker, type Names, type Need, needs, timeoutMs } from "./row.ts";
 
 const transactional = buildBatch([{ value: Uint8Array.of(1) }], {
   producerId: 1,
@@ -24,6 +24,17 @@ const transactional = buildBatch([{ value: Uint8Array.of(1) }], {
   baseSequence: 0,
   isTransactional: true,
 });
+
+function settingDeadLetterTopic({ group: resourceName, topic }: Names) {
+  const name = "errors.deadletterqueue.topic.name";
+  const configs = [{ name, value: ` ${topic}`, configOperation: 0 }];
+  return { resources: [{ resourceType: 32, resourceName, configs }], validateOnly: true };
+}
+
+const DEAD_LETTER_NEEDS: readonly Need[] = [
+  needs("AlterConfigs Group"),
+  { oneOf: ["Write Topic", "AlterConfigs Topic"], without: "TOPIC_AUTHORIZATION_FAILED" },
+];
 
 export const DATA: readonly AccessRow[] = [
   broker(Produce, 12, {
@@ -175,6 +186,8 @@ export const TOPICS: readonly AccessRow[] = [
     }),
     needs: [needs("AlterConfigs Group")],
   }),
+  ...both(IncrementalAlterConfigs, 1, { body: settingDeadLetterTopic, needs: DEAD_LETTER_NEEDS }),
+  ...both(AlterConfigs, 2, { body: settingDeadLetterTopic, needs: DEAD_LETTER_NEEDS }),
   ...both(IncrementalAlterConfigs, 1, {
     body: () => ({
       resources: [{ resourceType: 8, resourceName: "1", configs: [] }],
