@@ -169,10 +169,17 @@ const REFUSED: [ReturnType<typeof resource>, ErrorName, string][] = [
   [resource(GROUP, "g", ["nope", SET, "1"]), "INVALID_CONFIG", "Unknown group config name: nope"],
   [resource(GROUP, "g", ["consumer.session.timeout.ms", SET, "1"]), "INVALID_CONFIG",
     "consumer.session.timeout.ms must be greater than or equal to " +
-    "group.consumer.min.session.timeout.ms"],
+    "group.consumer.min.session.timeout.ms (45000), but is 1"],
   [resource(GROUP, "g", ["share.record.lock.duration.ms", SET, "1000000"]), "INVALID_CONFIG",
     "share.record.lock.duration.ms must be less than or equal to " +
-    "group.share.max.record.lock.duration.ms"],
+    "group.share.max.record.lock.duration.ms (60000), but is 1000000"],
+  [resource(GROUP, "g", ["share.auto.offset.rest", SET, "earliest"]), "INVALID_CONFIG",
+    "Unknown group config name: share.auto.offset.rest. Did you mean share.auto.offset.reset?"],
+  [resource(GROUP, "g", ["session.timeout.ms", SET, "50000"]), "INVALID_CONFIG",
+    "Unknown group config name: session.timeout.ms. Did you mean consumer.session.timeout.ms " +
+    "or share.session.timeout.ms or streams.session.timeout.ms?"],
+  [resource(GROUP, "g", ["errors.deadletterqueue.group.enable", SET, "true"]), "INVALID_CONFIG",
+    "Unknown group config name: errors.deadletterqueue.group.enable. Set it on a topic"],
   [resource(CLIENT_METRICS, ""), "INVALID_REQUEST", "Subscription name can't be empty"],
   [resource(CLIENT_METRICS, "m", ["nope", SET, "1"]), "INVALID_REQUEST",
     "Unknown client metrics configuration: nope"],

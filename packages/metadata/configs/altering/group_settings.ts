@@ -1,7 +1,13 @@
 // Which settings a group may be given: within the bounds of its broker.
 
 import { Refusal } from "@odradek/protocol/refusal";
-import { groupDefinition, type GroupConfigName } from "../catalogue.ts";
+import {
+  GROUP_CONFIGS,
+  type GroupConfigName,
+  groupDefinition,
+  topicDefinition,
+} from "../catalogue.ts";
+import { nearest } from "../nearest.ts";
 import { parseConfig, textOf } from "../parse.ts";
 import type { ResolvedConfig } from "../resolved_config.ts";
 
@@ -41,12 +47,11 @@ export function checkGroupSettings(
     const text = settings.get(name);
     if (text === undefined) continue;
     const value = Number(text);
-    if (min !== undefined && value < Number(config.read(min).value)) {
-      throw invalid(`${name} must be greater than or equal to ${min}`);
-    }
-    if (max !== undefined && value > Number(config.read(max).value)) {
-      throw invalid(`${name} must be less than or equal to ${max}`);
-    }
+    const limit = (key: string): number => Number(config.read(key).value);
+    const outOfRange = (relation: string, key: string): Refusal =>
+      invalid(`${name} must be ${relation} or equal to ${key} (${limit(key)}), but is ${value}`);
+    if (min !== undefined && value < limit(min)) throw outOfRange("greater than", min);
+    if (max !== undefined && value > limit(max)) throw outOfRange("less than", max);
   }
   for (const kind of KINDS) checkBeats(kind, settings, config);
   checkStreamsSettings(settings);
@@ -72,9 +77,18 @@ function checkStreamsSettings(settings: ReadonlyMap<string, string>): void {
 
 function checkValue(name: string, text: string): void {
   const definition = groupDefinition(name);
-  if (definition === undefined) throw invalid(`Unknown group config name: ${name}`);
+  if (definition === undefined) throw invalid(`Unknown group config name: ${name}${hint(name)}`);
   const parsed = parseConfig(definition, text);
   if (!parsed.ok) throw invalid(parsed.problem);
+}
+
+/** The remedy for an unknown name, which is appended to Kafka's message. */
+function hint(unknown: string): string {
+  if (topicDefinition(unknown) !== undefined) return ". Set it on a topic";
+  const names = Object.keys(GROUP_CONFIGS);
+  const prefixed = names.filter((name) => name.endsWith(`.${unknown}`)).sort();
+  const meant = prefixed.length > 0 ? prefixed.join(" or ") : nearest(unknown, names);
+  return meant === undefined ? "" : `. Did you mean ${meant}?`;
 }
 
 /** A session without a heartbeat in it would end at once. */
