@@ -106,6 +106,13 @@ export function alterGroupOffsets<O extends GroupOffset>(
     // An error of the whole group is repeated at each partition.
     const passing = [...outcomes.values()].find((one) => one !== true && isOfCoordinator(one));
     if (passing instanceof BrokerRefused) throw passing;
+    for (const [offset, outcome] of outcomes) {
+      // The commit creates a missing group, so this error means that the group has another type.
+      if (outcome === true || outcome.error !== "GROUP_ID_NOT_FOUND") continue;
+      const message = `Group "${groupId}" is not a consumer group: reset a share group with ` +
+        "`odradek share-groups` or alterShareGroupOffsets";
+      outcomes.set(offset, new BrokerRefused(outcome.error, message));
+    }
     return outcomes;
   };
   return coordinator.persist(async () => whole(await commitOffsets(coordinator, offsets)));

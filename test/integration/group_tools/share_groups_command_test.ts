@@ -129,6 +129,19 @@ test("--delete-offsets and --delete remove the state of an empty share group", a
   assert.is(await startOffsets(b), "in-0=null in-1=null");
 });
 
+test("errors name a share group that is used as a consumer group", async () => {
+  await using b = await ToolsBench.start();
+  await b.run(`${RESET} --topic in --to-earliest --execute`);
+  for (const command of [
+    "groups --reset-offsets --group q --topic in --to-latest --execute",
+    "streams-application-reset --application-id q --input-topics in",
+  ]) {
+    assert.match(await b.run(command), /"q" is not a consumer group.*share-groups.*exit 1/s);
+  }
+  assert.match(await b.run("consume --group q --topic in"), /join group "q".*another type/s);
+  assert.is(await startOffsets(b), "in-0=0 in-1=0");
+});
+
 test("share.version is raised while the broker runs", async () => {
   await using b = await ToolsBench.start();
   await b.admin.updateFeatures([{ feature: "share.version", level: 0, way: "safe downgrade" }]);

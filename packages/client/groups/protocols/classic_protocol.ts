@@ -10,7 +10,7 @@ import { LeaveGroup } from "@odradek/protocol/messages/leave_group";
 import { SyncGroup } from "@odradek/protocol/messages/sync_group";
 import type { Response } from "@odradek/protocol/schema/mod";
 import type { Coordinator } from "../../cluster/coordinator.ts";
-import { type BrokerRefused, throwIfRefused } from "../../refused.ts";
+import { BrokerRefused, throwIfRefused } from "../../refused.ts";
 import { DURATION_MS_MAX } from "../../settings.ts";
 import { PROTOCOL_TYPE } from "../consumer_protocol.ts";
 import type { Committer } from "../offsets.ts";
@@ -85,6 +85,7 @@ export class ClassicProtocol implements MemberProtocol {
     if (joined.errorCode === MEMBER_ID_REQUIRED) return undefined;
     const isInconsistent = joined.errorCode === INCONSISTENT_GROUP_PROTOCOL;
     if (isInconsistent && embedded.fallBackToEager?.(subscription) === true) return undefined;
+    if (isInconsistent) throw inconsistentProtocol(this.#options.coordinator.key);
     throwIfRefused(joined.errorCode);
     this.#generation = joined.generationId;
     embedded.joined(joined);
@@ -210,4 +211,13 @@ export class ClassicProtocol implements MemberProtocol {
     this.#reclaimCount = 0;
     return this.#options.embedded.assigned(answer.assignment, generationId);
   }
+}
+
+/** JoinGroup responses have no error message, and this code has several causes. */
+function inconsistentProtocol(groupId: string): BrokerRefused {
+  return new BrokerRefused(
+    "INCONSISTENT_GROUP_PROTOCOL",
+    `Cannot join group "${groupId}": it has another type, such as share or streams, or its ` +
+      "members have no assignor in common with this one. Use their assignor, or another group id",
+  );
 }
