@@ -9,7 +9,7 @@ export const REACTOR_BUGS: readonly PlantedBug[] = [
     file: "packages/broker/reactors/link/routes.ts",
     text: "          all[place] = (answers[i] as",
     instead: "          all[all.length] = (answers[i] as",
-    caughtBy: ["acknowledged_and_synced", "history"],
+    caughtBy: ["acknowledged_and_synced", "history", "replicas"],
   },
   {
     // A partition keeps its high watermark when it moves to another reactor.
