@@ -154,7 +154,10 @@ export class Connection implements Receiver {
     if (this.#frames.isClosed) return;
     const { turns } = this.#bounds;
     turns.begin((this.lastActiveMs = this.#clock.monotonic()), this);
-    if (turns.isOverloaded(this.lastActiveMs)) this.#pacing.rest(bytes.length >= LARGE_BYTES);
+    // A request queues once: with TLS, a large one arrives in reads of 16 KB.
+    if (turns.isOverloaded(this.lastActiveMs) && this.#frames.heldBytes === 0) {
+      this.#pacing.rest(bytes.length >= LARGE_BYTES);
+    }
     this.#cut(bytes);
     this.#pacing.adjust();
   }

@@ -258,6 +258,19 @@ test("busy connections cannot extend an event loop turn, and are served in order
   assert.equal(clients.flatMap(answers).length, names.length + 1);
 });
 
+test("under overload, the rest of a request that has begun does not queue again", async () => {
+  const echoes = new Echoes();
+  const listener = serve(echoes, { ...systemClock, monotonic: () => 1 + echoes.started.length });
+  const request = echo("split");
+  const split = connect(listener);
+  split.socket.write([request.subarray(0, 8)]);
+  const busy = Array.from({ length: 300 }, () => connect(listener));
+  for (const { socket } of busy) socket.write([echo("small")]);
+  split.socket.write([request.subarray(8)]);
+  for (let i = 0; i < busy.length; i++) await turn();
+  assert.is(echoes.started.indexOf("split"), 102);
+});
+
 test("tcpTransport says which address is in use", async () => {
   const transport = tcpTransport();
   const first = await transport.listen({ host: "127.0.0.1", port: 0 }, () => undefined);
