@@ -123,6 +123,8 @@ function tie(
   const { config } = options.node;
   const activity = (isActive: boolean): void => {
     fencing.activity(isActive, quorum.lastFollowed);
+    // If this node is elected again, it is its own predecessor.
+    if (isActive) quorum.lastFollowed = undefined;
     periodic.activity(isActive);
     idleRecords.activity(isActive);
   };
