@@ -41,6 +41,7 @@ const RECORDS_PER_WRITE = 600;
 const WORKERS_PER_KILL = 2;
 const PROGRESS_MS_MAX = 240_000;
 const POLL_MS = 50;
+const LAG_POLL_MS = 500;
 /** How long after an election the former leader may still deliver records. */
 const ELECTION_MS = 2000;
 const TEST = { type: "ok", process: "test" } as const;
@@ -162,6 +163,7 @@ export class KillRun {
   async #untilDone(): Promise<void> {
     const { admin } = this.#options.kafka;
     await this.#until("the group's lag is 0", async () => {
+      await pause(LAG_POLL_MS);
       const offsets = await admin.listShareGroupOffsets(GROUP).catch(() => []);
       return offsets.length === PARTITIONS && offsets.every(({ lag }) => lag === 0);
     });

@@ -50,12 +50,14 @@ async function main(): Promise<number> {
   const { kafka: peer, reactors } = values;
   const isKafka = values.of === "kafka";
   if (isKafka && !existsSync(peer)) throw new Error(missingKafka(peer));
-  process.env["KAFKA_HEAP_OPTS"] ??= "-Xms256M -Xmx512M";
+  if (isKafka) process.env["KAFKA_HEAP_OPTS"] ??= "-Xms256M -Xmx512M";
   await using nodes = await startNodes({ peer, isKafka, reactors, settings: SETTINGS });
   const folder = values.history ?? join(nodes.folder, "history");
   await mkdir(folder, { recursive: true });
   if ((await readdir(folder)).length > 0) throw new Error(`--history ${folder} is not empty`);
-  const problems = [...(await record(nodes, folder, sizes)), ...(await judge(folder, sizes))];
+  const problems = await record(nodes, folder, sizes);
+  // In the history of an unfinished run, all remaining records would look lost.
+  if (problems.length === 0) problems.push(...(await judge(folder, sizes)));
   for (const problem of problems) console.log(problem);
   console.log(problems.length === 0 ? "ok" : "FAIL");
   return problems.length === 0 ? 0 : 1;
