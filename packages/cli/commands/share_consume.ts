@@ -2,6 +2,7 @@
 // (kafka-console-share-consumer).
 
 import { bytes, type Queue, Rejected, topic } from "@odradek/client";
+import { Option } from "commander";
 import type { CliCommand } from "../command.ts";
 import {
   addFormatFlags,
@@ -26,6 +27,7 @@ interface ShareConsumeFlags extends FormatFlags {
   readonly group?: string;
   readonly maxMessages?: number;
   readonly timeoutMs?: number;
+  readonly fromBeginning?: boolean;
   readonly release?: boolean;
   readonly reject?: boolean;
   readonly rejectMessageOnError?: boolean;
@@ -53,6 +55,7 @@ export const shareConsume: CliCommand = {
       .option("--release", "release records instead of accepting them; this uses up a delivery")
       .option("--reject", "reject records instead of accepting them")
       .option("--reject-message-on-error", "reject records that cannot be formatted");
+    program.addOption(new Option("--from-beginning").hideHelp());
     addFormatFlags(program);
     program.action((flags: ShareConsumeFlags) => run(flags, terminal));
   },
@@ -67,6 +70,7 @@ async function run(flags: ShareConsumeFlags, terminal: Terminal): Promise<void> 
   const { cluster, properties } = await connection({ ...flags }, defaults);
   await using _ = cluster;
   const group = groupOf(flags, properties) ?? NAME;
+  rejectGroupSettings({ ...flags, group }, properties);
   const queue = cluster.queue(group, { rack: properties.get("client.rack") });
   await reach(cluster, terminal, flags.timeoutMs);
   const idle = untilIdle(flags.timeoutMs);
@@ -101,6 +105,21 @@ function checkedTopic(flags: ShareConsumeFlags): string {
   }
   checkFormatFlags(flags);
   return flags.topic;
+}
+
+/** Throws Failure for a consumer's setting that a share group takes from its own configs. */
+function rejectGroupSettings(
+  { group, fromBeginning }: ShareConsumeFlags,
+  properties: ReadonlyMap<string, string>,
+): void {
+  const reject = (what: string, config: string): never => {
+    const remedy = `odradek configs --alter --group ${group} --add-config share.${config}`;
+    throw new Failure(`${what} does not apply to a share group: use \`${remedy}\``);
+  };
+  if (fromBeginning === true) reject("--from-beginning", "auto.offset.reset=earliest");
+  for (const key of ["auto.offset.reset", "isolation.level"]) {
+    if (properties.has(key)) reject(key, `${key}=${properties.get(key)}`);
+  }
 }
 
 /** Explains why no record arrives. */

@@ -21,7 +21,8 @@ export function requireShareApis(link: Link): void {
 export function explained(error: unknown, groupId: string): unknown {
   if (!(error instanceof BrokerRefused)) return error;
   const what = `Cannot run queue "${groupId}": ${error.message.replace(/\.$/, "")}`;
-  const remedy = REMEDIES[error.error];
+  // Odradek's own message has the command.
+  const remedy = what.includes("share.version=") ? undefined : REMEDIES[error.error];
   return new BrokerRefused(error.error, remedy === undefined ? what : `${what}. ${remedy}`);
 }
 

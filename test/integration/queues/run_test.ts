@@ -174,7 +174,8 @@ test("a missing topic is reported, and consumed once it exists", async () => {
   const stop = new AbortController();
   const later = topic("later");
   const running = b.kafka.queue(GROUP).run(later, () => stop.abort(), { signal: stop.signal });
-  assert.match(await until(() => b.messages("ODRADEK_REFUSED")[0]), /waiting for topic "later"/);
+  const warning = await until(() => b.messages("ODRADEK_REFUSED")[0]);
+  assert.match(warning, /waiting for topic "later".*share.auto.offset.reset/);
   await b.kafka.admin.createTopics([{ name: later.name }]);
   await b.kafka.producer().send({ topic: later.name, value: "job" });
   await running;

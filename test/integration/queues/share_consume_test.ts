@@ -43,6 +43,13 @@ test("contradictory flags are rejected", async () => {
   assert.match(await textOf("share-consume"), /--topic is a required argument/);
   const both = await textOf("share-consume", "--topic", "t", "--release", "--reject");
   assert.match(both, /At most one of --reject and --release/);
+  for (const flags of [
+    ["--from-beginning"],
+    ["--command-property", "auto.offset.reset=earliest"],
+  ]) {
+    const text = await textOf("share-consume", "--topic", "t", "--group", "g", ...flags);
+    assert.match(text, "--group g --add-config share.auto.offset.reset=earliest");
+  }
 });
 
 test.run();
