@@ -24,13 +24,22 @@ const FETCH_CODES = codesOf(
 /** After a reload, an offset may be beyond those that the leader has delivered. */
 const ACKNOWLEDGE_CODES = FETCH_CODES.union(codesOf("INVALID_RECORD_STATE", "INVALID_REQUEST"));
 
-/** Describes the first problem of a response, if any. Errors of other topics are not checked. */
+export interface ResponseContext {
+  /** Errors of other topics are not checked. */
+  readonly topicId: Uuid | undefined;
+  /** Whether the broker is shutting down. */
+  readonly isStopping: boolean;
+}
+
+/** Describes the first problem of a response, if any. */
 export function checkResponse(
   request: ShareRequest,
   response: ShareResponse,
-  topicId: Uuid | undefined,
+  { topicId, isStopping }: ResponseContext,
 ): string | undefined {
   const { errorCode, errorMessage, responses } = response;
+  // A call to a reactor that has already stopped fails the request with this retriable error.
+  if (isStopping && errorCode === errors.KAFKA_STORAGE_ERROR.code) return undefined;
   if (!SESSION_CODES.has(errorCode)) return `error ${errorCode} (${errorMessage})`;
   if (errorCode !== 0) return undefined;
   const results = responses.flatMap((one) => (one.topicId === topicId ? [...one.partitions] : []));

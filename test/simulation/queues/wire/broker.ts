@@ -34,6 +34,10 @@ export class Broker {
     return hasProcess && this.name === `${name}.${starts}`;
   }
 
+  get isStopping(): boolean {
+    return this.#node.running !== undefined && this.#node.program === undefined;
+  }
+
   reached(step: Step): void {
     if (this.isAlive) this.#model.onStep?.(step, this.#node);
   }

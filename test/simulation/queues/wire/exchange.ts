@@ -77,7 +77,10 @@ export class Exchange {
 
   finish(response: ShareResponse): void {
     const { model, broker, member } = this.#context;
-    const problem = checkResponse(this.#request, response, this.#topicId);
+    const problem = checkResponse(this.#request, response, {
+      topicId: this.#topicId,
+      isStopping: broker.isStopping,
+    });
     if (problem) model.world.fail("responses", `${broker.name} sent ${member.name} ${problem}`);
     const results = response.responses.flatMap(({ topicId, partitions }) =>
       topicId === this.#topicId ? [...partitions] : [],
