@@ -44,7 +44,7 @@ test("checkMarks finds every key that is marked wrongly", async () => {
   assert.equal(checkMarks([...all, reader]), [
     "num.io.threads is read: take the mark noEffect off in its table",
   ]);
-  const without = all.filter(({ path }) => path !== "packages/broker/requests/fetch_request.ts");
+  const without = all.filter(({ text }) => !text.includes(`value("fetch.max.bytes")`));
   assert.ok(checkMarks(without).some((line) => line.startsWith("no code reads fetch.max.bytes: ")));
 });
 
