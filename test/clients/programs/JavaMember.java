@@ -166,7 +166,8 @@ public class JavaMember implements ConsumerRebalanceListener {
   }
 
   void report(String event) {
-    System.out.print(id + " " + event + "\n");
+    // The default logger writes errors to standard output, without a line break.
+    System.out.print("\n" + id + " " + event + "\n");
   }
 
   static String describe(ConsumerRecord<String, String> record) {
