@@ -121,8 +121,9 @@ async function gatherTypes(name: string, { compiled, dist }: Folders): Promise<v
       const target = moduleOf(to, module);
       if (target === undefined) return whole;
       if (!waiting.includes(target)) waiting.push(target);
-      const path = relative(dirname(module), target);
-      return `${before}${path.startsWith(".") ? path : `./${path}`}.js"`;
+      // With the extension, since a module can have the name of a folder beside it.
+      const path = relative(dirname(module), `${target}.js`);
+      return `${before}${path.startsWith(".") ? path : `./${path}`}"`;
     });
     await mkdir(dirname(join(types, module)), { recursive: true });
     await writeFile(join(types, `${module}.d.ts`), own);

@@ -34,7 +34,7 @@ function npm(args: readonly string[], cwd: string): string {
 /** What it prints; it must succeed. */
 function run(command: string, args: readonly string[], cwd: string): string {
   const { status, stdout, stderr } = spawnSync(command, args, { cwd, encoding: "utf8" });
-  assert.is(status, 0, `${command} ${args.join(" ")}\n${stderr}`);
+  assert.is(status, 0, `${command} ${args.join(" ")}\n${stdout}${stderr}`);
   return stdout;
 }
 
