@@ -1,4 +1,4 @@
-// The broker of a test, over the parts that `start_broker.ts` has started.
+// The broker of a test, over the parts that `compose_broker.ts` has started.
 
 import { addressText, Fault } from "@odradek/base";
 import { type Cluster, type ClusterSettings, connect } from "@odradek/client";

@@ -3,7 +3,7 @@
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { startBrokerWith } from "../../../packages/testing/start_broker.ts";
+import { startBrokerWith } from "../../../packages/testing/compose_broker.ts";
 import { SHARE_DIFFERENCES } from "../share_differences.ts";
 import { SHARE_SETS } from "../share_scenarios.ts";
 import { differences } from "./normalize.ts";

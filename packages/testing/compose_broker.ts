@@ -1,0 +1,127 @@
+// Starts a broker in the process of a test: the parts of a whole node on one thread, with files in
+// memory.
+
+import { type Clock, Fault, systemRandom } from "@odradek/base";
+import { inlineJobs } from "@odradek/base/inline_jobs";
+import { BrokerEpoch, MetadataProgress } from "@odradek/broker";
+import { Reactor } from "@odradek/broker/reactors/reactor";
+import { memoryFiles } from "@odradek/log/memory/memory_files";
+import { type Endpoint, localSockets } from "@odradek/network";
+import { type ComposedNode, composeNode } from "@odradek/node/compose";
+import { OneThread } from "@odradek/node/one_thread";
+import { prepare } from "@odradek/node/prepare";
+import type { BrokerConfig, TestBrokerOptions } from "./broker_options.ts";
+import { BrokerFailure } from "./broker_failed.ts";
+import { brokerLog } from "./broker_log.ts";
+import { makeTopics } from "./first_topics.ts";
+import { guardedClock } from "./time/guarded_clock.ts";
+import { heldShareRequests } from "./time/held_share_requests.ts";
+import { PlannedFaults } from "./planned_faults.ts";
+import { type ListenerSecurity, listenerSecurity } from "./security/listener_security.ts";
+import { createScramUsers } from "./security/scram_users.ts";
+import { readSettings } from "./settings.ts";
+import { RunningBroker } from "./running_broker.ts";
+import type { TestBroker } from "./test_broker.ts";
+import { TestClock } from "./time/test_clock.ts";
+import { TestTransport } from "./test_transport.ts";
+
+/** As `startBroker`. `adapt` wraps each endpoint, for example to shorten the wait of fetches. */
+export async function startBrokerWith(
+  options: TestBrokerOptions,
+  adapt: (endpoint: Endpoint) => Endpoint,
+): Promise<TestBroker> {
+  const { port = 0, topics = [], config = {}, clock = new TestClock(), log } = options;
+  checkNames(options, NAMES, "startBroker()");
+  checkTopics(topics);
+  const security = listenerSecurity(options);
+  const failure = new BrokerFailure(() => transport.close());
+  const transport = await TestTransport.open(port, failure);
+  const guarded = guardedClock(clock, failure);
+  const faults = new PlannedFaults({ clock: guarded, cut: transport.cut });
+  // Else a process that does nothing else would end before the broker has started.
+  const awake = setInterval(() => undefined, AWAKE_MS);
+  let node: ComposedNode<OneThread> | undefined;
+  try {
+    const interpose = (endpoint: Endpoint): Endpoint =>
+      faults.interpose(heldShareRequests(adapt(endpoint), clock));
+    node = await compose({ transport, clock: guarded, interpose, failure, config, security, log });
+    await node.start();
+    if (topics.length > 0) {
+      await makeTopics(topics, { socket: transport.connectInProcess(), clock: guarded });
+    }
+    if (security.users.size > 0) {
+      const socket = transport.connectInProcess();
+      await createScramUsers(security.users, { socket, clock: guarded });
+    }
+    failure.check();
+    return new RunningBroker({ clock, transport, faults, failure, security, stop: node.stop });
+  } catch (error) {
+    await transport.close();
+    await node?.stop();
+    throw error;
+  } finally {
+    clearInterval(awake);
+  }
+}
+
+const AWAKE_MS = 60_000;
+const NAMES = ["port", "topics", "config", "tls", "sasl", "clock", "log"];
+
+function checkTopics(topics: TestBrokerOptions["topics"]): void {
+  if (!Array.isArray(topics)) {
+    throw new Fault("configuration", `Invalid topics: expected an array, found ${typeof topics}`);
+  }
+  for (const one of topics) {
+    if (typeof one !== "object") continue;
+    // The result of `topic()` is a valid argument, so serdes are not reported.
+    const { key: _key, value: _value, ...options } = one;
+    checkNames(options, ["name", "partitions", "configs"], "a topic in startBroker()");
+  }
+}
+
+function checkNames(options: object, names: readonly string[], of: string): void {
+  for (const name of Object.keys(options).filter((one) => !names.includes(one))) {
+    const what = `Unknown option "${name}" of ${of} is ignored`;
+    const kind = { type: "OdradekWarning", code: "ODRADEK_UNKNOWN_OPTION" };
+    process.emitWarning(`${what}: expected ${names.join(", ")}`, kind);
+  }
+}
+
+interface Composed {
+  readonly transport: TestTransport;
+  readonly clock: Clock;
+  readonly interpose: (endpoint: Endpoint) => Endpoint;
+  readonly failure: BrokerFailure;
+  readonly config: BrokerConfig;
+  readonly security: ListenerSecurity;
+  readonly log: TestBrokerOptions["log"];
+}
+
+async function compose(options: Composed): Promise<ComposedNode<OneThread>> {
+  const { transport, clock, interpose, failure, config, security, log } = options;
+  const node = readSettings(transport.address.port, config, security);
+  const files = memoryFiles(clock);
+  const logger = brokerLog(log, failure);
+  const ports = { files, clock, random: systemRandom, transport };
+  const prepared = await prepare(node, { ports, reactors: 1, logger });
+  const shared = { progress: MetadataProgress.of(1), brokerEpoch: BrokerEpoch.none() };
+  const parts = { node, prepared, logger, ...shared };
+  return composeNode({
+    ...parts,
+    ports,
+    standstill: () => undefined,
+    // A test that skips weeks would run the watchdog millions of times.
+    detectsStalls: false,
+    halted: failure.report,
+    begin: (main) =>
+      new OneThread({
+        ...parts,
+        ports: { ...ports, jobs: inlineJobs(files, clock) },
+        main,
+        fatal: failure.report,
+        crossing: () => queueMicrotask,
+        connection: localSockets,
+        makeReactor: (own) => new Reactor({ ...own, interpose }),
+      }),
+  });
+}
