@@ -2,19 +2,16 @@
 // takes to become stable, and what the heartbeats of many stable groups cost. Both brokers get the
 // heartbeats at the same time, so that a disturbance affects both.
 
-import { availableParallelism } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { reason } from "@odradek/base";
 import { Admin, connect, unwrap } from "@odradek/client";
 import { errorName } from "@odradek/protocol/errors";
 import { ConsumerGroupDescribe } from "@odradek/protocol/messages/consumer_group_describe";
 import { FindCoordinator } from "@odradek/protocol/messages/find_coordinator";
 import { cpuMs } from "../../../scripts/bench/costs.ts";
 import { Collected } from "../../../scripts/bench/results.ts";
-import { ownSubject, type Subject } from "../../../scripts/bench/subjects.ts";
-import { tableOf } from "../../../scripts/bench/table.ts";
-import { kafkaSubject } from "../../../scripts/bench/workloads/kafka_subject.ts";
+import type { Subject } from "../../../scripts/bench/subjects.ts";
+import { runComparison } from "./comparison.ts";
 import { connectMembers, openLink, type Population, populationOf } from "./members.ts";
 
 const LARGE = { topic: "large", members: 100, partitions: 1000 };
@@ -22,7 +19,7 @@ const SMALL = { topic: "small", members: 5, partitions: 10 };
 const HEARTBEAT_MS = 5000;
 /** During the warm-up, members heartbeat this many times as often. */
 const WARM_UP_SPEED = { small: 2, large: 5 };
-const SHORT_INTERVAL = "odradek.group.rebalance.heartbeat.interval.ms=500";
+const VARIANTS = { "with 500 ms": ["odradek.group.rebalance.heartbeat.interval.ms=500"] };
 const DEADLINE_MS = 300_000;
 
 const { values } = parseArgs({
@@ -157,38 +154,14 @@ async function measureJoins(subjects: readonly Subject[]): Promise<void> {
   }
 }
 
-async function main(): Promise<void> {
-  await using started = new AsyncDisposableStack();
-  const adopt = (subject: Subject): Subject => started.adopt(subject, () => subject.end());
-  const startOwn = async (name: string, ...overrides: string[]): Promise<Subject> => {
-    const options = { nodes: 1, isTls: false, overrides } as const;
-    return adopt({ ...(await ownSubject(Number(values.reactors), options)), name });
-  };
-  const own = await startOwn("Odradek");
-  const tuned = await startOwn("with 500 ms", SHORT_INTERVAL);
-  const kafka = process.env["KAFKA_HOME"] ? [adopt(await kafkaSubject(1))] : [];
-  if (kafka.length === 0) console.error("KAFKA_HOME is not set: measuring Odradek alone");
-  const subjects = [own, tuned, ...kafka];
-  // Kafka runs in the background, and would outlive a script that a signal kills.
-  const interrupted = new Promise<never>((_, reject) => {
-    for (const name of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(name, () => reject(name));
-  });
-  const measure = async (): Promise<void> => {
+await runComparison({
+  rounds: ROUNDS,
+  reactors: Number(values.reactors),
+  variants: VARIANTS,
+  collected,
+  async measure(subjects) {
     for (const subject of subjects) await prepare(subject);
-    await measureHeartbeats([own, ...kafka]);
+    await measureHeartbeats(subjects.filter(({ name }) => !(name in VARIANTS)));
     await measureJoins(subjects);
-  };
-  await Promise.race([measure(), interrupted]);
-  const machine = { node: process.version, processors: availableParallelism() };
-  const names = subjects.map(({ name }) => name);
-  const run = { when: new Date().toISOString(), rounds: ROUNDS, subjects: names };
-  console.log(tableOf({ ...machine, ...run, rows: collected.rows }));
-}
-
-try {
-  await main();
-  process.exit(0);
-} catch (error) {
-  console.error(`beside_kafka: ${reason(error)}`);
-  process.exit(1);
-}
+  },
+});

@@ -1,20 +1,24 @@
 // Measures share groups on Odradek and on the Kafka in KAFKA_HOME: the broker's CPU time per
 // acknowledged record, the time from a release to the next delivery, and Odradek's memory with a
 // small and a large backlog. The brokers take turns, and their order changes with each round.
+//
+// For each fetch, Kafka reads the header of every batch within the fetch's byte limit. With the
+// default of 50 MiB and a backlog of small batches, that costs far more than all its other work.
+// So the consumers limit a fetch to the bytes that they need, which is Kafka's best case.
 
-import { availableParallelism } from "node:os";
+import { execFile } from "node:child_process";
 import { setTimeout as sleep } from "node:timers/promises";
-import { parseArgs } from "node:util";
-import { reason } from "@odradek/base";
+import { parseArgs, promisify } from "node:util";
 import { anonymousBytes, cpuMs } from "../../../scripts/bench/costs.ts";
 import { Collected, percentile } from "../../../scripts/bench/results.ts";
-import { ownSubject, type Subject } from "../../../scripts/bench/subjects.ts";
-import { tableOf } from "../../../scripts/bench/table.ts";
-import { kafkaSubject } from "../../../scripts/bench/workloads/kafka_subject.ts";
+import type { Subject } from "../../../scripts/bench/subjects.ts";
+import { KAFKA_LAUNCHER } from "../../kafka/launcher.ts";
+import { runComparison } from "../groups/comparison.ts";
 import {
   ACCEPT,
   createGroup,
   createQueue,
+  DEFAULT_MAX_BYTES,
   type Queue,
   RELEASE,
   ShareConsumer,
@@ -29,6 +33,8 @@ const MAX_WAIT_MS = 500;
 /** Odradek's warm-up, as a part of Kafka's. */
 const OWN_WARM_UP = 0.15;
 const LATENCY_MS_PER_ROUND = 2000;
+/** The number of records that Java's consumer takes with its default byte limit. */
+const SLOW_RECORDS = 1000;
 const BACKLOGS = [100_000, 20_000_000];
 
 const { values } = parseArgs({
@@ -47,6 +53,8 @@ interface Load {
   readonly subject: Subject;
   readonly queue: Queue;
   readonly perFetch: number;
+  /** The byte limit of a fetch. */
+  readonly maxBytes: number;
 }
 
 interface Consumed {
@@ -61,22 +69,30 @@ async function connectConsumers(queue: Queue, count: number): Promise<ShareConsu
   );
 }
 
-/** Consumes the queue again and again, each time as a new group. It stops short of the end. */
-async function consume({ queue, perFetch }: Load, seconds: number): Promise<Consumed> {
+/**
+ * Consumes the queue again and again, each time as a new group, until a partition is near its end.
+ * Each consumer has one partition, as the assignor gives it if there are enough consumers.
+ */
+async function consume({ queue, perFetch, maxBytes }: Load, seconds: number): Promise<Consumed> {
   const endMs = performance.now() + 1000 * seconds;
   const consumed = { records: 0, fetches: 0 };
+  const recordsMax = (0.95 * queue.records) / queue.partitions.length;
   while (performance.now() < endMs) {
-    const recordsMax = consumed.records + 0.95 * queue.records;
-    const run = async (consumer: ShareConsumer): Promise<void> => {
-      while (consumed.records < recordsMax && performance.now() < endMs) {
-        await consumer.fetch(perFetch, MAX_WAIT_MS);
+    const groupId = await createGroup(queue);
+    const taken = queue.partitions.map(() => 0);
+    const run = async (_: unknown, i: number): Promise<void> => {
+      const partition = i % taken.length;
+      const consumer = await ShareConsumer.connect({ ...queue, partitions: [partition] }, groupId);
+      while (Math.max(...taken) < recordsMax && performance.now() < endMs) {
+        await consumer.fetch(perFetch, MAX_WAIT_MS, maxBytes);
+        taken[partition] = (taken[partition] ?? 0) + consumer.heldCount;
         consumed.records += consumer.heldCount;
         consumed.fetches++;
       }
       if (consumer.heldCount > 0) await consumer.acknowledge(ACCEPT);
       consumer.close();
     };
-    await Promise.all((await connectConsumers(queue, Number(values.consumers))).map(run));
+    await Promise.all(Array.from({ length: Number(values.consumers) }, run));
   }
   return consumed;
 }
@@ -93,6 +109,39 @@ async function measureCpu(load: Load, round: number): Promise<void> {
     "records/fetch": records / fetches,
   };
   collected.add(`${perFetch} per fetch`, { subject: subject.name, round }, metrics);
+}
+
+/** Repeats the workloads with Java's share consumer, and the first also with its default limit. */
+async function crossCheck(loads: readonly Load[]): Promise<void> {
+  console.error("measuring with Java's share consumer");
+  for (const load of loads) {
+    const row = `Java, ${load.perFetch} per fetch`;
+    await measureJava(load, row, 0.9 * load.queue.records);
+    if (load.perFetch > 1) continue;
+    await measureJava({ ...load, maxBytes: DEFAULT_MAX_BYTES }, `${row}, 50 MiB`, SLOW_RECORDS);
+  }
+}
+
+async function measureJava(load: Load, row: string, wanted: number): Promise<void> {
+  const { subject, queue, perFetch, maxBytes } = load;
+  const [pid = 0] = subject.pids;
+  const mode = perFetch === 1 ? "record_limit" : "batch_optimized";
+  const args = [
+    ...["tool", "kafka-share-consumer-perf-test", "--hide-header"],
+    ...["--bootstrap-server", `${queue.address.host}:${queue.address.port}`],
+    ...["--topic", queue.name, "--group", await createGroup(queue)],
+    ...["--threads", values.consumers, "--num-records", `${wanted}`, "--fetch-size", `${maxBytes}`],
+    ...["--command-property", `max.poll.records=${perFetch}`],
+    ...["--command-property", `share.acquire.mode=${mode}`],
+  ];
+  const before = cpuMs(pid);
+  const { stdout } = await promisify(execFile)(KAFKA_LAUNCHER, args);
+  const cpu = cpuMs(pid) - before;
+  // The last line is the summary, whose sixth column is the number of records.
+  const records = Number(stdout.trim().split("\n").at(-1)?.split(", ")[5]);
+  if (!(records >= wanted)) throw new Error(`Java's consumer did not finish: ${stdout}`);
+  const metrics = { "CPU ns/record": (1e6 * cpu) / records };
+  collected.add(row, { subject: subject.name, round: 0 }, metrics);
 }
 
 /** The time from sending a release until another consumer's waiting fetch has the record. */
@@ -141,11 +190,14 @@ async function measureMemory(subject: Subject): Promise<void> {
   }
 }
 
-async function measure(own: Subject, subjects: readonly Subject[]): Promise<void> {
+async function measure(subjects: readonly Subject[]): Promise<void> {
+  const own = subjects[0] as Subject;
   const loads: Load[] = [];
   for (const { perFetch, shape } of WORKLOADS) {
     for (const subject of subjects) {
-      loads.push({ subject, perFetch, queue: await createQueue(subject.addresses[0], shape) });
+      const queue = await createQueue(subject.addresses[0], shape);
+      const maxBytes = Math.ceil(perFetch / shape.recordsPerBatch) * queue.batchBytes;
+      loads.push({ subject, perFetch, queue, maxBytes });
     }
   }
   // The workloads alternate, so that the JVM has compiled for both before the first round.
@@ -163,32 +215,8 @@ async function measure(own: Subject, subjects: readonly Subject[]): Promise<void
   for (let round = 0; round < ROUNDS; round++) {
     for (const subject of subjects) await measureRedelivery(subject, round);
   }
+  if (subjects.length > 1) await crossCheck(loads);
   await measureMemory(own);
 }
 
-async function main(): Promise<void> {
-  await using started = new AsyncDisposableStack();
-  const adopt = (subject: Subject): Subject => started.adopt(subject, () => subject.end());
-  const options = { nodes: 1, isTls: false } as const;
-  const own = adopt({ ...(await ownSubject(Number(values.reactors), options)), name: "Odradek" });
-  const kafka = process.env["KAFKA_HOME"] ? [adopt(await kafkaSubject(1))] : [];
-  if (kafka.length === 0) console.error("KAFKA_HOME is not set: measuring Odradek alone");
-  const subjects = [own, ...kafka];
-  // Kafka runs in the background, and would outlive a script that a signal kills.
-  const interrupted = new Promise<never>((_, reject) => {
-    for (const name of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(name, () => reject(name));
-  });
-  await Promise.race([measure(own, subjects), interrupted]);
-  const machine = { node: process.version, processors: availableParallelism() };
-  const names = subjects.map(({ name }) => name);
-  const run = { when: new Date().toISOString(), rounds: ROUNDS, subjects: names };
-  console.log(tableOf({ ...machine, ...run, rows: collected.rows }));
-}
-
-try {
-  await main();
-  process.exit(0);
-} catch (error) {
-  console.error(`beside_kafka: ${reason(error)}`);
-  process.exit(1);
-}
+await runComparison({ rounds: ROUNDS, reactors: Number(values.reactors), collected, measure });

@@ -19,6 +19,8 @@ import { openLink } from "../groups/members.ts";
 
 export const ACCEPT = 1;
 export const RELEASE = 2;
+/** The Java consumer's `fetch.max.bytes`. */
+export const DEFAULT_MAX_BYTES = 50 * 1024 * 1024;
 const RECORD_LIMIT = 1;
 const SETUP_MS_MAX = 60_000;
 
@@ -36,6 +38,8 @@ export interface Queue {
   readonly topicId: Uuid;
   readonly partitions: readonly number[];
   readonly records: number;
+  /** The size of each batch. */
+  readonly batchBytes: number;
 }
 
 /** Repeats a request while a new topic or coordinator is not ready. */
@@ -69,7 +73,7 @@ export async function createQueue(address: Address, shape: QueueShape): Promise<
   for (let i = 1; i < shape.batches; i++) check(await produce(partitions));
   link.close();
   const count = shape.partitions * shape.batches * shape.recordsPerBatch;
-  return { address, name, topicId, partitions, records: count };
+  return { address, name, topicId, partitions, records: count, batchBytes: records.length };
 }
 
 /** Creates a share group that starts at the first record of a queue. */
@@ -143,12 +147,12 @@ export class ShareConsumer {
   }
 
   /** Accepts what it holds, and acquires at most so many records. */
-  async fetch(maxRecords: number, maxWaitMs: number): Promise<void> {
+  async fetch(maxRecords: number, maxWaitMs: number, maxBytes = DEFAULT_MAX_BYTES): Promise<void> {
     const { errorCode, responses } = await this.#link.ask(ShareFetch, {
       ...this.#acknowledgements(ACCEPT),
       maxWaitMs,
       minBytes: 1,
-      maxBytes: 50 * 1024 * 1024,
+      maxBytes,
       maxRecords,
       batchSize: maxRecords,
       shareAcquireMode: maxRecords === 1 ? RECORD_LIMIT : 0,
