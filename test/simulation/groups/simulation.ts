@@ -7,6 +7,7 @@ import type { Outcome, SeedOptions } from "../run/outcome.ts";
 import { watchedClient } from "../world/clients.ts";
 import { runToEnd } from "../world/run_to_end.ts";
 import { World } from "../world/world.ts";
+import { POLL_MS } from "./base_model.ts";
 import { Group } from "./group.ts";
 import { Model } from "./model.ts";
 import { Operator } from "./operator.ts";
@@ -15,13 +16,10 @@ import { GROUP_KINDS, HEARTBEAT_MS, planOf, SESSION_TIMEOUT_MS } from "./plan.ts
 const FAULTS_MS = 90_000;
 /** The longest interval between two faults of the nodes, and between two of the network. */
 const FAULT_INTERVAL_MS_MAX = 45_000;
-/** The limit for each step of the recovery that does not depend on groups. */
-const STEP_MS_MAX = 60_000;
 /** Allows for a paused member, its session, a rebalance timeout and a pattern scan. */
 const CONVERGENCE_MS_MAX = 45_000;
 /** Converged groups must not change for this long, which outlasts a session. */
 const STABLE_MS = SESSION_TIMEOUT_MS + HEARTBEAT_MS;
-const POLL_MS = 500;
 /** A seed with fewer acknowledged commits tests too little. */
 const COMMITS_MIN = 10;
 
@@ -53,7 +51,7 @@ class GroupSimulation {
       more: () => [[8, () => this.#crashCoordinator()]],
     });
     for (const machine of nodes.machines)
-      machine.watchers.push({ ending: () => this.#checkBugs() });
+      machine.watchers.push({ ending: () => model.checkBugs() });
   }
 
   async run(): Promise<void> {
@@ -71,28 +69,22 @@ class GroupSimulation {
     await this.#prepareCluster();
     await this.#converge();
     for (const { id, offsets } of this.#groups) {
-      await this.#until(`the offsets of ${id} are fetched`, () => offsets.verify());
+      await model.until(`the offsets of ${id} are fetched`, () => offsets.verify());
     }
-    this.#checkBugs();
+    model.checkBugs();
   }
 
   outcome(seed: number): Outcome {
-    const { world, nodes, coverage } = this.#model;
+    const { world, coverage } = this.#model;
     const acknowledged = coverage.of("commits acknowledged");
     world.expect(acknowledged >= COMMITS_MIN, "amount", () => `Only ${acknowledged} commits`);
-    const { violation } = world;
     const memberFaults = ["members killed", "members paused", "responses lost"] as const;
-    return {
-      seed,
-      simulatedMs: world.clock.monotonic(),
+    return this.#model.outcome(seed, {
       faults: memberFaults.reduce((sum, event) => sum + coverage.of(event), this.#faults.count),
       acknowledged,
       read: coverage.of("offsets verified"),
       starts: coverage.of("members started"),
-      powerLosses: nodes.machines.reduce((sum, { powerLosses }) => sum + powerLosses, 0),
-      coverage: coverage.all,
-      failure: violation && { checker: violation.checker, message: violation.message },
-    };
+    });
   }
 
   #crashCoordinator(): void {
@@ -104,8 +96,9 @@ class GroupSimulation {
   }
 
   async #prepareCluster(): Promise<void> {
-    await this.#until("all nodes serve", () => this.#model.nodes.areServing);
-    await this.#until("the topics exist", () => this.#operator.repairTopics());
+    const model = this.#model;
+    await model.until("all nodes serve", () => model.nodes.areServing);
+    await model.until("the topics exist", () => this.#operator.repairTopics());
   }
 
   /** Waits until all groups have been converged, with the same epochs, for `STABLE_MS`. */
@@ -135,22 +128,5 @@ class GroupSimulation {
     const states = await this.#operator.groupStates();
     const id = GROUP_KINDS.find((kind) => states.get(kind) !== "Stable");
     return id && `group ${id} is listed as ${states.get(id)}`;
-  }
-
-  async #until(what: string, holds: () => Promise<boolean> | boolean): Promise<void> {
-    const model = this.#model;
-    const timer = model.world.clock.schedule(STEP_MS_MAX, () =>
-      model.world.fail("liveness", `Timed out after ${STEP_MS_MAX} ms: ${what}`),
-    );
-    while (!(await holds())) await model.sleep(POLL_MS);
-    timer.cancel();
-  }
-
-  #checkBugs(): void {
-    const { world, nodes } = this.#model;
-    for (const { name, running } of nodes.machines) {
-      const bugs = running?.bugs() ?? 0;
-      world.expect(bugs === 0, "no_bugs", () => `${bugs} requests to ${name} have hit a bug`);
-    }
   }
 }

@@ -1,11 +1,10 @@
 // What the clients, the faults and the checkers of one seed share.
 
-import { sleep } from "@odradek/base";
 import { History } from "../checkers/history.ts";
 import { FAULTS } from "../cluster/coverage.ts";
+import { BaseModel } from "../groups/base_model.ts";
 import { Nodes } from "../groups/nodes.ts";
 import type { SimulatedNode } from "../node/composition.ts";
-import { Counts } from "../run/counts.ts";
 import type { Machine } from "../world/machine.ts";
 import type { World } from "../world/world.ts";
 import { nodeProperties, type Plan, TOPIC } from "./plan.ts";
@@ -61,18 +60,16 @@ const EVENTS = [
 
 export type ModelEvent = (typeof EVENTS)[number];
 
-export class Model {
-  readonly world: World;
+export class Model extends BaseModel<ModelEvent> {
   readonly plan: Plan;
   readonly nodes: Nodes;
   readonly history: History;
-  readonly coverage: Counts<ModelEvent> = new Counts(EVENTS);
   /** Called synchronously when a node reaches a step. */
   onStep: ((step: Step, node: Node) => void) | undefined;
-  readonly #faulting = new AbortController();
+  protected readonly stepMsMax = 90_000;
 
   constructor(world: World, plan: Plan) {
-    this.world = world;
+    super(world, EVENTS);
     this.plan = plan;
     this.nodes = new Nodes(world, {
       ...plan,
@@ -85,36 +82,8 @@ export class Model {
     this.history = new History(world);
   }
 
-  /** Monotonic ms. */
-  get now(): number {
-    return this.world.clock.monotonic();
-  }
-
-  /** Aborts when the faults end. */
-  get faultsEnd(): AbortSignal {
-    return this.#faulting.signal;
-  }
-
-  get hasFaults(): boolean {
-    return !this.faultsEnd.aborted;
-  }
-
-  endFaults(): void {
-    this.#faulting.abort();
-  }
-
-  sleep(ms: number): Promise<void> {
-    return sleep(this.world.clock, ms);
-  }
-
   /** The id of a partition's leader in the newest metadata; -1 if there is none. */
   leaderOf(topic: string, partition: number): number {
     return this.nodes.topic(topic)?.partitions[partition]?.leader ?? -1;
-  }
-
-  /** Counts an event and adds it to the transcript. */
-  note(actor: string, event: ModelEvent, detail?: string): void {
-    this.coverage.count(event);
-    this.world.transcript.note(actor, event, detail);
   }
 }

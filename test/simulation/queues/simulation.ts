@@ -19,11 +19,8 @@ import { tapBrokers } from "./wire/tap.ts";
 const FAULTS_MS = 70_000;
 /** The longest interval between two faults of the nodes, and between two of the network. */
 const FAULT_INTERVAL_MS_MAX = 24_000;
-/** The limit for each step of the recovery. */
-const STEP_MS_MAX = 90_000;
 /** How long the members keep fetching after the final restart. */
 const AFTER_RESTART_MS = 6000;
-const POLL_MS = 500;
 
 export async function simulateQueues(seed: number, options: SeedOptions = {}): Promise<Outcome> {
   const world = new World(seed, options.print);
@@ -54,7 +51,7 @@ class QueueSimulation {
       more: (faults) => [[60, () => stepFaults.strike(faults)]],
     });
     tapBrokers(model, this.#groups);
-    for (const node of nodes.machines) node.watchers.push({ ending: () => this.#checkBugs() });
+    for (const node of nodes.machines) node.watchers.push({ ending: () => model.checkBugs() });
   }
 
   async run(): Promise<void> {
@@ -71,47 +68,42 @@ class QueueSimulation {
     this.#faults.heal();
     await Promise.all(disturbing);
     for (const group of this.#groups) group.fill();
-    await this.#until("all nodes serve", () => model.nodes.areServing);
-    await this.#until("topics exist", () => this.#operator.createTopics({ includesLate: true }));
+    await model.until("all nodes serve", () => model.nodes.areServing);
+    await model.until("topics exist", () => this.#operator.createTopics({ includesLate: true }));
     await this.#drain();
     if (logStartOffset(model, STATE_TOPIC, 0) > 0) model.coverage.count("state pruned");
     for (const node of model.nodes.machines) this.#faults.crash(node);
-    await this.#until("all nodes serve again", () => model.nodes.areServing);
+    await model.until("all nodes serve again", () => model.nodes.areServing);
     await model.sleep(AFTER_RESTART_MS);
     await this.#drain();
     await this.#verify();
-    this.#checkBugs();
+    model.checkBugs();
   }
 
   outcome(seed: number): Outcome {
-    const { world, nodes, coverage } = this.#model;
+    const { world, coverage } = this.#model;
     coverage.count("connection moves", world.network.takenOver);
     const acknowledged = coverage.of("accepts");
     world.expect(acknowledged > 0, "amount", () => "No record was accepted");
-    const { violation } = world;
-    return {
-      seed,
-      simulatedMs: world.clock.monotonic(),
+    return this.#model.outcome(seed, {
       faults: this.#faults.count + coverage.of("members killed"),
       acknowledged,
       read: coverage.of("deliveries"),
       starts: coverage.of("members started"),
-      powerLosses: nodes.machines.reduce((sum, { powerLosses }) => sum + powerLosses, 0),
-      coverage: coverage.all,
-      failure: violation && { checker: violation.checker, message: violation.message },
-    };
+    });
   }
 
   async #prepare(): Promise<void> {
-    const { nodes } = this.#model;
+    const model = this.#model;
+    const { nodes } = model;
     for (const node of nodes.machines) node.powerOn();
-    await this.#until("all nodes serve", () => nodes.areServing);
-    await this.#until("groups are configured", () => this.#operator.configureGroups());
-    await this.#until("topics exist", () => this.#operator.createTopics({ includesLate: false }));
+    await model.until("all nodes serve", () => nodes.areServing);
+    await model.until("groups are configured", () => this.#operator.configureGroups());
+    await model.until("topics exist", () => this.#operator.createTopics({ includesLate: false }));
     for (const group of this.#groups) group.fill();
     for (const { plan, offsets } of this.#groups) {
       if (plan.offsetReset !== "latest") continue;
-      await this.#until(`group ${plan.id} has stored its start offsets`, async () => {
+      await model.until(`group ${plan.id} has stored its start offsets`, async () => {
         const progress = await offsets.describe();
         return progress?.every(({ startOffset }) => startOffset === 0);
       });
@@ -120,7 +112,7 @@ class QueueSimulation {
 
   async #drain(): Promise<void> {
     for (const { plan, offsets } of this.#groups) {
-      await this.#until(`the lag of group ${plan.id} is 0`, async () => {
+      await this.#model.until(`the lag of group ${plan.id} is 0`, async () => {
         const progress = await offsets.describe();
         return progress?.every(({ lag }) => lag === 0);
       });
@@ -151,30 +143,8 @@ class QueueSimulation {
     const contents: PartitionContents[] = [];
     for (let partition = 0; partition < model.nodes.partitionCount(topic); partition++) {
       const what = `${topic}-${partition} is readable`;
-      contents.push(await this.#until(what, () => readPartition(model, topic, partition)));
+      contents.push(await model.until(what, () => readPartition(model, topic, partition)));
     }
     return contents;
-  }
-
-  /** Polls until there is a result other than false or undefined. */
-  async #until<T>(what: string, poll: () => Promise<T | undefined> | T): Promise<T> {
-    const model = this.#model;
-    const timer = model.world.clock.schedule(STEP_MS_MAX, () =>
-      model.world.fail("liveness", `Timed out after ${STEP_MS_MAX} ms: ${what}`),
-    );
-    for (; ; await model.sleep(POLL_MS)) {
-      const result = await poll();
-      if (result === undefined || result === false) continue;
-      timer.cancel();
-      return result;
-    }
-  }
-
-  #checkBugs(): void {
-    const { world, nodes } = this.#model;
-    for (const { name, running } of nodes.machines) {
-      const bugs = running?.bugs() ?? 0;
-      world.expect(bugs === 0, "no_bugs", () => `${bugs} requests to ${name} have hit a bug`);
-    }
   }
 }
