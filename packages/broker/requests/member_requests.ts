@@ -1,7 +1,9 @@
 // What the requests for consumer, share and streams groups have in common: checks and limits.
 
+import type { Uuid } from "@odradek/base";
 import type { RequestContext } from "@odradek/network";
 import { Refusal } from "@odradek/protocol/refusal";
+import type { DescribedShareGroup } from "../groups/share/commands.ts";
 import { authorizeGroup, checkGroupId, withAuthorizedOperations } from "./group_requests.ts";
 import type { Services } from "./services.ts";
 
@@ -95,6 +97,58 @@ export function reportFullConsumerGroup(
 ): void {
   if (!(error instanceof Refusal) || error.error !== "GROUP_MAX_SIZE_REACHED") return;
   bounds.met("group.consumer.max.size", `Rejected a member: ${error.message}`, { group: groupId });
+}
+
+interface TopicAssignment {
+  readonly topicPartitions: readonly { readonly topicId: Uuid }[];
+}
+
+/**
+ * Adds the topic names to an assignment, and omits deleted topics. Throws Refusal if the caller
+ * may not describe a topic.
+ */
+export type AssignmentNamer = <A extends TopicAssignment>(assignment: A) => A;
+
+/** The result authorizes each topic once. */
+export function assignmentNamer(
+  { hooks, image }: Pick<Services, "hooks" | "image">,
+  context: RequestContext,
+  groupId: string,
+): AssignmentNamer {
+  const { topics } = image();
+  const allowed = new Set<string>();
+  const authorize = (name: string): void => {
+    if (!allowed.has(name) && !hooks.authorize(context, "Describe", { type: "Topic", name })) {
+      const detail = `Describing group ${groupId} requires Describe on all its assigned topics`;
+      throw new Refusal("TOPIC_AUTHORIZATION_FAILED", detail);
+    }
+    allowed.add(name);
+  };
+  return (assignment) => ({
+    ...assignment,
+    topicPartitions: assignment.topicPartitions.flatMap((one) => {
+      const topicName = topics.get(one.topicId)?.name;
+      if (topicName === undefined) return [];
+      authorize(topicName);
+      return [{ ...one, topicName }];
+    }),
+  });
+}
+
+type RejectedGroup = Omit<DescribedShareGroup, "members"> & { readonly members: readonly never[] };
+
+/** The description of a consumer or share group with an error. */
+export function rejectedGroup(groupId: string, { code, detail }: Refusal): RejectedGroup {
+  return {
+    errorCode: code,
+    errorMessage: detail ?? null,
+    groupId,
+    groupState: "",
+    groupEpoch: 0,
+    assignmentEpoch: 0,
+    assignorName: "",
+    members: [],
+  };
 }
 
 export interface GroupDescriber<Described> {

@@ -2,10 +2,14 @@
 
 import { type Endpoint, endpoint, type RequestContext } from "@odradek/network";
 import { ShareGroupDescribe } from "@odradek/protocol/messages/share_group_describe";
-import { Refusal } from "@odradek/protocol/refusal";
 import type { DescribedShareGroup } from "../groups/share/commands.ts";
 import type { GroupServices } from "./group_requests.ts";
-import { checkProtocolEnabled, describeEach } from "./member_requests.ts";
+import {
+  assignmentNamer,
+  checkProtocolEnabled,
+  describeEach,
+  rejectedGroup,
+} from "./member_requests.ts";
 import type { Services } from "./services.ts";
 
 type DescribeServices = GroupServices & Pick<Services, "config" | "image">;
@@ -17,11 +21,13 @@ export function shareGroupDescribeEndpoint(services: DescribeServices): Endpoint
       const groups = await describeEach(services, context, {
         ...request,
         describe: (groupId) => describe(services, context, groupId),
-        rejected,
+        rejected: rejectedGroup,
       });
       return { groups };
     },
-    refuse: ({ groupIds }, refusal) => ({ groups: groupIds.map((id) => rejected(id, refusal)) }),
+    refuse: ({ groupIds }, refusal) => ({
+      groups: groupIds.map((id) => rejectedGroup(id, refusal)),
+    }),
   });
 }
 
@@ -32,34 +38,7 @@ async function describe(
   groupId: string,
 ): Promise<DescribedShareGroup> {
   const group = await services.groups.query(groupId, { type: "describeShareGroup", groupId });
-  const { topics } = services.image();
-  const names = new Set<string>();
-  const members = group.members.map((member) => {
-    const topicPartitions = member.assignment.topicPartitions.flatMap((one) => {
-      const topicName = topics.get(one.topicId)?.name;
-      if (topicName === undefined) return [];
-      names.add(topicName);
-      return [{ ...one, topicName }];
-    });
-    return { ...member, assignment: { topicPartitions } };
-  });
-  for (const name of names) {
-    if (services.hooks.authorize(context, "Describe", { type: "Topic", name })) continue;
-    const detail = `Describing group ${groupId} requires Describe on all its assigned topics`;
-    throw new Refusal("TOPIC_AUTHORIZATION_FAILED", detail);
-  }
+  const named = assignmentNamer(services, context, groupId);
+  const members = group.members.map((one) => ({ ...one, assignment: named(one.assignment) }));
   return { ...group, members };
-}
-
-function rejected(groupId: string, { code, detail }: Refusal): DescribedShareGroup {
-  return {
-    errorCode: code,
-    errorMessage: detail ?? null,
-    groupId,
-    groupState: "",
-    groupEpoch: 0,
-    assignmentEpoch: 0,
-    assignorName: "",
-    members: [],
-  };
 }

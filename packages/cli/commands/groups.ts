@@ -1,10 +1,8 @@
 // odradek groups: lists, describes and deletes groups of consumers, and changes what they have
 // committed (kafka-consumer-groups).
 
-import { systemClock } from "@odradek/base";
-import { Admin } from "@odradek/client";
 import type { CliCommand } from "../command.ts";
-import { addConnectionFlags, connection } from "../flags/connection.ts";
+import { addConnectionFlags } from "../flags/connection.ts";
 import { addResetTargetFlags } from "../flags/reset_targets.ts";
 import { gather, integer } from "../flags/values.ts";
 import { deleteGroups } from "../groups/delete.ts";
@@ -16,6 +14,7 @@ import {
   type GroupsAction,
   type GroupsContext,
   type GroupsFlags,
+  runGroupsAction,
 } from "../groups/flags.ts";
 import { listGroups } from "../groups/list.ts";
 import { resetOffsets } from "../groups/reset.ts";
@@ -77,10 +76,5 @@ export const groups: CliCommand = {
 async function run(flags: GroupsFlags, terminal: Terminal): Promise<void> {
   const action = actionOf(flags);
   checkGroupsFlags(action, flags);
-  const { timeout: callTimeoutMs } = flags;
-  const settings = callTimeoutMs === undefined ? {} : { callTimeoutMs };
-  const { cluster } = await connection({ ...flags }, { terminal, ...settings });
-  await using _ = cluster;
-  const context = { admin: new Admin(cluster), flags, terminal, now: () => systemClock.now() };
-  await ACTIONS[action](context);
+  await runGroupsAction(ACTIONS[action], flags, terminal);
 }

@@ -1,24 +1,23 @@
 // odradek share-groups: lists, describes and deletes share groups, and changes their start offsets
 // (kafka-share-groups).
 
-import { systemClock } from "@odradek/base";
-import { Admin } from "@odradek/client";
 import type { CliCommand } from "../command.ts";
 import { Failure } from "../failure.ts";
-import { addConnectionFlags, connection } from "../flags/connection.ts";
+import { addConnectionFlags } from "../flags/connection.ts";
 import { addResetTargetFlags } from "../flags/reset_targets.ts";
 import { gather, integer } from "../flags/values.ts";
 import {
   checkGroupsFlags,
+  COMMON_ACTIONS,
   type GroupsContext,
   type GroupsFlags,
-  spelling,
+  oneAction,
+  runGroupsAction,
 } from "../groups/flags.ts";
 import { deleteShareGroups } from "../share_groups/delete.ts";
 import { describeShareGroups } from "../share_groups/describe.ts";
 import { listShareGroups } from "../share_groups/list.ts";
 import { deleteShareOffsets, resetShareOffsets } from "../share_groups/offsets.ts";
-import type { Terminal } from "../terminal.ts";
 
 const ACTIONS = {
   list: listShareGroups,
@@ -61,27 +60,15 @@ export const shareGroups: CliCommand = {
       .option("--export", "show the new offsets as CSV")
       .option("--timeout <ms>", "timeout, including retries", integer)
       .option("--json", "output as JSON");
-    program.action((flags: GroupsFlags) => run(flags, terminal));
+    program.action((flags: GroupsFlags) =>
+      runGroupsAction(ACTIONS[checkedAction(flags)], flags, terminal),
+    );
   },
 };
 
-async function run(flags: GroupsFlags, terminal: Terminal): Promise<void> {
-  const action = checkedAction(flags);
-  const { timeout: callTimeoutMs } = flags;
-  const settings = callTimeoutMs === undefined ? {} : { callTimeoutMs };
-  const { cluster } = await connection({ ...flags }, { terminal, ...settings });
-  await using _ = cluster;
-  const context = { admin: new Admin(cluster), flags, terminal, now: () => systemClock.now() };
-  await ACTIONS[action](context);
-}
-
 /** Throws Failure if flags conflict, or the action lacks one. */
 function checkedAction(flags: GroupsFlags): ShareAction {
-  const all = Object.keys(ACTIONS) as ShareAction[];
-  const [action, second] = all.filter((name) => flags[name] !== undefined);
-  if (action === undefined || second !== undefined) {
-    throw new Failure(`Command must include exactly one action: ${all.map(spelling).join(", ")}`);
-  }
+  const action = oneAction(flags, COMMON_ACTIONS);
   if (action === "resetOffsets" && flags.group?.length !== 1) {
     throw new Failure("--reset-offsets takes one --group");
   }

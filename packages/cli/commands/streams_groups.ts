@@ -1,13 +1,12 @@
 // odradek streams-groups: lists, describes and deletes streams groups, and changes their committed
 // offsets (kafka-streams-groups).
 
-import { systemClock } from "@odradek/base";
-import { Admin } from "@odradek/client";
 import type { CliCommand } from "../command.ts";
-import { addConnectionFlags, connection } from "../flags/connection.ts";
+import { addConnectionFlags } from "../flags/connection.ts";
 import { addResetTargetFlags } from "../flags/reset_targets.ts";
 import { rejectFlag } from "../flags/unsupported.ts";
 import { gather, integer } from "../flags/values.ts";
+import { runGroupsAction } from "../groups/flags.ts";
 import { deleteStreamsGroups } from "../streams/delete.ts";
 import { describeStreamsGroups } from "../streams/describe.ts";
 import {
@@ -18,7 +17,6 @@ import {
 } from "../streams/flags.ts";
 import { listStreamsGroups } from "../streams/list.ts";
 import { deleteStreamsOffsets, resetStreamsOffsets } from "../streams/offsets.ts";
-import type { Terminal } from "../terminal.ts";
 
 const ACTIONS: Readonly<Record<StreamsAction, (context: StreamsContext) => Promise<void>>> = {
   list: listStreamsGroups,
@@ -73,16 +71,8 @@ export const streamsGroups: CliCommand = {
       .option("--timeout <ms>", "timeout, including retries", integer)
       .option("--json", "output as JSON");
     rejectFlag(program, "--topology", NO_TOPOLOGY);
-    program.action((flags: StreamsFlags) => run(flags, terminal));
+    program.action((flags: StreamsFlags) =>
+      runGroupsAction(ACTIONS[checkStreamsFlags(flags)], flags, terminal),
+    );
   },
 };
-
-async function run(flags: StreamsFlags, terminal: Terminal): Promise<void> {
-  const action = checkStreamsFlags(flags);
-  const { timeout: callTimeoutMs } = flags;
-  const settings = callTimeoutMs === undefined ? {} : { callTimeoutMs };
-  const { cluster } = await connection({ ...flags }, { terminal, ...settings });
-  await using _ = cluster;
-  const context = { admin: new Admin(cluster), flags, terminal, now: () => systemClock.now() };
-  await ACTIONS[action](context);
-}

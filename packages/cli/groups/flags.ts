@@ -1,7 +1,9 @@
 // The flags of `groups`, as they come from the command line, and which of them can stand together.
 
-import type { Admin } from "@odradek/client";
+import { systemClock } from "@odradek/base";
+import { Admin } from "@odradek/client";
 import { Failure } from "../failure.ts";
+import { connection } from "../flags/connection.ts";
 import type { Terminal } from "../terminal.ts";
 
 export interface GroupsFlags {
@@ -45,14 +47,28 @@ export interface GroupsContext {
   readonly now: () => number;
 }
 
-const ACTIONS = [
+/** Connects to the cluster as the flags specify, and runs an action. */
+export async function runGroupsAction<Flags extends GroupsFlags>(
+  action: (context: GroupsContext & { readonly flags: Flags }) => Promise<void>,
+  flags: Flags,
+  terminal: Terminal,
+): Promise<void> {
+  const { timeout: callTimeoutMs } = flags;
+  const settings = callTimeoutMs === undefined ? {} : { callTimeoutMs };
+  const { cluster } = await connection({ ...(flags as GroupsFlags) }, { terminal, ...settings });
+  await using _ = cluster;
+  await action({ admin: new Admin(cluster), flags, terminal, now: () => systemClock.now() });
+}
+
+/** The actions for groups of every type. */
+export const COMMON_ACTIONS = [
   "list",
   "describe",
   "delete",
   "resetOffsets",
   "deleteOffsets",
-  "validateRegex",
 ] as const;
+const ACTIONS = [...COMMON_ACTIONS, "validateRegex"] as const;
 export type GroupsAction = (typeof ACTIONS)[number];
 
 /** Where offsets are reset to: exactly one of these. */
@@ -68,13 +84,15 @@ export const RESET_FORMS = [
 ] as const satisfies readonly (keyof GroupsFlags)[];
 export type ResetForm = (typeof RESET_FORMS)[number];
 
-/** Failure if there is none, or several. */
 export function actionOf(flags: GroupsFlags): GroupsAction {
-  const asked = ACTIONS.filter((name) => flags[name] !== undefined);
-  if (asked.length === 1) return asked[0] as GroupsAction;
-  throw new Failure(
-    `Command must include exactly one action: ${ACTIONS.map(spelling).join(", ")}`,
-  );
+  return oneAction(flags, ACTIONS);
+}
+
+/** Throws Failure unless the flags have exactly one of the actions. */
+export function oneAction<A extends GroupsAction>(flags: GroupsFlags, actions: readonly A[]): A {
+  const [action, second] = actions.filter((name) => flags[name] !== undefined);
+  if (action !== undefined && second === undefined) return action;
+  throw new Failure(`Command must include exactly one action: ${actions.map(spelling).join(", ")}`);
 }
 
 /** How error messages name the flags that select topics. */

@@ -3,8 +3,10 @@
 import { Failure } from "../failure.ts";
 import {
   checkGroupsFlags,
+  COMMON_ACTIONS,
   type GroupsContext,
   type GroupsFlags,
+  oneAction,
   spelling,
 } from "../groups/flags.ts";
 
@@ -20,8 +22,7 @@ export interface StreamsContext extends GroupsContext {
   readonly flags: StreamsFlags;
 }
 
-const ACTIONS = ["list", "describe", "delete", "resetOffsets", "deleteOffsets"] as const;
-export type StreamsAction = (typeof ACTIONS)[number];
+export type StreamsAction = (typeof COMMON_ACTIONS)[number];
 
 /** Flags that limit or extend a change. Ignoring one would delete more or less than intended. */
 const RESTRICTED: readonly (readonly [keyof StreamsFlags, readonly StreamsAction[]])[] = [
@@ -39,11 +40,7 @@ const EXCLUSIVE = [
 
 /** Returns the action. Throws Failure if flags are missing or conflict. */
 export function checkStreamsFlags(flags: StreamsFlags): StreamsAction {
-  const [action, second] = ACTIONS.filter((name) => flags[name] !== undefined);
-  if (action === undefined || second !== undefined) {
-    const actions = ACTIONS.map(spelling).join(", ");
-    throw new Failure(`Command must include exactly one action: ${actions}`);
-  }
+  const action = oneAction(flags, COMMON_ACTIONS);
   for (const [name, actions] of RESTRICTED) {
     if (flags[name] === undefined || actions.includes(action)) continue;
     throw new Failure(`${spelling(name)} requires ${actions.map(spelling).join(" or ")}`);

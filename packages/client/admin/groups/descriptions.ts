@@ -85,11 +85,22 @@ function hasCode(error: unknown, name: BrokerRefused["error"]): boolean {
   return error instanceof BrokerRefused && error.error === name;
 }
 
-async function describeConsumerGroup(coordinator: Coordinator): Promise<Description> {
-  const request = { groupIds: [coordinator.key], includeAuthorizedOperations: false };
-  const [group] = (await coordinator.ask(ConsumerGroupDescribe, request)).groups;
+export interface ErrorFields {
+  readonly errorCode: number;
+  readonly errorMessage: string | null;
+}
+
+/** Returns the group of a response to a request for one group, or throws its error. */
+export function onlyGroup<G extends ErrorFields>(response: { readonly groups: readonly G[] }): G {
+  const [group] = response.groups;
   if (group === undefined) throw noAnswer();
   throwIfRefused(group.errorCode, group.errorMessage);
+  return group;
+}
+
+async function describeConsumerGroup(coordinator: Coordinator): Promise<Description> {
+  const request = { groupIds: [coordinator.key], includeAuthorizedOperations: false };
+  const group = onlyGroup(await coordinator.ask(ConsumerGroupDescribe, request));
   return {
     groupId: group.groupId,
     state: group.groupState,
@@ -112,7 +123,7 @@ async function describeConsumerGroup(coordinator: Coordinator): Promise<Descript
   };
 }
 
-function partitionsOf(
+export function partitionsOf(
   topics: readonly { readonly topicName: string; readonly partitions: readonly number[] }[],
 ): TopicPartition[] {
   return topics.flatMap(({ topicName: topic, partitions }) =>
@@ -122,9 +133,7 @@ function partitionsOf(
 
 async function describeClassicGroup(coordinator: Coordinator): Promise<Description> {
   const { key: groupId } = coordinator;
-  const [group] = (await coordinator.ask(DescribeGroups, { groups: [groupId] })).groups;
-  if (group === undefined) throw noAnswer();
-  throwIfRefused(group.errorCode, group.errorMessage);
+  const group = onlyGroup(await coordinator.ask(DescribeGroups, { groups: [groupId] }));
   const { groupState: state, protocolType, protocolData: protocol } = group;
   // Before version 6, a missing group has this state instead of an error.
   if (state === "Dead") {

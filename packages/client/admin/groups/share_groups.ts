@@ -11,7 +11,7 @@ import type { NodeView } from "../../cluster/view.ts";
 import { type BrokerRefused, noAnswer, refusalOf, throwIfRefused } from "../../refused.ts";
 import { askCoordinators } from "../ask_coordinators.ts";
 import type { Outcome } from "../outcome.ts";
-import { nodeOf } from "./descriptions.ts";
+import { type ErrorFields, nodeOf, onlyGroup, partitionsOf } from "./descriptions.ts";
 
 export interface DescribedShareMember {
   readonly memberId: string;
@@ -53,20 +53,13 @@ export interface ShareStartOffset extends TopicPartition {
   readonly offset: number;
 }
 
-interface ErrorFields {
-  readonly errorCode: number;
-  readonly errorMessage: string | null;
-}
-
 export function describeShareGroups(
   cluster: Connections,
   groupIds: readonly string[],
 ): Promise<Map<string, Outcome<ShareGroupDescription>>> {
   return askCoordinators(cluster, { keys: groupIds }, async (coordinator) => {
     const request = { groupIds: [coordinator.key], includeAuthorizedOperations: false };
-    const [group] = (await coordinator.ask(ShareGroupDescribe, request)).groups;
-    if (group === undefined) throw noAnswer();
-    throwIfRefused(group.errorCode, group.errorMessage);
+    const group = onlyGroup(await coordinator.ask(ShareGroupDescribe, request));
     return {
       groupId: group.groupId,
       state: group.groupState,
@@ -81,9 +74,7 @@ export function describeShareGroups(
         host: member.clientHost,
         memberEpoch: member.memberEpoch,
         topics: member.subscribedTopicNames,
-        assignment: member.assignment.topicPartitions.flatMap(({ topicName, partitions }) =>
-          partitions.map((partition) => ({ topic: topicName, partition })),
-        ),
+        assignment: partitionsOf(member.assignment.topicPartitions),
       })),
     };
   });
@@ -96,9 +87,7 @@ export function listShareGroupOffsets(
   const coordinator = new Coordinator(cluster, groupId);
   return coordinator.persist(async () => {
     const request = { groups: [{ groupId, topics: null }] };
-    const [group] = (await coordinator.ask(DescribeShareGroupOffsets, request)).groups;
-    if (group === undefined) throw noAnswer();
-    throwIfRefused(group.errorCode, group.errorMessage);
+    const group = onlyGroup(await coordinator.ask(DescribeShareGroupOffsets, request));
     return group.topics.flatMap(({ topicName: topic, partitions }) =>
       partitions.map((one): SharePartitionOffset => {
         const error = refusalOf(one.errorCode, one.errorMessage) ?? null;

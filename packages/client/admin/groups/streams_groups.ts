@@ -4,10 +4,9 @@ import { StreamsGroupDescribe } from "@odradek/protocol/messages/streams_group_d
 import type { Response } from "@odradek/protocol/schema/mod";
 import type { Connections } from "../../cluster/connections.ts";
 import type { NodeView } from "../../cluster/view.ts";
-import { noAnswer, throwIfRefused } from "../../refused.ts";
 import { askCoordinators } from "../ask_coordinators.ts";
 import type { Outcome } from "../outcome.ts";
-import { nodeOf } from "./descriptions.ts";
+import { nodeOf, onlyGroup } from "./descriptions.ts";
 
 /** Tasks of one subtopology. A task has the number of its input partitions. */
 export interface StreamsTasks {
@@ -77,9 +76,7 @@ export function describeStreamsGroups(
 ): Promise<Map<string, Outcome<StreamsGroupDescription>>> {
   return askCoordinators(cluster, { keys: groupIds }, async (coordinator) => {
     const request = { groupIds: [coordinator.key], includeAuthorizedOperations: false };
-    const [group] = (await coordinator.ask(StreamsGroupDescribe, request)).groups;
-    if (group === undefined) throw noAnswer();
-    throwIfRefused(group.errorCode, group.errorMessage);
+    const group = onlyGroup(await coordinator.ask(StreamsGroupDescribe, request));
     return {
       groupId: group.groupId,
       state: group.groupState,
