@@ -2,7 +2,7 @@
 // and a controller that does not know its ACLs yet.
 
 import { Fault } from "@odradek/base";
-import { type AclText, aclOf } from "@odradek/metadata/testing/acls";
+import { aclOf } from "@odradek/metadata/testing/acls";
 import { ACL_OPERATIONS, ACL_PERMISSIONS, ACL_RESOURCE_TYPES } from "@odradek/protocol/acls";
 import { errorName } from "@odradek/protocol/errors";
 import { RequestHeader, ResponseHeader } from "@odradek/protocol/header";
@@ -21,37 +21,10 @@ import { Writer } from "@odradek/protocol/wire/writer";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { House } from "../simulation/node/house.ts";
+import { allow, CLIENTS, CONTROLLER, SECOND, settingsOf, startSecond } from "./access/brokers.ts";
 import { Client, errorsIn } from "./access/client.ts";
 
 const test = suite("access control of nodes");
-
-const [CLIENTS, CONTROLLER] = [9094, 9093];
-const JAAS = "org.apache.kafka.common.security.plain.PlainLoginModule required";
-const SECOND = "10.0.0.22";
-
-/** A node with the users admin, alice and bob, of whom the first may do everything. */
-function settingsOf(host: string): Record<string, string | number> {
-  const users = ["admin", "alice", "bob"].map((name) => `user_${name}="${name}"`);
-  return {
-    "listeners": `PLAINTEXT://${host}:9092,CLIENTS://${host}:${CLIENTS},CONTROLLER://${host}:9093`,
-    "listener.security.protocol.map":
-      "PLAINTEXT:PLAINTEXT,CLIENTS:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT",
-    "inter.broker.listener.name": "PLAINTEXT",
-    "sasl.enabled.mechanisms": "PLAIN",
-    "listener.name.clients.plain.sasl.jaas.config": `${JAAS} ${users.join(" ")};`,
-    "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-    "super.users": "User:admin",
-    "cluster.id": "AAAAAAAAQACAAAAAAAAAAQ",
-  };
-}
-
-async function allow(admin: Client, ...texts: readonly AclText[]): Promise<void> {
-  const creations = texts.map((text) => {
-    const { id: _, patternType: resourcePatternType, ...acl } = aclOf(text);
-    return { ...acl, resourcePatternType };
-  });
-  assert.equal(errorsIn(await admin.ask(CreateAcls, 3, { creations })), []);
-}
 
 function newTopics(...names: readonly string[]): RequestDraft<typeof CreateTopics> {
   const rest = { numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] };
@@ -134,23 +107,6 @@ test("only nodes may forward requests, which are judged by who has sent them fir
   assert.equal(await inner("admin"), []);
   await house.stop();
 });
-
-/** A second broker in the world of the first, known by its address alone. */
-async function startSecond({ world }: House): Promise<House> {
-  const house = new House({
-    world,
-    name: SECOND,
-    settings: {
-      ...settingsOf(SECOND),
-      "process.roles": "broker",
-      "node.id": 2,
-      "listeners": `PLAINTEXT://${SECOND}:9092,CLIENTS://${SECOND}:${CLIENTS}`,
-      "controller.quorum.bootstrap.servers": "node-1:9093",
-    },
-  });
-  await house.start();
-  return house;
-}
 
 test("every broker forwards for its clients, and hears of ACLs that come and go", async () => {
   const first = new House({ settings: settingsOf("node-1") });

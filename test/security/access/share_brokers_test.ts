@@ -1,0 +1,107 @@
+// The permissions that brokers need for share groups: for state, lag and dead letters.
+
+import { CONFIG_RESOURCE, topicNamed } from "@odradek/metadata";
+import { errorName } from "@odradek/protocol/errors";
+import { AlterShareGroupOffsets } from "@odradek/protocol/messages/alter_share_group_offsets";
+import { CreateTopics } from "@odradek/protocol/messages/create_topics";
+import { DescribeShareGroupOffsets } from "@odradek/protocol/messages/describe_share_group_offsets";
+import { FindCoordinator } from "@odradek/protocol/messages/find_coordinator";
+import { IncrementalAlterConfigs } from "@odradek/protocol/messages/incremental_alter_configs";
+import { Produce } from "@odradek/protocol/messages/produce";
+import { ShareFetch } from "@odradek/protocol/messages/share_fetch";
+import { buildBatch } from "@odradek/protocol/records/builder";
+import { suite } from "uvu";
+import * as assert from "uvu/assert";
+import { House } from "../../simulation/node/house.ts";
+import { allow, CLIENTS, SECOND, settingsOf, startSecond } from "./brokers.ts";
+import { Client, errorsIn } from "./client.ts";
+
+const test = suite("access control of brokers for share groups");
+
+const REJECT = 3;
+/** Longer than the backoff between two attempts to write a dead letter. */
+const RETRY_MS = 12_000;
+
+/** Broker 2 leads topic `t`, which has one record. Brokers have only ClusterAction. */
+async function startQueue() {
+  const first = new House({ settings: settingsOf("node-1") });
+  await first.start();
+  const admin = await Client.connect({ house: first, port: CLIENTS, user: "admin" });
+  await allow(admin, "Allow User:ANONYMOUS ClusterAction Cluster kafka-cluster");
+  await allow(admin, "Allow User:alice Read Group g", "Allow User:alice Read Topic t");
+  const second = await startSecond(first);
+  const assignments = [{ partitionIndex: 0, brokerIds: [2] }];
+  const topic = { name: "t", numPartitions: -1, replicationFactor: -1, assignments, configs: [] };
+  const topicId = (await admin.ask(CreateTopics, 7, { topics: [topic] })).topics[0]?.topicId;
+  assert.ok(topicId);
+  await admin.ask(FindCoordinator, 4, { keyType: 0, coordinatorKeys: ["g"] });
+  await first.pass(5000);
+  const remote = await Client.connect({ house: second, port: CLIENTS, user: "admin" });
+  const records = buildBatch([{ value: Uint8Array.of(1), timestamp: 0 }]);
+  const topicData = [{ name: "t", partitionData: [{ index: 0, records }] }];
+  assert.equal(errorsIn(await remote.ask(Produce, 9, { acks: 1, timeoutMs: 1000, topicData })), []);
+  const found = await admin.ask(FindCoordinator, 4, { keyType: 0, coordinatorKeys: ["g"] });
+  const coordinator = found.coordinators[0]?.host === SECOND ? remote : admin;
+  const topics = [{ topicName: "t", partitions: [{ partitionIndex: 0, startOffset: 0n }] }];
+  const reset = await coordinator.ask(AlterShareGroupOffsets, 0, { groupId: "g", topics });
+  assert.equal(errorsIn(reset), []);
+  return { first, second, admin, topicId };
+}
+
+/** The lag of `t`, or its error. */
+async function lagAt(client: Client): Promise<bigint | string> {
+  const groups = [{ groupId: "g", topics: [{ topicName: "t", partitions: [0] }] }];
+  const response = await client.ask(DescribeShareGroupOffsets, 1, { groups });
+  const { errorCode = -1, lag = 0n } = response.groups[0]?.topics[0]?.partitions[0] ?? {};
+  return errorCode === 0 ? lag : errorName(errorCode);
+}
+
+async function configure(admin: Client, resource: [number, string], set: [string, string]) {
+  const configs = [{ name: `errors.deadletterqueue.${set[0]}`, configOperation: 0, value: set[1] }];
+  const resources = [{ resourceType: resource[0], resourceName: resource[1], configs }];
+  const request = { resources, validateOnly: false };
+  assert.equal(errorsIn(await admin.ask(IncrementalAlterConfigs, 1, request)), []);
+}
+
+test("the lag of another broker's partition needs Describe for the brokers", async () => {
+  const { first, second, admin } = await startQueue();
+  assert.is(await lagAt(admin), "TOPIC_AUTHORIZATION_FAILED");
+  assert.is(await lagAt(await Client.connect({ house: second, port: CLIENTS, user: "admin" })), 1n);
+  await allow(admin, "Allow User:ANONYMOUS Describe Topic t");
+  await first.pass(2000);
+  assert.is(await lagAt(admin), 1n);
+  await second.stop();
+  await first.stop();
+});
+
+test("a dead letter waits until the brokers may create and write its topic", async () => {
+  const { first, second, admin, topicId } = await startQueue();
+  await allow(admin, "Allow User:ANONYMOUS Describe Topic t");
+  await configure(admin, [CONFIG_RESOURCE.group, "g"], ["topic.name", "dlq.t"]);
+  await configure(admin, [CONFIG_RESOURCE.broker, ""], ["auto.create.topics.enable", "true"]);
+  await first.pass(2000);
+  const alice = await Client.connect({ house: second, port: CLIENTS, user: "alice" });
+  const rejected = [{ firstOffset: 0n, lastOffset: 0n, acknowledgeTypes: [REJECT] }];
+  for (const [shareSessionEpoch, acknowledgementBatches] of [[], rejected].entries()) {
+    const response = await alice.ask(ShareFetch, 1, {
+      ...{ groupId: "g", memberId: "a", shareSessionEpoch, forgottenTopicsData: [] },
+      ...{ maxWaitMs: 1000, minBytes: 1, maxRecords: 1, batchSize: 1 },
+      topics: [{ topicId, partitions: [{ partitionIndex: 0, acknowledgementBatches }] }],
+    });
+    assert.equal(errorsIn(response), []);
+  }
+  const progress = async (): Promise<unknown[]> => {
+    await first.pass(RETRY_MS);
+    const image = first.node?.controller.image;
+    return [image && topicNamed(image, "dlq.t") !== undefined, await lagAt(admin)];
+  };
+  assert.equal(await progress(), [false, 1n]);
+  await allow(admin, "Allow User:ANONYMOUS Create Topic dlq.*");
+  assert.equal(await progress(), [true, 1n]);
+  await allow(admin, "Allow User:ANONYMOUS Write Topic dlq.*");
+  assert.equal(await progress(), [true, 0n]);
+  await second.stop();
+  await first.stop();
+});
+
+test.run();
