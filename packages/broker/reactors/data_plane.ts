@@ -22,6 +22,7 @@ import { DirectoryAssignments } from "../replication/directory_assignments.ts";
 import { Replication } from "../replication/replication.ts";
 import { Scrubber } from "../scrubbing/scrubber.ts";
 import type { DeadLetterQueue } from "../share/dead_letters.ts";
+import { QuietLog } from "../share/quiet_log.ts";
 import type { ShareStateClient } from "../share/state.ts";
 import type { ReleasedPartition } from "./moves/service.ts";
 import type { ReactorOptions } from "./reactor_options.ts";
@@ -90,6 +91,7 @@ export class DataPlane {
       configOf: (groupId) => shareGroupConfig(config(), this.#image, groupId),
       supportsDeadLetters: () => shareVersion(this.#image) >= 2,
       counts: new ShareCounts(),
+      log: new QuietLog(clock, diagnostics.logger),
     });
   }
 

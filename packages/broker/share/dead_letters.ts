@@ -24,4 +24,6 @@ export interface DeadLetterQueue {
    * partition; the next leader then resumes the range. Never rejects.
    */
   write(range: DeadLetterRange, signal: AbortSignal): Promise<boolean>;
+  /** Logs a dead-letter topic that the group cannot use, before a record depends on it. */
+  checkTopic(groupId: string): void;
 }

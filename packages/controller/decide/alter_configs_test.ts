@@ -180,6 +180,9 @@ const REFUSED: [ReturnType<typeof resource>, ErrorName, string][] = [
     "or share.session.timeout.ms or streams.session.timeout.ms?"],
   [resource(GROUP, "g", ["errors.deadletterqueue.group.enable", SET, "true"]), "INVALID_CONFIG",
     "Unknown group config name: errors.deadletterqueue.group.enable. Set it on a topic"],
+  [resource(GROUP, "g", ["errors.deadletterqueue.topic.name", SET, "dlq.a b"]), "INVALID_CONFIG",
+    `Invalid errors.deadletterqueue.topic.name "dlq.a b": 'dlq.a b' contains one or more ` +
+    "characters other than ASCII alphanumerics, '.', '_' and '-'"],
   [resource(CLIENT_METRICS, ""), "INVALID_REQUEST", "Subscription name can't be empty"],
   [resource(CLIENT_METRICS, "m", ["nope", SET, "1"]), "INVALID_REQUEST",
     "Unknown client metrics configuration: nope"],

@@ -3,6 +3,7 @@
 import type { Clock } from "@odradek/base";
 import type { ShareGroupConfig } from "../../groups/share/config.ts";
 import type { DeadLetterQueue } from "../../share/dead_letters.ts";
+import type { QuietLog } from "../../share/quiet_log.ts";
 import type { ShareStateClient } from "../../share/state.ts";
 
 /** Counters since the start of the reactor, for metrics. */
@@ -15,6 +16,8 @@ export class ShareCounts {
   shareLockTimeouts = 0;
   shareLoads = 0;
   shareLoadMs = 0;
+  /** Loads that found the stored state ahead of the log. */
+  shareLoadsBeyondLogEnd = 0;
 }
 
 export interface ShareContext {
@@ -26,4 +29,5 @@ export interface ShareContext {
   /** Whether `share.version` enables dead letters. */
   readonly supportsDeadLetters: () => boolean;
   readonly counts: ShareCounts;
+  readonly log: Pick<QuietLog, "warn">;
 }

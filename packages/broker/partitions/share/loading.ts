@@ -9,6 +9,7 @@ import { type CallOutcome, isRefused, type Refused } from "../refused.ts";
 import { waitFor } from "../waiters.ts";
 import type { ShareContext } from "./context.ts";
 import { InFlightRecords } from "./state/in_flight.ts";
+import type { OffsetSpan } from "./state/ranges.ts";
 
 /** The epochs that every write of a share partition carries. */
 export interface WriteEpochs {
@@ -38,8 +39,17 @@ export async function loadState(
   const { leaderEpoch } = partition;
   // `latest` means the time of the first fetch, however long the coordinator takes.
   const knownEnd = partition.isHighWatermarkKnown ? partition.highWatermark : undefined;
+  const { endOffset } = partition.log;
   const stored = await stateClient.read({ ...ref, leaderEpoch });
   if (isRefused(stored)) return clientErrorOf(stored);
+  const storedEnd = Math.max(
+    stored.startOffset,
+    (stored.stateBatches.at(-1)?.lastOffset ?? -1) + 1,
+  );
+  if (storedEnd > endOffset && partition.isLeaderIn(leaderEpoch)) {
+    const span = { firstOffset: endOffset, lastOffset: storedEnd - 1 };
+    reportBeyondLogEnd(`${ref.groupId} on ${partition.topic}-${ref.partition}`, span, context);
+  }
   const epochs = { stateEpoch: stored.stateEpoch, leaderEpoch };
   const { offsetReset, deliveryCountLimit } = configOf(ref.groupId);
   let { startOffset } = stored;
@@ -55,6 +65,24 @@ export async function loadState(
   const confirmed = { startOffset, stateBatches: stored.stateBatches };
   const records = InFlightRecords.load({ ...stored, startOffset }, deliveryCountLimit);
   return { epochs, records, confirmed };
+}
+
+/**
+ * New records get these offsets and inherit their state. As in Kafka, only a reset corrects that:
+ * a leader cannot lower the stored start offset, and an operator may have chosen it.
+ */
+function reportBeyondLogEnd(
+  name: string,
+  { firstOffset, lastOffset }: OffsetSpan,
+  { counts, log }: ShareContext,
+): void {
+  counts.shareLoadsBeyondLogEnd++;
+  log.warn(
+    name,
+    `The state of share group ${name} is beyond the log end offset, so the group can skip new ` +
+      `records at offsets ${firstOffset} to ${lastOffset}. If the log has lost records, stop ` +
+      `the consumers and reset the group to offset ${firstOffset} or lower`,
+  );
 }
 
 interface Reset {

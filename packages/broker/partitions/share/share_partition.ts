@@ -206,6 +206,7 @@ export class SharePartition implements Watcher, Waitable {
     else {
       context.counts.shareLoads++;
       context.counts.shareLoadMs += context.clock.monotonic() - startMs;
+      if (context.supportsDeadLetters()) context.deadLetters.checkTopic(this.groupId);
       this.#start(loaded);
     }
     this.#changed();

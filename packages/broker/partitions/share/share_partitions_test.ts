@@ -370,4 +370,18 @@ test("the state in memory does not depend on the backlog or on the records consu
   assert.is(bench.shares.totals().shareRecordsAccepted, 10_000);
 });
 
+test("stored state beyond the end of a truncated log is logged and counted", async () => {
+  const accepted = { firstOffset: 2, lastOffset: 6, deliveryState: 2, deliveryCount: 1 };
+  for (const state of [{ startOffset: 7 }, { startOffset: 2, stateBatches: [accepted] }]) {
+    for (const records of [4, 7]) {
+      const bench = await ShareBench.open();
+      bench.store.initialize(FIRST_PARTITION, state);
+      await bench.produce(records);
+      assert.is(await bench.member("a").fetch(), "");
+      assert.is(bench.shares.totals().shareLoadsBeyondLogEnd, records < 7 ? 1 : 0);
+      assert.match(bench.warnings.join(), records < 7 ? /workers on t-0 .* 4 to 6\./ : /^$/);
+    }
+  }
+});
+
 test.run();

@@ -61,6 +61,9 @@ const EXPECTED: ReadonlySet<ErrorName> = new Set<ErrorName>([
   "UNKNOWN_TOPIC_OR_PARTITION",
 ]);
 
+/** Clients can cause this call, and a coordinator's empty response would count as its failure. */
+const EMPTY_GROUP_ID: Refused = { refused: "INVALID_REQUEST", detail: "The group id is empty" };
+
 export class RoutingStateClient implements ShareStateClient {
   readonly #options: RoutingStateClientOptions;
 
@@ -93,6 +96,7 @@ export class RoutingStateClient implements ShareStateClient {
     call: ShareCalls[T],
     caller?: AbortSignal,
   ): Outcome<T> {
+    if (call.groupId === "") return EMPTY_GROUP_ID;
     const { clock, signal } = this.#options;
     const operation = { type, key: shareKeyOf(call), call } as ShareOperation;
     const deadlineMs = clock.monotonic() + RETRY_MS_MAX;

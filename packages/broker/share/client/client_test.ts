@@ -190,6 +190,19 @@ test("no deletion is sent after its caller has cancelled it", async () => {
   }
 });
 
+test("an empty group id is rejected without a call, and is not a failure", async () => {
+  for (const leader of [1, 2]) {
+    const bench = new Bench(leader);
+    const { state, counts } = bench.services;
+    const call = writeOf(0, { groupId: "" });
+    for (const outcome of [state.summary(call), state.read(call)]) {
+      assert.equal(await bench.errorsOf(outcome), ["INVALID_REQUEST"]);
+    }
+    assert.equal([bench.sent, bench.localCalls], [[], 0]);
+    assert.equal([bench.warnings, counts.shareStateFailures], [[], 0]);
+  }
+});
+
 test("a shutdown ends the retries at once", async () => {
   const bench = new Bench(-1);
   const startMs = bench.clock.monotonic();

@@ -31,30 +31,46 @@ const CREATED_WITH = { [ENABLE_KEY]: "true", "message.timestamp.type": "CreateTi
 const PRODUCE_VERSION = 13;
 const ACKS_ALL = -1;
 
-/** Checks the topic, and creates it if that is enabled. Throws Refusal, which names the remedy. */
-export async function destinationOf(
-  { config, image, creation }: DestinationServices,
+/** Why the topic cannot take dead letters, with the remedy; undefined if it can, once created. */
+export function problemOfDestination(
+  { config, image }: DestinationServices,
   { topic: name, requiredPrefix, createsTopic }: DeadLetterConfig,
-  sourcePartition: number,
-): Promise<DeadLetterDestination> {
-  if (name.startsWith("__")) throw misconfigured("names that begin with __ are reserved");
+): string | undefined {
+  if (name.startsWith("__")) return "names that begin with __ are reserved";
   if (!name.startsWith(requiredPrefix)) {
     const key = "errors.deadletterqueue.topic.name.prefix";
-    throw misconfigured(`the name must begin with "${requiredPrefix}" (${key})`);
+    return `the name must begin with "${requiredPrefix}" (${key})`;
   }
-  if (createsTopic && topicNamed(image(), name) === undefined) {
+  if (topicNamed(image(), name) === undefined) {
+    if (createsTopic) return undefined;
+    const key = "errors.deadletterqueue.auto.create.topics.enable";
+    return `it does not exist; create it with ${ENABLE_KEY}=true, or set ${key}`;
+  }
+  if (topicSetting("errors.deadletterqueue.group.enable", overridesOf(image(), name), config())) {
+    return undefined;
+  }
+  return `it does not accept dead letters; set ${ENABLE_KEY}=true on the topic`;
+}
+
+/** Checks the topic, and creates it if that is enabled. Throws Refusal, which names the remedy. */
+export async function destinationOf(
+  services: DestinationServices,
+  deadLetters: DeadLetterConfig,
+  sourcePartition: number,
+): Promise<DeadLetterDestination> {
+  const { config, image, creation } = services;
+  const { topic: name } = deadLetters;
+  let problem = problemOfDestination(services, deadLetters);
+  if (problem === undefined && topicNamed(image(), name) === undefined) {
     const refusal = await creation.ensure(name, CREATED_WITH);
     if (refusal !== undefined) throw misconfigured(`cannot create it: ${refusal.message}`);
+    problem = problemOfDestination(services, deadLetters);
   }
   const topic = topicNamed(image(), name);
-  if (topic === undefined) {
-    const key = "errors.deadletterqueue.auto.create.topics.enable";
-    throw misconfigured(`it does not exist; create it with ${ENABLE_KEY}=true, or set ${key}`);
+  if (problem !== undefined || topic === undefined) {
+    throw misconfigured(problem ?? "it does not exist yet");
   }
-  const overrides = image().configs.get(configKey(CONFIG_RESOURCE.topic, name)) ?? new Map();
-  if (!topicSetting("errors.deadletterqueue.group.enable", overrides, config())) {
-    throw misconfigured(`it does not accept dead letters; set ${ENABLE_KEY}=true on the topic`);
-  }
+  const overrides = overridesOf(image(), name);
   const partition = sourcePartition % topic.partitions.length;
   const leader = topic.partitions[partition]?.leader;
   if (leader === undefined || leader < 0) {
@@ -65,6 +81,10 @@ export async function destinationOf(
     topicSetting("segment.bytes", overrides, config()),
   );
   return { topicId: topic.id, partition, leader, bytesMax };
+}
+
+function overridesOf(image: ClusterImage, topic: string): ReadonlyMap<string, string> {
+  return image.configs.get(configKey(CONFIG_RESOURCE.topic, topic)) ?? new Map();
 }
 
 function misconfigured(detail: string): Refusal {

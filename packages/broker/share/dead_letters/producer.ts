@@ -10,7 +10,12 @@ import { shareKeyOf } from "../key.ts";
 import type { QuietLog } from "../quiet_log.ts";
 import type { SharePartitionRef } from "../state.ts";
 import { LetterBacklog } from "./backlog.ts";
-import { type DestinationServices, destinationOf, produceTo } from "./destination.ts";
+import {
+  type DestinationServices,
+  destinationOf,
+  problemOfDestination,
+  produceTo,
+} from "./destination.ts";
 import { letterBatch } from "./records.ts";
 import { readSources, type SourceRecord } from "./sources.ts";
 
@@ -62,6 +67,16 @@ export class DeadLetterProducer implements DeadLetterQueue {
       if (backlogs.get(key) === backlog) backlogs.delete(key);
     });
     return written;
+  }
+
+  checkTopic(groupId: string): void {
+    const { config, image, log } = this.#options;
+    const { deadLetters } = shareGroupConfig(config(), image(), groupId);
+    if (deadLetters === undefined) return;
+    const problem = problemOfDestination(this.#options, deadLetters);
+    if (problem === undefined) return;
+    const what = `Share group ${groupId} cannot use its dead-letter topic ${deadLetters.topic}`;
+    log.warn(`unusable ${groupId}`, `${what}: ${problem}`);
   }
 
   async #drain(source: Source, callerSignal: AbortSignal): Promise<void> {

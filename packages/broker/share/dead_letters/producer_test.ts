@@ -41,7 +41,7 @@ class Bench {
   /** The configuration of `dlq.t`; undefined: the topic does not exist. */
   topic: Settings | undefined = ENABLED;
   error: ErrorName = "NONE";
-  readonly #producer = new DeadLetterProducer({
+  readonly producer = new DeadLetterProducer({
     config: () => this.config,
     image: () => this.#image(),
     links: { ask: this.#ask.bind(this) } as unknown as BrokerLinks,
@@ -86,7 +86,7 @@ class Bench {
   ): Promise<boolean> {
     const ref = { groupId: "g", topicId: testUuid(1), partition: 3 };
     const range = { ...ref, firstOffset, lastOffset, deliveryCount: 1, cause: "rejected" as const };
-    return this.#producer.write({ ...range, ...more }, this.dropping.signal);
+    return this.producer.write({ ...range, ...more }, this.dropping.signal);
   }
 
   get letters(): LogRecord[] {
@@ -179,6 +179,17 @@ const FAULTS: Record<string, (bench: Bench) => void> = {
   "are reserved": (bench) => (bench.group = { [TOPIC_KEY]: "__consumer_offsets" }),
   "broker 2 returned NOT_ENOUGH_REPLICAS": (bench) => (bench.error = "NOT_ENOUGH_REPLICAS"),
 };
+
+test("an unusable topic is logged before any record is rejected", () => {
+  for (const [message, cause] of Object.entries(FAULTS)) {
+    const bench = new Bench();
+    bench.producer.checkTopic("g");
+    assert.equal(bench.warnings, []);
+    cause(bench);
+    bench.producer.checkTopic("g");
+    assert.match(bench.warnings.join(), bench.error === "NONE" ? message : /^$/);
+  }
+});
 
 for (const [message, cause] of Object.entries(FAULTS)) {
   test(`a failure is logged, counted and retried until it is fixed: ${message}`, async () => {

@@ -37,6 +37,7 @@ export class ShareBench {
   readonly shares: SharePartitions;
   readonly sessions: ShareSessions;
   readonly deadLetters: PendingDeadLetters[] = [];
+  readonly warnings: string[] = [];
   /** A test may replace its fields. */
   readonly services: { -readonly [Key in keyof ShareServices]: ShareServices[Key] };
   config: ShareGroupConfig;
@@ -53,10 +54,11 @@ export class ShareBench {
     this.shares = new SharePartitions(this.owned.partitions, {
       clock,
       stateClient: this.store,
-      deadLetters: { write },
+      deadLetters: { write, checkTopic: () => undefined },
       configOf: () => this.config,
       supportsDeadLetters: () => true,
       counts: new ShareCounts(),
+      log: { warn: (_, line) => this.warnings.push(line) },
     });
     this.sessions = new ShareSessions({
       reactor: 0,

@@ -1,6 +1,7 @@
 // Which settings a group may be given: within the bounds of its broker.
 
 import { Refusal } from "@odradek/protocol/refusal";
+import { problemOfTopicName } from "../../topic_names.ts";
 import {
   GROUP_CONFIGS,
   type GroupConfigName,
@@ -55,13 +56,17 @@ export function checkGroupSettings(
   }
   for (const kind of KINDS) checkBeats(kind, settings, config);
   checkStreamsSettings(settings);
-  const deadLetterTopic = settings.get("errors.deadletterqueue.topic.name")?.trim();
-  if (deadLetterTopic?.startsWith("__")) {
-    throw invalid(
-      `Invalid errors.deadletterqueue.topic.name "${deadLetterTopic}": names that start with ` +
-        "two underscores are reserved for internal topics",
-    );
-  }
+  checkDeadLetterTopic(settings.get("errors.deadletterqueue.topic.name")?.trim() ?? "");
+}
+
+/** The prefix is a dynamic config of each broker, so only brokers check it. */
+function checkDeadLetterTopic(name: string): void {
+  if (name === "") return;
+  const problem = name.startsWith("__")
+    ? "names that start with two underscores are reserved for internal topics"
+    : problemOfTopicName(name);
+  if (problem === undefined) return;
+  throw invalid(`Invalid errors.deadletterqueue.topic.name "${name}": ${problem}`);
 }
 
 function checkStreamsSettings(settings: ReadonlyMap<string, string>): void {

@@ -51,5 +51,10 @@ export function sharePartitionFamilies(figures: Pick<Figures, "total">): Family[
       "Time taken by loads of share partitions, in seconds.",
       figures.total("shareLoadMs") / 1000,
     ),
+    counter(
+      "odradek_share_partition_loads_beyond_log_end_total",
+      "Loads that found a share group's state beyond the log end offset.",
+      figures.total("shareLoadsBeyondLogEnd"),
+    ),
   ];
 }
