@@ -10,7 +10,7 @@ import { execFile } from "node:child_process";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs, promisify } from "node:util";
 import { anonymousBytes, cpuMs } from "../../../scripts/bench/costs.ts";
-import { Collected, percentile } from "../../../scripts/bench/results.ts";
+import { Collected, type Figures, percentile } from "../../../scripts/bench/results.ts";
 import type { Subject } from "../../../scripts/bench/subjects.ts";
 import { KAFKA_LAUNCHER } from "../../kafka/launcher.ts";
 import { runComparison } from "../groups/comparison.ts";
@@ -31,7 +31,8 @@ const WORKLOADS = [
 /** The Java consumer's `fetch.max.wait.ms`. */
 const MAX_WAIT_MS = 500;
 /** Odradek's warm-up, as a part of Kafka's. */
-const OWN_WARM_UP = 0.15;
+const OWN_WARM_UP = 0.1;
+const WARM_UP_SLICES = 6;
 const LATENCY_MS_PER_ROUND = 2000;
 /** The number of records that Java's consumer takes with its default byte limit. */
 const SLOW_RECORDS = 1000;
@@ -41,7 +42,7 @@ const { values } = parseArgs({
   options: {
     rounds: { type: "string", default: "5" },
     seconds: { type: "string", default: "4" },
-    warmup: { type: "string", default: "130" },
+    warmup: { type: "string", default: "180" },
     reactors: { type: "string", default: "1" },
     consumers: { type: "string", default: "8" },
   },
@@ -97,18 +98,29 @@ async function consume({ queue, perFetch, maxBytes }: Load, seconds: number): Pr
   return consumed;
 }
 
-async function measureCpu(load: Load, round: number): Promise<void> {
-  const { subject, perFetch } = load;
-  const [pid = 0] = subject.pids;
+async function measureCpu(load: Load, seconds: number): Promise<Figures> {
+  const [pid = 0] = load.subject.pids;
   const before = { cpu: cpuMs(pid), ms: performance.now() };
-  const { records, fetches } = await consume(load, Number(values.seconds));
+  const { records, fetches } = await consume(load, seconds);
   const [cpu, ms] = [cpuMs(pid) - before.cpu, performance.now() - before.ms];
-  const metrics = {
+  return {
     "CPU ns/record": (1e6 * cpu) / records,
     "records/s": (1000 * records) / ms,
     "records/fetch": records / fetches,
   };
-  collected.add(`${perFetch} per fetch`, { subject: subject.name, round }, metrics);
+}
+
+/** The workloads alternate, so that the JVM compiles for both. The log shows when it is done. */
+async function warmUp(loads: readonly Load[], own: Subject): Promise<void> {
+  for (let slice = 1; slice <= WARM_UP_SLICES; slice++) {
+    for (const load of loads) {
+      const { subject, perFetch } = load;
+      const part = (subject === own ? OWN_WARM_UP : 1) / (WARM_UP_SLICES * WORKLOADS.length);
+      const { "CPU ns/record": ns = 0 } = await measureCpu(load, part * Number(values.warmup));
+      const what = `${subject.name}, ${perFetch} per fetch: ${ns.toFixed(0)} CPU ns/record`;
+      console.error(`warm-up ${slice} of ${WARM_UP_SLICES}: ${what}`);
+    }
+  }
 }
 
 /** Repeats the workloads with Java's share consumer, and the first also with its default limit. */
@@ -116,7 +128,7 @@ async function crossCheck(loads: readonly Load[]): Promise<void> {
   console.error("measuring with Java's share consumer");
   for (const load of loads) {
     const row = `Java, ${load.perFetch} per fetch`;
-    await measureJava(load, row, 0.9 * load.queue.records);
+    await measureJava(load, row, load.queue.records / 2);
     if (load.perFetch > 1) continue;
     await measureJava({ ...load, maxBytes: DEFAULT_MAX_BYTES }, `${row}, 50 MiB`, SLOW_RECORDS);
   }
@@ -127,7 +139,7 @@ async function measureJava(load: Load, row: string, wanted: number): Promise<voi
   const [pid = 0] = subject.pids;
   const mode = perFetch === 1 ? "record_limit" : "batch_optimized";
   const args = [
-    ...["tool", "kafka-share-consumer-perf-test", "--hide-header"],
+    ...["tool", "kafka-share-consumer-perf-test", "--hide-header", "--timeout", "120000"],
     ...["--bootstrap-server", `${queue.address.host}:${queue.address.port}`],
     ...["--topic", queue.name, "--group", await createGroup(queue)],
     ...["--threads", values.consumers, "--num-records", `${wanted}`, "--fetch-size", `${maxBytes}`],
@@ -200,17 +212,13 @@ async function measure(subjects: readonly Subject[]): Promise<void> {
       loads.push({ subject, perFetch, queue, maxBytes });
     }
   }
-  // The workloads alternate, so that the JVM has compiled for both before the first round.
-  for (let slice = 0; slice < 4; slice++) {
-    console.error(`warming up, ${slice + 1} of 4`);
-    for (const load of loads) {
-      const part = (load.subject === own ? OWN_WARM_UP : 1) / (4 * WORKLOADS.length);
-      await consume(load, part * Number(values.warmup));
-    }
-  }
+  await warmUp(loads, own);
   for (let round = 0; round < ROUNDS; round++) {
     console.error(`round ${round + 1} of ${ROUNDS}`);
-    for (const load of round % 2 === 0 ? loads : loads.toReversed()) await measureCpu(load, round);
+    for (const load of round % 2 === 0 ? loads : loads.toReversed()) {
+      const metrics = await measureCpu(load, Number(values.seconds));
+      collected.add(`${load.perFetch} per fetch`, { subject: load.subject.name, round }, metrics);
+    }
   }
   for (let round = 0; round < ROUNDS; round++) {
     for (const subject of subjects) await measureRedelivery(subject, round);
