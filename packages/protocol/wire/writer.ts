@@ -169,13 +169,14 @@ export class Writer {
     const at = this.#room(1);
     this.#sized++;
     write();
-    this.#sized--;
     const length = this.#length - at - 1;
     const more = uvarintBytes(length) - 1;
     if (more > 0) {
       this.#room(more);
       this.#bytes.copyWithin(at + 1 + more, at + 1, at + 1 + length);
     }
+    // Only now: the longer length must not begin a new slab either.
+    this.#sized--;
     const end = this.#length;
     this.#length = at;
     this.uvarint(length);

@@ -271,4 +271,17 @@ test("Writer.refer copies larger records only while the slab is being reused", (
   assert.equal([true, true, false, false].map(partsOf), [2, 1, 1, 2]);
 });
 
+test("Writer.sized keeps a long field together wherever it ends in the slab", () => {
+  const field = new Uint8Array(200).fill(7);
+  for (let left = 195; left <= 205; left++) {
+    const slab = new Slab();
+    const writer = new Writer(slab);
+    const padding = slab.bytes.length - left;
+    writer.copy(new Uint8Array(padding));
+    writer.sized(() => writer.copy(field));
+    const written = writer.finishWhole().subarray(padding);
+    assert.equal([...written], [0xc8, 0x01, ...field], `with ${left} bytes left`);
+  }
+});
+
 test.run();
