@@ -97,6 +97,7 @@ export interface RaftEndEpochResponse extends Answer {
 
 export interface RaftFetchResponse extends Answer {
   readonly type: "fetch";
+  /** 0 if unknown, which is -1 on the wire. */
   readonly highWatermark: Offset;
   readonly result: FetchResult | undefined;
 }

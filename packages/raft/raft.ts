@@ -50,7 +50,10 @@ export class Raft {
     const self = { id: nodeId, directoryId };
     this.#surroundings = { self, random, config };
     this.#state = initialState({ self, voters, persisted, log, snapshot });
-    this.#persisted = persisted;
+    // A former leader's file implies its vote, and must keep naming it: Kafka would take a file
+    // with only that vote for an unfinished candidacy, and exit when the voters reject it.
+    const hasLed = persisted.leaderId === nodeId;
+    this.#persisted = hasLed ? { ...persisted, votedFor: persisted.votedFor ?? self } : persisted;
   }
 
   /** The immutable state after the last step. */

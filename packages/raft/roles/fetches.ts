@@ -8,9 +8,10 @@
 // | begins below the leader's, or empty  | the newest snapshot (KIP-630)                   |
 // | something else                       | where they go apart (KIP-595)                   |
 
-import type { Offset } from "@odradek/base";
+import { type Offset, offset } from "@odradek/base";
 import type { LogPrefix } from "../log_view.ts";
 import type { RaftFetchRequest, FetchResult } from "../messages.ts";
+import type { State } from "../state.ts";
 import type { Turn } from "../turn.ts";
 import { type ReplicaKey, replicaText } from "../voters.ts";
 import { commit, silentFromNow } from "./leader.ts";
@@ -99,7 +100,7 @@ function hold(turn: Turn, token: number, request: RaftFetchRequest): void {
   if (role.name !== "leader") return refuse(turn, token);
   const older = role.waiting.filter((one) => isOf(one, request.replica));
   for (const one of older) reply(turn, one.token, available(turn, one.request));
-  const known = request.highWatermark ?? turn.state.highWatermark;
+  const known = request.highWatermark ?? reportedHighWatermark(turn.state);
   const waiting: Waiting = {
     token,
     request: { ...request, highWatermark: known },
@@ -122,7 +123,8 @@ export function releaseWaiting(turn: Turn, role: Leader): void {
 }
 
 function isDone({ now, state }: Turn, { request, untilMs }: Waiting): boolean {
-  const { log, highWatermark, voters } = state;
+  const { log, voters } = state;
+  const highWatermark = reportedHighWatermark(state);
   // An observer's copy counts for nothing: it gets records when they are committed, in one answer.
   const end = voters.has(request.replica) ? log.endOffset : highWatermark;
   if (now >= untilMs || end > request.fetchOffset) return true;
@@ -135,8 +137,18 @@ function available({ state: { log } }: Turn, { fetchOffset }: RaftFetchRequest):
 }
 
 function reply(turn: Turn, token: number, result: FetchResult): void {
-  const { epoch, leaderId, highWatermark } = turn.state;
+  const { epoch, leaderId } = turn.state;
+  const highWatermark = reportedHighWatermark(turn.state);
   turn.reply(token, { type: "fetch", epoch, leaderId, highWatermark, result });
+}
+
+/**
+ * 0 (unknown) until the leader has committed a record of its own epoch. Before that, a follower may
+ * know a higher value than the leader, and a Kafka follower exits if it receives a lower one.
+ */
+function reportedHighWatermark({ role, highWatermark }: State): Offset {
+  const isKnown = role.name === "leader" && highWatermark > role.epochStartOffset;
+  return isKnown ? highWatermark : offset(0);
 }
 
 /** Whoever waits for a leader that is none any more. */

@@ -4,7 +4,7 @@
 import type { NodeId, Offset } from "@odradek/base";
 import type { RaftConfig } from "../config.ts";
 import type { Append, Effect, ReplyTo } from "../effects.ts";
-import type { RaftRequest, RaftResponse, RaftVoteRequest } from "../messages.ts";
+import type { RaftFetchResponse, RaftRequest, RaftResponse, RaftVoteRequest } from "../messages.ts";
 import { majority } from "../quorum.ts";
 import type { VoterSet } from "../voters.ts";
 import { promised } from "./broken_promise.ts";
@@ -26,6 +26,10 @@ export class QuorumPromises {
   /** By `leader@epoch<replica`: when it last fetched. */
   readonly #fetchedAtMs = new Map<string, number>();
   readonly #leadsSinceMs = new Map<NodeId, number>();
+  /** By `replica@epoch`: the last high watermark that a leader reported to it. */
+  readonly #reported = new Map<string, number>();
+  /** The highest offset that any node has committed, by the epoch in which it did. */
+  readonly #committedIn = new Map<number, number>();
   /** Followers whose leader has answered, and nothing else has been heard of it since. */
   readonly #hearing = new Set<NodeId>();
 
@@ -48,7 +52,10 @@ export class QuorumPromises {
       if (effect.role === "leader") this.#leadsSinceMs.set(id, this.#quorum.now());
     }
     if (effect.type === "append") this.#checkOneChange(id, effect);
-    if (effect.type === "commitTo") this.#checkMajority(id, effect.offset);
+    if (effect.type !== "commitTo") return;
+    this.#checkMajority(id, effect.offset);
+    const { epoch } = this.#quorum.node(id).raft.state;
+    this.#committedIn.set(epoch, Math.max(effect.offset, this.#committedIn.get(epoch) ?? 0));
   }
 
   /** Before the step. */
@@ -76,10 +83,23 @@ export class QuorumPromises {
 
   /** A vote is kept before it is told, and told to one only (Raft figure 2; KIP-996). */
   checkReply(id: NodeId, { response }: ReplyTo, request: RaftRequest): void {
+    if (request.type === "fetch" && response.type === "fetch") {
+      return this.#checkHighWatermark(request.replica.id, response);
+    }
     if (request.type !== "vote" || response.type !== "vote" || !response.granted) return;
     if (request.isPreVote) {
       promised(!this.#hearing.has(id), "Who hears its leader helps nobody to replace it", { id });
     } else this.#checkVote(id, request);
+  }
+
+  /** A Kafka follower exits if a leader reports less than it knows to be committed. */
+  #checkHighWatermark(to: NodeId, { refused, epoch, highWatermark }: RaftFetchResponse): void {
+    if (refused !== undefined || highWatermark === 0) return;
+    const earlier = [...this.#committedIn].filter(([one]) => one < epoch).map(([, end]) => end);
+    const known = Math.max(this.#reported.get(`${to}@${epoch}`) ?? 0, ...earlier);
+    const values = { to, epoch, highWatermark, known };
+    promised(highWatermark >= known, "A reported high watermark never decreases", values);
+    this.#reported.set(`${to}@${epoch}`, highWatermark);
   }
 
   #checkVote(id: NodeId, { candidate, epoch }: RaftVoteRequest): void {

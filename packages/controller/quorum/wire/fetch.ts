@@ -82,12 +82,14 @@ export function encodeFetchAnswer(
     readonly logStartOffset: number;
   },
 ): FetchResponse {
-  const { result, epoch: leaderEpoch, leaderId, refused, highWatermark } = response;
+  const { result, epoch: leaderEpoch, leaderId, refused } = response;
+  const isKnown = refused === undefined && response.highWatermark > 0;
+  const highWatermark = BigInt(isKnown ? response.highWatermark : -1);
   const partition = {
     partitionIndex: 0,
     errorCode: errorCodeOf(refused),
-    highWatermark: BigInt(refused === undefined ? highWatermark : -1),
-    lastStableOffset: BigInt(refused === undefined ? highWatermark : -1),
+    highWatermark,
+    lastStableOffset: highWatermark,
     logStartOffset: BigInt(logStartOffset),
     currentLeader: { leaderId, leaderEpoch },
     ...(result?.is === "diverging" ? { divergingEpoch: wirePrefix(result.prefix) } : {}),
