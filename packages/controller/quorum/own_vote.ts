@@ -43,7 +43,7 @@ export function ownVoteStep(voters: VoterSet, { self, joins }: OwnVote): OwnVote
   return isSameVoter(known, self) ? NOTHING : { is: "update", voter: self };
 }
 
-function isSameVoter(one: Voter, other: Voter): boolean {
+export function isSameVoter(one: Voter, other: Voter): boolean {
   const { min, max } = one.kraftVersions;
   return min === other.kraftVersions.min && max === other.kraftVersions.max &&
     textOf(one.endpoints) === textOf(other.endpoints);

@@ -13,6 +13,7 @@ import {
   type Voter,
   type VoterChangeEvent,
 } from "@odradek/raft";
+import { isSameVoter } from "./own_vote.ts";
 import { NoAnswer } from "./replicas.ts";
 
 export type KraftVersions = Voter["kraftVersions"];
@@ -83,7 +84,10 @@ export class VoterChanges {
     });
   }
 
-  /** A voter has other endpoints, or speaks other versions, since it was started anew. */
+  /**
+   * Records a voter's endpoints and supported versions. Kafka's followers send them to each new
+   * leader and do not fetch until the response arrives, so it must not wait for the commit.
+   */
   async update(voter: Voter, epoch: number): Promise<void> {
     this.#checkLeads();
     const { state } = this.#options.quorum;
@@ -92,10 +96,11 @@ export class VoterChanges {
     this.#addressOf(voter);
     const { min, max } = voter.kraftVersions;
     if (min > this.#kraftVersion || max < this.#kraftVersion) throw new Refusal("INVALID_REQUEST");
-    await this.#alone(async () => {
-      const endOffset = await this.#change({ kind: "update", voter });
-      await this.#whenCommitted(endOffset);
-    });
+    const known = state.voters.has(voter) ? state.voters.get(voter.id) : undefined;
+    if (known === undefined) throw new Refusal("VOTER_NOT_FOUND");
+    // After a VotersRecord at kraft.version 0, Kafka can never write a snapshot again.
+    if (this.#kraftVersion < DYNAMIC || isSameVoter(known, voter)) return;
+    await this.#alone(async () => void (await this.#change({ kind: "update", voter })));
   }
 
   get #kraftVersion(): number {
