@@ -170,7 +170,10 @@ async function takeLastRun(files: Files, path: string): Promise<LastRun> {
   const clean = await takeCleanShutdown(files, path);
   const brokerEpoch = await lastIncarnation(files, path, clean);
   const isCopy = copy !== undefined;
-  if (isCopy && copy.stoppedEpoch !== brokerEpoch) {
+  // Kafka leaves the mark as it is, so a later clean shutdown after a marked one was Kafka's.
+  const isStoppedByKafka =
+    isCopy && copy.stoppedEpoch >= 0 && (clean?.brokerEpoch ?? -1) > copy.stoppedEpoch;
+  if (isCopy && copy.stoppedEpoch !== brokerEpoch && !isStoppedByKafka) {
     return { brokerEpoch: -1, wasClean: false, isCopy };
   }
   return { brokerEpoch, wasClean: clean !== undefined, isCopy };

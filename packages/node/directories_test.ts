@@ -71,6 +71,7 @@ const TABLE: readonly (readonly [what: string, before: Before, epoch: number])[]
   ["a restore of a live copy", { marked: both(7), copied: both(-1) }, -1],
   ["a live copy over a stopped node", { marked: both(7), clean: both(7), copied: both(-1) }, -1],
   ["a move of a stopped node", { marked: both(7), clean: both(7), copied: both(7) }, 7],
+  ["Kafka moved and stopped the node", { marked: both(7), clean: both(9), copied: both(7) }, 9],
   ["a move of a stopped node, and a killed start", { marked: both(7), copied: both(7) }, 7],
 ];
 
