@@ -30,6 +30,7 @@ import { type CheckpointEntry, CheckpointFiles } from "./checkpoint_files.ts";
 import { FailedDirectories } from "./failed_directories.ts";
 import { renewCopyMarks } from "./identity/copy_marks.ts";
 import { duplicatesOf, rejectDuplicates } from "./identity/duplicates.ts";
+import { ignoredConfigWarnings } from "./identity/ignored_configs.ts";
 import { rejectTieredReplicas, tieredReplicas } from "./identity/tiered_topics.ts";
 import { IncarnationMarks } from "./incarnation_marks.ts";
 import { Lifecycle, type LifecycleOptions } from "./lifecycle.ts";
@@ -132,7 +133,9 @@ export class Broker {
       offlineDirectoryIds: () => failed.ids(),
       cordonedDirectoryIds: () => {
         const image = this.#feed.newest;
-        return hasCordonedDirectories(image) ? options.cordoned(image) : undefined;
+        // An image without features is empty, and says nothing about the cluster's level.
+        const isSupported = image.features.size > 0 && hasCordonedDirectories(image);
+        return isSupported ? options.cordoned(image) : undefined;
       },
       signal: this.#stopping.signal,
     });
@@ -224,6 +227,7 @@ export class Broker {
     await this.#caughtUp();
     const { reactors, places, directories, files, checksAccess, logger } = this.#options;
     if (!checksAccess) warnOfIdleAcls(this.image, logger);
+    for (const line of ignoredConfigWarnings(this.image)) logger.warn(line);
     for (const directory of directories) await this.#moveStrays(directory);
     const usable = directories.filter((directory) => !isOffline(directory));
     for (const { path, copy } of usable) {

@@ -8,6 +8,7 @@ import { cannotReach, dial, type NodeRoute, Peer } from "@odradek/network";
 import type { AnyApi, RequestDraft, Response } from "@odradek/protocol/schema/mod";
 
 export interface LinkRequest<A extends AnyApi> {
+  /** The highest version to use; an older broker gets the highest that it supports. */
   readonly version: number;
   readonly body: RequestDraft<A>;
   /** How long the other broker may wait for replicas before it answers. */
@@ -105,7 +106,7 @@ export class ConnectedBrokers implements BrokerLinks {
   }
 
   async #connect(to: NodeId, signal: AbortSignal): Promise<Peer> {
-    const { clock, nodeId, transport, sasl, connectSelf } = this.#options;
+    const { clock, nodeId, transport, sasl, reportUnsupported, connectSelf } = this.#options;
     const clientId = `broker-${nodeId}`;
     this.#closing.signal.throwIfAborted();
     if (to === nodeId) return new Peer(connectSelf(), { clock, clientId });
@@ -114,7 +115,7 @@ export class ConnectedBrokers implements BrokerLinks {
       throw new Fault("network", `Broker ${to} has no registered inter-broker endpoint`);
     }
     try {
-      return await dial(address, { transport, sasl, clock, clientId, signal });
+      return await dial(address, { transport, sasl, reportUnsupported, clock, clientId, signal });
     } catch (error) {
       throw cannotReach(address, error);
     }

@@ -2,7 +2,14 @@
 
 import { Fault, nodeId, type Socket, type Transport } from "@odradek/base";
 import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
-import { allowAll, Dispatch, Listener, localSockets, type Logger } from "@odradek/network";
+import {
+  allowAll,
+  apiVersionsEndpoint,
+  Dispatch,
+  Listener,
+  localSockets,
+  type Logger,
+} from "@odradek/network";
 import { Echo, Echoes, Pile } from "@odradek/network/testing/echo";
 import { socketPair } from "@odradek/network/testing/memory_sockets";
 import { suite } from "uvu";
@@ -17,7 +24,14 @@ function bench(ports: ReadonlyMap<number, number>) {
   const clock = new SimulatedClock();
   const echoes = new Echoes();
   const logger = {} as Logger;
-  const { endpoints } = echoes;
+  const features = { supported: new Map(), finalized: new Map(), epoch: -1 };
+  const endpoints = [
+    ...echoes.endpoints,
+    apiVersionsEndpoint(
+      () => echoes.endpoints,
+      () => features,
+    ),
+  ];
   const hooks = allowAll;
   const dispatch = new Dispatch({ endpoints, hooks, logger, fatal: assert.unreachable });
   const rest = { limits: { requestBytesMax: 10_000 }, idleMsMax: 600_000, clock, logger };

@@ -6,11 +6,12 @@
 import { type Clock, Fault, type Socket } from "@odradek/base";
 import { parseIpAddress } from "@odradek/base/texts/ip_address";
 import { Peer, type Principal } from "@odradek/network";
+import { askVersions } from "@odradek/network/outgoing/node_versions";
 import { errorName } from "@odradek/protocol/errors";
 import { RequestHeader, ResponseHeader } from "@odradek/protocol/header";
 import { Envelope } from "@odradek/protocol/messages/envelope";
 import { Refusal } from "@odradek/protocol/refusal";
-import type { AnyApi, RequestDraft, Response } from "@odradek/protocol/schema/mod";
+import type { AnyApi, RequestDraft, Response, VersionBounds } from "@odradek/protocol/schema/mod";
 import { DefaultPrincipal } from "@odradek/protocol/schemas/principal";
 import { Reader } from "@odradek/protocol/wire/reader";
 import { Writer } from "@odradek/protocol/wire/writer";
@@ -50,9 +51,30 @@ export interface ControllerLinkOptions {
 export class ControllerLink {
   readonly #options: ControllerLinkOptions;
   #peer: Promise<Peer> | undefined;
+  #versions: ReadonlyMap<number, VersionBounds> | undefined;
+  /** The quorum epoch for which the versions were requested. */
+  #versionsEpoch: number | undefined;
 
   constructor(options: ControllerLinkOptions) {
     this.#options = options;
+  }
+
+  /** The versions of the active controller by API key; undefined until one has responded. */
+  get versions(): ReadonlyMap<number, VersionBounds> | undefined {
+    return this.#versions;
+  }
+
+  /** Updates `versions` after each election. A failed request is repeated at the next call. */
+  async followEpoch(quorumEpoch: number): Promise<void> {
+    if (quorumEpoch === this.#versionsEpoch) return;
+    this.#versionsEpoch = quorumEpoch;
+    try {
+      const { versions } = await askVersions(await this.#connected(), this.#options.timeoutMs);
+      this.#versions = versions;
+    } catch (error) {
+      if (!(error instanceof Fault)) throw error;
+      if (this.#versionsEpoch === quorumEpoch) this.#versionsEpoch = undefined;
+    }
   }
 
   /** Sends a request. Throws Fault "network" without a response: the outcome is then unknown. */

@@ -2,7 +2,7 @@
 // it has caught up, and hands over what it leads before it stops.
 
 import { type Clock, Fault, type NodeId, reason, sleep, type Uuid } from "@odradek/base";
-import { SUPPORTED_FEATURES } from "@odradek/metadata";
+import { registeredFeatures } from "@odradek/metadata";
 import { type ErrorName, errorName, errors } from "@odradek/protocol/errors";
 import { BrokerHeartbeat } from "@odradek/protocol/messages/broker_heartbeat";
 import { BrokerRegistration } from "@odradek/protocol/messages/broker_registration";
@@ -38,6 +38,8 @@ export interface LifecycleOptions {
   readonly cordonedDirectoryIds: () => readonly Uuid[] | undefined;
   readonly heartbeatMs: number;
   readonly registrationTimeoutMs: number;
+  /** `broker.session.timeout.ms`. */
+  readonly sessionMs: number;
   readonly controller: ControllerLink;
   /** The metadata offset that all threads of this node have applied. */
   readonly appliedEndOffset: () => number;
@@ -71,7 +73,10 @@ const FINAL: Readonly<Partial<Record<ErrorName, string>>> = {
     "it does not support the cluster's finalized features; run the same version as the cluster",
   INVALID_REGISTRATION: "its registration is invalid; see the controller's log for the reason",
 };
-/** It may pass, and until then somebody should know. */
+/**
+ * Errors that are retried, and logged if they outlast a session. Until then a Kafka controller
+ * rejects a restarted broker as a duplicate of its previous process.
+ */
 const PASSING: Readonly<Partial<Record<ErrorName, string>>> = {
   DUPLICATE_BROKER_REGISTRATION:
     "another running broker has the same id; stop it, or give this broker a different node.id",
@@ -199,19 +204,20 @@ export class Lifecycle {
   }
 
   async #register(): Promise<void> {
-    const { clock, registrationTimeoutMs, nodeId, logger } = this.#options;
+    const { clock, registrationTimeoutMs, sessionMs, nodeId, logger } = this.#options;
+    const warnFromMs = clock.monotonic() + sessionMs;
     const deadline = clock.monotonic() + registrationTimeoutMs;
     let told: string | undefined;
     for (;;) {
       const problem = await this.#tryRegister();
       if (problem === undefined) return;
       const why = PASSING[problem as ErrorName];
-      if (why !== undefined && problem !== told) {
+      if (why !== undefined && problem !== told && clock.monotonic() > warnFromMs) {
         logger.warn({ error: problem }, `Cannot register broker ${nodeId} yet: ${why}`);
+        told = problem;
       }
-      told = problem;
       if (clock.monotonic() > deadline) {
-        const what = GIVEN_UP[problem as ErrorName] ?? problem;
+        const what = GIVEN_UP[problem as ErrorName] ?? (why ? `${problem}: ${why}` : problem);
         throw new Fault("network", `Cannot register broker ${nodeId}: ${what}`);
       }
       await this.#pause(RETRY_MS);
@@ -228,11 +234,7 @@ export class Lifecycle {
         clusterId: options.clusterId,
         incarnationId: options.incarnationId,
         listeners: options.listeners,
-        features: [...SUPPORTED_FEATURES].map(([name, { min, max }]) => ({
-          name,
-          minSupportedVersion: min,
-          maxSupportedVersion: max,
-        })),
+        features: registeredFeatures(),
         rack: options.rack,
         logDirs: options.directoryIds,
         previousBrokerEpoch: BigInt(options.previousBrokerEpoch),

@@ -52,6 +52,7 @@ function bench(answers: readonly ErrorName[], troubles: Troubles = {}) {
     previousBrokerEpoch: -1,
     heartbeatMs: 2000,
     registrationTimeoutMs: 60_000,
+    sessionMs: 9000,
     controller: { ask } as unknown as ControllerLink,
     appliedEndOffset: () => 0,
     standstill: () => standstill(clock.monotonic()),
@@ -80,9 +81,18 @@ for (const [error, why] of FINAL) {
   });
 }
 
+/** Rejections for so many ms, at one attempt every 50 ms. */
+const duplicateFor = (ms: number): ErrorName[] =>
+  Array(ms / 50).fill("DUPLICATE_BROKER_REGISTRATION");
+
+test("Lifecycle.join waits silently for the session of its previous process to end", async () => {
+  const { clock, lifecycle, lines } = bench([...duplicateFor(8500), "NONE"]);
+  await clock.runFor(lifecycle.join());
+  assert.equal([lifecycle.brokerEpoch, lines], [7, []]);
+});
+
 test("Lifecycle.join says that its number is taken, once, and goes on when it is not", async () => {
-  const taken = "DUPLICATE_BROKER_REGISTRATION";
-  const { clock, lifecycle, lines } = bench([taken, taken, taken, "NONE"]);
+  const { clock, lifecycle, lines } = bench([...duplicateFor(12_000), "NONE"]);
   await clock.runFor(lifecycle.join());
   assert.is(lifecycle.brokerEpoch, 7);
   assert.equal(lines, [

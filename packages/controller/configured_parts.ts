@@ -10,7 +10,12 @@ import {
   type Transport,
   type Uuid,
 } from "@odradek/base";
-import type { ClusterImage, EndpointImage } from "@odradek/metadata";
+import {
+  type ClusterImage,
+  type EndpointImage,
+  hasRecordType,
+  registeredFeatures,
+} from "@odradek/metadata";
 import {
   LiveConfig,
   type Loggers,
@@ -107,7 +112,7 @@ export function makeController(
   },
 ): Controller {
   const { config, nodeId: controllerId } = node;
-  const registration = { controllerId, ...identity };
+  const registration = { controllerId, ...identity, features: registeredFeatures() };
   return new Controller({
     nodeId: controllerId,
     clusterId,
@@ -120,7 +125,10 @@ export function makeController(
     claims: [
       (next) => decideBootstrap(next, formatted),
       (next) => decideInSyncDefault(next, config),
-      (next) => decideRegisterController(next, registration),
+      (next) =>
+        hasRecordType(next, "RegisterControllerRecord")
+          ? decideRegisterController(next, registration)
+          : { records: [], reply: undefined },
     ],
   });
 }

@@ -14,6 +14,7 @@ import {
 import {
   applyBatch,
   applyInTransaction,
+  checkRecordType,
   type ClusterImage,
   EMPTY_STATE,
   metadataBatch,
@@ -275,14 +276,18 @@ function isUncleanElection(draft: MetadataRecordDraft): boolean {
   return draft.type === "PartitionChangeRecord" && draft.leaderRecoveryState === RECOVERING;
 }
 
-/** Each record is applied as its readers will, for the next one is written by what it says. */
+/**
+ * Applies each record as its readers will, since it may change how the next one is written. Throws
+ * Refusal, before anything is appended, if the metadata.version lacks one of the record types.
+ */
 function proposals(before: MetadataState, drafts: readonly MetadataRecordDraft[]): Proposal[] {
   const made: Proposal[] = [];
   let state = before;
   for (let at = 0; at < drafts.length; at += BATCH_RECORDS_MAX) {
     const records = drafts.slice(at, at + BATCH_RECORDS_MAX).map((draft) => {
-      const version = recordVersion(draft.type, state.unfinished ?? state.image);
-      const value = encodeMetadataRecord(draft, version);
+      const image = state.unfinished ?? state.image;
+      checkRecordType(image, draft.type);
+      const value = encodeMetadataRecord(draft, recordVersion(draft.type, image));
       state = applyInTransaction(state, decodeMetadataRecord(value));
       return { key: null, value };
     });

@@ -2,11 +2,12 @@
 // listeners by which other nodes reach them. `quorum_parts.ts` creates the parts. Here they start
 // and stop. `main.ts` runs one replica on the quorum thread.
 
-import { type Bug, METADATA_TOPIC, type Socket } from "@odradek/base";
-import { scramLogins, tokenLogins } from "@odradek/metadata";
+import { type Bug, Fault, METADATA_TOPIC, type Socket } from "@odradek/base";
+import { scramLogins, tokenLogins, unsupportedFeatures } from "@odradek/metadata";
 import { checkTlsKeysUsed, LiveConfig, type ResolvedConfig } from "@odradek/metadata/configs/mod";
 import { ClientQuotas, NodeBounds, RareLines, withTokens } from "@odradek/network";
 import { ControllerRegistration } from "@odradek/protocol/messages/controller_registration";
+import { decideRegisterController } from "./decide/register_controller.ts";
 import { controllerHooks } from "./requests/access.ts";
 import type { ControllerPlace, MetadataReplicaOptions } from "./configured_parts.ts";
 import type { Controller } from "./controller.ts";
@@ -104,7 +105,7 @@ export class MetadataReplica {
     await quorum.start();
     this.#waiting = this.#tellWaits();
     if (quorum.state.voters.isOnlyVoter({ id, directoryId })) await this.controller.whenActive;
-    else if (roles.controller) this.#registered = this.#register();
+    if (roles.controller) this.#registered = this.#register();
     if (roles.controller) this.#voting = this.#vote();
   }
 
@@ -146,22 +147,32 @@ export class MetadataReplica {
     await snapshots.takeLast();
   }
 
-  #register(): Promise<void> {
-    const { clock, node: { nodeId: controllerId } } = this.#options;
+  async #register(): Promise<void> {
+    const { clock, fatal, node: { nodeId: controllerId } } = this.#options;
     const { incarnationId, endpoints } = this.#parts;
     const active = this.#active();
-    return registerController({
+    await registerController({
       controllerId,
       incarnationId,
       endpoints,
       image: () => this.controller.image,
-      ask: (body) => {
-        return active.ask({ api: ControllerRegistration, version: 0, body }, active.timeoutMs);
+      ask: async (body) => {
+        const request = { api: ControllerRegistration, version: 0, body };
+        if (!active.isHere()) return await active.ask(request, active.timeoutMs);
+        const command = { controllerId, incarnationId, endpoints, features: body.features };
+        await this.controller.decide((next) => decideRegisterController(next, command));
+        return { errorCode: 0 };
       },
       clock,
       lines: this.#lines,
       signal: this.#stopping.signal,
     });
+    // The image is current now. Unlike a broker's, a controller's registration is never rejected.
+    const unsupported = unsupportedFeatures(this.controller.image.features).join(", ");
+    if (unsupported === "" || this.#stopping.signal.aborted) return;
+    const remedy = "run Kafka on this node, and downgrade the feature first";
+    const what = `The cluster has finalized ${unsupported}, which this release does not support`;
+    fatal(new Fault("configuration", `${what}: ${remedy}`));
   }
 
   /** Whether this controller makes itself a voter. */
@@ -232,6 +243,7 @@ export class MetadataReplica {
         led: () => controller.isActive ? ledQuorum(quorum.state, { self, clock }) : undefined,
         leadership: () => ({ leaderId: quorum.leaderId, leaderEpoch: quorum.epoch }),
         voterChanges: this.#parts.voterChanges,
+        voterIds: () => [...quorum.state.voters].map(({ id }) => id),
         ...memberOf({ clusterId, nodeId: own, directoryId, quorum, replicas, files, directory }),
       },
       config,

@@ -1,8 +1,14 @@
-// A controller that is not the active one sees to it that the cluster knows it: with each start it
-// asks the active controller to write down where it listens (KIP-919).
+// Registers a controller's endpoints and supported features after each start (KIP-919). Below
+// metadata.version 3.7-IV0 there are no registrations, and it waits for an upgrade.
 
 import { type Clock, type NodeId, sleep, type Uuid } from "@odradek/base";
-import { type ClusterImage, type EndpointImage, SUPPORTED_FEATURES } from "@odradek/metadata";
+import {
+  type ClusterImage,
+  type EndpointImage,
+  hasRecordType,
+  METADATA_VERSION,
+  registeredFeatures,
+} from "@odradek/metadata";
 import type { RareLines } from "@odradek/network";
 import { errorName } from "@odradek/protocol/errors";
 import type { ControllerRegistration } from "@odradek/protocol/messages/controller_registration";
@@ -33,8 +39,9 @@ export async function registerController(options: RegistrationOptions): Promise<
   const isKnown = (): boolean =>
     image().controllers.get(controllerId)?.incarnationId === incarnationId;
   while (!signal.aborted && !isKnown()) {
-    // Whoever becomes active meanwhile writes itself down.
-    if (image().endOffset > 0) await askOnce(options);
+    const isPossible =
+      image().features.has(METADATA_VERSION) && hasRecordType(image(), "RegisterControllerRecord");
+    if (isPossible) await askOnce(options);
     await sleep(clock, RETRY_MS, signal).catch(() => undefined);
   }
 }
@@ -62,10 +69,6 @@ function bodyOf(
     incarnationId,
     zkMigrationReady: false,
     listeners: [...endpoints],
-    features: [...SUPPORTED_FEATURES].map(([name, { min, max }]) => ({
-      name,
-      minSupportedVersion: min,
-      maxSupportedVersion: max,
-    })),
+    features: registeredFeatures(),
   };
 }

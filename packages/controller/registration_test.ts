@@ -7,6 +7,7 @@ import { type Logger, RareLines } from "@odradek/network";
 import { errors } from "@odradek/protocol/errors";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { freshFeatures } from "./decide/bootstrap.ts";
 import { registerController } from "./registration.ts";
 
 const test = suite("registration");
@@ -17,7 +18,7 @@ test("registerController asks until it is known, and says why it is refused", as
   const told: string[] = [];
   const logger = { warn: (_: object, text: string) => void told.push(text) } as unknown as Logger;
   let asked = 0;
-  let image = { ...imageOf([]), endOffset: 1 };
+  let image = { ...imageOf(freshFeatures()), endOffset: 1 };
   const answers = [
     () => Promise.reject(new Error("nobody leads")),
     () => Promise.resolve({ errorCode: errors.NOT_CONTROLLER.code }),

@@ -1,8 +1,12 @@
 // The features of a cluster: what this release supports, what a fresh cluster runs, and in which
 // version a record must be written at the finalized metadata.version.
 
+import { METADATA_VERSIONS } from "@odradek/protocol/metadata_versions";
+import { Refusal } from "@odradek/protocol/refusal";
 import type { MetadataRecordName } from "@odradek/protocol/schemas/metadata/mod";
 import type { ClusterImage, SupportedRange } from "./image.ts";
+
+export { METADATA_VERSIONS };
 
 export const METADATA_VERSION = "metadata.version";
 export const KRAFT_VERSION = "kraft.version";
@@ -60,24 +64,10 @@ export function freshLevels(release?: number): Map<string, number> {
   ]);
 }
 
-/** Kafka's names of the levels from 7 on, the oldest that is supported. */
-const METADATA_VERSION_NAMES = [
-  ..."3.3-IV3 3.4-IV0 3.5-IV0 3.5-IV1 3.5-IV2 3.6-IV0 3.6-IV1 3.6-IV2".split(" "),
-  ..."3.7-IV0 3.7-IV1 3.7-IV2 3.7-IV3 3.7-IV4 3.8-IV0 3.9-IV0".split(" "),
-  ..."4.0-IV0 4.0-IV1 4.0-IV2 4.0-IV3 4.1-IV0 4.1-IV1 4.2-IV0 4.2-IV1".split(" "),
-  ..."4.3-IV0 4.4-IV0 4.4-IV1 4.4-IV2".split(" "),
-];
-const OLDEST_METADATA_VERSION = 7;
-
 /** The name of a metadata.version: `4.3-IV0` for 30; undefined for an unknown level. */
 export function metadataVersionName(level: number): string | undefined {
   return METADATA_VERSIONS.get(level);
 }
-
-/** The names of metadata versions, by level. */
-export const METADATA_VERSIONS: ReadonlyMap<number, string> = new Map(
-  METADATA_VERSION_NAMES.map((name, i) => [OLDEST_METADATA_VERSION + i, name]),
-);
 
 /** The level of `4.3-IV0`. A release without an IV suffix means its last version. */
 export function metadataVersionNamed(release: string): number | undefined {
@@ -94,9 +84,40 @@ export function losesMetadata(level: number, lower: number): boolean {
   return WITH_NEW_RECORDS.some((one) => lower < one && one <= level);
 }
 
-/** The level from which on the metadata log has delegation tokens. */
-const WITH_DELEGATION_TOKENS = 14;
+/** The metadata.version that introduced a record type, if that is above the oldest supported. */
+const RECORD_LEVELS: Readonly<Partial<Record<MetadataRecordName, number>>> = {
+  ZkMigrationStateRecord: 8,
+  UserScramCredentialRecord: 11,
+  RemoveUserScramCredentialRecord: 11,
+  BeginTransactionRecord: 13,
+  EndTransactionRecord: 13,
+  AbortTransactionRecord: 13,
+  DelegationTokenRecord: 14,
+  RemoveDelegationTokenRecord: 14,
+  RegisterControllerRecord: 15,
+  ClearElrRecord: 23,
+  UnregisterControllerRecord: 33,
+};
+
+/** Whether the finalized metadata.version has a record type. Kafka exits on one that it lacks. */
+export function hasRecordType(image: ClusterImage, type: MetadataRecordName): boolean {
+  return metadataVersion(image) >= (RECORD_LEVELS[type] ?? 0);
+}
+
+/** Throws Refusal UNSUPPORTED_VERSION unless `hasRecordType`. */
+export function checkRecordType(image: ClusterImage, type: MetadataRecordName): void {
+  if (hasRecordType(image, type)) return;
+  const needed = metadataVersionName(RECORD_LEVELS[type] ?? 0);
+  const present = metadataVersionName(metadataVersion(image));
+  throw new Refusal(
+    "UNSUPPORTED_VERSION",
+    `${type} needs ${METADATA_VERSION} ${needed}, but the cluster has ${present}: raise it with ` +
+      "odradek features upgrade",
+  );
+}
+
 /** Levels that added a field to records. */
+const WITH_ZOOKEEPER_BROKERS = 8;
 const WITH_DIRECTORIES = 17;
 export const WITH_ELIGIBLE_LEADERS = 23;
 const WITH_CORDONED_DIRECTORIES = 30;
@@ -123,7 +144,7 @@ export function finalizedFeatures(image: ClusterImage): ReadonlyMap<string, numb
 
 /** Whether the metadata log may contain delegation tokens. */
 export function hasDelegationTokens(image: ClusterImage): boolean {
-  return metadataVersion(image) >= WITH_DELEGATION_TOKENS;
+  return hasRecordType(image, "DelegationTokenRecord");
 }
 
 /** Whether partitions and registrations contain log directories (KIP-858). */
@@ -166,7 +187,8 @@ export function recordVersion(type: MetadataRecordName, image: ClusterImage): nu
   switch (type) {
     case "RegisterBrokerRecord":
       if (level >= WITH_CORDONED_DIRECTORIES) return 4;
-      return level >= WITH_DIRECTORIES ? 3 : 1;
+      if (level >= WITH_DIRECTORIES) return 3;
+      return level >= WITH_ZOOKEEPER_BROKERS ? 2 : 1;
     case "BrokerRegistrationChangeRecord":
       if (level >= WITH_CORDONED_DIRECTORIES) return 3;
       return level >= WITH_DIRECTORIES ? 2 : 1;

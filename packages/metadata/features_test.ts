@@ -83,7 +83,7 @@ test("transactionVersion is 0 until the feature is raised", () => {
 
 test("recordVersion grows with metadata.version where records took on a field", () => {
   const table: [type: MetadataRecordName, versions: [from: number, version: number][]][] = [
-    ["RegisterBrokerRecord", [[7, 1], [16, 1], [17, 3], [29, 3], [30, 4], [33, 4]]],
+    ["RegisterBrokerRecord", [[7, 1], [8, 2], [16, 2], [17, 3], [29, 3], [30, 4], [33, 4]]],
     ["BrokerRegistrationChangeRecord", [[7, 1], [16, 1], [17, 2], [29, 2], [30, 3], [33, 3]]],
     ["PartitionRecord", [[7, 0], [16, 0], [17, 1], [22, 1], [23, 2], [33, 2]]],
     ["PartitionChangeRecord", [[7, 0], [16, 0], [17, 1], [22, 1], [23, 2], [33, 2]]],

@@ -5,6 +5,7 @@ export { isExpired, ownsOrRenews, partiesTo, tokenLogins } from "./access/tokens
 export * from "./access/scram_users.ts";
 export * from "./apply.ts";
 export * from "./batches.ts";
+export * from "./compatibility.ts";
 export * from "./delta.ts";
 export * from "./directories.ts";
 export * from "./features.ts";

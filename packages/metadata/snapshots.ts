@@ -4,7 +4,7 @@ import type { NodeId, Uuid } from "@odradek/base";
 import { readBatches } from "@odradek/protocol/records/batch";
 import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
 import { metadataBatch } from "./batches.ts";
-import { hasDirectories, hasEligibleLeaders, METADATA_VERSION } from "./features.ts";
+import { hasDirectories, hasEligibleLeaders, hasRecordType, METADATA_VERSION } from "./features.ts";
 import { applyBatch, EMPTY_STATE, type MetadataState } from "./fold.ts";
 import type {
   BrokerImage,
@@ -36,7 +36,10 @@ export function snapshotState({ bytes, endOffset, epoch }: MetadataSnapshot): Me
  */
 export function* imageRecords(image: ClusterImage): Generator<MetadataRecordDraft> {
   yield* featureRecords(image);
-  for (const controller of image.controllers.values()) yield controllerRecord(controller);
+  // Release 0.3.0 registered controllers at every level; Kafka cannot load such a snapshot.
+  if (hasRecordType(image, "RegisterControllerRecord")) {
+    for (const controller of image.controllers.values()) yield controllerRecord(controller);
+  }
   for (const broker of image.brokers.values()) yield brokerRecord(broker);
   for (const { id: topicId, name, partitions } of image.topics.values()) {
     yield { type: "TopicRecord", topicId, name };

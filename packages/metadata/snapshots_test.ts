@@ -133,7 +133,9 @@ test("imageRecords can be read at every metadata.version", () => {
         ...kept,
       ];
       const image = imageOf(drafts as MetadataRecordDraft[]);
-      assert.equal(contentLines(roundTrip(image)), contentLines(image));
+      // Kafka cannot load controller registrations below 3.7-IV0.
+      const expected = level >= 15 ? image : { ...image, controllers: new Map() };
+      assert.equal(contentLines(roundTrip(image)), contentLines(expected));
     },
   );
   fc.assert(property);

@@ -38,6 +38,7 @@ export function makeBroker(parts: NodeParts & { readonly threads: NodeThreads })
     previousBrokerEpoch: opened.previousBrokerEpoch,
     heartbeatMs: config.value("broker.heartbeat.interval.ms"),
     registrationTimeoutMs: config.value("initial.broker.registration.timeout.ms"),
+    sessionMs: config.value("broker.session.timeout.ms"),
     controller: new ControllerLink({
       clock,
       connect: () => threads.connectController(),

@@ -19,7 +19,7 @@ import { House } from "../simulation/node/house.ts";
 import { CLIENT_PORT } from "../simulation/node/properties.ts";
 import { Client, errorsIn } from "./access/client.ts";
 import type { AccessRow, Names, Need, Right } from "./access/row.ts";
-import { ACCESS_ROWS, OPEN_APIS, TOKEN_APIS, WAITING_APIS } from "./access/rows.ts";
+import { ACCESS_ROWS, OPEN_APIS, TOKEN_APIS } from "./access/rows.ts";
 
 const test = suite("access table");
 
@@ -171,7 +171,7 @@ test("each API that a node serves has a row, and the others are known to be miss
   const missing = API_KEYS.filter(({ name, versions }) => versions && !served.has(name));
   assert.equal(
     missing.map(({ name }) => name),
-    WAITING_APIS,
+    [],
   );
   await house.stop();
 });

@@ -3,13 +3,18 @@
 // adopt that offset, and later delete all remote segments below it.
 
 import { Fault, type NodeId } from "@odradek/base";
-import { type ClusterImage, CONFIG_RESOURCE, configKey, type TopicImage } from "@odradek/metadata";
+import {
+  type ClusterImage,
+  CONFIG_RESOURCE,
+  configKey,
+  isTieredConfig,
+  type TopicImage,
+} from "@odradek/metadata";
 
 const NAMES_MAX = 5;
 
 export function isTiered({ configs }: ClusterImage, { name }: TopicImage): boolean {
-  const value = configs.get(configKey(CONFIG_RESOURCE.topic, name))?.get("remote.storage.enable");
-  return value?.trim().toLowerCase() === "true";
+  return isTieredConfig(configs.get(configKey(CONFIG_RESOURCE.topic, name)));
 }
 
 /** The names, such as `orders-0`, of a broker's replicas of tiered topics. */

@@ -4,6 +4,7 @@
 
 import { type Clock, Fault, type NodeId, reason, sleep, type Uuid } from "@odradek/base";
 import {
+  brokersWithoutExtensions,
   type ClusterImage,
   CONFIG_RESOURCE,
   type PartitionImage,
@@ -97,7 +98,8 @@ export class InternalTopicGrowth {
   /** What is to be asked for next; undefined: nothing, as long as the metadata say no more. */
   #wish(): Wish | undefined {
     const image = this.#image;
-    if (image === undefined) return undefined;
+    // Kafka never adds replicas by itself, and a trial beside it must not change its topics.
+    if (image === undefined || brokersWithoutExtensions(image).length > 0) return undefined;
     for (const definition of INTERNAL_TOPICS) {
       const topic = topicNamed(image, definition.name);
       if (topic === undefined || !this.#options.owns(topic.id, 0)) continue;

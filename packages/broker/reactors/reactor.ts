@@ -251,6 +251,7 @@ export class Reactor {
         if (image.brokers.get(node.nodeId)?.incarnationId !== incarnationId) return;
         this.#followConfig(image);
         this.#links.follow(image);
+        void this.#controller.followEpoch(image.epoch);
         this.#serving.follow(image);
         this.#coordinators.see(image);
         await this.#data.apply(image);

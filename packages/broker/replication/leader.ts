@@ -55,10 +55,10 @@ export class LeaderLink {
     address: Address,
     signal: AbortSignal,
   ): Promise<LeaderLink> {
-    const { clock, nodeId, transport, sasl } = options;
+    const { clock, nodeId, transport, sasl, reportUnsupported } = options;
     const clientId = `replica-${nodeId}`;
-    const route = { transport, sasl, clock, clientId, signal, reusesMemory: true };
-    return new LeaderLink(options, await dial(address, route));
+    const route = { transport, sasl, reportUnsupported, clock, clientId, signal };
+    return new LeaderLink(options, await dial(address, { ...route, reusesMemory: true }));
   }
 
   get isOpen(): boolean {

@@ -23,6 +23,7 @@ import {
 } from "@odradek/protocol/messages/list_partition_reassignments";
 import { RemoveRaftVoter } from "@odradek/protocol/messages/remove_raft_voter";
 import { UnregisterBroker } from "@odradek/protocol/messages/unregister_broker";
+import { UnregisterController } from "@odradek/protocol/messages/unregister_controller";
 import { UpdateFeatures } from "@odradek/protocol/messages/update_features";
 import type { AnyApi, RequestDraft } from "@odradek/protocol/schema/mod";
 import { forwardedFor } from "./forwarded_for.ts";
@@ -62,10 +63,12 @@ export function forwardedEndpoints(services: ForwardedServices): Endpoint[] {
         })),
       })),
     })),
-    forwarded(services, UnregisterBroker, (_, { code, message }) => ({
-      errorCode: code,
-      errorMessage: message,
-    })),
+    ...[UnregisterBroker, UnregisterController, AddRaftVoter, RemoveRaftVoter].map((api) =>
+      forwarded<AnyApi>(services, api, (_, { code, message }) => ({
+        errorCode: code,
+        errorMessage: message,
+      }) as never)
+    ),
     forwarded(services, AlterPartitionReassignments, (_, { code, message }) => ({
       errorCode: code,
       errorMessage: message,
@@ -75,14 +78,6 @@ export function forwardedEndpoints(services: ForwardedServices): Endpoint[] {
       errorCode: code,
       errorMessage: message,
       topics: [],
-    })),
-    forwarded(services, AddRaftVoter, (_, { code, message }) => ({
-      errorCode: code,
-      errorMessage: message,
-    })),
-    forwarded(services, RemoveRaftVoter, (_, { code, message }) => ({
-      errorCode: code,
-      errorMessage: message,
     })),
     forwarded(services, DescribeQuorum, (_, { code, message }) => ({
       errorCode: code,

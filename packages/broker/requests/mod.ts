@@ -11,6 +11,7 @@ import { configuredResources } from "@odradek/metadata/access/configured_resourc
 import type { TopicCreation } from "../topic_creation.ts";
 import { addOffsetsToTxnEndpoint } from "./add_offsets_to_txn.ts";
 import { addPartitionsToTxnEndpoint } from "./add_partitions_to_txn.ts";
+import { advertisedEndpoints } from "./advertised_versions.ts";
 import { alterConfigsEndpoint, incrementalAlterConfigsEndpoint } from "./alter_configs.ts";
 import { alterReplicaLogDirsEndpoint } from "./alter_replica_log_dirs.ts";
 import { alterShareGroupOffsetsEndpoint } from "./alter_share_group_offsets.ts";
@@ -108,7 +109,8 @@ export function brokerEndpoints(
     nodeReportEndpoint(services.tellReport, services.hooks, () =>
       configuredResources(services.image())),
   ];
-  const apiVersions = apiVersionsEndpoint(() => endpoints, () => {
+  const advertised = () => advertisedEndpoints(endpoints, services.controller.versions);
+  const apiVersions = apiVersionsEndpoint(advertised, () => {
     const image = services.image();
     const finalized = finalizedFeatures(image);
     return { supported: SUPPORTED_FEATURES, finalized, epoch: image.endOffset - 1 };

@@ -7,6 +7,7 @@ import {
   CONFIG_RESOURCE,
   configKey,
   EMPTY_IMAGE,
+  EXTENSIONS_FEATURE,
   METADATA_VERSION,
   type PartitionImage,
   PersistentMap,
@@ -61,6 +62,8 @@ export interface BrokerSketch {
   readonly directories?: readonly Uuid[];
   readonly isFenced?: boolean;
   readonly isInControlledShutdown?: boolean;
+  /** Whether it has registered without this project's extensions. */
+  readonly isKafka?: boolean;
 }
 
 export function brokerImage(draft: BrokerSketch): BrokerImage {
@@ -75,7 +78,7 @@ export function brokerImage(draft: BrokerSketch): BrokerImage {
       port,
       securityProtocol: 0,
     })),
-    features: new Map(),
+    features: new Map(draft.isKafka === true ? [] : [[EXTENSIONS_FEATURE, { min: 0, max: 1 }]]),
     rack: draft.rack ?? null,
     isFenced: draft.isFenced ?? false,
     isInControlledShutdown: draft.isInControlledShutdown ?? false,

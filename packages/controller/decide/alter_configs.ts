@@ -36,6 +36,12 @@ import type {
 import { Refusal } from "@odradek/protocol/refusal";
 import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
 import { BATCH_RECORDS_MAX, type Circumstances, type MetadataDecision } from "./decision.ts";
+import {
+  checkExtensions,
+  checkTieredStorageKept,
+  type Configs,
+  withoutLegacy,
+} from "./compatible_configs.ts";
 import { keepsEligible } from "./election_rules.ts";
 import { IN_SYNC_MIN } from "./in_sync_default.ts";
 
@@ -122,9 +128,12 @@ function alterOne(
       present,
     });
   rules.checkName(resourceName, image);
-  rules.check(settings, resourceName);
+  const check = (some: Configs): void => rules.check(some, resourceName);
+  check(withoutLegacy(settings, present, check));
   const records = recordsBetween(resource, present, settings);
   if (resourceType === CONFIG_RESOURCE.broker) checkNewBrokerValues(records, config);
+  if (resourceType === CONFIG_RESOURCE.topic) checkTieredStorageKept(present, settings);
+  if (resourceType === CONFIG_RESOURCE.group) checkExtensions(image, records);
   return records;
 }
 

@@ -292,4 +292,53 @@ test("a reference is rejected outside password keys, but a stored one blocks not
   assert.equal(alter(stored, [key, DELETE, null]).errors, ["NONE"]);
 });
 
+/** An image in which Kafka has stored these configs. */
+function storedByKafka(resourceType: number, name: string, configs: Record<string, string>) {
+  const resource = { type: "ConfigRecord", resourceType, resourceName: name } as const;
+  const entries = Object.entries(configs);
+  return imageOf(entries.map(([key, value]) => ({ ...resource, name: key, value })), before);
+}
+
+test("decideAlterConfigs changes a topic that has configs of older Kafka releases", () => {
+  const old = {
+    "message.format.version": "2.8",
+    "message.timestamp.difference.max.ms": "1000",
+    "local.retention.ms": "5",
+    "segment.bytes": "1000",
+    "max.compaction.lag.ms": "50",
+  };
+  const image = storedByKafka(TOPIC, "t", old);
+  const alter = (...changes: Change[]) =>
+    decided({ resources: [resource(TOPIC, "t", ...changes)] }, image);
+  const changed = alter(["retention.ms", SET, "7"]).image;
+  assert.equal(settings(changed, TOPIC, "t"), { ...old, "retention.ms": "7" });
+  assert.equal(alter(["message.format.version", DELETE, null]).errors, ["NONE"]);
+  assert.equal(alter(["segment.bytes", SET, "2000"]).errors, ["INVALID_CONFIG"]);
+  assert.equal(alter(["min.compaction.lag.ms", SET, "60"]).errors, ["INVALID_CONFIG"]);
+});
+
+test("decideAlterConfigs disables tiered storage only if remote segments may be deleted", () => {
+  const image = storedByKafka(TOPIC, "t", { "remote.storage.enable": "true" });
+  const alter = (...changes: Change[]) =>
+    decided({ resources: [resource(TOPIC, "t", ...changes)] }, image).errors;
+  const disable: Change = ["remote.storage.enable", SET, "false"];
+  assert.equal(alter(["retention.ms", SET, "7"]), ["NONE"]);
+  assert.equal(alter(disable), ["INVALID_CONFIG"]);
+  assert.equal(alter(["remote.storage.enable", DELETE, null]), ["INVALID_CONFIG"]);
+  assert.equal(alter(disable, ["remote.log.delete.on.disable", SET, "true"]), ["NONE"]);
+});
+
+test("decideAlterConfigs sets no odradek.* group config while a broker runs Kafka", () => {
+  const key = "odradek.share.key.order.enable";
+  const alter = (image: ClusterImage, change: Change) =>
+    decided({ resources: [resource(GROUP, "g", change)] }, image);
+  const { image: ordered } = alter(before, [key, SET, "true"]);
+  const mixed = imageOf([brokerRecord({ id: 2, isKafka: true })], ordered);
+  assert.equal(settings(mixed, GROUP, "g"), { [key]: "true" });
+  const { messages } = alter(mixed, ["odradek.share.fairness.enable", SET, "true"]);
+  assert.match(`${messages}`, /run Kafka or an older release \(2\)/);
+  assert.equal(alter(mixed, ["share.auto.offset.reset", SET, "earliest"]).errors, ["NONE"]);
+  assert.equal(alter(mixed, [key, DELETE, null]).errors, ["NONE"]);
+});
+
 test.run();

@@ -30,6 +30,10 @@ export function decideRegisterBroker(
   { clusterId, config, nextOffset, sessions }: RegistrationCircumstances,
 ): MetadataDecision<number> {
   checkCluster(request, clusterId);
+  if (request.isMigratingZkBroker) {
+    const why = `Broker ${request.brokerId} uses ZooKeeper: complete the migration to KRaft first`;
+    throw new Refusal("BROKER_ID_NOT_REGISTERED", why);
+  }
   if (hasDirectories(next)) checkDirectories(request);
   checkFeatures(next, request);
   const id = request.brokerId as NodeId;

@@ -1,36 +1,52 @@
-// The active controller makes itself, or another controller, known to the cluster (KIP-919).
+// Registers and unregisters controllers (KIP-919, KIP-1312). Their supported features limit which
+// levels the cluster can finalize.
 
 import type { NodeId, Uuid } from "@odradek/base";
-import { type ClusterImage, type EndpointImage, SUPPORTED_FEATURES } from "@odradek/metadata";
+import {
+  checkRecordType,
+  type ClusterImage,
+  type EndpointImage,
+  type RegisteredFeature,
+} from "@odradek/metadata";
+import { Refusal } from "@odradek/protocol/refusal";
 import type { MetadataDecision } from "./decision.ts";
 
 export interface ControllerRegistrationCommand {
   readonly controllerId: NodeId;
   readonly incarnationId: Uuid;
   readonly endpoints: readonly EndpointImage[];
+  readonly features: readonly RegisteredFeature[];
 }
 
+/** Throws Refusal UNSUPPORTED_VERSION below metadata.version 3.7-IV0. */
 export function decideRegisterController(
   next: ClusterImage,
-  { controllerId, incarnationId, endpoints }: ControllerRegistrationCommand,
+  { controllerId, incarnationId, endpoints, features }: ControllerRegistrationCommand,
 ): MetadataDecision<undefined> {
+  const type = "RegisterControllerRecord";
+  checkRecordType(next, type);
   if (next.controllers.get(controllerId)?.incarnationId === incarnationId) {
     return { records: [], reply: undefined };
   }
-  const features = [...SUPPORTED_FEATURES].map(([name, { min, max }]) => ({
-    name,
-    minSupportedVersion: min,
-    maxSupportedVersion: max,
-  }));
-  return {
-    records: [{
-      type: "RegisterControllerRecord",
-      controllerId,
-      incarnationId,
-      zkMigrationReady: false,
-      endPoints: [...endpoints],
-      features,
-    }],
-    reply: undefined,
-  };
+  const identity = { controllerId, incarnationId, zkMigrationReady: false };
+  return { records: [{ type, ...identity, endPoints: endpoints, features }], reply: undefined };
+}
+
+/** `voters`: the ids of the quorum's current voters. Throws Refusal. */
+export function decideUnregisterController(
+  next: ClusterImage,
+  controllerId: NodeId,
+  voters: readonly NodeId[],
+): MetadataDecision<undefined> {
+  const type = "UnregisterControllerRecord";
+  checkRecordType(next, type);
+  if (!next.controllers.has(controllerId)) {
+    const why = `Controller ID ${controllerId} is not currently registered`;
+    throw new Refusal("CONTROLLER_ID_NOT_REGISTERED", why);
+  }
+  if (voters.includes(controllerId)) {
+    const why = `Controller ${controllerId} is a voter: remove it from the quorum first`;
+    throw new Refusal("INVALID_REQUEST", why);
+  }
+  return { records: [{ type, controllerId }], reply: undefined };
 }

@@ -5,6 +5,7 @@ import {
   type ClusterImage,
   ELIGIBLE_LEADERS,
   finalizedFeatures,
+  hasRecordType,
   KRAFT_VERSION,
   losesMetadata,
   METADATA_VERSION,
@@ -23,6 +24,8 @@ export interface UpdateFeaturesCommand {
   readonly validateOnly: boolean;
   /** Of the controller that decides. */
   readonly nodeId: NodeId;
+  /** The quorum's voters, which must all have registered their supported levels. */
+  readonly voters?: readonly NodeId[];
 }
 
 export interface FeatureUpdate {
@@ -47,7 +50,7 @@ export function featureUpdates({ featureUpdates }: UpdateFeaturesRequest): Featu
 /** Refuses with INVALID_UPDATE_VERSION if one of them cannot be. */
 export function decideUpdateFeatures(
   next: ClusterImage,
-  { updates, validateOnly, nodeId }: UpdateFeaturesCommand,
+  { updates, validateOnly, nodeId, voters = [] }: UpdateFeaturesCommand,
   { config }: Pick<Circumstances, "config">,
 ): MetadataDecision<undefined> {
   const proposed = new Map([
@@ -55,7 +58,8 @@ export function decideUpdateFeatures(
     ...updates.map(({ feature, level }) => [feature, level] as const),
   ]);
   const records = updates.flatMap((update): MetadataRecordDraft[] => {
-    const problem = problemOf(next, update, { nodeId, proposed });
+    const problem = problemOf(next, update, { nodeId, proposed }) ??
+      problemOfVoters(next, update, voters);
     if (problem !== undefined) {
       const all = "The update failed for all features since the following feature had an error";
       throw new Refusal("INVALID_UPDATE_VERSION", `${all}: ${problem}`);
@@ -101,6 +105,20 @@ function problemOf(
   }
   const dependency = problemOfDependency(feature, level, proposed);
   return dependency === undefined ? undefined : `${what} ${dependency}`;
+}
+
+/** A voter that has not registered may be a Kafka controller that would exit at the new level. */
+function problemOfVoters(
+  image: ClusterImage,
+  { feature, level }: FeatureUpdate,
+  voters: readonly NodeId[],
+): string | undefined {
+  const isRaised = level > levelOf(image, feature);
+  if (!isRaised || !hasRecordType(image, "RegisterControllerRecord")) return undefined;
+  const unknown = voters.find((id) => !image.controllers.has(id));
+  if (unknown === undefined) return undefined;
+  const why = `Controller ${unknown} has not registered its supported levels: start it first.`;
+  return `Invalid update version ${level} for feature ${feature}. ${why}`;
 }
 
 /** Every node must be able to read what is written at the level. */

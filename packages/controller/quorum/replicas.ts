@@ -13,13 +13,13 @@ import {
   type Random,
 } from "@odradek/base";
 import {
-  afterHandshake,
   dial,
   dialAny,
   type DialOptions,
   isRefusedByPeer,
+  type NodePeer,
   type NodeRoute,
-  type Peer,
+  UnsupportedByNode,
 } from "@odradek/network";
 import { KRAFT_VERSION } from "@odradek/metadata";
 import { BeginQuorumEpoch } from "@odradek/protocol/messages/begin_quorum_epoch";
@@ -34,6 +34,7 @@ import type {
   RaftFetchResponse,
   RaftRequest,
   RaftResponse,
+  RaftVoteRequest,
   Voter,
 } from "@odradek/raft";
 import { Refusals } from "./refused/refusals.ts";
@@ -43,6 +44,7 @@ import { decodeEpochAnswer } from "./wire/epoch_answer.ts";
 import { decodeFetchAnswer, encodeFetch } from "./wire/fetch.ts";
 import { decodeFetchSnapshotAnswer, encodeFetchSnapshot } from "./wire/fetch_snapshot.ts";
 import type { NodeEndpoint } from "./wire/partition.ts";
+import { emulatePreVote, type ProbeReplica } from "./wire/pre_vote.ts";
 import { decodeVoteAnswer, encodeVote } from "./wire/vote.ts";
 
 export interface ReplicasOptions extends NodeRoute {
@@ -90,15 +92,21 @@ type Use = "log" | "votes" | Relay;
 
 interface Call<A extends AnyApi> {
   readonly api: A;
+  /** The highest version to use. */
   readonly version: number;
   readonly body: RequestDraft<A>;
   /** As all others, if absent. */
   readonly timeoutMs?: number;
+  /** If the node lacks `version`, nothing is sent and this is the response. */
+  readonly fallback?: Response<A> | undefined;
 }
+
+/** Stands for the response of a voter that has no pre-vote. */
+const NO_PRE_VOTE: Response<typeof Vote> = { errorCode: 0, topics: [], nodeEndpoints: [] };
 
 export class ReplicaLinks {
   readonly #options: ReplicasOptions;
-  readonly #peers = new Map<string, Promise<Peer>>();
+  readonly #peers = new Map<string, Promise<NodePeer>>();
   /** As answers have told: of leaders that are no known voters. */
   readonly #told = new Map<NodeId, Address>();
   /** Why the last request to a node had no answer. */
@@ -124,10 +132,8 @@ export class ReplicaLinks {
     const { clusterId } = this.#options;
     const own = { clusterId, endpoints: [...this.#options.endpoints] };
     switch (request.type) {
-      case "vote": {
-        const call = { api: Vote, version: 2, body: encodeVote(request, clusterId) };
-        return bare(decodeVoteAnswer(await this.#call(to, "votes", call)));
-      }
+      case "vote":
+        return await this.#requestVote(to, request);
       case "beginQuorumEpoch": {
         const call = { api: BeginQuorumEpoch, version: 1, body: encodeBegin(request, own) };
         const answer = decodeEpochAnswer(await this.#call(to, "votes", call));
@@ -149,6 +155,15 @@ export class ReplicaLinks {
         return decodeFetchSnapshotAnswer(await this.#call(to, "log", call));
       }
     }
+  }
+
+  async #requestVote(to: NodeId, request: RaftVoteRequest): Promise<RemoteAnswer> {
+    const body = encodeVote(request, this.#options.clusterId);
+    const fallback = request.isPreVote ? NO_PRE_VOTE : undefined;
+    const answer = await this.#call(to, "votes", { api: Vote, version: 2, body, fallback });
+    if (answer !== NO_PRE_VOTE) return bare(decodeVoteAnswer(answer));
+    const probe: ProbeReplica = async (id, fetch) => (await this.probe(id, fetch)).response;
+    return bare(await emulatePreVote(request, probe));
   }
 
   /**
@@ -220,27 +235,26 @@ export class ReplicaLinks {
     if (address === undefined) throw this.#noAddress(to);
     try {
       const peer = await this.#inTime(this.#peer(address, use), timeoutMs);
+      if (call.fallback !== undefined && !peer.supports(api, version)) return call.fallback;
       const leftMs = Math.max(1, beganMs + timeoutMs - clock.monotonic());
       const answer = await peer.ask(api, { version, body }, { timeoutMs: leftMs });
       this.#learnFrom(answer);
       this.#failures.delete(to);
       this.#refusals.letIn(address);
       return answer;
-    } catch (thrown) {
-      const error = afterHandshake(thrown, address);
+    } catch (error) {
       if (!(error instanceof Fault)) throw error;
       if (isRefusedByPeer(error)) this.#refusals.refused(address, error);
       this.#failures.set(to, error.message);
       this.#switchAddress(to, address);
       const isLate = clock.monotonic() - beganMs >= timeoutMs;
-      // Who turns this node away is there, and may lead the others well.
-      const isGone = error instanceof NoAnswer ? error.isGone : !isLate && !isRefusedByPeer(error);
+      const isGone = error instanceof NoAnswer ? error.isGone : !isLate && !isRejection(error);
       throw new NoAnswer(`No response from node ${to}: ${error.message}`, { isGone, cause: error });
     }
   }
 
   /** An attempt to connect may take longer than whoever asks can wait. */
-  #inTime(connecting: Promise<Peer>, timeoutMs: number): Promise<Peer> {
+  #inTime(connecting: Promise<NodePeer>, timeoutMs: number): Promise<NodePeer> {
     return new Promise((resolve, reject) => {
       const timer = this.#options.clock.schedule(timeoutMs, () => {
         reject(new NoAnswer(`no connection within ${timeoutMs} ms`, { isGone: false }));
@@ -260,7 +274,7 @@ export class ReplicaLinks {
     return new NoAnswer(`No response from node ${to}: ${why}`, { isGone: false });
   }
 
-  async #peer(address: Address, use: Use): Promise<Peer> {
+  async #peer(address: Address, use: Use): Promise<NodePeer> {
     const key = `${use} ${address.host} ${address.port}`;
     const known = this.#peers.get(key);
     if (known !== undefined && (await known).isOpen) return await known;
@@ -278,9 +292,10 @@ export class ReplicaLinks {
   }
 
   #dialing(): DialOptions {
-    const { clock, transport, sasl, nodeId: own, timeoutMs } = this.#options;
+    const { clock, transport, sasl, reportUnsupported, nodeId: own, timeoutMs } = this.#options;
     const { signal } = this.#stopping;
-    return { clock, transport, sasl, clientId: `raft-${own}`, timeoutMs, signal };
+    const clientId = `raft-${own}`;
+    return { clock, transport, sasl, reportUnsupported, clientId, timeoutMs, signal };
   }
 
   #somebody(): Address | undefined {
@@ -293,6 +308,11 @@ export class ReplicaLinks {
     const others = willing.length > 0 ? willing : all;
     return others[random.below(Math.max(others.length, 1))];
   }
+}
+
+/** A node that rejects this one is running, and may be a healthy leader for the others. */
+function isRejection(error: unknown): boolean {
+  return error instanceof UnsupportedByNode || isRefusedByPeer(error);
 }
 
 function bare(response: RaftResponse): RemoteAnswer {

@@ -1,11 +1,13 @@
 // What requests to change the voters are served by.
 
+import type { NodeId } from "@odradek/base";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { VoterChanges } from "../quorum/voter_changes.ts";
 
 export interface ChangeableQuorum {
   readonly clusterId: string;
   readonly voterChanges: VoterChanges;
+  readonly voterIds: () => readonly NodeId[];
 }
 
 /** Of whoever asks for a change; null: not told. */

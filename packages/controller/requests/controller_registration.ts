@@ -10,11 +10,11 @@ import { decideRegisterController } from "../decide/register_controller.ts";
 
 export function controllerRegistrationEndpoint(controller: Controller, hooks: Hooks): Endpoint {
   return endpoint(ControllerRegistration, {
-    async handle({ controllerId, incarnationId, listeners: endpoints }, context) {
+    async handle({ controllerId, incarnationId, listeners: endpoints, features }, context) {
       if (!hooks.authorize(context, "ClusterAction", CLUSTER)) {
         throw new Refusal("CLUSTER_AUTHORIZATION_FAILED");
       }
-      const command = { controllerId: nodeId(controllerId), incarnationId, endpoints };
+      const command = { controllerId: nodeId(controllerId), incarnationId, endpoints, features };
       await controller.decide((next) => decideRegisterController(next, command));
       return { errorCode: errors.NONE.code, errorMessage: null };
     },

@@ -56,6 +56,7 @@ import type { QuorumMember } from "./quorum_member.ts";
 import { type ActiveController, relayed } from "./relayed.ts";
 import { removeRaftVoterEndpoint } from "./remove_raft_voter.ts";
 import { unregisterBrokerEndpoint } from "./unregister_broker.ts";
+import { unregisterControllerEndpoint } from "./unregister_controller.ts";
 import { updateFeaturesEndpoint } from "./update_features.ts";
 import { type UpdatedQuorum, updateRaftVoterEndpoint } from "./update_raft_voter.ts";
 import { voteEndpoint } from "./vote.ts";
@@ -85,6 +86,11 @@ export interface ControllerServices {
 
 /** What is served to everybody who connects. */
 export function controllerDispatch(services: ControllerServices): Dispatch {
+  const endpoints = publicEndpoints(services);
+  return dispatchOf(services, [...endpoints, versionsEndpoint(services, endpoints)]);
+}
+
+function publicEndpoints(services: ControllerServices): Endpoint[] {
   const { quorum, hooks, nodeId, config, loggers, lines } = services;
   const ofReplicas = [
     voteEndpoint(quorum, hooks),
@@ -94,7 +100,7 @@ export function controllerDispatch(services: ControllerServices): Dispatch {
     fetchSnapshotEndpoint(quorum, hooks),
     updateRaftVoterEndpoint(quorum, hooks),
   ];
-  return dispatchOf(services, [
+  return [
     ...ofClients(services),
     ...delegationTokenEndpoints({ ...services, isForwarded: false }),
     ...[...ofBrokers(services, hooks), ...ofReplicas].map((one) => tellingOfOutsiders(one, lines)),
@@ -103,7 +109,7 @@ export function controllerDispatch(services: ControllerServices): Dispatch {
     describeConfigsEndpoint({ nodeId, config, loggers, image: quorum.image }, hooks),
     nodeReportEndpoint(services.tellReport, hooks, () => configuredResources(quorum.image())),
     ...SASL_ENDPOINTS,
-  ]);
+  ];
 }
 
 /**
@@ -119,23 +125,28 @@ export function localDispatch(services: ControllerServices, active: ActiveContro
     createTopicsEndpoint(changes, hooks),
     alterPartitionReassignmentsEndpoint(controller, hooks),
     incrementalAlterConfigsEndpoint(controller, hooks, services),
+    // The broker advertises the APIs that it forwards in the active controller's versions.
+    versionsEndpoint(services, publicEndpoints(services)),
   ];
   const isOfClient = ({ api }: Endpoint): boolean => api === Envelope || api === CreateTopics;
   const endpoints = served.map((one) => relayed(one, active, isOfClient(one)));
   return dispatchOf({ ...services, hooks }, endpoints);
 }
 
-function dispatchOf(services: ControllerServices, given: Endpoint[]): Dispatch {
-  const { quorum, hooks, logger, fatal, counters } = services;
-  const endpoints = [...given];
-  endpoints.push(apiVersionsEndpoint(() => endpoints, () => {
-    const image = quorum.image();
-    return {
-      supported: SUPPORTED_FEATURES,
-      finalized: finalizedFeatures(image),
-      epoch: image.endOffset - 1,
-    };
-  }));
+function versionsEndpoint({ quorum }: ControllerServices, others: readonly Endpoint[]): Endpoint {
+  const own: Endpoint = apiVersionsEndpoint(
+    () => [...others, own],
+    () => {
+      const image = quorum.image();
+      const finalized = finalizedFeatures(image);
+      return { supported: SUPPORTED_FEATURES, finalized, epoch: image.endOffset - 1 };
+    },
+  );
+  return own;
+}
+
+function dispatchOf(services: ControllerServices, endpoints: Endpoint[]): Dispatch {
+  const { hooks, logger, fatal, counters } = services;
   return new Dispatch({ endpoints, hooks, logger, fatal, counters });
 }
 
@@ -151,9 +162,10 @@ function ofClients(services: ControllerServices, isForwarded = false): Endpoint[
     alterClientQuotasEndpoint(controller, hooks, services.lookup),
     alterUserScramCredentialsEndpoint(controller, hooks),
     ...aclEndpoints(controller, hooks, config),
-    updateFeaturesEndpoint(controller, hooks, nodeId),
+    updateFeaturesEndpoint(controller, hooks, { nodeId, quorum }),
     electLeadersEndpoint(controller, hooks),
     unregisterBrokerEndpoint(controller, hooks),
+    unregisterControllerEndpoint(controller, quorum, hooks),
     alterPartitionReassignmentsEndpoint(controller, hooks),
     listPartitionReassignmentsEndpoint(controller, hooks),
     describeQuorumEndpoint(quorum, hooks),

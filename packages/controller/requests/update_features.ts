@@ -7,6 +7,7 @@ import { Refusal } from "@odradek/protocol/refusal";
 import type { NodeId } from "@odradek/base";
 import type { Controller } from "../controller.ts";
 import { decideUpdateFeatures, featureUpdates } from "../decide/update_features.ts";
+import type { ChangeableQuorum } from "./changeable_quorum.ts";
 
 /** Until here the answer lists the features as well. */
 const RESULTS_UNTIL = 1;
@@ -14,7 +15,7 @@ const RESULTS_UNTIL = 1;
 export function updateFeaturesEndpoint(
   controller: Controller,
   hooks: Hooks,
-  nodeId: NodeId,
+  { nodeId, quorum }: { readonly nodeId: NodeId; readonly quorum: ChangeableQuorum },
 ): Endpoint {
   return endpoint(UpdateFeatures, {
     async handle(request, context) {
@@ -23,9 +24,8 @@ export function updateFeaturesEndpoint(
       }
       const updates = featureUpdates(request);
       const { validateOnly } = request;
-      await controller.decide((next, given) =>
-        decideUpdateFeatures(next, { updates, validateOnly, nodeId }, given)
-      );
+      const command = { updates, validateOnly, nodeId, voters: quorum.voterIds() };
+      await controller.decide((next, given) => decideUpdateFeatures(next, command, given));
       const outcome = { errorCode: errors.NONE.code, errorMessage: null };
       if (context.version > RESULTS_UNTIL) return { ...outcome, results: [] };
       return { ...outcome, results: updates.map(({ feature }) => ({ feature, ...outcome })) };

@@ -18,7 +18,7 @@ import {
   CONFIG_RESOURCE,
   type EndpointImage,
 } from "@odradek/metadata";
-import { dial, type Peer } from "@odradek/network";
+import { dialBare, type Peer } from "@odradek/network";
 import { errors } from "@odradek/protocol/errors";
 import { ApiVersions } from "@odradek/protocol/messages/api_versions";
 import { DescribeCluster } from "@odradek/protocol/messages/describe_cluster";
@@ -132,7 +132,7 @@ export class BrokerPlaces {
     const terms = { connectTimeoutMs: TIMEOUT_MS, timeoutMs: TIMEOUT_MS };
     const { signal } = this.#stopping;
     const dialing = { transport, clock, clientId: "controller", signal, ...terms };
-    const peer = await dial({ host, port }, dialing);
+    const peer = await dialBare({ host, port }, dialing);
     try {
       const isThere = securityProtocol === PLAINTEXT
         ? await this.#isBroker(peer, id)

@@ -27,7 +27,10 @@ test("applyRegisterBroker keeps everything that the record says", () => {
     epoch: 12,
     incarnationId: uuidOf(2),
     endpoints: [{ name: "PLAINTEXT", host: "b2", port: 9092, securityProtocol: 0 }],
-    features: new Map([["metadata.version", { min: 7, max: 30 }]]),
+    features: new Map([
+      ["metadata.version", { min: 7, max: 30 }],
+      ["odradek.extensions", { min: 0, max: 1 }],
+    ]),
     rack: "r",
     isFenced: false,
     isInControlledShutdown: false,

@@ -9,6 +9,7 @@ import {
   type MetadataRecordDraft,
 } from "@odradek/protocol/schemas/metadata/mod";
 import { applyRecord } from "../apply.ts";
+import { EXTENSIONS_FEATURE } from "../compatibility.ts";
 import { recordVersion } from "../features.ts";
 import { type ClusterImage, EMPTY_IMAGE } from "../image.ts";
 
@@ -45,6 +46,8 @@ export interface BrokerDraft {
   readonly directories?: readonly Uuid[];
   /** What it advertises before its listener for other brokers. */
   readonly outside?: { readonly host: string; readonly port: number } | undefined;
+  /** Whether it registers without this project's extensions. */
+  readonly isKafka?: boolean;
   /** Highest levels beside that of metadata.version. */
   readonly features?: Readonly<Record<string, number>>;
 }
@@ -52,6 +55,7 @@ export interface BrokerDraft {
 /** The registration of a broker that is alive if nothing else is said. Its incarnation is `id`. */
 export function brokerRecord(draft: BrokerDraft): MetadataRecordDraft {
   const { id, epoch = 100 + id, rack = null, outside } = draft;
+  const extensions = draft.isKafka === true ? {} : { [EXTENSIONS_FEATURE]: 1 };
   return {
     type: "RegisterBrokerRecord",
     brokerId: id,
@@ -63,7 +67,7 @@ export function brokerRecord(draft: BrokerDraft): MetadataRecordDraft {
     ],
     features: [
       { name: "metadata.version", minSupportedVersion: 7, maxSupportedVersion: 30 },
-      ...Object.entries(draft.features ?? {}).map(([name, maxSupportedVersion]) =>
+      ...Object.entries({ ...extensions, ...draft.features }).map(([name, maxSupportedVersion]) =>
         ({ name, minSupportedVersion: 0, maxSupportedVersion })
       ),
     ],

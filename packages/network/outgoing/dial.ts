@@ -1,5 +1,5 @@
-// The one way from this process to a node: connect, by TLS if the transport speaks it, then log in.
-// Between nodes of a cluster the versions of requests are fixed; a client first asks for them.
+// Opens every connection from this process to a node: connects, with TLS if the transport has it,
+// fetches the node's API versions, and authenticates.
 
 import {
   type Address,
@@ -14,7 +14,8 @@ import { SaslAuthenticate } from "@odradek/protocol/messages/sasl_authenticate";
 import { Peer, type PeerOptions } from "../peer.ts";
 import type { SaslLogin } from "../security/sasl/client/exchange.ts";
 import { connectWithin } from "./connecting.ts";
-import { type LoginTerms, logIn } from "./login.ts";
+import { logIn } from "./login.ts";
+import { NodePeer, type ReportUnsupported } from "./node_peer.ts";
 import { askVersions, commonVersion, type NodeVersions } from "./node_versions.ts";
 import { CertificateRefused, isRefusedByPeer, PeerRefused } from "./peer_refused.ts";
 
@@ -26,6 +27,8 @@ export interface NodeRoute {
   readonly sasl?: SaslLogin | undefined;
   /** Creates this end of a connection, for callers that observe its requests. Default: a `Peer`. */
   readonly makePeer?: MakePeer | undefined;
+  /** Called when a node of this cluster is too old for a request. */
+  readonly reportUnsupported?: ReportUnsupported | undefined;
 }
 
 /** `address`: the node's, as it was connected to. */
@@ -52,18 +55,28 @@ export interface Dialed {
 }
 
 const TIMEOUT_MS = 10_000;
-/** The version of SaslAuthenticate between nodes. */
-const AUTHENTICATE_VERSION = 2;
 
 /**
- * Connects to a node of this cluster and authenticates. Throws PeerRefused if authentication fails,
- * and Fault "network" if the node is unreachable.
+ * Connects to a node of this cluster; the connection negotiates the version of each request. Throws
+ * PeerRefused if authentication fails, and Fault "network" if the node is unreachable.
  */
-export async function dial(address: Address, options: DialOptions): Promise<Peer> {
-  return await connected(address, options, async (peer, timeoutMs) => {
-    await login(peer, options, { address, timeoutMs, version: AUTHENTICATE_VERSION });
-    return peer;
-  });
+export async function dial(
+  address: Address,
+  options: Omit<DialOptions, "makePeer">,
+): Promise<NodePeer> {
+  const makePeer: MakePeer = (socket, own) => new NodePeer(socket, own, options.reportUnsupported);
+  const dialed = await dialAny(address, { ...options, makePeer });
+  const peer = dialed.peer as NodePeer;
+  peer.versions = dialed.versions;
+  return peer;
+}
+
+/**
+ * Only connects, for a caller that sends its own ApiVersions: before authentication, Kafka accepts
+ * just one. Throws Fault "network".
+ */
+export function dialBare(address: Address, options: Omit<DialOptions, "sasl">): Promise<Peer> {
+  return connected(address, options, (peer) => Promise.resolve(peer));
 }
 
 /** Connects to any node, learns which versions it supports, and authenticates. Throws as `dial`. */
@@ -74,7 +87,7 @@ export async function dialAny(address: Address, options: DialOptions): Promise<D
     if (options.sasl !== undefined) {
       const version = commonVersion(versions, SaslAuthenticate);
       if (version === undefined) throw noSasl(options.sasl);
-      await login(peer, options, { address, timeoutMs, version });
+      await logIn(peer, options.sasl, { clock: options.clock, address, timeoutMs, version });
     }
     return { peer, versions };
   });
@@ -108,9 +121,9 @@ async function connected<T>(
 
 /**
  * In TLS 1.3 the client completes the handshake before the server validates its certificate, so a
- * rejection arrives in place of the first response. Without SASL, that is after `dial`.
+ * rejection arrives in place of the first response.
  */
-export function afterHandshake(error: unknown, address: Address): unknown {
+function afterHandshake(error: unknown, address: Address): unknown {
   const { cause } = error as Error;
   const code = cause instanceof Error && "code" in cause ? `${cause.code}` : "";
   if (!code.startsWith("ERR_SSL_")) return error;
@@ -124,14 +137,6 @@ export function afterHandshake(error: unknown, address: Address): unknown {
   }
   if (error instanceof Fault && error.kind === "configuration") return error;
   return new Fault("configuration", `${what}: ${reason(cause).trim()}`, { cause });
-}
-
-async function login(
-  peer: Peer,
-  { sasl, clock }: DialOptions,
-  terms: Omit<LoginTerms, "clock">,
-): Promise<void> {
-  if (sasl !== undefined) await logIn(peer, sasl, { clock, ...terms });
 }
 
 function noSasl({ mechanism }: SaslLogin): PeerRefused {

@@ -2,6 +2,7 @@
 // that change are used by the next connection.
 
 import type { Transport } from "@odradek/base";
+import { RareLines } from "../bounds/rare_lines.ts";
 import { type ConfiguredCredentials, credentialsOf } from "../security/sasl/client/configured.ts";
 import { saslLogin } from "../security/sasl/client/credentials.ts";
 import type { NodeRoute } from "./dial.ts";
@@ -22,10 +23,13 @@ export function nodeRoute<Config extends object>(
   { listener, tls, sasl }: RouteSettings<Config>,
   ports: RoutePorts<Config>,
 ): NodeRoute {
-  const { transport, random } = ports;
+  const { transport, random, clock, logger } = ports;
+  const lines = new RareLines(clock, logger);
   return {
     transport: tls === undefined ? transport : byTls(() => tlsRoute(listener, tls, ports)),
     sasl: sasl && saslLogin(credentialsOf(sasl, ports), random),
+    reportUnsupported: ({ api, message }) =>
+      lines.write(api, { level: "warn", fields: { api }, text: message }),
   };
 }
 

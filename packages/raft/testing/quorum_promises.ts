@@ -93,12 +93,14 @@ export class QuorumPromises {
   }
 
   /** A Kafka follower exits if a leader reports less than it knows to be committed. */
-  #checkHighWatermark(to: NodeId, { refused, epoch, highWatermark }: RaftFetchResponse): void {
+  #checkHighWatermark(to: NodeId, response: RaftFetchResponse): void {
+    const { refused, epoch, highWatermark } = response;
     if (refused !== undefined || highWatermark === 0) return;
-    const earlier = [...this.#committedIn].filter(([one]) => one < epoch).map(([, end]) => end);
+    const earlier = [...this.#committedIn].flatMap((one) => (one[0] < epoch ? [one[1]] : []));
     const known = Math.max(this.#reported.get(`${to}@${epoch}`) ?? 0, ...earlier);
     const values = { to, epoch, highWatermark, known };
-    promised(highWatermark >= known, "A reported high watermark never decreases", values);
+    const isMonotonic = highWatermark >= known;
+    promised(isMonotonic, "A reported high watermark never decreases", values);
     this.#reported.set(`${to}@${epoch}`, highWatermark);
   }
 

@@ -290,7 +290,7 @@ export const DIFFERENCES: readonly Difference[] = [
     without: [...BROKER_SETTINGS.map((name) => `  ${name}=`), "  odradek."],
   },
   {
-    ours: "The APIs and versions of Kafka 4.4 are listed; UnregisterController is UNSUPPORTED.",
+    ours: "The APIs and versions of Kafka 4.4 are listed.",
     reason: "The recordings come from Kafka 4.3.",
     files: "broker-api-versions",
     without: OTHER_APIS.map((name) => `\t${name}(`),

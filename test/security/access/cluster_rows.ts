@@ -31,6 +31,7 @@ import { ListPartitionReassignments } from "@odradek/protocol/messages/list_part
 import { NodeReport } from "@odradek/protocol/messages/odradek/node_report";
 import { RemoveRaftVoter } from "@odradek/protocol/messages/remove_raft_voter";
 import { UnregisterBroker } from "@odradek/protocol/messages/unregister_broker";
+import { UnregisterController } from "@odradek/protocol/messages/unregister_controller";
 import { UpdateFeatures } from "@odradek/protocol/messages/update_features";
 import { UpdateRaftVoter } from "@odradek/protocol/messages/update_raft_voter";
 import { Vote } from "@odradek/protocol/messages/vote";
@@ -123,6 +124,10 @@ export const CLUSTER: readonly AccessRow[] = [
   }),
   ...both(UnregisterBroker, 0, {
     body: () => ({ brokerId: 99 }),
+    needs: [needs("Alter Cluster")],
+  }),
+  ...both(UnregisterController, 0, {
+    body: () => ({ controllerId: 99 }),
     needs: [needs("Alter Cluster")],
   }),
   ...both(AddRaftVoter, 1, {

@@ -36,6 +36,3 @@ export const TOKEN_APIS: readonly string[] = [
   "ExpireDelegationToken",
   "DescribeDelegationToken",
 ];
-
-/** APIs that no listener serves yet. One that is served needs a row. */
-export const WAITING_APIS: readonly string[] = ["UnregisterController"];

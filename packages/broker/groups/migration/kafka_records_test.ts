@@ -8,7 +8,7 @@ import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { GroupBench } from "../../testing/group_bench.ts";
 import { heartbeatCommand, JOIN } from "../../testing/groups/consumer_bench.ts";
-import { loadedFrom } from "../../testing/groups/kafka_replay.ts";
+import { kafkaReplayProblem, loadedFrom } from "../../testing/groups/kafka_replay.ts";
 import { clusterImage } from "../../testing/images.ts";
 import { encodeGroupRecord } from "../records.ts";
 import { groupOf } from "../state.ts";
@@ -30,10 +30,13 @@ const TOPIC_ID = uuidFromBytes(Uint8Array.fromHex("367a2e7425a140509407a3f91f06b
 const LAST_MEMBER_ID = "qfpmT0deT2i6SY6PjZsiqQ";
 const DOWNGRADED_MS = 0x1a2b0b95b3c;
 
+function decoded({ key, value }: Recorded): GroupRecord {
+  const bytes = value === null ? null : Uint8Array.fromHex(value);
+  return decodeGroupRecord({ key: Uint8Array.fromHex(key), value: bytes }) as GroupRecord;
+}
+
 test("a static member that changes protocol twice produces the same bytes", () => {
-  const key = Uint8Array.fromHex(CLASSIC.key);
-  const first = decodeGroupRecord({ key, value: Uint8Array.fromHex(CLASSIC.value ?? "") });
-  const bench = new GroupBench({}, loadedFrom([first as GroupRecord]));
+  const bench = new GroupBench({}, loadedFrom([decoded(CLASSIC)]));
   const [old] = groupOf(bench.state, "classic", groupId)?.members.values() ?? [];
   const topic = { name: "cg-migration", id: TOPIC_ID, partitions: [{}, {}] };
   bench.image = clusterImage({ topics: [topic] });
@@ -51,6 +54,28 @@ test("a static member that changes protocol twice produces the same bytes", () =
     return { type: record.type, key: key.toHex(), value: value?.toHex() ?? null };
   });
   assert.equal(written, WRITTEN);
+});
+
+test("Kafka's consumer group keeps its offsets, and a classic member joins it", () => {
+  // Up to here, member "a" has joined with the consumer protocol and owns both partitions.
+  const log = [CLASSIC, ...WRITTEN.slice(0, 14)].map(decoded);
+  const protocols = [
+    ...(groupOf(loadedFrom(log.slice(0, 1)), "classic", groupId)?.members.values() ?? []),
+  ].flatMap((member) => member.protocols);
+  const value = { offset: 5n, leaderEpoch: -1, metadata: "", commitTimestamp: 0n };
+  const key = { group: groupId, topic: "cg-migration", partition: 0 };
+  log.push({ type: "OffsetCommit", key, version: 4, value } as GroupRecord);
+  const bench = new GroupBench({}, loadedFrom(log));
+  bench.image = clusterImage({ topics: [{ name: key.topic, id: TOPIC_ID, partitions: [{}, {}] }] });
+  bench.nowMs = DOWNGRADED_MS;
+  bench.ask({ type: "expire", groupId });
+  assert.equal([bench.log, bench.state.offsets.has(groupId)], [[], true]);
+
+  const join = bench.joinCommand({ instanceId: "two" });
+  const answer = bench.answer({ ...join, request: { ...join.request, groupId, protocols } });
+  assert.is(answer?.error, "NONE");
+  assert.is(groupOf(bench.state, "consumer", groupId)?.members.size, 2);
+  assert.is(kafkaReplayProblem([...log, ...bench.log]), undefined);
 });
 
 test.run();

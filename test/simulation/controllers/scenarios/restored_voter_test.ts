@@ -1,13 +1,11 @@
 // Voters that come back from a copy, or with an outdated voter list.
 
-import { nodeId } from "@odradek/base";
-import { freshFeatures } from "@odradek/controller/decide/bootstrap";
-import { uuidOf } from "@odradek/metadata/testing/image_of";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { CONTROLLER_PORT, hostOf } from "../properties.ts";
 import { backUp, restore } from "./backups.ts";
-import { addressOf, ControlPlane, type ControlPlaneOptions } from "./control_plane.ts";
+import { ControlPlane } from "./control_plane.ts";
+import { dynamic } from "./dynamic_voters.ts";
 
 const test = suite("a restored voter");
 
@@ -25,29 +23,6 @@ async function withStaleCopy(settings = {}) {
   cluster.kill(ahead);
   await restore(cluster, copied, backup);
   return { cluster, ahead, copied, lagging };
-}
-
-function dynamic(controllers: readonly number[], brokers: readonly number[]): ControlPlaneOptions {
-  const voters = controllers.map((id) => ({
-    id: nodeId(id),
-    directoryId: uuidOf(id),
-    endpoints: [{ name: "CONTROLLER", host: hostOf(id), port: CONTROLLER_PORT }],
-  }));
-  const isFormatted = new Set<number>();
-  return {
-    controllers,
-    brokers,
-    settings: {
-      "controller.quorum.voters": undefined,
-      "controller.quorum.bootstrap.servers": controllers.map(addressOf).join(),
-      "controller.quorum.auto.join.enable": true,
-    },
-    firstOf: (id) => {
-      if (!controllers.includes(id) || isFormatted.has(id)) return undefined;
-      isFormatted.add(id);
-      return { records: freshFeatures(), voters: () => voters, directoryId: uuidOf(id) };
-    },
-  };
 }
 
 test("a stale copy elects no leader until the voter with the longest log is back", async () => {
@@ -104,24 +79,6 @@ test("the backup of one of two lost voters restores a dynamic quorum", async () 
   await cluster.start(1);
   await cluster.createTopics("later");
   for (const id of [...VOTERS, 4]) assert.equal(cluster.topicsOf(id), ["late", "later"]);
-});
-
-test("the voters in the log win over controller.quorum.voters", async () => {
-  const cluster = await ControlPlane.started(dynamic([1, 2], []));
-  await cluster.createTopics("one");
-  cluster.kill(1, 2);
-  cluster.overrides.set(1, {
-    "controller.quorum.voters": `1@${addressOf(1)}`,
-    "controller.quorum.bootstrap.servers": undefined,
-    "controller.quorum.auto.join.enable": undefined,
-  });
-  cluster.powerOn(1);
-  await cluster.pass(8000);
-  assert.is(cluster.active, undefined);
-  assert.is(cluster.logged(/controller.quorum.voters is ignored: .* voters 1, 2/).length, 1);
-  await cluster.start(2);
-  await cluster.createTopics("two");
-  assert.equal(cluster.topicsOf(1), ["one", "two"]);
 });
 
 test("a voter is reached at its configured address if the logged one fails", async () => {

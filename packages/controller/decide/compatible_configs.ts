@@ -1,0 +1,56 @@
+// Rules for config changes in a cluster that came from Kafka, or still has Kafka nodes.
+
+import { brokersWithoutExtensions, type ClusterImage, isTieredConfig } from "@odradek/metadata";
+import { Refusal } from "@odradek/protocol/refusal";
+
+export type Configs = ReadonlyMap<string, string>;
+
+/**
+ * The configs to validate: `altered` without the unchanged ones that are invalid already. Kafka or
+ * another release stored those, and they must not block other changes. `check` throws Refusal.
+ */
+export function withoutLegacy(
+  altered: Configs,
+  stored: Configs,
+  check: (configs: Configs) => void,
+): Configs {
+  const isValid = (configs: Configs): boolean => {
+    try {
+      check(configs);
+      return true;
+    } catch (error) {
+      if (error instanceof Refusal) return false;
+      throw error;
+    }
+  };
+  if (isValid(stored)) return altered;
+  const isLegacy = ([name, value]: [string, string]): boolean =>
+    stored.get(name) === value && !isValid(new Map([[name, value]]));
+  return new Map([...altered].filter((entry) => !isLegacy(entry)));
+}
+
+/** As in Kafka, disabling tiered storage needs consent to the loss of the remote segments. */
+export function checkTieredStorageKept(stored: Configs, altered: Configs): void {
+  if (!isTieredConfig(stored) || isTieredConfig(altered)) return;
+  if (altered.get("remote.log.delete.on.disable")?.trim().toLowerCase() === "true") return;
+  throw new Refusal(
+    "INVALID_CONFIG",
+    "Disabling remote.storage.enable loses the topic's remote segments: " +
+      "set remote.log.delete.on.disable=true in the same request to confirm it",
+  );
+}
+
+/** A broker without the extensions would ignore such a config for the partitions that it leads. */
+export function checkExtensions(
+  image: ClusterImage,
+  changes: readonly { readonly name: string; readonly value: string | null }[],
+): void {
+  const own = changes.find(({ name, value }) => name.startsWith("odradek.") && value !== null);
+  const brokers = own === undefined ? [] : brokersWithoutExtensions(image);
+  if (brokers.length === 0) return;
+  throw new Refusal(
+    "INVALID_CONFIG",
+    `Cannot set ${own?.name} while brokers run Kafka or an older release ` +
+      `(${brokers.join(", ")}): upgrade them, or unregister those that were removed`,
+  );
+}

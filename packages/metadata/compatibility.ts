@@ -1,0 +1,61 @@
+// Rules for a cluster that contains Kafka nodes or nodes of an older release. A node applies them
+// when it starts and while it runs; the migration check applies them to a Kafka cluster.
+
+import type { NodeId } from "@odradek/base";
+import { validateTopicConfig } from "./configs/topic_config.ts";
+import { SUPPORTED_FEATURES } from "./features.ts";
+import type { ClusterImage } from "./image.ts";
+
+/**
+ * A feature that only appears in registrations and is never finalized. It marks the nodes that
+ * implement this project's extensions. Kafka accepts an unknown feature whose minimum level is 0.
+ */
+export const EXTENSIONS_FEATURE = "odradek.extensions";
+
+export interface RegisteredFeature {
+  readonly name: string;
+  readonly minSupportedVersion: number;
+  readonly maxSupportedVersion: number;
+}
+
+/** The features with which this node registers as a broker or controller. */
+export function registeredFeatures(): RegisteredFeature[] {
+  return [...SUPPORTED_FEATURES, [EXTENSIONS_FEATURE, { min: 0, max: 1 }] as const].map(
+    ([name, { min, max }]) => ({ name, minSupportedVersion: min, maxSupportedVersion: max }),
+  );
+}
+
+/** The brokers that last registered as Kafka or as Odradek 0.3.0 or older, even if stopped. */
+export function brokersWithoutExtensions({ brokers }: Pick<ClusterImage, "brokers">): NodeId[] {
+  return [...brokers.values()]
+    .filter(({ features }) => !features.has(EXTENSIONS_FEATURE))
+    .map(({ id }) => id);
+}
+
+/** The finalized levels that this release does not implement, each as `name=level`. */
+export function unsupportedFeatures(finalized: ReadonlyMap<string, number>): string[] {
+  return [...finalized]
+    .filter(([name, level]) => {
+      const { min, max } = SUPPORTED_FEATURES.get(name) ?? { min: 0, max: 0 };
+      return level < min || level > max;
+    })
+    .map(([name, level]) => `${name}=${level}`);
+}
+
+/** Whether a topic with these configs uses tiered storage (KIP-405). */
+export function isTieredConfig(configs: ReadonlyMap<string, string> | undefined): boolean {
+  return configs?.get("remote.storage.enable")?.trim().toLowerCase() === "true";
+}
+
+export interface IgnoredConfig {
+  readonly name: string;
+  readonly problem: string;
+}
+
+/** The stored configs of a topic that Kafka accepted, but that have no effect in this release. */
+export function ignoredTopicConfigs(configs: ReadonlyMap<string, string>): IgnoredConfig[] {
+  return [...configs].flatMap(([name, value]) => {
+    const problem = validateTopicConfig(name, value)?.message;
+    return problem === undefined ? [] : [{ name, problem }];
+  });
+}
