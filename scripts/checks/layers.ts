@@ -15,6 +15,7 @@ const PACKAGES: Readonly<Record<string, readonly string[]>> = {
   broker: ["base", "protocol", "network", "log", "metadata"],
   client: ["base", "protocol", "network"],
   kafkajs: ["base", "protocol", "network", "client"],
+  operations: ["base", "protocol", "network", "metadata", "client"],
   node: [
     "base",
     "protocol",
@@ -24,8 +25,19 @@ const PACKAGES: Readonly<Record<string, readonly string[]>> = {
     "controller",
     "broker",
     "client",
+    "operations",
   ],
-  cli: ["base", "protocol", "network", "log", "metadata", "controller", "client", "node"],
+  cli: [
+    "base",
+    "protocol",
+    "network",
+    "log",
+    "metadata",
+    "controller",
+    "client",
+    "operations",
+    "node",
+  ],
   testing: ["base", "protocol", "network", "log", "metadata", "broker", "client", "node"],
 };
 

@@ -3,7 +3,7 @@
 import { join } from "node:path";
 import { run } from "@odradek/cli/program";
 import { openReport } from "@odradek/cli/report/content";
-import type { ReportFinding } from "@odradek/cli/report/findings/finding";
+import type { ReportFinding } from "@odradek/operations/diagnosis/finding";
 import { MemoryTerminal } from "@odradek/cli/testing/memory_terminal";
 import { ThreeNodes } from "../integration/three_nodes.ts";
 

@@ -2,8 +2,8 @@
 // address that is advertised. It says which hop fails, and what to set.
 
 import type { CliCommand } from "../command.ts";
-import type { Finding } from "../doctor/findings.ts";
-import { ANSWER_MS_MAX, goTheWay, wayFindings } from "../doctor/way.ts";
+import type { Finding } from "@odradek/operations/doctor/findings";
+import { ANSWER_MS_MAX, goTheWay, wayFindings } from "@odradek/operations/doctor/way";
 import { Failure } from "../failure.ts";
 import { addConnectionFlags, connection } from "../flags/connection.ts";
 import type { Terminal } from "../terminal.ts";

@@ -3,7 +3,7 @@
 
 import { type Clock, reason } from "@odradek/base";
 import type { FileContent, ReportArchive } from "./archive.ts";
-import type { ManifestFile } from "./manifest.ts";
+import type { ManifestFile } from "@odradek/operations/diagnosis/facts/manifest";
 import type { SectionLines } from "./section_lines.ts";
 
 /** Puts a file into the archive. `source`: if it is another than the step's. */

@@ -9,7 +9,7 @@ import * as assert from "uvu/assert";
 import { newFile, ReportArchive } from "./archive.ts";
 import { Collection, type ReportStep } from "./collection.ts";
 import { openReport } from "./content.ts";
-import type { ManifestFile } from "./manifest.ts";
+import type { ManifestFile } from "@odradek/operations/diagnosis/facts/manifest";
 import { redacted } from "./redacted.ts";
 import { SectionLines } from "./section_lines.ts";
 

@@ -6,6 +6,7 @@ import { join, relative, sep } from "node:path";
 import { reason } from "@odradek/base";
 import { sizeText } from "@odradek/base/texts/size_limits.mjs";
 import { readFileUpTo } from "@odradek/log/disk/size_limit";
+import type { ReportContent } from "@odradek/operations/diagnosis/facts/content";
 import {
   BlobReader,
   type FileEntry,
@@ -13,15 +14,9 @@ import {
   ZipReader,
 } from "@zip.js/zip.js/index-native.js";
 import { Failure } from "../failure.ts";
-import { MANIFEST } from "./manifest.ts";
+import { MANIFEST } from "@odradek/operations/diagnosis/facts/manifest";
 
-export interface ReportContent {
-  /** Paths, as in the manifest. */
-  readonly names: readonly string[];
-  /** Undefined: there is no such file. */
-  bytes(name: string): Promise<Buffer | undefined>;
-  text(name: string): Promise<string | undefined>;
-}
+export type { ReportContent };
 
 /** The largest file that is read into memory. */
 const FILE_BYTES_MAX = 512 << 20;

@@ -18,7 +18,11 @@ import { nodeSteps } from "./live/node_steps.ts";
 import { partitionSteps } from "./live/partition_steps.ts";
 import { producerSteps } from "./live/producer_steps.ts";
 import { topicSteps } from "./live/topic_steps.ts";
-import { MANIFEST, type Manifest, type SecretsShown } from "./manifest.ts";
+import {
+  MANIFEST,
+  type Manifest,
+  type SecretsShown,
+} from "@odradek/operations/diagnosis/facts/manifest";
 import { redactedFile } from "./redaction/files.ts";
 import { SectionLines } from "./section_lines.ts";
 

@@ -6,7 +6,7 @@ import { Fault } from "@odradek/base";
 import { parsePartitionDirectory } from "@odradek/log/directories/mod";
 import { systemPorts } from "@odradek/node/ports";
 import { connection } from "../flags/connection.ts";
-import { ANSWER_MS_MAX } from "../doctor/way.ts";
+import { ANSWER_MS_MAX } from "@odradek/operations/doctor/way";
 import { Failure } from "../failure.ts";
 import type { Terminal } from "../terminal.ts";
 import { newFile } from "./archive.ts";
@@ -14,7 +14,7 @@ import type { NodeLogin } from "./as_node.ts";
 import type { ReportStep } from "./collection.ts";
 import { kubernetesSteps } from "./kubernetes/steps.ts";
 import { makeReport, type ReportSources } from "./make.ts";
-import type { SecretsShown } from "./manifest.ts";
+import type { SecretsShown } from "@odradek/operations/diagnosis/facts/manifest";
 import { offlineSteps } from "./offline_steps.ts";
 
 export interface ReportFlags {

@@ -1,14 +1,14 @@
 // Shows a report: first what is wrong, since when and what to do, then where to look further.
 
-import { reachedOf } from "../doctor/way.ts";
+import { reachedOf } from "@odradek/operations/doctor/way";
 import { Failure } from "../failure.ts";
 import type { Terminal } from "../terminal.ts";
 import { openReport, type ReportContent } from "./content.ts";
-import { type ReportFacts, readFacts } from "./findings/facts/facts.ts";
-import type { ReportFinding } from "./findings/finding.ts";
-import { findingsOf } from "./findings/rules.ts";
-import { durationText } from "./findings/texts.ts";
-import type { ManifestFile } from "./manifest.ts";
+import { type ReportFacts, readFacts } from "@odradek/operations/diagnosis/facts/facts";
+import type { ReportFinding } from "@odradek/operations/diagnosis/finding";
+import { findingsOf } from "@odradek/operations/diagnosis/rules";
+import { durationText } from "@odradek/operations/texts";
+import type { ManifestFile } from "@odradek/operations/diagnosis/facts/manifest";
 
 export interface ShowFlags {
   /** One to print instead. */

@@ -19,6 +19,7 @@ export class MemoryTerminal implements Terminal {
   readonly questions: string[] = [];
   readonly paint: Paint;
   readonly #answers: AsyncGenerator<string>;
+  readonly #interruption = new AbortController();
   readonly #parts: Uint8Array[] = [];
 
   constructor(
@@ -74,7 +75,12 @@ export class MemoryTerminal implements Terminal {
   }
 
   interruption(): AbortSignal {
-    return new AbortController().signal;
+    return this.#interruption.signal;
+  }
+
+  /** Simulates Ctrl-C. */
+  interrupt(): void {
+    this.#interruption.abort();
   }
 
   outliveReader(): void {

@@ -3,6 +3,7 @@
 import { safeInteger, type TopicPartition } from "@odradek/base";
 import { AlterReplicaLogDirs } from "@odradek/protocol/messages/alter_replica_log_dirs";
 import { DescribeLogDirs } from "@odradek/protocol/messages/describe_log_dirs";
+import type { Response } from "@odradek/protocol/schema/mod";
 import type { Connections } from "../cluster/connections.ts";
 import { type BrokerRefused, noAnswer, refusalOf, throwIfRefused } from "../refused.ts";
 import type { Outcome } from "./outcome.ts";
@@ -30,25 +31,29 @@ export interface DescribedLogDir {
 
 /** The log directories of one broker. */
 export function describeLogDirs(cluster: Connections, node: number): Promise<DescribedLogDir[]> {
-  return cluster.persist(async () => {
-    const answer = await cluster.ask({ node }, DescribeLogDirs, { topics: null });
-    throwIfRefused(answer.errorCode);
-    return answer.results.map(({ errorCode, logDir, topics, totalBytes, usableBytes }) => ({
-      path: logDir,
-      refusal: refusalOf(errorCode),
-      replicas: topics.flatMap(({ name: topic, partitions }) =>
-        partitions.map((one) => ({
-          topic,
-          partition: one.partitionIndex,
-          sizeBytes: safeInteger(one.partitionSize),
-          lag: safeInteger(one.offsetLag),
-          isFuture: one.isFutureKey,
-        }))
-      ),
-      totalBytes: bytesIfTold(totalBytes),
-      usableBytes: bytesIfTold(usableBytes),
-    }));
-  });
+  return cluster.persist(async () =>
+    logDirsOf(await cluster.ask({ node }, DescribeLogDirs, { topics: null }))
+  );
+}
+
+/** Throws BrokerRefused if the broker rejected the whole request. */
+export function logDirsOf(answer: Response<typeof DescribeLogDirs>): DescribedLogDir[] {
+  throwIfRefused(answer.errorCode);
+  return answer.results.map(({ errorCode, logDir, topics, totalBytes, usableBytes }) => ({
+    path: logDir,
+    refusal: refusalOf(errorCode),
+    replicas: topics.flatMap(({ name: topic, partitions }) =>
+      partitions.map((one) => ({
+        topic,
+        partition: one.partitionIndex,
+        sizeBytes: safeInteger(one.partitionSize),
+        lag: safeInteger(one.offsetLag),
+        isFuture: one.isFutureKey,
+      }))
+    ),
+    totalBytes: bytesIfTold(totalBytes),
+    usableBytes: bytesIfTold(usableBytes),
+  }));
 }
 
 function bytesIfTold(bytes: bigint): number | undefined {

@@ -1,6 +1,6 @@
 // Which containers belong to a cluster, and what a report tells of them. Pure.
 
-import type { ToldContainer } from "../findings/facts/containers.ts";
+import type { ToldContainer } from "@odradek/operations/diagnosis/facts/containers";
 import type { InspectedContainer } from "./docker.ts";
 
 export interface ClusterPlaces {

@@ -9,7 +9,7 @@ import { basename, resolve } from "node:path";
 import { type Address, reason } from "@odradek/base";
 import { parseAddresses } from "@odradek/client";
 import { NothingToTell, type ReportStep, unlessAborted } from "../collection.ts";
-import { CONTAINERS, containerLog } from "../findings/facts/containers.ts";
+import { CONTAINERS, containerLog } from "@odradek/operations/diagnosis/facts/containers";
 import type { LiveCluster } from "../live/live_cluster.ts";
 import { document } from "../live/lines.ts";
 import { type Environment, programPath } from "../program_path.ts";

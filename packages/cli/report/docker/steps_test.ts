@@ -12,7 +12,7 @@ import * as assert from "uvu/assert";
 import { run } from "../../program.ts";
 import { MemoryTerminal } from "../../testing/memory_terminal.ts";
 import { openReport } from "../content.ts";
-import { MANIFEST, type Manifest } from "../manifest.ts";
+import { MANIFEST, type Manifest } from "@odradek/operations/diagnosis/facts/manifest";
 
 const test = suite("report of Docker");
 

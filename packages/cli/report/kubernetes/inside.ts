@@ -6,8 +6,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Miss, Save, ReportStep } from "../collection.ts";
 import { openReport } from "../content.ts";
-import { parsed } from "../findings/facts/parsed.ts";
-import { MANIFEST, type Manifest } from "../manifest.ts";
+import { parsed } from "@odradek/operations/diagnosis/facts/parsed";
+import { MANIFEST, type Manifest } from "@odradek/operations/diagnosis/facts/manifest";
 import type { Kubectl, KubernetesObject } from "./kubectl.ts";
 import type { PodStatus } from "./told_facts.ts";
 

@@ -3,9 +3,9 @@
 
 import { Failure } from "../../failure.ts";
 import type { ReportStep } from "../collection.ts";
-import { KUBERNETES_FACTS } from "../findings/facts/kubernetes.ts";
+import { KUBERNETES_FACTS } from "@odradek/operations/diagnosis/facts/kubernetes";
 import { document } from "../live/lines.ts";
-import type { SecretsShown } from "../manifest.ts";
+import type { SecretsShown } from "@odradek/operations/diagnosis/facts/manifest";
 import { insideSteps } from "./inside.ts";
 import { type Got, Kubectl, type KubernetesObject } from "./kubectl.ts";
 import { eventsText, folderOf, type KubernetesEvent, withoutSecrets } from "./objects.ts";

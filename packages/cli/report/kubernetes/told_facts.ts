@@ -8,7 +8,7 @@ import type {
   ToldPod,
   ToldResource,
   ToldWarning,
-} from "../findings/facts/kubernetes.ts";
+} from "@odradek/operations/diagnosis/facts/kubernetes";
 import type { KubernetesObject } from "./kubectl.ts";
 import { type KubernetesEvent, timeOf } from "./objects.ts";
 

@@ -3,8 +3,8 @@
 import { type Address, addressText } from "@odradek/base";
 import { Admin, type Cluster, type DescribedQuorum, type TopicView } from "@odradek/client";
 import type { Link } from "@odradek/client/cluster/link";
-import { openLink, type VisitSettings } from "../../doctor/visit.ts";
-import { goTheWay, reachedOf, type Way } from "../../doctor/way.ts";
+import { openLink, type VisitSettings } from "@odradek/operations/doctor/visit";
+import { goTheWay, reachedOf, type Way } from "@odradek/operations/doctor/way";
 
 export interface ReportedNode {
   readonly id: number;

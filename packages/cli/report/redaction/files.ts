@@ -5,7 +5,7 @@ import { decodeText } from "@odradek/base/texts/decode.mjs";
 import { redactConfigFile, redactVariable } from "@odradek/metadata/configs/redaction/settings";
 import { stringify } from "yaml";
 import type { FileContent } from "../archive.ts";
-import { CONTAINERS, type ToldContainer } from "../findings/facts/containers.ts";
+import { CONTAINERS, type ToldContainer } from "@odradek/operations/diagnosis/facts/containers";
 import { document } from "../live/lines.ts";
 import { redacted } from "../redacted.ts";
 import { redactCompose } from "./documents.ts";

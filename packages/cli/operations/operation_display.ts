@@ -1,0 +1,86 @@
+// Shows the events of a running operation. Progress is a status line on a terminal, and a line
+// every ten seconds in a pipe or a CI log.
+
+import { type Clock, systemClock } from "@odradek/base";
+import type { OperationEvent, OperationProgress } from "@odradek/operations/operation";
+import { sizeText } from "@odradek/operations/texts";
+import { timeText } from "../progress.ts";
+import type { TerminalOutput } from "../terminal.ts";
+
+export interface OperationDisplayOptions {
+  /** Standard output is reserved for the JSON document. */
+  readonly isJson: boolean;
+  readonly clock?: Clock;
+}
+
+interface Sample {
+  readonly atMs: number;
+  readonly done: number;
+}
+
+/** The rate is the average over this time, since operations advance in bursts. */
+const WINDOW_MS = 60_000;
+const LOG_EVERY_MS = 10_000;
+
+export class OperationDisplay implements Disposable {
+  readonly #terminal: TerminalOutput;
+  readonly #isJson: boolean;
+  readonly #clock: Clock;
+  #unit: OperationProgress["unit"] | undefined;
+  #samples: Sample[] = [];
+  #loggedMs: number;
+
+  constructor(terminal: TerminalOutput, { isJson, clock = systemClock }: OperationDisplayOptions) {
+    this.#terminal = terminal;
+    this.#isJson = isJson;
+    this.#clock = clock;
+    this.#loggedMs = clock.monotonic();
+  }
+
+  readonly report = (event: OperationEvent): void => {
+    const terminal = this.#terminal;
+    if (event.type === "progress") return this.#show(event);
+    this.clear();
+    if (event.type === "warning") terminal.remark(`Warning: ${event.message}`, "warning");
+    else if (this.#isJson) terminal.remark(event.message);
+    else terminal.print(event.message);
+  };
+
+  clear(): void {
+    if (this.#terminal.seesStatus) this.#terminal.status("");
+  }
+
+  [Symbol.dispose](): void {
+    this.clear();
+  }
+
+  #show(progress: OperationProgress): void {
+    const atMs = this.#clock.monotonic();
+    const line = progressText(progress, this.#ratePerSecond(progress, atMs));
+    if (this.#terminal.seesStatus) return this.#terminal.status(line);
+    if (atMs - this.#loggedMs < LOG_EVERY_MS) return;
+    this.#loggedMs = atMs;
+    this.#terminal.notice(`Progress: ${line}`);
+  }
+
+  #ratePerSecond({ unit, done }: OperationProgress, atMs: number): number {
+    if (unit !== this.#unit) this.#samples = [];
+    this.#unit = unit;
+    const samples = this.#samples;
+    samples.push({ atMs, done });
+    // The oldest sample precedes the window, so that steps longer than the window have a rate.
+    while (atMs - (samples[1]?.atMs ?? atMs) > WINDOW_MS) samples.shift();
+    const first = samples[0] as Sample;
+    return atMs > first.atMs ? (1000 * (done - first.done)) / (atMs - first.atMs) : 0;
+  }
+}
+
+function progressText({ unit, done, total }: OperationProgress, rate: number): string {
+  const percent = total <= 0 ? 100 : Math.floor(100 * Math.min(1, done / total));
+  const parts = [
+    unit === "bytes" ? `${percent} % of ${sizeText(total)}` : `${done} of ${total} ${unit}`,
+  ];
+  if (rate > 0 && unit === "bytes") parts.push(`${sizeText(rate)}/s`);
+  if (rate > 0 && done < total) parts.push(`${timeText((1000 * (total - done)) / rate)} left`);
+  return parts.join(", ");
+}

@@ -1,0 +1,21 @@
+// Maintenance mode is a cluster-wide dynamic config, so it needs no record that Kafka lacks.
+
+import { type ClusterImage, CONFIG_RESOURCE, configKey } from "./image.ts";
+
+export const MAINTENANCE_KEY = "odradek.maintenance.brokers";
+
+const CLUSTER_DEFAULTS = configKey(CONFIG_RESOURCE.broker, "");
+
+/** Parses a comma-separated list, and skips entries that are not broker ids. */
+export function parseBrokerIds(list: string): number[] {
+  return list
+    .split(",")
+    .filter((entry) => /^\s*\d+\s*$/.test(entry))
+    .map(Number);
+}
+
+/** The brokers that lead a partition only if no other replica can. */
+export function maintenanceBrokers({ configs }: ClusterImage): readonly number[] {
+  const list = configs.get(CLUSTER_DEFAULTS)?.get(MAINTENANCE_KEY);
+  return list === undefined ? [] : parseBrokerIds(list);
+}

@@ -1,0 +1,56 @@
+// What nodes measure of their clients' trouble, from the two samples of their metrics.
+
+import type { ReportContent } from "./content.ts";
+
+export interface ClientSample {
+  /** Its id. */
+  readonly node: string;
+  readonly name: string;
+  readonly labels: Readonly<Record<string, string>>;
+  /** In the second sample. */
+  readonly value: number;
+  /** Since the first one. */
+  readonly grown: number;
+}
+
+const NAMES = new RegExp(
+  "^kafka_server_(?:(?:produce|fetch|request)_throttle_time|" +
+    "brokertopicmetrics_(?:bytesrejected|failedproducerequests)_total)\\{",
+);
+const LINE = /^(\w+)\{(.*)\} (\S+)$/;
+const LABEL = /(\w+)="((?:[^"\\]|\\.)*)"/g;
+
+export async function clientSamples(content: ReportContent): Promise<readonly ClientSample[]> {
+  const samples: ClientSample[] = [];
+  for (const file of content.names) {
+    const [, node] = /^metrics\/([^/]+)\/second\.txt$/.exec(file) ?? [];
+    if (node === undefined) continue;
+    const before = new Map(
+      linesOf(await content.text(`metrics/${node}/first.txt`)).map(([series, value]) => [
+        series,
+        value,
+      ]),
+    );
+    for (const [series, value] of linesOf(await content.text(file))) {
+      const [, name = "", labels = ""] = LINE.exec(`${series} 0`) ?? [];
+      samples.push({
+        node,
+        name,
+        labels: Object.fromEntries([...labels.matchAll(LABEL)].map(([, key, text]) => [key, text])),
+        value,
+        grown: value - (before.get(series) ?? 0),
+      });
+    }
+  }
+  return samples;
+}
+
+function linesOf(text = ""): readonly (readonly [series: string, value: number])[] {
+  return text
+    .split("\n")
+    .filter((line) => NAMES.test(line))
+    .map((line) => {
+      const at = line.lastIndexOf(" ");
+      return [line.slice(0, at), Number(line.slice(at + 1))];
+    });
+}

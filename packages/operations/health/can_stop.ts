@@ -1,0 +1,112 @@
+// Whether a node can stop without costing the quorum, a leader or min.insync.replicas.
+
+import {
+  brokerOf,
+  type ClusterSnapshot,
+  liveBrokerIds,
+  partitionName,
+  type PartitionSnapshot,
+  voterOf,
+} from "../snapshot/snapshot.ts";
+import { counted, nodeNames } from "../texts.ts";
+
+export interface StopObstacle {
+  readonly kind: "quorum" | "leader" | "min.insync.replicas";
+  readonly message: string;
+  /** The affected partitions, as `topic-0`. */
+  readonly partitions: readonly string[];
+  /** Whether it also holds in a healthy cluster: there are too few voters or replicas. */
+  readonly isPermanent: boolean;
+}
+
+export interface StopVerdict {
+  readonly canStop: boolean;
+  readonly reasons: readonly StopObstacle[];
+}
+
+export function canStop(snapshot: ClusterSnapshot, id: number): StopVerdict {
+  const reasons = [...quorumObstacles(snapshot, id), ...partitionObstacles(snapshot, id)];
+  return { canStop: reasons.length === 0, reasons };
+}
+
+/** The ids of the voters that are caught up. One whose broker is down is about to fall behind. */
+export function healthyVoters(snapshot: ClusterSnapshot): number[] {
+  return (snapshot.quorum?.voters ?? [])
+    .filter(({ id, isCaughtUp }) => {
+      return isCaughtUp && (brokerOf(snapshot, id)?.state ?? "live") === "live";
+    })
+    .map(({ id }) => id);
+}
+
+export function majorityOf(voterCount: number): number {
+  return Math.floor(voterCount / 2) + 1;
+}
+
+export const NO_ACTIVE_CONTROLLER =
+  "No active controller responds: check that a majority of the controllers is running";
+
+function quorumObstacles(snapshot: ClusterSnapshot, id: number): StopObstacle[] {
+  const obstacle = (message: string, isPermanent: boolean): StopObstacle[] => [
+    { kind: "quorum", message, partitions: [], isPermanent },
+  ];
+  if (snapshot.quorum === null) return obstacle(NO_ACTIVE_CONTROLLER, false);
+  if (voterOf(snapshot, id) === undefined) return [];
+  const voters = snapshot.quorum.voters.map((voter) => voter.id);
+  const remaining = healthyVoters(snapshot).filter((other) => other !== id);
+  const needed = majorityOf(voters.length);
+  if (remaining.length >= needed) return [];
+  const behind = voters.filter((other) => other !== id && !remaining.includes(other));
+  const cause = behind.length === 0 ? "" : `; down or lagging: ${nodeNames(behind)}`;
+  const left = `${remaining.length} of ${voters.length} voters would remain (minimum: ${needed})`;
+  return obstacle(`The controller quorum would be lost: ${left}${cause}`, behind.length === 0);
+}
+
+function partitionObstacles(snapshot: ClusterSnapshot, id: number): StopObstacle[] {
+  const live = liveBrokerIds(snapshot);
+  const costOf = (partition: PartitionSnapshot): PartitionCost | undefined => {
+    const { isr, replicas, adding, leader, minInSyncReplicas } = partition;
+    // Without eligible leader replicas, the last replica stays in the ISR after it has stopped.
+    if (leader === null || !isr.includes(id)) return undefined;
+    const remaining = isr.filter((other) => other !== id && live.has(other)).length;
+    if (remaining >= minInSyncReplicas) return undefined;
+    const factor = replicas.length - adding.length;
+    if (remaining === 0) return factor === 1 ? COSTS.onlyReplica : COSTS.lastInSync;
+    const isComplete = remaining + 1 >= factor;
+    return isComplete ? COSTS.allRequired : COSTS.belowMinimum;
+  };
+  const affected = Map.groupBy(snapshot.partitions, costOf);
+  return Object.values(COSTS).flatMap((cost) => {
+    const partitions = (affected.get(cost) ?? []).map(partitionName);
+    if (partitions.length === 0) return [];
+    const { kind, isPermanent, effect } = cost;
+    const message = `${counted("partition", partitions)} would ${effect}`;
+    return [{ kind, message, partitions, isPermanent }];
+  });
+}
+
+interface PartitionCost extends Pick<StopObstacle, "kind" | "isPermanent"> {
+  readonly effect: string;
+}
+
+const COSTS = {
+  lastInSync: {
+    kind: "leader",
+    isPermanent: false,
+    effect: "have no leader: no other replica is in sync",
+  },
+  onlyReplica: {
+    kind: "leader",
+    isPermanent: true,
+    effect: "have no leader: the replication factor is 1",
+  },
+  belowMinimum: {
+    kind: "min.insync.replicas",
+    isPermanent: false,
+    effect: "be below min.insync.replicas: other replicas are down or out of sync",
+  },
+  allRequired: {
+    kind: "min.insync.replicas",
+    isPermanent: true,
+    effect: "be below min.insync.replicas, which equals the replication factor",
+  },
+} as const satisfies Record<string, PartitionCost>;

@@ -1,0 +1,80 @@
+// What all operations share: a plan, progress events, interruption and polling. An operation keeps
+// no state of its own, so it resumes by planning again from the state of the cluster.
+
+import { Fault, reason, sleep, unlessAborted } from "@odradek/base";
+import type { Cluster } from "@odradek/client";
+import { mayRetry } from "@odradek/client/refused";
+
+export type ProgressUnit = "bytes" | "partitions" | "nodes";
+
+export interface OperationProgress {
+  readonly type: "progress";
+  readonly unit: ProgressUnit;
+  readonly done: number;
+  readonly total: number;
+}
+
+export type OperationEvent =
+  { readonly type: "step" | "warning"; readonly message: string } | OperationProgress;
+
+export interface OperationContext {
+  readonly cluster: Cluster;
+  /** Interrupts the operation, which then rejects with the signal's reason. */
+  readonly signal: AbortSignal;
+  readonly report: (event: OperationEvent) => void;
+}
+
+/** What an operation would do. Operations extend it with their own JSON data. */
+export interface OperationPlan {
+  /** One sentence per step; empty if there is nothing to do. */
+  readonly steps: readonly string[];
+  readonly warnings: readonly string[];
+  /** Reasons why the plan must not be executed. */
+  readonly obstacles: readonly string[];
+}
+
+/** An expected failure of an operation. The message states the cause and the remedy. */
+export class OperationFailed extends Fault {
+  constructor(message: string, options?: ErrorOptions) {
+    super("configuration", message, options);
+  }
+}
+
+export interface PollOptions {
+  /** Default: no limit. */
+  readonly timeoutMs?: number | undefined;
+  /** Default: 250. */
+  readonly everyMs?: number;
+  /** The message of the OperationFailed that a timeout throws. */
+  readonly timeoutMessage?: string | (() => string);
+}
+
+const POLL_MS = 250;
+
+/** Polls until `check` returns a value. A retriable error counts as "not yet". */
+export async function waitUntil<T>(
+  { cluster: { clock }, signal }: Pick<OperationContext, "cluster" | "signal">,
+  check: () => Promise<T | undefined>,
+  { timeoutMs = Infinity, everyMs = POLL_MS, timeoutMessage = "Timed out" }: PollOptions = {},
+): Promise<T> {
+  const deadlineMs = clock.monotonic() + timeoutMs;
+  for (;;) {
+    signal.throwIfAborted();
+    const startMs = clock.monotonic();
+    let lastError = "";
+    try {
+      const value = await unlessAborted(check(), signal);
+      if (value !== undefined) return value;
+    } catch (error) {
+      if (!mayRetry(error)) throw error;
+      lastError = ` (last error: ${reason(error)})`;
+    }
+    const nowMs = clock.monotonic();
+    if (nowMs >= deadlineMs) {
+      const message = typeof timeoutMessage === "string" ? timeoutMessage : timeoutMessage();
+      throw new OperationFailed(message + lastError);
+    }
+    // A check that is expensive on a large cluster runs at most half of the time.
+    await sleep(clock, Math.min(Math.max(everyMs, nowMs - startMs), deadlineMs - nowMs), signal);
+  }
+}

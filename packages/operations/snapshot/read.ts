@@ -1,0 +1,204 @@
+// Reads a snapshot of a cluster through Kafka's APIs. A dead broker or a lost quorum delays it by a
+// few seconds at most, and is part of the result.
+
+import { Fault, keyOf, unlessAborted, ZERO_UUID } from "@odradek/base";
+import {
+  type Cluster,
+  type DescribedNode,
+  type DescribedQuorum,
+  type Reassignment,
+  type TopicView,
+  unwrap,
+} from "@odradek/client";
+import { logDirsOf } from "@odradek/client/admin/log_dirs";
+import { BrokerRefused, mayRetry } from "@odradek/client/refused";
+import { MAINTENANCE_KEY, parseBrokerIds } from "@odradek/metadata/maintenance";
+import { DescribeLogDirs } from "@odradek/protocol/messages/describe_log_dirs";
+import type {
+  BrokerSnapshot,
+  ClusterSnapshot,
+  LogDirSnapshot,
+  PartitionSnapshot,
+  QuorumSnapshot,
+} from "./snapshot.ts";
+
+export interface ReadSnapshotOptions {
+  /** Whether to list the replicas of each log directory. Default: true. */
+  readonly withSizes?: boolean;
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** The time after which a broker or the active controller counts as unreachable. */
+const RESPONSE_TIMEOUT_MS = 5000;
+/** The default of `controller.quorum.fetch.timeout.ms`. */
+const VOTER_LAG_MS_MAX = 2000;
+const TOPICS_PER_REQUEST = 500;
+const MIN_ISR = "min.insync.replicas";
+
+/** Requires Describe and DescribeConfigs on the cluster and on its topics. */
+export function readSnapshot(
+  cluster: Cluster,
+  { withSizes = true, signal }: ReadSnapshotOptions = {},
+): Promise<ClusterSnapshot> {
+  const reading = read(cluster, withSizes);
+  return signal === undefined ? reading : unlessAborted(reading, signal);
+}
+
+async function read(cluster: Cluster, withSizes: boolean): Promise<ClusterSnapshot> {
+  const { admin } = cluster;
+  const { clusterId, nodes } = await admin.describeCluster({ includeFenced: true });
+  // The cached metadata may lack a broker that has just been unfenced.
+  cluster.invalidate();
+  await cluster.persist(() => cluster.refresh());
+  const maintenance = await readMaintenance(cluster);
+  const brokers = await Promise.all(
+    nodes
+      .toSorted((a, b) => a.id - b.id)
+      .map(async (node) => ({
+        ...(await readBroker(cluster, node, withSizes)),
+        isInMaintenance: maintenance.includes(node.id),
+      })),
+  );
+  const topics = await admin.listTopics();
+  const minIsr = await readMinIsr(cluster, topics);
+  // These come last: without a quorum, a forwarded request blocks its connection.
+  const quorum = await ifResponding(cluster, admin.describeQuorum());
+  const reassignments = quorum === undefined ? [] : await admin.listReassignments("all");
+  return {
+    clusterId,
+    brokers,
+    partitions: partitionsOf(topics, { brokers, minIsr, reassignments }),
+    quorum: quorum === undefined ? null : quorumOf(quorum),
+  };
+}
+
+/** The ids of the brokers in maintenance mode. */
+export async function readMaintenance({ admin }: Cluster): Promise<number[]> {
+  const resource = { type: "broker", name: "" } as const;
+  const entries = unwrap((await admin.describeConfigs([resource])).get(resource));
+  return parseBrokerIds(entries.find(({ name }) => name === MAINTENANCE_KEY)?.value ?? "");
+}
+
+async function readBroker(
+  cluster: Cluster,
+  { isFenced, ...node }: DescribedNode,
+  withSizes: boolean,
+): Promise<Omit<BrokerSnapshot, "isInMaintenance">> {
+  if (isFenced) return { ...node, state: "fenced", isCordoned: false, logDirs: [] };
+  const describe = (topics: [] | null) =>
+    cluster.ask({ node: node.id }, DescribeLogDirs, { topics });
+  // Only the cheap request has a short timeout: listing many replicas may take longer.
+  const probe = await ifResponding(cluster, describe([]));
+  const response = probe && withSizes ? await describe(null).catch(unlessRetriable) : probe;
+  if (response === undefined) {
+    return { ...node, state: "unreachable", isCordoned: false, logDirs: [] };
+  }
+  const logDirs = logDirsOf(response).map(
+    (dir, i): LogDirSnapshot => ({
+      path: dir.path,
+      isOnline: dir.refusal === undefined,
+      isCordoned: response.results[i]?.isCordoned === true,
+      totalBytes: dir.totalBytes ?? null,
+      usableBytes: dir.usableBytes ?? null,
+      replicas: dir.replicas,
+    }),
+  );
+  const online = logDirs.filter(({ isOnline }) => isOnline);
+  const isCordoned = online.length > 0 && online.every((dir) => dir.isCordoned);
+  return { ...node, state: "live", isCordoned, logDirs };
+}
+
+/** Resolves with undefined if the call is slow or fails with a retriable error. */
+async function ifResponding<T>({ clock }: Cluster, call: Promise<T>): Promise<T | undefined> {
+  const { promise: timeout, reject } = Promise.withResolvers<never>();
+  const timer = clock.schedule(RESPONSE_TIMEOUT_MS, () => reject(new Fault("network", "Timeout")));
+  try {
+    return await Promise.race([call, timeout]).catch(unlessRetriable);
+  } finally {
+    timer.cancel();
+  }
+}
+
+function unlessRetriable(error: unknown): undefined {
+  if (!mayRetry(error)) throw error;
+  return undefined;
+}
+
+/** By topic name. A topic that was deleted meanwhile is missing. */
+async function readMinIsr(
+  { admin }: Cluster,
+  topics: readonly TopicView[],
+): Promise<Map<string, number>> {
+  const values = new Map<string, number>();
+  for (let at = 0; at < topics.length; at += TOPICS_PER_REQUEST) {
+    const resources = topics
+      .slice(at, at + TOPICS_PER_REQUEST)
+      .map(({ name }) => ({ type: "topic", name }) as const);
+    for (const [{ name }, outcome] of await admin.describeConfigs(resources, { keys: [MIN_ISR] })) {
+      if (outcome instanceof BrokerRefused && outcome.error === "UNKNOWN_TOPIC_OR_PARTITION") {
+        continue;
+      }
+      values.set(name, Number(unwrap(outcome).find((one) => one.name === MIN_ISR)?.value ?? 1));
+    }
+  }
+  return values;
+}
+
+interface PartitionSources {
+  readonly brokers: readonly BrokerSnapshot[];
+  readonly minIsr: ReadonlyMap<string, number>;
+  readonly reassignments: readonly Reassignment[];
+}
+
+function partitionsOf(
+  topics: readonly TopicView[],
+  { brokers, minIsr, reassignments }: PartitionSources,
+): PartitionSnapshot[] {
+  const sizes = new Map<string, number>();
+  for (const replica of brokers.flatMap(({ logDirs }) => logDirs.flatMap((dir) => dir.replicas))) {
+    const key = keyOf(replica);
+    sizes.set(key, Math.max(sizes.get(key) ?? 0, replica.sizeBytes));
+  }
+  const moving = new Map(reassignments.map((one) => [keyOf(one), one]));
+  return topics.flatMap(({ name: topic, isInternal, partitions }) => {
+    const configured = minIsr.get(topic);
+    if (configured === undefined) return [];
+    return partitions.map(({ partition, leader, inSyncReplicas, offlineReplicas, ...rest }) => {
+      const key = keyOf({ topic, partition });
+      const { replicas = rest.replicas, adding = [], removing = [] } = moving.get(key) ?? {};
+      return {
+        topic,
+        partition,
+        isInternal,
+        leader: leader ?? null,
+        replicas,
+        isr: inSyncReplicas,
+        offlineReplicas,
+        adding,
+        removing,
+        minInSyncReplicas: Math.min(configured, Math.max(1, replicas.length - adding.length)),
+        sizeBytes: sizes.get(key) ?? 0,
+      };
+    });
+  });
+}
+
+function quorumOf({ leaderId, voters, observers, endpoints }: DescribedQuorum): QuorumSnapshot {
+  const nowMs = Math.max(0, ...voters.map(({ caughtUpAtMs = 0 }) => caughtUpAtMs));
+  return {
+    leaderId,
+    isDynamic: voters.some(({ directoryId }) => directoryId !== ZERO_UUID),
+    voters: voters
+      .map(({ id, directoryId, caughtUpAtMs = null }) => ({
+        id,
+        directoryId,
+        isCaughtUp:
+          id === leaderId || (caughtUpAtMs !== null && nowMs - caughtUpAtMs <= VOTER_LAG_MS_MAX),
+        caughtUpAtMs,
+        endpoints: endpoints.get(id) ?? [],
+      }))
+      .sort((a, b) => a.id - b.id),
+    observers: observers.map(({ id }) => id),
+    nowMs,
+  };
+}

@@ -1,0 +1,107 @@
+// The state of a cluster as plain JSON data. Plans and health checks are pure functions of it.
+
+import type { TopicPartition, Uuid } from "@odradek/base";
+import type { DescribedReplica } from "@odradek/client";
+
+export interface ClusterSnapshot {
+  readonly clusterId: string | null;
+  /** All registered brokers, by id. Kafka before 4.0 does not report fenced ones. */
+  readonly brokers: readonly BrokerSnapshot[];
+  /** The partitions that the user may describe, by topic name and number. */
+  readonly partitions: readonly PartitionSnapshot[];
+  /** Null if no active controller responded. */
+  readonly quorum: QuorumSnapshot | null;
+}
+
+export interface BrokerSnapshot {
+  readonly id: number;
+  readonly host: string;
+  readonly port: number;
+  readonly rack: string | null;
+  /** An unreachable broker is not fenced yet, but does not respond. */
+  readonly state: "live" | "fenced" | "unreachable";
+  /** Whether all of its online log directories are cordoned. False unless it is live. */
+  readonly isCordoned: boolean;
+  readonly isInMaintenance: boolean;
+  /** Empty unless the broker is live. */
+  readonly logDirs: readonly LogDirSnapshot[];
+}
+
+export interface LogDirSnapshot {
+  readonly path: string;
+  readonly isOnline: boolean;
+  readonly isCordoned: boolean;
+  /** The size of the volume, which directories may share; null if not reported. */
+  readonly totalBytes: number | null;
+  readonly usableBytes: number | null;
+  /** Empty in a snapshot without sizes. */
+  readonly replicas: readonly DescribedReplica[];
+}
+
+export interface PartitionSnapshot extends TopicPartition {
+  readonly isInternal: boolean;
+  readonly leader: number | null;
+  /** The preferred leader first. Includes `adding` and `removing`. */
+  readonly replicas: readonly number[];
+  readonly isr: readonly number[];
+  readonly offlineReplicas: readonly number[];
+  /** The replicas that a reassignment in progress adds and removes. */
+  readonly adding: readonly number[];
+  readonly removing: readonly number[];
+  /** The effective `min.insync.replicas`, which is at most the replication factor. */
+  readonly minInSyncReplicas: number;
+  /** The size of the largest replica on a live broker; 0 in a snapshot without sizes. */
+  readonly sizeBytes: number;
+}
+
+export interface QuorumSnapshot {
+  readonly leaderId: number;
+  /** Whether voters can be added and removed (KIP-853). */
+  readonly isDynamic: boolean;
+  readonly voters: readonly VoterSnapshot[];
+  readonly observers: readonly number[];
+  /** The time of the snapshot on the leader's wall clock. */
+  readonly nowMs: number;
+}
+
+export interface VoterSnapshot {
+  readonly id: number;
+  readonly directoryId: Uuid;
+  /** Whether it had the leader's whole log within the last two seconds. */
+  readonly isCaughtUp: boolean;
+  /** On the leader's wall clock; null if it has not caught up with this leader. */
+  readonly caughtUpAtMs: number | null;
+  /** Each as `CONTROLLER://host:port`. */
+  readonly endpoints: readonly string[];
+}
+
+export function partitionName({ topic, partition }: TopicPartition): string {
+  return `${topic}-${partition}`;
+}
+
+export function brokerOf({ brokers }: ClusterSnapshot, id: number): BrokerSnapshot | undefined {
+  return brokers.find((broker) => broker.id === id);
+}
+
+export function voterOf({ quorum }: ClusterSnapshot, id: number): VoterSnapshot | undefined {
+  return quorum?.voters.find((voter) => voter.id === id);
+}
+
+export function liveBrokerIds({ brokers }: ClusterSnapshot): Set<number> {
+  return new Set(brokers.filter(({ state }) => state === "live").map(({ id }) => id));
+}
+
+/** The replicas once the reassignment in progress, if any, is complete. */
+export function targetReplicas({ replicas, removing }: PartitionSnapshot): number[] {
+  return replicas.filter((id) => !removing.includes(id));
+}
+
+/** Whether a broker, a quorum member or a replica has this node id. */
+export function isKnownNode(snapshot: ClusterSnapshot, id: number): boolean {
+  return (
+    brokerOf(snapshot, id) !== undefined ||
+    voterOf(snapshot, id) !== undefined ||
+    snapshot.quorum?.observers.includes(id) === true ||
+    snapshot.partitions.some(({ replicas }) => replicas.includes(id))
+  );
+}
