@@ -29,13 +29,15 @@ export interface ResponseContext {
   readonly topicId: Uuid | undefined;
   /** Whether the broker is shutting down. */
   readonly isStopping: boolean;
+  /** Whether the broker still calls a former share coordinator. */
+  readonly hasDeposedCoordinator: boolean;
 }
 
 /** Describes the first problem of a response, if any. */
 export function checkResponse(
   request: ShareRequest,
   response: ShareResponse,
-  { topicId, isStopping }: ResponseContext,
+  { topicId, isStopping, hasDeposedCoordinator }: ResponseContext,
 ): string | undefined {
   const { errorCode, errorMessage, responses } = response;
   // A call to a reactor that has already stopped fails the request with this retriable error.
@@ -46,7 +48,9 @@ export function checkResponse(
   let acquired = 0;
   for (const result of results) {
     const isFetched = "acquiredRecords" in result;
-    if (!(isFetched ? FETCH_CODES : ACKNOWLEDGE_CODES).has(result.errorCode)) {
+    // As in Kafka, a former coordinator does not know what its successor has initialized.
+    const isOutdated = hasDeposedCoordinator && result.errorMessage?.includes("is not initialized");
+    if (!isOutdated && !(isFetched ? FETCH_CODES : ACKNOWLEDGE_CODES).has(result.errorCode)) {
       return `partition error ${result.errorCode} (${result.errorMessage})`;
     }
     if (!isFetched) continue;

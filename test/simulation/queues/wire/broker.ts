@@ -1,8 +1,9 @@
 // One broker process, as the observers of its connections see it.
 
+import { topicNamed } from "@odradek/metadata";
 import { idOf } from "../../cluster/properties.ts";
 import type { Model, Node, Step } from "../model.ts";
-import { TOPIC } from "../plan.ts";
+import { STATE_TOPIC, TOPIC } from "../plan.ts";
 
 /** What the connections of one member to one broker have in common. */
 export interface MemberSessions {
@@ -36,6 +37,13 @@ export class Broker {
 
   get isStopping(): boolean {
     return this.#node.running !== undefined && this.#node.program === undefined;
+  }
+
+  /** Whether its metadata names a share coordinator that the newest metadata has replaced. */
+  get hasDeposedCoordinator(): boolean {
+    const image = this.#node.running?.controller.image;
+    const leader = image && topicNamed(image, STATE_TOPIC)?.partitions[0]?.leader;
+    return leader !== undefined && leader !== this.#model.leaderOf(STATE_TOPIC, 0);
   }
 
   reached(step: Step): void {

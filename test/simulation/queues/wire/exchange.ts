@@ -80,6 +80,7 @@ export class Exchange {
     const problem = checkResponse(this.#request, response, {
       topicId: this.#topicId,
       isStopping: broker.isStopping,
+      hasDeposedCoordinator: broker.hasDeposedCoordinator,
     });
     if (problem) model.world.fail("responses", `${broker.name} sent ${member.name} ${problem}`);
     const results = response.responses.flatMap(({ topicId, partitions }) =>
