@@ -29,7 +29,8 @@ export async function describeShareGroup(cluster: Cluster, groupId: string): Pro
     text = JSON.stringify(description, (_, value) =>
       typeof value === "bigint" ? Number(value) : value,
     );
-    return !/"errorCode":1[456]\b/.test(text);
+    // 74: a consumer's fetch has stored a new leader epoch between two of the requests.
+    return !/"errorCode":(1[456]|74)\b/.test(text);
   });
   if (/"errorCode":[^0]/.test(text)) throw new Error(`Cannot describe ${groupId}: ${text}`);
   return JSON.parse(text, (key, value: unknown) => {
