@@ -141,10 +141,10 @@ test("retain copies other bytes, into buffers that it reuses", () => {
 test("SpareBuffers with a clock keeps more under load, and frees that later", async () => {
   const clock = new SimulatedClock();
   const spares = new SpareBuffers(clock);
-  const buffers = Array.from({ length: 14 }, () => new Uint8Array(4 * 1024 * 1024));
+  const buffers = Array.from({ length: 30 }, () => new Uint8Array(4 * 1024 * 1024));
   const kept = (): number => buffers.filter(({ length }) => length > 0).length;
   for (const buffer of buffers) spares.give(buffer);
-  assert.is(kept(), 8);
+  assert.is(kept(), 24);
   await clock.runUntil(TRIM_MS);
   assert.is(kept(), 2);
 });

@@ -7,8 +7,11 @@ import type { Clock } from "@odradek/base";
 const MIB = 1024 * 1024;
 /** The total size of the spare buffers that are kept permanently. */
 const KEPT_BYTES_MAX = 8 * MIB;
-/** With a clock this much is kept under load, and the excess is freed after `TRIM_MS`. */
-const BUSY_BYTES_MAX = 32 * MIB;
+/**
+ * With a clock this much is kept under load, and the excess is freed after `TRIM_MS`. One fast
+ * producer can use 40 MB, and V8 runs a full collection for every 64 MB that are allocated again.
+ */
+const BUSY_BYTES_MAX = 96 * MIB;
 export const TRIM_MS = 10_000;
 /** A spare buffer that is larger than needed by more than this factor is left for larger frames. */
 const SPARE_FACTOR_MAX = 4;
