@@ -46,6 +46,8 @@ const QUIET_BYTES = 256 * 1024;
 const QUIET_PART = 1 / 16;
 /** Who works for longer only looks quiet: what was made was collected between two looks. */
 const BUSY_MAX = 0.02;
+/** The share of a core above which the process is busy. Collections of a few threads stay below. */
+const PROCESS_BUSY_MAX = 0.1;
 /** What may come of it is worth the time: of what gathers by itself while a thread rests. */
 const GAIN_BYTES_MIN = 2 * 1024 * 1024;
 /** Of what work has left, once after it. */
@@ -72,7 +74,7 @@ const USED_BYTES_MAX = 96 * 1024 * 1024;
 
 /** Collects garbage whenever the thread is idle. Cancel it, or its timer keeps the thread alive. */
 export function collectAtRest(options: AtRestOptions): Timer {
-  const { clock, heap = ownHeap, busy = ownBusy(), collect = ownCollect(), trim } = options;
+  const { clock, heap = ownHeap, busy = busyShare(), collect = ownCollect(), trim } = options;
   const { hasHelpers = () => false, answered = () => 0 } = options;
   /** After the last collection. */
   let kept: Heap = { used: 0, total: 0 };
@@ -136,17 +138,31 @@ function ownHeap(): Heap {
   return { used, total };
 }
 
-/** By its processor time: beside busy neighbours the little that it does takes long. */
-function ownBusy(): () => number {
-  const used = (): number => {
-    const { user, system } = process.threadCpuUsage();
+/**
+ * Uses CPU time, because on a busy machine even little work takes long. A thread is also busy while
+ * its process is: its collections would take CPU time from the clients' requests.
+ */
+export function busyShare(
+  usage: Pick<typeof process, "threadCpuUsage" | "cpuUsage"> = process,
+): () => number {
+  const ofThread = shareSinceLastCall(() => usage.threadCpuUsage());
+  const ofProcess = shareSinceLastCall(() => usage.cpuUsage());
+  return () => {
+    const [thread, all] = [ofThread(), ofProcess()];
+    return all > PROCESS_BUSY_MAX ? all : thread;
+  };
+}
+
+function shareSinceLastCall(usage: () => NodeJS.CpuUsage): () => number {
+  const usedMs = (): number => {
+    const { user, system } = usage();
     return (user + system) / 1000;
   };
-  let usedMs = used();
+  let lastMs = usedMs();
   return () => {
-    const before = usedMs;
-    usedMs = used();
-    return (usedMs - before) / LOOK_MS;
+    const beforeMs = lastMs;
+    lastMs = usedMs();
+    return (lastMs - beforeMs) / LOOK_MS;
   };
 }
 

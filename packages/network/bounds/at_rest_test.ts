@@ -3,7 +3,7 @@
 import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { collectAtRest, type Heap } from "./at_rest.ts";
+import { busyShare, collectAtRest, type Heap } from "./at_rest.ts";
 
 const test = suite("bounds/at_rest");
 
@@ -154,6 +154,18 @@ test("collectAtRest leaves large heaps to V8, and ends when it is cancelled", as
   timer.cancel();
   await look(40 * MB, 50 * MB);
   assert.is(await look(40 * MB, 50 * MB), 0);
+});
+
+test("an idle thread counts as busy while its process is", () => {
+  const thread = { user: 0, system: 0 };
+  const all = { user: 0, system: 0 };
+  const busy = busyShare({ threadCpuUsage: () => thread, cpuUsage: () => all });
+  thread.user += 2000;
+  all.user += 120_000;
+  assert.is(busy(), 0.001);
+  all.system += 500_000;
+  assert.is(busy(), 0.25);
+  assert.is(busy(), 0);
 });
 
 test.run();
