@@ -17,6 +17,16 @@ export interface Lease {
   holder?: { destroy(cause: Error): void };
   /** Set by `revokeLease`. Check it after an await, unless the lease has had a holder meanwhile. */
   isRevoked?: true;
+  /**
+   * Whether a socket may use `sendTo`. A truncation can then change bytes in flight even after the
+   * lease has ended, so they must be committed, or go to a follower, which verifies each batch.
+   */
+  isZeroCopy?: boolean;
+  /**
+   * Passes part of the bytes to a non-blocking socket without copying them. Returns the number of
+   * bytes sent. It is 0 if the socket is full or anything fails: write `bytes` to find out which.
+   */
+  sendTo?(socketFd: number, start: number, length: number): number;
   /** Ends the lease. The bytes must not be read afterwards. Calling it again does nothing. */
   release(): void;
 }

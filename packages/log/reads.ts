@@ -15,6 +15,8 @@ export interface ReadRequest {
   readonly minOneBatch: boolean;
   /** The caller only passes the bytes to a socket, so they may be mapped. Default: a copy. */
   readonly isOnlySent?: boolean;
+  /** Sets `Lease.isZeroCopy`. */
+  readonly isZeroCopy?: boolean;
   /** Whether the result lists the aborted transactions that overlap it. */
   readonly listsAborted?: boolean;
 }
@@ -68,9 +70,13 @@ function limitBefore(segment: Segment, first: BatchPlace, { upTo, bytesMax }: Re
 export function leaseOf(
   segment: Segment,
   { position, length }: ByteRange,
-  { isOnlySent = false }: ReadRequest,
+  { isOnlySent = false, isZeroCopy = false }: ReadRequest,
 ): Lease {
-  if (isOnlySent && length > COPIED_BYTES_MAX) return segment.view(position, length);
+  if (isOnlySent && length > COPIED_BYTES_MAX) {
+    const lease = segment.view(position, length);
+    lease.isZeroCopy = isZeroCopy;
+    return lease;
+  }
   const bytes = isOnlySent ? allocate(length) : new Uint8Array(length);
   segment.copyLocated(bytes, position);
   return { bytes, release };

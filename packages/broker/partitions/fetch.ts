@@ -86,6 +86,7 @@ export function fetchFrom(
     bytesMax,
     minOneBatch: terms.minOneBatch,
     isOnlySent: true,
+    isZeroCopy: true,
     listsAborted: terms.isReadCommitted,
   });
   const withRecords = ({ lease, sizeBytes, aborted }: LogSlice): Fetched => {

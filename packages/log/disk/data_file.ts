@@ -77,6 +77,10 @@ export class DiskFile implements DataFile, Reopenable {
     return this.#size;
   }
 
+  get fd(): number | undefined {
+    return this.#fd;
+  }
+
   get isBusy(): boolean {
     return this.#waiting > 0 || this.#staged !== undefined;
   }
@@ -152,7 +156,7 @@ export class DiskFile implements DataFile, Reopenable {
     assert(isWithin, "A view lies within the file", { path, position, length, size });
     const window = this.#window(position, length);
     if (window === undefined) return this.#copied(position, length);
-    return window.lease(position, length);
+    return window.lease(position, length, this);
   }
 
   readSync(target: Uint8Array, position: number): void {

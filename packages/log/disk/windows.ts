@@ -14,6 +14,7 @@ import {
   sleep,
 } from "@odradek/base";
 import { map, type Mapping, PAGE_BYTES, unmap } from "../native/mapping.ts";
+import { sendFile } from "../native/page_cache.ts";
 
 const STRIDE_BYTES = 64 * 1024 * 1024;
 const OVERLAP_BYTES = 4 * 1024 * 1024;
@@ -45,6 +46,12 @@ export type BeforeTruncate = (truncation: FileTruncation) => Promise<void>;
 
 /** The file that a window maps. Its path changes with a rename. */
 type MappedFile = Pick<DataFile, "path">;
+
+/** The file of a lease. */
+export interface OpenFile {
+  /** Undefined while the file is not open. */
+  readonly fd: number | undefined;
+}
 
 /** Where a window lies in its file. */
 export interface WindowPlace {
@@ -86,13 +93,10 @@ export class Window {
       position + length <= this.base + this.length;
   }
 
-  lease(position: number, length: number): WindowLease {
-    const bytes = new Uint8Array(
-      this.#mapping.buffer,
-      position - this.base,
-      length,
-    );
-    const lease = new WindowLease(this, position, bytes);
+  /** Without `file`, the bytes can only be sent from the mapping. */
+  lease(position: number, length: number, file?: OpenFile): WindowLease {
+    const bytes = new Uint8Array(this.#mapping.buffer, position - this.base, length);
+    const lease = new WindowLease(this, { position, bytes }, file);
     this.leases.add(lease);
     return lease;
   }
@@ -121,12 +125,26 @@ export class WindowLease implements Lease {
   /** In the file. */
   readonly position: number;
   holder?: { destroy(cause: Error): void };
+  isZeroCopy = false;
   #window: Window | undefined;
+  readonly #file: OpenFile | undefined;
 
-  constructor(window: Window, position: number, bytes: Uint8Array) {
+  constructor(
+    window: Window,
+    { position, bytes }: Pick<WindowLease, "position" | "bytes">,
+    file: OpenFile | undefined,
+  ) {
     this.#window = window;
     this.position = position;
     this.bytes = bytes;
+    this.#file = file;
+  }
+
+  sendTo(socketFd: number, start: number, length: number): number {
+    // The file is not opened again for this, because its path may name another file by now.
+    const fd = this.#window === undefined ? undefined : this.#file?.fd;
+    if (fd === undefined) return 0;
+    return sendFile(socketFd, fd, { position: this.position + start, length });
   }
 
   get place(): MappedPlace {

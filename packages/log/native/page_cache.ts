@@ -1,5 +1,5 @@
-// What of a file is in memory. Linux tells of files since 6.5 (cachestat), and all systems of what
-// they have mapped (mincore).
+// Inspects the page cache, and sends from it. Linux reports the cached pages of a file since 6.5
+// (cachestat), and every OS those of a mapping (mincore).
 
 import koffi from "koffi";
 import { PAGE_BYTES } from "./mapping.ts";
@@ -8,6 +8,11 @@ import { system } from "./systems.ts";
 const libc = koffi.load(null);
 const syscall = libc.func("long syscall(long number, int fd, void *range, void *stat, int flags)");
 const mincore = libc.func("int mincore(size_t address, size_t length, void *pages)");
+/** That of macOS has other arguments. */
+const sendfile =
+  process.platform === "linux" && koffi.sizeof("long") === 8
+    ? libc.func("long sendfile(int socket, int fd, void *position, size_t length)")
+    : undefined;
 
 // For one call at a time: none of them waits.
 const range = new BigUint64Array(2);
@@ -15,6 +20,7 @@ const range = new BigUint64Array(2);
 const stat = new BigUint64Array(5);
 /** A byte for each page; its lowest bit says whether that is in memory. */
 const pages = new Uint8Array(4096);
+const sendPosition = new BigUint64Array(new ArrayBuffer(8));
 
 export function knowsCachestat(): boolean {
   if (system.cachestat === undefined) return false;
@@ -45,4 +51,15 @@ export function isMappingInMemory(address: number, length: number): boolean {
     at += count * PAGE_BYTES;
   }
   return true;
+}
+
+/** As `Lease.sendTo`, for a range of a file. */
+export function sendFile(
+  socketFd: number,
+  fd: number,
+  { position, length }: { readonly position: number; readonly length: number },
+): number {
+  if (sendfile === undefined) return 0;
+  sendPosition[0] = BigInt(position);
+  return Math.max(0, Number(sendfile(socketFd, fd, sendPosition, length)));
 }

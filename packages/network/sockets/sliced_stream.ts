@@ -1,20 +1,66 @@
 // A server's TCP stream that sends a large response in slices, one per event loop iteration. While
 // the client keeps reading, the kernel accepts any amount in one call, so a response of several
 // megabytes would block all other connections for 10 ms or more.
+//
+// Large ranges of records go from the page cache to the socket without a copy.
 
+import { writeSync } from "node:fs";
 import net from "node:net";
+import type { Lease } from "@odradek/base";
 
 export const SLICE_BYTES = 512 * 1024;
 /** A response with one partition of the default fetch size is written at once. */
 const UNSLICED_BYTES_MAX = 1280 * 1024;
+/** Copying fewer bytes costs less than the additional system calls. */
+export const ZERO_COPY_BYTES_MIN = 64 * 1024;
+/** Copied if `sendTo` stops early. Node then waits for the socket, or reports the error. */
+const PROBE_BYTES = 16 * 1024;
+/** Beyond this size, the stream's bookkeeping is negligible. */
+const DIRECT_BYTES_MAX = 64 * 1024;
 /** Node's name for the encoding of bytes. */
 const BUFFER = "buffer" as BufferEncoding;
 
 type Done = (error?: Error | null) => void;
 
+/** Bytes to write. With `lease`, they are the last bytes of a lease that supports `sendTo`. */
+type Part = Uint8Array & { readonly lease?: Lease };
+
 interface Chunk {
-  readonly chunk: Uint8Array;
+  readonly chunk: Part;
   readonly encoding: BufferEncoding;
+}
+
+interface WithHandle {
+  readonly _handle?: { readonly fd: number } | null;
+}
+
+/** One write in progress. */
+interface Transfer {
+  /** The unsent parts, last first. Their bytes may be mapped, and are not touched. */
+  readonly rest: Part[];
+  readonly done: Done;
+  /** The bytes that may still be sent in this event loop iteration. */
+  budget: number;
+}
+
+/** Marks the parts that `SlicedStream` need not copy. `leases` must be in their order. */
+export function withLeases(
+  parts: readonly Uint8Array[],
+  leases: readonly Lease[],
+): readonly Uint8Array[] {
+  let marked: Part[] | undefined;
+  let index = 0;
+  for (const lease of leases) {
+    const { bytes } = lease;
+    if (bytes.length < ZERO_COPY_BYTES_MIN || !lease.isZeroCopy || !lease.sendTo) continue;
+    index = parts.indexOf(bytes, index);
+    if (index < 0) break;
+    marked ??= [...parts];
+    // Node would replace any other view with a Buffer.
+    const chunk = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+    marked[index] = Object.assign(chunk, { lease });
+  }
+  return marked ?? parts;
 }
 
 export class SlicedStream extends net.Socket {
@@ -25,34 +71,95 @@ export class SlicedStream extends net.Socket {
     return this.#waitingBytes;
   }
 
-  override _write(chunk: Uint8Array, encoding: BufferEncoding, done: Done): void {
-    if (chunk.length <= UNSLICED_BYTES_MAX) return super._write(chunk, encoding, done);
-    this.#waitingBytes = chunk.length;
-    this.#writeSlice([chunk], done);
+  /**
+   * Writes a small response without the stream's bookkeeping, if nothing is queued before it.
+   * Returns the number of bytes that the kernel has taken. Pass the rest to `write`.
+   */
+  tryWrite(bytes: Uint8Array): number {
+    const fd = this.#fd;
+    if (bytes.length > DIRECT_BYTES_MAX || fd < 0) return 0;
+    if (this.writableLength > 0 || !this.writable) return 0;
+    try {
+      return writeSync(fd, bytes, 0, bytes.length);
+    } catch {
+      // `write` waits for a full socket, and reports a broken one.
+      return 0;
+    }
+  }
+
+  /** Negative for a destroyed socket, whose descriptor may belong to another one by now. */
+  get #fd(): number {
+    return (this as WithHandle)._handle?.fd ?? -1;
+  }
+
+  override _write(chunk: Part, encoding: BufferEncoding, done: Done): void {
+    const isPlain = chunk.length <= UNSLICED_BYTES_MAX && chunk.lease === undefined;
+    if (isPlain) super._write(chunk, encoding, done);
+    else this._writev([{ chunk, encoding }], done);
   }
 
   override _writev(chunks: Chunk[], done: Done): void {
     let length = 0;
-    for (const { chunk } of chunks) length += chunk.length;
-    if (length <= UNSLICED_BYTES_MAX) return super._writev?.(chunks, done);
+    let hasLease = false;
+    for (const { chunk } of chunks) {
+      length += chunk.length;
+      hasLease ||= chunk.lease !== undefined;
+    }
+    const isSliced = length > UNSLICED_BYTES_MAX;
+    if (!isSliced && !hasLease) return super._writev?.(chunks, done);
     this.#waitingBytes = length;
-    this.#writeSlice(chunks.map(({ chunk }) => chunk).reverse(), done);
+    const rest = chunks.map(({ chunk }) => chunk).reverse();
+    this.#send({ rest, done, budget: isSliced ? SLICE_BYTES : length });
   }
 
-  /** `rest`: the unsent buffers, last first. Their bytes may be mapped, and are not touched. */
-  #writeSlice(rest: Uint8Array[], done: Done): void {
-    const slice: Chunk[] = [];
-    for (let free = SLICE_BYTES; free > 0 && rest.length > 0; ) {
-      const buffer = rest.pop() as Uint8Array;
-      if (buffer.length > free) rest.push(buffer.subarray(free));
-      const chunk = buffer.subarray(0, free);
-      slice.push({ chunk, encoding: BUFFER });
-      free -= chunk.length;
-      this.#waitingBytes -= chunk.length;
+  #send(transfer: Transfer): void {
+    const { rest, done } = transfer;
+    let isStopped = false;
+    while (!isStopped && transfer.budget > 0 && rest.at(-1)?.lease !== undefined) {
+      isStopped = !this.#sendFromFile(transfer);
     }
-    super._writev?.(Object.assign(slice, { allBuffers: true }), (error) => {
-      if (error || rest.length === 0) done(error);
-      else setImmediate(() => this.#writeSlice(rest, done));
+    if (rest.length === 0) return done();
+    if (transfer.budget === 0) {
+      transfer.budget = SLICE_BYTES;
+      return void setImmediate(() => this.#send(transfer));
+    }
+    const chunks = isStopped ? [this.#take(transfer, PROBE_BYTES)] : this.#takeCopied(transfer);
+    super._writev?.(Object.assign(chunks, { allBuffers: true }), (error) => {
+      if (error) done(error);
+      else this.#send(transfer);
     });
+  }
+
+  /** Returns whether the kernel has taken all that it was offered of the next part. */
+  #sendFromFile(transfer: Transfer): boolean {
+    const { lease, length } = transfer.rest.at(-1) as Required<Part>;
+    const fd = this.#fd;
+    const offered = Math.min(length, transfer.budget);
+    const sent = fd < 0 ? 0 : (lease.sendTo?.(fd, lease.bytes.length - length, offered) ?? 0);
+    this.#take(transfer, sent);
+    return sent === offered;
+  }
+
+  /** Takes the parts up to the next one that need not be copied. */
+  #takeCopied(transfer: Transfer): Chunk[] {
+    const { rest } = transfer;
+    const chunks: Chunk[] = [];
+    while (transfer.budget > 0 && rest.length > 0 && rest.at(-1)?.lease === undefined) {
+      chunks.push(this.#take(transfer, Number.POSITIVE_INFINITY));
+    }
+    return chunks;
+  }
+
+  /** Removes the first bytes of the next part, as far as the budget allows. */
+  #take(transfer: Transfer, bytesMax: number): Chunk {
+    const part = transfer.rest.pop() as Part;
+    const length = Math.min(part.length, bytesMax, transfer.budget);
+    const { lease } = part;
+    if (length < part.length) {
+      transfer.rest.push(Object.assign(part.subarray(length), lease && { lease }));
+    }
+    transfer.budget -= length;
+    this.#waitingBytes -= length;
+    return { chunk: part.subarray(0, length), encoding: BUFFER };
   }
 }

@@ -5,7 +5,7 @@ import type net from "node:net";
 import type { TLSSocket } from "node:tls";
 import { type Address, assert, type Lease, type Receiver, type Socket } from "@odradek/base";
 import type { TlsStream, TlsStreamOptions } from "../security/tls/tls_stream.ts";
-import { SlicedStream } from "./sliced_stream.ts";
+import { SlicedStream, withLeases } from "./sliced_stream.ts";
 
 /** More than this waiting for a client that does not read: the connection's reading pauses. */
 const BACKLOG_BYTES = 64 * 1024;
@@ -182,10 +182,13 @@ export class TcpSocket implements Socket {
       for (const lease of leases) lease.release();
       return true;
     }
-    if (parts.length === 1) socket.write(parts[0] as Uint8Array);
-    else {
+    if (parts.length === 1) {
+      const part = parts[0] as Uint8Array;
+      const sent = socket instanceof SlicedStream ? socket.tryWrite(part) : 0;
+      if (sent < part.length) socket.write(sent === 0 ? part : part.subarray(sent));
+    } else {
       socket.cork();
-      for (const part of parts) socket.write(part);
+      for (const part of withLeases(parts, leases)) socket.write(part);
       socket.uncork();
     }
     // Usually the kernel has taken everything at once.
