@@ -1,0 +1,105 @@
+// Plans moves between the log directories of one broker. The directories are modelled as the
+// brokers of a small cluster in which every partition has one replica.
+
+import type { TopicPartition } from "@odradek/base";
+import { type Host, isLagging, Layout, type Slot } from "./layout.ts";
+import { placeReplicas } from "./replicas.ts";
+import type {
+  BalanceBroker,
+  BalanceDirectory,
+  BalanceOptions,
+  BalancePartition,
+  DirectoryMove,
+} from "./types.ts";
+import { directorySpaces } from "./volumes.ts";
+
+/** The directory of a replica that is yet to be added to the broker. */
+const INCOMING = -1;
+
+/** `host` has the replicas that the broker will have after the moves between brokers. */
+export function planDirectories(
+  { directories }: BalanceBroker,
+  host: Host,
+  options: BalanceOptions,
+): DirectoryMove[] {
+  if (directories.length < 2 || !host.isOpen) return [];
+  const located = locate(directories);
+  const slots = [...host.slots].sort((a, b) => a.index - b.index);
+  const partitions = slots.flatMap((slot) => asPartition(slot, host, located));
+  const kept = new Set(partitions.map(keyOf));
+  const cordoned = directories.flatMap(({ isCordoned }, i) => (isCordoned ? [i] : []));
+  const local: BalanceOptions = {
+    ...options,
+    goals: ["space", "bytes"],
+    drain: [INCOMING, ...cordoned],
+    replicationFactor: undefined,
+  };
+  const layout = new Layout({ brokers: asBrokers(directories, kept), partitions }, local);
+  placeReplicas(layout, local);
+  return layout.slots.flatMap(({ source: { topic, partition, replicas, sizeBytes }, hosts }) => {
+    const from = directories[replicas[0] as number]?.path ?? null;
+    const to = directories[(hosts[0] as Host).id]?.path;
+    if (to === undefined || to === from) return [];
+    return [{ topic, partition, broker: host.id, from, to, bytes: from === null ? 0 : sizeBytes }];
+  });
+}
+
+interface Location {
+  readonly directory: number;
+  readonly isFuture: boolean;
+}
+
+/** A replica that is being moved counts in its destination. */
+function locate(directories: readonly BalanceDirectory[]): Map<string, Location> {
+  const located = new Map<string, Location>();
+  for (const [directory, { replicas }] of directories.entries()) {
+    for (const replica of replicas) {
+      const { isFuture } = replica;
+      const key = keyOf(replica);
+      if (isFuture || !located.has(key)) located.set(key, { directory, isFuture });
+    }
+  }
+  return located;
+}
+
+function asPartition(
+  slot: Slot,
+  host: Host,
+  located: ReadonlyMap<string, Location>,
+): BalancePartition[] {
+  const { source } = slot;
+  const location = located.get(keyOf(source));
+  // An assigned replica that the broker does not report is offline, or has not been created yet.
+  if (location === undefined && source.replicas.includes(host.id)) return [];
+  const replicas = [location?.directory ?? INCOMING];
+  const isReassigning = location?.isFuture === true || isLagging(slot, host);
+  return [{ ...source, replicas, isr: replicas, isReassigning }];
+}
+
+/** `kept` names the replicas that stay on the broker; the others free their space. */
+function asBrokers(
+  directories: readonly BalanceDirectory[],
+  kept: ReadonlySet<string>,
+): BalanceBroker[] {
+  const spaces = directorySpaces(directories);
+  const sizes = spaces.map((space) => space?.totalBytes ?? 0);
+  const [smallest, largest] = [Math.min(...sizes), Math.max(...sizes)];
+  return directories.map(({ path, replicas }, id) => {
+    const space = spaces[id];
+    const leaving = replicas.filter((replica) => !kept.has(keyOf(replica)));
+    const freedBytes = leaving.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+    const totalBytes = space?.totalBytes ?? null;
+    const usableBytes = space === undefined ? null : space.totalBytes - space.usedBytes + freedBytes;
+    return {
+      id,
+      rack: null,
+      state: "open",
+      capacity: smallest === 0 ? 1 : (sizes[id] as number) / largest,
+      directories: [{ path, isCordoned: false, totalBytes, usableBytes, replicas: [] }],
+    };
+  });
+}
+
+function keyOf({ topic, partition }: TopicPartition): string {
+  return `${topic}-${partition}`;
+}

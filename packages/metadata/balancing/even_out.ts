@@ -1,0 +1,174 @@
+// Evens out one load by moving replicas from brokers above their share to brokers below it.
+//
+// Only a broker outside the tolerated band causes moves. It is then brought within half of the
+// band, so that normal growth does not cause the next move. Every move narrows the gap between two
+// brokers and respects the earlier goals, which is why repeated planning ends.
+
+import { countOfTopic, type Host, isMovable, type Layout, lowest, type Slot } from "./layout.ts";
+import type { Measure } from "./measure.ts";
+
+interface Pass {
+  /** How many more replicas of the topic the source must have than the destination. */
+  readonly topicLead: number;
+  /**
+   * The largest weight to move, as a fraction of the gap between the brokers. Undefined: neither
+   * broker may end beyond its share by more than half of the band.
+   */
+  readonly gapFraction?: number;
+}
+
+/** Moves that also spread a topic come first. Moves that overshoot are the last resort. */
+const PASSES: readonly Pass[] = [
+  { topicLead: 2 },
+  { topicLead: 1 },
+  { topicLead: -Infinity },
+  { topicLead: -Infinity, gapFraction: 0.5 },
+  { topicLead: -Infinity, gapFraction: 0.75 },
+];
+
+/** Limits of the search for two replicas to exchange, and the least gain in parts of the band. */
+const SWAP = { partners: 4, candidates: 16, gapFraction: 0.75, minGain: 0.25 };
+
+export interface Measures {
+  readonly measure: Measure;
+  /** The goals that take priority over `measure`. */
+  readonly earlier: readonly Measure[];
+}
+
+export class EvenOut {
+  readonly #layout: Layout;
+  readonly #measure: Measure;
+  readonly #earlier: readonly Measure[];
+  /** The brokers that were outside the band at the start. */
+  readonly #triggers: ReadonlySet<Host>;
+
+  constructor(layout: Layout, { measure, earlier }: Measures) {
+    this.#layout = layout;
+    this.#measure = measure;
+    this.#earlier = earlier;
+    this.#triggers = new Set(layout.open.filter((host) => measure.isOutside(host)));
+  }
+
+  run(): void {
+    for (const pass of PASSES) this.#runPass(pass);
+    for (const host of this.#triggers) {
+      while (this.#measure.isOutside(host) && this.#swapWithPartner(host));
+    }
+  }
+
+  #runPass(pass: Pass): void {
+    const { open } = this.#layout;
+    const sources = new Set(open);
+    const queues = new Map<Host, Slot[]>();
+    for (;;) {
+      const uneven = open.filter((host) => this.#isUneven(host, pass));
+      const from = lowest(sources, (host) => -this.#measure.deviation(host));
+      if (from === undefined || uneven.length === 0) return;
+      const partners = uneven.includes(from) ? open : uneven;
+      const destinations = partners.filter((to) => this.#maxWeight(from, to, pass) > 0);
+      if (destinations.length > 0 && !queues.has(from)) {
+        queues.set(from, this.#candidates(from).reverse());
+      }
+      const queue = destinations.length > 0 ? (queues.get(from) as Slot[]) : [];
+      if (!this.#moveNext(queue, { from, destinations }, pass)) sources.delete(from);
+    }
+  }
+
+  #isUneven(host: Host, { gapFraction }: Pass): boolean {
+    const measure = this.#measure;
+    if (gapFraction !== undefined) return measure.isOutside(host);
+    return Math.abs(measure.deviation(host)) > measure.band / 2 && this.#triggers.has(host);
+  }
+
+  #maxWeight(from: Host, to: Host, { gapFraction }: Pass): number {
+    const { band } = this.#measure;
+    const surplus = this.#measure.deviation(from);
+    const deficit = -this.#measure.deviation(to);
+    const gap = surplus + deficit;
+    if (gapFraction !== undefined) return gap > band ? gap * gapFraction : 0;
+    if (surplus <= 0 || deficit <= 0) return 0;
+    return Math.min(gap * SWAP.gapFraction, Math.min(surplus, deficit) + band / 2);
+  }
+
+  /** The replicas that can reduce a broker's load: the heaviest first, then the cheapest. */
+  #candidates(host: Host): Slot[] {
+    const measure = this.#measure;
+    return [...host.slots]
+      .filter((slot) => measure.weight(slot) > 0 && isMovable(slot))
+      .sort(
+        (a, b) =>
+          measure.weight(b) - measure.weight(a) ||
+          a.source.sizeBytes - b.source.sizeBytes ||
+          a.index - b.index,
+      );
+  }
+
+  /** Takes replicas from the end of the queue until one has moved. Returns false if none has. */
+  #moveNext(
+    queue: Slot[],
+    { from, destinations }: { readonly from: Host; readonly destinations: readonly Host[] },
+    pass: Pass,
+  ): boolean {
+    const measure = this.#measure;
+    for (let slot = queue.pop(); slot !== undefined; slot = queue.pop()) {
+      const maxOfTopic = countOfTopic(slot, from) - pass.topicLead;
+      if (maxOfTopic < 0) continue;
+      let best: Host | undefined;
+      for (const to of destinations) {
+        if (best !== undefined && measure.deviation(to) >= measure.deviation(best)) continue;
+        if (measure.weight(slot) > this.#maxWeight(from, to, pass)) continue;
+        if (countOfTopic(slot, to) <= maxOfTopic && this.#permits(slot, from, to)) best = to;
+      }
+      if (best === undefined) continue;
+      this.#move(slot, from, best);
+      return true;
+    }
+    return false;
+  }
+
+  #permits(slot: Slot, from: Host, to: Host): boolean {
+    if (!this.#layout.permits(slot, from, to)) return false;
+    return this.#earlier.every((other) => other.tolerates(other.weight(slot), from, to));
+  }
+
+  #swapWithPartner(host: Host): boolean {
+    const measure = this.#measure;
+    const sign = Math.sign(measure.deviation(host));
+    const gapTo = (other: Host): number =>
+      sign * (measure.deviation(host) - measure.deviation(other));
+    return this.#layout.open
+      .filter((other) => gapTo(other) > measure.band)
+      .sort((a, b) => gapTo(b) - gapTo(a))
+      .slice(0, SWAP.partners)
+      .some((other) => (sign > 0 ? this.#swap(host, other) : this.#swap(other, host)));
+  }
+
+  /** Exchanges a heavy replica for a lighter one, where no single move is possible. */
+  #swap(high: Host, low: Host): boolean {
+    const [layout, measure] = [this.#layout, this.#measure];
+    const gap = measure.deviation(high) - measure.deviation(low);
+    const heavy = this.#candidates(high).filter((slot) => layout.permits(slot, high, low));
+    const light = [...low.slots].filter((one) => isMovable(one) && layout.permits(one, low, high));
+    for (const given of heavy.slice(0, SWAP.candidates)) {
+      const taken = lowest(light, (slot) => {
+        const gain = measure.weight(given) - measure.weight(slot);
+        if (gain < SWAP.minGain * measure.band || gain > SWAP.gapFraction * gap) return Infinity;
+        const isTolerated = this.#earlier.every((other) =>
+          other.tolerates(other.weight(given) - other.weight(slot), high, low),
+        );
+        return isTolerated ? Math.abs(gain - gap / 2) : Infinity;
+      });
+      if (taken === undefined) continue;
+      this.#move(given, high, low);
+      this.#move(taken, low, high);
+      return true;
+    }
+    return false;
+  }
+
+  #move(slot: Slot, from: Host, to: Host): void {
+    this.#layout.move(slot, from, to);
+    this.#measure.transfer(slot, from, to);
+    for (const other of this.#earlier) other.transfer(slot, from, to);
+  }
+}

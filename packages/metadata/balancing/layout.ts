@@ -1,0 +1,182 @@
+// The planner's mutable model of a cluster: which broker has which replica.
+
+import type { BalanceBroker, BalanceInput, BalanceOptions, BalancePartition } from "./types.ts";
+import { brokerSpace } from "./volumes.ts";
+
+export interface Host {
+  /** Its position in `Layout.hosts`. */
+  readonly index: number;
+  readonly id: number;
+  readonly rack: string | null;
+  readonly capacity: number;
+  /** Whether it takes part in balancing. */
+  readonly isOpen: boolean;
+  readonly isCordoned: boolean;
+  readonly isDraining: boolean;
+  /** Infinity if unknown. */
+  readonly totalBytes: number;
+  /** Bytes on its volumes that belong to no assigned replica. */
+  otherBytes: number;
+  /** Bytes of its assigned replicas. */
+  bytes: number;
+  readonly slots: Set<Slot>;
+  readonly countByTopic: Map<string, number>;
+}
+
+/** A partition and its planned replicas. */
+export interface Slot {
+  /** Its position in `Layout.slots`. */
+  readonly index: number;
+  readonly source: BalancePartition;
+  readonly isSelected: boolean;
+  /** The preferred leader first. */
+  readonly hosts: Host[];
+}
+
+const DEFAULT_TOLERANCE = 0.1;
+const DEFAULT_MAX_DISK_USAGE = 0.85;
+/** Balancing fills a volume only to this far below the limit, so no move triggers its reverse. */
+const DISK_USAGE_MARGIN = 0.05;
+
+export class Layout {
+  readonly hosts: Host[] = [];
+  readonly open: readonly Host[];
+  readonly slots: readonly Slot[];
+  readonly tolerance: number;
+  readonly maxDiskUsage: number;
+  /** The used fraction of a volume up to which it receives replicas. */
+  readonly fillLimit: number;
+  /** Counts additions and removals of replicas. */
+  changes = 0;
+  readonly #byId = new Map<number, Host>();
+  readonly #draining: ReadonlySet<number>;
+
+  constructor({ brokers, partitions }: BalanceInput, options: BalanceOptions) {
+    this.tolerance = options.tolerance ?? DEFAULT_TOLERANCE;
+    this.maxDiskUsage = options.maxDiskUsage ?? DEFAULT_MAX_DISK_USAGE;
+    this.fillLimit = this.maxDiskUsage - DISK_USAGE_MARGIN;
+    this.#draining = new Set(options.drain);
+    for (const broker of brokers.toSorted((a, b) => a.id - b.id)) this.#addHost(broker);
+    this.open = this.hosts.filter(({ isOpen }) => isOpen);
+    const topics = options.topics === undefined ? undefined : new Set(options.topics);
+    this.slots = partitions.map((source, index) => {
+      const slot: Slot = { index, source, isSelected: topics?.has(source.topic) ?? true, hosts: [] };
+      for (const id of source.replicas) this.add(slot, this.#byId.get(id) ?? this.#addUnknown(id));
+      return slot;
+    });
+    for (const host of this.hosts) host.otherBytes -= host.bytes;
+  }
+
+  add(slot: Slot, host: Host): void {
+    slot.hosts.push(host);
+    this.#account(slot, host, 1);
+  }
+
+  remove(slot: Slot, host: Host): void {
+    slot.hosts.splice(slot.hosts.indexOf(host), 1);
+    this.#account(slot, host, -1);
+  }
+
+  /** Replaces a replica, and keeps its position in the assignment. */
+  move(slot: Slot, from: Host, to: Host): void {
+    slot.hosts[slot.hosts.indexOf(from)] = to;
+    this.#account(slot, from, -1);
+    this.#account(slot, to, 1);
+  }
+
+  /** Whether a replica fits on a broker without filling its volumes beyond `fillLimit`. */
+  hasSpace({ source: { sizeBytes } }: Slot, host: Host): boolean {
+    return sizeBytes === 0 || usedBytes(host) + sizeBytes <= this.fillLimit * host.totalBytes;
+  }
+
+  /** Whether a replica may move for the sake of balance: rack spread and disk space permit it. */
+  permits(slot: Slot, from: Host, to: Host): boolean {
+    if (slot.hosts.includes(to) || !this.hasSpace(slot, to)) return false;
+    return from.rack === to.rack || countInRack(slot, to) < countInRack(slot, from);
+  }
+
+  #account(slot: Slot, host: Host, sign: 1 | -1): void {
+    const { topic, sizeBytes } = slot.source;
+    if (sign > 0) host.slots.add(slot);
+    else host.slots.delete(slot);
+    host.bytes += sign * sizeBytes;
+    host.countByTopic.set(topic, countOfTopic(slot, host) + sign);
+    this.changes++;
+  }
+
+  #addUnknown(id: number): Host {
+    // Its rack is unknown too, so it shares none with another broker.
+    return this.#addHost({ id, rack: `\0${id}`, state: "cordoned", directories: [] });
+  }
+
+  #addHost({ id, rack, state, capacity = 1, directories }: BalanceBroker): Host {
+    const space = brokerSpace(directories);
+    const isDraining = this.#draining.has(id);
+    const host: Host = {
+      index: this.hosts.length,
+      id,
+      rack,
+      capacity,
+      isOpen: state === "open" && !isDraining,
+      isCordoned: state === "cordoned",
+      isDraining,
+      totalBytes: space?.totalBytes ?? Infinity,
+      otherBytes: space?.usedBytes ?? 0,
+      bytes: 0,
+      slots: new Set(),
+      countByTopic: new Map(),
+    };
+    this.hosts.push(host);
+    this.#byId.set(id, host);
+    return host;
+  }
+}
+
+export function usedBytes({ otherBytes, bytes }: Host): number {
+  return otherBytes + bytes;
+}
+
+/** The replicas of the partition that are in the rack of a broker. */
+export function countInRack({ hosts }: Slot, { rack }: Host): number {
+  let count = 0;
+  for (const host of hosts) if (host.rack === rack) count++;
+  return count;
+}
+
+/** The replicas of the partition's topic that a broker has. */
+export function countOfTopic({ source }: Slot, host: Host): number {
+  return host.countByTopic.get(source.topic) ?? 0;
+}
+
+/** Whether a broker has an out-of-sync replica of the partition. A planned replica is not one. */
+export function isLagging({ source }: Slot, { id }: Host): boolean {
+  return source.replicas.includes(id) && !source.isr.includes(id);
+}
+
+/** Whether the goals may change a partition: it is selected, healthy, and on open brokers. */
+export function isMovable(slot: Slot): boolean {
+  if (!slot.isSelected || slot.source.isReassigning) return false;
+  return slot.hosts.every((host) => host.isOpen && !isLagging(slot, host));
+}
+
+export function isChanged({ source: { replicas }, hosts }: Slot): boolean {
+  return hosts.length !== replicas.length || hosts.some(({ id }, i) => id !== replicas[i]);
+}
+
+/** Orders partitions by size, the largest first. */
+export function bySize(a: Slot, b: Slot): number {
+  return b.source.sizeBytes - a.source.sizeBytes || a.index - b.index;
+}
+
+/** The item with the lowest score, the first among equals. Infinity excludes an item. */
+export function lowest<T>(items: Iterable<T>, scoreOf: (item: T) => number): T | undefined {
+  let best: T | undefined;
+  let bestScore = Infinity;
+  for (const item of items) {
+    const score = scoreOf(item);
+    if (score >= bestScore) continue;
+    best = item;
+    bestScore = score;
+  }
+  return best;
+}

@@ -1,0 +1,140 @@
+// Measures how far each open broker is from its share of a load: bytes, traffic or replicas.
+
+import type { Host, Layout, Slot } from "./layout.ts";
+
+export interface MeasureKind {
+  readonly weightOf: (slot: Slot) => number;
+  /** Multiplies the tolerance. */
+  readonly slack: number;
+  /** A deviation up to this is always tolerated. */
+  readonly minBand: number;
+}
+
+const MIB = 1024 * 1024;
+
+export const MEASURES = {
+  bytes: { weightOf: ({ source }) => source.sizeBytes, slack: 1, minBand: MIB },
+  // A rate is sampled over a short time, so it is less exact than a size.
+  traffic: { weightOf: ({ source }) => Math.round(source.bytesPerSecond), slack: 2, minBand: MIB },
+  replicas: { weightOf: () => 1, slack: 1, minBand: 0.99 },
+} as const satisfies Record<string, MeasureKind>;
+
+/**
+ * A replica below this fraction of the mean weighs nothing. Otherwise a broker with one huge
+ * partition would give away all of its small ones, to no effect.
+ */
+const NEGLIGIBLE = 0.01;
+/** The part of the band that later goals may use. The rest absorbs growth until the next run. */
+const GUARDED = 0.75;
+
+export class Measure {
+  /** The deviation from its share that a broker may have. */
+  readonly band: number;
+  readonly #weights: Float64Array;
+  readonly #loads: Float64Array;
+  readonly #shares: Float64Array;
+
+  constructor(layout: Layout, { weightOf, slack, minBand }: MeasureKind) {
+    const weights = Float64Array.from(layout.slots, (one) => (one.isSelected ? weightOf(one) : 0));
+    let [sum, count] = [0, 0];
+    for (const { index, hosts, isSelected } of layout.slots) {
+      sum += (weights[index] as number) * hosts.length;
+      count += isSelected ? hosts.length : 0;
+    }
+    this.#weights = weights.map((weight) => (weight * count < NEGLIGIBLE * sum ? 0 : weight));
+    this.#loads = new Float64Array(layout.hosts.length);
+    const weightByCount = new Map<number, number>();
+    let total = 0;
+    for (const slot of layout.slots) {
+      const open = slot.hosts.filter(({ isOpen }) => isOpen);
+      const weight = this.weight(slot);
+      for (const host of open) this.#add(host, weight);
+      weightByCount.set(open.length, (weightByCount.get(open.length) ?? 0) + weight);
+      total += weight * open.length;
+    }
+    this.#shares = sharesOf(layout, weightByCount);
+    const mean = total / Math.max(1, layout.open.length);
+    this.band = Math.max(minBand, slack * layout.tolerance * mean);
+  }
+
+  weight({ index }: Slot): number {
+    return this.#weights[index] as number;
+  }
+
+  /** Positive if the broker has more than its share. */
+  deviation({ index }: Host): number {
+    return (this.#loads[index] as number) - (this.#shares[index] as number);
+  }
+
+  isOutside(host: Host): boolean {
+    return Math.abs(this.deviation(host)) > this.band;
+  }
+
+  /** Whether a later goal may transfer this weight, which is negative for the other direction. */
+  tolerates(weight: number, from: Host, to: Host): boolean {
+    return this.#tolerates(from, -weight) && this.#tolerates(to, weight);
+  }
+
+  transfer(slot: Slot, from: Host, to: Host): void {
+    this.#add(from, -this.weight(slot));
+    this.#add(to, this.weight(slot));
+  }
+
+  #tolerates(host: Host, change: number): boolean {
+    const before = this.deviation(host);
+    return Math.abs(before + change) <= Math.max(GUARDED * this.band, Math.abs(before));
+  }
+
+  #add({ index }: Host, weight: number): void {
+    this.#loads[index] = (this.#loads[index] as number) + weight;
+  }
+}
+
+interface Rack {
+  readonly hosts: readonly Host[];
+  readonly capacity: number;
+  /** The least and the most load that the rack can have if all partitions are spread over racks. */
+  min: number;
+  max: number;
+}
+
+const BISECTIONS = 60;
+
+/**
+ * The load that each broker should have. Racks can make shares unequal: with three racks and three
+ * replicas, each rack holds one copy of everything, however many brokers it has.
+ */
+function sharesOf(layout: Layout, weightByCount: ReadonlyMap<number, number>): Float64Array {
+  const racks = [...Map.groupBy(layout.open, ({ rack }) => rack).values()].map((hosts): Rack => {
+    const capacity = hosts.reduce((sum, host) => sum + host.capacity, 0);
+    return { hosts, capacity, min: 0, max: 0 };
+  });
+  const replicasUpTo = (level: number): number =>
+    racks.reduce((sum, { hosts }) => sum + Math.min(hosts.length, level), 0);
+  let total = 0;
+  for (const [count, weight] of weightByCount) {
+    let level = 0;
+    while (replicasUpTo(level) < count) level++;
+    const minLevel = replicasUpTo(level) === count ? level : level - 1;
+    for (const rack of racks) {
+      rack.min += weight * Math.min(rack.hosts.length, minLevel);
+      rack.max += weight * Math.min(rack.hosts.length, level);
+    }
+    total += weight * count;
+  }
+  const loadOf = ({ capacity, min, max }: Rack, perCapacity: number): number =>
+    Math.min(max, Math.max(min, capacity * perCapacity));
+  let [low, high] = [0, total / Math.min(...racks.map(({ capacity }) => capacity))];
+  for (let i = 0; i < BISECTIONS; i++) {
+    const middle = (low + high) / 2;
+    if (racks.reduce((sum, rack) => sum + loadOf(rack, middle), 0) < total) low = middle;
+    else high = middle;
+  }
+  const shares = new Float64Array(layout.hosts.length);
+  for (const rack of racks) {
+    for (const { index, capacity } of rack.hosts) {
+      shares[index] = (loadOf(rack, high) * capacity) / rack.capacity;
+    }
+  }
+  return shares;
+}

@@ -1,0 +1,145 @@
+// Plans the moves that do not depend on a comparison of loads: emptying brokers, changing the
+// replication factor, spreading replicas over racks, and relieving full volumes.
+
+import {
+  bySize,
+  countInRack,
+  countOfTopic,
+  type Host,
+  isLagging,
+  isMovable,
+  type Layout,
+  lowest,
+  type Slot,
+  usedBytes,
+} from "./layout.ts";
+import type { UnplaceablePartition } from "./types.ts";
+
+/** A required move may exceed the fill limit, but leaves this much of a volume free. */
+const RESERVE = { fraction: 0.05, maxBytes: 1024 ** 3 };
+/** Weights of the criteria for choosing a broker. Each outweighs all that follow. */
+const [LAGGING, RACK, FULL] = [1e12, 1e9, 1e6];
+/** The weight of replica counts relative to bytes. */
+const COUNT = 0.25;
+
+export class Placement {
+  readonly #layout: Layout;
+  readonly #largestFirst: readonly Slot[];
+  readonly #meanBytes: number;
+  readonly #meanCount: number;
+  readonly #meanCountByTopic = new Map<string, number>();
+
+  constructor(layout: Layout) {
+    this.#layout = layout;
+    this.#largestFirst = layout.slots.filter(({ isSelected }) => isSelected).sort(bySize);
+    const brokers = Math.max(1, layout.open.length);
+    let [bytes, count] = [0, 0];
+    for (const { source, hosts } of layout.slots) {
+      bytes += source.sizeBytes * hosts.length;
+      count += hosts.length;
+      const before = this.#meanCountByTopic.get(source.topic) ?? 0;
+      this.#meanCountByTopic.set(source.topic, before + hosts.length / brokers);
+    }
+    this.#meanBytes = Math.max(1, bytes / brokers);
+    this.#meanCount = Math.max(1, count / brokers);
+  }
+
+  /** Empties the draining brokers and applies the replication factor, where that is possible. */
+  placeRequired(replicationFactor: number | undefined): UnplaceablePartition[] {
+    const unplaceable: UnplaceablePartition[] = [];
+    for (const slot of this.#largestFirst) {
+      const count = replicationFactor ?? slot.hosts.length;
+      if (count === slot.hosts.length && !slot.hosts.some((host) => host.isDraining)) continue;
+      const reason = this.#reassign(slot, count);
+      const { topic, partition } = slot.source;
+      if (reason !== undefined) unplaceable.push({ topic, partition, reason });
+    }
+    return unplaceable;
+  }
+
+  /** Moves replicas out of racks that have two more of a partition than another rack has. */
+  spreadRacks(): void {
+    const layout = this.#layout;
+    if (new Set(layout.open.map(({ rack }) => rack)).size < 2) return;
+    for (const slot of this.#largestFirst) {
+      if (!isMovable(slot)) continue;
+      for (;;) {
+        const from = this.#leastWanted(slot);
+        const crowding = countInRack(slot, from);
+        if (crowding < 2) break;
+        const isBetter = (host: Host): boolean =>
+          countInRack(slot, host) + 1 < crowding && layout.hasSpace(slot, host);
+        const to = this.#bestHost(slot, isBetter);
+        if (to === undefined) break;
+        layout.move(slot, from, to);
+      }
+    }
+  }
+
+  /** Moves replicas off brokers that exceed the disk usage limit, down to the fill limit. */
+  relieveVolumes(): void {
+    const layout = this.#layout;
+    for (const from of layout.open) {
+      if (usedBytes(from) <= layout.maxDiskUsage * from.totalBytes) continue;
+      const excess = (): number => usedBytes(from) - layout.fillLimit * from.totalBytes;
+      const slots = [...from.slots].filter((one) => isMovable(one) && one.source.sizeBytes > 0);
+      const relieve = (slot: Slot): void => {
+        const to = this.#bestHost(slot, (host) => layout.permits(slot, from, host));
+        if (to !== undefined) layout.move(slot, from, to);
+      };
+      // The largest replicas that do not exceed the excess, then the smallest of the others.
+      for (const slot of slots.sort(bySize)) if (slot.source.sizeBytes <= excess()) relieve(slot);
+      for (const slot of slots.reverse()) if (excess() > 0 && from.slots.has(slot)) relieve(slot);
+    }
+  }
+
+  /** Returns the reason if the partition cannot be reassigned; it is then unchanged. */
+  #reassign(slot: Slot, count: number): string | undefined {
+    const layout = this.#layout;
+    if (slot.source.isr.length === 0) return "it has no leader to copy from";
+    const before = [...slot.hosts];
+    for (const host of before) if (host.isDraining || host.isCordoned) layout.remove(slot, host);
+    while (slot.hosts.length > count) layout.remove(slot, this.#leastWanted(slot));
+    while (slot.hosts.length < count) {
+      const host = this.#bestHost(slot, (one) => hasReserve(slot, one));
+      if (host === undefined) break;
+      layout.add(slot, host);
+    }
+    if (slot.hosts.length === count) return undefined;
+    const usable = new Set([...layout.open, ...slot.hosts]).size;
+    for (const host of [...slot.hosts]) layout.remove(slot, host);
+    for (const host of before) layout.add(slot, host);
+    return usable < count
+      ? `its replication factor ${count} exceeds the number of available brokers, ${usable}`
+      : "no available broker has enough free disk space for it";
+  }
+
+  /** The best broker for an additional replica. */
+  #bestHost(slot: Slot, accepts: (host: Host) => boolean): Host | undefined {
+    return lowest(this.#layout.open, (host) => {
+      if (slot.hosts.includes(host) || !accepts(host)) return Infinity;
+      const fullness = this.#layout.hasSpace(slot, host) ? 0 : FULL;
+      return RACK * countInRack(slot, host) + fullness + this.#load(slot, host);
+    });
+  }
+
+  /** The replica that the partition misses least. */
+  #leastWanted(slot: Slot): Host {
+    const scoreOf = (host: Host): number =>
+      (isLagging(slot, host) ? LAGGING : 0) + RACK * countInRack(slot, host) + this.#load(slot, host);
+    return lowest(slot.hosts, (host) => -scoreOf(host)) as Host;
+  }
+
+  /** A broker's load relative to the mean. Its bytes are irrelevant to an empty partition. */
+  #load(slot: Slot, host: Host): number {
+    const { topic, sizeBytes } = slot.source;
+    const bytes = sizeBytes === 0 ? 0 : host.bytes / this.#meanBytes;
+    const ofTopic = countOfTopic(slot, host) / Math.max(1, this.#meanCountByTopic.get(topic) ?? 1);
+    return (bytes + COUNT * (host.slots.size / this.#meanCount + ofTopic)) / host.capacity;
+  }
+}
+
+function hasReserve({ source: { sizeBytes } }: Slot, host: Host): boolean {
+  const reserve = Math.min(RESERVE.fraction * host.totalBytes, RESERVE.maxBytes);
+  return sizeBytes === 0 || usedBytes(host) + sizeBytes + reserve <= host.totalBytes;
+}

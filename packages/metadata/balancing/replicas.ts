@@ -1,0 +1,36 @@
+// Decides which brokers have the replicas of each partition.
+
+import { EvenOut } from "./even_out.ts";
+import type { Layout } from "./layout.ts";
+import { MEASURES, Measure } from "./measure.ts";
+import { Placement } from "./placement.ts";
+import { type BalanceOptions, GOALS, type UnplaceablePartition } from "./types.ts";
+
+/** Limits the planning time. Two to four rounds are typical. */
+const MAX_ROUNDS = 50;
+
+/**
+ * Applies the goals until a whole round moves nothing. Whether a round moves anything depends only
+ * on the layout, so planning again from the result finds no move either.
+ */
+export function placeReplicas(layout: Layout, options: BalanceOptions): UnplaceablePartition[] {
+  const { goals = GOALS, replicationFactor } = options;
+  const placement = new Placement(layout);
+  let unplaceable = placement.placeRequired(replicationFactor);
+  for (let round = 0; round < MAX_ROUNDS && layout.open.length > 0; round++) {
+    const { changes } = layout;
+    if (goals.includes("racks")) placement.spreadRacks();
+    if (goals.includes("space")) placement.relieveVolumes();
+    const earlier: Measure[] = [];
+    for (const name of ["bytes", "traffic", "replicas"] as const) {
+      if (!goals.includes(name)) continue;
+      const measure = new Measure(layout, MEASURES[name]);
+      new EvenOut(layout, { measure, earlier }).run();
+      earlier.push(measure);
+    }
+    if (layout.changes === changes) break;
+    // The moves may have freed the space that a required move lacked.
+    if (unplaceable.length > 0) unplaceable = placement.placeRequired(replicationFactor);
+  }
+  return unplaceable;
+}
