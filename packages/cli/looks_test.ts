@@ -89,7 +89,8 @@ async function described(flags: TopicsFlags, prepare: (fake: FakeCluster) => voi
     const fake = new FakeCluster({ nodes: 2 });
     prepare(fake);
     const terminal = new MemoryTerminal("", { paint });
-    const context = { admin: new Admin(fake.cluster()), flags, terminal };
+    const cluster = fake.cluster();
+    const context = { cluster, admin: new Admin(cluster), flags, terminal };
     const verb = flags.create === true ? createTopic : describeTopics;
     await fake.clock.runFor(verb(context));
     texts.push(terminal.output);

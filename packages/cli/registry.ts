@@ -135,6 +135,11 @@ export const COMMANDS: readonly CommandEntry[] = [
     load: async () => (await import("./commands/delete_records.ts")).deleteRecords,
   },
   {
+    name: "balance",
+    summary: "even out replicas and leaders across racks and brokers",
+    load: async () => (await import("./commands/balance.ts")).balance,
+  },
+  {
     name: "reassign-partitions",
     aliases: ["reassign"],
     summary: "reassign partitions between brokers",

@@ -18,6 +18,8 @@ export const SLOW_SUITES: readonly RegExp[] = [
   /^test\/simulation\/(cluster\/growth_test|controllers\/scenarios\/)/,
   /^test\/simulation\/cluster\/age\//,
   /^test\/simulation\/scenarios\/moves_test/,
+  /^test\/(simulation|integration)\/balance\//,
+  /^packages\/metadata\/balancing\/properties_test/,
   /^test\/simulation\/(groups|queues)\//,
 ];
 

@@ -36,7 +36,7 @@ export const topics: CliCommand = {
       .option("--list", "list topic names")
       .option("--describe", "show topics and their partitions")
       .option("--create", "create a topic")
-      .option("--alter", "add partitions")
+      .option("--alter", "add partitions, or change the replication factor")
       .option("--delete", "delete topics")
       .option("--topic <name>", "a topic; a regular expression except with --create")
       .option("--topic-id <id>", "the topic to describe, by its id")
@@ -78,8 +78,9 @@ async function runTopics(
   const { cluster } = await connection({ ...flags }, { terminal });
   await using _ = cluster;
   try {
-    await action({ admin: new Admin(cluster), flags, terminal });
+    await action({ cluster, admin: new Admin(cluster), flags, terminal });
   } catch (error) {
+    if (error instanceof Failure && error.exitCode !== 1) throw error;
     // On standard output, as Kafka's tool does.
     const message = `Error while executing topic command : ${failureText(error)}`;
     throw new Failure(message, { to: "stdout" });

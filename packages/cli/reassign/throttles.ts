@@ -2,23 +2,19 @@
 // holds for. They are settings of brokers and topics, and stay until somebody clears them.
 
 import { type Reassignment, unwrap } from "@odradek/client";
+import {
+  type Copying,
+  THROTTLE_RATES,
+  THROTTLED_DESTINATIONS,
+  THROTTLED_SOURCES,
+  throttledReplicas,
+} from "@odradek/operations/balance/throttles";
 import { isMissingTopic } from "../topics/missing.ts";
 import type { ReassignContext } from "./flags.ts";
 import { nameOf } from "./placement.ts";
 import type { PlacedPartition } from "./spread.ts";
 
-const RATES = ["leader.replication.throttled.rate", "follower.replication.throttled.rate"];
-const OF_BROKERS = [...RATES, "replica.alter.log.dirs.io.max.bytes.per.second"];
-const SOURCES = "leader.replication.throttled.replicas";
-const DESTINATIONS = "follower.replication.throttled.replicas";
-
-/** One partition: which brokers give it, and which get it. */
-export interface Copying {
-  readonly topic: string;
-  readonly partition: number;
-  readonly sources: readonly number[];
-  readonly destinations: readonly number[];
-}
+const OF_BROKERS = [...THROTTLE_RATES, "replica.alter.log.dirs.io.max.bytes.per.second"];
 
 export interface Moves {
   readonly wanted: readonly PlacedPartition[];
@@ -51,13 +47,11 @@ export async function setThrottles(
   const { throttle = -1 } = flags;
   if (throttle < 0) return;
   const brokers = new Set(copying.flatMap((one) => [...one.sources, ...one.destinations]));
-  const rates = Object.fromEntries(RATES.map((name) => [name, `${throttle}`]));
-  const listOf = (some: readonly Copying[], side: "sources" | "destinations"): string =>
-    some.flatMap((one) => one[side].map((id) => `${one.partition}:${id}`)).sort().join(",");
+  const rates = Object.fromEntries(THROTTLE_RATES.map((name) => [name, `${throttle}`]));
   const topics = [...Map.groupBy(copying, ({ topic }) => topic)].map(([name, some]) => ({
     type: "topic" as const,
     name,
-    set: { [SOURCES]: listOf(some, "sources"), [DESTINATIONS]: listOf(some, "destinations") },
+    set: throttledReplicas(some),
   }));
   const outcomes = await admin.alterConfigs([
     ...topics,
@@ -93,7 +87,7 @@ export async function clearThrottles(
     ...topics.map((name) => ({
       type: "topic" as const,
       name,
-      unset: [SOURCES, DESTINATIONS],
+      unset: [THROTTLED_SOURCES, THROTTLED_DESTINATIONS],
     })),
   ]);
   for (const outcome of outcomes.values()) {

@@ -1,6 +1,6 @@
 // The flags of `topics`, as they come from the command line.
 
-import type { Admin } from "@odradek/client";
+import type { Admin, Cluster } from "@odradek/client";
 import type { Terminal } from "../terminal.ts";
 
 export interface TopicsFlags {
@@ -29,6 +29,7 @@ export interface TopicsFlags {
 
 /** What the verbs work with. */
 export interface TopicsContext {
+  readonly cluster: Cluster;
   readonly admin: Admin;
   readonly flags: TopicsFlags;
   readonly terminal: Terminal;

@@ -6,7 +6,9 @@ import { topicPattern } from "../flags/topic_pattern.ts";
 import type { TopicsContext } from "./flags.ts";
 
 /** By name. Failure if one is asked for and there is none, unless that may be. */
-export async function selectTopics({ admin, flags }: TopicsContext): Promise<TopicView[]> {
+export async function selectTopics(
+  { admin, flags }: Pick<TopicsContext, "admin" | "flags">,
+): Promise<TopicView[]> {
   const { topic, topicId, excludeInternal = false, ifExists = false } = flags;
   const matches = topic === undefined ? () => true : topicPattern(topic);
   const found = (await admin.listTopics()).filter((one) =>

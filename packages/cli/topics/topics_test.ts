@@ -19,7 +19,8 @@ type Verb = (context: TopicsContext) => Promise<void>;
 
 async function ran(fake: FakeCluster, verb: Verb, flags: TopicsFlags): Promise<string> {
   const terminal = new MemoryTerminal();
-  const context = { admin: new Admin(fake.cluster()), flags, terminal };
+  const cluster = fake.cluster();
+  const context = { cluster, admin: new Admin(cluster), flags, terminal };
   await fake.clock.runFor(verb(context));
   return terminal.output;
 }
@@ -148,10 +149,11 @@ test("alterTopics says in one line that brokers cannot add partitions", async ()
   assert.match(message, /do not support CreatePartitions/);
 });
 
-test("alterTopics says how to change the replication factor", async () => {
-  const flags = { topic: "t", replicationFactor: 3 };
-  const message = await failure(new FakeCluster(), alterTopics, flags);
-  assert.match(message, /cannot change the replication factor: .* odradek reassign-partitions/);
+test("alterTopics rejects a replication factor below 1", async () => {
+  const fake = new FakeCluster();
+  fake.addTopic("t", 1);
+  const message = await failure(fake, alterTopics, { topic: "t", replicationFactor: 0 });
+  assert.is(message, "Invalid replication factor 0: expected at least 1");
 });
 
 test("parseAssignment reads nodes by partition, and refuses what is none", () => {

@@ -2,7 +2,7 @@
 // brokers of a small cluster in which every partition has one replica.
 
 import type { TopicPartition } from "@odradek/base";
-import { type Host, isLagging, Layout, type Slot } from "./layout.ts";
+import { type PlanHost, isLagging, ReplicaLayout, type PlanSlot } from "./layout.ts";
 import { placeReplicas } from "./replicas.ts";
 import type {
   BalanceBroker,
@@ -19,7 +19,7 @@ const INCOMING = -1;
 /** `host` has the replicas that the broker will have after the moves between brokers. */
 export function planDirectories(
   { directories }: BalanceBroker,
-  host: Host,
+  host: PlanHost,
   options: BalanceOptions,
 ): DirectoryMove[] {
   if (directories.length < 2 || !host.isOpen) return [];
@@ -34,11 +34,11 @@ export function planDirectories(
     drain: [INCOMING, ...cordoned],
     replicationFactor: undefined,
   };
-  const layout = new Layout({ brokers: asBrokers(directories, kept), partitions }, local);
+  const layout = new ReplicaLayout({ brokers: asBrokers(directories, kept), partitions }, local);
   placeReplicas(layout, local);
   return layout.slots.flatMap(({ source: { topic, partition, replicas, sizeBytes }, hosts }) => {
     const from = directories[replicas[0] as number]?.path ?? null;
-    const to = directories[(hosts[0] as Host).id]?.path;
+    const to = directories[(hosts[0] as PlanHost).id]?.path;
     if (to === undefined || to === from) return [];
     return [{ topic, partition, broker: host.id, from, to, bytes: from === null ? 0 : sizeBytes }];
   });
@@ -63,8 +63,8 @@ function locate(directories: readonly BalanceDirectory[]): Map<string, Location>
 }
 
 function asPartition(
-  slot: Slot,
-  host: Host,
+  slot: PlanSlot,
+  host: PlanHost,
   located: ReadonlyMap<string, Location>,
 ): BalancePartition[] {
   const { source } = slot;
@@ -89,7 +89,8 @@ function asBrokers(
     const leaving = replicas.filter((replica) => !kept.has(keyOf(replica)));
     const freedBytes = leaving.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
     const totalBytes = space?.totalBytes ?? null;
-    const usableBytes = space === undefined ? null : space.totalBytes - space.usedBytes + freedBytes;
+    const usableBytes =
+      space === undefined ? null : space.totalBytes - space.usedBytes + freedBytes;
     return {
       id,
       rack: null,

@@ -4,7 +4,14 @@
 // band, so that normal growth does not cause the next move. Every move narrows the gap between two
 // brokers and respects the earlier goals, which is why repeated planning ends.
 
-import { countOfTopic, type Host, isMovable, type Layout, lowest, type Slot } from "./layout.ts";
+import {
+  countOfTopic,
+  type PlanHost,
+  isMovable,
+  type ReplicaLayout,
+  lowest,
+  type PlanSlot,
+} from "./layout.ts";
 import type { Measure } from "./measure.ts";
 
 interface Pass {
@@ -36,13 +43,13 @@ export interface Measures {
 }
 
 export class EvenOut {
-  readonly #layout: Layout;
+  readonly #layout: ReplicaLayout;
   readonly #measure: Measure;
   readonly #earlier: readonly Measure[];
   /** The brokers that were outside the band at the start. */
-  readonly #triggers: ReadonlySet<Host>;
+  readonly #triggers: ReadonlySet<PlanHost>;
 
-  constructor(layout: Layout, { measure, earlier }: Measures) {
+  constructor(layout: ReplicaLayout, { measure, earlier }: Measures) {
     this.#layout = layout;
     this.#measure = measure;
     this.#earlier = earlier;
@@ -59,7 +66,7 @@ export class EvenOut {
   #runPass(pass: Pass): void {
     const { open } = this.#layout;
     const sources = new Set(open);
-    const queues = new Map<Host, Slot[]>();
+    const queues = new Map<PlanHost, PlanSlot[]>();
     for (;;) {
       const uneven = open.filter((host) => this.#isUneven(host, pass));
       const from = lowest(sources, (host) => -this.#measure.deviation(host));
@@ -69,18 +76,18 @@ export class EvenOut {
       if (destinations.length > 0 && !queues.has(from)) {
         queues.set(from, this.#candidates(from).reverse());
       }
-      const queue = destinations.length > 0 ? (queues.get(from) as Slot[]) : [];
+      const queue = destinations.length > 0 ? (queues.get(from) as PlanSlot[]) : [];
       if (!this.#moveNext(queue, { from, destinations }, pass)) sources.delete(from);
     }
   }
 
-  #isUneven(host: Host, { gapFraction }: Pass): boolean {
+  #isUneven(host: PlanHost, { gapFraction }: Pass): boolean {
     const measure = this.#measure;
     if (gapFraction !== undefined) return measure.isOutside(host);
     return Math.abs(measure.deviation(host)) > measure.band / 2 && this.#triggers.has(host);
   }
 
-  #maxWeight(from: Host, to: Host, { gapFraction }: Pass): number {
+  #maxWeight(from: PlanHost, to: PlanHost, { gapFraction }: Pass): number {
     const { band } = this.#measure;
     const surplus = this.#measure.deviation(from);
     const deficit = -this.#measure.deviation(to);
@@ -91,7 +98,7 @@ export class EvenOut {
   }
 
   /** The replicas that can reduce a broker's load: the heaviest first, then the cheapest. */
-  #candidates(host: Host): Slot[] {
+  #candidates(host: PlanHost): PlanSlot[] {
     const measure = this.#measure;
     return [...host.slots]
       .filter((slot) => measure.weight(slot) > 0 && isMovable(slot))
@@ -105,15 +112,15 @@ export class EvenOut {
 
   /** Takes replicas from the end of the queue until one has moved. Returns false if none has. */
   #moveNext(
-    queue: Slot[],
-    { from, destinations }: { readonly from: Host; readonly destinations: readonly Host[] },
+    queue: PlanSlot[],
+    { from, destinations }: { readonly from: PlanHost; readonly destinations: readonly PlanHost[] },
     pass: Pass,
   ): boolean {
     const measure = this.#measure;
     for (let slot = queue.pop(); slot !== undefined; slot = queue.pop()) {
       const maxOfTopic = countOfTopic(slot, from) - pass.topicLead;
       if (maxOfTopic < 0) continue;
-      let best: Host | undefined;
+      let best: PlanHost | undefined;
       for (const to of destinations) {
         if (best !== undefined && measure.deviation(to) >= measure.deviation(best)) continue;
         if (measure.weight(slot) > this.#maxWeight(from, to, pass)) continue;
@@ -126,15 +133,15 @@ export class EvenOut {
     return false;
   }
 
-  #permits(slot: Slot, from: Host, to: Host): boolean {
+  #permits(slot: PlanSlot, from: PlanHost, to: PlanHost): boolean {
     if (!this.#layout.permits(slot, from, to)) return false;
     return this.#earlier.every((other) => other.tolerates(other.weight(slot), from, to));
   }
 
-  #swapWithPartner(host: Host): boolean {
+  #swapWithPartner(host: PlanHost): boolean {
     const measure = this.#measure;
     const sign = Math.sign(measure.deviation(host));
-    const gapTo = (other: Host): number =>
+    const gapTo = (other: PlanHost): number =>
       sign * (measure.deviation(host) - measure.deviation(other));
     return this.#layout.open
       .filter((other) => gapTo(other) > measure.band)
@@ -144,7 +151,7 @@ export class EvenOut {
   }
 
   /** Exchanges a heavy replica for a lighter one, where no single move is possible. */
-  #swap(high: Host, low: Host): boolean {
+  #swap(high: PlanHost, low: PlanHost): boolean {
     const [layout, measure] = [this.#layout, this.#measure];
     const gap = measure.deviation(high) - measure.deviation(low);
     const heavy = this.#candidates(high).filter((slot) => layout.permits(slot, high, low));
@@ -166,7 +173,7 @@ export class EvenOut {
     return false;
   }
 
-  #move(slot: Slot, from: Host, to: Host): void {
+  #move(slot: PlanSlot, from: PlanHost, to: PlanHost): void {
     this.#layout.move(slot, from, to);
     this.#measure.transfer(slot, from, to);
     for (const other of this.#earlier) other.transfer(slot, from, to);

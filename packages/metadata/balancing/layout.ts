@@ -3,8 +3,8 @@
 import type { BalanceBroker, BalanceInput, BalanceOptions, BalancePartition } from "./types.ts";
 import { brokerSpace } from "./volumes.ts";
 
-export interface Host {
-  /** Its position in `Layout.hosts`. */
+export interface PlanHost {
+  /** Its position in `ReplicaLayout.hosts`. */
   readonly index: number;
   readonly id: number;
   readonly rack: string | null;
@@ -19,18 +19,18 @@ export interface Host {
   otherBytes: number;
   /** Bytes of its assigned replicas. */
   bytes: number;
-  readonly slots: Set<Slot>;
+  readonly slots: Set<PlanSlot>;
   readonly countByTopic: Map<string, number>;
 }
 
 /** A partition and its planned replicas. */
-export interface Slot {
-  /** Its position in `Layout.slots`. */
+export interface PlanSlot {
+  /** Its position in `ReplicaLayout.slots`. */
   readonly index: number;
   readonly source: BalancePartition;
   readonly isSelected: boolean;
   /** The preferred leader first. */
-  readonly hosts: Host[];
+  readonly hosts: PlanHost[];
 }
 
 const DEFAULT_TOLERANCE = 0.1;
@@ -38,17 +38,17 @@ const DEFAULT_MAX_DISK_USAGE = 0.85;
 /** Balancing fills a volume only to this far below the limit, so no move triggers its reverse. */
 const DISK_USAGE_MARGIN = 0.05;
 
-export class Layout {
-  readonly hosts: Host[] = [];
-  readonly open: readonly Host[];
-  readonly slots: readonly Slot[];
+export class ReplicaLayout {
+  readonly hosts: PlanHost[] = [];
+  readonly open: readonly PlanHost[];
+  readonly slots: readonly PlanSlot[];
   readonly tolerance: number;
   readonly maxDiskUsage: number;
   /** The used fraction of a volume up to which it receives replicas. */
   readonly fillLimit: number;
   /** Counts additions and removals of replicas. */
   changes = 0;
-  readonly #byId = new Map<number, Host>();
+  readonly #byId = new Map<number, PlanHost>();
   readonly #draining: ReadonlySet<number>;
 
   constructor({ brokers, partitions }: BalanceInput, options: BalanceOptions) {
@@ -60,42 +60,47 @@ export class Layout {
     this.open = this.hosts.filter(({ isOpen }) => isOpen);
     const topics = options.topics === undefined ? undefined : new Set(options.topics);
     this.slots = partitions.map((source, index) => {
-      const slot: Slot = { index, source, isSelected: topics?.has(source.topic) ?? true, hosts: [] };
+      const slot: PlanSlot = {
+        index,
+        source,
+        isSelected: topics?.has(source.topic) ?? true,
+        hosts: [],
+      };
       for (const id of source.replicas) this.add(slot, this.#byId.get(id) ?? this.#addUnknown(id));
       return slot;
     });
     for (const host of this.hosts) host.otherBytes -= host.bytes;
   }
 
-  add(slot: Slot, host: Host): void {
+  add(slot: PlanSlot, host: PlanHost): void {
     slot.hosts.push(host);
     this.#account(slot, host, 1);
   }
 
-  remove(slot: Slot, host: Host): void {
+  remove(slot: PlanSlot, host: PlanHost): void {
     slot.hosts.splice(slot.hosts.indexOf(host), 1);
     this.#account(slot, host, -1);
   }
 
   /** Replaces a replica, and keeps its position in the assignment. */
-  move(slot: Slot, from: Host, to: Host): void {
+  move(slot: PlanSlot, from: PlanHost, to: PlanHost): void {
     slot.hosts[slot.hosts.indexOf(from)] = to;
     this.#account(slot, from, -1);
     this.#account(slot, to, 1);
   }
 
   /** Whether a replica fits on a broker without filling its volumes beyond `fillLimit`. */
-  hasSpace({ source: { sizeBytes } }: Slot, host: Host): boolean {
+  hasSpace({ source: { sizeBytes } }: PlanSlot, host: PlanHost): boolean {
     return sizeBytes === 0 || usedBytes(host) + sizeBytes <= this.fillLimit * host.totalBytes;
   }
 
   /** Whether a replica may move for the sake of balance: rack spread and disk space permit it. */
-  permits(slot: Slot, from: Host, to: Host): boolean {
+  permits(slot: PlanSlot, from: PlanHost, to: PlanHost): boolean {
     if (slot.hosts.includes(to) || !this.hasSpace(slot, to)) return false;
     return from.rack === to.rack || countInRack(slot, to) < countInRack(slot, from);
   }
 
-  #account(slot: Slot, host: Host, sign: 1 | -1): void {
+  #account(slot: PlanSlot, host: PlanHost, sign: 1 | -1): void {
     const { topic, sizeBytes } = slot.source;
     if (sign > 0) host.slots.add(slot);
     else host.slots.delete(slot);
@@ -104,15 +109,15 @@ export class Layout {
     this.changes++;
   }
 
-  #addUnknown(id: number): Host {
+  #addUnknown(id: number): PlanHost {
     // Its rack is unknown too, so it shares none with another broker.
     return this.#addHost({ id, rack: `\0${id}`, state: "cordoned", directories: [] });
   }
 
-  #addHost({ id, rack, state, capacity = 1, directories }: BalanceBroker): Host {
+  #addHost({ id, rack, state, capacity = 1, directories }: BalanceBroker): PlanHost {
     const space = brokerSpace(directories);
     const isDraining = this.#draining.has(id);
-    const host: Host = {
+    const host: PlanHost = {
       index: this.hosts.length,
       id,
       rack,
@@ -132,39 +137,39 @@ export class Layout {
   }
 }
 
-export function usedBytes({ otherBytes, bytes }: Host): number {
+export function usedBytes({ otherBytes, bytes }: PlanHost): number {
   return otherBytes + bytes;
 }
 
 /** The replicas of the partition that are in the rack of a broker. */
-export function countInRack({ hosts }: Slot, { rack }: Host): number {
+export function countInRack({ hosts }: PlanSlot, { rack }: PlanHost): number {
   let count = 0;
   for (const host of hosts) if (host.rack === rack) count++;
   return count;
 }
 
 /** The replicas of the partition's topic that a broker has. */
-export function countOfTopic({ source }: Slot, host: Host): number {
+export function countOfTopic({ source }: PlanSlot, host: PlanHost): number {
   return host.countByTopic.get(source.topic) ?? 0;
 }
 
 /** Whether a broker has an out-of-sync replica of the partition. A planned replica is not one. */
-export function isLagging({ source }: Slot, { id }: Host): boolean {
+export function isLagging({ source }: PlanSlot, { id }: PlanHost): boolean {
   return source.replicas.includes(id) && !source.isr.includes(id);
 }
 
 /** Whether the goals may change a partition: it is selected, healthy, and on open brokers. */
-export function isMovable(slot: Slot): boolean {
+export function isMovable(slot: PlanSlot): boolean {
   if (!slot.isSelected || slot.source.isReassigning) return false;
   return slot.hosts.every((host) => host.isOpen && !isLagging(slot, host));
 }
 
-export function isChanged({ source: { replicas }, hosts }: Slot): boolean {
+export function isChanged({ source: { replicas }, hosts }: PlanSlot): boolean {
   return hosts.length !== replicas.length || hosts.some(({ id }, i) => id !== replicas[i]);
 }
 
 /** Orders partitions by size, the largest first. */
-export function bySize(a: Slot, b: Slot): number {
+export function bySize(a: PlanSlot, b: PlanSlot): number {
   return b.source.sizeBytes - a.source.sizeBytes || a.index - b.index;
 }
 

@@ -1,15 +1,15 @@
 // Evens out preferred leaders. This only reorders the replicas of partitions, and copies nothing.
 
-import { type Host, isChanged, type Layout, lowest, type Slot } from "./layout.ts";
+import { type PlanHost, isChanged, type ReplicaLayout, lowest, type PlanSlot } from "./layout.ts";
 import { MEASURES } from "./measure.ts";
 
 interface Leader {
-  readonly host: Host;
+  readonly host: PlanHost;
   count: number;
   bytesPerSecond: number;
   readonly countByTopic: Map<string, number>;
   /** The partitions whose leadership it can hand over, by the follower that would take it. */
-  readonly handovers: Map<Leader, Set<Slot>>;
+  readonly handovers: Map<Leader, Set<PlanSlot>>;
 }
 
 /** The number of partitions compared for one handover. */
@@ -19,10 +19,10 @@ const SCATTER = 0x9e3779b1;
 
 export class Leaders {
   readonly #tolerance: number;
-  readonly #leaders = new Map<Host, Leader>();
+  readonly #leaders = new Map<PlanHost, Leader>();
 
   /** `mayReorder` must accept only partitions whose replicas are all on open brokers. */
-  constructor(layout: Layout, mayReorder: (slot: Slot) => boolean) {
+  constructor(layout: ReplicaLayout, mayReorder: (slot: PlanSlot) => boolean) {
     this.#tolerance = layout.tolerance;
     for (const host of layout.open) {
       const [countByTopic, handovers] = [new Map(), new Map()];
@@ -63,7 +63,15 @@ export class Leaders {
     const mean = this.#mean(({ bytesPerSecond }) => bytesPerSecond);
     const { slack, minBand } = MEASURES.traffic;
     const band = Math.max(minBand, slack * this.#tolerance * mean);
-    const minGain = Math.max(1, mean / Math.max(1, this.#mean(({ count }) => count)) / 2);
+    const minGain = Math.max(
+      1,
+      mean /
+        Math.max(
+          1,
+          this.#mean(({ count }) => count),
+        ) /
+        2,
+    );
     const isOutside = (one: Leader): boolean => Math.abs(one.bytesPerSecond - mean) > band;
     for (let hasSwapped = true; hasSwapped; ) {
       hasSwapped = false;
@@ -91,25 +99,25 @@ export class Leaders {
     return true;
   }
 
-  #handOver(slot: Slot, { host }: Leader): void {
+  #handOver(slot: PlanSlot, { host }: Leader): void {
     const { hosts } = slot;
     this.#account(slot, -1);
     this.#offer(slot, false);
-    hosts[hosts.indexOf(host)] = hosts[0] as Host;
+    hosts[hosts.indexOf(host)] = hosts[0] as PlanHost;
     hosts[0] = host;
     this.#account(slot, 1);
     this.#offer(slot, true);
   }
 
-  #account(slot: Slot, sign: 1 | -1): void {
-    const leader = this.#leaders.get(slot.hosts[0] as Host);
+  #account(slot: PlanSlot, sign: 1 | -1): void {
+    const leader = this.#leaders.get(slot.hosts[0] as PlanHost);
     if (leader === undefined) return;
     leader.count += sign;
     leader.bytesPerSecond += sign * MEASURES.traffic.weightOf(slot);
     leader.countByTopic.set(slot.source.topic, ledOfTopic(slot, leader) + sign);
   }
 
-  #offer(slot: Slot, isOffered: boolean): void {
+  #offer(slot: PlanSlot, isOffered: boolean): void {
     const [leader, ...followers] = slot.hosts.map((host) => this.#leaders.get(host) as Leader);
     const { handovers } = leader as Leader;
     for (const follower of followers) {
@@ -147,13 +155,13 @@ function pathFrom(first: Leader): Leader[] {
 }
 
 /** Prefers a handover that evens out its topic, then a partition that the plan changes anyway. */
-function bestHandover(from: Leader, to: Leader): Slot {
-  const sample = (from.handovers.get(to) as Set<Slot>).values().take(SAMPLE);
-  const scoreOf = (slot: Slot): number =>
+function bestHandover(from: Leader, to: Leader): PlanSlot {
+  const sample = (from.handovers.get(to) as Set<PlanSlot>).values().take(SAMPLE);
+  const scoreOf = (slot: PlanSlot): number =>
     2 * (ledOfTopic(slot, to) - ledOfTopic(slot, from)) - (isChanged(slot) ? 1 : 0);
-  return lowest(sample, scoreOf) as Slot;
+  return lowest(sample, scoreOf) as PlanSlot;
 }
 
-function ledOfTopic({ source }: Slot, { countByTopic }: Leader): number {
+function ledOfTopic({ source }: PlanSlot, { countByTopic }: Leader): number {
   return countByTopic.get(source.topic) ?? 0;
 }

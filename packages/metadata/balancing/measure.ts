@@ -1,9 +1,9 @@
 // Measures how far each open broker is from its share of a load: bytes, traffic or replicas.
 
-import type { Host, Layout, Slot } from "./layout.ts";
+import type { PlanHost, ReplicaLayout, PlanSlot } from "./layout.ts";
 
 export interface MeasureKind {
-  readonly weightOf: (slot: Slot) => number;
+  readonly weightOf: (slot: PlanSlot) => number;
   /** Multiplies the tolerance. */
   readonly slack: number;
   /** A deviation up to this is always tolerated. */
@@ -34,7 +34,7 @@ export class Measure {
   readonly #loads: Float64Array;
   readonly #shares: Float64Array;
 
-  constructor(layout: Layout, { weightOf, slack, minBand }: MeasureKind) {
+  constructor(layout: ReplicaLayout, { weightOf, slack, minBand }: MeasureKind) {
     const weights = Float64Array.from(layout.slots, (one) => (one.isSelected ? weightOf(one) : 0));
     let [sum, count] = [0, 0];
     for (const { index, hosts, isSelected } of layout.slots) {
@@ -57,41 +57,41 @@ export class Measure {
     this.band = Math.max(minBand, slack * layout.tolerance * mean);
   }
 
-  weight({ index }: Slot): number {
+  weight({ index }: PlanSlot): number {
     return this.#weights[index] as number;
   }
 
   /** Positive if the broker has more than its share. */
-  deviation({ index }: Host): number {
+  deviation({ index }: PlanHost): number {
     return (this.#loads[index] as number) - (this.#shares[index] as number);
   }
 
-  isOutside(host: Host): boolean {
+  isOutside(host: PlanHost): boolean {
     return Math.abs(this.deviation(host)) > this.band;
   }
 
   /** Whether a later goal may transfer this weight, which is negative for the other direction. */
-  tolerates(weight: number, from: Host, to: Host): boolean {
+  tolerates(weight: number, from: PlanHost, to: PlanHost): boolean {
     return this.#tolerates(from, -weight) && this.#tolerates(to, weight);
   }
 
-  transfer(slot: Slot, from: Host, to: Host): void {
+  transfer(slot: PlanSlot, from: PlanHost, to: PlanHost): void {
     this.#add(from, -this.weight(slot));
     this.#add(to, this.weight(slot));
   }
 
-  #tolerates(host: Host, change: number): boolean {
+  #tolerates(host: PlanHost, change: number): boolean {
     const before = this.deviation(host);
     return Math.abs(before + change) <= Math.max(GUARDED * this.band, Math.abs(before));
   }
 
-  #add({ index }: Host, weight: number): void {
+  #add({ index }: PlanHost, weight: number): void {
     this.#loads[index] = (this.#loads[index] as number) + weight;
   }
 }
 
 interface Rack {
-  readonly hosts: readonly Host[];
+  readonly hosts: readonly PlanHost[];
   readonly capacity: number;
   /** The least and the most load that the rack can have if all partitions are spread over racks. */
   min: number;
@@ -104,7 +104,7 @@ const BISECTIONS = 60;
  * The load that each broker should have. Racks can make shares unequal: with three racks and three
  * replicas, each rack holds one copy of everything, however many brokers it has.
  */
-function sharesOf(layout: Layout, weightByCount: ReadonlyMap<number, number>): Float64Array {
+function sharesOf(layout: ReplicaLayout, weightByCount: ReadonlyMap<number, number>): Float64Array {
   const racks = [...Map.groupBy(layout.open, ({ rack }) => rack).values()].map((hosts): Rack => {
     const capacity = hosts.reduce((sum, host) => sum + host.capacity, 0);
     return { hosts, capacity, min: 0, max: 0 };

@@ -5,12 +5,12 @@ import {
   bySize,
   countInRack,
   countOfTopic,
-  type Host,
+  type PlanHost,
   isLagging,
   isMovable,
-  type Layout,
+  type ReplicaLayout,
   lowest,
-  type Slot,
+  type PlanSlot,
   usedBytes,
 } from "./layout.ts";
 import type { UnplaceablePartition } from "./types.ts";
@@ -22,14 +22,14 @@ const [LAGGING, RACK, FULL] = [1e12, 1e9, 1e6];
 /** The weight of replica counts relative to bytes. */
 const COUNT = 0.25;
 
-export class Placement {
-  readonly #layout: Layout;
-  readonly #largestFirst: readonly Slot[];
+export class ReplicaPlacer {
+  readonly #layout: ReplicaLayout;
+  readonly #largestFirst: readonly PlanSlot[];
   readonly #meanBytes: number;
   readonly #meanCount: number;
   readonly #meanCountByTopic = new Map<string, number>();
 
-  constructor(layout: Layout) {
+  constructor(layout: ReplicaLayout) {
     this.#layout = layout;
     this.#largestFirst = layout.slots.filter(({ isSelected }) => isSelected).sort(bySize);
     const brokers = Math.max(1, layout.open.length);
@@ -67,7 +67,7 @@ export class Placement {
         const from = this.#leastWanted(slot);
         const crowding = countInRack(slot, from);
         if (crowding < 2) break;
-        const isBetter = (host: Host): boolean =>
+        const isBetter = (host: PlanHost): boolean =>
           countInRack(slot, host) + 1 < crowding && layout.hasSpace(slot, host);
         const to = this.#bestHost(slot, isBetter);
         if (to === undefined) break;
@@ -83,7 +83,7 @@ export class Placement {
       if (usedBytes(from) <= layout.maxDiskUsage * from.totalBytes) continue;
       const excess = (): number => usedBytes(from) - layout.fillLimit * from.totalBytes;
       const slots = [...from.slots].filter((one) => isMovable(one) && one.source.sizeBytes > 0);
-      const relieve = (slot: Slot): void => {
+      const relieve = (slot: PlanSlot): void => {
         const to = this.#bestHost(slot, (host) => layout.permits(slot, from, host));
         if (to !== undefined) layout.move(slot, from, to);
       };
@@ -94,9 +94,9 @@ export class Placement {
   }
 
   /** Returns the reason if the partition cannot be reassigned; it is then unchanged. */
-  #reassign(slot: Slot, count: number): string | undefined {
+  #reassign(slot: PlanSlot, count: number): string | undefined {
     const layout = this.#layout;
-    if (slot.source.isr.length === 0) return "it has no leader to copy from";
+    if (slot.source.isr.length === 0) return "it has no leader";
     const before = [...slot.hosts];
     for (const host of before) if (host.isDraining || host.isCordoned) layout.remove(slot, host);
     while (slot.hosts.length > count) layout.remove(slot, this.#leastWanted(slot));
@@ -115,7 +115,7 @@ export class Placement {
   }
 
   /** The best broker for an additional replica. */
-  #bestHost(slot: Slot, accepts: (host: Host) => boolean): Host | undefined {
+  #bestHost(slot: PlanSlot, accepts: (host: PlanHost) => boolean): PlanHost | undefined {
     return lowest(this.#layout.open, (host) => {
       if (slot.hosts.includes(host) || !accepts(host)) return Infinity;
       const fullness = this.#layout.hasSpace(slot, host) ? 0 : FULL;
@@ -124,14 +124,16 @@ export class Placement {
   }
 
   /** The replica that the partition misses least. */
-  #leastWanted(slot: Slot): Host {
-    const scoreOf = (host: Host): number =>
-      (isLagging(slot, host) ? LAGGING : 0) + RACK * countInRack(slot, host) + this.#load(slot, host);
-    return lowest(slot.hosts, (host) => -scoreOf(host)) as Host;
+  #leastWanted(slot: PlanSlot): PlanHost {
+    const scoreOf = (host: PlanHost): number =>
+      (isLagging(slot, host) ? LAGGING : 0) +
+      RACK * countInRack(slot, host) +
+      this.#load(slot, host);
+    return lowest(slot.hosts, (host) => -scoreOf(host)) as PlanHost;
   }
 
   /** A broker's load relative to the mean. Its bytes are irrelevant to an empty partition. */
-  #load(slot: Slot, host: Host): number {
+  #load(slot: PlanSlot, host: PlanHost): number {
     const { topic, sizeBytes } = slot.source;
     const bytes = sizeBytes === 0 ? 0 : host.bytes / this.#meanBytes;
     const ofTopic = countOfTopic(slot, host) / Math.max(1, this.#meanCountByTopic.get(topic) ?? 1);
@@ -139,7 +141,7 @@ export class Placement {
   }
 }
 
-function hasReserve({ source: { sizeBytes } }: Slot, host: Host): boolean {
+function hasReserve({ source: { sizeBytes } }: PlanSlot, host: PlanHost): boolean {
   const reserve = Math.min(RESERVE.fraction * host.totalBytes, RESERVE.maxBytes);
   return sizeBytes === 0 || usedBytes(host) + sizeBytes + reserve <= host.totalBytes;
 }

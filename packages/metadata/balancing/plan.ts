@@ -2,7 +2,7 @@
 // nothing for a cluster that is the result of its own plan.
 
 import { planDirectories } from "./directories.ts";
-import { type Host, isChanged, isMovable, Layout, type Slot } from "./layout.ts";
+import { type PlanHost, isChanged, isMovable, ReplicaLayout, type PlanSlot } from "./layout.ts";
 import { Leaders } from "./leaders.ts";
 import { placeReplicas } from "./replicas.ts";
 import {
@@ -17,7 +17,7 @@ import {
 
 export function planBalance(input: BalanceInput, options: BalanceOptions = {}): BalancePlan {
   const { goals = GOALS } = options;
-  const layout = new Layout(input, options);
+  const layout = new ReplicaLayout(input, options);
   const before = layout.hosts.map(loadOf);
   const unplaceable = placeReplicas(layout, options);
   placeLeaders(layout, goals);
@@ -40,24 +40,24 @@ export function planBalance(input: BalanceInput, options: BalanceOptions = {}): 
 }
 
 /** Without the goal, only partitions that move anyway get another preferred leader. */
-function placeLeaders(layout: Layout, goals: readonly GoalName[]): void {
+function placeLeaders(layout: ReplicaLayout, goals: readonly GoalName[]): void {
   if (!goals.includes("leaders")) {
     new Leaders(layout, (slot) => isChanged(slot) && isMovable(slot)).evenCounts();
     return;
   }
   const leaders = new Leaders(layout, isMovable);
-  if (leaders.isUneven) leaders.evenCounts();
+  if (leaders.isUneven || layout.slots.some(isChanged)) leaders.evenCounts();
   if (goals.includes("traffic")) leaders.evenTraffic();
 }
 
-function moveOf({ source, hosts }: Slot): PartitionMove {
+function moveOf({ source, hosts }: PlanSlot): PartitionMove {
   const { topic, partition, replicas: from, sizeBytes } = source;
   const to = hosts.map(({ id }) => id);
   const bytes = sizeBytes * to.filter((id) => !from.includes(id)).length;
   return { topic, partition, from, to, bytes };
 }
 
-function loadOf(host: Host): BrokerLoad {
+function loadOf(host: PlanHost): BrokerLoad {
   let [leaders, bytesPerSecond] = [0, 0];
   for (const { source, hosts } of host.slots) {
     if (hosts[0] === host) leaders++;

@@ -155,7 +155,7 @@ test("a partition that cannot be drained stays, and the plan says why", () => {
     "no available broker has enough free disk space for it",
   ]);
   const offline = single.partitions.map((one) => ({ ...one, isr: [] }));
-  assert.equal(reasons({ ...single, partitions: offline }), ["it has no leader to copy from"]);
+  assert.equal(reasons({ ...single, partitions: offline }), ["it has no leader"]);
 });
 
 test("a higher replication factor adds replicas in other racks", () => {
@@ -172,7 +172,10 @@ test("a lower replication factor drops out-of-sync replicas first, and copies no
   const partitions = tens(9, striped(3, 3)).map((one) =>
     one.partition === 0 ? { ...one, isr: [2] } : one,
   );
-  const plan = planBalance({ brokers: brokers(3), partitions }, { replicationFactor: 1, goals: [] });
+  const plan = planBalance(
+    { brokers: brokers(3), partitions },
+    { replicationFactor: 1, goals: [] },
+  );
   assert.equal(plan.moves[0]?.to, [2]);
   assert.equal(after(plan, "replicas"), [3, 3, 3]);
   assert.is(copied(plan), 0);

@@ -3,7 +3,16 @@
 import { type Random, seededRandom } from "@odradek/base";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { applied, broker, bytesOf, MB, pick, striped, topic, withDisks } from "../testing/balancing.ts";
+import {
+  applied,
+  broker,
+  bytesOf,
+  MB,
+  pick,
+  striped,
+  topic,
+  withDisks,
+} from "../testing/balancing.ts";
 import { planBalance } from "./plan.ts";
 import type { BalanceInput, BalanceOptions, BalancePartition, BalancePlan } from "./types.ts";
 
@@ -148,12 +157,14 @@ test("100,000 replicas are planned in under 10 s of CPU time", () => {
   const brokers = range(90).map((id) => broker(id, { rack: `r${id % 3}` }));
   const partitions = randomTopics(random, 1700, () => () => pick(random, old, 3)).slice(0, 33_334);
   assert.ok(sum(partitions.map(({ replicas }) => replicas.length)) >= 100_000);
-  const input = withDisks({ brokers, partitions }, () => [{ totalBytes: 2e12 }, { totalBytes: 4e12 }]);
+  const input = withDisks({ brokers, partitions }, () => [
+    { totalBytes: 2e12 },
+    { totalBytes: 4e12 },
+  ]);
   const started = process.cpuUsage();
   const plan = planBalance(input);
   const { user, system } = process.cpuUsage(started);
   assert.ok(user + system < 10e6, `took ${(user + system) / 1e6} s`);
-  console.log("CPU", (user+system)/1e6, overhead(plan), plan.moves.length);
   checkEven(plan);
 });
 

@@ -1,9 +1,9 @@
 // Decides which brokers have the replicas of each partition.
 
 import { EvenOut } from "./even_out.ts";
-import type { Layout } from "./layout.ts";
+import type { ReplicaLayout } from "./layout.ts";
 import { MEASURES, Measure } from "./measure.ts";
-import { Placement } from "./placement.ts";
+import { ReplicaPlacer } from "./placement.ts";
 import { type BalanceOptions, GOALS, type UnplaceablePartition } from "./types.ts";
 
 /** Limits the planning time. Two to four rounds are typical. */
@@ -13,9 +13,12 @@ const MAX_ROUNDS = 50;
  * Applies the goals until a whole round moves nothing. Whether a round moves anything depends only
  * on the layout, so planning again from the result finds no move either.
  */
-export function placeReplicas(layout: Layout, options: BalanceOptions): UnplaceablePartition[] {
+export function placeReplicas(
+  layout: ReplicaLayout,
+  options: BalanceOptions,
+): UnplaceablePartition[] {
   const { goals = GOALS, replicationFactor } = options;
-  const placement = new Placement(layout);
+  const placement = new ReplicaPlacer(layout);
   let unplaceable = placement.placeRequired(replicationFactor);
   for (let round = 0; round < MAX_ROUNDS && layout.open.length > 0; round++) {
     const { changes } = layout;

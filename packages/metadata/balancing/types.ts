@@ -23,13 +23,13 @@ export interface BalanceDirectory {
  * Only `open` brokers receive replicas. An `unavailable` broker is down or in maintenance. It may
  * stay in a new assignment, but a `cordoned` one may not: the controller would reject that.
  */
-export type BrokerState = "open" | "cordoned" | "unavailable";
+export type BrokerAvailability = "open" | "cordoned" | "unavailable";
 
 export interface BalanceBroker {
   readonly id: number;
   /** Brokers without a rack form one rack. */
   readonly rack: string | null;
-  readonly state: BrokerState;
+  readonly state: BrokerAvailability;
   /** Its share of the load relative to the other brokers. Default: 1. */
   readonly capacity?: number;
   readonly directories: readonly BalanceDirectory[];
@@ -54,7 +54,15 @@ export interface BalanceInput {
 }
 
 /** The goals in order of priority. A later goal never undoes an earlier one. */
-export const GOALS = ["racks", "space", "bytes", "traffic", "replicas", "leaders", "disks"] as const;
+export const GOALS = [
+  "racks",
+  "space",
+  "bytes",
+  "traffic",
+  "replicas",
+  "leaders",
+  "disks",
+] as const;
 
 export type GoalName = (typeof GOALS)[number];
 

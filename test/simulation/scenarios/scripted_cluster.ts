@@ -1,4 +1,4 @@
-// One controller and three brokers in simulated time, for tests that script a single scenario.
+// One controller and some brokers in simulated time, for tests that script a single scenario.
 
 import type { Address } from "@odradek/base";
 import type { Partition } from "@odradek/broker/partitions/partition";
@@ -16,6 +16,12 @@ const PORT = 9092;
 const POLL_MS = 100;
 
 type Settings = Readonly<Record<string, unknown>>;
+
+export interface ClusterShape {
+  readonly brokers?: readonly number[];
+  /** Settings of single nodes, read at each start. */
+  readonly settingsOf?: (id: number) => Settings;
+}
 
 const hostOf = (id: number): string => `node-${id}`;
 
@@ -46,11 +52,15 @@ export class ScriptedCluster {
   readonly details: string[] = [];
   readonly #machines = new Map<number, Machine<SimulatedNode>>();
 
-  constructor(seed: number, settings: Settings) {
+  constructor(
+    seed: number,
+    settings: Settings,
+    { brokers = BROKERS, settingsOf }: ClusterShape = {},
+  ) {
     const world = new World(seed, (line) => this.lines.push(line));
     this.world = world;
     const detail = (line: unknown): void => void this.details.push(String(line));
-    for (const id of [CONTROLLER, ...BROKERS]) {
+    for (const id of [CONTROLLER, ...brokers]) {
       const machine = new Machine({
         world,
         name: hostOf(id),
@@ -60,7 +70,8 @@ export class ScriptedCluster {
             info: detail,
             debug: detail,
           };
-          return startNode(process, { properties: propertiesOf(id, settings), logger, fatal });
+          const properties = propertiesOf(id, { ...settings, ...settingsOf?.(id) });
+          return startNode(process, { properties, logger, fatal });
         },
       });
       this.#machines.set(id, machine);

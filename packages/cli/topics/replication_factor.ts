@@ -1,0 +1,32 @@
+// topics --alter --replication-factor: adds or removes replicas, and waits until that is done.
+
+import { executeMoves } from "@odradek/operations/balance/execute";
+import { readRebalancePlan } from "@odradek/operations/balance/rebalance";
+import { Failure } from "../failure.ts";
+import { OperationDisplay } from "../operations/operation_display.ts";
+import type { TopicsContext } from "./flags.ts";
+
+const INTERRUPTED = 130;
+
+export async function changeReplicationFactor(
+  { cluster, flags: { replicationFactor = 0, json = false }, terminal }: TopicsContext,
+  topics: readonly string[],
+): Promise<void> {
+  if (replicationFactor < 1) {
+    throw new Failure(`Invalid replication factor ${replicationFactor}: expected at least 1`);
+  }
+  if (topics.length === 0) return;
+  using display = new OperationDisplay(terminal, { isJson: json });
+  const { report } = display;
+  const context = { cluster, signal: terminal.interruption(), report };
+  try {
+    const plan = await readRebalancePlan(context, { topics, replicationFactor, goals: [] });
+    if (plan.obstacles.length > 0) throw new Failure(plan.obstacles.join("; "));
+    for (const message of plan.warnings) report({ type: "warning", message });
+    await executeMoves(context, plan.moves);
+  } catch (error) {
+    if (!context.signal.aborted) throw error;
+    const message = "Interrupted. Run the same command again to resume.";
+    throw new Failure(message, { exitCode: INTERRUPTED });
+  }
+}

@@ -1,0 +1,171 @@
+// Plans the balancing of a cluster, or the draining of a broker, from a snapshot.
+
+import type { TopicPartition } from "@odradek/base";
+import { planBalance } from "@odradek/metadata/balancing/plan";
+import {
+  type BalanceInput,
+  type BalanceOptions,
+  type BalancePlan,
+  type BrokerAvailability,
+  GOALS,
+} from "@odradek/metadata/balancing/types";
+import type { OperationPlan } from "../operation.ts";
+import {
+  type BrokerSnapshot,
+  type ClusterSnapshot,
+  type PartitionSnapshot,
+  partitionName,
+  targetReplicas,
+} from "../snapshot/snapshot.ts";
+import { counted, sizeText } from "../texts.ts";
+
+export interface RebalanceOptions extends BalanceOptions {
+  /** Bytes written per second, by partition name. Default: no traffic. */
+  readonly rates?: ReadonlyMap<string, number> | undefined;
+  /** Whether topics have lists of throttled replicas, which an interrupted run leaves behind. */
+  readonly isThrottled?: boolean | undefined;
+}
+
+export interface RebalancePlan extends OperationPlan, BalancePlan {
+  /** Partitions that stay where they are, but are not led by their preferred leader. */
+  readonly elections: readonly TopicPartition[];
+  readonly bytesToCopy: number;
+}
+
+/** Moves every replica off a broker, which may be dead or unregistered, and no others. */
+export function planDrain(snapshot: ClusterSnapshot, brokerId: number): BalancePlan {
+  return planBalance(balanceInputOf(snapshot), { drain: [brokerId], goals: [] });
+}
+
+export function planRebalance(snapshot: ClusterSnapshot, options: RebalanceOptions): RebalancePlan {
+  const goals = (options.goals ?? GOALS).filter((goal) => goal !== "disks");
+  const plan = planBalance(balanceInputOf(snapshot, options.rates), { ...options, goals });
+  const topics = options.topics && new Set(options.topics);
+  const selected = snapshot.partitions.filter(({ topic }) => topics?.has(topic) ?? true);
+  const moved = new Set(plan.moves.map(partitionName));
+  const mayLead = new Set(snapshot.brokers.filter(isAvailable).map(({ id }) => id));
+  const elections = selected
+    .filter(() => goals.includes("leaders"))
+    .filter((one) => !moved.has(partitionName(one)) && lacksPreferredLeader(one, mayLead))
+    .map(({ topic, partition }) => ({ topic, partition }));
+  const bytesToCopy = bytesOf(plan.moves) + bytesOf(plan.directoryMoves);
+  return {
+    steps: stepsOf(snapshot, { ...plan, elections }, options),
+    warnings: warningsOf({ ...snapshot, partitions: selected }, options),
+    obstacles: obstaclesOf(snapshot, plan),
+    ...plan,
+    elections,
+    bytesToCopy,
+  };
+}
+
+export function balanceInputOf(
+  { brokers, partitions }: ClusterSnapshot,
+  rates?: ReadonlyMap<string, number>,
+): BalanceInput {
+  return {
+    brokers: brokers.map((broker) => ({
+      id: broker.id,
+      rack: broker.rack,
+      state: stateOf(broker),
+      directories: broker.logDirs.filter(({ isOnline }) => isOnline),
+    })),
+    partitions: partitions.map((one) => ({
+      topic: one.topic,
+      partition: one.partition,
+      replicas: targetReplicas(one),
+      isr: one.leader === null ? [] : one.isr,
+      isReassigning: isReassigning(one),
+      sizeBytes: one.sizeBytes,
+      bytesPerSecond: rates?.get(partitionName(one)) ?? 0,
+    })),
+  };
+}
+
+function stateOf(broker: BrokerSnapshot): BrokerAvailability {
+  if (broker.isCordoned) return "cordoned";
+  return isAvailable(broker) ? "open" : "unavailable";
+}
+
+function isAvailable({ state, isInMaintenance }: BrokerSnapshot): boolean {
+  return state === "live" && !isInMaintenance;
+}
+
+function isReassigning({ adding, removing }: PartitionSnapshot): boolean {
+  return adding.length + removing.length > 0;
+}
+
+function lacksPreferredLeader(partition: PartitionSnapshot, mayLead: ReadonlySet<number>): boolean {
+  const [preferred = -1] = partition.replicas;
+  if (preferred === partition.leader || isReassigning(partition)) return false;
+  return mayLead.has(preferred) && partition.isr.includes(preferred);
+}
+
+function bytesOf(moves: readonly { readonly bytes: number }[]): number {
+  return moves.reduce((sum, { bytes }) => sum + bytes, 0);
+}
+
+function stepsOf(
+  snapshot: ClusterSnapshot,
+  plan: BalancePlan & Pick<RebalancePlan, "elections">,
+  { isThrottled = false }: RebalanceOptions,
+): string[] {
+  const steps: string[] = [];
+  const add = (some: readonly TopicPartition[] = [], text: (names: string) => string): void => {
+    if (some.length > 0) steps.push(text(counted("partition", some.map(partitionName))));
+  };
+  const { reassigned, reordered } = Object.groupBy(plan.moves, ({ from, to }) =>
+    from.length === to.length && to.every((id) => from.includes(id)) ? "reordered" : "reassigned",
+  );
+  const copying = (moves: readonly { readonly bytes: number }[]): string =>
+    bytesOf(moves) === 0 ? "" : `, copying ${sizeText(bytesOf(moves))}`;
+  add(snapshot.partitions.filter(isReassigning), (names) => `Finish reassigning ${names}`);
+  add(reassigned, (names) => `Reassign ${names}${copying(plan.moves)}`);
+  add(reordered, (names) => `Change the preferred leader of ${names}`);
+  add(plan.elections, (names) => `Elect the preferred leader of ${names}`);
+  if (isThrottled) steps.push("Remove the throttles of an earlier reassignment");
+  return steps;
+}
+
+function warningsOf(
+  { brokers, partitions }: ClusterSnapshot,
+  { replicationFactor = Infinity, goals = GOALS }: RebalanceOptions,
+): string[] {
+  const warnings: string[] = [];
+  const add = (some: readonly TopicPartition[], text: (names: string) => string): void => {
+    if (some.length > 0) warnings.push(text(counted("partition", some.map(partitionName))));
+  };
+  for (const broker of brokers) {
+    if (stateOf(broker) === "open") continue;
+    const cause = broker.isCordoned ? "cordoned" : "in maintenance";
+    const state = broker.state === "live" ? cause : "down";
+    warnings.push(`Broker ${broker.id} is ${state}, so it receives no replicas`);
+  }
+  const racks = new Set(brokers.map(({ rack }) => rack));
+  if (racks.has(null) && racks.size > 1) {
+    warnings.push("Some brokers have no broker.rack, and are treated as one rack");
+  }
+  const open = new Set(brokers.filter((one) => stateOf(one) === "open").map(({ id }) => id));
+  add(
+    partitions.filter(
+      (one) =>
+        goals.length > 0 &&
+        !isReassigning(one) &&
+        one.replicas.some((id) => !open.has(id) || !one.isr.includes(id)),
+    ),
+    (names) => `Skipping ${names} with an out-of-sync, cordoned or unavailable replica`,
+  );
+  add(
+    partitions.filter(({ minInSyncReplicas }) => replicationFactor < minInSyncReplicas),
+    (names) => `Replication factor ${replicationFactor} is below min.insync.replicas of ${names}`,
+  );
+  return warnings;
+}
+
+function obstaclesOf({ quorum }: ClusterSnapshot, { unplaceable }: BalancePlan): string[] {
+  if (quorum === null) return ["There is no active controller; restore the quorum first"];
+  return [...Map.groupBy(unplaceable, ({ reason }) => reason)].map(
+    ([reason, some]) =>
+      `Cannot reassign ${counted("partition", some.map(partitionName))}: ${reason}`,
+  );
+}

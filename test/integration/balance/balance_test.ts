@@ -1,0 +1,104 @@
+// odradek balance and topics --alter --replication-factor on four nodes under load.
+
+import { connect, Producer, unwrap } from "@odradek/client";
+import { striped } from "@odradek/metadata/testing/balancing";
+import type { RebalancePlan } from "@odradek/operations/balance/plan";
+import { readSnapshot } from "@odradek/operations/snapshot/read";
+import { suite } from "uvu";
+import * as assert from "uvu/assert";
+import { ClusterNodes } from "../cluster_nodes.ts";
+import { textOf } from "../commands.ts";
+import { freePort, temporaryFolder } from "../processes.ts";
+import { SteadyLoad } from "../steady_load.ts";
+
+const test = suite("balance");
+
+const PARTITIONS = 40;
+const VALUE = Buffer.alloc(100_000, "x");
+
+/** Node 1 is also the controller. */
+class FourNodes extends ClusterNodes {
+  static async start(): Promise<FourNodes> {
+    const ports = new Set<number>();
+    while (ports.size < 5) ports.add(await freePort());
+    const [controllerPort = 0, ...rest] = ports;
+    const places = new Map(rest.map((port, i) => [i + 1, i ? { port } : { port, controllerPort }]));
+    const overrides = ["odradek.reactors=1"];
+    const nodes = new FourNodes({ folder: await temporaryFolder("balance"), places, overrides });
+    await nodes.restartAll();
+    return nodes;
+  }
+}
+
+test("a fourth broker gets its share, and the replication factor changes", async () => {
+  await using nodes = await FourNodes.start();
+  await using cluster = connect(nodes.addresses);
+  const numbers = Array.from({ length: PARTITIONS }, (_, i) => i);
+  const topic = { name: "orders", replicas: numbers.map(striped(3, 2)) };
+  unwrap((await cluster.admin.createTopics([topic])).get(topic));
+  await using producer = new Producer(cluster);
+  for (let round = 0; round < 14; round++) {
+    const some = numbers.filter((partition) => round < 5 + (partition % 10));
+    await Promise.all(
+      some.map((partition) => producer.send({ topic: "orders", partition, value: VALUE })),
+    );
+  }
+  const load = new SteadyLoad(nodes.addresses, {
+    topic: "orders",
+    partitions: PARTITIONS,
+    recordsPerSecond: 40,
+  });
+  const odradek = (...args: string[]) => textOf(...args, "--bootstrap-server", nodes.addressOf(1));
+  const planOf = async (): Promise<RebalancePlan> =>
+    JSON.parse((await odradek("balance", "--json")).split("\n")[0] ?? "").plan;
+  try {
+    const shown = await odradek("balance", "--verbose");
+    assert.match(shown, /^4 +- +0 -> \d+ +0 -> 10 +0 bytes -> [\d.]+ MB/m);
+    assert.match(shown, /Nothing was changed\. Add --execute/);
+    const plan = await planOf();
+    assert.match(await odradek("balance", "--throttle", "20MB", "--execute"), /Done\.\n$/);
+    const { brokers, steps } = await planOf();
+    assert.equal(steps, []);
+    const meanBytes = brokers.reduce((sum, { before }) => sum + before.bytes, 0) / 4;
+    for (const { before } of brokers) {
+      assert.ok(Math.abs(before.bytes / meanBytes - 1) <= 0.1, `${before.bytes} of ${meanBytes}`);
+      assert.is(before.leaders, PARTITIONS / 4);
+    }
+    assert.ok(plan.bytesToCopy <= 1.3 * meanBytes);
+
+    await nodes.stop(3);
+    const alter = ["topics", "--alter", "--topic", "orders", "--replication-factor"];
+    assert.match(
+      await odradek(...alter, "5"),
+      /factor 5 exceeds the number of available.*\nexit 1/s,
+    );
+    const warned = await odradek("balance", "--execute");
+    assert.match(warned, "Warning: Broker 3 is down, so it receives no replicas");
+    assert.not.match(warned, "exit");
+    assert.not.match(await odradek(...alter, "3"), "exit");
+    const grown = (await readSnapshot(cluster)).partitions;
+    assert.ok(grown.every(({ replicas }) => replicas.length === 3));
+    assert.not.match(await odradek(...alter, "2"), "exit");
+    const shrunk = (await readSnapshot(cluster)).partitions;
+    assert.ok(shrunk.every(({ replicas, isr }) => replicas.length === 2 && isr.length === 2));
+  } finally {
+    await load.stop();
+  }
+  assert.is(load.failed, 0);
+  assert.match(await odradek("replicas", "verify"), /same/);
+});
+
+test("invalid flags are rejected before connecting", async () => {
+  const cases = [
+    [["--replication-factor", "3"], "--replication-factor requires --topic"],
+    [["--throttle", "fast"], "such as 50MB"],
+    [["--throttle", "50"], "at least 1kB"],
+    [["--goals", "bytes,cpu"], "The goals are racks, "],
+    [["--tolerance", "0"], "from 1 to 100"],
+    [["--concurrency", "0"], "at least 1"],
+    [["--cancel", "--topic", "t"], "cannot be used with"],
+  ] as const;
+  for (const [args, message] of cases) assert.match(await textOf("balance", ...args), message);
+});
+
+test.run();

@@ -1,0 +1,153 @@
+// The execution of plans on simulated brokers under load: throttles, interruptions and failures.
+
+import { Fault } from "@odradek/base";
+import { unwrap } from "@odradek/client";
+import { striped } from "@odradek/metadata/testing/balancing";
+import { cancelMoves, executeMoves } from "@odradek/operations/balance/execute";
+import { planDrain } from "@odradek/operations/balance/plan";
+import { executeRebalance, readRebalancePlan } from "@odradek/operations/balance/rebalance";
+import { suite } from "uvu";
+import * as assert from "uvu/assert";
+import { CONTROLLER } from "../scenarios/scripted_cluster.ts";
+import { KB, LoadedCluster, MB, TOPIC } from "./loaded_cluster.ts";
+
+const test = suite("executing moves");
+
+const ALL = [1, 2, 3, 4];
+const SLOW = { throttleBytesPerSecond: 128 * KB, concurrency: 1 };
+
+/** Eight partitions of 1 MB with two replicas each on the brokers 1 to 3, and an empty broker 4. */
+async function grownCluster(seed: number): Promise<LoadedCluster> {
+  const settings = { "odradek.reactors": 1, "replica.fetch.max.bytes": 128 * KB };
+  const nodes = new LoadedCluster(seed, settings, { brokers: ALL });
+  for (const id of [CONTROLLER, ...ALL]) await nodes.start(id);
+  await nodes.fill([0, 1, 2, 3, 4, 5, 6, 7].map(striped(3, 2)), MB);
+  nodes.startLoad(500);
+  return nodes;
+}
+
+const planOf = (nodes: LoadedCluster) => nodes.run(readRebalancePlan(nodes.context(), {}));
+const moving = (nodes: LoadedCluster) => nodes.cluster.admin.listReassignments("all");
+const messageOf = (run: Promise<unknown>) => run.then(String, (error: Error) => error.message);
+
+async function expectBalanced(nodes: LoadedCluster): Promise<void> {
+  assert.equal(await nodes.throttles(ALL), []);
+  const { steps, brokers } = await planOf(nodes);
+  assert.equal(steps, []);
+  const loads = brokers.map(({ before }) => [before.replicas, before.leaders]);
+  assert.equal(loads, Array(4).fill([4, 2]));
+  await nodes.verify();
+}
+
+/** Starts balancing, and interrupts it when its second reassignment is in flight. */
+async function interrupt(nodes: LoadedCluster): Promise<void> {
+  const stopping = new AbortController();
+  const plan = await planOf(nodes);
+  const outcome = messageOf(executeRebalance(nodes.context(stopping.signal), plan, SLOW));
+  const seen = new Set<number>();
+  await nodes.until("a second move starts", async () => {
+    for (const { partition } of await moving(nodes)) seen.add(partition);
+    return seen.size === 2;
+  });
+  stopping.abort(new Fault("in use", "Interrupted"));
+  assert.is(await nodes.run(outcome), "Interrupted");
+}
+
+test("moves obey the throttle and the concurrency, and keep an operator's throttles", async () => {
+  const nodes = await grownCluster(1);
+  const own = [
+    { type: "topic", name: TOPIC, set: { "leader.replication.throttled.replicas": "*" } },
+    { type: "broker", name: "1", set: { "leader.replication.throttled.rate": "99999999" } },
+  ] as const;
+  (await nodes.run(nodes.cluster.admin.alterConfigs(own))).forEach(unwrap);
+  const before = await nodes.throttles(ALL);
+  const plan = await planOf(nodes);
+  const startMs = nodes.world.clock.monotonic();
+  let isDone = false;
+  const running = executeRebalance(nodes.context(), plan, SLOW).finally(() => (isDone = true));
+  await nodes.until("it is done", async () => {
+    assert.ok((await moving(nodes)).length <= 1, "one move at a time");
+    return isDone;
+  });
+  assert.equal(await running, { moved: plan.moves.length });
+  // A broker averages its rate over 11 s, which permits a burst of that length.
+  const seconds = (nodes.world.clock.monotonic() - startMs) / 1000;
+  assert.ok(seconds > plan.bytesToCopy / SLOW.throttleBytesPerSecond - 12, `${seconds} s`);
+  const done = nodes.events.flatMap((event) => (event.type === "progress" ? [event.done] : []));
+  assert.ok(Math.max(...done) > 0.7 * plan.bytesToCopy, "progress is reported");
+  assert.equal(await nodes.throttles(ALL), before);
+  assert.equal((await planOf(nodes)).steps, []);
+  await nodes.verify();
+});
+
+test("an interrupted run resumes, also across a restart of the controller", async () => {
+  const nodes = await grownCluster(2);
+  await interrupt(nodes);
+  assert.ok((await nodes.throttles(ALL)).length > 0, "the move in flight stays throttled");
+  const running = executeRebalance(nodes.context(), await planOf(nodes), SLOW);
+  await nodes.pass(1000);
+  nodes.machine(CONTROLLER).crash("kill");
+  await nodes.run(running);
+  await expectBalanced(nodes);
+});
+
+test("cancelling restores the replicas and removes the throttles", async () => {
+  const nodes = await grownCluster(3);
+  await interrupt(nodes);
+  assert.equal(await nodes.run(cancelMoves(nodes.context(), "all")), { cancelled: 1 });
+  assert.equal(await nodes.throttles(ALL), []);
+  const { partitions } = await nodes.snapshot();
+  assert.is(partitions.filter(({ replicas }) => replicas.includes(4)).length, 1);
+  await nodes.verify();
+});
+
+test("a run stops when another client cancels its move", async () => {
+  const nodes = await grownCluster(4);
+  const outcome = messageOf(executeRebalance(nodes.context(), await planOf(nodes), SLOW));
+  await nodes.until(
+    "a move is cancelled",
+    async () => (await cancelMoves(nodes.context(), "all")).cancelled > 0,
+  );
+  assert.match(await nodes.run(outcome), /the reassignment was cancelled; .*another one was/);
+  assert.equal(await nodes.throttles(ALL), []);
+});
+
+test("a run waits for a destination that restarts, and ends if it stays down", async () => {
+  const nodes = await grownCluster(5);
+  const outcome = messageOf(executeRebalance(nodes.context(), await planOf(nodes), SLOW));
+  await nodes.pass(3000);
+  nodes.crash(4);
+  await nodes.until("it serves again", () => nodes.machine(4).program !== undefined);
+  nodes.crash(4, { isLost: true });
+  assert.match(await nodes.run(outcome), /^Broker 4 is down, and cannot receive replicas/);
+  await nodes.start(4);
+  await nodes.until("it has caught up", async () => (await moving(nodes)).length === 0);
+  await nodes.run(executeRebalance(nodes.context(), await planOf(nodes), {}));
+  await expectBalanced(nodes);
+});
+
+test("a dead broker is drained, and a stale move is reported", async () => {
+  const nodes = await grownCluster(6);
+  nodes.crash(3, { isLost: true });
+  await nodes.pass(10_000);
+  const { moves } = planDrain(await nodes.snapshot(), 3);
+  const stale = { topic: TOPIC, partition: 0, from: [2, 4], to: [1, 4], bytes: 0 };
+  const outcome = await nodes.run(messageOf(executeMoves(nodes.context(), [...moves, stale])));
+  assert.match(outcome, /^Did not reassign 1 partition \(orders-0\): its replicas have changed/);
+  assert.equal(await nodes.throttles([1, 2, 4]), []);
+  const { partitions } = await nodes.snapshot();
+  assert.ok(partitions.every(({ replicas, isr }) => !replicas.includes(3) && isr.length === 2));
+  await nodes.verify();
+});
+
+test("a topic that is deleted during its moves ends them without an error", async () => {
+  const nodes = await grownCluster(7);
+  await nodes.verify();
+  const running = executeRebalance(nodes.context(), await planOf(nodes), SLOW);
+  await nodes.pass(2000);
+  await nodes.run(nodes.cluster.admin.deleteTopics([TOPIC]));
+  await nodes.run(running);
+  assert.equal((await planOf(nodes)).steps, []);
+});
+
+test.run();
