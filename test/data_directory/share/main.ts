@@ -10,7 +10,12 @@ import { TEST_REACTORS } from "../../integration/processes.ts";
 import { KAFKA_LAUNCHER } from "../../kafka/launcher.ts";
 import { saveFixture } from "./fixture.ts";
 import { JAVA_GROUP, JavaGroup } from "./java_group.ts";
-import { describeShareGroup, eventually, summarizeStateLog } from "./observations.ts";
+import {
+  describeMembership,
+  describeShareGroup,
+  eventually,
+  summarizeStateLog,
+} from "./observations.ts";
 import { GROUP, ScriptedGroup } from "./scripted_group.ts";
 import { checkStateClient } from "./state_client.ts";
 
@@ -105,8 +110,8 @@ async function handOver(
 
 /** Java's consumer fetches as soon as the broker is back, which stores a new leader epoch. */
 async function comparable(cluster: Cluster): Promise<unknown> {
-  const { group } = (await describeShareGroup(cluster, JAVA_GROUP)) as { readonly group: unknown };
-  return { scripted: await describeShareGroup(cluster, GROUP), java: group };
+  const java = await describeMembership(cluster, JAVA_GROUP);
+  return { scripted: await describeShareGroup(cluster, GROUP), java };
 }
 
 async function settle(cluster: Cluster, scripted: ScriptedGroup): Promise<void> {

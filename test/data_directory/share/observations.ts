@@ -22,15 +22,23 @@ export async function eventually(what: string, isMet: () => Promise<boolean>): P
 }
 
 /** A group's members and epochs, and the lag and stored state of its partitions, as plain JSON. */
-export async function describeShareGroup(cluster: Cluster, groupId: string): Promise<unknown> {
+export function describeShareGroup(cluster: Cluster, groupId: string): Promise<unknown> {
+  return whenLoaded(groupId, () => cluster.persist(() => describeOnce(cluster, groupId)));
+}
+
+/** Only the members and epochs. It does not race with a fetch that stores a new leader epoch. */
+export function describeMembership(cluster: Cluster, groupId: string): Promise<unknown> {
+  return whenLoaded(groupId, () => cluster.persist(() => membershipOnce(cluster, groupId)));
+}
+
+async function whenLoaded(groupId: string, describe: () => Promise<unknown>): Promise<unknown> {
   let text = "";
   await eventually(`the coordinators of ${groupId}`, async () => {
-    const description = await cluster.persist(() => describeOnce(cluster, groupId));
+    const description = await describe();
     text = JSON.stringify(description, (_, value) =>
       typeof value === "bigint" ? Number(value) : value,
     );
-    // 74: a consumer's fetch has stored a new leader epoch between two of the requests.
-    return !/"errorCode":(1[456]|74)\b/.test(text);
+    return !/"errorCode":1[456]\b/.test(text);
   });
   if (/"errorCode":[^0]/.test(text)) throw new Error(`Cannot describe ${groupId}: ${text}`);
   return JSON.parse(text, (key, value: unknown) => {
@@ -43,9 +51,13 @@ export async function describeShareGroup(cluster: Cluster, groupId: string): Pro
   });
 }
 
-async function describeOnce(cluster: Cluster, groupId: string): Promise<unknown> {
+async function membershipOnce(cluster: Cluster, groupId: string): Promise<unknown> {
   const describe = { groupIds: [groupId], includeAuthorizedOperations: false };
-  const [group] = (await cluster.ask("any", ShareGroupDescribe, describe)).groups;
+  return (await cluster.ask("any", ShareGroupDescribe, describe)).groups[0];
+}
+
+async function describeOnce(cluster: Cluster, groupId: string): Promise<unknown> {
+  const group = await membershipOnce(cluster, groupId);
   const list = { groups: [{ groupId, topics: null }] };
   const [offsets] = (await cluster.ask("any", DescribeShareGroupOffsets, list)).groups;
   // With the stored leader epoch, a read changes nothing.
