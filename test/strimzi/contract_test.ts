@@ -1,12 +1,13 @@
 // What Strimzi's operator expects of an image: its scripts, settings with references to secrets,
 // the node's state for the operator alone, and probes. There is no Kubernetes in it.
 
-import { readFile } from "node:fs/promises";
+import { chmod, readFile } from "node:fs/promises";
 import { request } from "node:https";
 import { join } from "node:path";
 import tls from "node:tls";
 import { fileURLToPath } from "node:url";
-import { Admin, type Cluster, type ConfigEntry, connect } from "@odradek/client";
+import { requiring } from "@odradek/base/testing/requirements";
+import { Admin, type Cluster, type ConfigEntry, connect, unwrap } from "@odradek/client";
 import { BROKER_CONFIG_NAMES } from "@odradek/metadata/configs/mod";
 import { METADATA_VERSION, metadataVersionNamed } from "@odradek/metadata/features";
 import { openReport } from "@odradek/cli/report/content";
@@ -155,6 +156,40 @@ test("a new container goes on with the data", async (namespace) => {
   assert.not.match(namespace.node.output(), /Formatted|Cannot resolve a config/);
 });
 
+const asRoot = requiring(test, process.getuid?.() === 0 && process.platform === "linux", "root");
+
+asRoot("the image's user takes over a volume of Strimzi's Kafka user", async (namespace) => {
+  const { pod, folder } = namespace;
+  const ca = await pem("ca.pem");
+  const volume = join(folder, "var/lib/kafka");
+  const produce = async (value: string): Promise<number> => {
+    await using cluster = connect([`127.0.0.1:${pod.ports.clients}`], { tls: { ca } });
+    await using producer = cluster.producer();
+    return (await producer.send({ topic: "orders", value })).offset;
+  };
+  const topic = { name: "orders", partitions: 1 };
+  unwrap((await namespace.admin.createTopics([topic])).get(topic));
+  assert.is(await produce("before"), 0);
+  assert.is(await namespace.node.stop(), 0);
+  await chmod(folder, 0o755);
+  await runCommand("chown", ["-R", "1001:0", volume]);
+  const start = (): Promise<NodeProcess> => {
+    const user = ["setpriv", "--reuid=1000", "--regid=1000", "--groups=0"];
+    const environment = { ...pod.environment, NODE_COMPILE_CACHE: join(volume, "cache") };
+    return startCommand([...user, ...commandOf(pod)], { port: pod.ports.clients, environment });
+  };
+  const failure = await start().then(
+    async (node) => `It started, and exited with ${await node.stop()}`,
+    (error: Error) => error.message,
+  );
+  assert.match(failure, /^exit 1:.*kafka-log0.*permission denied/is);
+  // The kubelet does this for the pod's fsGroup, which the operator sets to 0.
+  await runCommand("chmod", ["-R", "g+rwX", volume]);
+  namespace.node = await start();
+  assert.is(await produce("after"), 1);
+  assert.is(await namespace.node.stop(), 0);
+});
+
 function startPod(pod: Pod): Promise<NodeProcess> {
   const { ports, environment } = pod;
   return startCommand(commandOf(pod), { port: ports.clients, environment });
@@ -174,7 +209,7 @@ async function certificate(name: string): Promise<Record<string, string>> {
 /** `own`: the certificate that the caller shows, with its key. */
 async function stateOf({ ports }: Pod, own: string | undefined): Promise<unknown> {
   const ca = await pem("ca.pem");
-  const place = { host: "127.0.0.1", port: ports.state, path: "/v1/broker-state", ca };
+  const place = { host: "127.0.0.1", port: ports.state, path: "/v1/broker-state/", ca };
   const shown = own === undefined ? {} : { key: own, cert: own };
   return await new Promise((resolve, reject) => {
     const asked = request({ ...place, ...shown, agent: false }, (answer) => {

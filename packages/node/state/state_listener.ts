@@ -66,9 +66,14 @@ async function tlsOfControllers({ node, files, logger }: StatePlace): Promise<Ht
 }
 
 function pagesOf(told: Told, who: Answering): Pages {
+  const state = (): HttpAnswer => stateAnswer(told.progress);
+  const ready = (): HttpAnswer => healthAnswer(serving(told.progress), who);
   return {
-    "/v1/broker-state": () => stateAnswer(told.progress),
-    "/v1/ready": () => healthAnswer(serving(told.progress), who),
+    "/v1/broker-state": state,
+    "/v1/ready": ready,
+    // Strimzi requests both paths with a final slash.
+    "/v1/broker-state/": state,
+    "/v1/ready/": ready,
     "/livez": () => healthAnswer(told.liveness, who),
   };
 }

@@ -11,7 +11,10 @@ const test = suite("state listener");
 const WELL = { isWell: true, status: "ok", reasons: [] };
 const nowhere = { readWhole: () => Promise.resolve(undefined), modifiedMs: () => undefined };
 
-async function pages(progress: StartProgress): Promise<Record<string, [number, unknown]>> {
+async function pages(
+  progress: StartProgress,
+  paths = ["/v1/broker-state", "/v1/ready", "/livez"],
+): Promise<Record<string, [number, unknown]>> {
   const overrides = ["odradek.state.listener=127.0.0.1:0"];
   const { node } = readNodeConfig({ environment: {}, overrides });
   const told = { progress, liveness: WELL };
@@ -20,7 +23,6 @@ async function pages(progress: StartProgress): Promise<Record<string, [number, u
   const [listening] = await listenForState(told, { node, who, files: nowhere, logger });
   const base = `http://127.0.0.1:${listening?.address.port}`;
   try {
-    const paths = ["/v1/broker-state", "/v1/ready", "/livez"];
     const answers = paths.map(async (path): Promise<[string, [number, unknown]]> => {
       const answer = await fetch(`${base}${path}`);
       return [path, [answer.status, await answer.json()]];
@@ -48,6 +50,15 @@ test("listenForState tells how much a node has to recover", async () => {
   assert.equal(told["/v1/broker-state"], [200, { brokerState: 2, recoveryState }]);
   const reasons = ["recovering: 12 logs are not open yet"];
   assert.equal(told["/v1/ready"], [503, { status: "recovering", reasons, ...WHO }]);
+});
+
+test("listenForState serves the paths with a final slash, which Strimzi requests", async () => {
+  const progress = { state: "recovering", logsToRecover: 12 } as const;
+  const plain = await pages(progress);
+  assert.equal(await pages(progress, ["/v1/broker-state/", "/v1/ready/"]), {
+    "/v1/broker-state/": plain["/v1/broker-state"],
+    "/v1/ready/": plain["/v1/ready"],
+  });
 });
 
 test.run();
