@@ -25,6 +25,11 @@ export const COMMANDS: readonly CommandEntry[] = [
     load: async () => (await import("./commands/report.ts")).report,
   },
   {
+    name: "migrate",
+    summary: "check and guide a node-by-node migration from Kafka, or back",
+    load: async () => (await import("./commands/migrate.ts")).migrate,
+  },
+  {
     name: "storage",
     summary: "format and inspect log directories",
     tools: ["kafka-storage"],

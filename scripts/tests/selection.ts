@@ -4,6 +4,7 @@
 /** Suites that build packages, install other programs, or restart real clusters repeatedly. */
 export const SLOW_SUITES: readonly RegExp[] = [
   /^test\/packaging\//,
+  /^test\/migration\//,
   /^test\/clients\/(clients|transactions)_test/,
   /^test\/integration\/(start|readme|doctor|report_command|dead_letters)_test/,
   /^test\/integration\/(copying|groups|kill|eligible_leaders|coordinator_failover|voters)_test/,

@@ -109,7 +109,10 @@ async function readBroker(
 }
 
 /** Resolves with undefined if the call is slow or fails with a retriable error. */
-async function ifResponding<T>({ clock }: Cluster, call: Promise<T>): Promise<T | undefined> {
+export async function ifResponding<T>(
+  { clock }: Cluster,
+  call: Promise<T>,
+): Promise<T | undefined> {
   const { promise: timeout, reject } = Promise.withResolvers<never>();
   const timer = clock.schedule(RESPONSE_TIMEOUT_MS, () => reject(new Fault("network", "Timeout")));
   try {

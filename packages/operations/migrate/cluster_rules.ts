@@ -1,0 +1,124 @@
+// Whether Odradek can serve a cluster's features and topics, and work with its Kafka nodes.
+
+import { ignoredTopicConfigs, isTieredConfig, unsupportedFeatures } from "@odradek/metadata";
+import {
+  METADATA_VERSION,
+  metadataVersionName,
+  metadataVersionNamed,
+} from "@odradek/metadata/features";
+import { missingNodeApis } from "@odradek/protocol/node_apis";
+import { canStop } from "../health/can_stop.ts";
+import { counted } from "../texts.ts";
+import type { MigrationFacts } from "./facts.ts";
+import type { MigrationFinding } from "./finding.ts";
+import type { InspectedNode } from "./nodes.ts";
+
+/** The oldest Kafka that may share a cluster with Odradek. */
+export const OLDEST_RELEASE = "3.9";
+/** Below this level controllers do not register, so a migration cannot find or check them. */
+const OLDEST_METADATA_VERSION = "3.7-IV0";
+
+export const ZOOKEEPER: MigrationFinding = {
+  code: "zookeeper",
+  nodes: [],
+  message: "The cluster uses ZooKeeper, or has not finished its migration to KRaft",
+  remedy: "Migrate it to KRaft on Kafka 3.9, or copy its topics with MirrorMaker 2",
+};
+
+export function clusterFindings(facts: MigrationFacts): MigrationFinding[] {
+  const usesZooKeeper = facts.nodes.some(
+    ({ details }) =>
+      details?.staticConfigs.get("zookeeper.metadata.migration.enable")?.toLowerCase() === "true",
+  );
+  return [
+    ...(usesZooKeeper ? [ZOOKEEPER] : []),
+    ...featureFindings(facts.features),
+    ...facts.nodes.flatMap(releaseFindings),
+    ...topicFindings(facts),
+  ];
+}
+
+/** Nodes that cannot restart without an outage, even while the cluster is healthy. */
+export function downtimeFindings({ snapshot, nodes }: MigrationFacts): MigrationFinding[] {
+  return nodes.flatMap(({ id }) =>
+    canStop(snapshot, id)
+      .reasons.filter(({ isPermanent }) => isPermanent)
+      .map(({ kind, message }) => ({
+        code: "downtime",
+        nodes: [id],
+        message,
+        remedy: `${DOWNTIME_REMEDIES[kind]}, or accept an outage while the node restarts`,
+      })),
+  );
+}
+
+const DOWNTIME_REMEDIES = {
+  quorum: "Run at least three controllers",
+  leader: "Raise the replication factor",
+  "min.insync.replicas": "Raise the replication factor or lower min.insync.replicas",
+} as const;
+
+function featureFindings(features: ReadonlyMap<string, number>): MigrationFinding[] {
+  const level = features.get(METADATA_VERSION) ?? 0;
+  const isOld = level < (metadataVersionNamed(OLDEST_METADATA_VERSION) ?? 0);
+  const others = new Map([...features].filter(([name]) => !isOld || name !== METADATA_VERSION));
+  const findings = unsupportedFeatures(others).map(
+    (feature): MigrationFinding => ({
+      code: "unsupported-feature",
+      nodes: [],
+      message: `Odradek does not support a finalized feature level: ${feature}`,
+      remedy: "Lower it with `odradek features downgrade`, or use a newer Odradek",
+    }),
+  );
+  if (!isOld) return findings;
+  const name = metadataVersionName(level) ?? level;
+  const message = `${METADATA_VERSION} is ${name}, below ${OLDEST_METADATA_VERSION}`;
+  const remedy = `Raise it on Kafka: \`odradek features upgrade --metadata ${OLDEST_RELEASE}\``;
+  return [...findings, { code: "metadata-version", nodes: [], message, remedy }];
+}
+
+function releaseFindings(node: InspectedNode): MigrationFinding[] {
+  const { id, software, kafkaRelease, details } = node;
+  if (software !== "kafka" || details === undefined) return [];
+  const missing = missingNodeApis(details.listener, details.versions);
+  const levelOf = (release: string): number => metadataVersionNamed(release) ?? 0;
+  const isOld = kafkaRelease !== null && levelOf(kafkaRelease) < levelOf(OLDEST_RELEASE);
+  if (isOld || missing.length > 0) {
+    const lack = missing.length === 0 ? "" : `, which lacks ${missing.join(", ")}`;
+    const message = `Node ${id} runs Kafka ${kafkaRelease ?? "of an unknown release"}${lack}`;
+    const remedy = `Upgrade all nodes to Kafka ${OLDEST_RELEASE} or later`;
+    return [{ code: "old-kafka", nodes: [], message, remedy }];
+  }
+  if (kafkaRelease === null) {
+    const message = "This Kafka release is newer than any that Odradek was tested with";
+    const remedy = "Rehearse the migration on a test cluster, or use a newer Odradek";
+    return [{ code: "kafka-release", nodes: [id], message, remedy }];
+  }
+  if (!kafkaRelease.startsWith("3.") || !node.roles.includes("broker")) return [];
+  const message = "Like Kafka 4, Odradek rejects the old request versions that Kafka 3 accepts";
+  const remedy = "Upgrade clients older than Kafka 2.1; DeprecatedRequestsPerSec shows them";
+  return [{ code: "kafka-release", nodes: [id], message, remedy }];
+}
+
+function topicFindings({ topicConfigs }: MigrationFacts): MigrationFinding[] {
+  const topics = [...topicConfigs];
+  const tiered = topics.filter(([, configs]) => isTieredConfig(configs)).map(([name]) => name);
+  const ignored = topics
+    .filter(([, configs]) => !isTieredConfig(configs))
+    .flatMap(([topic, configs]) => ignoredTopicConfigs(configs).map((one) => ({ topic, ...one })));
+  const findings = [...Map.groupBy(ignored, ({ name }) => name)].map(
+    ([name, same]): MigrationFinding => {
+      const names = same.map(({ topic }) => topic);
+      return {
+        code: "topic-config",
+        nodes: [],
+        message: `Odradek ignores ${name} of ${counted("topic", names)}: ${same[0]?.problem}`,
+        remedy: `Change it, or remove it with \`odradek configs --alter --delete-config ${name}\``,
+      };
+    },
+  );
+  if (tiered.length === 0) return findings;
+  const message = `Odradek cannot read the remote segments of ${counted("tiered topic", tiered)}`;
+  const remedy = "Copy them with MirrorMaker 2, or disable tiering and give up the remote data";
+  return [{ code: "tiered-topic", nodes: [], message, remedy }, ...findings];
+}

@@ -1,0 +1,100 @@
+// Reads a configuration with the checks that a node makes at its start, but continues after a
+// plugin or feature that Odradek lacks, so that one run lists them all.
+
+import { Fault } from "@odradek/base";
+import {
+  brokerDefinition,
+  checkLogins,
+  checkRoutes,
+  isRefusedWhenSet,
+  type NodeConfig,
+  type NodeConfigSources,
+  readNodeConfig,
+  textOf,
+  withoutListener,
+} from "@odradek/metadata/configs/mod";
+import { securityNearMisses } from "@odradek/metadata/configs/security/near_misses";
+import { merged } from "@odradek/metadata/configs/sources/merged";
+import { inOrder, settingsOf } from "@odradek/metadata/configs/sources/node_sources";
+import { withoutSecrets } from "@odradek/metadata/configs/sources/references";
+
+export interface ConfigReading {
+  /** The values as they are written, by key. */
+  readonly settings: ReadonlyMap<string, string>;
+  /** Each prevents the start. */
+  readonly errors: readonly string[];
+  readonly warnings: readonly string[];
+}
+
+/** The image's start script for Strimzi sets this key, which makes a node reject Cruise Control. */
+const STRIMZI_OVERRIDE = "odradek.state.listener=:8443";
+
+/** `hasSecrets`: false for a configuration from DescribeConfigs, which omits JAAS entries. */
+export function readConfiguration(sources: NodeConfigSources, hasSecrets: boolean): ConfigReading {
+  const errors: string[] = [];
+  const settings = new Map<string, string>();
+  const overrides = [...sources.overrides];
+  const reset = new Set<string>();
+  const shown = (text: string): string => withoutSecrets(text, sources.referenced ?? new Map());
+  for (;;) {
+    try {
+      if (errors.length === 0) {
+        for (const [name, { text }] of merged(inOrder(settingsOf(sources)))) {
+          settings.set(name, text);
+        }
+        if (isFromStrimzi(settings)) overrides.push(STRIMZI_OVERRIDE);
+      }
+      const { node, warnings } = readNodeConfig({ ...sources, overrides });
+      if (hasSecrets) {
+        return { settings, errors, warnings: [...warnings, ...checkSecurity(node).map(shown)] };
+      }
+      return { settings, errors: [...errors, ...kerberosErrors(node)], warnings };
+    } catch (error) {
+      if (!(error instanceof Fault)) throw error;
+      const { message } = error;
+      errors.push(shown(message));
+      const key = [...settings.keys()].find(
+        (name) => isOptional(name) && !reset.has(name) && message.includes(` ${name}`),
+      );
+      if (key === undefined) return { settings, errors: [...new Set(errors)], warnings: [] };
+      reset.add(key);
+      overrides.push(`${key}=${defaultOf(key) ?? ""}`);
+    }
+  }
+}
+
+/** Odradek's default for a broker key; null if it has none. */
+export function defaultOf(name: string): string | null {
+  const definition = brokerDefinition(name);
+  return definition === undefined ? null : textOf(definition.type, definition.default);
+}
+
+function isFromStrimzi(settings: ReadonlyMap<string, string>): boolean {
+  return settings.get("controller.listener.names")?.trim() === "CONTROLPLANE-9090";
+}
+
+/** Whether the rest of a configuration is still valid without this key. */
+function isOptional(name: string): boolean {
+  return isRefusedWhenSet(withoutListener(name)) || /\.(class|class\.name|reporters)$/.test(name);
+}
+
+function checkSecurity(node: NodeConfig): string[] {
+  checkRoutes(node);
+  const { config, loginSources, listeners } = node;
+  return [...checkLogins({ ...loginSources, config }, listeners), ...securityNearMisses(node)];
+}
+
+function kerberosErrors({ config, listeners }: NodeConfig): string[] {
+  return listeners
+    .filter(({ name, protocol }) => {
+      const mechanisms = config.valueFor(name, "sasl.enabled.mechanisms");
+      // GSSAPI is Kafka's default.
+      const isKerberos = mechanisms.length === 0 || mechanisms.includes("GSSAPI");
+      return protocol.startsWith("SASL_") && isKerberos;
+    })
+    .map(
+      ({ name }) =>
+        `Listener ${name} enables Kerberos (GSSAPI), which is not supported; ` +
+        "use SCRAM, PLAIN, OAUTHBEARER or mTLS",
+    );
+}

@@ -1,0 +1,177 @@
+// Whether Odradek starts with the configuration of each Kafka node, and behaves the same with it.
+
+import { Fault } from "@odradek/base";
+import { brokerDefinition, parseConfig } from "@odradek/metadata/configs/mod";
+import { resolveConfig } from "@odradek/metadata/configs/resolve";
+import { KRAFT_VERSION } from "@odradek/metadata/features";
+import { nodeNames } from "../texts.ts";
+import { type ConfigReading, defaultOf, readConfiguration } from "./config_reading.ts";
+import type { MigrationFacts, NodeFile } from "./facts.ts";
+import type { MigrationFinding } from "./finding.ts";
+import type { InspectedNode, NodeDetails } from "./nodes.ts";
+
+interface NodeReading extends ConfigReading {
+  /** Undefined for a file without a valid node.id. */
+  readonly id: number | undefined;
+  /** Undefined for the configuration of the running node. */
+  readonly path: string | undefined;
+}
+
+const VOTERS = "controller.quorum.voters";
+const REPLICATION_FACTOR_KEYS: ReadonlyMap<string, string> = new Map([
+  ["__consumer_offsets", "offsets.topic.replication.factor"],
+  ["__transaction_state", "transaction.state.log.replication.factor"],
+  ["__share_group_state", "share.coordinator.state.topic.replication.factor"],
+]);
+
+/** A file replaces the static configuration of its running node, since Odradek will read it. */
+export function configFindings(facts: MigrationFacts): MigrationFinding[] {
+  const files = facts.files.map(readFile);
+  const kafkaNodes = facts.nodes.filter(({ software }) => software === "kafka");
+  const readings = [
+    ...files,
+    ...kafkaNodes.filter(({ id }) => !files.some((file) => file.id === id)).map(readRunning),
+  ];
+  return [
+    ...readings.flatMap((reading) => readingFindings(reading, facts)),
+    ...kafkaNodes.flatMap(({ id, details }) => dynamicFindings(id, details)),
+    ...growthFindings(readings, facts),
+    ...uncheckedFindings(readings, facts),
+  ];
+}
+
+function readFile(file: NodeFile): NodeReading {
+  const reading =
+    "problem" in file
+      ? { settings: new Map<string, string>(), errors: [file.problem], warnings: [] }
+      : readConfiguration(file.sources, true);
+  const text = (reading.settings.get("node.id") ?? reading.settings.get("broker.id"))?.trim() ?? "";
+  return { ...reading, id: /^\d+$/.test(text) ? Number(text) : undefined, path: file.path };
+}
+
+function readRunning({ id, details }: InspectedNode): NodeReading {
+  // A TLS listener needs its key to be set. The placeholder is also valid for super.users.
+  const secrets = (details?.hiddenKeys ?? [])
+    .filter((name) => brokerDefinition(name)?.sensitive === true)
+    .map((name) => [name, "User:hidden"] as const);
+  const overrides = [...(details?.staticConfigs ?? []), ...secrets]
+    // Kafka has resolved all references, and hides the classes of their providers.
+    .filter(([name]) => !name.startsWith("config.providers"))
+    .map(([name, value]) => `${name}=${value}`);
+  const sources = { properties: "", environment: {}, overrides, overridesName: "static config" };
+  return { ...readConfiguration(sources, false), id, path: undefined };
+}
+
+function readingFindings(reading: NodeReading, facts: MigrationFacts): MigrationFinding[] {
+  const { id, path, settings, errors, warnings } = reading;
+  const node = facts.nodes.find((one) => one.id === id);
+  const nodes = id === undefined ? [] : [id];
+  const remedy =
+    path === undefined
+      ? "Restart Kafka with the change, or pass the changed server.properties to this command"
+      : `Change ${path}`;
+  const isStale = (facts.features.get(KRAFT_VERSION) ?? 0) > 0 && !!settings.get(VOTERS)?.trim();
+  const others = warnings.filter((message) => !isStale || !message.startsWith(VOTERS));
+  const findings: MigrationFinding[] = [
+    ...errors.map((message) => ({ code: "rejected-config" as const, nodes, message, remedy })),
+    ...others.map((message) => ({
+      code: "node-config" as const,
+      nodes,
+      message,
+      remedy: "Check that you do not depend on this",
+    })),
+  ];
+  if (isStale) {
+    findings.push({
+      code: "stale-voters",
+      nodes,
+      message: `${VOTERS} is set, but the voters are dynamic (${KRAFT_VERSION}=1)`,
+      remedy: "Replace the key with controller.quorum.bootstrap.servers",
+    });
+  }
+  if (node?.software !== "kafka" || node.details === undefined) return findings;
+  const changes = changedDefaults(node.details, settings);
+  if (changes.length === 0) return findings;
+  const message = `Odradek has other defaults: ${changes.join(", ")}`;
+  const keep = "To keep Kafka's values, set them in server.properties";
+  return [...findings, { code: "changed-default", nodes, message, remedy: keep }];
+}
+
+/** Keys whose default never applies to a node that passes the other checks. */
+const UNUSED_DEFAULTS = new Set(["sasl.enabled.mechanisms", "listeners", "log.dir"]);
+
+function changedDefaults(
+  { defaultConfigs, dynamicConfigs }: NodeDetails,
+  settings: ReadonlyMap<string, string>,
+): string[] {
+  return [...defaultConfigs].sort().flatMap(([name, kafka]) => {
+    const [definition, own] = [brokerDefinition(name), defaultOf(name)];
+    if (definition?.hasEffect !== true || own === null || UNUSED_DEFAULTS.has(name)) return [];
+    if (settings.has(name) || dynamicConfigs.has(name)) return [];
+    const parsed = parseConfig(definition, kafka);
+    return parsed.ok && parsed.text === own ? [] : [`${name}=${own} (Kafka: ${kafka})`];
+  });
+}
+
+function dynamicFindings(id: number, details: NodeDetails | undefined): MigrationFinding[] {
+  return [...(details?.dynamicConfigs ?? [])].flatMap(([name, text]): MigrationFinding[] => {
+    try {
+      resolveConfig([[{ name, text, origin: "dynamic config" }]]);
+      return [];
+    } catch (error) {
+      if (!(error instanceof Fault)) throw error;
+      const remedy = "Change or delete it with `odradek configs --alter`";
+      return [{ code: "rejected-config", nodes: [id], message: error.message, remedy }];
+    }
+  });
+}
+
+function growthFindings(
+  readings: readonly NodeReading[],
+  facts: MigrationFacts,
+): MigrationFinding[] {
+  const brokers = facts.nodes.filter(({ roles }) => roles.includes("broker")).map(({ id }) => id);
+  return [...REPLICATION_FACTOR_KEYS].flatMap(([topic, key]): MigrationFinding[] => {
+    const target = Math.min(Number(defaultOf(key)), brokers.length);
+    const small = facts.snapshot.partitions.find(
+      (partition) => partition.topic === topic && partition.replicas.length < target,
+    );
+    const nodes = brokers.filter((id) =>
+      readings.some((reading) => reading.id === id && !reading.settings.has(key)),
+    );
+    if (small === undefined || nodes.length === 0) return [];
+    const factor = small.replicas.length;
+    const growth = `${topic} will grow from ${factor} to ${target} replicas`;
+    const message = `${growth} once all brokers run Odradek`;
+    const remedy = `To prevent that, set ${key}=${factor}`;
+    return [{ code: "internal-topic-growth", nodes, message, remedy }];
+  });
+}
+
+function uncheckedFindings(
+  readings: readonly NodeReading[],
+  { nodes }: MigrationFacts,
+): MigrationFinding[] {
+  const finding = (ids: number[], message: string, remedy: string): MigrationFinding[] =>
+    ids.length === 0 ? [] : [{ code: "not-checked", nodes: ids, message, remedy }];
+  const controllers = nodes.filter((node) => !node.roles.includes("broker") && !node.software);
+  const withoutFile = readings.filter(({ path }) => path === undefined);
+  const strangers = readings.flatMap(({ id, path }) => {
+    if (id === undefined || nodes.some((node) => node.id === id)) return [];
+    const message = `${path} is for ${nodeNames([id])}, which is not in this cluster`;
+    return finding([id], message, "Check the file and --bootstrap-server");
+  });
+  return [
+    ...finding(
+      controllers.map(({ id }) => id),
+      "The release and configuration of dedicated controllers are unknown",
+      "Pass --bootstrap-controller; the controllers must be running",
+    ),
+    ...finding(
+      withoutFile.flatMap(({ id }) => id ?? []),
+      "Kafka does not reveal JAAS entries, config providers or the values of unknown keys",
+      "Run this command on each node, with its server.properties as an argument",
+    ),
+    ...strangers,
+  ];
+}

@@ -1,0 +1,75 @@
+// Reads everything that the migration's checks need. No request changes the cluster.
+
+import type { Cluster, ConfigResource } from "@odradek/client";
+import { BrokerRefused } from "@odradek/client/refused";
+import { CONFIG_SOURCES, type NodeConfigSources } from "@odradek/metadata/configs/mod";
+import { METADATA_VERSION } from "@odradek/metadata/features";
+import { readSnapshot } from "../snapshot/read.ts";
+import type { ClusterSnapshot } from "../snapshot/snapshot.ts";
+import { type ClusterConnections, type InspectedNode, inspectNodes } from "./nodes.ts";
+
+/** A node's server.properties, or the reason why its references cannot be resolved. */
+export type NodeFile =
+  | { readonly path: string; readonly sources: NodeConfigSources }
+  | { readonly path: string; readonly problem: string };
+
+/** By resource name: the configs that are set on the resource itself. */
+export type ResourceConfigs = ReadonlyMap<string, ReadonlyMap<string, string>>;
+
+export interface MigrationFacts {
+  readonly snapshot: ClusterSnapshot;
+  /** The finalized feature levels. */
+  readonly features: ReadonlyMap<string, number>;
+  readonly nodes: readonly InspectedNode[];
+  readonly topicConfigs: ResourceConfigs;
+  /** Empty unless all brokers run Odradek. */
+  readonly groupConfigs: ResourceConfigs;
+  readonly files: readonly NodeFile[];
+}
+
+const RESOURCES_PER_REQUEST = 500;
+
+/** Returns null for a cluster that uses ZooKeeper. */
+export async function readMigrationFacts(
+  connections: ClusterConnections,
+  files: readonly NodeFile[],
+): Promise<MigrationFacts | null> {
+  const { brokers } = connections;
+  const { finalizedFeatures: features } = await brokers.admin.apiVersions();
+  if (!features.has(METADATA_VERSION)) return null;
+  const snapshot = await readSnapshot(brokers);
+  const nodes = await inspectNodes(connections, snapshot);
+  const topics = new Set(snapshot.partitions.map(({ topic }) => topic));
+  const topicConfigs = await readConfigs(brokers, "topic", [...topics]);
+  // Kafka before 4.1 cannot list the groups that have configs.
+  const isAllOdradek = nodes.every(
+    ({ roles, software }) => !roles.includes("broker") || software === "odradek",
+  );
+  const groups = isAllOdradek ? await brokers.admin.listConfigResources(["group"]) : [];
+  const names = groups.map(({ name }) => name);
+  const groupConfigs = await readConfigs(brokers, "group", names);
+  return { snapshot, features, nodes, topicConfigs, groupConfigs, files };
+}
+
+async function readConfigs(
+  { admin }: Cluster,
+  type: "topic" | "group",
+  names: readonly string[],
+): Promise<ResourceConfigs> {
+  const configs = new Map<string, Map<string, string>>();
+  for (let at = 0; at < names.length; at += RESOURCES_PER_REQUEST) {
+    const resources = names
+      .slice(at, at + RESOURCES_PER_REQUEST)
+      .map((name): ConfigResource => ({ type, name }));
+    for (const [{ name }, outcome] of await admin.describeConfigs(resources)) {
+      if (outcome instanceof BrokerRefused) {
+        // The topic was deleted meanwhile.
+        if (outcome.error === "UNKNOWN_TOPIC_OR_PARTITION") continue;
+        throw outcome;
+      }
+      const own = outcome.filter(({ source }) => source === CONFIG_SOURCES[type]);
+      configs.set(name, new Map(own.map((entry) => [entry.name, entry.value ?? ""])));
+    }
+  }
+  return configs;
+}
