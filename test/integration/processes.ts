@@ -23,6 +23,7 @@ export const TEST_REACTORS = process.env["ODRADEK_TEST_REACTORS"] ?? "1";
 const PORTS = { from: 20_000, to: 32_000 } as const;
 /** Machines that do much else are slow, nodes that hang never come. */
 const READY_MS_MAX = 120_000;
+const READY_LINE = / ready in \d+ ms on /;
 
 /** Of a node's controller, so much above the port for clients. */
 const CONTROLLER_PORT = 10;
@@ -117,10 +118,12 @@ export async function startConfigured({ args, environment, port }: {
 
 export async function startCommand(
   [command = "", ...rest]: readonly string[],
-  { port, environment, readyMsMax = READY_MS_MAX }: {
+  { port, environment, readyMsMax = READY_MS_MAX, readyLine = READY_LINE }: {
     readonly port: number;
     readonly environment: Readonly<Record<string, string>>;
     readonly readyMsMax?: number | undefined;
+    /** Matches the output of a process that is ready. Default: Odradek's line. */
+    readonly readyLine?: RegExp;
   },
 ): Promise<NodeProcess> {
   const env = { ...process.env, ...ownCache, ...environment };
@@ -133,7 +136,7 @@ export async function startCommand(
   child.stderr.on("data", take);
   const ended = new Promise<number | null>((resolve) => child.once("exit", resolve));
   endWithUs(child);
-  await ready(child, () => output, readyMsMax);
+  await ready(child, () => output, { msMax: readyMsMax, readyLine });
   const end = async (signal: NodeJS.Signals): Promise<number | null> => {
     child.kill(signal);
     return await ended;
@@ -167,7 +170,11 @@ function endWithUs(child: ChildProcess): void {
   child.once("exit", () => process.off("exit", end));
 }
 
-function ready(child: ChildProcess, output: () => string, msMax: number): Promise<void> {
+function ready(
+  child: ChildProcess,
+  output: () => string,
+  { msMax, readyLine }: { readonly msMax: number; readonly readyLine: RegExp },
+): Promise<void> {
   return new Promise((resolve, reject) => {
     const timer = setTimeout(() => {
       child.kill("SIGKILL");
@@ -175,11 +182,14 @@ function ready(child: ChildProcess, output: () => string, msMax: number): Promis
     }, msMax);
     const done = (action: () => void): void => {
       clearTimeout(timer);
+      for (const stream of streams) stream?.off("data", check);
       action();
     };
-    child.stdout?.on("data", () => {
-      if (/ ready in \d+ ms on /.test(output())) done(resolve);
-    });
+    const check = (): void => {
+      if (readyLine.test(output())) done(resolve);
+    };
+    const streams = [child.stdout, child.stderr];
+    for (const stream of streams) stream?.on("data", check);
     child.once("exit", (code) => done(() => reject(new Error(`exit ${code}:\n${output()}`))));
   });
 }

@@ -1,0 +1,247 @@
+// Starts Kafka clusters that have blockers, and checks that `odradek migrate check` names each.
+
+import { mkdir, readFile, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { reason } from "@odradek/base";
+import { type Cluster, connect, unwrap } from "@odradek/client";
+import type { MigrationCode } from "@odradek/operations/migrate/finding";
+import { runCommand } from "../clients/run_command.ts";
+import { kafkaVersion } from "../exactly_once/maven.ts";
+import { textOf } from "../integration/commands.ts";
+import { freePorts, removeFolder, temporaryFolder } from "../integration/processes.ts";
+import { KAFKA_LAUNCHER } from "../kafka/launcher.ts";
+import { migrateCheck } from "./commands.ts";
+import { kafkaClasses, MixedNodes, startJava, startKafka } from "./mixed_nodes.ts";
+import { waitFor } from "./wait.ts";
+
+interface Context {
+  readonly folder: string;
+  readonly classes: string;
+  /** Major and minor version, such as 309 for 3.9. */
+  readonly version: number;
+}
+
+interface Scenario {
+  readonly applies: (version: number) => boolean;
+  readonly run: (context: Context) => Promise<void>;
+}
+
+interface Expectation {
+  /** Exactly these codes. */
+  readonly blockers: readonly MigrationCode[];
+  /** At least these codes. */
+  readonly warnings?: readonly MigrationCode[];
+  /** Each must appear in a finding's message. */
+  readonly names?: readonly string[];
+}
+
+const PLUGINS = fileURLToPath(new URL("programs/Plugins.java", import.meta.url));
+const KEYSTORE = new URL("../../packages/network/testdata/tls/server.pem", import.meta.url);
+/** The longest wait for Kafka to show a state that the scenario has caused. */
+const EXPECT_MS_MAX = 45_000;
+
+const SCENARIOS: Readonly<Record<string, Scenario>> = {
+  metadata: { applies: () => true, run: oldMetadata },
+  cluster: { applies: (version) => version >= 309, run: troubledCluster },
+  zookeeper: { applies: (version) => version < 400, run: zooKeeper },
+};
+
+/** Prints the command's output, and throws unless it meets the expectation. */
+async function expectCheck(title: string, args: string[], expected: Expectation): Promise<void> {
+  const mismatch = async (): Promise<string | undefined> => {
+    const { blockers, warnings, exitCode } = await migrateCheck(...args);
+    const found = [...new Set(blockers.map(({ code }) => code))].sort().join();
+    if (found !== expected.blockers.toSorted().join()) return `the blockers are: ${found}`;
+    if (exitCode !== Math.min(1, blockers.length)) return `the exit status is ${exitCode}`;
+    const messages = [...blockers, ...warnings].map(({ message }) => message).join("\n");
+    const missing = [
+      ...(expected.warnings ?? []).filter((code) => !warnings.some((one) => one.code === code)),
+      ...(expected.names ?? []).filter((name) => !messages.includes(name)),
+    ];
+    return missing.length === 0 ? undefined : `missing: ${missing.join(", ")}`;
+  };
+  try {
+    await waitFor(title, mismatch, EXPECT_MS_MAX);
+  } finally {
+    console.log(`== ${title}\n${await textOf("migrate", "check", ...args)}`);
+  }
+}
+
+/** One node whose metadata.version was never raised, and the remedy that the command prints. */
+async function oldMetadata({ folder, classes, version }: Context): Promise<void> {
+  await using nodes = await MixedNodes.format({
+    folder,
+    classes,
+    roles: ["broker,controller"],
+    voters: "static",
+    release: "3.6",
+    settingsOf: () => [],
+  });
+  await nodes.addSettings(1, await securitySettings(nodes));
+  await nodes.startAll();
+  const server = ["--bootstrap-server", nodes.addresses];
+  const args = [nodes.fileOf(1), ...server];
+  if (version < 309) {
+    return await expectCheck("an old Kafka", args, { blockers: ["metadata-version", "old-kafka"] });
+  }
+  await expectCheck("metadata.version 3.6", args, { blockers: ["metadata-version"] });
+  console.log(await textOf("features", "upgrade", "--metadata", "3.9", ...server));
+  await expectCheck("after the upgrade", args, { blockers: [], warnings: ["downtime"] });
+  await expectCheck("without the file", server, { blockers: [], warnings: ["not-checked"] });
+}
+
+/** A SASL_SSL listener whose secrets Kafka hides from DescribeConfigs, which is no blocker. */
+async function securitySettings({ addresses, controllerAddresses }: MixedNodes): Promise<string[]> {
+  const pem = (await readFile(KEYSTORE, "utf8")).replaceAll("\n", "\\n");
+  const at = pem.indexOf("-----BEGIN CERT");
+  const secure = `SECURE://127.0.0.1:${await freePorts(1)}`;
+  const module = "org.apache.kafka.common.security.scram.ScramLoginModule";
+  return [
+    `listeners=PLAINTEXT://${addresses},CONTROLLER://${controllerAddresses},${secure}`,
+    `advertised.listeners=PLAINTEXT://${addresses},${secure}`,
+    "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SECURE:SASL_SSL",
+    "listener.name.secure.ssl.keystore.type=PEM",
+    `listener.name.secure.ssl.keystore.key=${pem.slice(0, at)}`,
+    `listener.name.secure.ssl.keystore.certificate.chain=${pem.slice(at)}`,
+    "listener.name.secure.sasl.enabled.mechanisms=SCRAM-SHA-512",
+    `listener.name.secure.scram-sha-512.sasl.jaas.config=${module} required;`,
+    "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+    "super.users=User:ANONYMOUS",
+  ];
+}
+
+/** Two combined nodes and a dedicated controller, with every other blocker. */
+async function troubledCluster({ folder, classes }: Context): Promise<void> {
+  await runCommand("javac", ["-proc:none", "-cp", classes, "-d", folder, PLUGINS]);
+  await using nodes = await MixedNodes.format({
+    folder,
+    classes: `${classes}:${folder}`,
+    roles: ["broker,controller", "controller", "broker,controller"],
+    voters: "dynamic",
+    settingsOf: (id) => (id === 2 ? [] : brokerSettings(join(folder, `${id}`))),
+  });
+  // Kafka does not format dynamic voters with this key, but starts with it.
+  await nodes.addSettings(2, [
+    `controller.quorum.voters=${nodes.voters}`,
+    "create.topic.policy.class.name=Plugins$Policy",
+  ]);
+  await nodes.startAll();
+  await using cluster = connect(nodes.addresses, { onWarning: () => undefined });
+  await createTopics(cluster, join(folder, "1"));
+  const server = ["--bootstrap-server", nodes.addresses];
+  const both = [...server, "--bootstrap-controller", nodes.controllerAddresses];
+  const blockers: MigrationCode[] = ["tiered-topic", "rejected-config", "stale-voters"];
+  const names = ["archive", "remote.log.storage.system.enable", "create.topic.policy.class.name"];
+  await expectCheck("the running nodes", both, {
+    blockers,
+    names,
+    warnings: ["downtime", "topic-config", "internal-topic-growth", "future-replica"],
+  });
+  await expectCheck("a file", [nodes.fileOf(2), ...server], { blockers, names });
+  const file = await readFile(nodes.fileOf(2), "utf8");
+  const corrected = join(folder, "corrected.properties");
+  await writeFile(corrected, file.replaceAll(/^(controller\.quorum\.voters|create\.).*$/gm, ""));
+  await expectCheck("a corrected file", [corrected, ...both], {
+    blockers: ["tiered-topic", "rejected-config"],
+  });
+  await nodes.stop(3, "TERM");
+  const move = { topic: "single", partition: 0, replicas: [3] };
+  unwrap((await cluster.admin.alterReassignments([move])).get(move));
+  await expectCheck("a stopped node and a reassignment", both, {
+    blockers: [...blockers, "node-down", "under-replicated", "reassignment", "voter-lag"],
+    names: ["Broker 3", "replicated-0", "single-0", "node 3"],
+  });
+}
+
+function brokerSettings(folder: string): string[] {
+  return [
+    `log.dirs=${folder}/data,${folder}/second`,
+    "remote.log.storage.system.enable=true",
+    "remote.log.storage.manager.class.name=Plugins$Storage",
+    "remote.log.metadata.manager.listener.name=PLAINTEXT",
+    "rlmm.config.remote.log.metadata.topic.num.partitions=1",
+    "rlmm.config.remote.log.metadata.topic.replication.factor=2",
+  ];
+}
+
+/** Also starts a move between the log directories of node 1, which a throttle keeps in progress. */
+async function createTopics(cluster: Cluster, folder: string): Promise<void> {
+  const { admin } = cluster;
+  const topics = [
+    { name: "archive", replicas: [[1]], configs: { "remote.storage.enable": "true" } },
+    { name: "replicated", replicas: [[1, 3]], configs: { "local.retention.ms": "60000" } },
+    { name: "single", replicas: [[1]] },
+    { name: "moving", replicas: [[1]] },
+    { name: "__consumer_offsets", replicas: [[1]] },
+  ];
+  for (const outcome of (await admin.createTopics(topics)).values()) unwrap(outcome);
+  const set = { "replica.alter.log.dirs.io.max.bytes.per.second": "1" };
+  const throttle = { type: "broker", name: "1", set } as const;
+  unwrap((await admin.alterConfigs([throttle])).get(throttle));
+  await using producer = cluster.producer();
+  for (let i = 0; i < 8; i++) await producer.send({ topic: "moving", value: "x".repeat(900_000) });
+  const empty = (await admin.describeLogDirs(1)).find(({ replicas }) =>
+    replicas.every(({ topic }) => topic !== "moving"),
+  );
+  const move = { topic: "moving", partition: 0, node: 1, path: empty?.path ?? folder };
+  unwrap((await admin.alterReplicaLogDirs([move])).get(move));
+}
+
+async function zooKeeper({ folder, classes }: Context): Promise<void> {
+  const port = await freePorts(2);
+  const write = async (name: string, lines: readonly string[]): Promise<string> => {
+    await writeFile(join(folder, name), lines.join("\n"));
+    return join(folder, name);
+  };
+  const zooFile = await write("zoo.cfg", [
+    `dataDir=${folder}/zookeeper`,
+    `clientPort=${port + 1}`,
+    "clientPortAddress=127.0.0.1",
+    "admin.enableServer=false",
+  ]);
+  const kafkaFile = await write("server.properties", [
+    `zookeeper.connect=127.0.0.1:${port + 1}`,
+    `listeners=PLAINTEXT://127.0.0.1:${port}`,
+    `log.dirs=${folder}/data`,
+  ]);
+  await using processes = new AsyncDisposableStack();
+  const main = "org.apache.zookeeper.server.ZooKeeperServerMain";
+  const zoo = await startJava(classes, [main, zooFile], { port, readyLine: /binding to port/ });
+  processes.defer(zoo.kill);
+  processes.defer((await startKafka(classes, kafkaFile, port)).kill);
+  const args = ["--bootstrap-server", `127.0.0.1:${port}`];
+  await expectCheck("ZooKeeper", args, { blockers: ["zookeeper"] });
+}
+
+async function main(wanted: readonly string[]): Promise<void> {
+  const classes = await kafkaClasses();
+  const release = await kafkaVersion(KAFKA_LAUNCHER);
+  const [major = 0, minor = 0] = release.split(".").map(Number);
+  const version = major * 100 + minor;
+  const possible = Object.keys(SCENARIOS).filter((name) => SCENARIOS[name]?.applies(version));
+  const unknown = wanted.find((name) => !possible.includes(name));
+  if (unknown !== undefined) {
+    throw new Error(`Invalid scenario "${unknown}": Kafka ${release} has ${possible.join(", ")}`);
+  }
+  const root = await temporaryFolder("blockers");
+  for (const name of wanted.length === 0 ? possible : wanted) {
+    const folder = join(root, name);
+    await mkdir(folder);
+    await SCENARIOS[name]?.run({ folder, classes, version }).catch((cause: unknown) => {
+      throw new Error(`FAIL ${name}: ${reason(cause)}\nThe nodes' logs are in ${folder}`);
+    });
+    console.log(`ok ${name}, on Kafka ${release}`);
+  }
+  await removeFolder(root);
+}
+
+// The handlers of "exit" kill the nodes.
+for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => process.exit(130));
+try {
+  await main(process.argv.slice(2));
+  process.exit(0);
+} catch (error) {
+  console.error(reason(error));
+  process.exit(1);
+}
