@@ -69,6 +69,8 @@ const YOUNG_BYTES = 256 * 1024;
  * later, on threads of its own; and once more, for other threads collect after us.
  */
 const TRIM_AFTER_LOOKS: readonly number[] = [1, 5];
+/** While the node is busy, threads that serve no clients return free memory at this interval. */
+const BUSY_TRIM_LOOKS = 30;
 /** Of more, the pause would be long: V8 does it in steps. */
 const USED_BYTES_MAX = 96 * 1024 * 1024;
 
@@ -90,7 +92,7 @@ export function collectAtRest(options: AtRestOptions): Timer {
   let looksAlone = Number.POSITIVE_INFINITY;
   /** They have ended since the last collection. */
   let areHelpersGone = false;
-  let timer: Timer;
+  let busyLooks = 0;
   const look = (): void => {
     const now = heap();
     const grown = now.used - before.used;
@@ -99,6 +101,7 @@ export function collectAtRest(options: AtRestOptions): Timer {
     const gain = Math.max(now.used - kept.used, now.total - kept.total);
     before = now;
     const isIdle = busy() <= BUSY_MAX;
+    if (!isIdle && answered() === 0 && ++busyLooks % BUSY_TRIM_LOOKS === 0) trim?.();
     const isQuiet = isIdle && made < Math.max(QUIET_BYTES, now.used * QUIET_PART);
     hasWorked ||= !isQuiet;
     quietLooks = isQuiet ? quietLooks + 1 : 0;
@@ -129,7 +132,7 @@ export function collectAtRest(options: AtRestOptions): Timer {
     }
     timer = clock.schedule(LOOK_MS, look);
   };
-  timer = clock.schedule(LOOK_MS, look);
+  let timer = clock.schedule(LOOK_MS, look);
   return { cancel: () => timer.cancel() };
 }
 

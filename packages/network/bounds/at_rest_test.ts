@@ -156,6 +156,12 @@ test("collectAtRest leaves large heaps to V8, and ends when it is cancelled", as
   assert.is(await look(40 * MB, 50 * MB), 0);
 });
 
+test("a thread that stays busy returns free memory once a minute", async () => {
+  const { look, done } = bench({ used: 10 * MB, total: 12 * MB });
+  for (let i = 0; i < 61; i++) await look(20 * MB, 30 * MB, 0.5);
+  assert.equal(done, { collected: 0, young: 0, trimmed: 2 });
+});
+
 test("an idle thread counts as busy while its process is", () => {
   const thread = { user: 0, system: 0 };
   const all = { user: 0, system: 0 };
