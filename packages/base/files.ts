@@ -24,9 +24,10 @@ export interface Lease {
   isZeroCopy?: boolean;
   /**
    * Passes part of the bytes to a non-blocking socket without copying them. Returns the number of
-   * bytes sent. It is 0 if the socket is full or anything fails: write `bytes` to find out which.
+   * bytes sent, which is 0 if the socket is full. Undefined: it is not possible now, so write
+   * `bytes` instead, which also reports any error.
    */
-  sendTo?(socketFd: number, start: number, length: number): number;
+  sendTo?(socketFd: number, start: number, length: number): number | undefined;
   /** Ends the lease. The bytes must not be read afterwards. Calling it again does nothing. */
   release(): void;
 }

@@ -77,8 +77,9 @@ export class DiskFile implements DataFile, Reopenable {
     return this.#size;
   }
 
-  get fd(): number | undefined {
-    return this.#fd;
+  /** On XFS, sendfile would wait for the inode lock that a staged write holds. */
+  get sendableFd(): number | undefined {
+    return this.#staged === "in progress" ? undefined : this.#fd;
   }
 
   get isBusy(): boolean {
@@ -292,11 +293,7 @@ export class DiskFile implements DataFile, Reopenable {
     const leased = windows.leased(this.path);
     await Promise.all([endLeasesAbove(leased, truncation, clock), beforeTruncate(truncation)]);
     for (const one of this.#windows) if (one.base + one.length > size) windows.drop(one);
-    onDisk(
-      "truncate",
-      this.path,
-      () => ftruncateSync(this.#descriptor(), size),
-    );
+    onDisk("truncate", this.path, () => ftruncateSync(this.#descriptor(), size));
     this.#size = size;
   }
 

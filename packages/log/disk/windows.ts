@@ -49,8 +49,8 @@ type MappedFile = Pick<DataFile, "path">;
 
 /** The file of a lease. */
 export interface OpenFile {
-  /** Undefined while the file is not open. */
-  readonly fd: number | undefined;
+  /** A descriptor for sendfile; undefined if there is none, or the call could block. */
+  readonly sendableFd: number | undefined;
 }
 
 /** Where a window lies in its file. */
@@ -140,10 +140,10 @@ export class WindowLease implements Lease {
     this.#file = file;
   }
 
-  sendTo(socketFd: number, start: number, length: number): number {
+  sendTo(socketFd: number, start: number, length: number): number | undefined {
     // The file is not opened again for this, because its path may name another file by now.
-    const fd = this.#window === undefined ? undefined : this.#file?.fd;
-    if (fd === undefined) return 0;
+    const fd = this.#window === undefined ? undefined : this.#file?.sendableFd;
+    if (fd === undefined) return undefined;
     return sendFile(socketFd, fd, { position: this.position + start, length });
   }
 

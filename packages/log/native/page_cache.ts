@@ -58,8 +58,10 @@ export function sendFile(
   socketFd: number,
   fd: number,
   { position, length }: { readonly position: number; readonly length: number },
-): number {
-  if (sendfile === undefined) return 0;
+): number | undefined {
+  if (sendfile === undefined) return undefined;
   sendPosition[0] = BigInt(position);
-  return Math.max(0, Number(sendfile(socketFd, fd, sendPosition, length)));
+  const sent = Number(sendfile(socketFd, fd, sendPosition, length));
+  if (sent > 0) return sent;
+  return sent < 0 && koffi.errno() === koffi.os.errno["EAGAIN"] ? 0 : undefined;
 }

@@ -13,7 +13,7 @@ export const SLICE_BYTES = 512 * 1024;
 const UNSLICED_BYTES_MAX = 1280 * 1024;
 /** Copying fewer bytes costs less than the additional system calls. */
 export const ZERO_COPY_BYTES_MIN = 64 * 1024;
-/** Copied if `sendTo` stops early. Node then waits for the socket, or reports the error. */
+/** Copied if `sendTo` finds the socket full, because only a write lets Node wait for it. */
 const PROBE_BYTES = 16 * 1024;
 /** Beyond this size, the stream's bookkeeping is negligible. */
 const DIRECT_BYTES_MAX = 64 * 1024;
@@ -114,30 +114,32 @@ export class SlicedStream extends net.Socket {
 
   #send(transfer: Transfer): void {
     const { rest, done } = transfer;
-    let isStopped = false;
-    while (!isStopped && transfer.budget > 0 && rest.at(-1)?.lease !== undefined) {
-      isStopped = !this.#sendFromFile(transfer);
+    let copiedBytes = 0;
+    while (copiedBytes === 0 && transfer.budget > 0 && rest.at(-1)?.lease !== undefined) {
+      copiedBytes = this.#sendFromFile(transfer);
     }
     if (rest.length === 0) return done();
     if (transfer.budget === 0) {
       transfer.budget = SLICE_BYTES;
       return void setImmediate(() => this.#send(transfer));
     }
-    const chunks = isStopped ? [this.#take(transfer, PROBE_BYTES)] : this.#takeCopied(transfer);
+    const chunks =
+      copiedBytes > 0 ? [this.#take(transfer, copiedBytes)] : this.#takeCopied(transfer);
     super._writev?.(Object.assign(chunks, { allBuffers: true }), (error) => {
       if (error) done(error);
       else this.#send(transfer);
     });
   }
 
-  /** Returns whether the kernel has taken all that it was offered of the next part. */
-  #sendFromFile(transfer: Transfer): boolean {
+  /** Sends from the next part. Returns how many of its bytes must be copied next. */
+  #sendFromFile(transfer: Transfer): number {
     const { lease, length } = transfer.rest.at(-1) as Required<Part>;
     const fd = this.#fd;
     const offered = Math.min(length, transfer.budget);
-    const sent = fd < 0 ? 0 : (lease.sendTo?.(fd, lease.bytes.length - length, offered) ?? 0);
+    const sent = fd < 0 ? undefined : lease.sendTo?.(fd, lease.bytes.length - length, offered);
+    if (sent === undefined) return offered;
     this.#take(transfer, sent);
-    return sent === offered;
+    return sent === offered ? 0 : PROBE_BYTES;
   }
 
   /** Takes the parts up to the next one that need not be copied. */

@@ -61,9 +61,9 @@ function counted(lease: Lease, counts: World["counts"]): Lease {
     bytes: lease.bytes,
     isZeroCopy: lease.isZeroCopy === true,
     sendTo(socketFd, start, length) {
-      const sent = lease.sendTo?.(socketFd, start, length) ?? 0;
-      counts.sent += sent;
-      if (sent < length) counts.stops++;
+      const sent = lease.sendTo?.(socketFd, start, length);
+      counts.sent += sent ?? 0;
+      if (sent !== length) counts.stops++;
       return sent;
     },
     release() {
@@ -137,9 +137,22 @@ test("the rest of a file that is closed meanwhile is sent from the mapping", asy
     await file.close();
     await until(() => server.pendingBytes === 0, "all is sent");
     assert.ok(counts.sent < 3_000_000);
+    // It is copied in whole slices.
+    assert.ok(counts.stops <= 8, `${counts.stops}`);
     server.close();
   });
   assert.ok(bytes.equals(expected([[0, 3_000_000]])));
+});
+
+test("a file is sent from the mapping while another thread appends to it", async () => {
+  const bytes = await received(async ({ file, server, lease, counts }) => {
+    const staged = file.stage([CONTENT.subarray(0, 200_000)]);
+    respond(server, [lease(0, 200_000)]);
+    assert.is(counts.sent, 0);
+    await staged;
+    server.close();
+  });
+  assert.ok(bytes.equals(expected([[0, 200_000]])));
 });
 
 test("destroying the socket stops a response and releases its lease", async () => {
