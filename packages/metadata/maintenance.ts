@@ -19,3 +19,13 @@ export function maintenanceBrokers({ configs }: ClusterImage): readonly number[]
   const list = configs.get(CLUSTER_DEFAULTS)?.get(MAINTENANCE_KEY);
   return list === undefined ? [] : parseBrokerIds(list);
 }
+
+/** The replicas in the order in which they are elected: those in maintenance come last. */
+export function leaderCandidates<Id extends number>(
+  replicas: readonly Id[],
+  inMaintenance: readonly number[],
+): readonly Id[] {
+  if (inMaintenance.length === 0) return replicas;
+  const rank = (id: Id): number => Number(inMaintenance.includes(id));
+  return replicas.toSorted((a, b) => rank(a) - rank(b));
+}

@@ -13,7 +13,7 @@ import type { ElectLeadersResponse } from "@odradek/protocol/messages/elect_lead
 import { Refusal } from "@odradek/protocol/refusal";
 import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
 import type { Circumstances, MetadataDecision } from "./decision.ts";
-import { type ElectionGround, electionRules } from "./election_rules.ts";
+import { type ElectionGround, electionRules, preferredLeader } from "./election_rules.ts";
 import { partitionChange } from "./partition_change.ts";
 
 type Answer = ElectLeadersResponse["replicaElectionResults"][number];
@@ -88,8 +88,9 @@ function elect(
   { topic, partition }: Found,
   election: ElectionKind,
 ): MetadataRecordDraft {
-  const { leader, replicas } = partition;
-  const isDone = election === "preferred" ? leader === replicas[0] : leader !== NO_NODE;
+  const { leader } = partition;
+  const isDone =
+    election === "preferred" ? leader === preferredLeader(image, partition) : leader !== NO_NODE;
   if (isDone) {
     const why = "Leader election not needed for topic partition.";
     throw new Refusal("ELECTION_NOT_NEEDED", why);

@@ -1,7 +1,7 @@
 // By which rules a partition elects its leader: what its topic is configured to, what the cluster
 // has agreed on, and which brokers live.
 
-import type { NodeId } from "@odradek/base";
+import { NO_NODE, type NodeId } from "@odradek/base";
 import {
   type ClusterImage,
   CONFIG_RESOURCE,
@@ -16,6 +16,7 @@ import {
   type TopicImage,
 } from "@odradek/metadata";
 import { type ResolvedConfig, topicSetting } from "@odradek/metadata/configs/mod";
+import { leaderCandidates, maintenanceBrokers } from "@odradek/metadata/maintenance";
 import { directoryOf } from "./new_partitions.ts";
 import type { Election, ElectionRules } from "./partition_change.ts";
 
@@ -42,6 +43,7 @@ export function electionRules(
   return {
     election: election ?? (mayBeUnclean(overrides, config) ? "unclean" : "online"),
     isAcceptable: (id) => isAcceptable?.(id, partition) ?? canLead(image, id, partition),
+    inMaintenance: maintenanceBrokers(image),
     inSyncMin: inSyncMinOf(partition, inSyncMin),
     keepsEligible: keepsEligible(image),
     directoryOf: hasDirectories(image) ? (id) => directoryOf(image, id) : undefined,
@@ -58,6 +60,11 @@ export function allowsUnclean(
 
 function mayBeUnclean(overrides: ReadonlyMap<string, string>, config: ResolvedConfig): boolean {
   return topicSetting("unclean.leader.election.enable", overrides, config);
+}
+
+/** The first replica that is not in maintenance, or else the first replica. */
+export function preferredLeader(image: ClusterImage, { replicas }: PartitionImage): NodeId {
+  return leaderCandidates(replicas, maintenanceBrokers(image))[0] ?? NO_NODE;
 }
 
 export function keepsEligible(image: ClusterImage): boolean {

@@ -8,6 +8,7 @@ import {
   isActive,
   isCordoned,
 } from "@odradek/metadata";
+import { leaderCandidates, maintenanceBrokers } from "@odradek/metadata/maintenance";
 import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
 
 export interface NewPartition {
@@ -36,7 +37,7 @@ export function newPartitionRecord(
     isr,
     removingReplicas: [],
     addingReplicas: [],
-    leader: isr[0] ?? NO_NODE,
+    leader: leaderCandidates(isr, maintenanceBrokers(image))[0] ?? NO_NODE,
     leaderEpoch: FIRST_EPOCH,
     partitionEpoch: 0,
     directories: hasDirectories(image) ? replicas.map((id) => directoryOf(image, id)) : [],

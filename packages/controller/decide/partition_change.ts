@@ -9,6 +9,7 @@
 import { NO_NODE, type NodeId, type Uuid } from "@odradek/base";
 import type { PartitionImage } from "@odradek/metadata";
 import type { PartitionChangeDraft } from "@odradek/metadata/apply/topics";
+import { leaderCandidates } from "@odradek/metadata/maintenance";
 
 /** `online`: whoever leads stays. `unclean`: rather lose records than have nobody lead. */
 export type Election = "online" | "preferred" | "unclean";
@@ -16,6 +17,8 @@ export type Election = "online" | "preferred" | "unclean";
 export interface ElectionRules {
   readonly election: Election;
   readonly isAcceptable: (id: NodeId) => boolean;
+  /** Brokers that are elected only if no other replica can be. Default: none. */
+  readonly inMaintenance?: readonly number[];
   /** Of the topic, and never more than the partition has replicas. */
   readonly inSyncMin: number;
   /** Whether the cluster keeps eligible leaders. */
@@ -124,19 +127,21 @@ function eligibleOf(
 function elect(
   { leader, lastKnownElr: [last, ...more] }: PartitionImage,
   { isr, replicas, eligible }: Wanted,
-  { election, isAcceptable, keepsEligible }: ElectionRules,
+  { election, isAcceptable, keepsEligible, inMaintenance = [] }: ElectionRules,
 ): Elected {
   const isClean = (id: NodeId): boolean =>
     (isr.includes(id) || (isr.length === 0 && eligible.includes(id))) && isAcceptable(id);
-  const [preferred] = replicas;
+  const candidates = leaderCandidates(replicas, inMaintenance);
+  const [preferred] = candidates;
   if (election === "preferred" && preferred !== undefined && isClean(preferred)) {
     return { leader: preferred, isUnclean: false };
   }
-  const clean = isClean(leader) ? leader : replicas.find(isClean);
+  const mustYield = election === "preferred" && inMaintenance.includes(leader);
+  const clean = isClean(leader) && !mustYield ? leader : candidates.find(isClean);
   if (clean !== undefined) return { leader: clean, isUnclean: false };
   const isLast = keepsEligible && isr.length + eligible.length + more.length === 0;
   if (isLast && last !== undefined && isAcceptable(last)) return { leader: last, isUnclean: true };
-  const living = election === "unclean" ? replicas.find(isAcceptable) : undefined;
+  const living = election === "unclean" ? candidates.find(isAcceptable) : undefined;
   return { leader: living ?? NO_NODE, isUnclean: living !== undefined };
 }
 

@@ -6,7 +6,12 @@ import { NO_NODE } from "@odradek/base";
 import type { ClusterImage, PartitionImage, TopicImage } from "@odradek/metadata";
 import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
 import type { Circumstances, MetadataDecision } from "./decision.ts";
-import { allowsUnclean, type ElectionGround, electionRules } from "./election_rules.ts";
+import {
+  allowsUnclean,
+  type ElectionGround,
+  electionRules,
+  preferredLeader,
+} from "./election_rules.ts";
 import { partitionChange } from "./partition_change.ts";
 
 /** At once: whoever wants more asks again. */
@@ -18,7 +23,7 @@ export function decidePreferredElections(
   { config }: Pick<Circumstances, "config">,
 ): MetadataDecision<number> {
   const ground: ElectionGround = { image, config, election: "preferred" };
-  return elections(ground, ({ leader, replicas }) => leader !== replicas[0]);
+  return elections(ground, (partition) => partition.leader !== preferredLeader(image, partition));
 }
 
 /** The reply: how many were elected. */

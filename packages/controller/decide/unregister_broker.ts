@@ -1,8 +1,10 @@
 // A broker that will not come back is forgotten.
 
 import type { NodeId } from "@odradek/base";
-import type { ClusterImage } from "@odradek/metadata";
+import { type ClusterImage, CONFIG_RESOURCE, configKey } from "@odradek/metadata";
+import { MAINTENANCE_KEY, maintenanceBrokers } from "@odradek/metadata/maintenance";
 import { Refusal } from "@odradek/protocol/refusal";
+import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
 import type { Circumstances, MetadataDecision } from "./decision.ts";
 import { recordsWithoutContent } from "./leaders.ts";
 
@@ -24,8 +26,25 @@ export function decideUnregisterBroker(
   return {
     records: [
       ...recordsWithoutContent({ image: next, config }, broker.id),
+      ...clearedMarks(next, brokerId),
       { type: "UnregisterBrokerRecord", brokerId, brokerEpoch: BigInt(broker.epoch) },
     ],
     reply: undefined,
   };
+}
+
+/** A new broker with the same id must start neither cordoned nor in maintenance. */
+function clearedMarks(image: ClusterImage, id: number): MetadataRecordDraft[] {
+  const records: MetadataRecordDraft[] = [];
+  const record = { type: "ConfigRecord", resourceType: CONFIG_RESOURCE.broker } as const;
+  const cordon = "cordoned.log.dirs";
+  if (image.configs.get(configKey(CONFIG_RESOURCE.broker, `${id}`))?.has(cordon) === true) {
+    records.push({ ...record, resourceName: `${id}`, name: cordon, value: null });
+  }
+  const inMaintenance = maintenanceBrokers(image);
+  if (inMaintenance.includes(id)) {
+    const value = inMaintenance.filter((other) => other !== id).join(",");
+    records.push({ ...record, resourceName: "", name: MAINTENANCE_KEY, value });
+  }
+  return records;
 }

@@ -27,6 +27,10 @@ export const OWN = table({
       "--release-version`. Defaults to 4.3-IV0."),
   "odradek.ignore.dynamic.configs": list([], { entries: "not empty" },
     "Keys whose dynamic values this node ignores, so that it can start despite an unusable one."),
+  "odradek.maintenance.brokers": list([],
+    { scope: "both", validity: form("a list of broker ids", /^(\d+(,\d+)*)?$/) },
+    "Brokers that lead a partition only if no other replica can. `odradek maintenance` sets it. " +
+      "Only the cluster-wide dynamic value has an effect."),
   "odradek.reactors": int(null, { min: 1, max: 256, importance: "high" },
     "Number of reactors: threads that serve clients, each with its own partitions and " +
       "connections. Defaults to 1 below four cores, and otherwise to the number of cores minus " +
