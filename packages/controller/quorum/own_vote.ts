@@ -10,6 +10,7 @@ import {
   type RaftEndpoint,
   isDynamic,
   type ReplicaKey,
+  type State,
   type Voter,
   type VoterSet,
 } from "@odradek/raft";
@@ -53,10 +54,21 @@ function textOf(endpoints: readonly RaftEndpoint[]): string {
   return endpoints.map(({ name, host, port }) => `${name}://${host}:${port}`).sort().join(",");
 }
 
+/** False while a voter change can still be truncated, or the node replays earlier voter sets. */
+export function hasCommittedVoters(state: State): boolean {
+  const { role, log, epoch, highWatermark, voterHistory } = state;
+  const isCaughtUp =
+    role.name === "leader" ||
+    (role.name === "follower" && role.isHeard && highWatermark >= role.leaderHighWatermark);
+  return isCaughtUp && log.lastEpoch === epoch && (voterHistory.latestOffset ?? -1) < highWatermark;
+}
+
 export type ToTake = Exclude<OwnVoteStep, { readonly is: "nothing" | "wait" }>;
 
 export interface OwnVoteOptions extends OwnVote {
   readonly voters: () => VoterSet;
+  /** Whether `voters` is the quorum's current, committed voter set. */
+  readonly isCommitted?: () => boolean;
   /** Rejects where it cannot be done now. */
   readonly take: (step: ToTake) => Promise<unknown>;
   readonly clock: Clock;
@@ -78,9 +90,12 @@ const UNDONE: Readonly<Record<ToTake["is"], string>> = {
 
 /** Resolves when the signal aborts. */
 export async function keepOwnVote(options: OwnVoteOptions): Promise<void> {
-  const { voters, take, clock, lines, signal } = options;
+  const { self, voters, isCommitted, take, clock, lines, signal } = options;
+  let { joins } = options;
   while (!signal.aborted) {
-    const step = ownVoteStep(voters(), options);
+    // A voter that an operator removes must not undo that by joining again before it is stopped.
+    if (voters().has(self) && isCommitted?.() === true) joins = false;
+    const step = ownVoteStep(voters(), { self, joins });
     if (step.is === "wait") tellWaiting(options, step.voter);
     else if (step.is !== "nothing") {
       await take(step).catch((error: unknown) => {

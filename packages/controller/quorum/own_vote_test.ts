@@ -84,4 +84,29 @@ test("keepOwnVote tells once in a while why it does not vote, until it does", as
   await kept;
 });
 
+for (const isCommitted of [true, false]) {
+  const what = isCommitted ? "is removed stays out" : "loses an uncommitted vote joins again";
+  test(`a controller that ${what}`, async () => {
+    const clock = new SimulatedClock();
+    const stopping = new AbortController();
+    const steps: string[] = [];
+    let voters = new VoterSet([voter(1), SELF]);
+    const kept = keepOwnVote({
+      self: SELF,
+      joins: true,
+      voters: () => voters,
+      isCommitted: () => isCommitted,
+      take: ({ is }) => Promise.resolve(steps.push(is)),
+      clock,
+      lines: new RareLines(clock, {} as Logger),
+      signal: stopping.signal,
+    });
+    voters = new VoterSet([voter(1)]);
+    await clock.runUntil(1500);
+    assert.equal(steps, isCommitted ? [] : ["join"]);
+    stopping.abort();
+    await kept;
+  });
+}
+
 test.run();
