@@ -17,7 +17,6 @@ const test = suite("json");
 /** They show no table and no list. */
 const WITHOUT: Readonly<Record<string, string>> = {
   "start": "a node logs",
-  "health": "it says one line",
   "report": "it says what it has collected",
   "metadata-shell": "it is a shell: what it shows is files, as they are",
   "produce": "it shows nothing",

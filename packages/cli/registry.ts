@@ -11,7 +11,7 @@ export const COMMANDS: readonly CommandEntry[] = [
   },
   {
     name: "health",
-    summary: "check a node's liveness and readiness",
+    summary: "check a node's liveness and readiness, or whether it can stop",
     load: async () => (await import("./commands/health.ts")).health,
   },
   {
@@ -152,6 +152,21 @@ export const COMMANDS: readonly CommandEntry[] = [
     load: async () => (await import("./commands/reassign_partitions.ts")).reassignPartitions,
   },
   {
+    name: "decommission",
+    summary: "remove a node: move its replicas, remove its vote, unregister it",
+    load: async () => (await import("./commands/decommission.ts")).decommission,
+  },
+  {
+    name: "maintenance",
+    summary: "keep partition leadership off a broker",
+    load: async () => (await import("./commands/maintenance.ts")).maintenance,
+  },
+  {
+    name: "rolling-restart",
+    summary: "restart the nodes one at a time without an outage",
+    load: async () => (await import("./commands/rolling_restart.ts")).rollingRestart,
+  },
+  {
     name: "leader-election",
     summary: "run a preferred or unclean leader election",
     tools: ["kafka-leader-election"],
@@ -171,7 +186,7 @@ export const COMMANDS: readonly CommandEntry[] = [
   },
   {
     name: "quorum",
-    summary: "describe the controller quorum and change its voters",
+    summary: "describe the controller quorum, change its voters, or recover it",
     tools: ["kafka-metadata-quorum"],
     load: async () => (await import("./commands/quorum.ts")).quorum,
   },

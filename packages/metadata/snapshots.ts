@@ -103,7 +103,7 @@ function featuresOf(features: ReadonlyMap<string, SupportedRange>) {
   }));
 }
 
-function partitionRecord(
+export function partitionRecord(
   image: ClusterImage,
   topicId: Uuid,
   partition: PartitionImage,

@@ -18,6 +18,7 @@ export const SLOW_SUITES: readonly RegExp[] = [
   /^test\/(pages\/|strimzi\/contract_test)/,
   /^test\/simulation\/(cluster\/growth_test|controllers\/scenarios\/)/,
   /^test\/simulation\/cluster\/age\//,
+  /^test\/(simulation|integration)\/operations\//,
   /^test\/simulation\/scenarios\/moves_test/,
   /^test\/(simulation|integration)\/balance\//,
   /^packages\/metadata\/balancing\/properties_test/,

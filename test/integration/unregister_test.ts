@@ -10,7 +10,7 @@ import { freePorts, startProcess } from "./processes.ts";
 
 const test = suite("odradek cluster unregister");
 
-test("unregister warns of the partitions that have no other replica", () =>
+test("unregister needs --force to drop the last replica of a partition", () =>
   inTemporaryDirectory(async (folder) => {
     const port = await freePorts(2);
     const controller = `127.0.0.1:${port + 10}`;
@@ -25,10 +25,10 @@ test("unregister warns of the partitions that have no other replica", () =>
           ...settings,
         ],
       });
-    const odradek = async (line: string): Promise<MemoryTerminal> => {
+    const odradek = async (line: string, status = 0): Promise<MemoryTerminal> => {
       const terminal = new MemoryTerminal();
       const args = [...line.split(" "), "--bootstrap-server", `127.0.0.1:${port}`];
-      assert.is(await run(args, terminal), 0, terminal.remarks.join("\n"));
+      assert.is(await run(args, terminal), status, terminal.remarks.join("\n"));
       return terminal;
     };
     const listeners = `listeners=PLAINTEXT://127.0.0.1:${port},CONTROLLER://${controller}`;
@@ -36,9 +36,11 @@ test("unregister warns of the partitions that have no other replica", () =>
     try {
       const second = await start(2, "process.roles=broker");
       await odradek("topics --create --topic t --replica-assignment 1,2").finally(second.stop);
-      const { output, remarks } = await odradek("cluster unregister -i 2");
+      const rejected = await odradek("cluster unregister -i 2", 1);
+      assert.match(rejected.remarks.join("\n"), /^Broker 2 has the last .* \(t-1\)\. .*--force/);
+      const { output, remarks } = await odradek("cluster unregister -i 2 --force");
       assert.is(output, "Broker 2 is no longer registered.\n");
-      assert.match(remarks.join("\n"), /^Warning: broker 2 has the only replica of t-1\. /);
+      assert.match(remarks.join("\n"), /^Warning: broker 2 has the last .* \(t-1\)\. /);
     } finally {
       await first.stop();
     }

@@ -11,13 +11,11 @@ import { integer } from "../flags/values.ts";
 import { type Cell, printTable, type TableRow } from "../groups/table.ts";
 import type { Terminal } from "../terminal.ts";
 import { showApiVersions } from "./api_versions.ts";
-import { soleReplicaWarning, uncheckedWarning } from "./cluster/sole_replicas.ts";
+import { unregister, type UnregisterFlags } from "./cluster/unregister.ts";
 
-interface ClusterFlags {
-  readonly json?: boolean;
+interface ClusterFlags extends UnregisterFlags {
   /** The old spelling of --command-config. */
   readonly config?: string;
-  readonly id?: number;
   readonly includeFencedBrokers?: boolean;
   readonly bootstrapController?: string;
 }
@@ -38,6 +36,7 @@ export const cluster: CliCommand = {
       .option("--json", "output as JSON");
     verb("unregister", "unregister a permanently removed broker", unregister)
       .requiredOption("-i, --id <node>", "the broker id", integer)
+      .option("--force", "unregister it although it has the last replica of a partition")
       .option("--json", "output as JSON");
     verb("list-endpoints", "list the brokers and their endpoints", listEndpoints)
       .option("--include-fenced-brokers", "include fenced brokers")
@@ -62,16 +61,6 @@ const showId: Verb = async (admin, { json }, terminal) => {
   if (json === true) return terminal.print(JSON.stringify({ clusterId }));
   const none = "No cluster ID found. The Kafka version is probably too old.";
   terminal.print(clusterId === null ? none : `Cluster ID: ${clusterId}`);
-};
-
-const unregister: Verb = async (admin, { id = -1, json, bootstrapController }, terminal) => {
-  await admin.unregisterBroker(id);
-  if (json === true) terminal.print(JSON.stringify({ unregistered: id }));
-  else terminal.print(`Broker ${id} is no longer registered.`);
-  const warning = bootstrapController === undefined
-    ? await soleReplicaWarning(admin, id)
-    : uncheckedWarning(id, "controllers do not list topics");
-  if (warning !== undefined) terminal.remark(warning, "warning");
 };
 
 const listEndpoints: Verb = async (admin, flags, terminal) => {

@@ -1,13 +1,20 @@
 // odradek health [--live|--ready]: what the launcher answers itself wherever it can
-// (launcher/health.mjs). This is its help, and says what is wrong with flags.
+// (launcher/health.mjs). This is its help, and says what is wrong with flags. --can-stop queries
+// the cluster instead.
 
 import { Option } from "commander";
 import type { CliCommand } from "../command.ts";
 import { Failure } from "../failure.ts";
+import { addConnectionFlags } from "../flags/connection.ts";
+import { nodeIdArgument } from "../flags/values.ts";
+import { checkCanStop } from "../operations/can_stop.ts";
 
 interface HealthFlags {
   readonly live?: boolean;
   readonly url?: string;
+  readonly canStop?: number;
+  readonly json?: boolean;
+  readonly bootstrapServer?: string;
 }
 
 /** Plain JavaScript that is not compiled: found by the package, wherever this file lies. */
@@ -27,7 +34,19 @@ export const health: CliCommand = {
       .addOption(new Option("--live", "liveness check: no thread is stuck").conflicts("ready"))
       .option("--ready", "readiness check: the node serves clients (default)")
       .option("--url <host:port>", "address to query (default: odradek.metrics.listener)");
-    program.action(async (properties: string | undefined, { live = false, url }: HealthFlags) => {
+    const canStop = new Option("--can-stop <id>", "check that a node can stop without an outage");
+    program.addOption(canStop.argParser(nodeIdArgument).conflicts(["live", "ready", "url"]));
+    addConnectionFlags(program);
+    program.option("--json", "with --can-stop: output as JSON");
+    program.action(async (properties: string | undefined, flags: HealthFlags) => {
+      const { live = false, url } = flags;
+      if (flags.canStop !== undefined) {
+        if (properties === undefined) return await checkCanStop(flags.canStop, flags, terminal);
+        throw new Failure("--can-stop takes no properties file: use --bootstrap-server");
+      }
+      if (flags.json === true || flags.bootstrapServer !== undefined) {
+        throw new Failure("--json and --bootstrap-server need --can-stop; a probe takes --url");
+      }
       const { askHealth } = await import(LAUNCHERS) as Launchers;
       const { isWell, line } = await askHealth({
         isLive: live,

@@ -9,6 +9,7 @@ import { Failure } from "../failure.ts";
 import { addConnectionFlags, connection } from "../flags/connection.ts";
 import { type Paint, plain } from "../looks.ts";
 import type { Terminal } from "../terminal.ts";
+import { describeRecover } from "./quorum/recover.ts";
 import { describeAddController, describeRemoveController } from "./quorum/voter_changes.ts";
 
 interface QuorumFlags {
@@ -33,6 +34,9 @@ export const quorum: CliCommand = {
     for (const command of [add, remove]) addConnectionFlags(command, { withController: true });
     describeAddController(add, terminal);
     describeRemoveController(remove, terminal);
+    const recover = program.command("recover")
+      .description("rebuild a lost quorum from the metadata log of this stopped controller");
+    describeRecover(recover, terminal);
     describe
       .option("--status", "show the leader, the voters and the high watermark")
       .option("--replication", "show the replication status of each node")

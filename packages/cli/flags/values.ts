@@ -24,3 +24,10 @@ export function gatherProperty(
   if (at <= 0) throw new InvalidArgumentError("It must be key=value.");
   return new Map([...before ?? [], [text.slice(0, at), text.slice(at + 1)]]);
 }
+
+export function nodeIdArgument(text: string): number {
+  if (!/^\d+$/.test(text) || Number(text) >= 2 ** 31) {
+    throw new InvalidArgumentError("It must be a node id, such as 2.");
+  }
+  return Number(text);
+}

@@ -31,7 +31,7 @@ const SHARE_FACTOR = "share.coordinator.state.topic.replication.factor";
 const AUTOMATIC = "auto.create.topics.enable";
 const BROKER = 4;
 const DEFAULT_SOURCE = 5;
-/** A client else tells of those, or only who asks here is refused. */
+/** Errors that other checks report, or that concern only this client. */
 const NONE_OF_TOPICS = new Set<ErrorName>([
   "NONE",
   "TOPIC_ALREADY_EXISTS",

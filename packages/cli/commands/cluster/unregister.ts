@@ -1,0 +1,81 @@
+// odradek cluster unregister, and its guards against stranded replicas and votes.
+
+import { Fault, reason } from "@odradek/base";
+import type { Admin } from "@odradek/client";
+import { BrokerRefused } from "@odradek/client/refused";
+import { strandedReplicas } from "@odradek/operations/decommission/unregister_check";
+import { counted } from "@odradek/operations/texts";
+import { Failure } from "../../failure.ts";
+import type { Terminal } from "../../terminal.ts";
+
+export interface UnregisterFlags {
+  readonly id?: number;
+  readonly force?: boolean;
+  readonly json?: boolean;
+}
+
+export async function unregister(
+  admin: Admin,
+  { id = -1, force = false, json }: UnregisterFlags,
+  terminal: Terminal,
+): Promise<void> {
+  const warnings = [
+    ...(await replicaWarnings(admin, id, force)),
+    ...(await voteWarnings(admin, id)),
+  ];
+  await admin.unregisterBroker(id);
+  if (json === true) terminal.print(JSON.stringify({ unregistered: id }));
+  else terminal.print(`Broker ${id} is no longer registered.`);
+  for (const warning of warnings) terminal.remark(`Warning: ${warning}`, "warning");
+}
+
+/** Throws Failure if the broker has the last replica of a partition, unless `force` is set. */
+export async function replicaWarnings(admin: Admin, id: number, force: boolean): Promise<string[]> {
+  const stranded = await strandedReplicas(admin, id).catch(causeOf);
+  if (typeof stranded === "string") {
+    return [
+      `cannot check whether broker ${id} has the last replica of a partition: ${stranded}. ` +
+        "odradek topics --describe --unavailable-partitions lists offline partitions.",
+    ];
+  }
+  const { partitions, lastReplicas } = stranded;
+  const warnings: string[] = [];
+  if (lastReplicas.length > 0) {
+    const last = `${id} has the last in-sync replica of ${counted("partition", lastReplicas)}`;
+    if (!force) {
+      throw new Failure(
+        `Broker ${last}. Move the replicas with odradek decommission ${id} while it runs, or ` +
+          "use --force to drop them",
+      );
+    }
+    warnings.push(`broker ${last}. They are offline until it starts again with its data.`);
+  }
+  if (partitions.length > lastReplicas.length) {
+    const last = new Set(lastReplicas);
+    const names = counted(
+      "partition",
+      partitions.filter((name) => !last.has(name)),
+    );
+    warnings.push(
+      `broker ${id} is still a replica of ${names}, which stay under-replicated. ` +
+        `odradek decommission ${id} replaces these replicas.`,
+    );
+  }
+  return warnings;
+}
+
+async function voteWarnings(admin: Admin, id: number): Promise<string[]> {
+  const quorum = await admin.describeQuorum().catch(causeOf);
+  if (typeof quorum === "string") return [`cannot check whether node ${id} is a voter: ${quorum}`];
+  if (!quorum.voters.some((voter) => voter.id === id)) return [];
+  return [
+    `node ${id} is still a voter, and counts as a failed controller while it is down. ` +
+      `odradek decommission ${id} removes its vote.`,
+  ];
+}
+
+/** A check that fails must not block the command: it works with Alter on the cluster alone. */
+function causeOf(error: unknown): string {
+  if (!(error instanceof Fault || error instanceof BrokerRefused)) throw error;
+  return reason(error);
+}

@@ -1,0 +1,30 @@
+// odradek health --can-stop: whether a node can stop without an outage.
+
+import { canStop } from "@odradek/operations/health/can_stop";
+import { readSnapshot } from "@odradek/operations/snapshot/read";
+import { isKnownNode } from "@odradek/operations/snapshot/snapshot";
+import { Failure } from "../failure.ts";
+import { connection } from "../flags/connection.ts";
+import type { Terminal } from "../terminal.ts";
+
+/** Throws Failure if the node cannot stop. */
+export async function checkCanStop(
+  id: number,
+  flags: { readonly json?: boolean },
+  terminal: Terminal,
+): Promise<void> {
+  const { cluster } = await connection({ ...flags }, { terminal });
+  await using _ = cluster;
+  const snapshot = await readSnapshot(cluster, { withSizes: false });
+  if (snapshot.quorum !== null && !isKnownNode(snapshot, id)) {
+    throw new Failure(`There is no node ${id}: odradek quorum describe --status lists the nodes`);
+  }
+  const verdict = canStop(snapshot, id);
+  if (flags.json === true) terminal.print(JSON.stringify({ node: id, ...verdict }));
+  if (verdict.canStop) {
+    if (flags.json !== true) terminal.print(`Node ${id} can stop.`);
+    return;
+  }
+  const reasons = verdict.reasons.map(({ message }) => `\n  ${message}`).join("");
+  throw new Failure(`Node ${id} cannot stop:${reasons}`, { to: "stdout" });
+}

@@ -1,0 +1,190 @@
+// Executes a decommission. Each step first checks whether it is needed, so a second run resumes.
+
+import { unwrap } from "@odradek/client";
+import { BrokerRefused, throwIfRefused } from "@odradek/client/refused";
+import { UnregisterController } from "@odradek/protocol/messages/unregister_controller";
+import { executeMoves, type ExecuteMovesOptions } from "../balance/execute.ts";
+import { canStop } from "../health/can_stop.ts";
+import type { OperationContext } from "../operation.ts";
+import { type ClusterNode, clusterNodes } from "../restart/plan.ts";
+import { brokerOf, type ClusterSnapshot, partitionName, voterOf } from "../snapshot/snapshot.ts";
+import { waitForSnapshot } from "../snapshot/wait.ts";
+import { counted } from "../texts.ts";
+import { type DecommissionRequest, hostedBy, planDecommission } from "./plan.ts";
+
+export interface DecommissionOptions extends DecommissionRequest, ExecuteMovesOptions {
+  /** Stops the empty node. Default: the operator does. */
+  readonly stop?: ((node: ClusterNode) => Promise<void>) | undefined;
+}
+
+export interface DecommissionResult {
+  readonly movedPartitions: number;
+  readonly isVoteRemoved: boolean;
+  readonly isUnregistered: boolean;
+}
+
+export const CORDON_KEY = "cordoned.log.dirs";
+/** A cordon takes effect with the broker's next heartbeat. */
+const CORDON_TIMEOUT_MS = 10_000;
+const STOP_POLL_MS = 1000;
+
+export function executeDecommission(
+  context: OperationContext,
+  options: DecommissionOptions,
+): Promise<DecommissionResult> {
+  return new Decommission(context, options).run();
+}
+
+class Decommission {
+  readonly #context: OperationContext;
+  readonly #options: DecommissionOptions;
+  readonly #id: number;
+  readonly #result = { movedPartitions: 0, isVoteRemoved: false, isUnregistered: false };
+
+  constructor(context: OperationContext, options: DecommissionOptions) {
+    this.#context = context;
+    this.#options = options;
+    this.#id = options.id;
+  }
+
+  async run(): Promise<DecommissionResult> {
+    const first = await waitForSnapshot(this.#context, () => undefined);
+    const node = clusterNodes(first).find(({ id }) => id === this.#id);
+    const broker = brokerOf(first, this.#id);
+    if (broker?.state === "live" && !broker.isCordoned) await this.#cordon();
+    await this.#drain();
+    await this.#removeVote();
+    if (node?.isBroker === true) {
+      await this.#stopBroker(node);
+      // Without a cordon it may have received replicas, and a restart may have made it a voter.
+      await this.#drain();
+      await this.#removeVote();
+      await this.#unregister();
+    } else if (node?.isUp === true) {
+      if (this.#options.stop === undefined) this.#step(`Controller ${node.id} can now be stopped`);
+      else await this.#options.stop(node);
+    }
+    if (node !== undefined) await this.#unregisterController();
+    return this.#result;
+  }
+
+  async #cordon(): Promise<void> {
+    const { cluster, report } = this.#context;
+    const change = { type: "broker", name: `${this.#id}`, set: { [CORDON_KEY]: "*" } } as const;
+    const outcome = (await cluster.admin.alterConfigs([change])).get(change);
+    const isUnsupported = outcome instanceof BrokerRefused && outcome.error.startsWith("INVALID_");
+    const deadlineMs = cluster.clock.monotonic() + (isUnsupported ? 0 : CORDON_TIMEOUT_MS);
+    if (!isUnsupported) unwrap(outcome);
+    const isCordoned = (snapshot: ClusterSnapshot): boolean =>
+      brokerOf(snapshot, this.#id)?.isCordoned === true;
+    const snapshot = await waitForSnapshot(this.#context, (one) =>
+      isCordoned(one) || cluster.clock.monotonic() >= deadlineMs ? undefined : "No cordon yet",
+    );
+    if (isCordoned(snapshot)) return this.#step(`Cordoned broker ${this.#id}`);
+    const message =
+      `Broker ${this.#id} is not cordoned, which needs metadata.version 4.3. New partitions may ` +
+      "be placed on it, and are then moved too";
+    report({ type: "warning", message });
+  }
+
+  /** Repeats until the broker is empty: topics may be created while replicas move. */
+  async #drain(): Promise<void> {
+    for (;;) {
+      const snapshot = await this.#snapshotWithoutObstacles();
+      const hosted = new Set(hostedBy(snapshot, this.#id).map(partitionName));
+      if (hosted.size === 0) return await this.#clearThrottles(snapshot);
+      const { moves } = planDecommission(snapshot, this.#options);
+      const { moved } = await executeMoves(this.#context, moves, this.#options);
+      this.#result.movedPartitions += moved;
+      await waitForSnapshot(this.#context, (next) => {
+        const left = hostedBy(next, this.#id)
+          .map(partitionName)
+          .filter((name) => hosted.has(name));
+        return left.length === 0 ? undefined : `${counted("partition", left)} did not move`;
+      });
+      this.#step(`Moved ${hosted.size} replicas off broker ${this.#id}`);
+    }
+  }
+
+  /** An interrupted run leaves its throttles behind, even if its moves have completed since. */
+  async #clearThrottles({ partitions }: ClusterSnapshot): Promise<void> {
+    if (partitions.some(({ adding, removing }) => adding.length + removing.length > 0)) return;
+    await executeMoves(this.#context, []);
+  }
+
+  /** The cluster may have changed since the plan was shown. Some obstacles pass within seconds. */
+  #snapshotWithoutObstacles(): Promise<ClusterSnapshot> {
+    const obstacle = (snapshot: ClusterSnapshot): string | undefined =>
+      planDecommission(snapshot, this.#options).obstacles[0];
+    return waitForSnapshot(this.#context, obstacle, { withSizes: true });
+  }
+
+  async #removeVote(): Promise<void> {
+    const snapshot = await this.#snapshotWithoutObstacles();
+    const voter = voterOf(snapshot, this.#id);
+    if (voter === undefined || snapshot.quorum?.isDynamic !== true) return;
+    const { id, directoryId } = voter;
+    await this.#context.cluster.admin
+      .removeVoter({ id, directoryId })
+      .catch(unless("VOTER_NOT_FOUND"));
+    this.#result.isVoteRemoved = true;
+    this.#step(`Removed node ${id} from the voters`);
+  }
+
+  async #stopBroker(node: ClusterNode): Promise<void> {
+    const { id } = node;
+    const isStopped = (snapshot: ClusterSnapshot): boolean =>
+      (brokerOf(snapshot, id)?.state ?? "fenced") === "fenced";
+    const snapshot = await waitForSnapshot(this.#context, (one) =>
+      isStopped(one) ? undefined : canStop(one, id).reasons[0]?.message,
+    );
+    if (isStopped(snapshot)) return;
+    const { stop } = this.#options;
+    if (stop === undefined) this.#step(`Stop node ${id} now. Waiting until it has stopped`);
+    else {
+      this.#step(`Stopping node ${id}`);
+      await stop(node);
+    }
+    await waitForSnapshot(this.#context, (one) => (isStopped(one) ? undefined : "Still running"), {
+      timeoutMs: Infinity,
+      everyMs: STOP_POLL_MS,
+    });
+  }
+
+  async #unregister(): Promise<void> {
+    const id = this.#id;
+    await this.#context.cluster.admin
+      .unregisterBroker(id)
+      .catch(unless("BROKER_ID_NOT_REGISTERED"));
+    await waitForSnapshot(this.#context, (snapshot) =>
+      brokerOf(snapshot, id) === undefined ? undefined : `Broker ${id} has registered again`,
+    );
+    this.#result.isUnregistered = true;
+    this.#step(`Unregistered broker ${id}`);
+  }
+
+  /** A stale registration limits feature upgrades. Removing it needs metadata.version 4.4-IV2. */
+  async #unregisterController(): Promise<void> {
+    const { cluster } = this.#context;
+    const unregister = async (): Promise<void> => {
+      const response = await cluster.ask("any", UnregisterController, { controllerId: this.#id });
+      throwIfRefused(response.errorCode, response.errorMessage);
+      this.#step(`Unregistered controller ${this.#id}`);
+    };
+    // A static voter is rejected with INVALID_REQUEST.
+    await cluster
+      .persist(unregister)
+      .catch(unless("CONTROLLER_ID_NOT_REGISTERED", "UNSUPPORTED_VERSION", "INVALID_REQUEST"));
+  }
+
+  #step(message: string): void {
+    this.#context.report({ type: "step", message });
+  }
+}
+
+/** Ignores errors, such as the one that a retry gets if the first attempt has succeeded. */
+function unless(...names: BrokerRefused["error"][]): (error: unknown) => void {
+  return (error) => {
+    if (!(error instanceof BrokerRefused && names.includes(error.error))) throw error;
+  };
+}

@@ -1,0 +1,145 @@
+// Plans the removal of a node, running or dead: its replicas, its vote and its registration.
+
+import type { PartitionMove } from "@odradek/metadata/balancing/types";
+import { planDrain } from "../balance/plan.ts";
+import { healthyVoters, majorityOf, NO_ACTIVE_CONTROLLER } from "../health/can_stop.ts";
+import type { OperationPlan } from "../operation.ts";
+import {
+  brokerOf,
+  type ClusterSnapshot,
+  partitionName,
+  type PartitionSnapshot,
+  voterOf,
+} from "../snapshot/snapshot.ts";
+import { counted, nodeNames, sizeText } from "../texts.ts";
+
+export interface DecommissionRequest {
+  readonly id: number;
+  /** Accepts fewer racks, a static voter that keeps its vote, and replicas of hidden topics. */
+  readonly force?: boolean | undefined;
+}
+
+export interface DecommissionPlan extends OperationPlan {
+  readonly id: number;
+  /** The moves that have not started yet. */
+  readonly moves: readonly PartitionMove[];
+  readonly bytesToCopy: number;
+}
+
+type Checks = Pick<OperationPlan, "warnings" | "obstacles"> & {
+  /** Obstacles that `force` turns into warnings. */
+  readonly risks: readonly string[];
+};
+
+/** The partitions that have a replica on a broker. */
+export function hostedBy({ partitions }: ClusterSnapshot, id: number): PartitionSnapshot[] {
+  return partitions.filter(({ replicas }) => replicas.includes(id));
+}
+
+export function planDecommission(
+  snapshot: ClusterSnapshot,
+  { id, force = false }: DecommissionRequest,
+): DecommissionPlan {
+  const nothing = { id, moves: [], bytesToCopy: 0, steps: [], warnings: [], obstacles: [] };
+  if (snapshot.quorum === null) return { ...nothing, obstacles: [NO_ACTIVE_CONTROLLER] };
+  const [broker, hosted] = [brokerOf(snapshot, id), hostedBy(snapshot, id)];
+  const isVoter = voterOf(snapshot, id) !== undefined;
+  if (broker === undefined && !isVoter && hosted.length === 0) {
+    return { ...nothing, warnings: [`Node ${id} is not a broker or voter, and has no replicas`] };
+  }
+  const { moves, unplaceable } = planDrain(snapshot, id);
+  const bytesToCopy = moves.reduce((sum, { bytes }) => sum + bytes, 0);
+  const inFlight = hosted.filter(({ removing }) => removing.includes(id));
+  const steps = [
+    broker?.state === "live" && !broker.isCordoned && `Cordon broker ${id}`,
+    inFlight.length > 0 && `Finish reassigning ${partitionsText(inFlight)}`,
+    moves.length > 0 && `Reassign ${partitionsText(moves)}, copying ${sizeText(bytesToCopy)}`,
+    isVoter && snapshot.quorum.isDynamic && `Remove node ${id} from the voters`,
+    broker !== undefined && broker.state !== "fenced" && `Wait until node ${id} is stopped`,
+    broker !== undefined && `Unregister broker ${id}`,
+  ].filter((step) => step !== false);
+  const checks = [
+    checkPlacement(snapshot, id, unplaceable),
+    checkHiddenTopics(snapshot, id),
+    checkRacks(snapshot, moves),
+    checkVote(snapshot, id),
+  ];
+  const risks = checks.flatMap((one) => one.risks);
+  const warnings = [...checks.flatMap((one) => one.warnings), ...(force ? risks : [])];
+  const obstacles = [
+    ...checks.flatMap((one) => one.obstacles),
+    ...(force ? [] : risks.map((risk) => `${risk}. Use --force to accept this`)),
+  ];
+  return { id, moves, bytesToCopy, steps, warnings, obstacles };
+}
+
+function partitionsText(partitions: readonly { topic: string; partition: number }[]): string {
+  return counted("partition", partitions.map(partitionName));
+}
+
+function checkPlacement(
+  snapshot: ClusterSnapshot,
+  id: number,
+  unplaceable: ReturnType<typeof planDrain>["unplaceable"],
+): Checks {
+  const offline = hostedBy(snapshot, id).filter(({ leader }) => leader === null);
+  const offlineNames = new Set(offline.map(partitionName));
+  const others = unplaceable.filter((one) => !offlineNames.has(partitionName(one)));
+  const obstacles = [...Map.groupBy(others, ({ reason }) => reason)].map(
+    ([reason, some]) => `Cannot reassign ${partitionsText(some)}: ${reason}`,
+  );
+  if (offline.length > 0) {
+    obstacles.push(
+      `There is no leader to copy ${partitionsText(offline)} from. Start a broker that has the ` +
+        "records. If they are lost, run an unclean odradek leader-election where another " +
+        "replica exists, or delete the topic",
+    );
+  }
+  return { warnings: [], obstacles, risks: [] };
+}
+
+/** Metadata omits the topics that the user may not describe, but DescribeLogDirs lists them. */
+function checkHiddenTopics(snapshot: ClusterSnapshot, id: number): Checks {
+  const visible = new Set(snapshot.partitions.map(({ topic }) => topic));
+  const stored = brokerOf(snapshot, id)?.logDirs.flatMap(({ replicas }) => replicas) ?? [];
+  const hidden = stored.filter(({ topic }) => !visible.has(topic));
+  const risk =
+    `Broker ${id} stores ${partitionsText(hidden)} that would not move: their topics are being ` +
+    "deleted, or you lack the Describe permission on them";
+  return { warnings: [], obstacles: [], risks: hidden.length > 0 ? [risk] : [] };
+}
+
+function checkRacks({ brokers }: ClusterSnapshot, moves: readonly PartitionMove[]): Checks {
+  const racks = new Map(brokers.map(({ id, rack }) => [id, rack]));
+  const spread = (ids: readonly number[]): number =>
+    new Set(ids.flatMap((id) => racks.get(id) ?? [])).size;
+  const narrower = moves.filter(({ from, to }) => spread(to) < spread(from));
+  const risks = narrower.length > 0 ? [`${partitionsText(narrower)} would span fewer racks`] : [];
+  return { warnings: [], obstacles: [], risks };
+}
+
+function checkVote(snapshot: ClusterSnapshot, id: number): Checks {
+  const none = { warnings: [], obstacles: [], risks: [] };
+  const { quorum } = snapshot;
+  if (quorum === null || voterOf(snapshot, id) === undefined) return none;
+  const others = quorum.voters.map((voter) => voter.id).filter((other) => other !== id);
+  if (others.length === 0) {
+    return { ...none, obstacles: [`Node ${id} is the only voter: add another controller first`] };
+  }
+  const healthy = healthyVoters(snapshot).filter((other) => other !== id);
+  const needed = majorityOf(quorum.isDynamic ? others.length : quorum.voters.length);
+  if (healthy.length < needed) {
+    const behind = others.filter((other) => !healthy.includes(other));
+    const cause = behind.length > 0 ? `; down or lagging: ${nodeNames(behind)}` : "";
+    const count = `${healthy.length} other voters are healthy (minimum: ${needed})`;
+    return { ...none, obstacles: [`The controller quorum would be lost: ${count}${cause}`] };
+  }
+  const warnings =
+    healthy.length === needed
+      ? [`Afterwards the quorum needs all of ${nodeNames(healthy)}: it tolerates no failure`]
+      : [];
+  const risk =
+    `Node ${id} stays a voter, since the quorum is static: it counts as a failed controller ` +
+    "until controller.quorum.voters is changed on all nodes";
+  return { ...none, warnings, risks: quorum.isDynamic ? [] : [risk] };
+}

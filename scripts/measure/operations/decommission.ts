@@ -1,0 +1,6 @@
+// decommission [--partitions N] [--megabytes N] [--throttle RATE] [--rate N] [--seconds N]:
+// removes one of four nodes under load, with an interruption half way. Exits with 1 if a record is
+// lost or duplicated, or if the producer's p99 is more than three times what it was before.
+void import("../../launch/run.mjs").then(({ run }) =>
+  run("test/integration/operations/decommission_run.ts"),
+);
