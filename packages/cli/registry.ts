@@ -112,6 +112,16 @@ export const COMMANDS: readonly CommandEntry[] = [
     load: async () => (await import("./commands/acls.ts")).acls,
   },
   {
+    name: "apply",
+    summary: "make topics, configs, users, ACLs and quotas match YAML files",
+    load: async () => (await import("./commands/apply.ts")).apply,
+  },
+  {
+    name: "export",
+    summary: "print topics, configs, users, ACLs and quotas as YAML",
+    load: async () => (await import("./commands/export.ts")).exportCommand,
+  },
+  {
     name: "delegation-tokens",
     summary: "create, renew, expire and describe delegation tokens",
     tools: ["kafka-delegation-tokens"],

@@ -61,7 +61,7 @@ const LIBRARIES: Readonly<Record<string, readonly RegExp[]>> = {
   "uvu/assert": [/^packages\/[a-z]+\/testing\//],
   "commander": [/^packages\/cli\//],
   "@zip.js/zip.js/index-native.js": [/^packages\/cli\/report\/(archive|content)\.ts$/],
-  "yaml": [/^packages\/cli\/report\/redaction\//],
+  "yaml": [/^packages\/cli\/report\/redaction\//, /^packages\/operations\/apply\//],
   "asn1js": [/^packages\/cli\/certificates\/issue\.ts$/],
   "pkijs": [/^packages\/cli\/certificates\/issue\.ts$/],
 };

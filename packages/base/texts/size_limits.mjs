@@ -9,6 +9,9 @@ export const CONFIG_FILE_BYTES_MAX = 4 * MIB;
 /** JSON and CSV files that list partitions: enough for an indented plan of 250,000. */
 export const PARTITION_FILE_BYTES_MAX = 64 * MIB;
 
+/** A file of `odradek apply`: enough for an export of 100,000 topics. */
+export const MANIFEST_BYTES_MAX = 16 * MIB;
+
 /** Keys whose values a node sends when it registers. */
 export const SENT_KEYS = new Set([
   "broker.rack",

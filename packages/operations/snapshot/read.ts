@@ -112,9 +112,10 @@ async function readBroker(
 export async function ifResponding<T>(
   { clock }: Cluster,
   call: Promise<T>,
+  timeoutMs = RESPONSE_TIMEOUT_MS,
 ): Promise<T | undefined> {
   const { promise: timeout, reject } = Promise.withResolvers<never>();
-  const timer = clock.schedule(RESPONSE_TIMEOUT_MS, () => reject(new Fault("network", "Timeout")));
+  const timer = clock.schedule(timeoutMs, () => reject(new Fault("network", "Timeout")));
   try {
     return await Promise.race([call, timeout]).catch(unlessRetriable);
   } finally {

@@ -59,6 +59,8 @@ export type AclResourceType = keyof typeof RESOURCE_TYPES;
 export type AclOperation = keyof typeof OPERATIONS;
 export type AclPermission = keyof typeof PERMISSIONS;
 
+export const ACL_OPERATION_NAMES = Object.keys(OPERATIONS) as readonly AclOperation[];
+
 /** An ACL: allows or denies a principal an operation on resources. */
 export interface Acl {
   readonly resourceType: AclResourceType;

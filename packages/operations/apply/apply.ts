@@ -1,0 +1,164 @@
+// Plans and executes `apply`: makes a cluster match a manifest.
+
+import { unlessAborted } from "@odradek/base";
+import type { Cluster } from "@odradek/client";
+import {
+  type OperationContext,
+  OperationFailed,
+  type OperationPlan,
+  waitUntil,
+} from "../operation.ts";
+import { counted } from "../texts.ts";
+import {
+  type Action,
+  type Change,
+  type DifferenceOptions,
+  differenceOf,
+  type FieldChange,
+} from "./difference.ts";
+import { checkPassword } from "./passwords.ts";
+import { readState } from "./read_state.ts";
+import { type Rejection, sendRequests } from "./requests.ts";
+import type { ClusterState, Manifest } from "./state.ts";
+
+export type ApplyOptions = Omit<DifferenceOptions, "changedPasswords">;
+
+export interface ApplyPlan extends OperationPlan {
+  readonly changes: readonly Change[];
+  /** The deletions that only `prune` performs. */
+  readonly kept: readonly Change[];
+}
+
+/** The requests contain passwords, so they are not part of the plan. */
+export interface PreparedApply {
+  readonly plan: ApplyPlan;
+  execute(context: OperationContext): Promise<void>;
+}
+
+/** The time that a broker gets to learn of the changes from the controller. */
+const VISIBLE_TIMEOUT_MS = 30_000;
+
+/** Changes nothing. Brokers validate new topics and configs, so that most errors are obstacles. */
+export async function prepareApply(
+  { cluster, signal }: OperationContext,
+  manifest: Manifest,
+  options: ApplyOptions,
+): Promise<PreparedApply> {
+  const selection = {
+    sections: manifest.sections,
+    declared: manifest.resources,
+  };
+  const state = await unlessAborted(readState(cluster, selection), signal);
+  const { changed, unknown } = await unlessAborted(
+    comparePasswords(cluster, state, options),
+    signal,
+  );
+  const difference = differenceOf(manifest, state, { ...options, changedPasswords: changed });
+  const { actions, kept } = difference;
+  const rejections = await sendRequests(cluster, actions, { validateOnly: true, signal });
+  const changes = actions.map(({ change }) => change);
+  const plan: ApplyPlan = {
+    steps: changes.map(changeText),
+    warnings: [...manifest.warnings, ...keptWarnings(kept), ...passwordWarnings(unknown)],
+    obstacles: [...difference.obstacles, ...rejections.map(rejectionText)],
+    changes,
+    kept,
+  };
+  const remaining = async (): Promise<Action[]> => {
+    const settled = { ...options, changedPasswords: new Set<string>(), rewritesSecrets: false };
+    return differenceOf(manifest, await readState(cluster, selection), settled).actions;
+  };
+  return { plan, execute: (context) => execute(context, actions, remaining) };
+}
+
+async function execute(
+  context: OperationContext,
+  actions: readonly Action[],
+  remaining: () => Promise<Action[]>,
+): Promise<void> {
+  const { cluster, signal } = context;
+  const rejections = await sendRequests(cluster, actions, { validateOnly: false, signal });
+  for (const one of rejections) context.report({ type: "warning", message: rejectionText(one) });
+  if (rejections.length > 0) {
+    const names = rejections.map(({ action }) => subjectOf(action.change));
+    const what = `The cluster rejected ${counted("change", names)}`;
+    throw new OperationFailed(
+      `${what}. Others may have been made; apply again to see what is left`,
+    );
+  }
+  let left: string[] = [];
+  const isVisible = async (): Promise<true | undefined> => {
+    left = (await remaining()).map(({ change }) => subjectOf(change));
+    return left.length === 0 || undefined;
+  };
+  try {
+    await waitUntil(context, isVisible, {
+      timeoutMs: VISIBLE_TIMEOUT_MS,
+      everyMs: 50,
+      timeoutMessage: () => `it still differs in ${counted("resource", left)}`,
+    });
+  } catch (error) {
+    if (signal.aborted || !(error instanceof Error)) throw error;
+    // The changes may have taken away the caller's own permissions.
+    const message = `The cluster accepted all changes, but they cannot be verified: ${error.message}`;
+    context.report({ type: "warning", message });
+  }
+}
+
+async function comparePasswords(
+  cluster: Cluster,
+  { users }: ClusterState,
+  { passwords, rewritesSecrets }: ApplyOptions,
+): Promise<{ changed: Set<string>; unknown: string[] }> {
+  const changed = new Set<string>();
+  const unknown: string[] = [];
+  for (const { name: user, credentials } of users) {
+    const password = passwords.get(user);
+    if (password === undefined) continue;
+    const check = { user, password, mechanisms: [...credentials.keys()] };
+    const result = rewritesSecrets ? "different" : await checkPassword(cluster, check);
+    if (result === "different") changed.add(user);
+    else if (result === "unknown") unknown.push(user);
+  }
+  return { changed, unknown };
+}
+
+function passwordWarnings(users: readonly string[]): string[] {
+  if (users.length === 0) return [];
+  const what = `the passwords of ${counted("user", users)} were not compared`;
+  return [`${what}, since this listener lacks their mechanisms; --rewrite-secrets sets them`];
+}
+
+function keptWarnings(kept: readonly Change[]): string[] {
+  if (kept.length === 0) return [];
+  const names = kept.map((change) =>
+    change.action === "delete"
+      ? subjectOf(change)
+      : `${change.fields.map(({ name }) => name).join(" and ")} of ${subjectOf(change)}`,
+  );
+  return [`--prune would delete ${counted("undeclared item", names)}`];
+}
+
+/** Names the line of the config key that the broker's message mentions, if there is one. */
+function rejectionText({ action: { change, declared }, error }: Rejection): string {
+  const words = new Set(error.message.match(/[\w-]+(\.[\w-]+)*/g));
+  const [, keyOrigin] = [...(declared?.keyOrigins ?? [])].find(([key]) => words.has(key)) ?? [];
+  const origin = keyOrigin ?? declared?.origin;
+  const text = `cannot ${change.action} ${subjectOf(change)}: ${error.message}`;
+  return origin === undefined ? text : `${origin}: ${text}`;
+}
+
+function subjectOf({ kind, name }: Change): string {
+  return `${kind === "acl" ? "ACL" : kind} ${name}`;
+}
+
+const VERBS = { create: "Create", alter: "Alter", delete: "Delete" } as const;
+
+function changeText(change: Change): string {
+  const { action, kind, fields } = change;
+  const text = `${VERBS[action]} ${subjectOf(change)}`;
+  if (action === "delete" && kind === "topic") return `${text}, with all its records`;
+  const fieldText = ({ name, from, to }: FieldChange): string =>
+    action === "create" ? `${name}=${to}` : `${name} ${from ?? "(unset)"} -> ${to ?? "(unset)"}`;
+  return fields.length === 0 ? text : `${text}: ${fields.map(fieldText).join(", ")}`;
+}

@@ -1,0 +1,54 @@
+// Reads the files of one `apply` into a manifest.
+
+import { Fault } from "@odradek/base";
+import { type Declared, type Manifest, quotaLabel, resourceLabel } from "../state.ts";
+import { readNative } from "./native.ts";
+import { readStrimzi } from "./strimzi.ts";
+import { invalidAt, parseYaml, type YamlValue } from "./yaml_value.ts";
+
+export interface ManifestFile {
+  readonly path: string;
+  readonly text: string;
+}
+
+/** Throws Fault "configuration" for the first error, with its file and line. */
+export function parseManifest(files: readonly ManifestFile[]): Manifest {
+  const manifest: Manifest = {
+    sections: new Set(),
+    resources: [],
+    users: [],
+    acls: [],
+    quotas: [],
+    unmanagedTopics: new Set(),
+    warnings: [],
+  };
+  const kubernetes: YamlValue[] = [];
+  for (const { path, text } of files) {
+    const documents = parseYaml(text, path);
+    // An empty file is usually the result of a failed command, and --prune must not act on it.
+    if (documents.length === 0)
+      throw new Fault("configuration", `Cannot use "${path}": it is empty`);
+    for (const document of documents) {
+      const keys = document.mapping();
+      if (keys.has("kind") || keys.has("apiVersion")) kubernetes.push(document);
+      else readNative(document, path, manifest);
+    }
+  }
+  readStrimzi(kubernetes, manifest);
+  checkUnique(manifest.resources, resourceLabel);
+  checkUnique(manifest.users, ({ name }) => `user ${name}`);
+  checkUnique(manifest.quotas, (quota) => `quota ${quotaLabel(quota)}`);
+  return manifest;
+}
+
+function checkUnique<T>(entries: readonly Declared<T>[], labelOf: (entry: T) => string): void {
+  const origins = new Map<string, string>();
+  for (const entry of entries) {
+    const label = labelOf(entry);
+    const first = origins.get(label);
+    if (first !== undefined) {
+      throw invalidAt(entry.origin, `${label} is already declared in ${first}`);
+    }
+    origins.set(label, entry.origin);
+  }
+}

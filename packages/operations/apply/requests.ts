@@ -1,0 +1,142 @@
+// Sends the requests of a list of actions, in an order in which none can block a later one.
+
+import {
+  type Admin,
+  BrokerRefused,
+  type Cluster,
+  type NewTopic,
+  type Outcome,
+} from "@odradek/client";
+import { randomSalt, saltedPassword } from "@odradek/network/security/sasl/scram";
+import type { Action, NewCredential, Requests } from "./difference.ts";
+
+export interface Rejection {
+  readonly action: Action;
+  readonly error: BrokerRefused;
+}
+
+export interface SendOptions {
+  /** Sends only the requests that brokers can validate without performing them. */
+  readonly validateOnly: boolean;
+  readonly signal?: AbortSignal | undefined;
+}
+
+type Send<T> = (items: readonly T[]) => Promise<ReadonlyMap<T, Outcome<unknown>>>;
+
+/** Controllers reject a request that needs more than 10,000 metadata records. */
+const RECORDS_PER_REQUEST = 5000;
+/** The weight of a topic or config change, which limits a request to 100 of them. */
+const RESOURCE_RECORDS = 50;
+
+/**
+ * Returns the actions that were rejected. After a rejection no request of a later kind is
+ * performed, so no topic, user or ACL is deleted unless everything else has succeeded.
+ */
+export async function sendRequests(
+  cluster: Cluster,
+  actions: readonly Action[],
+  { validateOnly, signal }: SendOptions,
+): Promise<Rejection[]> {
+  const { admin } = cluster;
+  const rejections: Rejection[] = [];
+  const run = async <K extends keyof Requests>(
+    kind: K,
+    send: Send<Requests[K]>,
+    recordsOf: (item: Requests[K]) => number = () => RESOURCE_RECORDS,
+  ): Promise<void> => {
+    // A request may name a resource only once, so its keys are set and unset in separate ones.
+    for (const isDeclared of [true, false]) {
+      if (rejections.length > 0 && !validateOnly) return;
+      const some = actions.filter(({ declared }) => (declared !== undefined) === isDeclared);
+      const owners = new Map(some.flatMap((one) => ownedBy(one, kind)));
+      for (const batch of batchesOf([...owners.keys()], recordsOf)) {
+        signal?.throwIfAborted();
+        for (const [item, error] of await send(batch)) {
+          const action = owners.get(item) as Action;
+          if (error instanceof BrokerRefused) rejections.push({ action, error });
+        }
+      }
+    }
+  };
+  await run("createTopic", (items) => admin.createTopics(items, { validateOnly }), topicRecords);
+  await run(
+    "addPartitions",
+    (items) => admin.createPartitions(items, { validateOnly }),
+    topicRecords,
+  );
+  await run("alterConfig", (items) => admin.alterConfigs(items, { validateOnly }));
+  if (validateOnly) return rejections;
+  await run("alterQuota", (items) => admin.alterQuotas(items));
+  await run(
+    "setCredential",
+    oneByOne((credential) => setCredential(cluster, credential)),
+  );
+  // New ACLs and deletions come last, since they can take away the caller's own access.
+  await run(
+    "createAcl",
+    (items) => admin.createAcls(items),
+    () => 1,
+  );
+  await run("deleteTopic", (items) => admin.deleteTopics(items));
+  await run(
+    "deleteCredential",
+    oneByOne((credential) => deleteCredential(admin, credential)),
+  );
+  await run(
+    "deleteAcl",
+    (items) => admin.deleteAcls(items),
+    () => 1,
+  );
+  return rejections;
+}
+
+function ownedBy<K extends keyof Requests>(action: Action, kind: K): [Requests[K], Action][] {
+  const items: readonly Requests[K][] = action.requests[kind] ?? [];
+  return items.map((item) => [item, action]);
+}
+
+function topicRecords({ partitions = 1 }: Pick<NewTopic, "partitions">): number {
+  return RESOURCE_RECORDS + partitions;
+}
+
+function batchesOf<T>(items: readonly T[], recordsOf: (item: T) => number): T[][] {
+  const batches: T[][] = [];
+  let records = Number.POSITIVE_INFINITY;
+  for (const item of items) {
+    records += recordsOf(item);
+    if (records > RECORDS_PER_REQUEST) {
+      batches.push([]);
+      records = recordsOf(item);
+    }
+    batches.at(-1)?.push(item);
+  }
+  return batches;
+}
+
+/** AlterUserScramCredentials accepts one credential of a user in each request. */
+function oneByOne<T>(send: (item: T) => Promise<void>): Send<T> {
+  return async (items) => {
+    const outcomes = new Map<T, Outcome<unknown>>();
+    for (const item of items) {
+      await send(item).catch((error: unknown) => {
+        if (!(error instanceof BrokerRefused)) throw error;
+        outcomes.set(item, error);
+      });
+    }
+    return outcomes;
+  };
+}
+
+function setCredential({ admin, random }: Cluster, credential: NewCredential): Promise<void> {
+  const { user, mechanism, iterations, password } = credential;
+  const salting = { salt: randomSalt(random), iterations };
+  const salted = saltedPassword(mechanism, password, salting);
+  return admin.alterScramUser({ user, set: [{ mechanism, ...salting, saltedPassword: salted }] });
+}
+
+function deleteCredential(
+  admin: Admin,
+  { user, mechanism }: Requests["deleteCredential"],
+): Promise<void> {
+  return admin.alterScramUser({ user, unset: [mechanism] });
+}

@@ -1,0 +1,236 @@
+// odradek apply and odradek export, against embedded brokers with an authorizer.
+
+import { mkdir, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { inTemporaryDirectory } from "@odradek/log/testing/temporary";
+import { startBroker, type TestBroker } from "@odradek/testing";
+import { suite } from "uvu";
+import * as assert from "uvu/assert";
+import { textOf } from "../commands.ts";
+
+const test = suite("odradek apply and export");
+
+const CLUSTER = `
+topics:
+  - name: orders
+    partitions: 3
+    replicationFactor: 1
+    config:
+      cleanup.policy: compact, delete
+      min.cleanable.dirty.ratio: 0.10
+      retention.bytes: 9223372036854775807
+      preallocate: FALSE
+  - name: "007"
+  - name: Billing_Events
+---
+brokers:
+  - {id: default, config: {log.retention.ms: 3600000}}
+  - {id: 1, config: {log.cleaner.backoff.ms: 20000}}
+groups:
+  - {name: billing, config: {consumer.session.timeout.ms: 50000}}
+clientMetrics:
+  - {name: all, config: {interval.ms: 30000}}
+users:
+  - {name: alice, passwordFile: passwords/alice}
+  - name: bob
+    mechanisms: [SCRAM-SHA-256, SCRAM-SHA-512]
+    iterations: {SCRAM-SHA-256: 8192}
+    passwordFile: passwords/bob
+acls:
+  - {principal: "User:alice", topic: orders, operations: [Read, describe-configs]}
+  - {principal: "User:CN=carol", group: bill, pattern: prefixed, operations: Read}
+  - {principal: "User:bob", cluster: true, operations: Alter, permission: deny, host: 10.0.0.1}
+  - {principal: "User:*", topic: "*", operations: Describe}
+quotas:
+  - {user: alice, limits: {producer_byte_rate: 1048576, request_percentage: 12.5}}
+  - {user: <default>, clientId: "no", limits: {consumer_byte_rate: 2000000}}
+  - {ip: 10.0.0.2, limits: {connection_creation_rate: 50}}
+`;
+
+const NOTHING = "Nothing to do.\n";
+
+class Bench {
+  readonly broker: TestBroker;
+  readonly folder: string;
+
+  constructor(broker: TestBroker, folder: string) {
+    this.broker = broker;
+    this.folder = folder;
+  }
+
+  /** Runs a command as the superuser. Paths in its output are relative to the folder. */
+  async run(...args: string[]): Promise<string> {
+    const client = ["--command-config", join(this.folder, "client.properties")];
+    const text = await textOf(...args, ...client, "--bootstrap-server", this.broker.address);
+    return text.replaceAll(`${this.folder}/`, "");
+  }
+
+  async apply(content: string | Uint8Array, ...flags: string[]): Promise<string> {
+    await writeFile(join(this.folder, "a.yaml"), content);
+    return await this.run("apply", "-f", join(this.folder, "a.yaml"), ...flags);
+  }
+
+  async execute(content: string | Uint8Array, ...flags: string[]): Promise<void> {
+    const text = await this.apply(content, ...flags, "--execute");
+    assert.match(text, /Done\.\n(Warning: --prune.*\n)?$/, text);
+  }
+
+  async canAuthenticate(username: string, password: string): Promise<boolean> {
+    await using kafka = this.broker.connect({
+      sasl: { mechanism: "SCRAM-SHA-512", username, password },
+    });
+    return await kafka.admin.listTopics().then(Boolean, () => false);
+  }
+}
+
+function withBench<T>(body: (bench: Bench) => Promise<T>): Promise<T> {
+  return inTemporaryDirectory(async (folder) => {
+    await using broker = await startBroker({
+      sasl: { users: { admin: "admin-secret" } },
+      config: {
+        "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+        "super.users": "User:ANONYMOUS;User:admin",
+      },
+    });
+    const module = "org.apache.kafka.common.security.scram.ScramLoginModule";
+    const properties = [
+      "security.protocol=SASL_PLAINTEXT",
+      "sasl.mechanism=SCRAM-SHA-512",
+      `sasl.jaas.config=${module} required username="admin" password="admin-secret";`,
+    ];
+    await writeFile(join(folder, "client.properties"), properties.join("\n"));
+    await mkdir(join(folder, "passwords"));
+    await writeFile(join(folder, "passwords/alice"), "alice-secret\r\n");
+    await writeFile(join(folder, "passwords/bob"), "bob-secret");
+    return await body(new Bench(broker, folder));
+  });
+}
+
+test("apply acts only with --execute, and a second run finds no difference", () =>
+  withBench(async (bench) => {
+    const before = await bench.run("export");
+    const plan = await bench.apply(CLUSTER, "--check");
+    assert.match(plan, "1. Create topic orders: partitions=3, replicationFactor=1, cleanup", plan);
+    assert.match(plan, "Create ACL deny User:bob Alter on the cluster from 10.0.0.1\n");
+    assert.match(plan, /exit 2\n$/);
+    assert.not.match(await bench.apply(CLUSTER, "--json"), "-secret");
+    assert.is(await bench.run("export"), before);
+    const windows = `\uFEFF${CLUSTER.replaceAll("\n", "\r\n")}`;
+    await bench.execute(windows);
+    assert.ok(await bench.canAuthenticate("alice", "alice-secret"));
+    const again = `${NOTHING}Warning: --prune would delete 1 undeclared item (user admin)\n`;
+    for (const content of [CLUSTER, windows, Buffer.from(windows, "utf16le")]) {
+      assert.is(await bench.apply(content, "--check"), again);
+    }
+  }));
+
+test("export and apply reproduce a cluster", () =>
+  withBench(async (source) => {
+    await source.execute(CLUSTER);
+    const exported = await source.run("export");
+    assert.match(exported, '  - name: "007"\n    partitions: 1\n    replicationFactor: 1\n');
+    assert.is(await source.apply(exported, "--prune"), NOTHING);
+    assert.is(await source.apply(await source.run("export", "--json"), "--prune"), NOTHING);
+    await withBench(async (target) => {
+      const blocked = await target.apply(exported, "--execute");
+      assert.match(blocked, /"a.yaml", line \d+: user alice needs a password.*Nothing was ch/s);
+      await target.execute(exported, "--password-dir", join(target.folder, "passwords"));
+      assert.is(await target.run("export"), exported);
+      assert.match(await target.apply(CLUSTER), NOTHING);
+    });
+  }));
+
+test("a Strimzi export reproduces what its resources can express, and warns of the rest", () =>
+  withBench(async (source) => {
+    await source.execute(CLUSTER);
+    const [exported = "", warning] = (await source.run("export", "--strimzi", "c")).split(
+      "Warning",
+    );
+    assert.match(warning ?? "", /5 settings \(SCRAM-SHA-256 of admin, .*ACLs of User:\* on \*/);
+    assert.match(exported, /name: billing-events-\w{8}\n.*topicName: Billing_Events/s);
+    await withBench(async (target) => {
+      await target.execute(exported, "--password-dir", join(target.folder, "passwords"));
+      assert.match(await target.run("export", "--strimzi", "c"), exported);
+      const topics = ["export", "--only", "topics"];
+      assert.is(await target.run(...topics), await source.run(...topics));
+    });
+  }));
+
+test("a changed password is detected and written", () =>
+  withBench(async (bench) => {
+    const user = (password: string): string => `users: [{name: alice, password: ${password}}]`;
+    await bench.execute(user("first"));
+    assert.match(await bench.apply(user("first")), NOTHING);
+    assert.match(await bench.apply(user("first"), "--rewrite-secrets"), "Alter user alice");
+    assert.match(
+      await bench.apply(user("next")),
+      "Alter user alice: password [hidden] -> [hidden]",
+    );
+    await bench.execute(user("next"));
+    assert.ok(await bench.canAuthenticate("alice", "next"));
+    assert.match(await bench.apply(user(`"\${PASSWORD}"`)), /line 1: .* contains a placeholder/);
+  }));
+
+test("only --prune deletes, within the sections of the files and its prefix", () =>
+  withBench(async (bench) => {
+    await bench.execute(CLUSTER);
+    const throttle = "leader.replication.throttled.replicas";
+    await bench.run("configs", "--alter", "--topic", "orders", "--add-config", `${throttle}=*`);
+    const others = ["export", "--only", "brokers,groups,users,acls,quotas"];
+    const before = await bench.run(...others);
+    const topics = "topics: [{name: orders, partitions: 4, config: {preallocate: true}}]";
+    await bench.execute(topics);
+    assert.match(await bench.run("export"), /"007".*Billing_Events.*partitions: 4.*retention/s);
+    assert.match(await bench.apply(topics, "--prune", ""), /prefix of --prune is empty.*exit 1/s);
+    await bench.execute(topics, "--prune", "Billing");
+    assert.is(await bench.run("topics", "--list"), "007\norders\n");
+    await bench.execute(topics, "--prune");
+    const left = { name: "orders", partitions: 4, replicationFactor: 1 };
+    assert.equal(JSON.parse(await bench.run("export", "--only", "topics", "--json")), {
+      topics: [{ ...left, config: { preallocate: true } }],
+    });
+    assert.match(await bench.run("topics", "--describe", "--topic", "orders"), throttle);
+    assert.is(await bench.run(...others), before);
+    const empty = { groups: [], clientMetrics: [], acls: [], quotas: [] };
+    await bench.execute(JSON.stringify({ ...empty, users: [{ name: "admin" }] }), "--prune");
+    const only = "groups,clientMetrics,users,acls,quotas";
+    assert.equal(JSON.parse(await bench.run("export", "--only", only, "--json")), {
+      ...empty,
+      users: [{ name: "admin", mechanisms: ["SCRAM-SHA-512"], iterations: 4096 }],
+    });
+  }));
+
+test("what the cluster would reject is reported with its line, and nothing is changed", () =>
+  withBench(async (bench) => {
+    await bench.execute("topics: [{name: a, partitions: 2}, {name: b}]");
+    const before = await bench.run("export");
+    const lines = [
+      "topics:",
+      "  - {name: a, partitions: 1}",
+      "  - {name: b, replicationFactor: 3}",
+      "  - name: c",
+      "    config:",
+      "      retention.ms: 1000",
+      "      segment.ms: soon",
+      "  - {name: valid}",
+      "brokers: [{id: 9}]",
+    ];
+    const text = await bench.apply(lines.join("\n"), "--execute");
+    assert.match(text, "line 2: topic a has 2 partitions, and their number cannot decrease", text);
+    assert.match(text, "line 3: topic b has replication factor 1, not 3");
+    assert.match(text, /line 7: cannot create topic c: .*segment\.ms/);
+    assert.match(text, "line 9: broker 9 does not exist");
+    assert.match(text, /Nothing was changed\.\nexit 1\n$/);
+    assert.is(await bench.run("export"), before);
+  }));
+
+test("a change that fails prevents deletions", () =>
+  withBench(async (bench) => {
+    await bench.execute("topics: [{name: old}]");
+    const file = "topics: []\nquotas:\n- {user: a, limits: {producer_byte_rate: 1.5}}";
+    const text = await bench.apply(file, "--prune", "--execute");
+    assert.match(text, /line 3: cannot create quota user=a: .*exit 1\n$/s, text);
+    assert.is(await bench.run("topics", "--list"), "old\n");
+  }));
+
+test.run();
