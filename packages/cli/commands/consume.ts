@@ -8,6 +8,7 @@ import { addFormatFlags, formatterOf, printRecord } from "../console/formatters.
 import { untilIdle } from "../console/idle.ts";
 import { readable } from "../console/readable.ts";
 import { recordSource } from "../console/record_source.ts";
+import { filterOf } from "../console/selection.ts";
 import { addConnectionFlags, connection, reach } from "../flags/connection.ts";
 import { integer } from "../flags/values.ts";
 import { ProgressLine } from "../progress.ts";
@@ -20,6 +21,8 @@ export const consume: CliCommand = {
   examples: [
     "odradek consume --topic orders --from-beginning",
     "odradek consume --topic orders --group billing",
+    "odradek consume --topic orders --tail 10",
+    "odradek consume --topic orders --key 7 --since 2h --until now",
     "odradek consume --topic orders --from-beginning --timeout-ms 1000 --json | jq .value",
   ],
   describe(program, terminal) {
@@ -31,6 +34,10 @@ export const consume: CliCommand = {
       .option("--partition <n>", "consume only this partition", integer)
       .option("--offset <offset>", "earliest, latest, or a number (default: latest)")
       .option("--from-beginning", "start at the earliest offset")
+      .option("--tail <n>", "print the last records, and exit", integer)
+      .option("--since <time>", "start at an age or a UTC time: 10m, 2h, 2026-01-31T12:00")
+      .option("--until <time>", "print existing records from before this time, and exit")
+      .option("--key <key>", "print only records with this key")
       .option("--group <name>", "the consumer group to join")
       .option("--max-messages <n>", "exit after this many records", integer)
       .option("--timeout-ms <ms>", "exit if no record arrives for this long", integer)
@@ -43,6 +50,7 @@ export const consume: CliCommand = {
 
 async function run(flags: ConsumeFlags, terminal: Terminal): Promise<void> {
   checkConsumeFlags(flags);
+  const filter = filterOf(flags, Date.now());
   const formatter = await formatterOf(flags);
   const clientId = "console-consumer";
   const { cluster, properties } = await connection({ ...flags }, { terminal, clientId });
@@ -63,11 +71,15 @@ async function run(flags: ConsumeFlags, terminal: Terminal): Promise<void> {
       if (idle.signal.aborted) throw found;
       return;
     }
-    await using source = recordSource(cluster, { flags, readable: found, properties, signal });
-    using silence = new Silence(terminal, () => awaited(source, flags, count > 0));
-    for await (const record of limited(source.records, flags.maxMessages)) {
+    const onRead = (): void => {
       idle.postpone();
       silence.break();
+    };
+    const options = { flags, filter, readable: found, properties, signal, onRead };
+    await using source = recordSource(cluster, options);
+    using silence = new Silence(terminal, () => awaited(source, flags, count > 0));
+    for await (const record of limited(source.records, flags.maxMessages)) {
+      onRead();
       printRecord(record, { formatter, isLenient: flags.skipMessageOnError === true, terminal });
       count++;
       progress?.reach(count);

@@ -12,10 +12,12 @@ export function awaited(
   if (group !== undefined) return groupAwaited(group);
   // It says itself when it has waited long enough.
   if (timeoutMs !== undefined) return undefined;
+  // These read only existing records.
+  if (flags.tail !== undefined || flags.until !== undefined) return undefined;
   if (hasRead) return "Waiting for more records; exit with Ctrl-C, or use --timeout-ms";
   const what = topic ?? `topics that match "${include}"`;
   const mayBeRead = flags.fromBeginning !== true && flags.offset === undefined &&
-    flags.group === undefined;
+    flags.group === undefined && flags.since === undefined;
   const remedy = mayBeRead ? "; use --from-beginning to read existing records" : "";
   return `Waiting for new records from ${what}${remedy}`;
 }

@@ -11,6 +11,10 @@ export interface ConsumeFlags extends FormatFlags {
   readonly partition?: number;
   readonly offset?: string;
   readonly fromBeginning?: boolean;
+  readonly tail?: number;
+  readonly since?: string;
+  readonly until?: string;
+  readonly key?: string;
   readonly maxMessages?: number;
   readonly timeoutMs?: number;
   readonly isolationLevel: string;

@@ -9,6 +9,7 @@ import type { ConsumeFlags } from "./consume_flags.ts";
 export interface Readable {
   /** The topics have been made since: nobody has missed the first of their records. */
   readonly areNew: boolean;
+  readonly topics: readonly TopicView[];
 }
 
 type Wanted = Pick<ConsumeFlags, "topic" | "include" | "partition">;
@@ -34,7 +35,7 @@ export async function readable(
   try {
     const topics = await cluster.persist(find, { signal, timeoutMs: Number.POSITIVE_INFINITY });
     for (const one of topics) checkPartition(one, partition);
-    return { areNew };
+    return { areNew, topics };
   } catch (error) {
     if (signal.aborted) return failure ?? error as Error;
     throw error;

@@ -12,7 +12,7 @@ import { milliseconds } from "../flags/connection.ts";
 import { topicPattern } from "../flags/topic_pattern.ts";
 import { type ConsumeFlags, positionOf } from "./consume_flags.ts";
 import { protocolSettings } from "./group_protocol.ts";
-import type { Readable } from "./readable.ts";
+import { existingRecords, matchingRecords, type SelectionOptions } from "./selection.ts";
 
 export interface RecordSource extends AsyncDisposable {
   readonly records: AsyncIterable<ConsumerRecord>;
@@ -20,29 +20,25 @@ export interface RecordSource extends AsyncDisposable {
   readonly waitsForGroup: string | undefined;
 }
 
-export interface SourceOptions {
-  readonly flags: ConsumeFlags;
-  readonly readable: Readable;
+export interface SourceOptions extends SelectionOptions {
   /** Client properties. */
   readonly properties: ReadonlyMap<string, string>;
-  /** Ends the records. */
-  readonly signal: AbortSignal;
 }
 
-export function recordSource(
-  cluster: Cluster,
-  { flags, readable: { areNew }, properties, signal }: SourceOptions,
-): RecordSource {
+export function recordSource(cluster: Cluster, options: SourceOptions): RecordSource {
+  const { flags, readable, properties, signal } = options;
+  const { areNew } = readable;
   const position = positionOf(flags);
   const groupId = groupOf(flags, properties);
-  const topic = flags.topic ?? topicPattern(flags.include ?? "");
   if (groupId === undefined) {
-    const { partition } = flags;
-    const offset = areNew && position.offset === "latest" ? "earliest" : position.offset;
-    const records = new Consumer(cluster)
-      .consume({ topic, partition, ...position, offset, signal });
+    const records = recordsWithoutGroup(cluster, options);
     return { records, waitsForGroup: undefined, [Symbol.asyncDispose]: () => Promise.resolve() };
   }
+  const selecting = (["tail", "since", "until", "key"] as const).find((name) => name in flags);
+  if (selecting !== undefined) {
+    throw new Failure(`--${selecting} cannot be used with a group, which would commit what it skips`);
+  }
+  const topic = flags.topic ?? topicPattern(flags.include ?? "");
   const { isolationLevel } = position;
   const reset = resetOf(flags, properties);
   const consumer = new GroupConsumer(cluster, {
@@ -59,6 +55,25 @@ export function recordSource(
     },
     [Symbol.asyncDispose]: () => consumer.close(),
   };
+}
+
+function recordsWithoutGroup(
+  cluster: Cluster,
+  options: SelectionOptions,
+): AsyncIterable<ConsumerRecord> {
+  const { flags, filter, readable, signal } = options;
+  if (flags.tail !== undefined || flags.until !== undefined) return existingRecords(cluster, options);
+  const { sinceMs, key } = filter;
+  const position = positionOf(flags);
+  const start = readable.areNew && position.offset === "latest" ? "earliest" : position.offset;
+  const records = new Consumer(cluster).consume({
+    topic: flags.topic ?? topicPattern(flags.include ?? ""),
+    partition: flags.partition,
+    ...position,
+    ...(sinceMs === undefined ? { offset: start } : { offset: new Date(sinceMs), reset: "earliest" }),
+    signal,
+  });
+  return sinceMs === undefined && key === undefined ? records : matchingRecords(records, options);
 }
 
 /** The group of the flag or the property, if any. Throws Failure if they differ. */

@@ -24,7 +24,16 @@ interface PartitionEnd extends TopicPartition {
 /** Throws like `Fetcher.next`, and if the end offsets are unavailable for `callTimeoutMs`. */
 export async function* readToEnd(options: ReadToEndOptions): AsyncGenerator<RawRecords, void> {
   const { fetcher, signal } = options;
-  const ends = await unlessAborted(endsOf(options), signal);
+  yield* readUpTo(fetcher, await unlessAborted(endsOf(options), signal), signal);
+}
+
+/** Reads the assigned partitions' batches that begin below these offsets. Throws like `Fetcher.next`. */
+export async function* readUpTo(
+  fetcher: Fetcher,
+  offsets: readonly PartitionEnd[],
+  signal: AbortSignal,
+): AsyncGenerator<RawRecords, void> {
+  const ends = new Map(offsets.map((end) => [keyOf(end), end]));
   const finishIfAt = (end: PartitionEnd, position: number | undefined): void => {
     if (position === undefined || position < end.offset) return;
     fetcher.unassign(end);
@@ -48,14 +57,14 @@ export async function* readToEnd(options: ReadToEndOptions): AsyncGenerator<RawR
   }
 }
 
-function endsOf(options: ReadToEndOptions): Promise<Map<string, PartitionEnd>> {
+function endsOf(options: ReadToEndOptions): Promise<PartitionEnd[]> {
   const { cluster, partitions, isolationLevel, signal } = options;
   const queries = partitions.map((which) => ({ ...which, timestamp: OFFSET_TIMES.latest }));
-  const attempt = async (): Promise<Map<string, PartitionEnd>> => {
-    const ends = new Map<string, PartitionEnd>();
+  const attempt = async (): Promise<PartitionEnd[]> => {
+    const ends: PartitionEnd[] = [];
     for (const [which, found] of await askOffsets(cluster, queries, { isolationLevel })) {
       if (found instanceof Error) throw found;
-      ends.set(keyOf(which), { ...which, offset: found.offset });
+      ends.push({ ...which, offset: found.offset });
     }
     return ends;
   };

@@ -1,0 +1,93 @@
+// The flags by which `consume` selects records: --tail, --since, --until and --key.
+
+import type { Cluster, ConsumerRecord } from "@odradek/client";
+import {
+  lastRecords,
+  matches,
+  type RecordFilter,
+  searchRecords,
+} from "@odradek/operations/records/search";
+import { Failure } from "../failure.ts";
+import { parseDatetime } from "../groups/reset_times.ts";
+import { type ConsumeFlags, positionOf } from "./consume_flags.ts";
+import type { Readable } from "./readable.ts";
+
+const UNIT_MS: Readonly<Record<string, number>> = {
+  s: 1000,
+  m: 60_000,
+  h: 3_600_000,
+  d: 86_400_000,
+};
+
+/** Throws Failure for an invalid time, and for flags that contradict each other. */
+export function filterOf(flags: ConsumeFlags, nowMs: number): RecordFilter {
+  const { tail, since, until, key, offset, fromBeginning } = flags;
+  if (tail !== undefined && tail < 1)
+    throw new Failure(`Invalid --tail ${tail}: expected 1 or more`);
+  const start = tail === undefined ? (since === undefined ? undefined : "--since") : "--tail";
+  if (start !== undefined && (offset !== undefined || fromBeginning === true)) {
+    const other = offset === undefined ? "--from-beginning" : "--offset";
+    throw new Failure(`${start} and ${other} cannot be specified together`);
+  }
+  const sinceMs = since === undefined ? undefined : timeOf("--since", since, nowMs);
+  const untilMs = until === undefined ? undefined : timeOf("--until", until, nowMs);
+  if (sinceMs !== undefined && untilMs !== undefined && sinceMs >= untilMs) {
+    throw new Failure(`--since ${since} is not before --until ${until}`);
+  }
+  return { sinceMs, untilMs, key: key === undefined ? undefined : Buffer.from(key) };
+}
+
+/** Epoch ms. Never negative, since ListOffsets gives negative timestamps other meanings. */
+function timeOf(flag: string, text: string, nowMs: number): number {
+  if (text === "now") return nowMs;
+  const [, count, unit = ""] = /^(\d+)([smhd])$/.exec(text) ?? [];
+  if (count !== undefined) return Math.max(0, nowMs - Number(count) * (UNIT_MS[unit] ?? 0));
+  if (/^\d{12,15}$/.test(text)) return Number(text);
+  try {
+    return Math.max(0, parseDatetime(/^[\d-]{10}$/.test(text) ? `${text}T00:00` : text));
+  } catch (cause) {
+    const forms = "an age such as 30s, 10m, 2h or 7d, a UTC time such as 2026-01-31T12:00, or now";
+    throw new Failure(`Invalid ${flag} "${text}": expected ${forms}`, { cause });
+  }
+}
+
+export interface SelectionOptions {
+  readonly flags: ConsumeFlags;
+  readonly filter: RecordFilter;
+  readonly readable: Readable;
+  /** Ends the records. */
+  readonly signal: AbortSignal;
+  /** Called for each record that is read but perhaps not returned. */
+  readonly onRead: () => void;
+}
+
+/** The records of --tail or --until, which end by themselves. */
+export async function* existingRecords(
+  cluster: Cluster,
+  { flags, filter, readable, signal, onRead }: SelectionOptions,
+): AsyncGenerator<ConsumerRecord> {
+  const { offset, isolationLevel } = positionOf(flags);
+  const partitions = readable.topics.flatMap(({ name: topic, partitions: all }) =>
+    all
+      .filter(({ partition }) => partition === (flags.partition ?? partition))
+      .map(({ partition }) => ({ topic, partition })),
+  );
+  const fromOffset = typeof offset === "number" ? offset : flags.offset === "latest" ? Infinity : 0;
+  const search = { ...filter, partitions, fromOffset, isolationLevel, signal, onRead };
+  try {
+    if (flags.tail === undefined) yield* searchRecords(cluster, search);
+    else yield* await lastRecords(cluster, search, flags.tail);
+  } catch (error) {
+    if (!signal.aborted) throw error;
+  }
+}
+
+export async function* matchingRecords(
+  records: AsyncIterable<ConsumerRecord>,
+  { filter, onRead }: SelectionOptions,
+): AsyncGenerator<ConsumerRecord> {
+  for await (const record of records) {
+    if (matches(record, filter)) yield record;
+    else onRead();
+  }
+}
