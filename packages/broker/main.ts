@@ -142,6 +142,7 @@ function host(data: ReactorThreadOptions): void {
     ...handle,
     figures: (knownMark: number) => reactor.figures(knownMark),
     groupFigures: () => reactor.groupFigures(),
+    ...reactor.probes,
     stop: async () => {
       rest.cancel();
       await handle.stop();

@@ -24,6 +24,9 @@ const ASKING: readonly (readonly string[])[] = [
   ["groups", "--describe", "--group", "g"],
   ["configs", "--describe", "--entity-type", "topics", "--entity-name", "t"],
   ["acls", "--list"],
+  ["apply", "-f", "MANIFEST"],
+  ["export"],
+  ["top"],
   ["delegation-tokens", "--describe"],
   ["log-dirs", "--describe"],
   ["delete-records", "--offset-json-file", "FILE"],
@@ -81,10 +84,13 @@ for (const args of ASKING) {
       const file = join(directory, "offsets.json");
       const partitions = [{ topic: "t", partition: 0, offset: 1 }];
       await writeFile(file, JSON.stringify({ partitions, version: 1 }));
-      const words = args.map((word) => word === "FILE" ? file : word);
+      const manifest = join(directory, "cluster.yaml");
+      await writeFile(manifest, "topics: []");
+      const words = args.map((word) => ({ FILE: file, MANIFEST: manifest })[word] ?? word);
       const server = ["--bootstrap-server", "127.0.0.1:1"];
       const timeout = ["--command-property", "default.api.timeout.ms=50"];
-      const isJson = args[0] !== "produce";
+      // With --json, `apply` also reports its failure in a document.
+      const isJson = args[0] !== "produce" && args[0] !== "apply";
       for (const json of isJson ? [[], ["--json"]] : [[]]) {
         const { code, output, lines } = await said([...words, ...server, ...timeout, ...json]);
         assert.is(code, 1);

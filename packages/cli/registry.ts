@@ -20,6 +20,11 @@ export const COMMANDS: readonly CommandEntry[] = [
     load: async () => (await import("./commands/doctor.ts")).doctor,
   },
   {
+    name: "top",
+    summary: "show live traffic by broker, partition and client, and the lag of groups",
+    load: async () => (await import("./commands/top.ts")).top,
+  },
+  {
     name: "report",
     summary: "collect a diagnostic bundle",
     load: async () => (await import("./commands/report.ts")).report,

@@ -17,6 +17,7 @@ import { boundMet, type ConnectionLimits, requestBytesMax } from "./bounds/conne
 import { HeldBytes, NoRoom, REQUEST_OVERHEAD_BYTES } from "./bounds/held_bytes.ts";
 import type { ThreadBounds } from "./bounds/thread_bounds.ts";
 import type { ConnectionFacts } from "./context.ts";
+import type { CountedConnection } from "./counters/client_usage.ts";
 import type { Affinity } from "./moving/affinity.ts";
 import type { MovingState } from "./moving/relocation.ts";
 import { type Dispatch, keptOf, type Opened, type RequestOutcome } from "./dispatch.ts";
@@ -122,6 +123,10 @@ export class Connection implements Receiver {
 
   get hasEnded(): boolean {
     return this.#hasEnded;
+  }
+
+  get usage(): CountedConnection["usage"] {
+    return this.#writer;
   }
 
   get isIdle(): boolean {

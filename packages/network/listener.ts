@@ -21,6 +21,7 @@ import { type ConnectionLimits, DEFAULT_LIMITS } from "./bounds/connection_limit
 import type { Logger } from "./logging.ts";
 import { Connection } from "./connection.ts";
 import { ANONYMOUS, type ConnectionFacts, type Principal } from "./context.ts";
+import { type ClientTotals, ClientUsage } from "./counters/client_usage.ts";
 import type { Dispatch } from "./dispatch.ts";
 import { SpareBuffers } from "./frames.ts";
 import { withListenerRemedy } from "./sockets/listen_failure.ts";
@@ -72,6 +73,7 @@ const SILENCE_CHECK_MS = 10_000;
 export class Listener implements Entrance {
   readonly #options: ListenerOptions;
   readonly #connections = new Set<Connection>();
+  readonly #usage = new ClientUsage();
   readonly #spares: SpareBuffers;
   readonly #limits: ConnectionLimits;
   readonly #bounds: ThreadBounds;
@@ -114,6 +116,10 @@ export class Listener implements Entrance {
 
   get isInternal(): boolean {
     return this.#options.shared?.isInternal ?? true;
+  }
+
+  clientTotals(): Promise<ClientTotals[]> {
+    return this.#usage.read(this.#connections, this.#options.clock);
   }
 
   /** Starts to listen, and returns the bound address. Throws Fault "in use" if it is taken. */
@@ -245,6 +251,7 @@ export class Listener implements Entrance {
 
   #left(connection: Connection, state: MovingState): void {
     this.#connections.delete(connection);
+    this.#usage.ended(connection);
     this.#options.dispatch.counters.moved(this.index, -1);
     const { affinity: _, login, ...facts } = connection.facts;
     const moved = { ...state, listener: this.index, facts, login: login?.takeOut() };
@@ -253,6 +260,7 @@ export class Listener implements Entrance {
 
   #ended(connection: Connection): void {
     if (!this.#connections.delete(connection)) return;
+    this.#usage.ended(connection);
     const { shared, dispatch } = this.#options;
     if (shared === undefined) return;
     dispatch.counters.closed(shared.index);

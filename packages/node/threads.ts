@@ -166,6 +166,8 @@ function reactorHandle(
     checkpointMark: () => calls.ask("checkpointMark"),
     figures: (knownMark) => calls.ask("figures", knownMark),
     groupFigures: () => calls.ask("groupFigures"),
+    recordTimes: (positions) => calls.ask("recordTimes", positions),
+    clientTotals: () => calls.ask("clientTotals"),
     suspendMoves: () => calls.ask("suspendMoves"),
     resumeMoves: () => calls.ask("resumeMoves"),
     stopListening: () => calls.ask("stopListening"),

@@ -10,6 +10,7 @@ import type { ScrubTotals } from "../scrubbing/scrubber.ts";
 import type { ShareSessionTotals } from "../sessions/share_sessions.ts";
 import type { ShareStateCounts } from "../share/counts.ts";
 import type { GroupFigures } from "./group_figures.ts";
+import type { ReactorProbes } from "./probes.ts";
 import type { TransactionCounts, TransactionFigures } from "./transaction_figures.ts";
 import { type Traffic, TRAFFIC } from "./traffic.ts";
 
@@ -25,6 +26,9 @@ export const FIGURES = [
   "producers",
   /** When the oldest open transaction was last written to, in wall-clock ms; 0 if none is open. */
   "openTransactionMs",
+  /** See `Partition.bytesIn`. */
+  "bytesIn",
+  "bytesOut",
 ] as const;
 export type FigureName = (typeof FIGURES)[number];
 
@@ -67,7 +71,7 @@ export interface ReactorFigures {
 }
 
 /** The metrics interface of a reactor on this thread or another. */
-export interface ToldReactor {
+export interface ToldReactor extends ReactorProbes {
   /** See `Reactor.figures`. */
   figures(knownMark: number): Promise<ReactorFigures>;
   /** See `Reactor.groupFigures`. */
@@ -190,4 +194,6 @@ function fill(cells: Float64Array, from: number, partition: Partition): void {
   cells[at++] = log.segments.length;
   cells[at++] = log.producerCount;
   cells[at++] = log.producerCount === 0 ? 0 : (log.producers.openTransactionMs ?? 0);
+  cells[at++] = partition.bytesIn;
+  cells[at++] = partition.bytesOut;
 }

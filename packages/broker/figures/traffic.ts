@@ -1,6 +1,5 @@
-// What has gone through a topic's partitions since this broker has any: plain numbers that requests
-// add to, and that metrics read. Of a topic, not of each partition: of those a node may have very
-// many, and Kafka tells no more either.
+// The traffic of a topic on this broker: plain numbers that requests add to, and that metrics read.
+// A node may have very many partitions, so each counts only its bytes (`Partition.bytesIn`).
 
 export const TRAFFIC = [
   "messagesIn",

@@ -59,6 +59,9 @@ export interface PartitionOptions extends CoreOptions {
 export class Partition {
   readonly directory: LogDirectory;
   readonly #core: PartitionCore;
+  /** Bytes from producers and to consumers, since this reactor has owned the partition. */
+  bytesIn = 0;
+  bytesOut = 0;
 
   constructor(options: PartitionOptions) {
     this.directory = options.directory;

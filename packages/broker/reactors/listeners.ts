@@ -26,6 +26,7 @@ import {
   type ThreadBounds,
   type ThreadTls,
 } from "@odradek/network";
+import type { ClientTotals } from "@odradek/network/counters/client_usage";
 
 /** A listener of the broker, with the port to bind. */
 export interface ListenerPlace {
@@ -107,6 +108,10 @@ export class Listeners {
     const listener = this.#all[connection.listener];
     if (listener === undefined) socket?.destroy();
     else if (socket !== undefined) listener.resume(socket, connection);
+  }
+
+  async clientTotals(): Promise<ClientTotals[]> {
+    return (await Promise.all(this.#all.map((listener) => listener.clientTotals()))).flat();
   }
 
   /** Takes no more connections, and answers what was asked. */

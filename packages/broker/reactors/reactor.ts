@@ -21,6 +21,7 @@ import { ControllerLink } from "../controller_link.ts";
 import { COORDINATOR_KINDS, GROUPS, TRANSACTIONS } from "../coordinators/kinds.ts";
 import { OwnCoordinators } from "../coordinators/own_coordinators.ts";
 import { type GroupFigures, groupFigures } from "../figures/group_figures.ts";
+import { type ReactorProbes, reactorProbes } from "../figures/probes.ts";
 import { FigureSheet, type ReactorFigures, reactorFigures } from "../figures/reactor_figures.ts";
 import { TransactionCounts, transactionFigures } from "../figures/transaction_figures.ts";
 import { InternalTopicGrowth } from "../internal_topics/growth.ts";
@@ -364,6 +365,10 @@ export class Reactor {
   groupFigures(): Promise<GroupFigures> {
     const services = { clock: this.#options.ports.clock, shareState: this.#share.state };
     return groupFigures(this.#coordinators.committedOf(GROUPS), services);
+  }
+
+  get probes(): ReactorProbes {
+    return reactorProbes(this.#data.partitions, this.#serving, this.#options.ports.clock);
   }
 
   /** Mistakes of ours that requests have met. */

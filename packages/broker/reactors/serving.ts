@@ -161,6 +161,10 @@ export class Serving {
     return this.#self.connect();
   }
 
+  clientTotals(): ReturnType<Listeners["clientTotals"]> {
+    return this.#listeners.clientTotals();
+  }
+
   /** Takes no more connections, and answers what was asked. */
   async close(): Promise<void> {
     await Promise.all([this.#listeners.close(), this.#self.close()]);

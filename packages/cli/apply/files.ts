@@ -5,15 +5,15 @@ import { dirname, isAbsolute, join } from "node:path";
 import { Fault, reason } from "@odradek/base";
 import { MANIFEST_BYTES_MAX } from "@odradek/base/texts/size_limits.mjs";
 import { placeholderIn } from "@odradek/metadata/configs/credentials/placeholder";
-import type { ManifestFile } from "@odradek/operations/apply/files/manifest";
+import type { YamlFile } from "@odradek/operations/apply/files/manifest";
 import type { DeclaredUser, PasswordSource } from "@odradek/operations/apply/state";
 import { Failure } from "../failure.ts";
 import { readText } from "../flags/text_file.ts";
 import type { Terminal } from "../terminal.ts";
 
 /** A directory stands for its YAML and JSON files, without those of its subdirectories. */
-export async function readManifests(paths: readonly string[]): Promise<ManifestFile[]> {
-  const files: ManifestFile[] = [];
+export async function readManifests(paths: readonly string[]): Promise<YamlFile[]> {
+  const files: YamlFile[] = [];
   for (const given of paths) {
     for (const path of await filesAt(given)) {
       files.push({ path, text: await readText(path, MANIFEST_BYTES_MAX) });

@@ -12,7 +12,7 @@ import { milliseconds } from "../flags/connection.ts";
 import { topicPattern } from "../flags/topic_pattern.ts";
 import { type ConsumeFlags, positionOf } from "./consume_flags.ts";
 import { protocolSettings } from "./group_protocol.ts";
-import { existingRecords, matchingRecords, type SelectionOptions } from "./selection.ts";
+import { existingRecords, matchingRecords, type SelectionOptions } from "../consume/selection.ts";
 
 export interface RecordSource extends AsyncDisposable {
   readonly records: AsyncIterable<ConsumerRecord>;
@@ -36,7 +36,8 @@ export function recordSource(cluster: Cluster, options: SourceOptions): RecordSo
   }
   const selecting = (["tail", "since", "until", "key"] as const).find((name) => name in flags);
   if (selecting !== undefined) {
-    throw new Failure(`--${selecting} cannot be used with a group, which would commit what it skips`);
+    const why = "which would commit the records that are skipped";
+    throw new Failure(`--${selecting} cannot be used with a group, ${why}`);
   }
   const topic = flags.topic ?? topicPattern(flags.include ?? "");
   const { isolationLevel } = position;
@@ -62,7 +63,9 @@ function recordsWithoutGroup(
   options: SelectionOptions,
 ): AsyncIterable<ConsumerRecord> {
   const { flags, filter, readable, signal } = options;
-  if (flags.tail !== undefined || flags.until !== undefined) return existingRecords(cluster, options);
+  if (flags.tail !== undefined || flags.until !== undefined) {
+    return existingRecords(cluster, options);
+  }
   const { sinceMs, key } = filter;
   const position = positionOf(flags);
   const start = readable.areNew && position.offset === "latest" ? "earliest" : position.offset;
@@ -70,7 +73,8 @@ function recordsWithoutGroup(
     topic: flags.topic ?? topicPattern(flags.include ?? ""),
     partition: flags.partition,
     ...position,
-    ...(sinceMs === undefined ? { offset: start } : { offset: new Date(sinceMs), reset: "earliest" }),
+    offset: sinceMs === undefined ? start : new Date(sinceMs),
+    reset: sinceMs === undefined ? position.reset : "earliest",
     signal,
   });
   return sinceMs === undefined && key === undefined ? records : matchingRecords(records, options);

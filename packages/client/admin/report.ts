@@ -19,6 +19,8 @@ export interface ReportFile {
 export interface ReadReportOptions {
   /** `topic-0`: the one that section "partition" is about. */
   readonly partition?: string | undefined;
+  /** The time over which section "traffic" measures. */
+  readonly windowMs?: number;
   /** Time for the whole section. Default: 60 s. */
   readonly timeoutMs?: number;
   readonly signal?: AbortSignal | undefined;
@@ -35,7 +37,7 @@ const TIMEOUT_MS = 60_000;
 export async function* readReport(
   link: Link,
   section: ReportSection,
-  { partition = "", timeoutMs = TIMEOUT_MS, signal }: ReadReportOptions = {},
+  { partition = "", windowMs = 0, timeoutMs = TIMEOUT_MS, signal }: ReadReportOptions = {},
 ): AsyncGenerator<ReportFile> {
   const time = new TimeLimit(link.clock, timeoutMs, () => {
     const seconds = Math.round(timeoutMs / 100) / 10;
@@ -48,7 +50,7 @@ export async function* readReport(
     let begun: Uint8Array[] = [];
     while (!isComplete) {
       signal?.throwIfAborted();
-      const answer = await time.limit(ask(link, { section, partition, reportId }));
+      const answer = await time.limit(ask(link, { section, partition, windowMs, reportId }));
       throwIfRefused(answer.errorCode, answer.errorMessage);
       ({ reportId, isComplete } = answer);
       for (const { name, content, hasMore } of answer.parts) {

@@ -24,6 +24,12 @@ export interface AnswerWriterOptions {
 export class AnswerWriter {
   /** The requests that have begun. */
   readonly queue: AnswerQueue;
+  /** The connection's totals, for `counters/client_usage.ts`. */
+  requests = 0;
+  bytesIn = 0;
+  bytesOut = 0;
+  throttledMs = 0;
+  clientId: string | null = null;
   readonly #socket: Socket;
   readonly #dispatch: Dispatch;
   readonly #unreadBytesMax: number;
@@ -92,6 +98,10 @@ export class AnswerWriter {
       const nowMs = this.#clock.monotonic();
       this.#encodedMs = nowMs;
       this.#dispatch.counters.requests.answered(slot, bytes, nowMs);
+      this.requests++;
+      this.bytesIn += slot.frameBytes;
+      this.bytesOut += bytes;
+      this.clientId ??= slot.clientId;
       const { requests } = this.#logger;
       if (requests?.isOn === true) writeRequestLine(requests, slot, { bytes, nowMs });
       return true;

@@ -80,6 +80,7 @@ export class Pacing {
     const untilMs = clock.monotonic() + ms;
     // Requests that overlap may each have to wait: the longest time counts.
     if (untilMs <= this.#throttledUntilMs) return;
+    this.#answers.throttledMs += Math.min(ms, untilMs - this.#throttledUntilMs);
     this.#throttledUntilMs = untilMs;
     this.#throttle?.cancel();
     this.#throttle = clock.schedule(ms, () => {

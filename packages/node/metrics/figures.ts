@@ -1,6 +1,6 @@
 // Collects the figures that reactors report of their partitions, for one scrape of the metrics.
 
-import { type Clock, sleep, type Uuid } from "@odradek/base";
+import type { Clock, Uuid } from "@odradek/base";
 import {
   type FigureName,
   FIGURES,
@@ -46,17 +46,20 @@ export class FigureReader {
     this.#clock = clock;
   }
 
-  async read(): Promise<Figures> {
-    await Promise.all(this.#reactors.map((known) => this.#ask(known)));
+  async read(timeoutMs = MS_MAX): Promise<Figures> {
+    const { promise: timeout, resolve } = Promise.withResolvers<undefined>();
+    const timer = this.#clock.schedule(timeoutMs, () => resolve(undefined));
+    await Promise.all(this.#reactors.map((known) => this.#ask(known, timeout)));
+    timer.cancel();
     return new Figures(this.#reactors.flatMap(({ rows, last }) =>
       last === undefined ? [] : [{ rows, last }]
     ));
   }
 
-  async #ask(known: Known): Promise<void> {
+  async #ask(known: Known, timeout: Promise<undefined>): Promise<void> {
     // A reactor that is stopping does not answer.
     const answer = known.reactor.figures(known.mark).catch(() => undefined);
-    const told = await Promise.race([answer, sleep(this.#clock, MS_MAX).then(() => undefined)]);
+    const told = await Promise.race([answer, timeout]);
     if (told === undefined) return;
     if (told.partitions !== undefined) known.rows = rowsOf(told.partitions);
     else if (told.mark !== known.mark) return;

@@ -1,14 +1,24 @@
 // Computes the lag of the groups that this broker coordinates. It does so in the background, every
 // few seconds, and only while metrics are scraped. End offsets come from local replicas where there
-// are any, which know them nearly as soon as the leader, and from the leaders otherwise.
+// are any, which know them nearly as soon as the leader, and from the leaders otherwise. So do the
+// timestamps of the records at committed offsets; if one cannot be read, its age is estimated.
 
 import { type Clock, keyOf, reason, type TopicPartition } from "@odradek/base";
 import type { GroupFigure, GroupFigures, ToldReactor } from "@odradek/broker";
 import type { Logger } from "@odradek/network";
+import {
+  ageOf,
+  type Position,
+  positionKey,
+  RecordTimeCache,
+  type RecordTimes,
+} from "@odradek/operations/lag/record_times";
 import { EndHistory } from "./end_history.ts";
 
 export interface PartitionLag extends TopicPartition {
   readonly offset: number;
+  /** The offset, plus the later records that a share group has finished. */
+  readonly position: number;
   /** The number of records that the group has not read; undefined: the end offset is unknown. */
   readonly lag: number | undefined;
   /** The age of the oldest of them, in ms. */
@@ -28,15 +38,20 @@ export interface GroupLagsOptions {
   readonly endsHere: (partitions: readonly TopicPartition[]) => Promise<Ends>;
   /** Asks the leaders of other partitions. */
   readonly endsElsewhere: (partitions: readonly TopicPartition[]) => Promise<Ends>;
+  /** Reads the timestamps of records, the first positions first. Absent: ages are estimated. */
+  readonly recordTimes?: ((positions: readonly Position[]) => Promise<RecordTimes>) | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
 }
 
 const LOOK_MS = 10_000;
+/** A scrape waits this long for the measurement that it has started. */
+const WAIT_MS = 500;
 
 export class GroupLags {
   readonly #options: GroupLagsOptions;
   readonly #history = new EndHistory();
+  readonly #times = new RecordTimeCache();
   #looking: Promise<readonly GroupLag[]> | undefined;
   #last: readonly GroupLag[] | undefined;
   #lookedAtMs = Number.NEGATIVE_INFINITY;
@@ -45,12 +60,17 @@ export class GroupLags {
     this.#options = options;
   }
 
-  /** The last known lags. Only the first call waits for them. */
+  /** Lags that are at most `LOOK_MS` old, or older ones if a new measurement is slow. */
   async read(): Promise<readonly GroupLag[]> {
-    const nowMs = this.#options.clock.monotonic();
+    const { clock } = this.#options;
+    const nowMs = clock.monotonic();
     if (this.#looking === undefined && nowMs - this.#lookedAtMs >= LOOK_MS) {
       this.#lookedAtMs = nowMs;
       this.#looking = this.#look().finally(() => (this.#looking = undefined));
+      const { promise: timeout, resolve } = Promise.withResolvers<void>();
+      const timer = clock.schedule(WAIT_MS, resolve);
+      await Promise.race([this.#looking, timeout]);
+      timer.cancel();
     }
     return this.#last ?? await this.#looking ?? [];
   }
@@ -62,15 +82,31 @@ export class GroupLags {
       const groups = told.flatMap(committedIn);
       const ends = await this.#ends(groups.flatMap(({ offsets }) => offsets));
       this.#history.add(ends, clock.monotonic());
-      this.#last = groups.map((group) => ({
+      const estimated = groups.map((group) => ({
         ...group,
         offsets: group.offsets.map((one) => this.#behind(one, ends)),
       }));
+      this.#last = await this.#withRecordAges(estimated);
     } catch (error) {
       // A reactor that is stopping does not answer.
       logger.debug(`Cannot compute consumer lag: ${reason(error)}`);
     }
     return this.#last ?? [];
+  }
+
+  async #withRecordAges(groups: readonly GroupLag[]): Promise<readonly GroupLag[]> {
+    const { recordTimes, clock } = this.#options;
+    if (recordTimes === undefined) return groups;
+    const lagging = groups.flatMap(({ offsets }) => offsets).filter(({ lag }) => lag);
+    const nextOf = (one: PartitionLag): Position => ({ ...one, offset: one.position });
+    const oldestFirst = lagging.sort((a, b) => b.lagMs - a.lagMs).map(nextOf);
+    const times = await this.#times.lookUp(oldestFirst, recordTimes);
+    const nowMs = clock.now();
+    const aged = (one: PartitionLag): PartitionLag => {
+      const lagMs = one.lag ? ageOf(times.get(positionKey(nextOf(one))), nowMs) : undefined;
+      return lagMs === undefined ? one : { ...one, lagMs };
+    };
+    return groups.map((group) => ({ ...group, offsets: group.offsets.map(aged) }));
   }
 
   #behind({ doneCount, ...one }: Committed, ends: Ends): PartitionLag {
@@ -80,7 +116,7 @@ export class GroupLags {
     const position = one.offset + doneCount;
     const lag = end === undefined ? undefined : Math.max(0, end - position);
     const nowMs = this.#options.clock.monotonic();
-    return { ...one, lag, lagMs: lag ? this.#history.ageOf(key, position, nowMs) : 0 };
+    return { ...one, position, lag, lagMs: lag ? this.#history.ageOf(key, position, nowMs) : 0 };
   }
 
   async #ends(partitions: readonly TopicPartition[]): Promise<Ends> {

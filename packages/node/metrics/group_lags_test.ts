@@ -3,6 +3,7 @@
 import { keyOf, systemClock } from "@odradek/base";
 import type { GroupFigures, ToldReactor } from "@odradek/broker";
 import type { Logger } from "@odradek/network";
+import { positionKey } from "@odradek/operations/lag/record_times";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { GroupLags } from "./group_lags.ts";
@@ -38,6 +39,22 @@ test("records that a share group has finished after its start offset are not lag
     ["consumer", 10, 5],
     ["share", 10, 1],
   ]);
+});
+
+test("a scrape after a pause gets a new measurement, with the age of the record", async () => {
+  let [nowMs, end] = [1_000_000, 15];
+  const lags = new GroupLags({
+    reactors: [{ groupFigures: async () => FIGURES } as ToldReactor],
+    endsHere: async (partitions) => new Map(partitions.map((one) => [keyOf(one), end])),
+    endsElsewhere: async () => new Map(),
+    recordTimes: async (all) => new Map(all.map((one) => [positionKey(one), 1000 * one.offset])),
+    clock: { ...systemClock, now: () => nowMs, monotonic: () => nowMs },
+    logger: { debug: (message: string) => assert.unreachable(message) } as unknown as Logger,
+  });
+  const ages = async () => (await lags.read()).map(({ offsets: [one] }) => one?.lagMs);
+  assert.equal(await ages(), [990_000, 986_000]);
+  [nowMs, end] = [1_030_000, 10];
+  assert.equal(await ages(), [0, 0]);
 });
 
 test.run();

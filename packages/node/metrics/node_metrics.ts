@@ -14,6 +14,7 @@ import {
   topicSetting,
 } from "@odradek/metadata/configs/mod";
 import { type NodeBounds, startPulse, type ThreadCounters, type TlsStatus } from "@odradek/network";
+import type { TrafficReport } from "@odradek/protocol/messages/odradek/traffic_report";
 import { descriptorsMax } from "../resources.ts";
 import type { StartProgress } from "../state/state_listener.ts";
 import type { Watchdog } from "../watchdog/watchdog.ts";
@@ -73,6 +74,7 @@ export interface ToldParts {
   readonly directories: () => Promise<readonly DirectoryView[]>;
   readonly groups: Pick<GroupLags, "read">;
   readonly catchingUp: Pick<CatchingUp, "isOver" | "reason">;
+  readonly traffic: (windowMs: number) => Promise<TrafficReport>;
 }
 
 export interface NodeMetricsOptions {
@@ -187,6 +189,11 @@ export class NodeMetrics {
       this.readiness,
       () => image === undefined ? [] : partitionTroubles(this.#hosted(image, new Figures([]))),
     );
+  }
+
+  /** Measures the broker's traffic. Undefined if the node is only a controller. */
+  async traffic(windowMs: number): Promise<TrafficReport | undefined> {
+    return await this.#parts?.traffic(windowMs);
   }
 
   /** The current metrics, without those that a busy thread does not answer for in time. */

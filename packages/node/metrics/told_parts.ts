@@ -1,10 +1,20 @@
 // Connects the metrics to a broker and its threads.
 
-import { type Clock, type Files, keyOf, systemClock, type TopicPartition } from "@odradek/base";
+import {
+  type Clock,
+  type Files,
+  keyOf,
+  reason,
+  systemClock,
+  type TopicPartition,
+  ZERO_UUID,
+} from "@odradek/base";
 import type { Broker } from "@odradek/broker";
+import type { Cluster } from "@odradek/client";
 import { topicNamed } from "@odradek/metadata";
 import { type NodeConfig, routeToBrokers } from "@odradek/metadata/configs/mod";
 import { type Logger, tcpTransport } from "@odradek/network";
+import { type Position, positionKey, type RecordTimes } from "@odradek/operations/lag/record_times";
 import type { Prepared } from "../prepare.ts";
 import type { Threads } from "../threads.ts";
 import { nodeClient } from "../security/node_client.ts";
@@ -24,7 +34,7 @@ export interface Telling {
 }
 
 export function toldParts(telling: Telling): ToldParts {
-  const { node, broker, threads, prepared, files, logger } = telling;
+  const { node, broker, threads, prepared, logger } = telling;
   const clock: Clock = systemClock;
   const figures = new FigureReader(threads.reactors, clock);
   const endsHere = async (partitions: readonly TopicPartition[]): Promise<Ends> => {
@@ -38,7 +48,10 @@ export function toldParts(telling: Telling): ToldParts {
   const groups = new GroupLags({
     reactors: threads.reactors,
     endsHere,
-    endsElsewhere: (partitions) => endsByLeaders({ node, broker, files, logger }, partitions),
+    endsElsewhere: (partitions) => endsByLeaders(telling, partitions),
+    recordTimes: node.config.value("odradek.group.lag.metrics")
+      ? (positions) => recordTimes(telling, positions)
+      : undefined,
     clock,
     logger,
   });
@@ -50,7 +63,13 @@ export function toldParts(telling: Telling): ToldParts {
     logger,
   });
   const directories = () => directoryViews(prepared.opened.logs);
-  return { broker, figures, directories, groups, catchingUp };
+  const traffic: ToldParts["traffic"] = async (windowMs) => {
+    const { measureWindow } = await import("./traffic/window.ts");
+    const { reactors } = threads;
+    const sources = { nodeId: node.nodeId, image: () => broker.image, figures, reactors, clock };
+    return await measureWindow(sources, windowMs);
+  };
+  return { broker, figures, directories, groups, catchingUp, traffic };
 }
 
 /** The addresses of the other brokers on the listener between brokers. */
@@ -60,19 +79,54 @@ function addressesOf({ image }: Broker, { nodeId, interBrokerListener }: NodeCon
     .map(({ host, port }) => `${host}:${port}`);
 }
 
+/** Undefined if there are no other brokers. */
+async function otherBrokers(telling: Telling): Promise<Cluster | undefined> {
+  const { node, broker, files, logger } = telling;
+  const addresses = addressesOf(broker, node);
+  if (addresses.length === 0) return undefined;
+  const ports = { transport: tcpTransport(), files, logger, config: () => node.config };
+  const clientId = `broker-${node.nodeId}`;
+  return await nodeClient(addresses, { route: routeToBrokers(node), ports, clientId });
+}
+
 async function endsByLeaders(
-  { node, broker, files, logger }: Pick<Telling, "node" | "broker" | "files" | "logger">,
+  telling: Telling,
   partitions: readonly TopicPartition[],
 ): Promise<Ends> {
-  const addresses = addressesOf(broker, node);
-  if (addresses.length === 0) return new Map();
+  await using cluster = await otherBrokers(telling);
+  if (cluster === undefined) return new Map();
   // Most brokers have replicas of all partitions that their groups read, and never need the client.
-  const { Admin, BrokerRefused, OFFSET_TIMES } = await import("@odradek/client");
-  const ports = { transport: tcpTransport(), files, logger, config: () => node.config };
-  await using cluster = await nodeClient(addresses, { route: routeToBrokers(node), ports });
+  const { BrokerRefused, OFFSET_TIMES } = await import("@odradek/client");
   const queries = partitions.map((one) => ({ ...one, timestamp: OFFSET_TIMES.latest }));
-  const found = await new Admin(cluster).listOffsets(queries);
+  const found = await cluster.admin.listOffsets(queries);
   return new Map([...found].flatMap(([query, end]) =>
     end instanceof BrokerRefused ? [] : [[keyOf(query), end.offset] as const]
   ));
+}
+
+/** The record bytes that one measurement of lag fetches from other brokers. */
+const FETCHED_BYTES_MAX = 8 * 1024 * 1024;
+
+/** Reads from local replicas, and from the leaders of other partitions. */
+async function recordTimes(telling: Telling, positions: readonly Position[]): Promise<RecordTimes> {
+  const { broker, threads, logger } = telling;
+  const refs = positions.map(({ topic, partition, offset }) => {
+    return { topicId: topicNamed(broker.image, topic)?.id ?? ZERO_UUID, partition, offset };
+  });
+  const byReactor = await Promise.all(threads.reactors.map((one) => one.recordTimes(refs)));
+  const times = new Map<string, number | null>();
+  for (const [i, position] of positions.entries()) {
+    const time = byReactor.map((found) => found[i]).find((one) => one !== undefined);
+    if (time !== undefined) times.set(positionKey(position), time);
+  }
+  const remote = positions.filter((one) => !times.has(positionKey(one)));
+  try {
+    await using cluster = remote.length === 0 ? undefined : await otherBrokers(telling);
+    if (cluster === undefined) return times;
+    const { fetchRecordTimes } = await import("@odradek/operations/lag/fetch_times");
+    return new Map([...times, ...await fetchRecordTimes(cluster, remote, FETCHED_BYTES_MAX)]);
+  } catch (error) {
+    logger.debug(`Cannot read record timestamps from other brokers: ${reason(error)}`);
+    return times;
+  }
 }

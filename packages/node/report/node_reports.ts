@@ -27,12 +27,12 @@ export function reportsOf({ node, ports, told, hosts }: NodeReportsOptions): Nod
   let pool: PooledJobs | undefined;
   const reports = new Reports({
     clock: ports.clock,
-    open: async function* (section, partition) {
+    open: async function* (section, partition, windowMs) {
       const { pooledJobs } = await import("@odradek/broker/reactors/jobs");
       const { sectionOf } = await import("./sections.ts");
       const jobs = (pool ??= pooledJobs({ threadsMax: 1 }));
       const worker = (thread: string) => hosts.worker(thread);
-      yield* sectionOf(section, { node, ...ports, ...told, jobs, worker, partition });
+      yield* sectionOf(section, { node, ...ports, ...told, jobs, worker, partition, windowMs });
     },
   });
   const tell: TellReport = async (request) => {

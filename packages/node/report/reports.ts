@@ -23,8 +23,12 @@ const REPORTS_MAX = 16;
 
 export interface ReportsOptions {
   readonly clock: Clock;
-  /** `partition`: `topic-0`, where the section is about one. */
-  readonly open: (section: ReportSection, partition: string) => AsyncIterable<ReportPart>;
+  /** `partition` and `windowMs` are the arguments of the sections "partition" and "traffic". */
+  readonly open: (
+    section: ReportSection,
+    partition: string,
+    windowMs: number,
+  ) => AsyncIterable<ReportPart>;
 }
 
 type Answered = Pick<NodeReportResponse, "parts" | "isComplete">;
@@ -64,10 +68,10 @@ export class Reports {
   };
 
   /** Undefined: there are too many. */
-  #begin({ section, partition }: NodeReportRequest): Report | undefined {
+  #begin({ section, partition, windowMs }: NodeReportRequest): Report | undefined {
     if (this.#underWay.size >= REPORTS_MAX) return undefined;
     const id = ++this.#lastId;
-    const made = this.#options.open(section as ReportSection, partition);
+    const made = this.#options.open(section as ReportSection, partition, windowMs);
     const parts = made[Symbol.asyncIterator]();
     const report = new Report({ id, section, partition, parts, clock: this.#options.clock });
     report.onSilence = () => this.#end(report);

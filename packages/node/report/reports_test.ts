@@ -9,11 +9,13 @@ import { Reports } from "./reports.ts";
 
 const test = suite("reports");
 
+const LOG = { section: "log", partition: "", windowMs: 0 };
+
 function bench(open: () => AsyncIterable<ReportPart>) {
   const clock = new SimulatedClock();
   const reports = new Reports({ clock, open });
   const ask = async (reportId = 0, isEnd = false) =>
-    await clock.runFor(reports.tell({ section: "log", partition: "", reportId, isEnd }), 10_000);
+    await clock.runFor(reports.tell({ ...LOG, reportId, isEnd }), 10_000);
   return { clock, ask };
 }
 
@@ -99,7 +101,7 @@ test("a report cannot be continued or ended under the name of another resource",
     yield textFile("a", "x".repeat(1 << 20));
   };
   const reports = new Reports({ clock, open });
-  const request = { section: "partition", partition: "a-0", reportId: 0, isEnd: false };
+  const request = { ...LOG, section: "partition", partition: "a-0", reportId: 0, isEnd: false };
   const send = (more: object) => clock.runFor(reports.tell({ ...request, ...more }), 10_000);
   const { reportId } = await send({});
   assert.equal((await send({ reportId, partition: "b-0" })).parts, []);

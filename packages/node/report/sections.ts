@@ -6,6 +6,7 @@ import { type Clock, type Files, type Jobs, reason, sleep } from "@odradek/base"
 import type { NodeConfig } from "@odradek/metadata/configs/mod";
 import type { ThreadCounters } from "@odradek/network";
 import type { ReportSection } from "@odradek/protocol/messages/odradek/node_report";
+import { TRAFFIC_FILE, TRAFFIC_WINDOW_MS } from "@odradek/protocol/messages/odradek/traffic_report";
 import { directoriesOf } from "../formatting/identities.ts";
 import type { NodeMetrics } from "../metrics/node_metrics.ts";
 import { keptLogs } from "./kept_log.ts";
@@ -30,6 +31,8 @@ export interface ReportingNode {
   readonly worker: (thread: string) => Worker | undefined;
   /** `topic-0`: what section "partition" is about. */
   readonly partition: string;
+  /** The time over which section "traffic" measures. */
+  readonly windowMs: number;
 }
 
 const SAMPLES_MS = 10_000;
@@ -49,6 +52,7 @@ const MAKERS: Readonly<Record<ReportSection, Make>> = {
     storageFiles({ ...reporting, directories: directoriesOf(reporting.node) }),
   metadata: ({ jobs, node }) => metadataFiles(jobs, node.metadataLogDir),
   metrics: twoSamples,
+  traffic: trafficFile,
   partition: (reporting) =>
     partitionFiles({ ...reporting, directories: directoriesOf(reporting.node) }),
   profile: (reporting) => threadProfiles({ ...reporting, names: [...reporting.counters.keys()] }),
@@ -71,6 +75,13 @@ async function* twoSamples({ metrics, clock }: ReportingNode): AsyncGenerator<Re
     const parts = await new MetricsText().of(await metrics.families());
     yield { name, bytes: Buffer.concat(parts) };
   }
+}
+
+async function* trafficFile({ metrics, windowMs }: ReportingNode): AsyncGenerator<ReportPart> {
+  const { min, max } = TRAFFIC_WINDOW_MS;
+  const report = await metrics.traffic(Math.min(Math.max(windowMs, min), max));
+  if (report !== undefined)
+    yield { name: TRAFFIC_FILE, bytes: Buffer.from(JSON.stringify(report)) };
 }
 
 /** Clients look up the advertised names elsewhere: a difference is worth knowing. */

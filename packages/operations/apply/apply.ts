@@ -10,8 +10,8 @@ import {
 } from "../operation.ts";
 import { counted } from "../texts.ts";
 import {
-  type Action,
-  type Change,
+  type ApplyAction,
+  type ResourceChange,
   type DifferenceOptions,
   differenceOf,
   type FieldChange,
@@ -19,14 +19,14 @@ import {
 import { checkPassword } from "./passwords.ts";
 import { readState } from "./read_state.ts";
 import { type Rejection, sendRequests } from "./requests.ts";
-import type { ClusterState, Manifest } from "./state.ts";
+import type { ClusterState, DeclaredState } from "./state.ts";
 
 export type ApplyOptions = Omit<DifferenceOptions, "changedPasswords">;
 
 export interface ApplyPlan extends OperationPlan {
-  readonly changes: readonly Change[];
+  readonly changes: readonly ResourceChange[];
   /** The deletions that only `prune` performs. */
-  readonly kept: readonly Change[];
+  readonly kept: readonly ResourceChange[];
 }
 
 /** The requests contain passwords, so they are not part of the plan. */
@@ -41,7 +41,7 @@ const VISIBLE_TIMEOUT_MS = 30_000;
 /** Changes nothing. Brokers validate new topics and configs, so that most errors are obstacles. */
 export async function prepareApply(
   { cluster, signal }: OperationContext,
-  manifest: Manifest,
+  manifest: DeclaredState,
   options: ApplyOptions,
 ): Promise<PreparedApply> {
   const selection = {
@@ -64,7 +64,7 @@ export async function prepareApply(
     changes,
     kept,
   };
-  const remaining = async (): Promise<Action[]> => {
+  const remaining = async (): Promise<ApplyAction[]> => {
     const settled = { ...options, changedPasswords: new Set<string>(), rewritesSecrets: false };
     return differenceOf(manifest, await readState(cluster, selection), settled).actions;
   };
@@ -73,8 +73,8 @@ export async function prepareApply(
 
 async function execute(
   context: OperationContext,
-  actions: readonly Action[],
-  remaining: () => Promise<Action[]>,
+  actions: readonly ApplyAction[],
+  remaining: () => Promise<ApplyAction[]>,
 ): Promise<void> {
   const { cluster, signal } = context;
   const rejections = await sendRequests(cluster, actions, { validateOnly: false, signal });
@@ -100,7 +100,7 @@ async function execute(
   } catch (error) {
     if (signal.aborted || !(error instanceof Error)) throw error;
     // The changes may have taken away the caller's own permissions.
-    const message = `The cluster accepted all changes, but they cannot be verified: ${error.message}`;
+    const message = `All changes were accepted, but cannot be verified: ${error.message}`;
     context.report({ type: "warning", message });
   }
 }
@@ -129,7 +129,7 @@ function passwordWarnings(users: readonly string[]): string[] {
   return [`${what}, since this listener lacks their mechanisms; --rewrite-secrets sets them`];
 }
 
-function keptWarnings(kept: readonly Change[]): string[] {
+function keptWarnings(kept: readonly ResourceChange[]): string[] {
   if (kept.length === 0) return [];
   const names = kept.map((change) =>
     change.action === "delete"
@@ -148,13 +148,13 @@ function rejectionText({ action: { change, declared }, error }: Rejection): stri
   return origin === undefined ? text : `${origin}: ${text}`;
 }
 
-function subjectOf({ kind, name }: Change): string {
+function subjectOf({ kind, name }: ResourceChange): string {
   return `${kind === "acl" ? "ACL" : kind} ${name}`;
 }
 
 const VERBS = { create: "Create", alter: "Alter", delete: "Delete" } as const;
 
-function changeText(change: Change): string {
+function changeText(change: ResourceChange): string {
   const { action, kind, fields } = change;
   const text = `${VERBS[action]} ${subjectOf(change)}`;
   if (action === "delete" && kind === "topic") return `${text}, with all its records`;

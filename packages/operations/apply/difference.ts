@@ -21,11 +21,11 @@ import {
   aclKey,
   aclLabel,
   type ClusterState,
-  type ConfigType,
+  type ConfiguredType,
   type DeclaredResource,
   type DeclaredUser,
   isOperationalKey,
-  type Manifest,
+  type DeclaredState,
   type QuotaState,
   quotaKey,
   quotaLabel,
@@ -41,14 +41,14 @@ export interface FieldChange {
 }
 
 /** One difference as users see it. It contains no secrets. */
-export interface Change {
+export interface ResourceChange {
   readonly action: "create" | "alter" | "delete";
-  readonly kind: ConfigType | "user" | "acl" | "quota";
+  readonly kind: ConfiguredType | "user" | "acl" | "quota";
   readonly name: string;
   readonly fields: readonly FieldChange[];
 }
 
-export interface NewCredential {
+export interface PasswordCredential {
   readonly user: string;
   readonly mechanism: ScramMechanism;
   readonly iterations: number;
@@ -61,24 +61,24 @@ export interface Requests {
   readonly addPartitions: NewPartitions;
   readonly alterConfig: ConfigChange;
   readonly alterQuota: QuotaChange;
-  readonly setCredential: NewCredential;
+  readonly setCredential: PasswordCredential;
   readonly createAcl: AclState;
   readonly deleteTopic: string;
-  readonly deleteCredential: Pick<NewCredential, "user" | "mechanism">;
+  readonly deleteCredential: Pick<PasswordCredential, "user" | "mechanism">;
   readonly deleteAcl: AclState;
 }
 
-export interface Action {
-  readonly change: Change;
+export interface ApplyAction {
+  readonly change: ResourceChange;
   readonly requests: { readonly [K in keyof Requests]?: readonly Requests[K][] };
   /** The entry of the manifest; undefined for a resource that is pruned. */
   readonly declared?: Pick<DeclaredResource, "origin"> & Partial<DeclaredResource>;
 }
 
-export interface Difference {
-  readonly actions: Action[];
+export interface StateDifference {
+  readonly actions: ApplyAction[];
   /** The deletions that only `prune` performs. */
-  readonly kept: Change[];
+  readonly kept: ResourceChange[];
   /** Differences that `apply` cannot resolve. */
   readonly obstacles: string[];
 }
@@ -95,10 +95,10 @@ export interface DifferenceOptions {
 }
 
 export function differenceOf(
-  manifest: Manifest,
+  manifest: DeclaredState,
   state: ClusterState,
   options: DifferenceOptions,
-): Difference {
+): StateDifference {
   const comparison = new Comparison(options);
   comparison.resources(manifest, state);
   comparison.users(manifest, state);
@@ -115,14 +115,14 @@ const DEFINITIONS = {
 } as const;
 
 class Comparison {
-  readonly difference: Difference = { actions: [], kept: [], obstacles: [] };
+  readonly difference: StateDifference = { actions: [], kept: [], obstacles: [] };
   readonly #options: DifferenceOptions;
 
   constructor(options: DifferenceOptions) {
     this.#options = options;
   }
 
-  resources({ resources, unmanagedTopics }: Manifest, state: ClusterState): void {
+  resources({ resources, unmanagedTopics }: DeclaredState, state: ClusterState): void {
     const keyOf = ({ type, name }: ResourceState): string => `${type}:${name}`;
     const undeclared = new Map(state.resources.map((one) => [keyOf(one), one]));
     for (const wanted of resources) {
@@ -199,7 +199,7 @@ class Comparison {
 
   #unsetKeys(current: ResourceState, wanted: ReadonlyMap<string, string>): void {
     const { type, name, config } = current;
-    // An export cannot contain sensitive values, so a file that lacks one does not ask to delete it.
+    // An export lacks sensitive values, so their absence is no reason to delete them.
     const unset = [...config.keys()].filter(
       (key) =>
         !wanted.has(key) &&
@@ -213,7 +213,7 @@ class Comparison {
     this.#prune(changeOf("alter", current, fields), { alterConfig: [{ type, name, unset }] });
   }
 
-  users(manifest: Manifest, state: ClusterState): void {
+  users(manifest: DeclaredState, state: ClusterState): void {
     const undeclared = new Map(state.users.map((one) => [one.name, one]));
     for (const wanted of manifest.users) {
       const current = undeclared.get(wanted.name);
@@ -267,7 +267,7 @@ class Comparison {
     );
   }
 
-  acls(manifest: Manifest, { acls }: ClusterState): void {
+  acls(manifest: DeclaredState, { acls }: ClusterState): void {
     if (acls === undefined) {
       const origin = manifest.acls[0]?.origin;
       const why = "ACLs need an authorizer; set authorizer.class.name on all nodes";
@@ -278,7 +278,12 @@ class Comparison {
     const wanted = new Map(manifest.acls.map((one) => [aclKey(one), one]));
     for (const [key, { origin, ...acl }] of wanted) {
       if (existing.has(key)) continue;
-      const change: Change = { action: "create", kind: "acl", name: aclLabel(acl), fields: [] };
+      const change: ResourceChange = {
+        action: "create",
+        kind: "acl",
+        name: aclLabel(acl),
+        fields: [],
+      };
       this.difference.actions.push({
         change,
         requests: { createAcl: [acl] },
@@ -288,12 +293,17 @@ class Comparison {
     for (const acl of acls) {
       const name = acl.resourceType === "cluster" ? "" : acl.resourceName;
       if (wanted.has(aclKey(acl)) || !this.#isInScope(name)) continue;
-      const change: Change = { action: "delete", kind: "acl", name: aclLabel(acl), fields: [] };
+      const change: ResourceChange = {
+        action: "delete",
+        kind: "acl",
+        name: aclLabel(acl),
+        fields: [],
+      };
       this.#prune(change, { deleteAcl: [acl] });
     }
   }
 
-  quotas(manifest: Manifest, state: ClusterState): void {
+  quotas(manifest: DeclaredState, state: ClusterState): void {
     const undeclared = new Map(state.quotas.map((one) => [quotaKey(one), one]));
     for (const wanted of manifest.quotas) {
       const { entity, origin } = wanted;
@@ -332,17 +342,17 @@ class Comparison {
     return name.startsWith(this.#options.prune?.prefix ?? "");
   }
 
-  #prune(change: Change, requests: Action["requests"]): void {
+  #prune(change: ResourceChange, requests: ApplyAction["requests"]): void {
     if (this.#options.prune === undefined) this.difference.kept.push(change);
     else this.difference.actions.push({ change, requests });
   }
 }
 
 function changeOf(
-  action: Change["action"],
+  action: ResourceChange["action"],
   { type: kind, name }: ResourceState,
   fields: readonly FieldChange[],
-): Change {
+): ResourceChange {
   return { action, kind, name: kind === "broker" && name === "" ? "default" : name, fields };
 }
 
@@ -357,7 +367,7 @@ function credentialField(mechanism: string, from: FieldValue, to: FieldValue): F
 }
 
 /** A value as brokers describe it: `0.50` is `0.5`, and `compact, delete` is `compact,delete`. */
-function canonical(type: ConfigType, key: string, value: string): string {
+function canonical(type: ConfiguredType, key: string, value: string): string {
   const definition = DEFINITIONS[type](key);
   const parsed = definition && parseConfig(definition, value);
   return parsed?.ok === true ? parsed.text : value.trim();

@@ -14,7 +14,7 @@ import { OperationFailed } from "../operation.ts";
 import { ifResponding } from "../snapshot/read.ts";
 import {
   type ClusterState,
-  type ConfigType,
+  type ConfiguredType,
   type QuotaState,
   type ResourceState,
   resourceLabel,
@@ -125,7 +125,7 @@ async function readBrokers(
 /** Brokers before Kafka 4.1 do not list groups with configs; only declared ones are read then. */
 async function readListed(
   cluster: Cluster,
-  type: ConfigType,
+  type: ConfiguredType,
   { declared = [] }: StateSelection,
 ): Promise<ResourceState[]> {
   const listed = await cluster.admin

@@ -8,10 +8,10 @@ import {
   type Outcome,
 } from "@odradek/client";
 import { randomSalt, saltedPassword } from "@odradek/network/security/sasl/scram";
-import type { Action, NewCredential, Requests } from "./difference.ts";
+import type { ApplyAction, PasswordCredential, Requests } from "./difference.ts";
 
 export interface Rejection {
-  readonly action: Action;
+  readonly action: ApplyAction;
   readonly error: BrokerRefused;
 }
 
@@ -34,7 +34,7 @@ const RESOURCE_RECORDS = 50;
  */
 export async function sendRequests(
   cluster: Cluster,
-  actions: readonly Action[],
+  actions: readonly ApplyAction[],
   { validateOnly, signal }: SendOptions,
 ): Promise<Rejection[]> {
   const { admin } = cluster;
@@ -52,7 +52,7 @@ export async function sendRequests(
       for (const batch of batchesOf([...owners.keys()], recordsOf)) {
         signal?.throwIfAborted();
         for (const [item, error] of await send(batch)) {
-          const action = owners.get(item) as Action;
+          const action = owners.get(item) as ApplyAction;
           if (error instanceof BrokerRefused) rejections.push({ action, error });
         }
       }
@@ -90,7 +90,10 @@ export async function sendRequests(
   return rejections;
 }
 
-function ownedBy<K extends keyof Requests>(action: Action, kind: K): [Requests[K], Action][] {
+function ownedBy<K extends keyof Requests>(
+  action: ApplyAction,
+  kind: K,
+): [Requests[K], ApplyAction][] {
   const items: readonly Requests[K][] = action.requests[kind] ?? [];
   return items.map((item) => [item, action]);
 }
@@ -127,7 +130,7 @@ function oneByOne<T>(send: (item: T) => Promise<void>): Send<T> {
   };
 }
 
-function setCredential({ admin, random }: Cluster, credential: NewCredential): Promise<void> {
+function setCredential({ admin, random }: Cluster, credential: PasswordCredential): Promise<void> {
   const { user, mechanism, iterations, password } = credential;
   const salting = { salt: randomSalt(random), iterations };
   const salted = saltedPassword(mechanism, password, salting);

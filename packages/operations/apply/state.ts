@@ -22,7 +22,7 @@ export const CONFIG_TYPES = {
   clientMetrics: "client-metrics",
 } as const;
 export type ConfigSection = keyof typeof CONFIG_TYPES;
-export type ConfigType = (typeof CONFIG_TYPES)[ConfigSection];
+export type ConfiguredType = (typeof CONFIG_TYPES)[ConfigSection];
 export const CONFIG_SECTIONS = Object.keys(CONFIG_TYPES) as readonly ConfigSection[];
 
 /** Names the default entity of a quota, as Kafka's tools print it. */
@@ -44,7 +44,7 @@ export const ACL_FIELDS = {
 export const CLUSTER_RESOURCE = "kafka-cluster";
 
 export interface ResourceState {
-  readonly type: ConfigType;
+  readonly type: ConfiguredType;
   /** The name of the cluster-wide broker configuration is empty. */
   readonly name: string;
   /** The keys that are set on the resource itself. Brokers return null for a sensitive value. */
@@ -98,7 +98,7 @@ export interface DeclaredUser extends Declared<UserState> {
 }
 
 /** The contents of all files of one `apply`. */
-export interface Manifest {
+export interface DeclaredState {
   /** The sections that the files contain, even if empty. Others are neither read nor pruned. */
   readonly sections: Set<Section>;
   readonly resources: DeclaredResource[];

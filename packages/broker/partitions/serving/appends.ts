@@ -237,9 +237,11 @@ async function counted(
   }
 }
 
-function countAccepted({ partition: { traffic }, sizeBytes }: WantedAppend, records: number): void {
+function countAccepted({ partition, sizeBytes }: WantedAppend, records: number): void {
+  const { traffic } = partition;
   traffic.messagesIn += records;
   traffic.bytesIn += sizeBytes;
+  partition.bytesIn += sizeBytes;
 }
 
 function countFailed({ partition: { traffic }, sizeBytes }: WantedAppend, error: unknown): void {

@@ -1,7 +1,6 @@
 // Answers Fetch requests of consumers and followers: reads one partition after the other until the
 // answer is full. `../fetch.ts` reads a single one.
 
-import type { Traffic } from "../../figures/traffic.ts";
 import type { Throttle } from "../../replication/throttle.ts";
 import { type Fetched, type FetchTerms, fetchFrom } from "../fetch.ts";
 import type { Partition } from "../partition.ts";
@@ -66,11 +65,11 @@ export class Fetches {
     let partition: Partition | undefined;
     try {
       partition = this.#access.find(call);
-      const { traffic } = partition;
-      traffic.fetchRequests++;
-      const fetched = fetchFrom(partition, call, left);
-      if (!(fetched instanceof Promise)) return counted(fetched, traffic, left);
-      return this.#access.attempt(partition, async () => counted(await fetched, traffic, left));
+      const found = partition;
+      found.traffic.fetchRequests++;
+      const fetched = fetchFrom(found, call, left);
+      if (!(fetched instanceof Promise)) return counted(fetched, found, left);
+      return this.#access.attempt(found, async () => counted(await fetched, found, left));
     } catch (error) {
       if (partition === undefined) return refusedBy(error);
       partition.traffic.failedFetchRequests++;
@@ -80,9 +79,12 @@ export class Fetches {
 }
 
 /** Counts the bytes of an answer as sent to a consumer or to a follower. */
-function counted(fetched: Fetched, traffic: Traffic, { replicaId }: FetchTerms): Fetched {
-  if (replicaId < 0) traffic.bytesOut += fetched.sizeBytes;
-  else traffic.replicationBytesOut += fetched.sizeBytes;
+function counted(fetched: Fetched, partition: Partition, { replicaId }: FetchTerms): Fetched {
+  const { traffic } = partition;
+  if (replicaId < 0) {
+    traffic.bytesOut += fetched.sizeBytes;
+    partition.bytesOut += fetched.sizeBytes;
+  } else traffic.replicationBytesOut += fetched.sizeBytes;
   return fetched;
 }
 

@@ -123,10 +123,11 @@ export class OwnPartitions implements PartitionService {
   }
 
   count({ topicId, partition, requests, bytes }: ReadElsewhere): void {
-    const traffic = this.#partitions.get(topicId, partition)?.traffic;
-    if (traffic === undefined) return;
-    traffic.fetchRequests += requests;
-    traffic.bytesOut += bytes;
+    const found = this.#partitions.get(topicId, partition);
+    if (found === undefined) return;
+    found.traffic.fetchRequests += requests;
+    found.traffic.bytesOut += bytes;
+    found.bytesOut += bytes;
   }
 
   async offsets(calls: readonly OffsetCall[]): Promise<Outcomes<OffsetAtTime>> {

@@ -171,7 +171,10 @@ export class SharePartitions implements ShareService {
       const { traffic } = partition;
       if (!options.isRetry) traffic.shareFetchRequests++;
       if (isRefused(result)) traffic.failedShareFetchRequests++;
-      else traffic.bytesOut += result.lease?.bytes.length ?? 0;
+      else if (result.lease !== undefined) {
+        traffic.bytesOut += result.lease.bytes.length;
+        partition.bytesOut += result.lease.bytes.length;
+      }
       return result;
     } catch (error) {
       if (partition === undefined) return refusedBy(error);

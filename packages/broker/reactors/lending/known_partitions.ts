@@ -37,8 +37,8 @@ export class KnownPartitions {
   readonly #known = new Map<Uuid, (KnownPartition | undefined)[]>();
   #count = 0;
   readonly #lending = new Set<KnownPartition>();
-  /** Reads per topic not yet reported to the owning reactor. */
-  readonly #reads = new Map<Uuid, ReadElsewhere>();
+  /** Reads not yet reported to the owning reactor: by partition, and empty ones by topic. */
+  readonly #reads = new Map<Uuid | KnownPartition, ReadElsewhere>();
   #timer: Timer | undefined;
 
   constructor(options: KnownPartitionsOptions) {
@@ -67,7 +67,7 @@ export class KnownPartitions {
         left.bytesLeft = Math.max(0, left.bytesLeft - answer.sizeBytes);
         left.minOneBatch = false;
       }
-      this.#countRead(call, answer.sizeBytes);
+      this.#countRead(call, answer.sizeBytes, known);
       return answer;
     });
   }
@@ -131,10 +131,11 @@ export class KnownPartitions {
     this.#count = 0;
   }
 
-  #countRead({ topicId, partition }: PartitionRef, bytes: number): void {
-    const read = this.#reads.get(topicId);
+  #countRead({ topicId, partition }: PartitionRef, bytes: number, known: KnownPartition): void {
+    const key = bytes > 0 ? known : topicId;
+    const read = this.#reads.get(key);
     if (read === undefined) {
-      this.#reads.set(topicId, { topicId, partition, requests: 1, bytes });
+      this.#reads.set(key, { topicId, partition, requests: 1, bytes });
       this.#lookLater();
       return;
     }

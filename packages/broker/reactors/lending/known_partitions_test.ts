@@ -145,6 +145,20 @@ test("the owner is always asked when it has no row left", async () => {
   assert.is(two.here(two.call(1)), undefined);
 });
 
+test("the owner hears how much was read from each partition", async () => {
+  const two = await Two.open();
+  await two.append(3);
+  const calls = [0, 7].map((partition) => two.call(0, { bytesMax: 1, partition }));
+  for (const call of calls) await two.fetch(call);
+  const sizes = calls.map((call) => two.here({ ...call, fetchOffset: 1 })?.sizeBytes);
+  await two.world.settle(new Promise<void>((done) => void two.world.clock.schedule(200, done)));
+  const counted = two.counted.map(({ partition, bytes }) => [partition, bytes]);
+  assert.equal(counted, [
+    [0, sizes[0]],
+    [7, sizes[1]],
+  ]);
+});
+
 test("the owner hears how much was read", async () => {
   const two = await Two.open();
   await two.append(3);
@@ -153,7 +167,10 @@ test("the owner hears how much was read", async () => {
   await two.world.settle(new Promise<void>((done) => void two.world.clock.schedule(200, done)));
   const bytes = answers.reduce((sum, answer) => sum + (answer as FetchAnswer).sizeBytes, 0);
   const { topicId, partition } = two.partition;
-  assert.equal(two.counted, [{ topicId, partition, requests: 3, bytes }]);
+  assert.equal(two.counted, [
+    { topicId, partition, requests: 2, bytes },
+    { topicId, partition, requests: 1, bytes: 0 },
+  ]);
 });
 
 /** Does one thing to the partition that changes what readers get. */

@@ -27,7 +27,7 @@ export async function* readToEnd(options: ReadToEndOptions): AsyncGenerator<RawR
   yield* readUpTo(fetcher, await unlessAborted(endsOf(options), signal), signal);
 }
 
-/** Reads the assigned partitions' batches that begin below these offsets. Throws like `Fetcher.next`. */
+/** Reads the batches that begin below these offsets. Throws like `Fetcher.next`. */
 export async function* readUpTo(
   fetcher: Fetcher,
   offsets: readonly PartitionEnd[],

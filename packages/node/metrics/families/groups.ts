@@ -95,7 +95,7 @@ function lagFamilies(groups: readonly GroupLag[]): Family[] {
       values: groups.map(({ memberCount }) => memberCount),
     }),
     {
-      ...rowsOf("", "Estimated age of the oldest record that a group has not consumed.", {
+      ...rowsOf("", "Age of the oldest record that a group has not consumed.", {
         labels: [...knownByTopic.keys()],
         values: [...knownByTopic.values()].map((some) =>
           some.reduce((most, [, one]) => Math.max(most, one.lagMs), 0) / 1000

@@ -1,19 +1,19 @@
 // Reads the files of one `apply` into a manifest.
 
 import { Fault } from "@odradek/base";
-import { type Declared, type Manifest, quotaLabel, resourceLabel } from "../state.ts";
+import { type Declared, type DeclaredState, quotaLabel, resourceLabel } from "../state.ts";
 import { readNative } from "./native.ts";
 import { readStrimzi } from "./strimzi.ts";
 import { invalidAt, parseYaml, type YamlValue } from "./yaml_value.ts";
 
-export interface ManifestFile {
+export interface YamlFile {
   readonly path: string;
   readonly text: string;
 }
 
 /** Throws Fault "configuration" for the first error, with its file and line. */
-export function parseManifest(files: readonly ManifestFile[]): Manifest {
-  const manifest: Manifest = {
+export function parseManifest(files: readonly YamlFile[]): DeclaredState {
+  const manifest: DeclaredState = {
     sections: new Set(),
     resources: [],
     users: [],

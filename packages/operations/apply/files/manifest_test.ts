@@ -2,12 +2,12 @@
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { aclLabel, type Manifest, quotaLabel } from "../state.ts";
+import { aclLabel, type DeclaredState, quotaLabel } from "../state.ts";
 import { parseManifest } from "./manifest.ts";
 
 const test = suite("parseManifest");
 
-function parse(...lines: string[]): Manifest {
+function parse(...lines: string[]): DeclaredState {
   return parseManifest([{ path: "a.yaml", text: lines.join("\n") }]);
 }
 

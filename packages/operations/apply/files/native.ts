@@ -12,7 +12,7 @@ import {
   type Declared,
   type DeclaredResource,
   type DeclaredUser,
-  type Manifest,
+  type DeclaredState,
   type PasswordSource,
   QUOTA_FIELDS,
   type QuotaState,
@@ -34,7 +34,7 @@ const CLIENT_LIMITS = [
 const IP_LIMITS = ["connection_creation_rate"];
 
 /** Adds the contents of a document to `manifest`. */
-export function readNative(document: YamlValue, file: string, manifest: Manifest): void {
+export function readNative(document: YamlValue, file: string, manifest: DeclaredState): void {
   const sections = document.fields(SECTIONS);
   for (const section of SECTIONS) {
     // A key without a list is an error: with --prune, a truncated file would delete everything.

@@ -5,7 +5,7 @@ import {
   type AclState,
   CLUSTER_RESOURCE,
   type Declared,
-  type Manifest,
+  type DeclaredState,
   type PasswordSource,
 } from "../state.ts";
 import { configOf, operationsOf, topicSizeOf } from "./fields.ts";
@@ -22,7 +22,7 @@ export const STRIMZI_QUOTAS = {
 export const STRIMZI_RESOURCES = ["topic", "group", "cluster", "transactionalId"] as const;
 
 /** Adds the Kubernetes resources of all files to `manifest`. */
-export function readStrimzi(documents: readonly YamlValue[], manifest: Manifest): void {
+export function readStrimzi(documents: readonly YamlValue[], manifest: DeclaredState): void {
   const resources = documents.flatMap((document) =>
     kindOf(document).endsWith("List") ? document.required("items").list() : [document],
   );
@@ -49,7 +49,7 @@ function nameOf(resource: YamlValue): string {
 
 const RESOURCE_FIELDS = ["apiVersion", "kind", "metadata", "spec", "status"];
 
-function readTopic(resource: YamlValue, manifest: Manifest): void {
+function readTopic(resource: YamlValue, manifest: DeclaredState): void {
   resource.fields(RESOURCE_FIELDS);
   const spec = resource.optional("spec");
   const fields = spec?.fields(["topicName", "partitions", "replicas", "config"]) ?? {};
@@ -71,7 +71,7 @@ function readTopic(resource: YamlValue, manifest: Manifest): void {
 
 type Secrets = ReadonlyMap<string, YamlValue>;
 
-function readUser(resource: YamlValue, secrets: Secrets, manifest: Manifest): void {
+function readUser(resource: YamlValue, secrets: Secrets, manifest: DeclaredState): void {
   resource.fields(RESOURCE_FIELDS);
   const { origin } = resource;
   const spec = resource.optional("spec");

@@ -23,6 +23,7 @@ export const REPORT_SECTIONS = [
   "partition",
   "profile",
   "heap",
+  "traffic",
 ] as const;
 
 /** A part of a report that a node makes by itself. */
@@ -45,6 +46,8 @@ export const NodeReport = api({
     section: string,
     /** `topic-0`, for the section of this name. */
     partition: string.default("").tag(0),
+    /** The time over which the section "traffic" measures. */
+    windowMs: int32.default(0).tag(1),
     /** The id from the answer before; 0: begins a new report. */
     reportId: int32,
     /** Ends the report before it is complete. */

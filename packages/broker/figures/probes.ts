@@ -1,0 +1,74 @@
+// What a reactor looks up for the lag metrics and for `odradek top`, outside any request path.
+
+import { type Clock, Fault, type PartitionRef } from "@odradek/base";
+import type { ClientTotals } from "@odradek/network/counters/client_usage";
+import { findRecordTime } from "@odradek/protocol/records/decoding/record_time";
+import { Malformed } from "@odradek/protocol/wire/malformed";
+import type { Partition } from "../partitions/partition.ts";
+import type { Partitions } from "../partitions/partitions.ts";
+import { PartitionAccess } from "../partitions/serving/partition_access.ts";
+
+export interface LogPosition extends PartitionRef {
+  readonly offset: number;
+}
+
+export interface ReactorProbes {
+  /**
+   * For each position, the timestamp of the first committed record at or after it. Null if there is
+   * none; undefined if this reactor cannot read the partition.
+   */
+  recordTimes(positions: readonly LogPosition[]): Promise<(number | null | undefined)[]>;
+  /** A client can have one entry for each listener. */
+  clientTotals(): Promise<ClientTotals[]>;
+}
+
+/** The size of a read. The first batch is returned whole. */
+const READ_BYTES = 1024;
+/** Limits the search in a log that has only transaction markers and empty batches. */
+const READS_MAX = 100;
+
+export function reactorProbes(
+  partitions: Partitions,
+  serving: Pick<ReactorProbes, "clientTotals">,
+  clock: Clock,
+): ReactorProbes {
+  const access = new PartitionAccess(partitions);
+  return {
+    clientTotals: () => serving.clientTotals(),
+    async recordTimes(positions) {
+      const times: (number | null | undefined)[] = [];
+      for (const { topicId, partition, offset } of positions) {
+        const found = partitions.get(topicId, partition);
+        const result = found && (await access.answer(found, (one) => timeAt(one, offset)));
+        times.push(result !== undefined && "time" in result ? result.time : undefined);
+        // Requests run between two reads.
+        if (found !== undefined) await new Promise<void>((resolve) => clock.soon(resolve));
+      }
+      return times;
+    },
+  };
+}
+
+async function timeAt(partition: Partition, from: number): Promise<{ time?: number | null }> {
+  const { log } = partition;
+  let offset = from;
+  for (let reads = 0; reads < READS_MAX && !partition.isGone; reads++) {
+    const upTo = partition.highWatermark;
+    offset = Math.max(offset, log.startOffset);
+    if (offset >= upTo) return { time: null };
+    const { lease } = await log.read({ offset, upTo, bytesMax: READ_BYTES, minOneBatch: true });
+    if (lease === undefined) return { time: null };
+    try {
+      const found = findRecordTime(lease.bytes, offset);
+      if ("timestamp" in found) return { time: found.timestamp };
+      offset = found.nextOffset;
+    } catch (error) {
+      // Scrubbing and consumers report a corrupt batch. It must not take the replica offline here.
+      if (error instanceof Malformed || error instanceof Fault) return {};
+      throw error;
+    } finally {
+      lease.release();
+    }
+  }
+  return {};
+}

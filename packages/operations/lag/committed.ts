@@ -1,0 +1,73 @@
+// The groups of one coordinator with their committed offsets, in few requests.
+
+import { safeInteger, type TopicPartition } from "@odradek/base";
+import { BrokerRefused, type Cluster, type ListedGroup } from "@odradek/client";
+import { throwIfRefused } from "@odradek/client/refused";
+import { ListGroups } from "@odradek/protocol/messages/list_groups";
+import { OffsetFetch } from "@odradek/protocol/messages/offset_fetch";
+
+/** A share group has a lag instead of a committed offset. */
+export type GroupProgress = TopicPartition &
+  ({ readonly offset: number } | { readonly lag: number });
+
+export interface CommittedGroup extends Omit<ListedGroup, "protocolType"> {
+  /** Undefined if the coordinator has rejected the request. */
+  readonly progress: readonly GroupProgress[] | undefined;
+}
+
+/** OffsetFetch takes several groups from version 8 on, and has only topic ids from version 10. */
+const BATCHED_SINCE = 8;
+const VERSION_MAX = 9;
+const GROUPS_PER_REQUEST = 200;
+
+/** Throws Fault "network", and BrokerRefused if the broker cannot list its groups. */
+export async function groupsAt(cluster: Cluster, node: number): Promise<CommittedGroup[]> {
+  const link = await cluster.link({ node });
+  const listed = await link.ask(ListGroups, {});
+  throwIfRefused(listed.errorCode);
+  const groups = listed.groups
+    // Kafka Connect and schema registries use groups only for membership.
+    .filter(({ protocolType }) => ["", "consumer", "share", "streams"].includes(protocolType))
+    .map(({ groupId, groupState, groupType }) => ({ groupId, state: groupState, type: groupType }));
+  const isBatched = (link.versionOf(OffsetFetch, VERSION_MAX) ?? 0) >= BATCHED_SINCE;
+  const progress = new Map<string, readonly GroupProgress[] | undefined>();
+  const batched = isBatched ? groups.filter(({ type }) => type !== "share") : [];
+  for (let at = 0; at < batched.length; at += GROUPS_PER_REQUEST) {
+    const some = batched.slice(at, at + GROUPS_PER_REQUEST);
+    const request = { groups: some.map(({ groupId }) => ({ groupId, topics: null })) };
+    const response = await link.ask(OffsetFetch, request, { versionMax: VERSION_MAX });
+    for (const { groupId, errorCode, topics } of response.groups) {
+      const offsets = topics.flatMap(({ name: topic, partitions }) =>
+        partitions
+          .filter((one) => one.errorCode === 0 && one.committedOffset >= 0n)
+          .map((one) => ({
+            topic,
+            partition: one.partitionIndex,
+            offset: safeInteger(one.committedOffset),
+          })),
+      );
+      progress.set(groupId, errorCode === 0 ? offsets : undefined);
+    }
+  }
+  const single = groups.filter(({ groupId }) => !progress.has(groupId));
+  await Promise.all(
+    single.map(async (group) => progress.set(group.groupId, await progressOf(cluster, group))),
+  );
+  return groups.map((group) => ({ ...group, progress: progress.get(group.groupId) }));
+}
+
+async function progressOf(
+  { admin }: Cluster,
+  { groupId, type }: Pick<ListedGroup, "groupId" | "type">,
+): Promise<readonly GroupProgress[] | undefined> {
+  try {
+    if (type !== "share") return await admin.listGroupOffsets(groupId);
+    const offsets = await admin.listShareGroupOffsets(groupId);
+    return offsets.flatMap(({ topic, partition, lag }) =>
+      lag === null ? [] : [{ topic, partition, lag }],
+    );
+  } catch (error) {
+    if (error instanceof BrokerRefused) return undefined;
+    throw error;
+  }
+}
