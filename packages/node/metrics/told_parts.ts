@@ -85,8 +85,9 @@ async function otherBrokers(telling: Telling): Promise<Cluster | undefined> {
   const addresses = addressesOf(broker, node);
   if (addresses.length === 0) return undefined;
   const ports = { transport: tcpTransport(), files, logger, config: () => node.config };
-  const clientId = `broker-${node.nodeId}`;
-  return await nodeClient(addresses, { route: routeToBrokers(node), ports, clientId });
+  // The first scrape waits for the measurement, so a broker that hangs must not delay it for long.
+  const settings = { clientId: `broker-${node.nodeId}`, requestTimeoutMs: 3000 };
+  return await nodeClient(addresses, { route: routeToBrokers(node), ports, ...settings });
 }
 
 async function endsByLeaders(

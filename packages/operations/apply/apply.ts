@@ -19,7 +19,7 @@ import {
 import { checkPassword } from "./passwords.ts";
 import { readState } from "./read_state.ts";
 import { type Rejection, sendRequests } from "./requests.ts";
-import type { ClusterState, DeclaredState } from "./state.ts";
+import type { ClusterState, DeclaredState, UserState } from "./state.ts";
 
 export type ApplyOptions = Omit<DifferenceOptions, "changedPasswords">;
 
@@ -50,7 +50,7 @@ export async function prepareApply(
   };
   const state = await unlessAborted(readState(cluster, selection), signal);
   const { changed, unknown } = await unlessAborted(
-    comparePasswords(cluster, state, options),
+    comparePasswords(cluster, sharedUsers(manifest, state), options),
     signal,
   );
   const difference = differenceOf(manifest, state, { ...options, changedPasswords: changed });
@@ -105,9 +105,20 @@ async function execute(
   }
 }
 
+/** The users' existing credentials that are declared. Others may have another password. */
+function sharedUsers(manifest: DeclaredState, { users }: ClusterState): UserState[] {
+  const declared = new Map(manifest.users.map((one) => [one.name, one.credentials]));
+  return users
+    .map(({ name, credentials }) => ({
+      name,
+      credentials: new Map([...credentials].filter(([one]) => declared.get(name)?.has(one))),
+    }))
+    .filter(({ credentials }) => credentials.size > 0);
+}
+
 async function comparePasswords(
   cluster: Cluster,
-  { users }: ClusterState,
+  users: readonly UserState[],
   { passwords, rewritesSecrets }: ApplyOptions,
 ): Promise<{ changed: Set<string>; unknown: string[] }> {
   const changed = new Set<string>();

@@ -159,6 +159,7 @@ test("a Strimzi export reproduces what its resources can express, and warns of t
 test("a changed password is detected and written", () =>
   withBench(async (bench) => {
     const user = (password: string): string => `users: [{name: alice, password: ${password}}]`;
+    await bench.execute("users: [{name: alice, mechanisms: SCRAM-SHA-256, password: other}]");
     await bench.execute(user("first"));
     assert.match(await bench.apply(user("first")), NOTHING);
     assert.match(await bench.apply(user("first"), "--rewrite-secrets"), "Alter user alice");

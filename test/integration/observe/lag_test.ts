@@ -2,7 +2,7 @@
 
 import { randomBytes } from "node:crypto";
 import { GroupLagMeter } from "@odradek/operations/lag/group_lag";
-import type { TopSample } from "@odradek/operations/top/sample";
+import { type TopSample, TopSampler } from "@odradek/operations/top/sample";
 import { startBroker } from "@odradek/testing";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
@@ -84,6 +84,35 @@ test("without the broker's counters, top derives rates from offsets and log size
   assert.equal([idle?.recordsInRate, idle?.bytesInRate, idle?.bytesOutRate], [0, 0, null]);
   assert.equal([sample.brokers[0]?.source, sample.clients], ["offsets", []]);
   assert.match(sample.notes.join(), "need Odradek's counters");
+});
+
+test("top shows what a user may describe, and names the missing permissions", async () => {
+  await using broker = await startBroker({
+    topics: ["open", "secret"],
+    sasl: { users: { admin: "a", alice: "b" } },
+    config: {
+      "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+      "super.users": "User:ANONYMOUS;User:admin",
+    },
+  });
+  await using kafka = broker.connect();
+  const acl = { principal: "User:alice", operation: "describe", permission: "allow" } as const;
+  await kafka.admin.createAcls([
+    { ...acl, resourceType: "topic", resourceName: "open" },
+    { ...acl, resourceType: "group", resourceName: "g" },
+  ]);
+  await kafka.producer().send({ topic: "open", value: "x" });
+  await kafka.admin.alterGroupOffsets("g", [{ topic: "open", partition: 0, offset: 0 }]);
+  const sasl = { mechanism: "PLAIN", username: "alice", password: "b" } as const;
+  await using alice = broker.connect({ sasl });
+  using sampler = new TopSampler(alice);
+  const { signal } = new AbortController();
+  const sample = await sampler.sample({ windowMs: 100, withGroups: true, signal });
+  const rates = { recordsInRate: 0, bytesInRate: null, bytesOutRate: null };
+  assert.equal(sample.topics, [{ topic: "open", partitions: 1, ...rates }]);
+  assert.match(sample.notes.join(), "need Describe and DescribeConfigs on the cluster");
+  const [group] = sample.groups ?? [];
+  assert.equal([group?.lag, group?.lagSeconds, group?.isComplete], [1, null, false]);
 });
 
 test.run();
