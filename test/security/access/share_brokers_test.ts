@@ -1,4 +1,4 @@
-// The permissions that brokers need for share groups: for state, lag and dead letters.
+// Share groups on two brokers, and the permissions that these need for state, lag and dead letters.
 
 import { CONFIG_RESOURCE, topicNamed } from "@odradek/metadata";
 import { errorName } from "@odradek/protocol/errors";
@@ -22,7 +22,7 @@ const REJECT = 3;
 /** Longer than the backoff between two attempts to write a dead letter. */
 const RETRY_MS = 12_000;
 
-/** Broker 2 leads topic `t`, which has one record. Brokers have only ClusterAction. */
+/** Broker 2 leads t-0 and broker 1 t-1, with one record each. Brokers have only ClusterAction. */
 async function startQueue() {
   const first = new House({ settings: settingsOf("node-1") });
   await first.start();
@@ -30,7 +30,7 @@ async function startQueue() {
   await allow(admin, "Allow User:ANONYMOUS ClusterAction Cluster kafka-cluster");
   await allow(admin, "Allow User:alice Read Group g", "Allow User:alice Read Topic t");
   const second = await startSecond(first);
-  const assignments = [{ partitionIndex: 0, brokerIds: [2] }];
+  const assignments = [2, 1].map((id, partitionIndex) => ({ partitionIndex, brokerIds: [id] }));
   const topic = { name: "t", numPartitions: -1, replicationFactor: -1, assignments, configs: [] };
   const topicId = (await admin.ask(CreateTopics, 7, { topics: [topic] })).topics[0]?.topicId;
   assert.ok(topicId);
@@ -38,17 +38,21 @@ async function startQueue() {
   await first.pass(5000);
   const remote = await Client.connect({ house: second, port: CLIENTS, user: "admin" });
   const records = buildBatch([{ value: Uint8Array.of(1), timestamp: 0 }]);
-  const topicData = [{ name: "t", partitionData: [{ index: 0, records }] }];
-  assert.equal(errorsIn(await remote.ask(Produce, 9, { acks: 1, timeoutMs: 1000, topicData })), []);
+  for (const [index, leader] of [remote, admin].entries()) {
+    const topicData = [{ name: "t", partitionData: [{ index, records }] }];
+    const produced = await leader.ask(Produce, 9, { acks: 1, timeoutMs: 1000, topicData });
+    assert.equal(errorsIn(produced), []);
+  }
+  const atStart = (partitionIndex: number) => ({ partitionIndex, startOffset: 0n });
   const found = await admin.ask(FindCoordinator, 4, { keyType: 0, coordinatorKeys: ["g"] });
   const coordinator = found.coordinators[0]?.host === SECOND ? remote : admin;
-  const topics = [{ topicName: "t", partitions: [{ partitionIndex: 0, startOffset: 0n }] }];
+  const topics = [{ topicName: "t", partitions: [0, 1].map(atStart) }];
   const reset = await coordinator.ask(AlterShareGroupOffsets, 0, { groupId: "g", topics });
   assert.equal(errorsIn(reset), []);
   return { first, second, admin, topicId };
 }
 
-/** The lag of `t`, or its error. */
+/** The lag of t-0, or its error. */
 async function lagAt(client: Client): Promise<bigint | string> {
   const groups = [{ groupId: "g", topics: [{ topicName: "t", partitions: [0] }] }];
   const response = await client.ask(DescribeShareGroupOffsets, 1, { groups });
@@ -74,8 +78,16 @@ test("the lag of another broker's partition needs Describe for the brokers", asy
   await first.stop();
 });
 
-test("a dead letter waits until the brokers may create and write its topic", async () => {
+/** A broker needs no ACL for its own partitions, so the topic to write is on the other one. */
+async function checkDeadLetterNeeds(operation: "Create" | "Write"): Promise<void> {
   const { first, second, admin, topicId } = await startQueue();
+  if (operation === "Create") await allow(admin, "Allow User:ANONYMOUS Write Topic dlq.*");
+  else {
+    const assignments = [{ partitionIndex: 0, brokerIds: [1] }];
+    const configs = [{ name: "errors.deadletterqueue.group.enable", value: "true" }];
+    const topic = { name: "dlq.t", numPartitions: -1, replicationFactor: -1, assignments, configs };
+    assert.equal(errorsIn(await admin.ask(CreateTopics, 7, { topics: [topic] })), []);
+  }
   await allow(admin, "Allow User:ANONYMOUS Describe Topic t");
   await configure(admin, [CONFIG_RESOURCE.group, "g"], ["topic.name", "dlq.t"]);
   await configure(admin, [CONFIG_RESOURCE.broker, ""], ["auto.create.topics.enable", "true"]);
@@ -95,11 +107,36 @@ test("a dead letter waits until the brokers may create and write its topic", asy
     const image = first.node?.controller.image;
     return [image && topicNamed(image, "dlq.t") !== undefined, await lagAt(admin)];
   };
-  assert.equal(await progress(), [false, 1n]);
-  await allow(admin, "Allow User:ANONYMOUS Create Topic dlq.*");
-  assert.equal(await progress(), [true, 1n]);
-  await allow(admin, "Allow User:ANONYMOUS Write Topic dlq.*");
+  assert.equal(await progress(), [operation === "Write", 1n]);
+  await allow(admin, `Allow User:ANONYMOUS ${operation} Topic dlq.*`);
   assert.equal(await progress(), [true, 0n]);
+  await second.stop();
+  await first.stop();
+}
+
+test("a dead letter waits until the brokers may create its topic", () =>
+  checkDeadLetterNeeds("Create"));
+
+test("a dead letter waits until the brokers may write to its topic", () =>
+  checkDeadLetterNeeds("Write"));
+
+test("closing the session on one broker keeps the member's locks on the other", async () => {
+  const { first, second, topicId } = await startQueue();
+  const connect = (house: House) => Client.connect({ house, port: CLIENTS, user: "alice" });
+  const leaders = [await connect(second), await connect(first)] as const;
+  const deliveryCounts = async (memberId: string, partitionIndex: 0 | 1, shareSessionEpoch = 0) => {
+    const response = await leaders[partitionIndex].ask(ShareFetch, 1, {
+      ...{ groupId: "g", memberId, shareSessionEpoch, forgottenTopicsData: [] },
+      ...{ maxWaitMs: 1000, minBytes: 1, maxRecords: 1, batchSize: 1 },
+      topics: [{ topicId, partitions: [{ partitionIndex, acknowledgementBatches: [] }] }],
+    });
+    assert.equal(errorsIn(response), []);
+    const acquired = response.responses[0]?.partitions[0]?.acquiredRecords ?? [];
+    return acquired.map(({ deliveryCount }) => deliveryCount);
+  };
+  assert.equal([await deliveryCounts("a", 0), await deliveryCounts("a", 1)], [[1], [1]]);
+  await deliveryCounts("a", 0, -1);
+  assert.equal([await deliveryCounts("b", 0), await deliveryCounts("b", 1)], [[2], []]);
   await second.stop();
   await first.stop();
 });
