@@ -28,6 +28,8 @@ export interface CheckpointEntry {
   readonly key: string;
   /** For `forget`: lower the replica's offsets to this one instead of removing them. */
   readonly above?: number;
+  /** For `forget`: replace the offsets with those that the reactors report now. */
+  readonly isRefresh?: true;
 }
 
 export interface CheckpointFilesOptions {
@@ -80,7 +82,10 @@ export class CheckpointFiles {
 
   /** Writes what holds now. Fault if a disk fails; its directory is offline then. */
   write(): Promise<void> {
-    return this.#next(() => this.#writeAll(undefined));
+    return this.#next(() => {
+      this.#marks = undefined;
+      return this.#writeAll(undefined);
+    });
   }
 
   /** As `write`, but not if the files say so already, as of idle partitions they do. */
@@ -100,6 +105,7 @@ export class CheckpointFiles {
    * nothing if that is so already. Rejects as `write`.
    */
   async forget(entry: CheckpointEntry): Promise<void> {
+    if (entry.isRefresh) return await this.write();
     await this.#gathering;
     if (!this.#speaksOf(entry)) return;
     if (entry.above === undefined) await this.#next(() => this.#writeUnlessForgotten(entry));

@@ -156,7 +156,7 @@ export const COMMANDS: readonly CommandEntry[] = [
   },
   {
     name: "balance",
-    summary: "even out replicas and leaders across racks and brokers",
+    summary: "even out replicas and leaders across brokers and disks",
     load: async () => (await import("./commands/balance.ts")).balance,
   },
   {

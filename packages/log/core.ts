@@ -66,13 +66,15 @@ export interface LogState {
 }
 
 export class LogCore {
-  readonly directory: string;
+  directory: string;
   readonly files: Files;
   readonly clock: Clock;
   readonly list: SegmentList;
   readonly epochs: LeaderEpochs;
   readonly durability: Durability;
-  readonly lowerCheckpoints: LowerCheckpoints | undefined;
+  lowerCheckpoints: LowerCheckpoints | undefined;
+  /** The number of truncations since the log was opened. */
+  truncations = 0;
   #producers: ProducerStates | undefined;
   config: LogConfig;
   /** The offset at which the last round of compaction ended; undefined: there was none. */
@@ -182,6 +184,18 @@ export class LogCore {
     if (offset <= this.#startOffset) return;
     this.publish({ startOffset: offset });
     if (this.epochs.truncateFromStart(offset)) this.writeEpochs();
+  }
+
+  /** Called when the segments have been replaced by a synced copy in another directory. */
+  relocated(directory: string, lowerCheckpoints: LowerCheckpoints): void {
+    this.directory = directory;
+    this.lowerCheckpoints = lowerCheckpoints;
+    this.isAsClosed = false;
+    // These files are deleted with the old directory.
+    this.delayedDeletions = undefined;
+    this.doomedFiles = 0;
+    this.hasCleaned = false;
+    this.durability.relocated();
   }
 
   /** Writes the leader epochs before the next sync, since the file has epochs that are gone. */

@@ -146,6 +146,22 @@ export class Durability {
     if (!isDone) this.check();
   }
 
+  /**
+   * Runs `work` on an idle log. Syncs and all other work on the files wait for it. Its failure is
+   * not one of the log.
+   */
+  frozen<T>(work: () => Promise<T>): Promise<T> {
+    const { promise: thawed, resolve } = Promise.withResolvers<void>();
+    this.later(() => thawed);
+    this.beforeSync(() => thawed);
+    return work().finally(resolve);
+  }
+
+  /** The log is now in another directory, in which all names are synced. */
+  relocated(): void {
+    this.#unsyncedDirectories = NONE;
+  }
+
   /** What was synced above an offset is cut off. */
   cutTo(offset: number): void {
     this.#recoveryPoint = Math.min(this.#recoveryPoint, offset);

@@ -10,6 +10,7 @@ import type { CompactionRange } from "./compaction/range.ts";
 import { inRewriteTurn } from "./compaction/rewrite_turn.ts";
 import { type LogConfig, LogCore, type LogState } from "./core.ts";
 import type { EpochEnd, LeaderEpochs } from "./epochs.ts";
+import { LogCopy } from "./moving/log_copy.ts";
 import { type ProducerStates, replay } from "./producers/producers.ts";
 import { writeSnapshot } from "./producers/snapshot_files.ts";
 import { BatchList, type ListRequest } from "./reading/batch_list.ts";
@@ -350,6 +351,11 @@ export class PartitionLog {
    */
   handOver(): LogHandover {
     return handOver(this.#core);
+  }
+
+  /** Prepares a move to another disk. `path` is an existing directory without segments. */
+  copyTo(path: string): LogCopy {
+    return new LogCopy(this.#core, path);
   }
 
   /** Closes the log without writing anything, if it is removed or its disk has failed. */

@@ -7,6 +7,7 @@ export * from "./directories/mod.ts";
 export * from "./epochs.ts";
 export * from "./gathered.ts";
 export * from "./log.ts";
+export { type LogCopy, SourceFault } from "./moving/log_copy.ts";
 export { type LogHandover, resumedState } from "./opening/handover.ts";
 export * from "./opening/open.ts";
 export type { FirstBatch, TransactionGuard } from "./producers/guards.ts";

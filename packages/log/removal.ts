@@ -97,6 +97,8 @@ export async function deleteRemovedFiles(core: LogCore): Promise<void> {
 function deleteFiles(core: LogCore, doomed: readonly string[]): void {
   if (core.delayedDeletions?.delete(doomed) !== true) return;
   core.durability.later(async () => {
+    // The log may have moved to another directory while this waited.
+    if (doomed.some((path) => !path.startsWith(`${core.directory}/`))) return;
     for (const path of doomed) await core.files.remove(path);
     core.doomedFiles -= doomed.length;
   });

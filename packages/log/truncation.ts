@@ -63,6 +63,7 @@ export async function truncateFully(core: LogCore, offset: number): Promise<void
 
 /** Leader epochs and producer snapshots from an offset on. */
 async function forget(core: LogCore, endOffset: number): Promise<void> {
+  core.truncations++;
   if (core.compactedTo !== undefined && core.compactedTo > core.endOffset) {
     core.compactedTo = core.endOffset;
   }

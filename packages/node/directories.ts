@@ -113,7 +113,10 @@ function unusable(path: string, cause: Fault): Fault {
 export async function openDirectories(
   files: Files,
   formatted: readonly FormattedDirectory[],
-  { logDirs, metadataLogDir }: DirectoriesOfNode,
+  { logDirs, metadataLogDir, incoming }: DirectoriesOfNode & {
+    /** The result of `recoverMoves`. */
+    readonly incoming?: ReadonlyMap<string, ReadonlySet<string>>;
+  },
 ): Promise<OpenedDirectories> {
   const logs: FoundDirectory[] = [];
   let metadata: OpenedDirectories["metadata"] | undefined;
@@ -130,7 +133,8 @@ export async function openDirectories(
     const copy = isCopy ? { brokerEpoch } : undefined;
     const lastRun = { wasClean, copy, hasAllWrites: wasClean || brokerEpoch >= 0 };
     const shared = { offline: online(), space: unmeasuredSpace() };
-    logs.push({ path, id, ...lastRun, checkpoints, closedLogs, replicas, ...shared });
+    const found = { checkpoints, closedLogs, replicas, incoming: incoming?.get(path) };
+    logs.push({ path, id, ...lastRun, ...found, ...shared });
   }
   if (metadata === undefined) throw new Fault("configuration", "There is no metadata.log.dir");
   // A new or replaced directory lacks records.

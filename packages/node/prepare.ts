@@ -2,7 +2,7 @@
 
 import { Fault, type Files, randomUuid, type Uuid } from "@odradek/base";
 import { unusableDirectory } from "@odradek/broker";
-import { mayBeFromKafka, readIdentity } from "@odradek/log/directories/mod";
+import { mayBeFromKafka, readIdentity, recoverMoves } from "@odradek/log/directories/mod";
 import { type WatchedDirectory, watchedDirectory } from "@odradek/log/watch/directory_operations";
 import { ConnectionLimitsReader, type NodeConfig, nodeTls } from "@odradek/metadata/configs/mod";
 import type { Logger } from "@odradek/network";
@@ -86,7 +86,14 @@ export async function prepare(
   locked?.();
   if (fresh.length > 0) logger.info(`Formatted ${fresh.join(", ")} for cluster ${clusterId}`);
   const incarnationId = randomUuid(random);
-  const opened = await openDirectories(files, directories, usable);
+  const incoming = await recoverMoves({
+    files,
+    random,
+    logDirectories: usable.logDirs,
+    isPartial: usable.logDirs.length < node.logDirs.length,
+    warn: (line) => logger.warn(line),
+  });
+  const opened = await openDirectories(files, directories, { ...usable, incoming });
   const missing = node.logDirs.filter((path) => !usable.logDirs.includes(path))
     .map((path) => unusableDirectory(path, randomUuid(random)));
   const logs = [...opened.logs, ...missing];

@@ -103,7 +103,7 @@ test("a partition in two log directories stops the start, unless topic ids diffe
     `${other}/t-0/partition.metadata`,
     "version: 0\ntopic_id: q1Sh-9_ISia_zwGINzRvyQ",
   );
-  const suffixed = ["delete", "stray", "future"].map((fate) => `t-0.${"a".repeat(32)}-${fate}`);
+  const suffixed = ["delete", "stray"].map((fate) => `t-0.${"a".repeat(32)}-${fate}`);
   for (const name of suffixed) await cp(`${home}/t-0`, `${other}/${name}`, COPY);
   const running = await node.start();
   await produce(running.address, "second");
@@ -111,6 +111,14 @@ test("a partition in two log directories stops the start, unless topic ids diffe
   assert.match(await readFile(`${home}/t-0/${SEGMENT}`, "latin1"), /first.*second/s);
   assert.not((await readdir(other)).includes("t-0"));
   assert.not.match(running.output(), "Replica t-0");
+
+  // A future directory, such as Kafka leaves during a move, is no duplicate: the move resumes.
+  await cp(`${home}/t-0`, `${other}/t-0.${"a".repeat(32)}-future`, COPY);
+  const moving = await node.start();
+  const deadlineMs = Date.now() + 60_000;
+  while ((await readdir(home)).includes("t-0")) assert.ok(Date.now() < deadlineMs, "it moves");
+  await moving.stop();
+  assert.match(await readFile(`${other}/t-0/${SEGMENT}`, "latin1"), /first.*second/s);
 });
 
 async function modificationTimes(folder: string): Promise<string[]> {

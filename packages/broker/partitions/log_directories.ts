@@ -32,6 +32,8 @@ export interface LogDirectory {
   readonly space: Int32Array;
   /** The names of the replicas that existed at startup and are not open yet. */
   readonly replicas: Set<string>;
+  /** The names of the replicas that were being moved here when the broker stopped. */
+  readonly incoming?: ReadonlySet<string> | undefined;
 }
 
 /** Drops what the start has found of a replica. Called when it is open, to free the memory. */
@@ -145,6 +147,8 @@ export interface Drops {
 export class LogDirectories {
   readonly all: readonly LogDirectory[];
   readonly #counts = new Map<LogDirectory, number>();
+  /** The directories that AlterReplicaLogDirs has named for replicas that are yet to come. */
+  readonly #preferred = new Map<string, LogDirectory>();
 
   constructor(all: readonly LogDirectory[]) {
     this.all = all;
@@ -152,15 +156,22 @@ export class LogDirectories {
   }
 
   /**
-   * Returns the directory that a replica is in. A new one goes to the assigned directory, or to the
-   * one with the fewest replicas. Full and cordoned directories are the last choice.
+   * Returns the directory that a replica is in. A new one goes to the preferred or the assigned
+   * directory, or to the one with the fewest replicas. Full and cordoned ones are the last choice.
    */
   placeOf(name: string, assigned?: Uuid, cordoned: readonly Uuid[] = []): LogDirectory {
     const present = this.all.find(({ replicas }) => replicas.has(name));
-    const chosen = present ?? this.all.find(({ id }) => id === assigned) ??
-      this.#emptiest(cordoned);
+    const preferred = this.#preferred.get(name);
+    this.#preferred.delete(name);
+    const isUsable = preferred !== undefined && !isOffline(preferred) && !isFull(preferred);
+    const chosen = present ?? (isUsable ? preferred : undefined) ??
+      this.all.find(({ id }) => id === assigned) ?? this.#emptiest(cordoned);
     this.#counts.set(chosen, (this.#counts.get(chosen) ?? 0) + 1);
     return chosen;
+  }
+
+  prefer(name: string, directory: LogDirectory): void {
+    this.#preferred.set(name, directory);
   }
 
   /** Whether a replica may be in a directory that is offline, because no other one has it. */

@@ -57,7 +57,7 @@ export interface PartitionOptions extends CoreOptions {
 }
 
 export class Partition {
-  readonly directory: LogDirectory;
+  directory: LogDirectory;
   readonly #core: PartitionCore;
   /** Bytes from producers and to consumers, since this reactor has owned the partition. */
   bytesIn = 0;
@@ -196,9 +196,9 @@ export class Partition {
     return this.#core;
   }
 
-  /** Resolves when the writes that have begun have succeeded or failed. */
-  async writesSettled(): Promise<void> {
-    await this.#core.activity.writes.take(() => Promise.resolve());
+  /** Runs `work`, if any, when the writes that have begun have settled. Later ones wait for it. */
+  holdWrites(work: () => Promise<void> = () => Promise.resolve()): Promise<void> {
+    return this.#core.activity.writes.take(work);
   }
 
   /**

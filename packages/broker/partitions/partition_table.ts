@@ -91,7 +91,12 @@ export class PartitionTable {
     this.gone.add(topic.traffic);
   }
 
-  /** Grows with each partition that is added or removed. */
+  /** Called when a partition has moved to another log directory. */
+  changed(): void {
+    this.#changes++;
+  }
+
+  /** Grows with each partition that is added, removed or moved. */
   get changes(): number {
     return this.#changes;
   }

@@ -3,27 +3,34 @@
 // drops them, and `closing/log_shutdown.ts` closes them at a stop.
 
 import { Fault, type NodeId, type Uuid } from "@odradek/base";
+import { partitionDirectoryName } from "@odradek/log";
 import { type BrokerImage, type ClusterImage, hasDirectories } from "@odradek/metadata";
+import { Refusal } from "@odradek/protocol/refusal";
 import type { Traffic } from "../figures/traffic.ts";
 import { CheckpointMark } from "./checkpoint_mark.ts";
 import { LogShutdown } from "./closing/log_shutdown.ts";
 import { isFull } from "./writing/free_space.ts";
-import { isOffline, type LogDirectory } from "./log_directories.ts";
+import { isOffline, type LogDirectories } from "./log_directories.ts";
+import { DirectoryMoves } from "./moving/directory_moves.ts";
 import type { OfflineReplicas } from "./offline/offline_replicas.ts";
 import type { PartitionHandover } from "./opening/handover.ts";
 import type { Partition } from "./partition.ts";
 import { PartitionTable } from "./partition_table.ts";
 import type { PartitionsOptions } from "./partitions_options.ts";
 import { Reconciler } from "./reconciler.ts";
+import type { DirectoryCall } from "./service.ts";
 import { type FailedWork, Failures } from "./upkeep/failures.ts";
 
 export class Partitions {
+  /** The moves between log directories. */
+  readonly moves: DirectoryMoves;
   readonly #table = new PartitionTable();
   readonly #reconciler: Reconciler;
   readonly #failures: Failures;
   readonly #shutdown: LogShutdown;
-  readonly #directories: readonly LogDirectory[];
+  readonly #directories: LogDirectories;
   readonly #nodeId: NodeId;
+  #hasResumedMoves = false;
 
   constructor(options: PartitionsOptions, image: ClusterImage) {
     const { context, warn, follower } = options;
@@ -31,9 +38,20 @@ export class Partitions {
       partition.leave();
       follower?.follow(partition);
     };
-    this.#reconciler = new Reconciler(options, { table: this.#table, image, leave });
+    const moves = new DirectoryMoves(options, {
+      isReady: (one) => this.#isHealthy(one) && !this.offline.isUsed(one),
+      switched: (one) => {
+        this.#table.changed();
+        this.offline.relocated(one);
+        this.#failures.check(one);
+        if (hasDirectories(this.#reconciler.image)) options.placed?.(one, one.directory.id);
+      },
+      sourceFailed: (one, fault) => this.failed(one, fault, "maintenance"),
+    });
+    this.moves = moves;
+    this.#reconciler = new Reconciler(options, { table: this.#table, image, leave, moves });
     this.#nodeId = options.nodeId;
-    this.#directories = options.directories.all;
+    this.#directories = options.directories;
     this.#shutdown = new LogShutdown(context.files, leave);
     this.#failures = new Failures({
       clock: context.clock,
@@ -71,7 +89,7 @@ export class Partitions {
   }
 
   get hasFullDirectory(): boolean {
-    return this.#directories.some((directory) => isFull(directory) && !isOffline(directory));
+    return this.#directories.all.some((directory) => isFull(directory) && !isOffline(directory));
   }
 
   *all(): Generator<Partition> {
@@ -82,6 +100,27 @@ export class Partitions {
     for (const partition of this.#table.all()) {
       if (partition.directory.id === id) yield partition;
     }
+  }
+
+  /** Includes the replicas that are about to switch to the directory. */
+  *checkpointedIn(id: Uuid): Generator<Partition> {
+    for (const partition of this.#table.all()) {
+      if (partition.directory.id === id || this.moves.isSwitching(partition, id)) yield partition;
+    }
+  }
+
+  /** Returns false if the replica is not here. Throws Refusal if it cannot move. */
+  moveToDirectory(call: DirectoryCall): boolean {
+    const destination = this.#directories.all.find(({ id }) => id === call.directoryId);
+    const partition = this.usable(call.topicId, call.partition);
+    if (destination === undefined) return false;
+    if (call.isCordoned && partition?.directory !== destination) {
+      throw new Refusal("INVALID_REPLICA_ASSIGNMENT");
+    }
+    if (partition === undefined)
+      this.#directories.prefer(partitionDirectoryName(call), destination);
+    else this.moves.start(partition, destination, call.bytesPerSecond);
+    return partition !== undefined;
   }
 
   get count(): number {
@@ -128,13 +167,16 @@ export class Partitions {
   /** Opens, changes and drops partitions as the metadata says. Called again only after it ended. */
   async apply(image: ClusterImage): Promise<void> {
     await this.#reconciler.apply(image);
+    if (this.#hasResumedMoves) return;
+    this.#hasResumedMoves = true;
+    this.moves.resume(this.all());
   }
 
   /** Whether a partition is healthy, and is likely to become quiescent once its writes stop. */
   isMovable(owned: Partition): boolean {
-    const { topicId, partition, directory, log } = owned;
-    if (owned.isGone || log.failure !== undefined || isOffline(directory)) return false;
-    if (this.offline.has(owned) || this.offline.isUsed(owned)) return false;
+    const { topicId, partition, directory } = owned;
+    if (!this.#isHealthy(owned) || this.offline.has(owned)) return false;
+    if (this.offline.isUsed(owned) || this.moves.has(owned)) return false;
     if (owned.mobility.isCommitBlocked) return false;
     const cluster = this.#reconciler.image;
     const image = cluster.topics.get(topicId)?.partitions[partition];
@@ -142,6 +184,10 @@ export class Partitions {
     // A pending directory assignment of this reactor could overtake those of the next owner.
     const assigned = image.directories[image.replicas.indexOf(this.#nodeId)];
     return !hasDirectories(cluster) || assigned === directory.id;
+  }
+
+  #isHealthy({ isGone, log, directory }: Partition): boolean {
+    return !isGone && log.failure === undefined && !isOffline(directory);
   }
 
   /**
@@ -165,6 +211,7 @@ export class Partitions {
 
   /** Closes all logs, so that the next start need not recover them. */
   async close(): Promise<void> {
+    await this.moves.stop();
     await this.#shutdown.close(await this.offline.close());
   }
 

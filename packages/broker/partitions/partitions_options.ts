@@ -3,6 +3,7 @@
 import type { NodeId, PartitionRef, Random, Uuid } from "@odradek/base";
 import type { OpenContext } from "@odradek/log";
 import type { FsyncPolicy, ResolvedConfig } from "@odradek/metadata/configs/mod";
+import type { UsageTable } from "@odradek/network";
 import type { CheckpointEntry } from "../checkpoint_files.ts";
 import type { Drops, LogDirectories } from "./log_directories.ts";
 import type { Partition } from "./partition.ts";
@@ -30,6 +31,8 @@ export interface PartitionsOptions {
   readonly forget: (entry: CheckpointEntry) => Promise<void>;
   /** Knows other reactors that have replicas in the same directories. Absent: there are none. */
   readonly drops?: Drops | undefined;
+  /** Counts the bytes of moves between log directories. Absent: they are not throttled. */
+  readonly usage?: UsageTable | undefined;
   readonly follower?: PartitionFollower;
   /** Reports the log directory of a replica to the controller. */
   readonly placed?: (replica: PartitionRef & { readonly topic: string }, directoryId: Uuid) => void;

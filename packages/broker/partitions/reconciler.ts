@@ -15,6 +15,7 @@ import {
   type TopicImage,
 } from "@odradek/metadata";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
+import type { DirectoryMoves } from "./moving/directory_moves.ts";
 import { OfflineReplicas } from "./offline/offline_replicas.ts";
 import type { ReplicaLocation } from "./offline/outage.ts";
 import { atMost, MAKING_MAX, OPENING_MAX } from "./opening/at_most.ts";
@@ -35,6 +36,7 @@ export interface ReconcilerParts {
   readonly image: ClusterImage;
   /** Ends the use of a partition. */
   readonly leave: (partition: Partition) => void;
+  readonly moves: Pick<DirectoryMoves, "cancel">;
 }
 
 /** Opens or drops a replica. `isOneOfMany`: there are many such tasks, so other threads help. */
@@ -45,6 +47,7 @@ export class Reconciler {
   readonly #options: PartitionsOptions;
   readonly #table: PartitionTable;
   readonly #leave: (partition: Partition) => void;
+  readonly #moves: ReconcilerParts["moves"];
   readonly #configs: TopicConfigs;
   readonly #disk: ReplicaDisk;
   readonly #opener: PartitionOpener;
@@ -57,12 +60,13 @@ export class Reconciler {
   /** The configuration of the node that the partitions have now. */
   #config: ResolvedConfig;
 
-  constructor(options: PartitionsOptions, { table, image, leave }: ReconcilerParts) {
+  constructor(options: PartitionsOptions, { table, image, leave, moves }: ReconcilerParts) {
     const { context, random, forget, drops } = options;
     this.#options = options;
     this.#table = table;
     this.#image = image;
     this.#leave = leave;
+    this.#moves = moves;
     this.#config = options.config();
     this.#configs = new TopicConfigs(options);
     this.#bustle = new Bustle(context.clock);
@@ -171,6 +175,7 @@ export class Reconciler {
   }
 
   async #reopen({ topicId, partition, directory }: ReplicaLocation): Promise<void> {
+    await this.#moves.cancel({ topicId, partition });
     const cluster = this.#image;
     const topic = cluster.topics.get(topicId);
     const image = topic?.partitions[partition];
@@ -189,6 +194,8 @@ export class Reconciler {
 
   /** Removes a replica from the table, and renames its directory for a later deletion. */
   async #drop(replica: PartitionRef): Promise<void> {
+    // A request may start another move while this one ends.
+    for (let end = this.#moves.cancel(replica); end; end = this.#moves.cancel(replica)) await end;
     const location = this.offline.has(replica) ? await this.offline.forget(replica) : undefined;
     this.#table.forgetUnusable(replica);
     const partition = this.#table.get(replica.topicId, replica.partition);

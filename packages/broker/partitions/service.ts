@@ -130,6 +130,26 @@ export interface LocatedAnswer {
   readonly sizeBytes: number;
   /** The number of offsets from the log's end to the high watermark. */
   readonly lag: number;
+  /** Present while the replica moves to another log directory. */
+  readonly future?: FutureReplica | undefined;
+}
+
+/** The copy of a replica in the log directory that it moves to. */
+export interface FutureReplica {
+  readonly directoryId: Uuid;
+  readonly sizeBytes: number;
+  /** The number of offsets that are not copied yet. */
+  readonly lag: number;
+}
+
+export interface DirectoryCall extends PartitionRef {
+  readonly topic: string;
+  /** The destination. */
+  readonly directoryId: Uuid;
+  /** Whether the destination accepts only the replicas that it has. */
+  readonly isCordoned: boolean;
+  /** A throttle for this move, if it is lower than that of the broker. */
+  readonly bytesPerSecond?: number | undefined;
 }
 
 export type MaybePromise<T> = T | Promise<T>;
@@ -169,4 +189,6 @@ export interface PartitionService {
   producers(calls: readonly PartitionRef[]): MaybePromise<Outcomes<ProducersAnswer>>;
   /** Answers for any replica, leader or not. */
   located(calls: readonly PartitionRef[]): MaybePromise<Outcomes<LocatedAnswer>>;
+  /** Starts moves between log directories. A replica that is not here yet will be created there. */
+  moveToDirectory(calls: readonly DirectoryCall[]): MaybePromise<Outcomes<object>>;
 }

@@ -195,6 +195,7 @@ export class DataPlane {
         stepped: shared.stepped,
         forget: main.forget,
         drops: shared.drops,
+        usage: (shared.bounds ?? NodeBounds.of()).usage,
         follower: { follow: (partition) => this.#follow(partition) },
         cluster: this.#replication.cluster,
         placed: (partition, directoryId) => this.#guard.placed(partition, directoryId),

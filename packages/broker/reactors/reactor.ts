@@ -338,7 +338,7 @@ export class Reactor {
   checkpoints({ id }: LogDirectory): Promise<CheckpointLines> {
     const { partitions } = this.#data;
     partitions.checkDirectories();
-    return checkpointLines(partitions.inDirectory(id), this.#options.ports.clock);
+    return checkpointLines(partitions.checkpointedIn(id), this.#options.ports.clock);
   }
 
   /** After `stop`: what the next start is to know of the logs in a log directory. */

@@ -1,5 +1,5 @@
-// AlterReplicaLogDirs: replicas stay where they lie. To "move" one to where it is already is done
-// at once; a move to another log directory is refused, for nothing could carry it out.
+// AlterReplicaLogDirs: starts moves of replicas between the log directories of this broker
+// (KIP-113). Naming the directory that a replica is in cancels its move.
 
 import { CLUSTER, type Endpoint, endpoint, type RequestContext } from "@odradek/network";
 import { errors } from "@odradek/protocol/errors";
@@ -9,12 +9,16 @@ import {
   type AlterReplicaLogDirsResponse,
 } from "@odradek/protocol/messages/alter_replica_log_dirs";
 import { Refusal } from "@odradek/protocol/refusal";
+import { isOffline } from "../partitions/log_directories.ts";
 import { codeOf, isRefused } from "../partitions/refused.ts";
 import { askPartitions } from "./per_partition.ts";
 import type { Services } from "./services.ts";
 import { PREAUTHORIZED, requirePartition, resolveTopic } from "./topics.ts";
 
-type AlterReplicaLogDirsServices = Pick<Services, "image" | "partitions" | "hooks" | "logDirs">;
+type AlterReplicaLogDirsServices = Pick<
+  Services,
+  "image" | "partitions" | "hooks" | "logDirs" | "nodeId"
+>;
 
 interface Move {
   readonly path: string;
@@ -47,23 +51,28 @@ async function answerAll(
   moves: readonly Move[],
   context: RequestContext,
 ) {
-  const { partitions, logDirs } = services;
-  const directoryAt = (path: string) => logDirs.all.find((one) => one.path === path);
+  const { partitions, logDirs, image, nodeId } = services;
+  const cordoned = image().brokers.get(nodeId)?.cordonedDirectories ?? [];
   const outcomes = await askPartitions(
     moves,
-    ({ path, topic: name, partition }) => {
-      if (directoryAt(path) === undefined) throw new Refusal("LOG_DIR_NOT_FOUND");
-      const resolved = resolveTopic(services, context, { operation: PREAUTHORIZED, name });
-      return { topicId: requirePartition(resolved, partition).id, partition };
+    ({ path, topic, partition }) => {
+      const directory = logDirs.all.find((one) => one.path === path);
+      if (directory === undefined) throw new Refusal("LOG_DIR_NOT_FOUND");
+      if (isOffline(directory)) throw new Refusal("KAFKA_STORAGE_ERROR");
+      const resolved = resolveTopic(services, context, { operation: PREAUTHORIZED, name: topic });
+      const topicId = requirePartition(resolved, partition).id;
+      const isCordoned = cordoned.includes(directory.id);
+      return { topicId, partition, topic, directoryId: directory.id, isCordoned };
     },
-    (calls) => partitions.located(calls),
+    (calls) => partitions.moveToDirectory(calls),
   );
-  return answersOf(moves, ({ path }, i) => {
+  return answersOf(moves, (_, i) => {
     const outcome = outcomes[i];
     if (outcome === undefined) return errors.UNKNOWN_SERVER_ERROR.code;
-    if (isRefused(outcome)) return codeOf(outcome);
-    const isThere = outcome.directoryId === directoryAt(path)?.id;
-    return errors[isThere ? "NONE" : "INVALID_REQUEST"].code;
+    if (!isRefused(outcome)) return errors.NONE.code;
+    // Kafka's tool retries on this error until a reassignment has created the replica.
+    const isAbsent = outcome.refused === "NOT_LEADER_OR_FOLLOWER";
+    return isAbsent ? errors.REPLICA_NOT_AVAILABLE.code : codeOf(outcome);
   });
 }
 

@@ -16,10 +16,7 @@ import { isRefused } from "../partitions/refused.ts";
 import type { LocatedAnswer } from "../partitions/service.ts";
 import type { Services } from "./services.ts";
 
-type DescribeLogDirsServices = Pick<
-  Services,
-  "image" | "partitions" | "hooks" | "nodeId" | "logDirs"
->;
+export type LogDirsSource = Pick<Services, "image" | "partitions" | "nodeId" | "logDirs">;
 type DirectoryAnswer = DescribeLogDirsResponse["results"][number];
 type Topics = DirectoryAnswer["topics"];
 
@@ -27,20 +24,22 @@ interface Replica extends PartitionRef {
   readonly topic: string;
 }
 
-export function describeLogDirsEndpoint(services: DescribeLogDirsServices): Endpoint {
+export function describeLogDirsEndpoint(
+  services: LogDirsSource & Pick<Services, "hooks">,
+): Endpoint {
   return endpoint(DescribeLogDirs, {
     async handle(request, context) {
       if (!services.hooks.authorize(context, "Describe", CLUSTER)) {
         throw new Refusal("CLUSTER_AUTHORIZATION_FAILED");
       }
-      return { errorCode: errors.NONE.code, results: await describe(services, request) };
+      return { errorCode: errors.NONE.code, results: await describeLogDirs(services, request) };
     },
     refuse: (_, { code: errorCode }) => ({ errorCode, results: [] }),
   });
 }
 
-async function describe(
-  services: DescribeLogDirsServices,
+export async function describeLogDirs(
+  services: LogDirsSource,
   request: DescribeLogDirsRequest,
 ): Promise<DirectoryAnswer[]> {
   const { partitions, logDirs, image, nodeId } = services;
@@ -55,7 +54,11 @@ async function describe(
   const found = asked.flatMap((replica, i) => {
     const outcome = outcomes[i];
     // Not here yet, or not any more.
-    return outcome === undefined || isRefused(outcome) ? [] : [{ ...replica, ...outcome }];
+    if (outcome === undefined || isRefused(outcome)) return [];
+    const current = { ...replica, ...outcome, isFuture: false };
+    return outcome.future
+      ? [current, { ...replica, ...outcome.future, isFuture: true }]
+      : [current];
   });
   return await Promise.all(
     logDirs.all.map(async (directory) => {
@@ -73,7 +76,7 @@ async function describe(
 
 /** Those of this broker that are asked for. */
 function replicasOf(
-  { image, nodeId }: DescribeLogDirsServices,
+  { image, nodeId }: LogDirsSource,
   { topics }: DescribeLogDirsRequest,
 ): Replica[] {
   const now = image();
@@ -102,14 +105,14 @@ function partitionsOf(image: ClusterImage, name: string) {
   }));
 }
 
-function byTopic(replicas: readonly (Replica & LocatedAnswer)[]): Topics {
+function byTopic(replicas: readonly (Replica & LocatedAnswer & { isFuture: boolean })[]): Topics {
   return [...Map.groupBy(replicas, ({ topic }) => topic)].map(([name, some]) => ({
     name,
-    partitions: some.map(({ partition, sizeBytes, lag }) => ({
+    partitions: some.map(({ partition, sizeBytes, lag, isFuture }) => ({
       partitionIndex: partition,
       partitionSize: BigInt(sizeBytes),
       offsetLag: BigInt(lag),
-      isFutureKey: false,
+      isFutureKey: isFuture,
     })),
   }));
 }

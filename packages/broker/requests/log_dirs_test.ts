@@ -28,6 +28,8 @@ function services() {
     hooks: allowAll,
     nodeId: nodeId(1),
     partitions: fakePartitions({
+      moveToDirectory: ({ partition }) =>
+        partition === 3 ? { refused: "NOT_LEADER_OR_FOLLOWER" } : {},
       located: ({ partition }) =>
         partition === 3 ? { refused: "NOT_LEADER_OR_FOLLOWER" } : {
           directoryId: partition % 2 === 0 ? ONE : TWO,
@@ -98,11 +100,11 @@ test("DescribeLogDirs is not for everybody", async () => {
   assert.is(errorName(answer.errorCode), "CLUSTER_AUTHORIZATION_FAILED");
 });
 
-test("AlterReplicaLogDirs leaves replicas where they lie", async () => {
+test("AlterReplicaLogDirs starts moves, and reports each that cannot start", async () => {
   const endpoint = alterReplicaLogDirsEndpoint(services());
   for (const version of versionsOf(endpoint)) {
     const dirs = [
-      { path: "/one", topics: [{ name: "t", partitions: [0, 1, 9] }] },
+      { path: "/one", topics: [{ name: "t", partitions: [1, 3, 9] }] },
       { path: "/three", topics: [{ name: "u", partitions: [0] }] },
     ];
     const { results } = await answerOf(AlterReplicaLogDirs, endpoint, { version, body: { dirs } });
@@ -111,7 +113,7 @@ test("AlterReplicaLogDirs leaves replicas where they lie", async () => {
       partitions.map(({ errorCode }) => errorName(errorCode)),
     ]);
     assert.equal(errors, [
-      ["t", ["NONE", "INVALID_REQUEST", "UNKNOWN_TOPIC_OR_PARTITION"]],
+      ["t", ["NONE", "REPLICA_NOT_AVAILABLE", "UNKNOWN_TOPIC_OR_PARTITION"]],
       ["u", ["LOG_DIR_NOT_FOUND"]],
     ]);
   }

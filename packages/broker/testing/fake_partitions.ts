@@ -10,6 +10,7 @@ import type {
   AppendTerms,
   DeleteAnswer,
   DeleteCall,
+  DirectoryCall,
   EndAnswer,
   EndCall,
   EpochCall,
@@ -34,6 +35,7 @@ export interface FakeAnswers {
   endTransactions?(call: EndCall): CallOutcome<EndAnswer>;
   producers?(call: PartitionRef): CallOutcome<ProducersAnswer>;
   located?(call: PartitionRef): CallOutcome<LocatedAnswer>;
+  moveToDirectory?(call: DirectoryCall): CallOutcome<object>;
 }
 
 export interface FakePartitions extends PartitionService {
@@ -68,6 +70,7 @@ export function fakePartitions(answers: FakeAnswers = {}): FakePartitions {
       Promise.resolve(each("endTransactions", calls, endTransactions)),
     producers: (calls) => each("producers", calls, producers),
     located: (calls) => each("located", calls, located),
+    moveToDirectory: (calls) => each("moveToDirectory", calls, answers.moveToDirectory),
   };
 }
 

@@ -1,9 +1,9 @@
 // odradek balance: evens out replicas and leaders across racks, brokers and log directories.
 
 import { GOALS, type GoalName } from "@odradek/metadata/balancing/types";
-import { cancelMoves } from "@odradek/operations/balance/execute";
 import type { RebalancePlan } from "@odradek/operations/balance/plan";
 import {
+  executeCancel,
   executeRebalance,
   readCancelPlan,
   readRebalancePlan,
@@ -52,7 +52,7 @@ export const balance: CliCommand = {
       .option("--max-disk-usage <percent>", "relieve fuller volumes (default: 85)", fraction);
     addMoveFlags(program)
       .option("--verbose", "list every move")
-      .addOption(new Option("--cancel", "cancel all reassignments in progress").conflicts(PLANNING))
+      .addOption(new Option("--cancel", "cancel all moves in progress").conflicts(PLANNING))
       .action((flags: BalanceFlags) => run(flags, terminal));
   },
 };
@@ -61,7 +61,7 @@ async function run(flags: BalanceFlags, terminal: Terminal): Promise<void> {
   if (flags.cancel === true) {
     return await runOperation(flags, terminal, {
       plan: readCancelPlan,
-      execute: (_, context) => cancelMoves(context, "all"),
+      execute: (plan, context) => executeCancel(context, plan),
     });
   }
   if (flags.replicationFactor !== undefined && flags.topic === undefined) {

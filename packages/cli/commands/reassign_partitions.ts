@@ -2,7 +2,6 @@
 // (kafka-reassign-partitions).
 
 import { Admin } from "@odradek/client";
-import { Option } from "commander";
 import type { CliCommand } from "../command.ts";
 import { Failure } from "../failure.ts";
 import { failureText } from "../failure_text.ts";
@@ -63,10 +62,12 @@ export const reassignPartitions: CliCommand = {
         "with --execute: replication limit per broker, in bytes/s",
         integer,
       )
-      .option("--json", "output as JSON")
-      .addOption(
-        new Option("--replica-alter-log-dirs-throttle <bytes>").argParser(integer).hideHelp(),
+      .option(
+        "--replica-alter-log-dirs-throttle <bytes>",
+        "with --execute: limit per broker for moves between log directories, in bytes/s",
+        integer,
       )
+      .option("--json", "output as JSON")
       .action((flags: ReassignFlags) => run(flags, terminal));
   },
 };

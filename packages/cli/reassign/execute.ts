@@ -7,7 +7,7 @@ import { failed, partitionsOf, withLogDirs } from "./current.ts";
 import { directoryMoves, moveDirectories } from "./directory_moves.ts";
 import type { ReassignContext } from "./flags.ts";
 import { byName, nameOf, type Placement, placementsJson, readPlacements } from "./placement.ts";
-import { copyingOf, setThrottles } from "./throttles.ts";
+import { copyingOf, setDirectoryThrottle, setThrottles } from "./throttles.ts";
 import { untilMoved } from "./until_moved.ts";
 import { refuseOthers, verdictOn } from "./verify.ts";
 
@@ -33,6 +33,7 @@ export async function execute(context: ReassignContext): Promise<void> {
     terminal.print("Save this to use as the --reassignment-json-file option during rollback");
   }
   await setThrottles(context, copyingOf({ wanted: placements, current: before, moving }));
+  await setDirectoryThrottle(context, directoryMoves(placements));
   await start(admin, placements, flags.disallowReplicationFactorChange !== true);
   const names = placements.map(nameOf);
   if (flags.json !== true) {

@@ -83,10 +83,6 @@ export function actionOf(flags: ReassignFlags): Action {
   if (wrong !== undefined) {
     throw new Failure(`Option "[${flagText(wrong)}]" can't be used with action "[${action}]"`);
   }
-  if ((flags.replicaAlterLogDirsThrottle ?? -1) >= 0) {
-    const why = "brokers do not move replicas between their log directories yet";
-    throw new Failure(`--replica-alter-log-dirs-throttle would have no effect: ${why}`);
-  }
   return action;
 }
 

@@ -19,13 +19,13 @@ const quiet = new MemoryTerminal();
 test("actionOf wants one action, and the flags that go with it", () => {
   const file = { reassignmentJsonFile: "f" };
   assert.is(actionOf({ execute: true, ...file, throttle: 1, wait: true, json: true }), "execute");
+  assert.is(actionOf({ execute: true, ...file, replicaAlterLogDirsThrottle: 1 }), "execute");
   assert.is(actionOf({ generate: true, brokerList: "1" }), "generate");
   const wrong: [ReassignFlags, RegExp][] = [
     [{}, /^Command must include exactly one action: --generate, --execute, --verify, /],
     [{ list: true, cancel: true, ...file }, /exactly one action/],
     [{ execute: true }, /^Missing required argument "\[reassignment-json-file\]"$/],
     [{ list: true, throttle: 1 }, /^Option "\[throttle\]" can't be used with action "\[list\]"$/],
-    [{ execute: true, ...file, replicaAlterLogDirsThrottle: 1 }, /would have no effect/],
   ];
   for (const [flags, message] of wrong) assert.throws(() => actionOf(flags), message);
 });

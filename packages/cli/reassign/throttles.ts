@@ -4,6 +4,7 @@
 import { type Reassignment, unwrap } from "@odradek/client";
 import {
   type Copying,
+  DIRECTORY_THROTTLE_RATE,
   THROTTLE_RATES,
   THROTTLED_DESTINATIONS,
   THROTTLED_SOURCES,
@@ -14,7 +15,7 @@ import type { ReassignContext } from "./flags.ts";
 import { nameOf } from "./placement.ts";
 import type { PlacedPartition } from "./spread.ts";
 
-const OF_BROKERS = [...THROTTLE_RATES, "replica.alter.log.dirs.io.max.bytes.per.second"];
+const OF_BROKERS = [...THROTTLE_RATES, DIRECTORY_THROTTLE_RATE];
 
 export interface Moves {
   readonly wanted: readonly PlacedPartition[];
@@ -66,6 +67,21 @@ export async function setThrottles(
     );
   }
   terminal.print(`The inter-broker throttle limit was set to ${throttle} B/s`);
+}
+
+/** Throttles the brokers that move replicas between their log directories. */
+export async function setDirectoryThrottle(
+  { admin, flags, terminal }: ReassignContext,
+  moves: readonly { readonly node: number }[],
+): Promise<void> {
+  const { replicaAlterLogDirsThrottle: rate = -1 } = flags;
+  if (rate < 0) return;
+  const set = { [DIRECTORY_THROTTLE_RATE]: `${rate}` };
+  const brokers = [...new Set(moves.map(({ node }) => node))];
+  const changes = brokers.map((id) => ({ type: "broker" as const, name: `${id}`, set }));
+  for (const outcome of (await admin.alterConfigs(changes)).values()) unwrap(outcome);
+  if (flags.json === true) return;
+  terminal.print(`The replica-alter-dir throttle limit was set to ${rate} B/s`);
 }
 
 /** Clears those of the topics, and of all live brokers, since each may have taken part. */

@@ -4,13 +4,26 @@ import { sleep, systemClock } from "@odradek/base";
 import type { Admin, Reassignment } from "@odradek/client";
 import { ProgressLine } from "../progress.ts";
 import { Silence } from "../silence.ts";
+import { directoryMoves, directoryStates } from "./directory_moves.ts";
 import type { ReassignContext } from "./flags.ts";
-import { nameOf } from "./placement.ts";
+import { nameOf, type Placement } from "./placement.ts";
 import type { PlacedPartition } from "./spread.ts";
 
 const LOOK_MS = 1000;
 
+/** Waits for the reassignments, and then for the moves between log directories. */
 export async function untilMoved(
+  context: ReassignContext,
+  placements: readonly Placement[],
+): Promise<void> {
+  await untilReassigned(context, placements);
+  const moves = directoryMoves(placements);
+  while ((await directoryStates(context.admin, moves)).some(({ future }) => future !== undefined)) {
+    await sleep(systemClock, LOOK_MS);
+  }
+}
+
+async function untilReassigned(
   { admin, terminal }: ReassignContext,
   partitions: readonly PlacedPartition[],
 ): Promise<void> {

@@ -4,8 +4,8 @@ import { type Files, isUuid, type TopicPartition, type Uuid } from "@odradek/bas
 import { readText, replaceFile } from "./checkpoints.ts";
 
 const METADATA_FILE = "partition.metadata";
-/** Of a file name, on all file systems that matter. */
-const NAME_BYTES_MAX = 255;
+/** The longest file name on the usual file systems. */
+export const NAME_BYTES_MAX = 255;
 
 export function partitionDirectoryName(
   { topic, partition }: TopicPartition,
@@ -37,6 +37,10 @@ export function doomedDirectoryName(
   const partition = name.slice(dash);
   const room = NAME_BYTES_MAX - suffix.length - partition.length;
   return name.slice(0, Math.min(dash, room)) + partition + suffix;
+}
+
+export function topicIdPath(directory: string): string {
+  return `${directory}/${METADATA_FILE}`;
 }
 
 /** Writes `partition.metadata`: two lines without a final newline, 43 bytes. */

@@ -51,11 +51,17 @@ export function handOver(core: LogCore): LogHandover {
   return handover;
 }
 
-function segmentHandover(segment: Segment): SegmentHandover {
+export function segmentHandover(segment: Segment): SegmentHandover {
   const transactions = segment.handOverIndexes();
   const { createdMs, hasUnsyncedIndexes, state } = segment;
   const abortedCount = state.abortedCount - (transactions?.unwritten.length ?? 0);
   return { state: { ...state, abortedCount, hasUnsyncedIndexes }, createdMs, transactions };
+}
+
+export function resumedSegment(files: Files, directory: string, one: SegmentHandover): Segment {
+  const segment = reopenSegment(files, directory, one);
+  if (one.transactions !== undefined) segment.transactions.resume(one.transactions);
+  return segment;
 }
 
 /** Returns the state for a `PartitionLog` that continues a log of another thread. Never throws. */
@@ -66,8 +72,7 @@ export function resumedState(
 ): LogState {
   const { directory, producers, recoveryPoint, endOffset } = handover;
   const segments = handover.segments.map((one, i) => {
-    const segment = reopenSegment(files, directory, one);
-    if (one.transactions !== undefined) segment.transactions.resume(one.transactions);
+    const segment = resumedSegment(files, directory, one);
     const end = handover.segments[i + 1]?.state.baseOffset ?? endOffset;
     if (end > recoveryPoint && segment.sizeBytes > 0) segment.holdUnsynced();
     return segment;

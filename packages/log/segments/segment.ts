@@ -52,6 +52,8 @@ export class Segment extends SegmentParts {
   /** Of the first batch; what rolling by time counts from. */
   #firstTimestamp: number | undefined;
   #isGone = false;
+  /** Counts the changes of bytes that were already in the `.log` file. */
+  revision = 0;
   #chunks: Chunks | undefined;
   /** Undefined until a fetch reads this as the active segment. Appends are copied from then on. */
   #tail: TailRing | undefined;
@@ -204,6 +206,7 @@ export class Segment extends SegmentParts {
 
   /** Must be called after bytes of the `.log` file were truncated or overwritten. */
   dropCachedBytes(): void {
+    this.revision++;
     this.#lastEntry = NO_ENTRY;
     this.#chunks?.clear();
   }

@@ -14,6 +14,7 @@ export const USAGE_KINDS = [
   "Connection",
   "LeaderReplication",
   "FollowerReplication",
+  "AlterLogDirsReplication",
 ] as const;
 export type UsageKind = (typeof USAGE_KINDS)[number];
 

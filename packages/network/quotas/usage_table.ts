@@ -161,6 +161,7 @@ function termsOf(terms: UsageTerms, kind: UsageKind): RateTerms {
       return terms.mutations;
     case "LeaderReplication":
     case "FollowerReplication":
+    case "AlterLogDirsReplication":
       return terms.replication;
     default:
       return terms.clients;

@@ -60,7 +60,9 @@ export class CopyProgress {
     const brokers = new Set(copying.flatMap((one) => [...one.sources, ...one.destinations]));
     const measure = async (id: number): Promise<void> => {
       for (const { replicas } of await readLogDirs(this.#context.cluster, id, copying)) {
-        for (const one of replicas) sizes.set(`${id} ${partitionName(one)}`, one.sizeBytes);
+        for (const one of replicas.filter(({ isFuture }) => !isFuture)) {
+          sizes.set(`${id} ${partitionName(one)}`, one.sizeBytes);
+        }
       }
     };
     await Promise.all([...brokers.intersection(live)].map(measure));

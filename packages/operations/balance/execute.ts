@@ -24,7 +24,7 @@ export const DEFAULT_CONCURRENCY = 4;
 const SMALL = { bytes: 1024 * 1024, slots: 1 / 8 };
 const STARTS_PER_POLL = 200;
 /** How long a broker that receives replicas may be down: enough for a restart. */
-const DOWN_TIMEOUT_MS = 120_000;
+export const DOWN_TIMEOUT_MS = 120_000;
 /** How long the metadata of a broker may lag behind the controller. */
 const METADATA_TIMEOUT_MS = 15_000;
 

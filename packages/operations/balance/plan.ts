@@ -7,6 +7,7 @@ import {
   type BalanceOptions,
   type BalancePlan,
   type BrokerAvailability,
+  type DirectoryMove,
   GOALS,
 } from "@odradek/metadata/balancing/types";
 import type { OperationPlan } from "../operation.ts";
@@ -38,8 +39,10 @@ export function planDrain(snapshot: ClusterSnapshot, brokerId: number): BalanceP
 }
 
 export function planRebalance(snapshot: ClusterSnapshot, options: RebalanceOptions): RebalancePlan {
-  const goals = (options.goals ?? GOALS).filter((goal) => goal !== "disks");
-  const plan = planBalance(balanceInputOf(snapshot, options.rates), { ...options, goals });
+  const { goals = GOALS } = options;
+  const planned = planBalance(balanceInputOf(snapshot, options.rates), options);
+  const inFlight = goals.includes("disks") ? directoryMovesInFlight(snapshot) : [];
+  const plan = { ...planned, directoryMoves: [...inFlight, ...planned.directoryMoves] };
   const topics = options.topics && new Set(options.topics);
   const selected = snapshot.partitions.filter(({ topic }) => topics?.has(topic) ?? true);
   const moved = new Set(plan.moves.map(partitionName));
@@ -57,6 +60,21 @@ export function planRebalance(snapshot: ClusterSnapshot, options: RebalanceOptio
     elections,
     bytesToCopy,
   };
+}
+
+export function directoryMovesInFlight({ brokers }: ClusterSnapshot): DirectoryMove[] {
+  return brokers.flatMap(({ id: broker, logDirs }) => {
+    const replicas = logDirs.flatMap(({ path, replicas }) =>
+      replicas.map((replica) => ({ ...replica, path })),
+    );
+    return [...Map.groupBy(replicas, partitionName).values()].flatMap((copies) => {
+      const current = copies.find(({ isFuture }) => !isFuture);
+      const future = copies.find(({ isFuture }) => isFuture);
+      if (current === undefined || future === undefined) return [];
+      const { topic, partition, path: from, sizeBytes: bytes } = current;
+      return [{ topic, partition, broker, from, to: future.path, bytes }];
+    });
+  });
 }
 
 export function balanceInputOf(
@@ -122,6 +140,14 @@ function stepsOf(
   add(snapshot.partitions.filter(isReassigning), (names) => `Finish reassigning ${names}`);
   add(reassigned, (names) => `Reassign ${names}${copying(plan.moves)}`);
   add(reordered, (names) => `Change the preferred leader of ${names}`);
+  const local = plan.directoryMoves.filter(({ from }) => from !== null);
+  if (local.length > 0) {
+    const names = counted(
+      "replica",
+      local.map((one) => `${partitionName(one)} on ${one.broker}`),
+    );
+    steps.push(`Move ${names} to other log directories${copying(local)}`);
+  }
   add(plan.elections, (names) => `Elect the preferred leader of ${names}`);
   if (isThrottled) steps.push("Remove the throttles of an earlier reassignment");
   return steps;

@@ -1,12 +1,19 @@
 // The operation behind `odradek balance`: reads the cluster, plans, and executes the plan.
 
-import { unlessAborted } from "@odradek/base";
+import { type TopicPartition, unlessAborted } from "@odradek/base";
+import type { DirectoryMove } from "@odradek/metadata/balancing/types";
 import type { OperationContext, OperationPlan } from "../operation.ts";
 import { readSnapshot } from "../snapshot/read.ts";
 import { partitionName } from "../snapshot/snapshot.ts";
 import { counted } from "../texts.ts";
-import { executeMoves, type ExecuteMovesOptions } from "./execute.ts";
-import { planRebalance, type RebalanceOptions, type RebalancePlan } from "./plan.ts";
+import { cancelDirectoryMoves, executeDirectoryMoves, preferDirectories } from "./directories.ts";
+import { cancelMoves, executeMoves, type ExecuteMovesOptions } from "./execute.ts";
+import {
+  directoryMovesInFlight,
+  planRebalance,
+  type RebalanceOptions,
+  type RebalancePlan,
+} from "./plan.ts";
 import { electPreferred } from "./requests.ts";
 import { Throttles } from "./throttles.ts";
 
@@ -22,16 +29,40 @@ export async function executeRebalance(
   context: OperationContext,
   plan: RebalancePlan,
   options: ExecuteMovesOptions,
-): Promise<{ readonly moved: number }> {
-  await unlessAborted(electPreferred(context.cluster, plan.elections), context.signal);
-  return await executeMoves(context, plan.moves, options);
+): Promise<{ readonly moved: number; readonly movedBetweenDirectories: number }> {
+  const { cluster, signal } = context;
+  await unlessAborted(electPreferred(cluster, plan.elections), signal);
+  await unlessAborted(preferDirectories(cluster, plan.directoryMoves), signal);
+  const { moved } = await executeMoves(context, plan.moves, options);
+  const movedBetweenDirectories = await executeDirectoryMoves(
+    context,
+    plan.directoryMoves,
+    options,
+  );
+  return { moved, movedBetweenDirectories };
 }
 
-/** What `cancelMoves` would do for all partitions. */
-export async function readCancelPlan({ cluster }: OperationContext): Promise<OperationPlan> {
-  const names = (await cluster.admin.listReassignments("all")).map(partitionName);
-  const steps =
-    names.length > 0 ? [`Cancel the reassignment of ${counted("partition", names)}`] : [];
+export interface CancelPlan extends OperationPlan {
+  readonly directoryMoves: readonly DirectoryMove[];
+}
+
+export async function readCancelPlan({ cluster, signal }: OperationContext): Promise<CancelPlan> {
+  const directoryMoves = directoryMovesInFlight(await readSnapshot(cluster, { signal }));
+  const steps: string[] = [];
+  const add = (what: string, some: readonly TopicPartition[]): void => {
+    if (some.length > 0) steps.push(`Cancel ${counted(what, some.map(partitionName))}`);
+  };
+  add("reassignment", await cluster.admin.listReassignments("all"));
+  add("log directory move", directoryMoves);
   if ((await Throttles.read(cluster)).isInherited) steps.push("Remove the replication throttles");
-  return { steps, warnings: [], obstacles: [] };
+  return { steps, warnings: [], obstacles: [], directoryMoves };
+}
+
+export async function executeCancel(
+  context: OperationContext,
+  { directoryMoves }: CancelPlan,
+): Promise<{ readonly cancelled: number }> {
+  await cancelDirectoryMoves(context.cluster, directoryMoves);
+  const { cancelled } = await cancelMoves(context, "all");
+  return { cancelled: cancelled + directoryMoves.length };
 }

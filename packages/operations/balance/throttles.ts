@@ -10,6 +10,7 @@ export const THROTTLE_RATES = [
   "leader.replication.throttled.rate",
   "follower.replication.throttled.rate",
 ] as const;
+export const DIRECTORY_THROTTLE_RATE = "replica.alter.log.dirs.io.max.bytes.per.second";
 export const THROTTLED_SOURCES = "leader.replication.throttled.replicas";
 export const THROTTLED_DESTINATIONS = "follower.replication.throttled.replicas";
 

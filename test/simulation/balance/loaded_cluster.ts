@@ -2,6 +2,7 @@
 
 import { sleep } from "@odradek/base";
 import { type Cluster, Producer, unwrap } from "@odradek/client";
+import { throwIfRefused } from "@odradek/client/refused";
 import type { OperationContext, OperationEvent } from "@odradek/operations/operation";
 import { readSnapshot } from "@odradek/operations/snapshot/read";
 import type { ClusterSnapshot } from "@odradek/operations/snapshot/snapshot";
@@ -22,6 +23,8 @@ export class LoadedCluster extends ScriptedCluster {
   /** The timestamp of each acknowledged record, which is unique, by partition and offset. */
   readonly #acknowledged: Map<number, number>[] = [];
   #sent = 0;
+  /** The log start offset of every partition. */
+  #startOffset = 0;
   #load: Promise<void> | undefined;
 
   context(signal: AbortSignal = new AbortController().signal): OperationContext {
@@ -57,6 +60,14 @@ export class LoadedCluster extends ScriptedCluster {
     }
   }
 
+  /** Deletes the first record of each partition. */
+  async deleteFirstRecords(): Promise<void> {
+    const offset = ++this.#startOffset;
+    const cuts = this.#acknowledged.map((_, partition) => ({ topic: TOPIC, partition, offset }));
+    (await this.run(this.cluster.admin.deleteRecords(cuts))).forEach(unwrap);
+    for (const records of this.#acknowledged) records.delete(offset - 1);
+  }
+
   /** Writes small records to all partitions in turn, until `verify`. A failed write is an error. */
   startLoad(everyMs = 100): void {
     const load = async (): Promise<void> => {
@@ -75,11 +86,8 @@ export class LoadedCluster extends ScriptedCluster {
     const load = this.#load;
     this.#load = undefined;
     await this.run(load ?? Promise.resolve());
-    const { partitions } = await this.snapshot();
-    for (const { topic, partition, leader } of partitions) {
-      if (topic !== TOPIC) continue;
-      const expected = this.#acknowledged[partition] ?? new Map<number, number>();
-      const found = await this.run(this.#read(leader ?? -1, partition));
+    for (const [partition, expected] of this.#acknowledged.entries()) {
+      const found = await this.run(this.cluster.persist(() => this.#read(partition)));
       const lost = [...expected].filter(([offset, stamp]) => found.get(offset) !== stamp);
       assert.equal(lost, [], `partition ${partition} has lost records`);
     }
@@ -108,18 +116,24 @@ export class LoadedCluster extends ScriptedCluster {
     this.#acknowledged[partition]?.set(offset, timestamp);
   }
 
-  async #read(node: number, partition: number): Promise<Map<number, number>> {
+  async #read(partition: number): Promise<Map<number, number>> {
     const found = new Map<number, number>();
-    const { topicId } = await this.cluster.topic(TOPIC);
-    for (;;) {
-      const partitions = [{ partition, fetchOffset: BigInt(found.size), partitionMaxBytes: MB }];
+    this.cluster.invalidate();
+    const { topicId, partitions: views } = await this.cluster.topic(TOPIC);
+    const node = views[partition]?.leader ?? 1;
+    for (let next = this.#startOffset; ; ) {
+      const partitions = [{ partition, fetchOffset: BigInt(next), partitionMaxBytes: MB }];
       const topics = [{ topicId, partitions }];
       const body = { maxWaitMs: 0, minBytes: 0, topics, forgottenTopicsData: [] };
       const { responses } = await this.cluster.ask({ node }, Fetch, body);
-      const records = responses[0]?.partitions[0]?.records as Uint8Array | null;
+      const response = responses[0]?.partitions[0];
+      throwIfRefused(response?.errorCode ?? -1);
+      assert.is(Number(response?.logStartOffset), this.#startOffset, "the log start offset");
+      const records = response?.records as Uint8Array | null;
       if (records === null || records.length === 0) return found;
       for (const batch of readBatches(records)) {
         for (const { offset, timestamp } of readRecords(batch)) found.set(offset, timestamp);
+        next = batch.nextOffset;
       }
     }
   }

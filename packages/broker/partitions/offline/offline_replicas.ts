@@ -86,7 +86,7 @@ export class OfflineReplicas {
     this.#holds.set(outage, hold);
     // The fetches stop first, because each of them could add the replica to the ISR again.
     this.#parts.leave(partition);
-    outage.work = partition.writesSettled().then(() => {
+    outage.work = partition.holdWrites().then(() => {
       outage.work = undefined;
     });
     this.#withdraw(outage);
@@ -133,6 +133,13 @@ export class OfflineReplicas {
     if (this.#assignedTo(image) !== LOST_DIRECTORY || partition.isGone) return;
     if (this.#of(partition) === undefined) this.#enter(partition, "restored", "");
     this.#place(this.#of(partition) as Outage);
+  }
+
+  /** Records that a replica has moved to another log directory, which may end its outage. */
+  relocated(partition: Partition): void {
+    const outage = this.#of(partition);
+    if (outage !== undefined)
+      outage.replica = { ...outage.replica, directory: partition.directory };
   }
 
   /** Whether a replica has an outage. */

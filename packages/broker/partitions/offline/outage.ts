@@ -24,7 +24,7 @@ export interface ReplicaLocation extends PartitionRef {
 
 /** All times are monotonic milliseconds. */
 export interface Outage {
-  readonly replica: ReplicaLocation;
+  replica: ReplicaLocation;
   phase: OutagePhase;
   reason: string;
   firstFailureMs: number;

@@ -12,7 +12,7 @@ import type { Partition } from "../partition.ts";
  */
 export async function closeForReopening(previous: Partition, files: Files): Promise<LogDirectory> {
   const { log, directory, topic, partition } = previous;
-  await previous.writesSettled();
+  await previous.holdWrites();
   await log.abandon();
   if ((await files.list(log.directory)) === undefined) {
     throw new Fault("disk", `Cannot reopen "${log.directory}": no such directory`);

@@ -4,7 +4,6 @@
 import type { Random, Uuid } from "@odradek/base";
 import {
   closedLog,
-  doomedDirectoryName,
   type LogConfig,
   makeLog,
   offsetsKey,
@@ -12,6 +11,7 @@ import {
   openLog,
   partitionDirectoryName,
   type PartitionLog,
+  retireDirectory,
   type Survey,
   surveyDirectory,
   writeTopicId,
@@ -91,18 +91,10 @@ export function checkpointLowering(
 }
 
 /** Renames the directory of a replica, so that its name says why. Returns the new path. */
-export async function moveAway(
+export function moveAway(
   path: string,
   fate: "delete" | "stray",
   { context: { files }, random }: Pick<ReplicaDisk, "context" | "random">,
 ): Promise<string> {
-  const slash = path.lastIndexOf("/");
-  const hex = Buffer.from(random.bytes(16)).toString("hex");
-  const name = doomedDirectoryName(path.slice(slash + 1), { hex, fate });
-  const parent = path.slice(0, slash);
-  const target = `${parent}/${name}`;
-  await files.rename(path, target);
-  // Without a sync the old name may return after a power failure, beside a new replica elsewhere.
-  await files.syncDirectory(parent);
-  return target;
+  return retireDirectory(path, fate, { files, random });
 }

@@ -17,6 +17,7 @@ import type {
   DeleteAnswer,
   DeleteCall,
   DeleteTerms,
+  DirectoryCall,
   EndAnswer,
   EndCall,
   EndTerms,
@@ -159,7 +160,18 @@ export class OwnPartitions implements PartitionService {
       attempt(() => {
         const { directory, log, highWatermark } = this.#access.find(call);
         const lag = Math.max(0, highWatermark - log.endOffset);
-        return { directoryId: directory.id, sizeBytes: log.sizeBytes, lag };
+        const future = this.#partitions.moves.futureOf(call);
+        const located = { directoryId: directory.id, sizeBytes: log.sizeBytes, lag };
+        return future === undefined ? located : { ...located, future };
+      }),
+    );
+  }
+
+  moveToDirectory(calls: readonly DirectoryCall[]): Outcomes<object> {
+    return calls.map((call) =>
+      attempt(() => {
+        if (!this.#partitions.moveToDirectory(call)) throw this.#access.notLed(call.topicId);
+        return {};
       }),
     );
   }

@@ -22,6 +22,8 @@ export interface CompactorOptions {
   readonly damaged?: ((partition: Partition) => void) | undefined;
   /** Called when a disk has failed. */
   readonly failed: (partition: Partition, fault: Fault) => void;
+  /** Whether a log must not be compacted now. */
+  readonly isPaused?: (partition: Partition) => boolean;
   /** As `OfflineReplicas.using`. */
   readonly using?: <T>(partition: Partition, work: Promise<T>) => Promise<T>;
 }
@@ -118,7 +120,7 @@ export class Compactor {
 
   /** Returns undefined if the work has failed. */
   async #attempt<T>(partition: Partition, work: () => Promise<T>): Promise<T | undefined> {
-    if (partition.isGone) return undefined;
+    if (partition.isGone || this.#options.isPaused?.(partition) === true) return undefined;
     try {
       const working = work();
       return await (this.#options.using?.(partition, working) ?? working);

@@ -54,11 +54,14 @@ export class Upkeep {
       ...options,
       share: options.compactionShare ?? new CompactionShare(),
       failed: (partition, fault) => partitions.failed(partition, fault, "maintenance"),
+      isPaused: (partition) => partitions.moves.has(partition),
       using: (partition, work) => partitions.offline.using(partition, work),
     });
     this.#compactor = compactor;
     this.#loops = [
-      this.#each("log.retention.check.interval.ms", (one) => one.retain()),
+      this.#each("log.retention.check.interval.ms", (one) =>
+        partitions.moves.isSwitching(one) ? undefined : one.retain(),
+      ),
       this.#each("producer.id.expiration.check.interval.ms", ({ log }) => {
         log.expireProducers(config().value("producer.id.expiration.ms"));
         return undefined;

@@ -74,6 +74,7 @@ const CALLS: CallTable = {
     endTransactions: { route: eachPartition() },
     producers: { route: eachPartition() },
     located: { route: eachPartition() },
+    moveToDirectory: { route: eachPartition() },
   },
   sessions: {
     surrender: { route: firstOfOthers() },

@@ -102,6 +102,10 @@ export class PartitionRouter implements PartitionService {
   readonly located: PartitionService["located"] = (calls) =>
     this.#read(calls, () => this.#all.located(calls));
 
+  /** It is idempotent, so it is repeated like a read if it misses a partition in transit. */
+  readonly moveToDirectory: PartitionService["moveToDirectory"] = (calls) =>
+    this.#read(calls, () => this.#all.moveToDirectory(calls));
+
   /**
    * Makes a call at once, or after the move if one of its partitions is moving. Unlike the writes
    * above, later calls on the other partitions can overtake it.

@@ -58,7 +58,7 @@ export const TOPICS = table({
   "follower.replication.throttled.rate": long(NO_LIMIT, { min: 0, scope: "both", internal: true },
     "Replication throttle, in bytes per second, for throttled replicas that this broker follows."),
   "replica.alter.log.dirs.io.max.bytes.per.second": long(NO_LIMIT,
-    { min: 0, scope: "both", internal: true, noEffect: true },
+    { min: 0, scope: "both", internal: true },
     "Bytes per second for moving replicas between directories of this broker."),
   "replication.quota.window.num": int(11, { min: 1, importance: "low" },
     "Number of samples over which replication throttles are measured."),

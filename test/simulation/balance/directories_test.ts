@@ -1,0 +1,150 @@
+// Moves between log directories on simulated brokers under load.
+
+import { executeRebalance, readRebalancePlan } from "@odradek/operations/balance/rebalance";
+import { suite } from "uvu";
+import * as assert from "uvu/assert";
+import { KB, MB, TOPIC } from "./loaded_cluster.ts";
+import { DIRS, other, single, TwoDisks } from "./two_disks.ts";
+
+const test = suite("moves between log directories");
+
+const RATE = "replica.alter.log.dirs.io.max.bytes.per.second";
+
+test("a move is throttled and described, and survives a restart", async () => {
+  const nodes = await single(3, 3 * MB);
+  const [from, to] = [nodes.home, other(nodes.home)];
+  await nodes.configure({ [RATE]: `${100 * KB}` });
+  nodes.startLoad();
+  assert.is(await nodes.move(to), "NONE");
+  await nodes.pass(10_000);
+  const dirs = await nodes.run(nodes.cluster.admin.describeLogDirs(1));
+  const [future] = dirs.find(({ path }) => path === to)?.replicas ?? [];
+  assert.ok(future?.isFuture && future.lag > 0, "the copy is listed");
+  assert.ok(future.sizeBytes >= 512 * KB && future.sizeBytes <= 2 * MB, `${future.sizeBytes}`);
+  let left: string[] = [];
+  const ended = () => void (left = nodes.entries().filter((path) => !path.endsWith("-delete")));
+  nodes.machine(1).watchers.push({ ended });
+  nodes.machine(1).stop();
+  await nodes.until("it has stopped", () => left.length > 0);
+  assert.equal(left.sort(), [`${from}/${TOPIC}-0`, `${to}/${TOPIC}-0-future`].sort());
+  await nodes.until("it has moved", () => nodes.home === to, 120_000);
+  await nodes.settled();
+  await nodes.verify();
+});
+
+test("a cancellation, a full destination and a deletion of the topic end a move", async () => {
+  const nodes = await single(4, 3 * MB);
+  const [from, to] = [nodes.home, other(nodes.home)];
+  await nodes.configure({ [RATE]: `${100 * KB}` });
+  const begin = async (): Promise<void> => {
+    assert.is(await nodes.move(to), "NONE");
+    await nodes.pass(2000);
+    assert.is(nodes.entries().length, 2);
+  };
+  await begin();
+  assert.is(await nodes.move(from), "NONE");
+  await nodes.settled();
+  await begin();
+  const free = nodes.machine(1).disk.faults.fill(to);
+  await nodes.settled();
+  free();
+  assert.is(nodes.home, from);
+  await nodes.verify();
+  await nodes.pass(30_000);
+  await begin();
+  await nodes.run(nodes.cluster.admin.deleteTopics([TOPIC]));
+  await nodes.until("nothing is left", () => nodes.entries().length === 0);
+});
+
+test("a destination that hangs during the switch does not hold writes for long", async () => {
+  const nodes = await single(5, KB);
+  const [machine, from] = [nodes.machine(1), nodes.home];
+  machine.endangerData();
+  let release: (() => void) | undefined;
+  machine.watchers.push({
+    operation(operation, path) {
+      if (operation === "rename" && /future$/.test(path)) {
+        release ??= machine.disk.faults.hang(other(from));
+      }
+    },
+  });
+  await nodes.move(other(from));
+  await nodes.until("it hangs", () => release !== undefined);
+  // The node sends no heartbeats while a disk hangs, so this looks at the replica's write queue.
+  const written = nodes
+    .replica(1, TOPIC)
+    ?.holdWrites()
+    .then(() => true);
+  assert.is(await nodes.within(Promise.resolve(written), 5000), undefined);
+  assert.is(await nodes.within(Promise.resolve(written), 6000), true);
+  nodes.startLoad();
+  release?.();
+  await nodes.settled();
+  assert.is(nodes.home, from);
+  await nodes.verify();
+  machine.crash("power loss");
+  await nodes.verify();
+});
+
+test("cordoned and unknown directories are rejected, and a new replica obeys a hint", async () => {
+  const nodes = await TwoDisks.start(6, [1, 2]);
+  await nodes.fill([[1], [1]], KB);
+  assert.is(await nodes.move("/c"), "LOG_DIR_NOT_FOUND");
+  await nodes.configure({ "cordoned.log.dirs": other(nodes.home) });
+  await nodes.pass(2000);
+  assert.is(await nodes.move(other(nodes.home)), "INVALID_REPLICA_ASSIGNMENT");
+  assert.is(await nodes.move("/b", { node: 2 }), "REPLICA_NOT_AVAILABLE");
+  const reassignment = { topic: TOPIC, partition: 0, replicas: [1, 2] };
+  await nodes.run(nodes.cluster.admin.alterReassignments([reassignment]));
+  await nodes.until("it is there", () => nodes.entries(2).join() === `/b/${TOPIC}-0`);
+});
+
+test("balance empties a cordoned directory, and then plans nothing", async () => {
+  const nodes = await TwoDisks.start(7, [1]);
+  await nodes.fill(Array(6).fill([1]), 128 * KB);
+  await nodes.configure({ "cordoned.log.dirs": "/a" });
+  await nodes.pass(2000);
+  nodes.startLoad();
+  const plan = await nodes.run(readRebalancePlan(nodes.context(), {}));
+  const result = await nodes.run(executeRebalance(nodes.context(), plan, { concurrency: 1 }));
+  assert.equal(result, { moved: 0, movedBetweenDirectories: 3 });
+  assert.equal(await nodes.throttles([1]), []);
+  assert.ok(nodes.entries().every((path) => path.startsWith("/b/")));
+  assert.equal((await nodes.run(readRebalancePlan(nodes.context(), {}))).steps, []);
+  await nodes.verify();
+});
+
+for (const seed of [1, 2]) {
+  test(`random moves amid crashes and moves between reactors, seed ${seed}`, async () => {
+    const settings = { "odradek.reactors": 3, "min.insync.replicas": 2 };
+    const nodes = await TwoDisks.start(seed, [1, 2, 3], settings);
+    await nodes.fill(
+      [
+        [1, 2, 3],
+        [2, 3, 1],
+        [3, 1, 2],
+      ],
+      64 * KB,
+    );
+    nodes.startLoad(30);
+    const random = nodes.world.chance();
+    for (let round = 1; round <= 120; round++) {
+      const node = 1 + random.below(3);
+      if (nodes.machine(node).program !== undefined) {
+        await nodes.move(DIRS[random.below(2)] as string, { node, partition: random.below(3) });
+      }
+      if (round % 20 === 0) nodes.machine(node).crashAfter(1 + random.below(100), "power loss");
+      await nodes.pass(random.below(500));
+    }
+    for (const id of [1, 2, 3]) nodes.machine(id).disarm();
+    await nodes.verify();
+    const count = (pattern: RegExp) => nodes.details.filter((line) => pattern.test(line)).length;
+    assert.ok(count(/^Moved replica/) > 20 && count(/^Moved \d+ partition/) > 5);
+    await nodes.until("all replicas are identical", () => {
+      const logs = [1, 2, 3].map((id) => nodes.replica(id, TOPIC)?.log.sizeBytes ?? -id);
+      return new Set(logs).size === 1 && [1, 2, 3].every((id) => nodes.entries(id).length === 3);
+    });
+  });
+}
+
+test.run();
