@@ -181,8 +181,8 @@ export function makeFencing(
   return new Fencing({ limits, places, controller, transport, clock, logger });
 }
 
-/** Certificates may be set anew while the node runs. */
-function liveConfig(
+/** The node's configuration with the dynamic values of an image. */
+export function liveConfig(
   { config, nodeId }: NodeConfig,
   image: () => ClusterImage,
 ): () => ResolvedConfig {

@@ -135,6 +135,7 @@ export class MetadataReplica {
     this.#parts.tls.close();
     fencing.stop();
     periodic.stop();
+    this.#parts.balancer.stop();
     idleRecords.stop();
     await this.#registered;
     await this.#voting;
@@ -237,6 +238,7 @@ export class MetadataReplica {
       changes: new PartitionChanges(controller, quotas),
       lookup: this.#options.lookup,
       sessions,
+      balancer: this.#parts.balancer,
       nodeId: own,
       quorum: {
         image: () => controller.image,

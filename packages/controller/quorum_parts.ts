@@ -7,11 +7,13 @@ import { type NodeConfig, readLogins, type ResolvedConfig } from "@odradek/metad
 import { isScramMechanism, type ThreadTls } from "@odradek/network";
 import type { MetadataRecord } from "@odradek/protocol/schemas/metadata/mod";
 import type { ElectionState, LogPrefix, VoterHistory } from "@odradek/raft";
+import { ClusterBalancer } from "./balancer/balancer.ts";
 import { BOOTSTRAP_FILE, readCheckpoint } from "./checkpoint_file.ts";
 import type { Committed } from "./committed.ts";
 import {
   type ControllerIdentity,
   type ControllerPlace,
+  liveConfig,
   makeController,
   makeFencing,
   makeIdleRecords,
@@ -46,6 +48,7 @@ export interface Parts {
   readonly controller: Controller;
   readonly fencing: Fencing;
   readonly periodic: PeriodicDecisions;
+  readonly balancer: ClusterBalancer;
   readonly idleRecords: IdleRecords;
   readonly quorum: Quorum;
   readonly replicas: ReplicaLinks;
@@ -125,8 +128,7 @@ function tie(
     fencing.activity(isActive, quorum.lastFollowed);
     // If this node is elected again, it is its own predecessor.
     if (isActive) quorum.lastFollowed = undefined;
-    periodic.activity(isActive);
-    idleRecords.activity(isActive);
+    for (const task of [periodic, balancer, idleRecords]) task.activity(isActive);
   };
   const controller = makeController(options, identity, { formatted, activity });
   const image = () => controller.image;
@@ -134,6 +136,8 @@ function tie(
   const tls = makeTls(options, configImage);
   const fencing: Fencing = makeFencing(options, controller, tls);
   const periodic = new PeriodicDecisions({ controller, config, clock, logger });
+  const live = liveConfig(options.node, image);
+  const balancer = new ClusterBalancer({ controller, config: live, clock, logger });
   const idleRecords = makeIdleRecords(options, controller, () => quorum.endOffset);
   const snapshots: Snapshots = new Snapshots({
     limits: snapshotLimits(options.node),
@@ -170,7 +174,7 @@ function tie(
     clock,
     timeoutMs: config.value("controller.quorum.request.timeout.ms"),
   });
-  const deciding = { controller, periodic, fencing, idleRecords };
+  const deciding = { controller, periodic, balancer, fencing, idleRecords };
   return { ...deciding, quorum, replicas, tls, configImage, snapshots, voterChanges };
 }
 

@@ -9,7 +9,7 @@ import { Malformed } from "@odradek/protocol/wire/malformed";
 import { Reader } from "@odradek/protocol/wire/reader";
 import { RequestHeader, ResponseHeader } from "@odradek/protocol/header";
 import type { Writer } from "@odradek/protocol/wire/writer";
-import { FETCH_OF_FOLLOWER, OWN_API } from "./counters/request_counters.ts";
+import { FETCH_OF_FOLLOWER, rowOfKey } from "./counters/request_counters.ts";
 import { ThreadCounters } from "./counters/thread_counters.ts";
 import type { Logger } from "./logging.ts";
 import type { ConnectionFacts, Hooks, RequestContext } from "./context.ts";
@@ -122,7 +122,7 @@ export class Dispatch {
       clientId,
       body: reader,
       isUnknownVersion,
-      row: Math.min(key, OWN_API),
+      row: rowOfKey(key),
     };
   }
 

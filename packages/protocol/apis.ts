@@ -137,7 +137,10 @@ export function apiByName(name: string): ApiKey<ApiName> | undefined {
 }
 
 /** Keys of this project's own APIs, far above Kafka's. ApiVersions does not list them. */
-const OWN_NAMES: ReadonlyMap<number, string> = new Map([[30_100, "NodeReport"]]);
+const OWN_NAMES: ReadonlyMap<number, string> = new Map([
+  [30_100, "NodeReport"],
+  [30_101, "BrokerLoad"],
+]);
 
 export function isOwnKey(key: number): boolean {
   return OWN_NAMES.has(key);

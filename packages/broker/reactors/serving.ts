@@ -16,6 +16,7 @@ import {
   type ThreadTls,
   withTokens,
 } from "@odradek/network";
+import { LoadReporter } from "../balancing/load_reporter.ts";
 import type { BrokerLinks } from "../broker_links.ts";
 import type { ControllerLink } from "../controller_link.ts";
 import { Coordinators } from "../coordinators/coordinators.ts";
@@ -75,6 +76,8 @@ export class Serving {
   readonly #listeners: Listeners;
   readonly #self: SelfConnections;
   readonly #sessions: SessionCache;
+  /** Only on the first reactor. */
+  readonly #load: LoadReporter | undefined;
 
   constructor(options: ServingOptions) {
     this.#options = options;
@@ -90,8 +93,7 @@ export class Serving {
     const { transport, lookup, files, clock, random } = ports;
     const { logger } = diagnostics;
     this.#bounds = new ThreadBounds(clock, logger, shared.bounds ?? NodeBounds.of());
-    const quotas = new ClientQuotas(this.#bounds.node.usage, clock);
-    this.#quotas = quotas;
+    const quotas = (this.#quotas = new ClientQuotas(this.#bounds.node.usage, clock));
     this.#quotaFollower = new QuotaFollower({ quotas, lookup, logger });
     this.#sessions = new SessionCache({
       clock,
@@ -135,6 +137,7 @@ export class Serving {
       quotas,
     });
     this.#self = new SelfConnections({ node, dispatch: this.#dispatch, clock, logger });
+    this.#load = this.#makeLoadReporter(services);
   }
 
   /** Mistakes of ours that requests have met. */
@@ -145,6 +148,7 @@ export class Serving {
   /** Applies the quotas and features in an image. */
   follow(image: ClusterImage): void {
     this.#quotaFollower.follow(image);
+    this.#load?.configured();
     if (shareVersion(image) > 0) return;
     this.#options.data.shares.dropAll();
     this.shareSessions.closeAll();
@@ -167,12 +171,31 @@ export class Serving {
 
   /** Takes no more connections, and answers what was asked. */
   async close(): Promise<void> {
+    this.#load?.stop();
     await Promise.all([this.#listeners.close(), this.#self.close()]);
   }
 
   destroy(): void {
+    this.#load?.stop();
     this.#self.destroy();
     this.#listeners.destroy();
+  }
+
+  #makeLoadReporter({ partitions }: ReactorServices): LoadReporter | undefined {
+    const { reactor, config, metadata, controller } = this.#options;
+    const { index, broker, ports, shared, diagnostics } = reactor;
+    if (index > 0) return undefined;
+    return new LoadReporter({
+      nodeId: broker.node.nodeId,
+      brokerEpoch: shared.brokerEpoch,
+      image: () => metadata.image,
+      config,
+      partitions,
+      logDirs: { all: broker.directories, space: (path) => ports.files.space(path) },
+      controller,
+      clock: ports.clock,
+      logger: diagnostics.logger,
+    });
   }
 
   #makeShareSessions(services: () => ReactorServices): ShareSessions {

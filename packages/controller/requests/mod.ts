@@ -20,6 +20,8 @@ import {
 } from "@odradek/network";
 import { CreateTopics } from "@odradek/protocol/messages/create_topics";
 import { Envelope } from "@odradek/protocol/messages/envelope";
+import { BrokerLoad } from "@odradek/protocol/messages/odradek/broker_load";
+import type { ClusterBalancer } from "../balancer/balancer.ts";
 import type { Fencing } from "../sessions/fencing.ts";
 import type { Controller } from "../controller.ts";
 import type { PartitionChanges } from "../partition_changes.ts";
@@ -35,6 +37,7 @@ import { alterUserScramCredentialsEndpoint } from "./alter_user_scram_credential
 import { assignReplicasToDirsEndpoint } from "./assign_replicas_to_dirs.ts";
 import { beginQuorumEpochEndpoint } from "./begin_quorum_epoch.ts";
 import { brokerHeartbeatEndpoint } from "./broker_heartbeat.ts";
+import { brokerLoadEndpoint } from "./broker_load.ts";
 import { brokerRegistrationEndpoint } from "./broker_registration.ts";
 import { controllerRegistrationEndpoint } from "./controller_registration.ts";
 import { createPartitionsEndpoint } from "./create_partitions.ts";
@@ -67,6 +70,7 @@ export interface ControllerServices {
   /** Absent: hosts can only be named by their address. */
   readonly lookup: Lookup | undefined;
   readonly sessions: Fencing;
+  readonly balancer: Pick<ClusterBalancer, "reported">;
   readonly nodeId: NodeId;
   readonly quorum: ClusterFacts & QuorumFacts & QuorumMember & UpdatedQuorum;
   readonly config: ResolvedConfig;
@@ -128,7 +132,9 @@ export function localDispatch(services: ControllerServices, active: ActiveContro
     // The broker advertises the APIs that it forwards in the active controller's versions.
     versionsEndpoint(services, publicEndpoints(services)),
   ];
-  const isOfClient = ({ api }: Endpoint): boolean => api === Envelope || api === CreateTopics;
+  // These may be large or slow, so they do not share the connection of the heartbeats.
+  const isOfClient = ({ api }: Endpoint): boolean =>
+    api === Envelope || api === CreateTopics || api === BrokerLoad;
   const endpoints = served.map((one) => relayed(one, active, isOfClient(one)));
   return dispatchOf({ ...services, hooks }, endpoints);
 }
@@ -184,6 +190,7 @@ function ofBrokers(services: ControllerServices, hooks: Hooks): Endpoint[] {
     envelopeEndpoint(handed, hooks),
     brokerRegistrationEndpoint(controller, sessions, hooks),
     brokerHeartbeatEndpoint(controller, sessions, hooks),
+    brokerLoadEndpoint(services.balancer, hooks),
     alterPartitionEndpoint(controller, hooks),
     assignReplicasToDirsEndpoint(controller, hooks),
     allocateProducerIdsEndpoint(controller, hooks),

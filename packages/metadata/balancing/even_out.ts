@@ -59,7 +59,11 @@ export class EvenOut {
   run(): void {
     for (const pass of PASSES) this.#runPass(pass);
     for (const host of this.#triggers) {
-      while (this.#measure.isOutside(host) && this.#swapWithPartner(host));
+      while (
+        !this.#layout.isExhausted &&
+        this.#measure.isOutside(host) &&
+        this.#swapWithPartner(host)
+      );
     }
   }
 
@@ -70,7 +74,7 @@ export class EvenOut {
     for (;;) {
       const uneven = open.filter((host) => this.#isUneven(host, pass));
       const from = lowest(sources, (host) => -this.#measure.deviation(host));
-      if (from === undefined || uneven.length === 0) return;
+      if (from === undefined || uneven.length === 0 || this.#layout.isExhausted) return;
       const partners = uneven.includes(from) ? open : uneven;
       const destinations = partners.filter((to) => this.#maxWeight(from, to, pass) > 0);
       if (destinations.length > 0 && !queues.has(from)) {

@@ -48,6 +48,7 @@ export class ReplicaLayout {
   readonly fillLimit: number;
   /** Counts additions and removals of replicas. */
   changes = 0;
+  #movesLeft: number;
   readonly #byId = new Map<number, PlanHost>();
   readonly #draining: ReadonlySet<number>;
 
@@ -55,6 +56,7 @@ export class ReplicaLayout {
     this.tolerance = options.tolerance ?? DEFAULT_TOLERANCE;
     this.maxDiskUsage = options.maxDiskUsage ?? DEFAULT_MAX_DISK_USAGE;
     this.fillLimit = this.maxDiskUsage - DISK_USAGE_MARGIN;
+    this.#movesLeft = options.maxMoves ?? Infinity;
     this.#draining = new Set(options.drain);
     for (const broker of brokers.toSorted((a, b) => a.id - b.id)) this.#addHost(broker);
     this.open = this.hosts.filter(({ isOpen }) => isOpen);
@@ -72,6 +74,11 @@ export class ReplicaLayout {
     for (const host of this.hosts) host.otherBytes -= host.bytes;
   }
 
+  /** Whether `maxMoves` is reached. */
+  get isExhausted(): boolean {
+    return this.#movesLeft <= 0;
+  }
+
   add(slot: PlanSlot, host: PlanHost): void {
     slot.hosts.push(host);
     this.#account(slot, host, 1);
@@ -84,6 +91,7 @@ export class ReplicaLayout {
 
   /** Replaces a replica, and keeps its position in the assignment. */
   move(slot: PlanSlot, from: PlanHost, to: PlanHost): void {
+    this.#movesLeft--;
     slot.hosts[slot.hosts.indexOf(from)] = to;
     this.#account(slot, from, -1);
     this.#account(slot, to, 1);

@@ -62,6 +62,7 @@ export class ReplicaPlacer {
     const layout = this.#layout;
     if (new Set(layout.open.map(({ rack }) => rack)).size < 2) return;
     for (const slot of this.#largestFirst) {
+      if (layout.isExhausted) return;
       if (!isMovable(slot)) continue;
       for (;;) {
         const from = this.#leastWanted(slot);
@@ -84,6 +85,7 @@ export class ReplicaPlacer {
       const excess = (): number => usedBytes(from) - layout.fillLimit * from.totalBytes;
       const slots = [...from.slots].filter((one) => isMovable(one) && one.source.sizeBytes > 0);
       const relieve = (slot: PlanSlot): void => {
+        if (layout.isExhausted) return;
         const to = this.#bestHost(slot, (host) => layout.permits(slot, from, host));
         if (to !== undefined) layout.move(slot, from, to);
       };

@@ -20,7 +20,7 @@ export function planBalance(input: BalanceInput, options: BalanceOptions = {}): 
   const layout = new ReplicaLayout(input, options);
   const before = layout.hosts.map(loadOf);
   const unplaceable = placeReplicas(layout, options);
-  placeLeaders(layout, goals);
+  placeLeaders(layout, layout.isExhausted ? [] : goals);
   const brokers = new Map(input.brokers.map((broker) => [broker.id, broker]));
   const directoryMoves = layout.hosts.flatMap((host) => {
     const broker = goals.includes("disks") ? brokers.get(host.id) : undefined;
@@ -30,6 +30,7 @@ export function planBalance(input: BalanceInput, options: BalanceOptions = {}): 
     moves: layout.slots.filter(isChanged).map(moveOf),
     directoryMoves,
     unplaceable,
+    isPartial: layout.isExhausted,
     brokers: layout.hosts.map((host) => ({
       id: host.id,
       rack: brokers.get(host.id)?.rack ?? null,

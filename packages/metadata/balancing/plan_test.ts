@@ -47,6 +47,20 @@ test("a difference within the tolerance moves nothing", () => {
   assert.ok(planBalance({ brokers: brokers(2), partitions }, { tolerance: 0.05 }).moves.length > 0);
 });
 
+test("a limit on the moves yields partial plans that add up to a balanced cluster", () => {
+  let input: BalanceInput = { brokers: brokers(2), partitions: tens(100, () => [1]) };
+  const plans = [0, 1, 2].map(() => {
+    const plan = planBalance(input, { maxMoves: 20 });
+    input = applied(input, plan);
+    return [plan.moves.length, plan.isPartial];
+  });
+  assert.equal(plans, [
+    [20, true],
+    [20, true],
+    [8, false],
+  ]);
+});
+
 test("one huge partition does not drive the small ones off its broker", () => {
   const huge = topic("huge", { count: 1, replicas: () => [1], sizeBytes: () => 1e6 * MB });
   const partitions = [...huge, ...tens(90, striped(3, 1))];

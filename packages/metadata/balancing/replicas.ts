@@ -26,7 +26,7 @@ export function placeReplicas(
     if (goals.includes("space")) placement.relieveVolumes();
     const earlier: Measure[] = [];
     for (const name of ["bytes", "traffic", "replicas"] as const) {
-      if (!goals.includes(name)) continue;
+      if (!goals.includes(name) || layout.isExhausted) continue;
       const measure = new Measure(layout, MEASURES[name]);
       new EvenOut(layout, { measure, earlier }).run();
       earlier.push(measure);

@@ -78,6 +78,8 @@ export interface BalanceOptions {
   readonly tolerance?: number | undefined;
   /** The used fraction of a volume above which it is relieved. Default: 0.85. */
   readonly maxDiskUsage?: number | undefined;
+  /** Limits the planning time: the goals stop after about this many moves of replicas. */
+  readonly maxMoves?: number | undefined;
 }
 
 export interface PartitionMove extends TopicPartition {
@@ -121,4 +123,6 @@ export interface BalancePlan {
   readonly directoryMoves: readonly DirectoryMove[];
   readonly unplaceable: readonly UnplaceablePartition[];
   readonly brokers: readonly BrokerChange[];
+  /** Whether `maxMoves` has ended the planning, so that another plan has to follow. */
+  readonly isPartial: boolean;
 }

@@ -8,8 +8,17 @@ import { DURATION_BUCKETS, durationBucket } from "./durations.ts";
 export const ROWS = 128;
 /** The row of follower fetches; the row of Fetch counts those of consumers. */
 export const FETCH_OF_FOLLOWER = ROWS - 1;
-/** The row of this project's own APIs, whose keys are above Kafka's. */
-export const OWN_API = ROWS - 2;
+/** The first row of this project's own APIs, whose keys are far above Kafka's. */
+const OWN_ROW = ROWS - 3;
+const OWN_KEY = 30_100;
+
+export function rowOfKey(key: number): number {
+  return key < OWN_KEY ? key : OWN_ROW + key - OWN_KEY;
+}
+
+export function keyOfRow(row: number): number {
+  return row < OWN_ROW ? row : OWN_KEY + row - OWN_ROW;
+}
 
 /** The last counts all higher ones. */
 export const VERSIONS = 32;

@@ -28,6 +28,7 @@ import { Fetch } from "@odradek/protocol/messages/fetch";
 import { FetchSnapshot } from "@odradek/protocol/messages/fetch_snapshot";
 import { ListConfigResources } from "@odradek/protocol/messages/list_config_resources";
 import { ListPartitionReassignments } from "@odradek/protocol/messages/list_partition_reassignments";
+import { BrokerLoad } from "@odradek/protocol/messages/odradek/broker_load";
 import { NodeReport } from "@odradek/protocol/messages/odradek/node_report";
 import { RemoveRaftVoter } from "@odradek/protocol/messages/remove_raft_voter";
 import { UnregisterBroker } from "@odradek/protocol/messages/unregister_broker";
@@ -147,6 +148,10 @@ export const CLUSTER: readonly AccessRow[] = [
   broker(ListConfigResources, 1, {
     body: () => ({ resourceTypes: [] }),
     needs: [needs("DescribeConfigs Cluster")],
+  }),
+  controller(BrokerLoad, 0, {
+    body: () => ({ brokerId: 4711, brokerEpoch: 0n, directories: [] }),
+    needs: [needs("ClusterAction Cluster")],
   }),
   ...both(NodeReport, 0, {
     body: () => ({ section: "log", reportId: 0 }),

@@ -3,6 +3,7 @@
 import type { Address } from "@odradek/base";
 import type { Partition } from "@odradek/broker/partitions/partition";
 import { Cluster } from "@odradek/client";
+import type { MetadataFollower } from "@odradek/controller/controller";
 import type { Logger } from "@odradek/network";
 import * as assert from "uvu/assert";
 import { type SimulatedNode, startNode } from "../node/composition.ts";
@@ -21,6 +22,8 @@ export interface ClusterShape {
   readonly brokers?: readonly number[];
   /** Settings of single nodes, read at each start. */
   readonly settingsOf?: (id: number) => Settings;
+  /** Receives the committed metadata of the controller, again after each of its restarts. */
+  readonly follower?: MetadataFollower;
 }
 
 const hostOf = (id: number): string => `node-${id}`;
@@ -55,7 +58,7 @@ export class ScriptedCluster {
   constructor(
     seed: number,
     settings: Settings,
-    { brokers = BROKERS, settingsOf }: ClusterShape = {},
+    { brokers = BROKERS, settingsOf, follower }: ClusterShape = {},
   ) {
     const world = new World(seed, (line) => this.lines.push(line));
     this.world = world;
@@ -71,7 +74,8 @@ export class ScriptedCluster {
             debug: detail,
           };
           const properties = propertiesOf(id, { ...settings, ...settingsOf?.(id) });
-          return startNode(process, { properties, logger, fatal });
+          const watched = id === CONTROLLER && follower !== undefined ? { follower } : {};
+          return startNode(process, { properties, logger, fatal, ...watched });
         },
       });
       this.#machines.set(id, machine);

@@ -38,6 +38,22 @@ export const OWN = table({
   "odradek.reactor.balancing.enable": boolean(true, { scope: "both" },
     "Whether partitions move between reactors to follow the load. If false, each partition is on " +
       "the reactor that its topic id and number determine."),
+  "odradek.balancing.enable": boolean(false, { scope: "both" },
+    "Whether the controller continuously moves replicas to fill new brokers, relieve nearly full " +
+      "disks and replace dead brokers. Set it for the whole cluster: see docs/balancing.md."),
+  "odradek.balancing.stable.ms": int(300_000, { min: 5000, scope: "both" },
+    "Time, in ms, for which the cluster must be healthy before continuous balancing starts " +
+      "moves. It is also the interval between plans."),
+  "odradek.balancing.dead.broker.ms": long(1_800_000, { min: 10_000, scope: "both" },
+    "Time, in ms, after which continuous balancing replaces the replicas of a broker that is " +
+      "down."),
+  "odradek.balancing.bytes.per.second": long(52_428_800, { min: 1024, scope: "both" },
+    "Throttle of continuous balancing, in bytes per second per broker."),
+  "odradek.balancing.max.disk.usage.percent": int(85, { min: 10, max: 100, scope: "both" },
+    "Disk usage above which continuous balancing relieves a broker or a log directory."),
+  "odradek.balancing.state": list([], { scope: "both", internal: true },
+    "The reassignments and throttles that continuous balancing has started. The controller " +
+      "maintains it."),
   "odradek.group.rebalance.heartbeat.interval.ms": int(null, { min: 10, scope: "both" },
     "Heartbeat interval, in ms, of members of consumer, share and streams groups during a " +
       "rebalance and for one normal interval after it. If unset, they keep the normal interval, " +

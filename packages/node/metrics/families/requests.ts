@@ -4,7 +4,7 @@ import {
   countBelow,
   countOf,
   FETCH_OF_FOLLOWER,
-  OWN_API,
+  keyOfRow,
   quantileMs,
   type RequestCounts,
   ROWS,
@@ -17,7 +17,6 @@ import {
 import { apiName } from "@odradek/protocol/apis";
 import { errorName } from "@odradek/protocol/errors";
 import { Fetch } from "@odradek/protocol/messages/fetch";
-import { NodeReport } from "@odradek/protocol/messages/odradek/node_report";
 import type { Family, Labels, Sample } from "../family.ts";
 import type { Windows } from "../window.ts";
 
@@ -33,7 +32,7 @@ export function requestCounts(
   const rows = Array.from({ length: ROWS }, (_, row) => sumOf(all.map((one) => one.of(row))));
   const followers = rows[FETCH_OF_FOLLOWER];
   const consumers = rows[Fetch.key];
-  const named = rows.map((counts, row) => [nameOf(row), counts] as const)
+  const named = rows.map((counts, row) => [apiName(keyOfRow(row)), counts] as const)
     .filter((_, row) => row !== FETCH_OF_FOLLOWER && row !== Fetch.key);
   const fetches = [
     ["Fetch", sumOf([consumers, followers])],
@@ -43,10 +42,6 @@ export function requestCounts(
   return new Map(
     [...named, ...fetches].filter((one): one is [string, RequestCounts] => one[1] !== undefined),
   );
-}
-
-function nameOf(row: number): string {
-  return row === OWN_API ? apiName(NodeReport.key) : apiName(row);
 }
 
 /** `nowMs`: monotonic. */

@@ -1,0 +1,107 @@
+// One decision of the balancer: ends the reassignments that are over or stuck, and starts others.
+
+import type { NodeId, TopicPartition } from "@odradek/base";
+import { type ClusterImage, type PartitionImage, topicNamed } from "@odradek/metadata";
+import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
+import { decideAlterPartitionReassignments } from "../decide/alter_partition_reassignments.ts";
+import type { Circumstances } from "../decide/decision.ts";
+import { activeBrokers, isReassigning } from "./health.ts";
+import { Ledger } from "./ledger.ts";
+import { nextStep } from "./planning.ts";
+
+/** A planned move that has steps left. */
+export interface QueuedMove extends TopicPartition {
+  /** The replicas that the partition must have for the next step to be valid. */
+  expected: readonly number[];
+  readonly target: readonly number[];
+}
+
+/** The replicas that one broker receives at a time. */
+const INCOMING_MAX = 4;
+/** Limits the size of the batch and of the ledger. */
+const STARTS_MAX = 200;
+
+export class Round {
+  /** The partitions of which this round has started to copy a replica. */
+  readonly copied: TopicPartition[] = [];
+  readonly #image: ClusterImage;
+  readonly #given: Circumstances;
+  readonly #ledger: Ledger;
+  readonly #active: ReadonlySet<NodeId>;
+  readonly #records: MetadataRecordDraft[] = [];
+  readonly #incoming = new Map<NodeId, number>();
+
+  constructor(image: ClusterImage, given: Circumstances) {
+    this.#image = image;
+    this.#given = given;
+    this.#ledger = new Ledger(image);
+    this.#active = activeBrokers(image);
+  }
+
+  /** Returns the names of the balancer's reassignments that the image has in progress. */
+  finish(): Set<string> {
+    const own = new Set<string>();
+    for (const one of this.#ledger.partitions) {
+      const partition = this.#find(one);
+      if (partition === undefined || !isReassigning(partition)) {
+        this.#ledger.remove(one);
+        continue;
+      }
+      own.add(`${one.topic}-${one.partition}`);
+      const { adding, isr, leader } = partition;
+      const isStuck = adding.some((id) => !this.#active.has(id));
+      // The next round removes it from the ledger.
+      if (isStuck && leader >= 0 && !adding.some((id) => isr.includes(id))) this.#assign(one, null);
+      for (const id of adding) this.#incoming.set(id, (this.#incoming.get(id) ?? 0) + 1);
+    }
+    return own;
+  }
+
+  /** Starts the next steps of some moves. Returns the moves that remain. */
+  start(queue: readonly QueuedMove[]): QueuedMove[] {
+    let free = STARTS_MAX - this.#ledger.partitions.length;
+    return queue.filter((move) => {
+      const partition = this.#find(move);
+      if (partition === undefined) return false;
+      if (free <= 0 || isReassigning(partition)) return true;
+      if (partition.leader < 0 || partition.replicas.join() !== move.expected.join()) return false;
+      const step = nextStep(this.#image, partition, move.target as NodeId[]);
+      if (step === undefined) return false;
+      const adding = step.filter((id) => !partition.replicas.includes(id));
+      if (adding.some((id) => !this.#active.has(id))) return false;
+      if (adding.some((id) => (this.#incoming.get(id) ?? 0) >= INCOMING_MAX)) return true;
+      if (!this.#assign(move, step)) return false;
+      free--;
+      move.expected = step;
+      for (const id of adding) {
+        this.#incoming.set(id, (this.#incoming.get(id) ?? 0) + 1);
+        this.#ledger.add(move, { replicas: partition.replicas, adding });
+        this.copied.push(move);
+      }
+      return step !== move.target;
+    });
+  }
+
+  /** The throttles come first, so that no broker begins to copy without them. */
+  records(bytesPerSecond: number): MetadataRecordDraft[] {
+    return [...this.#ledger.records(bytesPerSecond), ...this.#records];
+  }
+
+  /** Null cancels. Returns false if the controller's usual checks reject the assignment. */
+  #assign({ topic, partition }: TopicPartition, replicas: readonly NodeId[] | null): boolean {
+    const topics = [
+      {
+        name: topic,
+        partitions: [{ partitionIndex: partition, replicas: replicas && [...replicas] }],
+      },
+    ];
+    const command = { topics, mayChangeCount: false };
+    const { records } = decideAlterPartitionReassignments(this.#image, command, this.#given);
+    this.#records.push(...records);
+    return records.length > 0;
+  }
+
+  #find({ topic, partition }: TopicPartition): PartitionImage | undefined {
+    return topicNamed(this.#image, topic)?.partitions[partition];
+  }
+}
