@@ -6,6 +6,7 @@ import type { OperationContext, OperationPlan } from "../operation.ts";
 import { readSnapshot } from "../snapshot/read.ts";
 import { partitionName } from "../snapshot/snapshot.ts";
 import { counted } from "../texts.ts";
+import { measureTraffic } from "../traffic/measure.ts";
 import { cancelDirectoryMoves, executeDirectoryMoves, preferDirectories } from "./directories.ts";
 import { cancelMoves, executeMoves, type ExecuteMovesOptions } from "./execute.ts";
 import {
@@ -22,7 +23,11 @@ export async function readRebalancePlan(
   options: RebalanceOptions,
 ): Promise<RebalancePlan> {
   const { isInherited: isThrottled } = await unlessAborted(Throttles.read(cluster), signal);
-  return planRebalance(await readSnapshot(cluster, { signal }), { ...options, isThrottled });
+  const hasTraffic = options.goals?.includes("traffic") ?? true;
+  const busy = hasTraffic ? (await measureTraffic(cluster, { signal })).partitions : [];
+  const rates = new Map(busy.map((one) => [partitionName(one), one.bytesInRate ?? 0]));
+  const snapshot = await readSnapshot(cluster, { signal });
+  return planRebalance(snapshot, { ...options, rates, isThrottled });
 }
 
 export async function executeRebalance(

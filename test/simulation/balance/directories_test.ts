@@ -106,6 +106,7 @@ test("balance empties a cordoned directory, and then plans nothing", async () =>
   await nodes.pass(2000);
   nodes.startLoad();
   const plan = await nodes.run(readRebalancePlan(nodes.context(), {}));
+  assert.ok((plan.brokers[0]?.before.bytesPerSecond ?? 0) > 500, "the writes are measured");
   const result = await nodes.run(executeRebalance(nodes.context(), plan, { concurrency: 1 }));
   assert.equal(result, { moved: 0, movedBetweenDirectories: 3 });
   assert.equal(await nodes.throttles([1]), []);

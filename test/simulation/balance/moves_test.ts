@@ -69,7 +69,7 @@ test("moves obey the throttle and the concurrency, and keep an operator's thrott
     assert.ok((await moving(nodes)).length <= 1, "one move at a time");
     return isDone;
   });
-  assert.equal(await running, { moved: plan.moves.length });
+  assert.equal(await running, { moved: plan.moves.length, movedBetweenDirectories: 0 });
   // A broker averages its rate over 11 s, which permits a burst of that length.
   const seconds = (nodes.world.clock.monotonic() - startMs) / 1000;
   assert.ok(seconds > plan.bytesToCopy / SLOW.throttleBytesPerSecond - 12, `${seconds} s`);
