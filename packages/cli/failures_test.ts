@@ -12,7 +12,19 @@ import { MemoryTerminal } from "./testing/memory_terminal.ts";
 const test = suite("failures");
 
 /** Each with what it needs; "FILE" is a list of partitions. */
+/** With --json, these also report their failure in a document. */
+const PLANNING: readonly (readonly string[])[] = [
+  ["apply", "-f", "MANIFEST"],
+  ["balance"],
+  ["decommission", "1"],
+  ["maintenance", "on", "1"],
+  ["rolling-restart", "--run", "true"],
+];
 const ASKING: readonly (readonly string[])[] = [
+  ...PLANNING,
+  ["health", "--can-stop", "1"],
+  ["maintenance", "status"],
+  ["migrate", "status"],
   ["topics", "--list"],
   ["topics", "--describe", "--topic", "t"],
   ["topics", "--create", "--topic", "t"],
@@ -24,7 +36,6 @@ const ASKING: readonly (readonly string[])[] = [
   ["groups", "--describe", "--group", "g"],
   ["configs", "--describe", "--entity-type", "topics", "--entity-name", "t"],
   ["acls", "--list"],
-  ["apply", "-f", "MANIFEST"],
   ["export"],
   ["top"],
   ["delegation-tokens", "--describe"],
@@ -89,14 +100,15 @@ for (const args of ASKING) {
       const words = args.map((word) => ({ FILE: file, MANIFEST: manifest })[word] ?? word);
       const server = ["--bootstrap-server", "127.0.0.1:1"];
       const timeout = ["--command-property", "default.api.timeout.ms=50"];
-      // With --json, `apply` also reports its failure in a document.
-      const isJson = args[0] !== "produce" && args[0] !== "apply";
+      const isJson = args[0] !== "produce";
       for (const json of isJson ? [[], ["--json"]] : [[]]) {
         const { code, output, lines } = await said([...words, ...server, ...timeout, ...json]);
         assert.is(code, 1);
-        assert.is(lines.length, 1, lines.join("\n"));
-        assert.match(lines[0] ?? "", /Cannot connect to 127\.0\.0\.1:1: refused$/);
-        if (json.length > 0) assert.is(output, "", "it is for whoever reads documents");
+        const hasDocument = json.length > 0 && PLANNING.includes(args);
+        assert.is(lines.length, hasDocument ? 2 : 1, lines.join("\n"));
+        assert.match(lines.at(-1) ?? "", /Cannot connect to 127\.0\.0\.1:1: refused$/);
+        if (hasDocument) assert.is(JSON.parse(output).status, "failed");
+        else if (json.length > 0) assert.is(output, "", "it is for whoever reads documents");
       }
     }));
 
