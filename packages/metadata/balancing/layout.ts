@@ -38,6 +38,11 @@ const DEFAULT_MAX_DISK_USAGE = 0.85;
 /** Balancing fills a volume only to this far below the limit, so no move triggers its reverse. */
 const DISK_USAGE_MARGIN = 0.05;
 
+/** The used fraction of a volume up to which balancing fills it. */
+export function fillLimitOf({ maxDiskUsage = DEFAULT_MAX_DISK_USAGE }: BalanceOptions): number {
+  return maxDiskUsage - DISK_USAGE_MARGIN;
+}
+
 export class ReplicaLayout {
   readonly hosts: PlanHost[] = [];
   readonly open: readonly PlanHost[];
@@ -55,7 +60,7 @@ export class ReplicaLayout {
   constructor({ brokers, partitions }: BalanceInput, options: BalanceOptions) {
     this.tolerance = options.tolerance ?? DEFAULT_TOLERANCE;
     this.maxDiskUsage = options.maxDiskUsage ?? DEFAULT_MAX_DISK_USAGE;
-    this.fillLimit = this.maxDiskUsage - DISK_USAGE_MARGIN;
+    this.fillLimit = fillLimitOf(options);
     this.#movesLeft = options.maxMoves ?? Infinity;
     this.#draining = new Set(options.drain);
     for (const broker of brokers.toSorted((a, b) => a.id - b.id)) this.#addHost(broker);

@@ -1,6 +1,7 @@
 // Plans the balancing of a cluster, or the draining of a broker, from a snapshot.
 
 import type { TopicPartition } from "@odradek/base";
+import { fillLimitOf } from "@odradek/metadata/balancing/layout";
 import { planBalance } from "@odradek/metadata/balancing/plan";
 import {
   type BalanceInput,
@@ -10,6 +11,7 @@ import {
   type DirectoryMove,
   GOALS,
 } from "@odradek/metadata/balancing/types";
+import { brokerSpace } from "@odradek/metadata/balancing/volumes";
 import type { OperationPlan } from "../operation.ts";
 import {
   type BrokerSnapshot,
@@ -18,7 +20,7 @@ import {
   partitionName,
   targetReplicas,
 } from "../snapshot/snapshot.ts";
-import { counted, sizeText } from "../texts.ts";
+import { counted, percent, sizeText } from "../texts.ts";
 
 export interface RebalanceOptions extends BalanceOptions {
   /** Bytes written per second, by partition name. Default: no traffic. */
@@ -54,7 +56,10 @@ export function planRebalance(snapshot: ClusterSnapshot, options: RebalanceOptio
   const bytesToCopy = bytesOf(plan.moves) + bytesOf(plan.directoryMoves);
   return {
     steps: stepsOf(snapshot, { ...plan, elections }, options),
-    warnings: warningsOf({ ...snapshot, partitions: selected }, options),
+    warnings: [
+      ...warningsOf({ ...snapshot, partitions: selected }, options),
+      ...(goals.length > 0 ? spaceWarnings(snapshot, fillLimitOf(options)) : []),
+    ],
     obstacles: obstaclesOf(snapshot, plan),
     ...plan,
     elections,
@@ -186,6 +191,18 @@ function warningsOf(
     (names) => `Replication factor ${replicationFactor} is below min.insync.replicas of ${names}`,
   );
   return warnings;
+}
+
+function spaceWarnings({ brokers }: ClusterSnapshot, fillLimit: number): string[] {
+  return brokers.flatMap(({ id, logDirs }) => {
+    const space = brokerSpace(logDirs.filter(({ isOnline }) => isOnline));
+    const usage = space === undefined ? 0 : space.usedBytes / space.totalBytes;
+    if (usage < fillLimit) return [];
+    return (
+      `The disks of broker ${id} are ${percent(usage)} full, and balancing fills them only to ` +
+      `${percent(fillLimit)}: free some space, or raise --max-disk-usage`
+    );
+  });
 }
 
 function obstaclesOf({ quorum }: ClusterSnapshot, { unplaceable }: BalancePlan): string[] {

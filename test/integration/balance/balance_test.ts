@@ -49,14 +49,16 @@ test("a fourth broker gets its share, and the replication factor changes", async
     recordsPerSecond: 40,
   });
   const odradek = (...args: string[]) => textOf(...args, "--bootstrap-server", nodes.addressOf(1));
+  // The volume of the temporary folder may be fuller than the default limit.
+  const balance = (...args: string[]) => odradek("balance", "--max-disk-usage", "100", ...args);
   const planOf = async (): Promise<RebalancePlan> =>
-    JSON.parse((await odradek("balance", "--json")).split("\n")[0] ?? "").plan;
+    JSON.parse((await balance("--json")).split("\n")[0] ?? "").plan;
   try {
-    const shown = await odradek("balance", "--verbose");
-    assert.match(shown, /^4 +- +0 -> \d+ +0 -> 10 +0 bytes -> [\d.]+ MB/m);
+    const shown = await balance("--verbose");
+    assert.match(shown, /^4 +- +0 -> \d+ +0 -> 10 +0 bytes -> [\d.]+ MB/m, shown);
     assert.match(shown, /Nothing was changed\. Add --execute/);
     const plan = await planOf();
-    assert.match(await odradek("balance", "--throttle", "20MB", "--execute"), /Done\.\n$/);
+    assert.match(await balance("--throttle", "20MB", "--execute"), /Done\.\n$/);
     const { brokers, steps } = await planOf();
     assert.equal(steps, []);
     const meanBytes = brokers.reduce((sum, { before }) => sum + before.bytes, 0) / 4;
@@ -72,7 +74,7 @@ test("a fourth broker gets its share, and the replication factor changes", async
       await odradek(...alter, "5"),
       /factor 5 exceeds the number of available.*\nexit 1/s,
     );
-    const warned = await odradek("balance", "--execute");
+    const warned = await balance("--execute");
     assert.match(warned, "Warning: Broker 3 is down, so it receives no replicas");
     assert.not.match(warned, "exit");
     assert.not.match(await odradek(...alter, "3"), "exit");
