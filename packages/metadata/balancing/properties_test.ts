@@ -76,9 +76,11 @@ function checkMoves(input: BalanceInput, options: BalanceOptions, plan: BalanceP
   const { drain = [], replicationFactor, topics } = options;
   const byId = new Map(input.brokers.map((one) => [one.id, one]));
   const rackCount = (ids: readonly number[]) => new Set(ids.map((id) => byId.get(id)?.rack)).size;
-  for (const { topic, from, to } of plan.moves) {
+  for (const { topic, partition, from, to } of plan.moves) {
+    const isStuck = plan.unplaceable.some((p) => p.topic === topic && p.partition === partition);
+    const factor = isStuck ? from.length : (replicationFactor ?? from.length);
     assert.ok(topics?.includes(topic) ?? true, "a topic that is not selected moves");
-    assert.is(new Set(to).size, replicationFactor ?? from.length, "wrong replication factor");
+    assert.is(new Set(to).size, factor, "wrong replication factor");
     for (const id of to) {
       const state = byId.get(id)?.state;
       assert.ok(from.includes(id) ? state !== "cordoned" : state === "open", `uses ${state}`);
