@@ -8,6 +8,8 @@ export interface StrandedReplicas {
   readonly partitions: readonly string[];
   /** Those whose records no other registered broker is known to have. */
   readonly lastReplicas: readonly string[];
+  /** Whether the broker is registered and not fenced. */
+  readonly isRunning: boolean;
 }
 
 export async function strandedReplicas(admin: Admin, id: number): Promise<StrandedReplicas> {
@@ -27,7 +29,8 @@ export async function strandedReplicas(admin: Admin, id: number): Promise<Strand
       if (!candidates.some((other) => others.has(other))) lastReplicas.push(name);
     }
   }
-  return { partitions, lastReplicas };
+  const isRunning = nodes.some((node) => node.id === id && !node.isFenced);
+  return { partitions, lastReplicas, isRunning };
 }
 
 /** The replicas that have all committed records. */

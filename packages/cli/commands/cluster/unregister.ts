@@ -38,15 +38,16 @@ export async function replicaWarnings(admin: Admin, id: number, force: boolean):
         "odradek topics --describe --unavailable-partitions lists offline partitions.",
     ];
   }
-  const { partitions, lastReplicas } = stranded;
+  const { partitions, lastReplicas, isRunning } = stranded;
   const warnings: string[] = [];
   if (lastReplicas.length > 0) {
     const last = `${id} has the last in-sync replica of ${counted("partition", lastReplicas)}`;
     if (!force) {
-      throw new Failure(
-        `Broker ${last}. Move the replicas with odradek decommission ${id} while it runs, or ` +
-          "use --force to drop them",
-      );
+      const move = `move the replicas with odradek decommission ${id}`;
+      const remedy = isRunning
+        ? `It is running: ${move}, or stop it and use --force to drop them`
+        : `Start it and ${move}, or use --force to drop them`;
+      throw new Failure(`Broker ${last}. ${remedy}`);
     }
     warnings.push(`broker ${last}. They are offline until it starts again with its data.`);
   }
