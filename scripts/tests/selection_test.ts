@@ -7,7 +7,8 @@ import { parseSelection, SLOW_SUITES, selectSuites } from "./selection.ts";
 
 const test = suite("selection");
 
-const paths = (await sources("test", ["_test.ts"])).map(({ path }) => path);
+const found = ["packages", "scripts", "test"].map((folder) => sources(folder, ["_test.ts"]));
+const paths = (await Promise.all(found)).flat().map(({ path }) => path);
 
 test("the two commands together run each suite once", () => {
   const fast = selectSuites(paths, parseSelection([]));

@@ -17,7 +17,7 @@ const QUOTA = "ClientQuotaRecord";
 const RECORDS: readonly MetadataRecordDraft[] = [
   { type: "FeatureLevelRecord", name: "metadata.version", featureLevel: 30 },
   { type: "FeatureLevelRecord", name: "group.version", featureLevel: 1 },
-  brokerRecord({ id: 1, rack: "a" }),
+  brokerRecord({ id: 1, rack: "a", isKafka: true }),
   ...topicRecords("foo", 7, [{ replicas: [1] }, { replicas: [1, 2], isr: [2] }]),
   ...topicRecords("bar", 8, [{ replicas: [1] }]),
   {
