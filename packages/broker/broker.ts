@@ -13,7 +13,6 @@ import {
 } from "@odradek/base";
 import {
   type CheckpointLines,
-  doomedDirectoryName,
   parsePartitionDirectory,
   writeCleanShutdown,
   writeClosedLogs,
@@ -31,6 +30,7 @@ import { FailedDirectories } from "./failed_directories.ts";
 import { renewCopyMarks } from "./identity/copy_marks.ts";
 import { duplicatesOf, rejectDuplicates } from "./identity/duplicates.ts";
 import { ignoredConfigWarnings } from "./identity/ignored_configs.ts";
+import { moveStray } from "./identity/strays.ts";
 import { rejectTieredReplicas, tieredReplicas } from "./identity/tiered_topics.ts";
 import { IncarnationMarks } from "./incarnation_marks.ts";
 import { Lifecycle, type LifecycleOptions } from "./lifecycle.ts";
@@ -316,11 +316,9 @@ export class Broker {
       const topic = replica && topicNamed(this.image, replica.topic);
       const partition = topic?.partitions[replica?.partition ?? -1];
       if (partition?.replicas.includes(nodeId) && !outdated.includes(name)) continue;
-      const hex = Buffer.from(random.bytes(16)).toString("hex");
-      const stray = doomedDirectoryName(name, { hex, fate: "stray" });
+      const stray = (await moveStray(`${path}/${name}`, { files, random }))?.slice(path.length + 1);
+      if (stray === undefined) continue;
       logger.warn(`${path}/${name} does not belong to this broker: moved to ${stray}`);
-      await files.rename(`${path}/${name}`, `${path}/${stray}`);
-      await files.syncDirectory(path);
     }
   }
 

@@ -1,0 +1,35 @@
+// Stray directories that a reactor deletes at the same time.
+
+import { Fault, seededRandom } from "@odradek/base";
+import { retireDirectory } from "@odradek/log";
+import { memoryFiles } from "@odradek/log/memory/memory_files";
+import { suite } from "uvu";
+import * as assert from "uvu/assert";
+import { moveStray } from "./strays.ts";
+
+const test = suite("moveStray");
+
+async function diskWithReplica() {
+  const files = memoryFiles({ now: () => 0 });
+  await files.makeDirectory("/data/t-0");
+  return { files, random: seededRandom(1) };
+}
+
+test("a stray is renamed", async () => {
+  assert.match((await moveStray("/data/t-0", await diskWithReplica())) ?? "", /t-0\.\w{32}-stray$/);
+});
+
+test("a directory that was renamed for deletion first is no error", async () => {
+  const disk = await diskWithReplica();
+  await retireDirectory("/data/t-0", "delete", disk);
+  assert.is(await moveStray("/data/t-0", disk), undefined);
+});
+
+test("a failed rename of an existing directory is an error", async () => {
+  const disk = await diskWithReplica();
+  const fault = new Fault("disk", "EIO");
+  disk.files.rename = () => Promise.reject(fault);
+  assert.is(await moveStray("/data/t-0", disk).catch((error: unknown) => error), fault);
+});
+
+test.run();
