@@ -31,7 +31,8 @@ test("a cordoned directory is emptied, and the replicas are intact after a kill"
   await odradek(...group, "--reset-offsets", "--topic", "orders", "--to-offset", "7", "--execute");
   const from = `${nodes.folderOf(1)}/b`;
   await odradek("configs", "--alter", "--broker", "1", "--add-config", `cordoned.log.dirs=${from}`);
-  const balance = ["balance", "--goals", "disks"];
+  // The result must not depend on how full this machine's volume is.
+  const balance = ["balance", "--goals", "disks", "--max-disk-usage", "100"];
   const deadlineMs = Date.now() + 60_000;
   while (!/Move \d+ replica/.test(await odradek(...balance))) assert.ok(Date.now() < deadlineMs);
   const options = { topic: "orders", partitions: PARTITIONS, recordsPerSecond: 100 };
