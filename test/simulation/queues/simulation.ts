@@ -27,7 +27,7 @@ export async function simulateQueues(seed: number, options: SeedOptions = {}): P
   const simulation = new QueueSimulation(
     new Model(world, planOf(world.chance(), options.reactors)),
   );
-  await runToEnd(world, () => simulation.run());
+  await runToEnd(world, () => simulation.run({ beginsWithOutage: seed % 7 === 3 }));
   return simulation.outcome(seed);
 }
 
@@ -36,6 +36,7 @@ class QueueSimulation {
   readonly #groups: readonly Group[];
   readonly #operator: Operator;
   readonly #faults: ClusterFaults;
+  readonly #stepFaults: StepFaults;
 
   constructor(model: Model) {
     const { world, plan, nodes, coverage } = model;
@@ -43,22 +44,24 @@ class QueueSimulation {
     this.#model = model;
     this.#groups = plan.groups.map((group) => new Group(model, group));
     this.#operator = new Operator(model);
-    const stepFaults = new StepFaults(model, this.#operator);
+    this.#stepFaults = new StepFaults(model, this.#operator);
     this.#faults = new ClusterFaults({
       ...{ world, coverage, machines: nodes.machines, isSynced: true },
       stopping: model.faultsEnd,
       pauseMsMax: FAULT_INTERVAL_MS_MAX,
-      more: (faults) => [[60, () => stepFaults.strike(faults)]],
+      more: (faults) => [[60, () => this.#stepFaults.strike(faults)]],
     });
     tapBrokers(model, this.#groups);
     for (const node of nodes.machines) node.watchers.push({ ending: () => model.checkBugs() });
   }
 
-  async run(): Promise<void> {
+  async run({ beginsWithOutage }: { readonly beginsWithOutage: boolean }): Promise<void> {
     const model = this.#model;
     await this.#prepare();
+    const faults = this.#faults;
     const disturbing = [
-      this.#faults.run(),
+      // A state write fails only after 15 s of retries, which other faults nearly always end.
+      beginsWithOutage ? this.#stepFaults.outage(faults).then(() => faults.run()) : faults.run(),
       this.#operator.run(this.#groups),
       runProducers(model),
       ...this.#groups.map((group) => group.run()),

@@ -12,6 +12,9 @@ import { STATE_TOPIC, TOPIC } from "./plan.ts";
 /** How long a fault waits for its step. */
 const WAIT_MS = 6000;
 const POLL_MS = 100;
+/** Members join and fetch before an outage. */
+const OUTAGE_DELAY_MS = 5000;
+const OUTAGE_MS = 28_000;
 const APPEND_OPERATIONS: ReadonlySet<string> = new Set(["write", "stage", "sync", "synced"]);
 /** With one node, these requests do not cross the network. */
 const REMOTE_STEPS: readonly Step[] = ["state read", "state write request", "state write response"];
@@ -50,6 +53,12 @@ export class StepFaults {
     for (let ms = 0; ms < WAIT_MS && fault === undefined; ms += POLL_MS) await model.sleep(POLL_MS);
     model.onStep = undefined;
     await fault;
+  }
+
+  /** Cuts a leader off from the share coordinator for so long that state writes fail. */
+  async outage(faults: ClusterFaults): Promise<void> {
+    if (!(await faults.rest(OUTAGE_DELAY_MS))) return;
+    await this.#severCoordinator(faults, OUTAGE_MS);
   }
 
   #watch(node: Node, operation: string, path: string): void {
@@ -91,10 +100,10 @@ export class StepFaults {
   }
 
   /** The leader and the share coordinator may both keep their roles while state writes fail. */
-  async #severCoordinator(faults: ClusterFaults): Promise<void> {
+  async #severCoordinator(faults: ClusterFaults, fixedMs?: number): Promise<void> {
     const [leader, coordinator] = [this.#leader(TOPIC), this.#leader(STATE_TOPIC)];
     if (leader === undefined || coordinator === undefined || leader === coordinator) return;
-    const ms = between(this.#random, 10_000, 25_000);
+    const ms = fixedMs ?? between(this.#random, 10_000, 25_000);
     // In one direction the writes are lost, and in the other only their responses.
     const isReversed = this.#random.below(2) === 0;
     const [source, target] = isReversed ? [coordinator, leader] : [leader, coordinator];
