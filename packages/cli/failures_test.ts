@@ -108,7 +108,7 @@ for (const args of ASKING) {
         assert.is(lines.length, hasDocument ? 2 : 1, lines.join("\n"));
         assert.match(lines.at(-1) ?? "", /Cannot connect to 127\.0\.0\.1:1: refused$/);
         if (hasDocument) assert.is(JSON.parse(output).status, "failed");
-        else if (json.length > 0) assert.is(output, "", "it is for whoever reads documents");
+        else if (json.length > 0) assert.is(output, "", "stdout is reserved for JSON");
       }
     }));
 

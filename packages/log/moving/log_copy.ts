@@ -112,8 +112,8 @@ export class LogCopy {
   }
 
   /**
-   * Makes a frozen log use the finished copy, which has been renamed. Readers continue as after a
-   * compaction. Returns a function that closes the old files.
+   * Switches a frozen log to the finished copy. The caller must rename the copy first. Readers
+   * continue as after a compaction. Returns a function that closes the old files.
    */
   switchTo({ directory, lowerCheckpoints }: LogDestination): () => Promise<void> {
     const core = this.#core;
