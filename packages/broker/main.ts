@@ -65,6 +65,8 @@ export interface ReactorThreadOptions {
   readonly loads: SharedArrayBuffer;
   /** Its share of the files that the node's logs may have open. */
   readonly descriptorsMax: number;
+  /** The machine's memory, or the container's limit. */
+  readonly memoryBytes: number;
   /** `NodeBounds` of the node. */
   readonly bounds: NodeBoundsMemory;
   /** `CompactionShare` of the node. */
@@ -116,6 +118,7 @@ function host(data: ReactorThreadOptions): void {
   const reactor: Reactor = new Reactor({
     index,
     neighbours: links,
+    memoryBytes: data.memoryBytes,
     broker: { node, clusterId, incarnationId: data.incarnationId, directories },
     ports: {
       files: disks.files(filesOf(data, { others, counters, usage })),

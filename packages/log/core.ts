@@ -30,6 +30,8 @@ export interface LogConfig extends RollConfig {
   readonly retention: RetentionLimits | undefined;
   /** Time for which the renamed files of removed segments are kept. */
   readonly deleteDelayMs: number;
+  /** Whether bytes that were loaded for one sequential reader are evicted behind it. */
+  readonly evictsScans?: boolean;
 }
 
 /**

@@ -10,6 +10,7 @@ import type { CompactionRange } from "./compaction/range.ts";
 import { inRewriteTurn } from "./compaction/rewrite_turn.ts";
 import { type LogConfig, LogCore, type LogState } from "./core.ts";
 import type { EpochEnd, LeaderEpochs } from "./epochs.ts";
+import { evictOffsets } from "./eviction.ts";
 import { LogCopy } from "./moving/log_copy.ts";
 import { type ProducerStates, replay } from "./producers/producers.ts";
 import { writeSnapshot } from "./producers/snapshot_files.ts";
@@ -33,6 +34,8 @@ export type { LogConfig, LogState };
 /** The log of a partition. */
 export class PartitionLog {
   readonly #core: LogCore;
+  /** As `takeLowestRead`; undefined: there was no read. */
+  #lowestRead: number | undefined;
 
   constructor(state: LogState, files: Files, clock: Clock) {
     this.#core = new LogCore(state, files, clock);
@@ -173,7 +176,27 @@ export class PartitionLog {
    * be loaded from disk; it rejects with OFFSET_OUT_OF_RANGE if the offset has left the log.
    */
   read(request: ReadRequest): LogSlice | Promise<LogSlice> {
+    if (request.isOnlySent === true) this.noteRead(request.offset);
     return readTail(this.#core, request) ?? this.readFiles(request);
+  }
+
+  private noteRead(offset: number): void {
+    if (this.#lowestRead === undefined || offset < this.#lowestRead) this.#lowestRead = offset;
+  }
+
+  /** The lowest offset that was read for a client since the last call; Infinity if none was. */
+  takeLowestRead(): number {
+    const offset = this.#lowestRead ?? Number.POSITIVE_INFINITY;
+    this.#lowestRead = undefined;
+    return offset;
+  }
+
+  /**
+   * Writes the records in [from, to) to the device and frees their memory. If the disk fails, that
+   * becomes the log's `failure`.
+   */
+  evict(from: number, to: number): Promise<void> {
+    return evictOffsets(this.#core, from, to);
   }
 
   private readFiles(request: ReadRequest): LogSlice | Promise<LogSlice> {
@@ -191,6 +214,7 @@ export class PartitionLog {
    * loaded first, the lookup is abandoned: call again when the returned promise resolves.
    */
   withBatches<T>(request: ListRequest, lookup: (batches: BatchList) => T): T | Promise<void> {
+    this.noteRead(request.offset);
     const result = withoutBlocking(() => lookup(BatchList.read(this.#core, request)));
     return result instanceof ColdBytes ? warmFor(this, result) : result;
   }

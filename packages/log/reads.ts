@@ -1,7 +1,7 @@
 // Reads from one segment: finds the bytes that a request gets, and returns them as a copy or, if
 // they are only sent, as a view of the mapped file. All of it is a lookup (`reading/cold.ts`).
 
-import type { Lease } from "@odradek/base";
+import type { ByteRange, Lease } from "@odradek/base";
 import type { BatchPlace } from "./segments/places.ts";
 import type { Segment } from "./segments/segment.ts";
 import type { AbortedTransaction } from "./segments/transaction_index.ts";
@@ -27,12 +27,6 @@ export interface LogSlice {
   readonly sizeBytes: number;
   /** Sorted by first offset. Only present if there are bytes and `listsAborted` was set. */
   readonly aborted?: readonly AbortedTransaction[] | undefined;
-}
-
-/** Bytes of a segment. */
-export interface ByteRange {
-  readonly position: number;
-  readonly length: number;
 }
 
 /** Up to this size a copy is cheaper than a lease and a separate part of the socket's write. */

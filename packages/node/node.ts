@@ -44,7 +44,7 @@ import { prepare, type Prepared } from "./prepare.ts";
 import { type ReactorRings, reactorRings } from "./reactor_ways.ts";
 import { keepLastWords, keepStop, keepUncaught } from "./report/last_words.ts";
 import { type NodeReports, reportsOf } from "./report/node_reports.ts";
-import { logDescriptorsMax } from "./resources.ts";
+import { logDescriptorsMax, memoryBytes } from "./resources.ts";
 import { startThreads, threadNames, type ThreadsOptions } from "./threads.ts";
 import { type Told, toldOf } from "./told.ts";
 import { exitDespiteBlockedThreads, systemHost } from "./watchdog/system_host.ts";
@@ -297,6 +297,7 @@ function threadsOptions(threading: Threading): ThreadsOptions {
     },
     reactor: { ...own, incarnationId, directories: opened.logs, descriptorsMax },
     shared: {
+      memoryBytes: memoryBytes(),
       progress: progress.memory,
       brokerEpoch: brokerEpoch.memory,
       bounds: bounds.broker.memory,

@@ -80,7 +80,7 @@ export function threadHeapMb(mostMb: number, shareOfMemory: number): number {
 }
 
 /** Memory of the machine, or the limit of the container. */
-function memoryBytes(): number {
+export function memoryBytes(): number {
   const constrained = process.constrainedMemory();
   return constrained > 0 ? Math.min(constrained, totalmem()) : totalmem();
 }

@@ -20,7 +20,10 @@ import type { MainCalls, NodeThreads } from "./parts.ts";
 import type { HostPackage, Hosts, Start } from "./hosts.ts";
 import { connectReactors, type ReactorRings } from "./reactor_ways.ts";
 
-type Shared = Pick<ReactorThreadOptions, "progress" | "brokerEpoch" | "bounds" | "compactionShare">;
+type Shared = Pick<
+  ReactorThreadOptions,
+  "memoryBytes" | "progress" | "brokerEpoch" | "bounds" | "compactionShare"
+>;
 /** The options in which the reactors differ. */
 type Own = "index" | "links" | "ends" | "controller" | "feed" | "logging" | "counters";
 

@@ -104,7 +104,11 @@ async function main(args: string[]): Promise<number> {
   process.removeAllListeners("warning");
   const folder = await temporaryFolder("soak");
   await using nodes = await ThreeNodes.start({
-    overrides: [`odradek.reactors=${reactors}`],
+    overrides: [
+      `odradek.reactors=${reactors}`,
+      // The default is far above this load.
+      "odradek.log.cache.eviction.bytes.per.second=500000",
+    ],
     // Under this load the others gather their partitions on one reactor, and hardly use the rings.
     overridesOf: (id) => (id === 1 ? ["odradek.reactor.balancing.enable=false"] : []),
   });

@@ -164,6 +164,12 @@ export class Partitions {
     return this.#reconciler.image.topics.get(topicId)?.partitions[partition]?.adding ?? [];
   }
 
+  /** Whether a replica is out of sync, which includes one that a reassignment is adding. */
+  isUnderReplicated({ topicId, partition, inSyncCount }: Partition): boolean {
+    const image = this.#reconciler.image.topics.get(topicId)?.partitions[partition];
+    return inSyncCount < (image?.replicas.length ?? 0);
+  }
+
   /** Finds a broker in the metadata that was applied last. */
   broker(id: NodeId): BrokerImage | undefined {
     return this.#reconciler.image.brokers.get(id);

@@ -17,6 +17,7 @@ import type { PartitionFollower } from "../partitions/partitions_options.ts";
 import type { TransactionEntryOptions } from "../partitions/serving/transaction_entry.ts";
 import { ShareCounts } from "../partitions/share/context.ts";
 import { SharePartitions } from "../partitions/share/share_partitions.ts";
+import { CacheEviction } from "../partitions/upkeep/cache_eviction.ts";
 import { Upkeep } from "../partitions/upkeep/upkeep.ts";
 import { DirectoryAssignments } from "../replication/directory_assignments.ts";
 import { Replication } from "../replication/replication.ts";
@@ -57,6 +58,7 @@ export class DataPlane {
   readonly #replication: Replication;
   readonly #assignments: DirectoryAssignments;
   readonly #upkeep: Upkeep;
+  readonly #eviction: CacheEviction;
   readonly #scrubber: Scrubber;
   #image: ClusterImage = EMPTY_IMAGE;
   readonly #guard: ReplicaGuard;
@@ -64,7 +66,7 @@ export class DataPlane {
   constructor(options: DataPlaneOptions) {
     this.#options = options;
     const {
-      reactor: { broker, ports, shared, diagnostics, gathering },
+      reactor: { broker, ports, shared, diagnostics, gathering, memoryBytes },
       config,
       controller,
     } = options;
@@ -82,7 +84,14 @@ export class DataPlane {
     this.#upkeep = new Upkeep({ damaged, partitions, jobs, compactionShare, config, clock, warn });
     const throttle = this.#replication.leaderThrottle;
     const { transactions } = options;
-    const more = { throttle, gathering, transactions, board };
+    this.#eviction = new CacheEviction({
+      clock,
+      config,
+      memoryBytes,
+      isUnderReplicated: (partition) => partitions.isUnderReplicated(partition),
+      info: (line) => diagnostics.logger.info(line),
+    });
+    const more = { throttle, gathering, transactions, board, eviction: this.#eviction };
     this.service = new OwnPartitions(partitions, { clock, ...more });
     this.shares = new SharePartitions(partitions, {
       clock,
@@ -261,7 +270,7 @@ export class DataPlane {
   async stop(): Promise<void> {
     this.partitions.offline.stop();
     await this.#guard.stop();
-    await Promise.all([this.#scrubber.stop(), this.#upkeep.stop()]);
+    await Promise.all([this.#scrubber.stop(), this.#upkeep.stop(), this.#eviction.stop()]);
     this.#assignments.stop();
     await this.#replication.stop();
     await this.partitions.close();

@@ -37,6 +37,8 @@ export interface ReactorOptions {
   readonly main: MainThread;
   readonly shared: SharedByReactors;
   readonly diagnostics: ReactorDiagnostics;
+  /** As `CacheEvictionOptions.memoryBytes`. */
+  readonly memoryBytes?: number | undefined;
   /** As `OwnPartitionsOptions.gathering`. */
   readonly gathering?: GatheringTerms | undefined;
   /** When connections move to other reactors. Default: those of `relocation.ts`. */

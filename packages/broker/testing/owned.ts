@@ -9,6 +9,7 @@ import { OwnPartitions } from "../partitions/serving/own_partitions.ts";
 import type { TransactionEntryOptions } from "../partitions/serving/transaction_entry.ts";
 import type { Partition } from "../partitions/partition.ts";
 import { Partitions } from "../partitions/partitions.ts";
+import type { CacheEviction } from "../partitions/upkeep/cache_eviction.ts";
 import { logDirectory } from "./directories.ts";
 import type { GatheringTerms } from "../partitions/writing/write_turn.ts";
 import { clusterImage, type ImageDraft } from "./images.ts";
@@ -31,6 +32,7 @@ export interface OwnedDraft {
   readonly gathering?: GatheringTerms;
   /** As `OwnPartitionsOptions.transactions`. */
   readonly transactions?: TransactionEntryOptions;
+  readonly eviction?: CacheEviction;
 }
 
 export interface ServiceBench {
@@ -77,6 +79,7 @@ export function ownedPartitions(draft: OwnedDraft = {}): ServiceBench {
       clock: world.clock,
       gathering: draft.gathering,
       transactions: draft.transactions,
+      eviction: draft.eviction,
     }),
     directories,
     warnings,

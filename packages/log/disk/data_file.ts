@@ -1,23 +1,22 @@
 // A file on disk: written with pwrite, inspected with pread, and sent from mapped windows. All
 // three use the page cache, so each sees at once what was written.
 
-import { close, closeSync, ftruncateSync, openSync, read, readSync } from "node:fs";
+import { close, closeSync, ftruncateSync, openSync } from "node:fs";
 import { rename } from "node:fs/promises";
-import { setImmediate } from "node:timers/promises";
 import { promisify } from "node:util";
 import { assert, type Clock, type DataFile, Fault, type Lease } from "@odradek/base";
 import type { Kernel } from "../native/kernel.ts";
-import { tryRead } from "../native/read.ts";
 import { currentSize } from "../native/size.ts";
 import { syncContent, syncContentNow } from "../native/sync.ts";
 import type { DescriptorPool, Reopenable } from "./descriptors.ts";
 import { diskFault, isShortage, onDisk, onDiskAsync } from "./errors.ts";
+import { dropPages, wholeUnits, writeBack } from "./eviction.ts";
+import { readAll, readAllSync, readOver, type ReadSource } from "./read_all.ts";
 import { type Residency, wholeBlocks } from "./residency.ts";
 import type { BeforeTruncate, BeforeUnmap, WindowPool } from "./windows.ts";
 import { endLeasesAbove, Window, windowFor } from "./windows.ts";
 import { writeAll, writeAllAsync } from "./write_all.ts";
 
-const readAsync = promisify(read);
 const closeAsync = promisify(close);
 
 /** A write of this size takes several times as long as handing it to another thread. */
@@ -40,8 +39,6 @@ export interface DiskContext {
   readonly mayWait: boolean;
 }
 
-/** Where bytes go that are only wanted in the system's memory; several reads may write there. */
-const UNSEEN = new Uint8Array(256 * 1024);
 /** Of files that nobody reads. */
 const NONE: readonly Window[] = [];
 
@@ -62,6 +59,8 @@ export class DiskFile implements DataFile, Reopenable {
   #isUnsynced = false;
   /** The parts that the file has behind `size`. They keep the descriptor open. */
   #staged: readonly Uint8Array[] | "in progress" | undefined;
+  /** The last writeback of `evict`. The kernel may have told it of the lost write of a `sync`. */
+  #writeBack: Promise<void> | undefined;
 
   constructor(path: string, size: number, context: DiskContext) {
     this.#path = path;
@@ -161,17 +160,11 @@ export class DiskFile implements DataFile, Reopenable {
   }
 
   readSync(target: Uint8Array, position: number): void {
-    const fd = this.#descriptor();
-    if (tryRead(fd, target, position)) return;
-    try {
-      for (let at = 0; at < target.length; ) {
-        const count = readSync(fd, target, at, target.length - at, position + at);
-        if (count === 0) throw new Fault("disk", `Cannot read "${this.path}": it was truncated`);
-        at += count;
-      }
-    } catch (error) {
-      throw diskFault("read", this.path, error);
-    }
+    readAllSync(this.#source(), target, position);
+  }
+
+  #source(): ReadSource {
+    return { file: this, fd: this.#descriptor(), mayWait: this.#context.mayWait };
   }
 
   /** Throws Fault "disk" if another process has truncated the file. */
@@ -210,10 +203,10 @@ export class DiskFile implements DataFile, Reopenable {
   async warm(position: number, length: number): Promise<void> {
     // The file may have been truncated while this call was queued.
     if (length === 0 || position >= this.#size) return;
-    const fd = this.#descriptor();
+    const source = this.#source();
     const { start, end } = wholeBlocks(position, length, this.#size);
     await this.#waitFor(async () => {
-      if (!(await this.#populate(start, end - start))) await this.#readOver(fd, start, end);
+      if (!(await this.#populate(start, end - start))) await readOver(source, start, end);
     });
     this.#context.residency.add(this, start, end);
   }
@@ -231,45 +224,24 @@ export class DiskFile implements DataFile, Reopenable {
     }
   }
 
-  /** Loads the bytes by reading them, which also reports why that is impossible. */
-  async #readOver(fd: number, position: number, end: number): Promise<void> {
-    // The owner may truncate the file meanwhile.
-    for (let at = position; at < Math.min(end, this.#size); ) {
-      const count = await this.#readInto(fd, UNSEEN.subarray(0, end - at), at);
-      if (count === 0 && at < this.#size) {
-        throw new Fault("disk", `Cannot read "${this.path}": it was truncated`);
-      }
-      at += count;
-    }
+  async evict(position: number, length: number): Promise<void> {
+    const { kernel, residency } = this.#context;
+    const range = wholeUnits(position, Math.min(length, this.#size - position));
+    if (kernel.eviction === undefined || range === undefined) return;
+    const file = { path: this.path, fd: this.#descriptor(), calls: kernel.eviction };
+    await this.#waitFor(async () => {
+      this.#writeBack = (this.#writeBack ?? Promise.resolve()).then(() => writeBack(file, range));
+      await this.#writeBack;
+      await dropPages(file, this.#windows, range);
+    });
+    residency.forget(this);
   }
 
   async read(position: number, length: number): Promise<Uint8Array> {
-    const bytes = new Uint8Array(
-      Math.max(0, Math.min(length, this.#size - position)),
-    );
+    const bytes = new Uint8Array(Math.max(0, Math.min(length, this.#size - position)));
     if (bytes.length === 0) return bytes;
-    const fd = this.#descriptor();
-    return await this.#waitFor(async () => {
-      let done = 0;
-      while (done < bytes.length) {
-        const count = await this.#readInto(fd, bytes.subarray(done), position + done);
-        if (count === 0) break;
-        done += count;
-      }
-      return bytes.subarray(0, done);
-    });
-  }
-
-  /** Returns the number of bytes that one read delivers; 0 at the end of the file. */
-  async #readInto(fd: number, bytes: Uint8Array, at: number): Promise<number> {
-    const { path } = this;
-    const { length } = bytes;
-    if (this.#context.mayWait) {
-      const bytesRead = onDisk("read", path, () => readSync(fd, bytes, 0, length, at));
-      // Node frees the output buffers of the LZ4 and Snappy addons only from the event loop.
-      return await setImmediate(bytesRead);
-    }
-    return (await onDiskAsync("read", path, () => readAsync(fd, bytes, 0, length, at))).bytesRead;
+    const source = this.#source();
+    return await this.#waitFor(() => readAll(source, bytes, position));
   }
 
   async sync(): Promise<void> {
@@ -283,6 +255,7 @@ export class DiskFile implements DataFile, Reopenable {
       const sync = () => onDiskAsync("sync", this.path, () => syncContent(fd));
       await this.#waitFor(() => bulk(sync));
     }
+    if (this.#writeBack !== undefined) await this.#writeBack;
     synced(this.path, clock.monotonic() - beganMs);
   }
 

@@ -1,10 +1,11 @@
 // The lookups that span the segments of a log. Each is synchronous and may be abandoned at a cold
 // byte (`cold.ts`); `log.ts` repeats it.
 
-import { assert } from "@odradek/base";
+import { assert, type ByteRange } from "@odradek/base";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { LogCore } from "../core.ts";
-import { type ByteRange, findRange, leaseOf, type LogSlice, type ReadRequest } from "../reads.ts";
+import { evictScanned } from "../eviction.ts";
+import { findRange, leaseOf, type LogSlice, type ReadRequest } from "../reads.ts";
 import type { Segment } from "../segments/segment.ts";
 import type { AbortedTransaction } from "../segments/transaction_index.ts";
 
@@ -49,7 +50,9 @@ export function readSlice(core: LogCore, request: ReadRequest): LogSlice {
   const aborted = request.listsAborted
     ? abortedBetween(core, offset, () => Math.min(upTo, offsetAfter(segment, range) ?? end))
     : undefined;
-  return { lease: leaseOf(segment, range, request), sizeBytes: range.length, aborted };
+  const lease = leaseOf(segment, range, request);
+  if (request.isOnlySent === true) evictScanned(core, segment, range.position);
+  return { lease, sizeBytes: range.length, aborted };
 }
 
 /** An offset above all records of a range, as close as the index allows. */

@@ -78,6 +78,11 @@ export class WatchedFile implements DataFile {
     return this.#transfer("warm", () => this.#file.warm(position, length));
   }
 
+  evict(position: number, length: number): Promise<void> {
+    const evict = async (): Promise<void> => await this.#file.evict?.(position, length);
+    return this.#run("background", evict, length);
+  }
+
   read(position: number, length: number): Promise<Uint8Array> {
     return this.#run("read", () => this.#file.read(position, length));
   }

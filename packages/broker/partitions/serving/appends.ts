@@ -16,6 +16,7 @@ import type {
   Outcomes,
   TransactionTerms,
 } from "../service.ts";
+import type { CacheEviction } from "../upkeep/cache_eviction.ts";
 import { SharedAppend } from "../writing/shared_write.ts";
 import { type GatheringTerms, WriteTurn } from "../writing/write_turn.ts";
 import { CommitWait, whenDecided } from "./committed.ts";
@@ -66,6 +67,8 @@ export interface AppendsOptions {
   readonly gathering?: GatheringTerms | undefined;
   /** As `OwnPartitionsOptions.transactions`. */
   readonly transactions?: TransactionEntryOptions | undefined;
+  /** As `OwnPartitionsOptions.eviction`. */
+  readonly eviction?: CacheEviction | undefined;
 }
 
 export class Appends {
@@ -73,10 +76,13 @@ export class Appends {
   readonly #clock: Clock;
   readonly #turn: WriteTurn;
   readonly #entry: TransactionEntry | undefined;
+  readonly #eviction: CacheEviction | undefined;
   /** How many appends wait for the in-sync replicas. */
   waiting = 0;
 
-  constructor(access: PartitionAccess, { clock, gathering, transactions }: AppendsOptions) {
+  constructor(access: PartitionAccess, options: AppendsOptions) {
+    const { clock, gathering, transactions } = options;
+    this.#eviction = options.eviction;
     this.#access = access;
     this.#clock = clock;
     this.#turn = new WriteTurn(clock, gathering);
@@ -178,6 +184,7 @@ export class Appends {
           ? partition.appendGuarded(batch, call.acks, this.#turn)
           : partition.append(batch, call.acks, this.#turn);
       const { recordCount } = batch;
+      this.#eviction?.produced(partition, sizeBytes);
       if (appended instanceof Promise) {
         return this.#finish(wanted, counted(wanted, appended, recordCount));
       }

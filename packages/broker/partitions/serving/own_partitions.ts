@@ -38,6 +38,7 @@ import type {
   ReadElsewhere,
   WaitTerms,
 } from "../service.ts";
+import type { CacheEviction } from "../upkeep/cache_eviction.ts";
 import type { GatheringTerms } from "../writing/write_turn.ts";
 import { Appends } from "./appends.ts";
 import { ConditionalAppends } from "./conditional_appends.ts";
@@ -60,6 +61,8 @@ export interface OwnPartitionsOptions {
   readonly transactions?: TransactionEntryOptions | undefined;
   /** Where other reactors look how far they may read. Undefined: there are no others. */
   readonly board?: EndsBoard | undefined;
+  /** Is told what producers write. Absent: consumed records stay in the page cache. */
+  readonly eviction?: CacheEviction | undefined;
 }
 
 export class OwnPartitions implements PartitionService {

@@ -132,6 +132,12 @@ export const OWN = table({
     "The free space of a log directory's volume below which produced records are rejected, so " +
       "that metadata, offset commits and retention can still write. The default is 1 % of the " +
       "volume, between 64 MiB and 1 GiB, but at most an eighth of it. 0 disables the reserve."),
+  "odradek.log.cache.eviction.enable": boolean(true, { scope: "both" },
+    "Whether the broker evicts records from the page cache once they are consumed, if they were " +
+      "read from disk or produced at a high rate."),
+  "odradek.log.cache.eviction.bytes.per.second": long(null, { min: 1, scope: "both" },
+    "Produce rate of a reactor, in bytes per second, above which consumed records are evicted. " +
+      "The default is the rate that would fill the node's memory in five minutes."),
   "odradek.resolve.hanging.transactions": boolean(true, {},
     "Whether leaders commit or abort hanging transactions, which their coordinators have " +
       "completed or lost."),
