@@ -42,7 +42,7 @@ export class Durability {
   #ahead: Promise<void> | undefined;
   /** A sync of this log that is under way. */
   #flushing: Promise<void> | undefined;
-  #failure: Error | undefined;
+  #failure: Fault | undefined;
 
   /** The names of a log that is opened may all be new. */
   constructor(log: DurableLog, recoveryPoint: number) {
@@ -173,11 +173,17 @@ export class Durability {
     await this.#ahead;
   }
 
-  /** The log takes nothing more. Returns the failure, the first one if there was one. */
+  /**
+   * Makes the log reject appends, and returns its failure. That is the first one, unless the disk
+   * fails later: a log that may have lost a write must not be reopened.
+   */
   fail(cause: unknown): Error {
-    const message = `Cannot persist the log in "${this.#log.directory}": ${reason(cause)}`;
     const kind = cause instanceof Fault ? cause.kind : "process";
-    return (this.#failure ??= new Fault(kind, message, { cause }));
+    const first = this.#failure;
+    if (first !== undefined && (first.kind === "disk" || kind !== "disk")) return first;
+    const message = `Cannot persist the log in "${this.#log.directory}": ${reason(cause)}`;
+    this.#failure = new Fault(kind, message, { cause });
+    return this.#failure;
   }
 
   /**

@@ -10,7 +10,7 @@ import type { CompactionRange } from "./compaction/range.ts";
 import { inRewriteTurn } from "./compaction/rewrite_turn.ts";
 import { type LogConfig, LogCore, type LogState } from "./core.ts";
 import type { EpochEnd, LeaderEpochs } from "./epochs.ts";
-import { evictOffsets } from "./eviction.ts";
+import { type EvictionRequest, evictOffsets } from "./eviction.ts";
 import { LogCopy } from "./moving/log_copy.ts";
 import { type ProducerStates, replay } from "./producers/producers.ts";
 import { writeSnapshot } from "./producers/snapshot_files.ts";
@@ -192,11 +192,11 @@ export class PartitionLog {
   }
 
   /**
-   * Writes the records in [from, to) to the device and frees their memory. If the disk fails, that
+   * Writes a range of records to the device and frees their memory. If the disk fails, that
    * becomes the log's `failure`.
    */
-  evict(from: number, to: number): Promise<void> {
-    return evictOffsets(this.#core, from, to);
+  evict(request: EvictionRequest): Promise<void> {
+    return evictOffsets(this.#core, request);
   }
 
   private readFiles(request: ReadRequest): LogSlice | Promise<LogSlice> {

@@ -10,7 +10,7 @@ import { currentSize } from "../native/size.ts";
 import { syncContent, syncContentNow } from "../native/sync.ts";
 import type { DescriptorPool, Reopenable } from "./descriptors.ts";
 import { diskFault, isShortage, onDisk, onDiskAsync } from "./errors.ts";
-import { dropPages, wholeUnits, writeBack } from "./eviction.ts";
+import { FileEvictions, wholeUnits } from "./eviction.ts";
 import { readAll, readAllSync, readOver, type ReadSource } from "./read_all.ts";
 import { type Residency, wholeBlocks } from "./residency.ts";
 import type { BeforeTruncate, BeforeUnmap, WindowPool } from "./windows.ts";
@@ -59,8 +59,8 @@ export class DiskFile implements DataFile, Reopenable {
   #isUnsynced = false;
   /** The parts that the file has behind `size`. They keep the descriptor open. */
   #staged: readonly Uint8Array[] | "in progress" | undefined;
-  /** The last writeback of `evict`. The kernel may have told it of the lost write of a `sync`. */
-  #writeBack: Promise<void> | undefined;
+  /** Undefined until the first eviction. */
+  #evictions: FileEvictions | undefined;
 
   constructor(path: string, size: number, context: DiskContext) {
     this.#path = path;
@@ -179,6 +179,7 @@ export class DiskFile implements DataFile, Reopenable {
 
   isInMemory(position: number, length: number): boolean {
     const { residency } = this.#context;
+    if (this.#evictions?.dropping(position, length) !== undefined) return false;
     if (residency.has(this, position, position + length)) return true;
     const { start, end } = wholeBlocks(position, length, this.#size);
     if (!this.#isCached(start, end - start)) return false;
@@ -206,6 +207,8 @@ export class DiskFile implements DataFile, Reopenable {
     const source = this.#source();
     const { start, end } = wholeBlocks(position, length, this.#size);
     await this.#waitFor(async () => {
+      const dropping = this.#evictions?.dropping(start, end - start);
+      if (dropping !== undefined) await dropping;
       if (!(await this.#populate(start, end - start))) await readOver(source, start, end);
     });
     this.#context.residency.add(this, start, end);
@@ -229,11 +232,9 @@ export class DiskFile implements DataFile, Reopenable {
     const range = wholeUnits(position, Math.min(length, this.#size - position));
     if (kernel.eviction === undefined || range === undefined) return;
     const file = { path: this.path, fd: this.#descriptor(), calls: kernel.eviction };
-    await this.#waitFor(async () => {
-      this.#writeBack = (this.#writeBack ?? Promise.resolve()).then(() => writeBack(file, range));
-      await this.#writeBack;
-      await dropPages(file, this.#windows, range);
-    });
+    this.#evictions ??= new FileEvictions();
+    const evictions = this.#evictions;
+    await this.#waitFor(() => evictions.run(file, range, () => this.#windows));
     residency.forget(this);
   }
 
@@ -255,7 +256,7 @@ export class DiskFile implements DataFile, Reopenable {
       const sync = () => onDiskAsync("sync", this.path, () => syncContent(fd));
       await this.#waitFor(() => bulk(sync));
     }
-    if (this.#writeBack !== undefined) await this.#writeBack;
+    if (this.#evictions !== undefined) await this.#evictions.checkWrites();
     synced(this.path, clock.monotonic() - beganMs);
   }
 

@@ -21,14 +21,51 @@ export interface EvictedFile {
   readonly calls: EvictionCalls;
 }
 
-/** Rejects with Fault "disk" if the kernel has lost a write to the file. */
-export async function writeBack({ path, fd, calls }: EvictedFile, range: ByteRange): Promise<void> {
-  if (await calls.writeBack(fd, range)) return;
-  throw new Fault("disk", `Cannot write "${path}" back to disk: the disk failed or is full`);
+/** The evictions of one file. The log runs them one at a time. */
+export class FileEvictions {
+  #writing: Promise<unknown> | undefined;
+  #lostWrite: Fault | undefined;
+  /** The range whose pages are being freed. */
+  #dropping: { readonly range: ByteRange; readonly done: Promise<unknown> } | undefined;
+
+  /** Implements `DataFile.evict`. `windows` returns the file's current mappings. */
+  async run(file: EvictedFile, range: ByteRange, windows: () => readonly Window[]): Promise<void> {
+    const writing = this.#writeBack(file, range);
+    this.#writing = Promise.allSettled([writing]);
+    await writing;
+    await this.checkWrites();
+    const dropping = dropPages(file, windows(), range);
+    this.#dropping = { range, done: Promise.allSettled([dropping]) };
+    try {
+      await dropping;
+    } finally {
+      this.#dropping = undefined;
+    }
+  }
+
+  /** Rejects if the kernel has reported a lost write to a writeback, and thus not to a sync. */
+  async checkWrites(): Promise<void> {
+    await this.#writing;
+    if (this.#lostWrite !== undefined) throw this.#lostWrite;
+  }
+
+  /** Resolves when these bytes are no longer being freed. Undefined: they are not. */
+  dropping(position: number, length: number): Promise<unknown> | undefined {
+    if (this.#dropping === undefined) return undefined;
+    const { range, done } = this.#dropping;
+    const overlaps = position < range.position + range.length && position + length > range.position;
+    return overlaps ? done : undefined;
+  }
+
+  async #writeBack({ path, fd, calls }: EvictedFile, range: ByteRange): Promise<void> {
+    if (await calls.writeBack(fd, range)) return;
+    const message = `Cannot write "${path}" back to disk: the disk failed or is full`;
+    this.#lostWrite ??= new Fault("disk", message);
+  }
 }
 
 /** Frees the pages of a range, unless some are being sent: that would then block the thread. */
-export async function dropPages(
+async function dropPages(
   { fd, calls }: EvictedFile,
   windows: readonly Window[],
   range: ByteRange,

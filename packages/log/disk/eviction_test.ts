@@ -1,5 +1,6 @@
 // DiskFile.evict on the real disk.
 
+import { statfsSync } from "node:fs";
 import { join } from "node:path";
 import { type ByteRange, type DataFile, Fault } from "@odradek/base";
 import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
@@ -15,6 +16,9 @@ const test = suite("DiskFile.evict");
 
 const CONTENT = new Uint8Array(4 * UNIT);
 for (let at = 0; at < CONTENT.length; at += 997) CONTENT[at] = at % 251;
+
+/** The magic numbers of ext4 and XFS. tmpfs cannot evict, and overlayfs has no writeback. */
+const EVICTING = new Set([0xef53, 0x58465342]);
 
 type Evictable = Required<DataFile>;
 
@@ -45,8 +49,8 @@ const failureOf = (promise: Promise<void>) => promise.catch((error: unknown) => 
 test("frees dirty and mapped pages, and keeps their content", () =>
   withFile(kernel.eviction, async (file) => {
     await file.evict(0, UNIT);
-    // For example, tmpfs cannot evict, and overlayfs ignores the writeback.
-    const canEvict = !file.isInMemory(0, UNIT);
+    const canEvict = kernel.eviction !== undefined && EVICTING.has(statfsSync(file.path).type);
+    if (canEvict) assert.is(file.isInMemory(0, UNIT), false);
     await file.warm(UNIT, 2 * UNIT);
     await file.evict(UNIT, UNIT);
     if (canEvict) assert.is(file.isInMemory(UNIT, UNIT), false);
@@ -82,13 +86,37 @@ test("a lost write that the writeback finds fails concurrent and later syncs", a
   await withFile(calls, async (file) => {
     const syncing = failureOf(file.sync());
     const evicting = failureOf(file.evict(0, UNIT));
-    await file.read(0, 1);
+    // These syncs of the same bytes outlast the system call of the first one.
+    const other = await diskFiles({ clock: new SimulatedClock() }).open(file.path);
+    for (let i = 0; i < 3; i++) await other.sync();
+    await other.close();
     result.resolve(false);
     const failures = [await syncing, await evicting, await failureOf(file.sync())];
     assert.equal(failures.map(isDiskFault), [true, true, true]);
     assert.equal(dropped, []);
   });
 });
+
+test("bytes are cold while their pages are being freed", async () => {
+  const [begun, ended] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  const dropPages = () => {
+    begun.resolve();
+    return ended.promise;
+  };
+  await withFile({ ...recording().calls, dropPages }, async (file) => {
+    const evicting = file.evict(0, UNIT);
+    await begun.promise;
+    assert.equal([file.isInMemory(0, 1), file.isInMemory(UNIT, 1)], [false, true]);
+    ended.resolve();
+    await evicting;
+  });
+});
+
+test("a writeback that could not be called does not fail later syncs", () =>
+  withFile(recording(() => Promise.reject(new Fault("process", "ENOMEM"))).calls, async (file) => {
+    assert.instance(await failureOf(file.evict(0, UNIT)), Fault);
+    assert.is(await failureOf(file.sync()), undefined);
+  }));
 
 test("does nothing if the kernel lacks the calls", () =>
   withFile(undefined, async (file) => {

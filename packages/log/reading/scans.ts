@@ -8,6 +8,7 @@ const MIB = 1024 * 1024;
 /** Stays cached behind the reader: its last response, which may still be in a socket's buffer. */
 const KEPT_BYTES = 3 * MIB;
 const EVICTED_BYTES_MIN = 4 * MIB;
+const EVICTED_BYTES_MAX = 64 * MIB;
 /** The kernel's own read-ahead leaves gaps between the loads of a sequential reader. */
 const GAP_BYTES_MAX = 16 * MIB;
 
@@ -33,13 +34,19 @@ export function noteLoad(file: DataFile, position: number, length: number): void
   scan.end = isSequential ? Math.max(scan.end, end) : end;
 }
 
+/** Whether the byte at `position` was loaded from disk for the current scan. */
+export function isInScan(file: DataFile, position: number): boolean {
+  const scan = scans.get(file);
+  return scan !== undefined && position >= scan.start && position < scan.end;
+}
+
 /** Returns the bytes to evict after a read at `position`, if they are worth the system calls. */
 export function takeScanned(file: DataFile, position: number): ByteRange | undefined {
   const scan = scans.get(file);
   // A read beyond the loaded bytes is that of another reader, such as one at the end of the log.
   if (scan === undefined || scan.isShared || position > scan.end) return undefined;
-  const { start } = scan;
   const end = position - KEPT_BYTES;
+  const start = Math.max(scan.start, end - EVICTED_BYTES_MAX);
   if (end - start < EVICTED_BYTES_MIN) return undefined;
   scan.start = end;
   scan.evictedEnd = end;

@@ -46,7 +46,7 @@ test("the first scan of a cold segment is evicted, and the second one stays", as
   assert.equal([0, 8, 15, 21, 23].map(isCached), [true, true, true, true, true]);
 });
 
-test("a scan evicts nothing that was cached before it", async () => {
+test("a scan of a cached segment evicts nothing", async () => {
   const { scan, isCached } = await largeLog({ isCold: false });
   await scan();
   assert.equal([0, 8, 15].map(isCached), [true, true, true]);

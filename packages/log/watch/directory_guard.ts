@@ -19,6 +19,7 @@ export class DirectoryGuard {
   readonly #gates: Readonly<Record<OperationClass, Gate>> | undefined;
   /** Large transfers pass one of these before `run`, so that they hold up no other operation. */
   readonly transfers = { stage: atMost(WRITES_MAX), warm: atMost(WARMS_MAX) } as const;
+  readonly #evictions = atMost(1);
   /** The `reject` of each promise that has not settled. */
   readonly #pending = new Set<(fault: Fault) => void>();
 
@@ -44,6 +45,12 @@ export class DirectoryGuard {
     const counted = (): Promise<T> => this.#counted(kind, work, Math.ceil(syncBytes / 1024));
     const gate = this.#gates?.[kind];
     return this.abortable(gate === undefined ? counted : () => gate(counted));
+  }
+
+  /** Runs the eviction of so many bytes. It has a gate of its own, so no sync waits for it. */
+  evict(work: () => Promise<void>, bytes: number): Promise<void> {
+    const counted = (): Promise<void> => this.#counted("background", work, Math.ceil(bytes / 1024));
+    return this.abortable(() => this.#evictions(counted));
   }
 
   /** Runs work that may take any time, but must not outlast a hung directory. */

@@ -80,7 +80,7 @@ export class WatchedFile implements DataFile {
 
   evict(position: number, length: number): Promise<void> {
     const evict = async (): Promise<void> => await this.#file.evict?.(position, length);
-    return this.#run("background", evict, length);
+    return this.#tracked((start) => this.#watch.guard.evict(start, length), evict);
   }
 
   read(position: number, length: number): Promise<Uint8Array> {

@@ -14,6 +14,8 @@ export async function closeForReopening(previous: Partition, files: Files): Prom
   const { log, directory, topic, partition } = previous;
   await previous.holdWrites();
   await log.abandon();
+  // Background work may have met a lost write since, which a new descriptor would not report.
+  if (log.failure instanceof Fault && log.failure.kind === "disk") throw log.failure;
   if ((await files.list(log.directory)) === undefined) {
     throw new Fault("disk", `Cannot reopen "${log.directory}": no such directory`);
   }

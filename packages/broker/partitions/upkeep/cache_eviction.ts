@@ -7,6 +7,7 @@
 
 import { type Clock, sleep } from "@odradek/base";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
+import { Slices } from "../../slices.ts";
 import type { Partition } from "../partition.ts";
 
 const ENABLE = "odradek.log.cache.eviction.enable";
@@ -20,6 +21,8 @@ const READER_ROUNDS = 4;
 export const SUSPENSION_MS = 10 * 60_000;
 /** How often, in produced bytes, the configuration and the clock are read at least. */
 const CHECK_BYTES_MAX = 8 * 1024 * 1024;
+/** The kernel evicts in units of up to this size. */
+const RANGE_BYTES_MIN = 2 * 1024 * 1024;
 const LOG_INTERVAL_MS = 60 * 60_000;
 
 export interface CacheEvictionOptions {
@@ -89,11 +92,13 @@ export class CacheEviction {
     try {
       do {
         await sleep(this.#options.clock, ROUND_MS, signal);
+        const slices = new Slices(this.#options.clock, signal);
         // A copy, because partitions can be added faster than the disk finishes them.
         for (const [partition, readers] of [...written]) {
           signal.throwIfAborted();
           if (partition.isGone || !readers.sample()) written.delete(partition);
           else await this.#evict(partition, readers);
+          if (slices.isOverAfterStep) await slices.pause();
         }
       } while (this.#measure() > 0);
     } catch (error) {
@@ -114,14 +119,18 @@ export class CacheEviction {
       history.evictedOffset = 0;
       history.suspendedUntilMs = nowMs + SUSPENSION_MS;
     }
-    readers.keptOffset = to;
     // A follower that is out of sync will need the records, as will a consumer that starts later.
     const isNeeded = this.#options.isUnderReplicated(partition) || !readers.includeConsumer;
-    if (from === undefined || from >= to || isNeeded) return undefined;
-    if (nowMs < history.suspendedUntilMs) return undefined;
+    if (from === undefined || from >= to || isNeeded || nowMs < history.suspendedUntilMs) {
+      readers.keepFrom(to);
+      return undefined;
+    }
+    if (readers.bytesSinceKept < Math.min(RANGE_BYTES_MIN, this.#checkBytes)) return undefined;
+    readers.keepFrom(to);
     history.evictedOffset = to;
     this.#logStart(nowMs);
-    return partition.log.evict(from, to);
+    const isCancelled = (): boolean => partition.isGone || this.#stopping.signal.aborted;
+    return partition.log.evict({ from, to, isCancelled });
   }
 
   #logStart(nowMs: number): void {
@@ -153,6 +162,7 @@ interface Sample {
 class Readers {
   /** Where the next eviction begins. Undefined until enough rounds are sampled. */
   keptOffset: number | undefined;
+  #keptBytesOut = 0;
   readonly #partition: Partition;
   /** Oldest first. The first one is only the baseline of the byte counts. */
   readonly #samples: Sample[] = [];
@@ -160,6 +170,16 @@ class Readers {
   constructor(partition: Partition) {
     this.#partition = partition;
     this.sample();
+  }
+
+  keepFrom(offset: number): void {
+    this.keptOffset = offset;
+    this.#keptBytesOut = this.#partition.bytesOut;
+  }
+
+  /** The bytes that consumers have fetched since `keepFrom`. */
+  get bytesSinceKept(): number {
+    return this.#partition.bytesOut - this.#keptBytesOut;
   }
 
   /** Ends a round. Returns false if the partition was neither written nor consumed in any. */
