@@ -11,7 +11,7 @@ import { nativeDecoders } from "@odradek/log/native/codecs/decoders";
 import { duplicate } from "@odradek/log/native/duplicate";
 import { threadTimes } from "@odradek/log/native/process/thread_times";
 import { trimMemory } from "@odradek/log/native/trim";
-import { limitReceiveBuffer, replaceBbr } from "@odradek/log/native/tcp/nearby_peers";
+import * as nearbyPeers from "@odradek/log/native/tcp/nearby_peers";
 import { limitUnsent } from "@odradek/log/native/unsent";
 import type { WatchedDirectory } from "@odradek/log/watch/directory_operations";
 import type { MetadataSnapshot } from "@odradek/metadata";
@@ -125,7 +125,7 @@ function host(data: ReactorThreadOptions): void {
       clock,
       random: systemRandom,
       jobs: disks.jobs(jobs),
-      transport: tcpTransport(limitUnsent, duplicate, { limitReceiveBuffer, replaceBbr }),
+      transport: tcpTransport(limitUnsent, duplicate, nearbyPeers),
       lookup: lookupAddress,
     },
     main: {

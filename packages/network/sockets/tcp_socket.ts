@@ -19,6 +19,8 @@ export interface SocketTuning {
   readonly limitReceiveBuffer: (fd: number) => unknown;
   /** Called for loopback connections. */
   readonly replaceBbr: (fd: number) => unknown;
+  /** Called before a loopback connection first sends records that were loaded from disk. */
+  readonly limitSendBuffer?: (fd: number) => unknown;
 }
 
 /** The native calls that accepted sockets use, as far as they are available. */
@@ -106,6 +108,7 @@ export class TcpSocket implements Socket {
   readonly #buffer: Uint8Array | undefined;
   readonly #calls: SocketCalls | undefined;
   #bytesUntilLimit = LIMITED_AFTER_BYTES;
+  #mayLimitSendBuffer = false;
 
   /** `buffer`: what is received is read into it. Undefined: the stream has memory of its own. */
   constructor(buffer: Uint8Array | undefined, calls?: SocketCalls) {
@@ -123,7 +126,9 @@ export class TcpSocket implements Socket {
     this.#socket = socket;
     this.local = { host: plainHost(socket.localAddress ?? ""), port: socket.localPort ?? 0 };
     this.remote = { host: plainHost(socket.remoteAddress ?? remote.host), port: remote.port };
-    if (LOOPBACK.test(this.remote.host)) this.#calls?.tuning?.replaceBbr(this.#fd);
+    const isLoopback = LOOPBACK.test(this.remote.host);
+    if (isLoopback) this.#calls?.tuning?.replaceBbr(this.#fd);
+    this.#mayLimitSendBuffer = isLoopback;
     socket.removeAllListeners("error");
     socket.on("error", (error) => {
       this.#cause ??= error;
@@ -220,6 +225,10 @@ export class TcpSocket implements Socket {
       const sent = socket instanceof SlicedStream ? socket.tryWrite(part) : 0;
       if (sent < part.length) socket.write(sent === 0 ? part : part.subarray(sent));
     } else {
+      if (this.#mayLimitSendBuffer && leases.some((lease) => lease.isBacklog)) {
+        this.#mayLimitSendBuffer = false;
+        this.#calls?.tuning?.limitSendBuffer?.(this.#fd);
+      }
       socket.cork();
       for (const part of withLeases(parts, leases)) socket.write(part);
       socket.uncork();

@@ -13,7 +13,7 @@ const setsockopt = libc.func(
 );
 
 const IS_LINUX = process.platform === "linux";
-const [AF_INET, SOCK_STREAM, SOL_SOCKET, SO_RCVBUF] = [2, 1, 1, 8];
+const [AF_INET, SOCK_STREAM, SOL_SOCKET, SO_SNDBUF, SO_RCVBUF] = [2, 1, 1, 7, 8];
 const [IPPROTO_TCP, TCP_WINDOW_CLAMP, TCP_INFO, TCP_CONGESTION] = [6, 10, 11, 13];
 /** The congestion control that every kernel has, and that any process may choose. */
 const RENO = new TextEncoder().encode("reno");
@@ -22,6 +22,8 @@ const INT_BYTES = 4;
 const MIN_RTT = 37;
 
 export const RECEIVE_BUFFER_BYTES = 1024 * 1024;
+/** Twice what Kafka has by default. `net.core.wmem_max` allows it by default. */
+export const SEND_BUFFER_BYTES = 400_000;
 /** At this round-trip time, the buffer still allows more than 2 GB/s. */
 const ROUND_TRIP_MICROS_MAX = 250;
 
@@ -57,6 +59,17 @@ export function replaceBbr(fd: number): boolean {
   const name = new TextDecoder().decode(readOption(fd, IPPROTO_TCP, TCP_CONGESTION));
   if (!name.startsWith("bbr")) return false;
   return setsockopt(fd, IPPROTO_TCP, TCP_CONGESTION, RENO, RENO.length) === 0;
+}
+
+/**
+ * Fixes the send buffer of a loopback connection. With a large one, the client receives megabytes
+ * in one system call, during which a kernel without preemption runs nothing else on that core.
+ * Returns the granted size.
+ */
+export function limitSendBuffer(fd: number): number | undefined {
+  if (!IS_LINUX) return undefined;
+  setInteger(fd, [SOL_SOCKET, SO_SNDBUF], SEND_BUFFER_BYTES / 2);
+  return readOption(fd, SOL_SOCKET, SO_SNDBUF)[0];
 }
 
 function probeSize(): boolean {
