@@ -4,10 +4,19 @@
 import { Malformed } from "../wire/malformed.ts";
 import { findCopies } from "./copies.ts";
 import { Output } from "./output.ts";
-import { type BlockRange, copy16, MATCH_STEP_BYTES, NOT_DECODED, Workspace } from "./workspace.ts";
+import {
+  type BlockRange,
+  copy8,
+  copy16,
+  MATCH_STEP_BYTES,
+  NOT_DECODED,
+  Workspace,
+} from "./workspace.ts";
 
 const LENGTH_MAX = 15;
 const COPY_MIN = 4;
+/** The longest match whose length fits into the token. */
+const SHORT_COPY_MAX = COPY_MIN + LENGTH_MAX - 1;
 
 export function compressLz4(bytes: Uint8Array): Uint8Array {
   const output = new Output(16 + bytes.length + Math.ceil(bytes.length / 255));
@@ -55,39 +64,47 @@ export function uncompressLz4(
   return space.bytes.slice(outputStart, end);
 }
 
-/** Returns the end of the output, or NOT_DECODED. */
+/**
+ * Returns the end of the output, or NOT_DECODED. Each memory access costs a bounds check, so short
+ * literals and matches are copied with the fewest. `| 0` saves the overflow check of a position.
+ */
 export function decodeLz4Block(space: Workspace, range: BlockRange): number {
-  const { bytes, view } = space;
+  const { view } = space;
   const { inputEnd, outputLimit, historyStart } = range;
   let { inputStart: at, outputStart: end } = range;
   while (at < inputEnd) {
-    const token = bytes[at++] as number;
+    const token = view.getUint8(at);
+    at = (at + 1) | 0;
     let length = token >>> 4;
-    if (length < LENGTH_MAX) copy16(view, end, at);
+    if (length <= 8) copy8(view, end, at);
+    else if (length < LENGTH_MAX) copy16(view, end, at);
     else {
       for (let more = 255; more === 255; length += more) {
         if (at === inputEnd) return NOT_DECODED;
-        more = bytes[at++] as number;
+        more = view.getUint8(at++);
       }
       if (length > inputEnd - at || length > outputLimit - end) return NOT_DECODED;
       space.copyLiteral(end, at, length);
     }
-    at += length;
-    end += length;
-    if (at + 2 > inputEnd) return at === inputEnd && end <= outputLimit ? end : NOT_DECODED;
-    const distance = view.getUint16(at, true);
-    at += 2;
+    end = (end + length) | 0;
+    at = (at + length + 2) | 0;
+    if (at > inputEnd) return at - 2 === inputEnd && end <= outputLimit ? end : NOT_DECODED;
+    const distance = view.getUint16((at - 2) | 0, true);
+    const from = (end - distance) | 0;
     length = COPY_MIN + (token & LENGTH_MAX);
-    for (let more = length === COPY_MIN + LENGTH_MAX ? 255 : 0; more === 255; length += more) {
-      if (at === inputEnd) return NOT_DECODED;
-      more = bytes[at++] as number;
+    if (length <= SHORT_COPY_MAX && distance >= MATCH_STEP_BYTES && from >= historyStart) {
+      copy16(view, end, from);
+      if (length > 16) view.setUint16(end + 16, view.getUint16(from + 16, true), true);
+      end = (end + length) | 0;
+      if (end > outputLimit) return NOT_DECODED;
+      continue;
     }
-    if (distance === 0 || distance > end - historyStart) return NOT_DECODED;
-    if (length > outputLimit - end) return NOT_DECODED;
-    if (length <= 32 && distance >= MATCH_STEP_BYTES) {
-      copy16(view, end, end - distance);
-      copy16(view, end + 16, end + 16 - distance);
-    } else space.copyMatch(end, distance, length);
+    for (let more = length > SHORT_COPY_MAX ? 255 : 0; more === 255; length += more) {
+      if (at === inputEnd) return NOT_DECODED;
+      more = view.getUint8(at++);
+    }
+    if (distance === 0 || from < historyStart || length > outputLimit - end) return NOT_DECODED;
+    space.copyMatch(end, distance, length);
     end += length;
   }
   // A block must end with literals.

@@ -68,8 +68,12 @@ export class Workspace {
 /** `copy16` repeats overlapping output correctly from this distance on. */
 export const MATCH_STEP_BYTES = 8;
 
-/** Optimized code keeps these 64-bit integers in registers. Floats could change a NaN's bits. */
-export function copy16(view: DataView, to: number, from: number): void {
+/** Optimized code keeps the 64-bit integer in a register. A float could change a NaN's bits. */
+export function copy8(view: DataView, to: number, from: number): void {
   view.setBigInt64(to, view.getBigInt64(from, true), true);
-  view.setBigInt64(to + 8, view.getBigInt64(from + 8, true), true);
+}
+
+export function copy16(view: DataView, to: number, from: number): void {
+  copy8(view, to, from);
+  copy8(view, (to + 8) | 0, (from + 8) | 0);
 }
