@@ -95,4 +95,9 @@ test("checksums", () => {
   }
 });
 
+test("a block of 2 GiB is rejected before it is allocated", async () => {
+  const block = Uint8Array.of(0, 0, 0, 0x80, 0x10, 65);
+  assert.instance(await plainLz4.uncompress(block).catch((error) => error), Malformed);
+});
+
 test.run();

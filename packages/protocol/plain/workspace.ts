@@ -1,8 +1,12 @@
 // The memory in which a payload is decompressed: one buffer with the output first and a copy of the
 // input behind it. Decoders thus need no view per payload, and native code gets fixed addresses.
 
-/** Decoders copy in steps of 16 bytes, so they read and write up to that far beyond either part. */
+import { Malformed } from "../wire/malformed.ts";
+
+/** Decoders copy whole words, so they read and write up to 32 bytes beyond either part. */
 const PADDING_BYTES = 64;
+/** Decoders calculate positions as 32-bit integers. */
+const BYTES_MAX = 2 ** 31 - 1;
 /** From this length on, a call of `copyWithin` is faster than a loop. */
 const LONG_COPY_BYTES = 128;
 
@@ -31,7 +35,9 @@ export class Workspace {
     this.outputBytesMax = outputBytesMax;
     this.inputStart = outputBytesMax + PADDING_BYTES;
     this.inputEnd = this.inputStart;
-    const { buffer } = Buffer.allocUnsafeSlow(this.inputStart + inputBytesMax + PADDING_BYTES);
+    const size = this.inputStart + inputBytesMax + PADDING_BYTES;
+    if (size > BYTES_MAX) throw new Malformed("Cannot decompress a block of 2 GiB or more");
+    const { buffer } = Buffer.allocUnsafeSlow(size);
     this.bytes = new Uint8Array(buffer);
     this.view = new DataView(buffer);
   }
