@@ -29,7 +29,9 @@ interface Step extends ByteRange {
 export async function evictOffsets(core: LogCore, request: EvictionRequest): Promise<void> {
   for (const step of stepsOf(core, request)) {
     if (request.isCancelled() || core.durability.failure !== undefined) return;
-    core.durability.later(() => evictStep(core, step));
+    core.durability.later(async () => {
+      if (!request.isCancelled()) await evictStep(core, step);
+    });
     await core.durability.settled();
   }
 }
@@ -80,7 +82,9 @@ async function evictStep(core: LogCore, { segment, position, length }: Step): Pr
     await segment.file.evict?.(position, length);
   } catch (error) {
     // Retention may have renamed the file. A shortage of descriptors only leaves the bytes cached.
-    const isHarmless = error instanceof Fault && (segment.isGone || error.kind === "process");
+    // A segment that is only closed will be reopened, so its lost write still matters.
+    const isRemoved = !core.segments.includes(segment);
+    const isHarmless = error instanceof Fault && (isRemoved || error.kind === "process");
     if (!isHarmless) throw error;
   }
 }

@@ -86,4 +86,24 @@ test("a lost write replaces a failure after which the log would be reopened", as
   assert.is((log.failure as Fault).kind, "disk");
 });
 
+test("a lost write that is found while the log is abandoned is its failure", async () => {
+  const outcome = Promise.withResolvers<void>();
+  const { world, log, evicted, evict } = await setUp(3, () => outcome.promise);
+  const failure = log.abandon().then(() => log.failure);
+  void evict(2, 3);
+  await world.settle(sleep(world.clock, 1000));
+  assert.is(evicted.length, 1);
+  outcome.reject(new Fault("disk", "EIO"));
+  assert.instance(await world.settle(failure), Fault);
+});
+
+test("a step that is cancelled while it is queued does not run", async () => {
+  const { world, evicted, evict } = await setUp(3);
+  let isCancelled = false;
+  const evicting = evict(0, 1, () => isCancelled);
+  isCancelled = true;
+  await world.settle(evicting);
+  assert.equal(evicted, []);
+});
+
 test.run();

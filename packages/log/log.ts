@@ -386,6 +386,8 @@ export class PartitionLog {
   async abandon(): Promise<void> {
     await this.#core.durability.settled();
     for (const segment of this.segments) await segment.close();
+    // A fetch may have started an eviction meanwhile, which can find a lost write.
+    await this.#core.durability.settled();
   }
 }
 

@@ -61,6 +61,8 @@ export class DiskFile implements DataFile, Reopenable {
   #staged: readonly Uint8Array[] | "in progress" | undefined;
   /** Undefined until the first eviction. */
   #evictions: FileEvictions | undefined;
+  /** Resolves to whether all syncs so far have succeeded. */
+  #syncs: Promise<boolean> | undefined;
 
   constructor(path: string, size: number, context: DiskContext) {
     this.#path = path;
@@ -231,7 +233,9 @@ export class DiskFile implements DataFile, Reopenable {
     const { kernel, residency } = this.#context;
     const range = wholeUnits(position, Math.min(length, this.#size - position));
     if (kernel.eviction === undefined || range === undefined) return;
-    const file = { path: this.path, fd: this.#descriptor(), calls: kernel.eviction };
+    const areSyncsSuccessful = () => this.#syncs;
+    const calls = kernel.eviction;
+    const file = { path: this.path, fd: this.#descriptor(), calls, areSyncsSuccessful };
     this.#evictions ??= new FileEvictions();
     const evictions = this.#evictions;
     await this.#waitFor(() => evictions.run(file, range, () => this.#windows));
@@ -245,7 +249,17 @@ export class DiskFile implements DataFile, Reopenable {
     return await this.#waitFor(() => readAll(source, bytes, position));
   }
 
-  async sync(): Promise<void> {
+  sync(): Promise<void> {
+    const syncing = this.#sync();
+    const earlier = this.#syncs ?? true;
+    this.#syncs = syncing.then(
+      () => earlier,
+      () => false,
+    );
+    return syncing;
+  }
+
+  async #sync(): Promise<void> {
     const fd = this.#descriptor();
     // What is written meanwhile is for the next one.
     this.#markUnsynced(false);

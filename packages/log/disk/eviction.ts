@@ -19,6 +19,8 @@ export interface EvictedFile {
   readonly path: string;
   readonly fd: number;
   readonly calls: EvictionCalls;
+  /** Resolves to false if one of the syncs that have started so far fails. */
+  readonly areSyncsSuccessful: () => Promise<boolean> | undefined;
 }
 
 /** The evictions of one file. The log runs them one at a time. */
@@ -34,6 +36,8 @@ export class FileEvictions {
     this.#writing = Promise.allSettled([writing]);
     await writing;
     await this.checkWrites();
+    // A lost write is reported only once, possibly to a sync. The cache then has the only copy.
+    if ((await file.areSyncsSuccessful()) === false) return;
     const dropping = dropPages(file, windows(), range);
     this.#dropping = { range, done: Promise.allSettled([dropping]) };
     try {

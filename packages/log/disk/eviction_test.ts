@@ -1,6 +1,6 @@
 // DiskFile.evict on the real disk.
 
-import { statfsSync } from "node:fs";
+import { statfsSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { type ByteRange, type DataFile, Fault } from "@odradek/base";
 import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
@@ -96,6 +96,22 @@ test("a lost write that the writeback finds fails concurrent and later syncs", a
     assert.equal(dropped, []);
   });
 });
+
+test("keeps the pages if a concurrent or earlier sync has failed", () =>
+  inTemporaryDirectory(async (directory) => {
+    const { calls: eviction, dropped } = recording();
+    const files = diskFiles({ clock: new SimulatedClock(), kernel: { ...kernel, eviction } });
+    // This device accepts writes, but cannot be synced.
+    symlinkSync("/dev/null", join(directory, "file"));
+    const file = (await files.open(join(directory, "file"))) as Evictable;
+    file.write([CONTENT], 0);
+    const syncing = failureOf(file.sync());
+    await file.evict(0, UNIT);
+    assert.ok(isDiskFault(await syncing));
+    await file.evict(0, UNIT);
+    await file.close();
+    assert.equal(dropped, []);
+  }));
 
 test("bytes are cold while their pages are being freed", async () => {
   const [begun, ended] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];

@@ -71,4 +71,9 @@ test("only bytes that were loaded from disk count as a backlog", async () => {
   assert.equal([await cold.fetch(0), await cached.fetch(0)], [true, false]);
 });
 
+test("a cold read near the end of the log is not a backlog", async () => {
+  const { fetch } = await largeLog();
+  assert.is(await fetch(BATCHES - 2), false);
+});
+
 test.run();

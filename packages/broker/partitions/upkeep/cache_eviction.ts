@@ -126,6 +126,8 @@ export class CacheEviction {
       return undefined;
     }
     if (readers.bytesSinceKept < Math.min(RANGE_BYTES_MIN, this.#checkBytes)) return undefined;
+    // Waiting for a sync would hold up the other partitions. A later round takes the range.
+    if (!partition.log.isIdle) return undefined;
     readers.keepFrom(to);
     history.evictedOffset = to;
     this.#logStart(nowMs);

@@ -164,4 +164,19 @@ test("sets no timer once the producers have stopped, or after stop", async () =>
   assert.is(await timersDuring(() => run(5)), 0);
 });
 
+test("does not wait for a log whose disk is busy, and evicts its records later", async () => {
+  const { world, eviction, log, run, isCached } = await setUp();
+  const synced = Promise.withResolvers<void>();
+  for (const { file } of log.segments) file.sync = () => synced.promise;
+  await run(1);
+  const flushing = log.flush();
+  await run(9);
+  assert.is(isCached(50), true);
+  synced.resolve();
+  await world.settle(flushing);
+  await run(1);
+  assert.is(isCached(50), false);
+  await world.settle(eviction.stop());
+});
+
 test.run();
