@@ -31,13 +31,14 @@ export class Workspace {
   readonly inputStart: number;
   inputEnd: number;
 
-  constructor(outputBytesMax: number, inputBytesMax: number) {
+  /** `memory` replaces a new buffer. It must have 128 bytes more than the output and input. */
+  constructor(outputBytesMax: number, inputBytesMax: number, memory?: ArrayBuffer) {
     this.outputBytesMax = outputBytesMax;
     this.inputStart = outputBytesMax + PADDING_BYTES;
     this.inputEnd = this.inputStart;
     const size = this.inputStart + inputBytesMax + PADDING_BYTES;
     if (size > BYTES_MAX) throw new Malformed("Cannot decompress a block of 2 GiB or more");
-    const { buffer } = Buffer.allocUnsafeSlow(size);
+    const buffer = memory ?? Buffer.allocUnsafeSlow(size).buffer;
     this.bytes = new Uint8Array(buffer);
     this.view = new DataView(buffer);
   }

@@ -6,6 +6,8 @@
 // later ones. Leading zeros do not affect a remainder, so only the last 209 words need a real CRC.
 // The method is from Sam Russell, "Chorba: A novel CRC32 implementation", 2024.
 
+import * as wasm from "./wasm.ts";
+
 const WORD_BYTES = 16;
 /** The distances, in words, at which a word is added again. */
 const DISTANCES = [65, 155, 170, 195, 209];
@@ -19,23 +21,13 @@ const RESULT_AT = 2 * HISTORY_BYTES;
 /** Shortens 4 KB or more to bytes with the same CRC-32C, which are valid until the next call. */
 export type Shorten = (bytes: Uint8Array) => Uint8Array;
 
-interface Kernel {
-  readonly memory: { readonly buffer: ArrayBuffer };
-  /** XORs into each word of `[at, end)` five words of a window that starts at 0 and moves along. */
-  readonly fold: (at: number, end: number) => void;
-}
-
 /** Undefined if the runtime has no WebAssembly with SIMD, or cannot reserve its memory. */
 export function createShorten(): Shorten | undefined {
-  try {
-    const { exports } = new WebAssembly.Instance(new WebAssembly.Module(kernelModule()));
-    return shortenWith(exports as unknown as Kernel);
-  } catch {
-    return undefined;
-  }
+  const kernel = wasm.instantiate(foldSource());
+  return kernel && shortenWith(kernel);
 }
 
-function shortenWith({ memory: { buffer }, fold }: Kernel): Shorten {
+function shortenWith({ memory: { buffer }, run: fold }: wasm.Instance): Shorten {
   const memory = new Uint8Array(buffer);
   const ints = new Int32Array(buffer);
   return (bytes) => {
@@ -57,50 +49,18 @@ function shortenWith({ memory: { buffer }, fold }: Kernel): Shorten {
   };
 }
 
-// Sections, types and opcodes of the WebAssembly binary format.
-const HEADER = [0x00, 0x61, 0x73, 0x6d, 1, 0, 0, 0];
-const SECTION = { types: 1, functions: 3, memories: 5, exports: 7, code: 10 };
-const EXPORT = { function: 0, memory: 2 };
-const [I32, FUNCTION, VOID] = [0x7f, 0x60, 0x40];
-const [LOOP, BRANCH_IF, END] = [0x03, 0x0d, 0x0b];
-const [GET, SET, TEE, CONSTANT, ADD, LESS] = [0x20, 0x21, 0x22, 0x41, 0x6a, 0x49];
-const [SIMD, LOAD, STORE, XOR, ALIGNED] = [0xfd, 0x00, 0x0b, 0x51, 4];
-/** The local variables of `fold`. */
-const [AT, LIMIT, WINDOW] = [0, 1, 2];
-
-/** Assembles `Kernel`, with one page of memory. JavaScript has no SIMD of its own. */
-function kernelModule(): Uint8Array<ArrayBuffer> {
-  const load = (local: number, offset: number) => [GET, local, SIMD, LOAD, ALIGNED, ...u14(offset)];
-  const xors = DISTANCES.map((words) => HISTORY_BYTES - words * WORD_BYTES).flatMap((offset) => [
-    ...load(WINDOW, offset),
-    ...[SIMD, XOR],
-  ]);
-  const body = [
-    ...[1, 1, I32, LOOP, VOID],
-    ...[GET, AT, ...load(AT, 0), ...xors, SIMD, STORE, ALIGNED, 0],
-    ...[GET, WINDOW, CONSTANT, WORD_BYTES, ADD, SET, WINDOW],
-    ...[GET, AT, CONSTANT, WORD_BYTES, ADD, TEE, AT, GET, LIMIT, LESS, BRANCH_IF, 0, END, END],
+/** XORs into each word of `[at, end)` five words of a window that starts at 0 and moves along. */
+function foldSource(): wasm.KernelSource {
+  const [at, end, window] = [{ index: 0 }, { index: 1 }, { index: 2 }];
+  const folded = DISTANCES.reduce(
+    (sum, words) =>
+      wasm.xorVectors(sum, wasm.loadVector(window, HISTORY_BYTES - words * WORD_BYTES)),
+    wasm.loadVector(at),
+  );
+  const step = [
+    wasm.storeVector(at, folded),
+    wasm.increase(window, WORD_BYTES),
+    wasm.increase(at, WORD_BYTES),
   ];
-  const exports = [...name("memory"), EXPORT.memory, 0, ...name("fold"), EXPORT.function, 0];
-  return Uint8Array.from([
-    ...HEADER,
-    ...[SECTION.types, ...sized([1, FUNCTION, 2, I32, I32, 0])],
-    ...[SECTION.functions, ...sized([1, 0])],
-    ...[SECTION.memories, ...sized([1, 1, 1, 1])],
-    ...[SECTION.exports, ...sized([2, ...exports])],
-    ...[SECTION.code, ...sized([1, ...sized(body)])],
-  ]);
-}
-
-/** A number below 2^14 in LEB128. */
-function u14(value: number): number[] {
-  return [(value & 127) | 128, value >> 7];
-}
-
-function sized(bytes: readonly number[]): number[] {
-  return [...u14(bytes.length), ...bytes];
-}
-
-function name(word: string): number[] {
-  return sized([...new TextEncoder().encode(word)]);
+  return { pages: 1, parameters: 2, variables: 3, body: [wasm.doWhile(step, wasm.less(at, end))] };
 }

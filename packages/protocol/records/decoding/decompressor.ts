@@ -11,6 +11,9 @@ import { CODECS, type CodecName, declaresMore } from "../compression.ts";
 import { AT_ONCE_BYTES_MAX, smallRecordBytes } from "../record.ts";
 import type { Batch } from "../record_batch.ts";
 import { decodeLz4Frame, decodeSnappy } from "./frames.ts";
+import { createLz4Kernel, type DecodeLz4 } from "./lz4_kernel.ts";
+
+const LZ4 = 3;
 
 /** Payloads up to this size leave so little memory resident that it is kept. */
 const KEPT_BYTES = 256 * 1024;
@@ -43,6 +46,8 @@ export class Decompressor {
   /** Only the pages that payloads have touched are resident. */
   #space: Workspace | undefined;
   #isReleaseScheduled = false;
+  /** Null: the runtime cannot run it. */
+  #lz4Kernel: DecodeLz4 | null | undefined;
 
   constructor(clock: Clock, native: DecoderFactories = {}) {
     this.#clock = clock;
@@ -56,6 +61,17 @@ export class Decompressor {
   decompress(codec: number, payload: Uint8Array): Uint8Array | undefined {
     const decoder = this.#decoderOf(codec);
     if (decoder === null || isTooLarge(codec, payload)) return undefined;
+    return (
+      (codec === LZ4 ? this.#decodeSmallLz4(payload) : undefined) ?? this.#decode(decoder, payload)
+    );
+  }
+
+  #decodeSmallLz4(payload: Uint8Array): Uint8Array | undefined {
+    if (this.#lz4Kernel === undefined) this.#lz4Kernel = createLz4Kernel() ?? null;
+    return this.#lz4Kernel?.(payload);
+  }
+
+  #decode(decoder: Decoder, payload: Uint8Array): Uint8Array | undefined {
     const space = (this.#space ??= new Workspace(AT_ONCE_BYTES_MAX, AT_ONCE_BYTES_MAX));
     space.load(payload);
     const length = decoder.decode(space);

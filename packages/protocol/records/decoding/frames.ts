@@ -16,7 +16,7 @@ const REQUIRED_FLAGS = 0b0110_0000;
 const BLOCK_SIZE_BITS = 0b0111_0000;
 
 /** Returns the output length of a payload that is exactly one frame, or NOT_DECODED. */
-export function decodeLz4Frame(space: Workspace): number {
+export function decodeLz4Frame(space: Workspace, decodeBlock = decodeLz4Block): number {
   const { view, inputStart, inputEnd, outputBytesMax } = space;
   let at = endOfLz4Header(space);
   if (at === NOT_DECODED) return NOT_DECODED;
@@ -34,7 +34,7 @@ export function decodeLz4Frame(space: Workspace): number {
     const outputLimit = Math.min(outputBytesMax, length + blockBytesMax);
     const range = blockRange(at, at + size, { outputStart: length, outputLimit });
     // The highest bit marks an uncompressed block.
-    const end = head < 0 ? copyBlock(space, range) : decodeLz4Block(space, range);
+    const end = head < 0 ? copyBlock(space, range) : decodeBlock(space, range);
     // Some decoders take an empty block for the end of the frame.
     if (end <= length) return NOT_DECODED;
     length = end;

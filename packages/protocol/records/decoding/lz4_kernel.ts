@@ -1,0 +1,143 @@
+// Decodes LZ4 payloads of common sizes in WebAssembly, about twice as fast as `plain/lz4.ts`.
+// Both accept the same blocks.
+
+import { type BlockRange, NOT_DECODED, Workspace } from "../../plain/workspace.ts";
+import * as wasm from "../../wire/wasm.ts";
+import { decodeLz4Frame } from "./frames.ts";
+
+/** WebAssembly memory cannot be freed at will, so it is small, and kept. */
+const OUTPUT_BYTES_MAX = 1024 * 1024;
+const INPUT_BYTES_MAX = 512 * 1024;
+/** One more page holds the workspace's padding. */
+const PAGES = (OUTPUT_BYTES_MAX + INPUT_BYTES_MAX) / 65_536 + 1;
+const LENGTH_MAX = 15;
+const COPY_MIN = 4;
+const VECTOR_BYTES = 16;
+
+/** The result is valid until the next call. Undefined: the payload is invalid or too large. */
+export type DecodeLz4 = (payload: Uint8Array) => Uint8Array | undefined;
+
+/** Undefined if the runtime cannot run it. */
+export function createLz4Kernel(): DecodeLz4 | undefined {
+  const kernel = wasm.instantiate({ pages: PAGES, parameters: 4, variables: 11, body: block() });
+  if (kernel === undefined) return undefined;
+  const { memory, run } = kernel;
+  const space = new Workspace(OUTPUT_BYTES_MAX, INPUT_BYTES_MAX, memory.buffer);
+  const decodeBlock = (_: Workspace, range: BlockRange): number =>
+    run(range.inputStart, range.inputEnd, range.outputStart, range.outputLimit);
+  return (payload) => {
+    if (payload.length > INPUT_BYTES_MAX) return undefined;
+    space.load(payload);
+    const length = decodeLz4Frame(space, decodeBlock);
+    return length === NOT_DECODED ? undefined : space.bytes.subarray(0, length);
+  };
+}
+
+const { add, and, doWhile, equal, greater, increase, less, or, returnIf, set, subtract, when } =
+  wasm;
+
+// The parameters, which are positions in the workspace.
+const at = { index: 0 };
+const inputEnd = { index: 1 };
+const end = { index: 2 };
+const outputLimit = { index: 3 };
+// The local variables.
+const historyStart = { index: 4 };
+const token = { index: 5 };
+const length = { index: 6 };
+const more = { index: 7 };
+const distance = { index: 8 };
+const from = { index: 9 };
+const copied = { index: 10 };
+
+/** Decodes an independent block. Returns the end of the output, or NOT_DECODED. */
+function block(): wasm.Code[] {
+  const sequence = [
+    // A block must end with literals.
+    returnIf(equal(at, inputEnd), NOT_DECODED),
+    set(token, wasm.loadUint8(at)),
+    increase(at, 1),
+    ...literals(),
+    when(greater(add(at, 2), inputEnd), [
+      returnIf(greater(end, outputLimit), NOT_DECODED),
+      returnIf(equal(at, inputEnd), end),
+      returnIf(1, NOT_DECODED),
+    ]),
+    ...match(),
+  ];
+  return [set(historyStart, end), doWhile(sequence, 1)];
+}
+
+/** Short literals may run into the padding. The next check of the positions rejects that. */
+function literals(): wasm.Code[] {
+  const isTooLong = or(greater(length, subtract(inputEnd, at)), exceedsOutput());
+  return [
+    set(length, wasm.shiftRight(token, 4)),
+    copyVector(at, 0),
+    when(equal(length, LENGTH_MAX), [
+      extendLength(),
+      returnIf(isTooLong, NOT_DECODED),
+      set(copied, 0),
+      copyRest(at),
+    ]),
+    increase(at, length),
+    increase(end, length),
+  ];
+}
+
+function match(): wasm.Code[] {
+  return [
+    set(distance, wasm.loadUint16(at)),
+    increase(at, 2),
+    set(from, subtract(end, distance)),
+    set(length, add(and(token, LENGTH_MAX), COPY_MIN)),
+    when(equal(length, COPY_MIN + LENGTH_MAX), [extendLength()]),
+    returnIf(less(from, historyStart), NOT_DECODED),
+    returnIf(exceedsOutput(), NOT_DECODED),
+    when(less(distance, VECTOR_BYTES), repeatShortPattern(), [
+      copyVector(from, 0),
+      copyVector(from, VECTOR_BYTES),
+      set(copied, 2 * VECTOR_BYTES),
+    ]),
+    when(less(copied, length), [copyRest(from)]),
+    increase(end, length),
+  ];
+}
+
+/** Copies single bytes until the pattern's repetitions fill a vector, and points `from` at them. */
+function repeatShortPattern(): wasm.Code[] {
+  const roundedUp = add(distance, VECTOR_BYTES - 1);
+  const copyByte = wasm.storeUint8(add(end, copied), wasm.loadUint8(add(from, copied)));
+  return [
+    returnIf(equal(distance, 0), NOT_DECODED),
+    set(distance, subtract(roundedUp, wasm.remainder(roundedUp, distance))),
+    set(copied, 0),
+    doWhile([copyByte, increase(copied, 1)], and(less(copied, distance), less(copied, length))),
+    set(from, subtract(end, distance)),
+  ];
+}
+
+function exceedsOutput(): wasm.Code {
+  return greater(length, subtract(outputLimit, end));
+}
+
+/** Adds input bytes to `length`, up to the first that is not 255. */
+function extendLength(): wasm.Code {
+  const addByte = [
+    returnIf(equal(at, inputEnd), NOT_DECODED),
+    set(more, wasm.loadUint8(at)),
+    increase(at, 1),
+    increase(length, more),
+  ];
+  return doWhile(addByte, equal(more, 255));
+}
+
+/** Copies from `copied` to `length`, and up to 15 bytes more. */
+function copyRest(source: wasm.Variable): wasm.Code {
+  const step = [copyVector(source, copied), increase(copied, VECTOR_BYTES)];
+  return doWhile(step, less(copied, length));
+}
+
+function copyVector(source: wasm.Variable, offset: wasm.Operand): wasm.Code {
+  return wasm.storeVector(add(end, offset), wasm.loadVector(add(source, offset)));
+}
