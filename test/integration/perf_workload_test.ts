@@ -2,6 +2,7 @@
 
 import type { WorkloadResult } from "@odradek/cli/perf/workload/result";
 import { run } from "@odradek/cli/program";
+import { isUnderNohup } from "@odradek/cli/signals";
 import { MemoryTerminal } from "@odradek/cli/testing/memory_terminal";
 import { startBroker, type TestBroker } from "@odradek/testing";
 import { suite } from "uvu";
@@ -71,7 +72,37 @@ test("Ctrl-C ends the run and deletes its topics", async ({ broker }) => {
     if (/^fan-out: measuring, [1-9]\d* records, \d+ s left$/.test(line)) stop.abort();
   };
   const { code, remarks } = await perf(broker, "--workload fan-out --duration 600", terminal);
-  assert.equal([code, remarks], [130, "Interrupted"]);
+  assert.is(code, 130);
+  assert.match(remarks, /^Deleting the odradek-perf-\* topics and groups\..*\nInterrupted$/);
+});
+
+test("Ctrl-C does not wait for unacknowledged records", async () => {
+  await using broker = await startBroker();
+  broker.delay("Produce", 28_000, 1000);
+  const terminal = new MemoryTerminal();
+  const stop = new AbortController();
+  terminal.interruption = () => stop.signal;
+  terminal.status = (line) => {
+    if (line.startsWith("lz4: warming up")) stop.abort();
+  };
+  const { remarks } = await perf(broker, "--workload lz4 --warmup 600", terminal);
+  assert.match(remarks, /^Deleting the odradek-perf-\* topics and groups\..*\nInterrupted$/);
+});
+
+test("SIGHUP ends the run and deletes its topics", async ({ broker }) => {
+  const terminal = new MemoryTerminal();
+  terminal.status = (line) => {
+    if (line.startsWith("fan-out: measuring")) process.emit("SIGHUP", "SIGHUP");
+  };
+  const { code } = await perf(broker, "--workload fan-out --duration 5", terminal);
+  assert.is(code, isUnderNohup() ? 0 : 130);
+});
+
+test("a group that is not empty yet is deleted by a later attempt", async ({ broker }) => {
+  broker.refuse("DeleteGroups", "NON_EMPTY_GROUP", 2);
+  const { code, remarks } = await perf(broker, "--workload lz4");
+  assert.is(code, 0);
+  assert.not.match(remarks, "Cannot delete");
 });
 
 test("an error of the cluster ends the run and deletes its topics", async ({ broker }) => {

@@ -10,6 +10,7 @@ import { EXIT_CODES } from "../../signals.ts";
 import type { Terminal } from "../../terminal.ts";
 import { brokerUsage } from "./broker_usage.ts";
 import { type Workload, WORKLOADS } from "./catalog.ts";
+import { listenForInterruption } from "./interruption.ts";
 import { RecordValues } from "./record_values.ts";
 import { Resources } from "./resources.ts";
 import { bottleneckOf, linesOf, warningsOf, type WorkloadResult } from "./result.ts";
@@ -32,8 +33,6 @@ interface WorkloadFlags {
 const NAMES = WORKLOADS.map(({ name }) => name).join(", ");
 const DAY_SECONDS = 86_400;
 const PROGRESS_MS = 250;
-/** npm forwards a signal that the terminal has already delivered, within this time. */
-const SIGNAL_ECHO_MS = 1000;
 
 export const perfWorkload: CliCommand = {
   name: "workload",
@@ -94,8 +93,8 @@ async function run(flags: WorkloadFlags, terminal: Terminal): Promise<void> {
     const warning = "without --log-dir, the backlog may be read from the page cache, not from disk";
     terminal.remark(`WARNING: ${warning}.`, "warning");
   }
-  const signal = terminal.interruption();
-  using _ = ignoreSignalEcho(signal);
+  using interruption = listenForInterruption(terminal);
+  const { signal } = interruption;
   const options: WorkloadRunOptions = {
     ...flags,
     warmupSeconds: flags.warmup,
@@ -107,15 +106,20 @@ async function run(flags: WorkloadFlags, terminal: Terminal): Promise<void> {
     values: new RecordValues(),
     signal,
   };
+  const runAndCleanUp = async (workload: Workload): Promise<WorkloadResult> => {
+    await using resources = new Resources(connected, terminal);
+    const running = new WorkloadRun(scaled(workload, flags), resources, options);
+    return await withProgress(running, terminal);
+  };
   const results: WorkloadResult[] = [];
   try {
     for (const workload of workloads) {
       signal.throwIfAborted();
-      await using resources = new Resources(connected, terminal);
-      const running = new WorkloadRun(scaled(workload, flags), resources, options);
-      const result = await withProgress(running, terminal);
+      const result = await runAndCleanUp(workload);
       results.push(result);
+      // A closed pipe ends the process, so nothing is printed while topics exist.
       report(result, flags, terminal);
+      await terminal.flush();
     }
   } catch (error) {
     if (!signal.aborted) throw error;
@@ -150,13 +154,4 @@ function report(result: WorkloadResult, { json }: WorkloadFlags, terminal: Termi
     for (const line of linesOf(result)) terminal.print(line);
   }
   for (const warning of warningsOf(result)) terminal.remark(warning, "warning");
-}
-
-/** Keeps the echo of a Ctrl-C from killing the cleanup. A later Ctrl-C still does. */
-function ignoreSignalEcho(interrupted: AbortSignal): Disposable {
-  const ignore = (): void => undefined;
-  const restore = (): void => void process.off("SIGINT", ignore).off("SIGTERM", ignore);
-  process.on("SIGINT", ignore).on("SIGTERM", ignore);
-  interrupted.addEventListener("abort", () => setTimeout(restore, SIGNAL_ECHO_MS).unref());
-  return { [Symbol.dispose]: restore };
 }

@@ -1,7 +1,7 @@
 // The topics, groups and clients of one workload run, and their cleanup.
 
 import { randomBytes } from "node:crypto";
-import { reason } from "@odradek/base";
+import { reason, sleep } from "@odradek/base";
 import {
   BrokerRefused,
   Cluster,
@@ -11,9 +11,15 @@ import {
   type ProducerSettings,
   unwrap,
 } from "@odradek/client";
+import { within } from "@odradek/client/groups/running/within";
 import { Meter } from "@odradek/client/telemetry/meter";
 import type { ConnectedCluster } from "../../flags/connection.ts";
 import type { Terminal } from "../../terminal.ts";
+
+const DELETE_TIMEOUT_MS = 15_000;
+const RETRY_BACKOFF_MS = 200;
+
+type DeleteRequest = (names: string[]) => Promise<Map<string, true | BrokerRefused>>;
 
 /** The client's own meter counts records and bytes, but not batches. */
 class BatchMeter extends Meter {
@@ -49,20 +55,16 @@ export class Resources implements AsyncDisposable {
     return this.#clients.reduce((sum, { meter }) => sum + meter.sentBatches, 0);
   }
 
-  async createTopics(
-    names: readonly string[],
+  async createTopic(
+    name: string,
     layout: { readonly partitions: number; readonly replicationFactor: number | undefined },
   ): Promise<void> {
-    // One request each stays below the controller's limit of records per operation.
-    for (const name of names) {
-      // A request that times out may still create the topic.
-      this.#topics.add(name);
-      const [outcome] = (
-        await this.#connected.cluster.admin.createTopics([{ name, ...layout }])
-      ).values();
-      if (outcome instanceof BrokerRefused && !outcome.isRetriable) this.#topics.delete(name);
-      unwrap(outcome);
-    }
+    // A request that times out may still create the topic.
+    this.#topics.add(name);
+    const { admin } = this.#connected.cluster;
+    const [outcome] = (await admin.createTopics([{ name, ...layout }])).values();
+    if (outcome instanceof BrokerRefused && !outcome.isRetriable) this.#topics.delete(name);
+    unwrap(outcome);
   }
 
   /** A client with its own connections, as a separate application would have. */
@@ -93,29 +95,51 @@ export class Resources implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.allSettled(this.#consumers.map((one) => one.close({ commit: false })));
     // Closing the connections first discards unsent records instead of waiting for them.
-    for (const client of this.#clients) client.close();
+    for (const client of this.#clients) client.destroy();
     await Promise.allSettled(this.#producers.map((one) => one.close()));
     const { admin } = this.#connected.cluster;
-    await this.#delete("groups", this.#groups, (names) => admin.deleteGroups(names));
-    await this.#delete("topics", this.#topics, (names) => admin.deleteTopics(names));
+    await Promise.all([
+      this.#delete("groups", this.#groups, (names) => admin.deleteGroups(names)),
+      this.#delete("topics", this.#topics, (names) => admin.deleteTopics(names)),
+    ]);
   }
 
   /** Only warns, so that a failed cleanup hides neither the result nor an earlier error. */
-  async #delete(
-    kind: string,
-    names: ReadonlySet<string>,
-    request: (names: string[]) => Promise<Map<string, true | BrokerRefused>>,
-  ): Promise<void> {
-    if (names.size === 0) return;
-    try {
-      for (const outcome of (await request([...names])).values()) {
-        if (outcome !== true && !ALREADY_GONE.includes(outcome.error)) throw outcome;
+  async #delete(kind: string, names: ReadonlySet<string>, request: DeleteRequest): Promise<void> {
+    const { clock } = this.#connected.cluster;
+    const deadlineMs = clock.monotonic() + DELETE_TIMEOUT_MS;
+    let problem = `no response within ${DELETE_TIMEOUT_MS / 1000} s`;
+    const deleteAll = async (): Promise<boolean> => {
+      for (let left = [...names]; left.length > 0; ) {
+        if (clock.monotonic() >= deadlineMs) return false;
+        const failures = failuresOf(await request(left));
+        for (const failure of failures.values()) {
+          // A group that its members have left during a rebalance is not empty until that ends.
+          if (failure.error !== "NON_EMPTY_GROUP") throw failure;
+          problem = reason(failure);
+        }
+        left = [...failures.keys()];
+        if (left.length > 0) await sleep(clock, RETRY_BACKOFF_MS);
       }
+      return true;
+    };
+    try {
+      const deleting = deleteAll();
+      if ((await within(clock, DELETE_TIMEOUT_MS, deleting)) && (await deleting)) return;
     } catch (error) {
-      const what = `Cannot delete the ${kind} ${this.prefix}-*: ${reason(error)}`;
-      this.#terminal.remark(`WARNING: ${what}. Delete them manually.`, "warning");
+      problem = reason(error);
     }
+    const what = `Cannot delete the ${kind} ${this.prefix}-*: ${problem}`;
+    this.#terminal.remark(`WARNING: ${what}. Delete them manually.`, "warning");
   }
 }
 
 const ALREADY_GONE: readonly string[] = ["GROUP_ID_NOT_FOUND", "UNKNOWN_TOPIC_OR_PARTITION"];
+
+function failuresOf(outcomes: Map<string, true | BrokerRefused>): Map<string, BrokerRefused> {
+  const failures = new Map<string, BrokerRefused>();
+  for (const [name, outcome] of outcomes) {
+    if (outcome !== true && !ALREADY_GONE.includes(outcome.error)) failures.set(name, outcome);
+  }
+  return failures;
+}

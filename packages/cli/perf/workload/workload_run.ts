@@ -99,9 +99,13 @@ export class WorkloadRun {
     };
   }
 
-  #createTopics(names: readonly string[]): Promise<void> {
+  /** One request each stays below the controller's limit of records per operation. */
+  async #createTopics(names: readonly string[]): Promise<void> {
     const [{ partitions }, { replicationFactor }] = [this.#workload, this.#options];
-    return this.#resources.createTopics(names, { partitions, replicationFactor });
+    for (const name of names) {
+      this.#signal.throwIfAborted();
+      await this.#resources.createTopic(name, { partitions, replicationFactor });
+    }
   }
 
   /** Returns the function that reads the backlog. */
