@@ -36,6 +36,7 @@ import {
   ThreadCounters,
 } from "@odradek/network";
 import { Decompressor, useDecompressor } from "@odradek/protocol/records/decoding/decompressor";
+import { useKernelWarnings } from "@odradek/protocol/wire/wasm";
 import type { LogDirectory } from "./partitions/log_directories.ts";
 import { handleOf, reactorDiskWatch } from "./reactors/handle.ts";
 import { type PooledJobs, pooledJobsByDirectory } from "./reactors/jobs.ts";
@@ -102,6 +103,12 @@ export type FeedMessage =
   | { readonly bytes: Uint8Array; readonly endOffset: number }
   | { readonly snapshot: MetadataSnapshot };
 
+/** `warn` reports each codec that falls back to slower code on this thread. */
+function useFastCodecs(warn: (message: string) => void): void {
+  useDecompressor(new Decompressor(systemClock, nativeDecoders(warn)));
+  useKernelWarnings(warn);
+}
+
 function host(data: ReactorThreadOptions): void {
   const { index, directories, clusterId } = data;
   const { node } = readNodeConfig(data.sources, (texts) => main.ask("lookUp", texts));
@@ -111,7 +118,7 @@ function host(data: ReactorThreadOptions): void {
   const counters = new ThreadCounters(data.counters);
   const connectController = portConnector(data.controller);
   const logger = createLogger(data.logging);
-  useDecompressor(new Decompressor(clock, nativeDecoders((message) => logger.warn(message))));
+  useFastCodecs((message) => logger.warn(message));
   const { jobs, disks } = diskWorkOf(data, node);
   const loads = new LoadBoard(data.loads, clock);
   const usage = { syncMs: 0, isGathered: (): boolean => reactor.isGathered };

@@ -23,7 +23,7 @@ export type Shorten = (bytes: Uint8Array) => Uint8Array;
 
 /** Undefined if the runtime has no WebAssembly with SIMD, or cannot reserve its memory. */
 export function createShorten(): Shorten | undefined {
-  const kernel = wasm.instantiate(foldSource());
+  const kernel = wasm.instantiate("The CRC-32C of large batches", foldSource());
   return kernel && shortenWith(kernel);
 }
 

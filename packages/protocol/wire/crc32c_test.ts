@@ -7,6 +7,7 @@ import * as assert from "uvu/assert";
 import { crcOf } from "../plain/crc.ts";
 import { crc32c } from "./crc32c.ts";
 import { createShorten, type Shorten } from "./crc32c_folding.ts";
+import { useKernelWarnings } from "./wasm.ts";
 
 const tableCrc = crcOf(0x82f6_3b78);
 const reference = (bytes: Uint8Array) => tableCrc(bytes) >>> 0;
@@ -42,12 +43,20 @@ test("constant inputs and shared memory have the reference's checksum", () => {
   }
 });
 
-test("without WebAssembly there is no shortening, and no error", () => {
+test("without WebAssembly there is no shortening, and a warning", () => {
   const { Module } = WebAssembly;
+  const warnings = [] as string[];
+  useKernelWarnings((message) => warnings.push(message));
   try {
     Object.assign(WebAssembly, { Module: undefined });
     assert.is(createShorten(), undefined);
+    assert.is(warnings.length, 1);
+    assert.match(
+      warnings.join(),
+      /^The CRC-32C .* WebAssembly is unavailable: .*constructor.*ulimit/,
+    );
   } finally {
+    useKernelWarnings(undefined);
     Object.assign(WebAssembly, { Module });
   }
 });

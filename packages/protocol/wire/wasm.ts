@@ -1,6 +1,8 @@
 // Assembles a WebAssembly module of one function and its memory, without a build step. JavaScript
 // has no SIMD of its own, and checks the bounds of each memory access.
 
+import { reason } from "@odradek/base";
+
 /** Instructions in the binary format. An expression leaves a signed 32-bit integer or a vector. */
 export type Code = readonly number[];
 
@@ -33,12 +35,23 @@ const [I32, FUNCTION, VOID, SIMD] = [0x7f, 0x60, 0x40, 0xfd];
 const [LOOP, IF, ELSE, END, BRANCH_IF, RETURN] = [0x03, 0x04, 0x05, 0x0b, 0x0d, 0x0f];
 const [GET, SET, CONSTANT] = [0x20, 0x21, 0x41];
 
+let warn: ((message: string) => void) | undefined;
+
+/** Sets where this thread reports a kernel that cannot run. */
+export function useKernelWarnings(listener: typeof warn): void {
+  warn = listener;
+}
+
 /** Undefined if the runtime has no WebAssembly with SIMD, or cannot reserve the memory. */
-export function instantiate(source: KernelSource): Instance | undefined {
+export function instantiate(purpose: string, source: KernelSource): Instance | undefined {
   try {
     const { exports } = new WebAssembly.Instance(new WebAssembly.Module(assemble(source)));
     return exports as unknown as Instance;
-  } catch {
+  } catch (error) {
+    warn?.(
+      `${purpose} takes more CPU time, because WebAssembly is unavailable: ${reason(error)}. ` +
+        "Check that the address space is unlimited (ulimit -v) and that --jitless is not set.",
+    );
     return undefined;
   }
 }

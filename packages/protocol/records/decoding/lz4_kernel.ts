@@ -19,7 +19,8 @@ export type DecodeLz4 = (payload: Uint8Array) => Uint8Array | undefined;
 
 /** Undefined if the runtime cannot run it. */
 export function createLz4Kernel(): DecodeLz4 | undefined {
-  const kernel = wasm.instantiate({ pages: PAGES, parameters: 4, variables: 11, body: block() });
+  const source = { pages: PAGES, parameters: 4, variables: 11, body: block() };
+  const kernel = wasm.instantiate("Validating lz4 batches", source);
   if (kernel === undefined) return undefined;
   const { memory, run } = kernel;
   const space = new Workspace(OUTPUT_BYTES_MAX, INPUT_BYTES_MAX, memory.buffer);
