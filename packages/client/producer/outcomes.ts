@@ -40,9 +40,14 @@ export class BatchOutcomes {
     }
     const refusal = refusalOf(answer.errorCode, answer.errorMessage);
     if (refusal !== undefined) return this.failed(sent, refusal, recordRefusals(answer));
-    sent.queue.succeeded(sent.batch);
-    if (!sent.batch.isSettled) this.#cluster.meter.sent(sent.batch);
-    sent.batch.resolve(answer);
+    this.delivered(sent, answer);
+  }
+
+  /** Completes and counts a batch. It has no `response` with acks=0, or if it was a duplicate. */
+  delivered({ queue, batch }: SentBatch, response?: ProducedPartition): void {
+    queue.succeeded(batch);
+    if (!batch.isSettled) this.#cluster.meter.sent(batch);
+    batch.resolve(response);
   }
 
   /** Gives a batch up, or has it sent again. `ofRecords`: why single records spoil it. */
@@ -57,8 +62,7 @@ export class BatchOutcomes {
     // A batch that has expired in flight must not be divided: its records have their outcome.
     switch (batch.isSettled && (fate === "split" || fate === "halved") ? "given up" : fate) {
       case "delivered":
-        queue.succeeded(batch);
-        return batch.resolve();
+        return this.delivered({ queue, batch });
       case "given up":
         if (!batch.isSettled) this.#cluster.meter.gaveUp(batch);
         // Its sender hears of it before those of batches that are given up because of it.

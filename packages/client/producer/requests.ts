@@ -116,10 +116,7 @@ export class ProduceRequests {
       for (const one of sent) this.#outcomes.failed(one, error as Error);
       return;
     }
-    for (const { queue, batch } of sent) {
-      queue.succeeded(batch);
-      batch.resolve();
-    }
+    for (const one of sent) this.#outcomes.delivered(one);
   }
 
   #count(link: Link, change: 1 | -1): void {

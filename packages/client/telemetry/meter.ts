@@ -73,7 +73,7 @@ export class Meter {
     if (hasFailed) this.#failedRequests.add(api, 1);
   }
 
-  /** Counts a batch that is in the log. */
+  /** Counts a batch that is in the log, or was sent with acks=0. */
   sent({ topic, recordCount, sentBytes }: MeteredBatch): void {
     if (!this.isOn) return;
     this.#sentRecords.add(topic, recordCount);
@@ -119,7 +119,7 @@ export class Meter {
       counter("request_seconds", "Total request latency", this.#requestSeconds.values("api")),
       counter("failed_requests", "Requests with no response", this.#failedRequests.values("api")),
       gauge("connections", "Open connections to brokers", [{ value: connections, labels: {} }]),
-      counter("sent_records", "Records acknowledged by brokers", this.#sentRecords.values("topic")),
+      counter("sent_records", "Records sent successfully", this.#sentRecords.values("topic")),
       counter("sent_bytes", "Bytes in acknowledged batches", this.#sentBytes.values("topic")),
       counter(
         "given_up_records",

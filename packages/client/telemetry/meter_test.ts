@@ -39,6 +39,19 @@ test("Cluster.metrics counts from the first call on, in prom-client's form", asy
   assert.not(JSON.stringify(cluster.metrics()).includes("billing"));
 });
 
+test("records count as sent with acks=0, and when the broker reports a duplicate", async () => {
+  const fake = new FakeCluster();
+  fake.addTopic("orders", 1);
+  const cluster = fake.cluster();
+  cluster.metrics();
+  fake.plan("Produce", "DUPLICATE_SEQUENCE_NUMBER");
+  await fake.clock.runFor(cluster.producer().send(orders, { value: "a table" }));
+  const unacknowledged = cluster.producer({ acks: 0, idempotent: false });
+  await fake.clock.runFor(unacknowledged.sendAll(orders, [{ value: "a" }, { value: "b" }]));
+  const page = await AggregatorRegistry.aggregate([cluster.metrics()]).metrics();
+  assert.match(page, 'odradek_client_sent_records_total{topic="orders"} 3');
+});
+
 /** A loop over something that waits for the simulated clock. */
 async function* readOne<T>(fake: FakeCluster, source: AsyncGenerator<T>): AsyncGenerator<T> {
   const next = await fake.clock.runFor(source.next());

@@ -50,7 +50,7 @@ export class Resources implements AsyncDisposable {
     this.#terminal = terminal;
   }
 
-  /** Record batches that the cluster has acknowledged. */
+  /** Record batches that the cluster has acknowledged, or that were sent with acks=0. */
   get batches(): number {
     return this.#clients.reduce((sum, { meter }) => sum + meter.sentBatches, 0);
   }
