@@ -43,6 +43,17 @@ test("--json reports rates, latencies and broker cost of each workload", async (
   assert.match(remarks, "may be read from the page cache");
 });
 
+test("properties without effect are reported, without their values", async ({ broker }) => {
+  const properties = ["linger.ms=77", "ack=secret", "acks=1", "security.protocol=PLAINTEXT"];
+  const flags = properties.map((property) => `--command-property ${property}`).join(" ");
+  const { code, remarks } = await perf(broker, `--workload fan-out ${flags}`);
+  assert.is(code, 0, remarks);
+  const reported = [...remarks.matchAll(/property (\S+) has no effect/g)].map(([, name]) => name);
+  assert.equal(reported, ["linger.ms", "ack"]);
+  assert.match(remarks, "linger.ms has no effect: each workload sets it");
+  assert.not.match(remarks, "secret");
+});
+
 test("a slow Produce response shows in the latency", async () => {
   await using broker = await startBroker();
   broker.delay("Produce", 100, 1000);

@@ -10,6 +10,7 @@ import { EXIT_CODES } from "../../signals.ts";
 import type { Terminal } from "../../terminal.ts";
 import { brokerUsage } from "./broker_usage.ts";
 import { type Workload, WORKLOADS } from "./catalog.ts";
+import { ignoredPropertyWarnings } from "./ignored_properties.ts";
 import { listenForInterruption } from "./interruption.ts";
 import { RecordValues } from "./record_values.ts";
 import { Resources } from "./resources.ts";
@@ -88,6 +89,9 @@ async function run(flags: WorkloadFlags, terminal: Terminal): Promise<void> {
   const connected = await connection({ ...flags }, { terminal, clientId: "perf-workload" });
   await using cluster = connected.cluster;
   const producer = producerSettings(connected.properties, { lingerMs: 0 });
+  for (const warning of ignoredPropertyWarnings(connected.properties.keys())) {
+    terminal.remark(warning, "warning");
+  }
   await reach(cluster, terminal);
   if (logDir.length === 0 && workloads.some(({ hasBacklog }) => hasBacklog)) {
     const warning = "without --log-dir, the backlog may be read from the page cache, not from disk";
