@@ -6,6 +6,7 @@ import type { GuardTotals } from "../identity/replica_guard.ts";
 import type { Partition } from "../partitions/partition.ts";
 import type { ShareTotals } from "../partitions/share/share_partitions.ts";
 import type { BalancerTotals } from "../reactors/moves/balancer.ts";
+import type { CacheEvictionTotals } from "../partitions/upkeep/cache_eviction.ts";
 import type { ScrubTotals } from "../scrubbing/scrubber.ts";
 import type { ShareSessionTotals } from "../sessions/share_sessions.ts";
 import type { ShareStateCounts } from "../share/counts.ts";
@@ -42,7 +43,11 @@ export interface Totals
     BalancerTotals {}
 
 /** Figures of all partitions of a reactor together. */
-export interface PartitionTotals extends ScrubTotals, GuardTotals, ShareTotals {
+export interface PartitionTotals
+  extends ScrubTotals,
+    GuardTotals,
+    ShareTotals,
+    CacheEvictionTotals {
   readonly inSyncShrinks: number;
   readonly inSyncExpands: number;
   readonly failedInSyncChanges: number;

@@ -252,6 +252,7 @@ export class DataPlane {
     const { fetches, produces, deletes } = this.service.waiting;
     return {
       ...this.#scrubber.totals,
+      ...this.#eviction.totals,
       inSyncShrinks: shrinks,
       inSyncExpands: expands,
       failedInSyncChanges: failures,

@@ -44,6 +44,7 @@ import { type DirectoryView, directoryFamilies, trafficFamilies } from "./famili
 import { scrubbingFamilies } from "./families/scrubbing.ts";
 import { sharePartitionFamilies } from "./families/share/partitions.ts";
 import { shareStateFamilies } from "./families/share/state.ts";
+import { pageCacheFamilies } from "./families/storage/page_cache.ts";
 import { transactionFamilies } from "./families/transactions.ts";
 import type { Family } from "./family.ts";
 import { type FigureReader, Figures } from "./figures.ts";
@@ -295,6 +296,7 @@ export class NodeMetrics {
       ...sharePartitionFamilies(figures),
       ...shareStateFamilies(figures),
       ...scrubbingFamilies(figures),
+      ...pageCacheFamilies(figures),
       ...trafficFamilies(hosted, figures),
       ...lossFamilies(figures),
       ...directoryFamilies(disks),

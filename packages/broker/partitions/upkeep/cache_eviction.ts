@@ -34,6 +34,11 @@ export interface CacheEvictionOptions {
   readonly info: (line: string) => void;
 }
 
+export interface CacheEvictionTotals {
+  readonly cacheEvictions: number;
+  readonly cacheEvictionSuspensions: number;
+}
+
 export class CacheEviction {
   readonly #options: CacheEvictionOptions;
   /** The partitions that were written lately. Undefined while the rate is below the threshold. */
@@ -46,11 +51,17 @@ export class CacheEviction {
   /** A leaky bucket of the bytes above the threshold, in seconds at the threshold: 0 to 2. */
   #excessSeconds = 0;
   #loggedMs = Number.NEGATIVE_INFINITY;
+  #evictions = 0;
+  #suspensions = 0;
   #running: Promise<void> | undefined;
   readonly #stopping = new AbortController();
 
   constructor(options: CacheEvictionOptions) {
     this.#options = options;
+  }
+
+  get totals(): CacheEvictionTotals {
+    return { cacheEvictions: this.#evictions, cacheEvictionSuspensions: this.#suspensions };
   }
 
   /** Called for each batch of a producer. */
@@ -118,6 +129,7 @@ export class CacheEviction {
     if (to < history.evictedOffset) {
       history.evictedOffset = 0;
       history.suspendedUntilMs = nowMs + SUSPENSION_MS;
+      this.#suspensions++;
     }
     // A follower that is out of sync will need the records, as will a consumer that starts later.
     const isNeeded = this.#options.isUnderReplicated(partition) || !readers.includeConsumer;
@@ -130,6 +142,7 @@ export class CacheEviction {
     if (!partition.log.isIdle) return undefined;
     readers.keepFrom(to);
     history.evictedOffset = to;
+    this.#evictions++;
     this.#logStart(nowMs);
     const isCancelled = (): boolean => partition.isGone || this.#stopping.signal.aborted;
     return partition.log.evict({ from, to, isCancelled });

@@ -132,6 +132,18 @@ test("a read of evicted records suspends eviction", async () => {
   assert.is(isCached(log.endOffset - 50), false);
 });
 
+test("counts evictions, and one suspension however many evicted records are read", async () => {
+  const { eviction, run, fetch } = await setUp();
+  assert.equal(eviction.totals, { cacheEvictions: 0, cacheEvictionSuspensions: 0 });
+  await run(10);
+  assert.ok(eviction.totals.cacheEvictions > 0);
+  assert.is(eviction.totals.cacheEvictionSuspensions, 0);
+  await fetch(50);
+  const { cacheEvictions } = eviction.totals;
+  await run(10, () => fetch(51));
+  assert.equal(eviction.totals, { cacheEvictions, cacheEvictionSuspensions: 1 });
+});
+
 test("a failed writeback fails the log, and evicts nothing", async () => {
   const { world, log, run, append, isCached } = await setUp();
   world.disk.faults.fail("/data", ["sync"]);
