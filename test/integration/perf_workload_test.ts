@@ -44,12 +44,12 @@ test("--json reports rates, latencies and broker cost of each workload", async (
 });
 
 test("properties without effect are reported, without their values", async ({ broker }) => {
-  const properties = ["linger.ms=77", "ack=secret", "acks=1", "security.protocol=PLAINTEXT"];
+  const properties = ["linger.ms=77", "batch.sise=secret", "acks=1", "security.protocol=PLAINTEXT"];
   const flags = properties.map((property) => `--command-property ${property}`).join(" ");
   const { code, remarks } = await perf(broker, `--workload fan-out ${flags}`);
   assert.is(code, 0, remarks);
   const reported = [...remarks.matchAll(/property (\S+) has no effect/g)].map(([, name]) => name);
-  assert.equal(reported, ["linger.ms", "ack"]);
+  assert.equal(reported, ["linger.ms", "batch.sise"]);
   assert.match(remarks, "linger.ms has no effect: each workload sets it");
   assert.not.match(remarks, "secret");
 });

@@ -89,7 +89,7 @@ async function run(flags: WorkloadFlags, terminal: Terminal): Promise<void> {
   const connected = await connection({ ...flags }, { terminal, clientId: "perf-workload" });
   await using cluster = connected.cluster;
   const producer = producerSettings(connected.properties, { lingerMs: 0 });
-  for (const warning of ignoredPropertyWarnings(connected.properties.keys())) {
+  for (const warning of ignoredPropertyWarnings(connected.properties)) {
     terminal.remark(warning, "warning");
   }
   await reach(cluster, terminal);
