@@ -12,7 +12,7 @@ export function pageCacheFamilies(figures: Figures): Family[] {
     ),
     counter(
       "odradek_log_cache_eviction_suspensions_total",
-      "Times that a fetch of evicted records has suspended the eviction of a partition.",
+      "Times that a fetch below the last evicted offset has suspended a partition's eviction.",
       figures.total("cacheEvictionSuspensions"),
     ),
   ];
