@@ -48,9 +48,9 @@ test("properties without effect are reported, without their values", async ({ br
   const flags = properties.map((property) => `--command-property ${property}`).join(" ");
   const { code, remarks } = await perf(broker, `--workload fan-out ${flags}`);
   assert.is(code, 0, remarks);
-  const reported = [...remarks.matchAll(/property (\S+) has no effect/g)].map(([, name]) => name);
+  const reported = [...remarks.matchAll(/ignoring (.+?): /g)].map(([, name]) => name);
   assert.equal(reported, ["linger.ms", "batch.sise"]);
-  assert.match(remarks, "linger.ms has no effect: each workload sets it");
+  assert.match(remarks, "linger.ms: --workload determines");
   assert.not.match(remarks, "secret");
 });
 

@@ -30,15 +30,21 @@ test("a property that depends on another names it", () => {
     "enable.idempotence": "true",
     "acks": "1",
   });
-  assert.match(tls, "ssl.truststore.location has no effect: it requires security.protocol=SSL");
-  assert.match(sasl, "sasl.mechanism has no effect: it requires security.protocol=SASL_");
-  assert.match(idempotence, "enable.idempotence has no effect: it requires acks=all");
+  assert.match(tls, "ssl.truststore.location: security.protocol is not SSL");
+  assert.match(sasl, "sasl.mechanism: security.protocol is not SASL_");
+  assert.match(idempotence, "enable.idempotence: acks must be all");
+});
+
+test("unsupported and misspelled properties share one warning", () => {
+  const warnings = warningsOf({ "group.id": "g", "ackz": "1", "Batch_Size": "1", "token": "t" });
+  assert.is(warnings.length, 1);
+  assert.match(warnings.join(), "ignoring group.id, ackz, Batch_Size, 1 unrecognized entry: ");
 });
 
 test("stray lines, which may be secrets, are only counted", () => {
   const warnings = warningsOf({ MIIEvQIBADANBg: "=", my: "passphrase", "my.password": "" });
   assert.is(warnings.length, 1);
-  assert.match(warnings.join(), "ignoring 3 unrecognized properties");
+  assert.match(warnings.join(), "ignoring 3 unrecognized entries");
   assert.not.match(warnings.join(), /MIIE|my|pass/);
 });
 
