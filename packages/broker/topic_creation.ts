@@ -48,7 +48,7 @@ export class TopicCreation {
    */
   want(name: string, asked: ForwardedFor): Promise<Refusal | undefined> {
     // Clients need internal topics, but few of them may create any.
-    return this.#internal(name) ? this.ensure(name) : this.#await(plain(name), asked);
+    return this.#internal(name) ? this.ensure(name) : this.#await(this.#plain(name), asked);
   }
 
   /** Like `want`, but in the broker's own name. `settings` apply unless the topic is internal. */
@@ -57,7 +57,7 @@ export class TopicCreation {
     settings: Readonly<Record<string, string>> = {},
   ): Promise<Refusal | undefined> {
     const configs = Object.entries(settings).map(([key, value]) => ({ name: key, value }));
-    return this.#await(this.#internal(name) ?? { ...plain(name), configs }, undefined);
+    return this.#await(this.#internal(name) ?? { ...this.#plain(name), configs }, undefined);
   }
 
   async #await(topic: NewTopic, asked: ForwardedFor | undefined): Promise<Refusal | undefined> {
@@ -117,6 +117,16 @@ export class TopicCreation {
     return refusal;
   }
 
+  /** As in Kafka 4, a default that is set on this broker overrides the controller's (-1). */
+  #plain(name: string): NewTopic {
+    const config = this.#options.config();
+    const explicit = (key: "num.partitions" | "default.replication.factor"): number =>
+      config.isSet(key) ? config.value(key) : -1;
+    const numPartitions = explicit("num.partitions");
+    const replicationFactor = explicit("default.replication.factor");
+    return { name, numPartitions, replicationFactor, assignments: [], configs: [] };
+  }
+
   #internal(name: string): NewTopic | undefined {
     const { config, metadata: { image } } = this.#options;
     const topic = managedTopics(config()).find((one) => one.name === name);
@@ -129,10 +139,6 @@ export class TopicCreation {
 
 function withoutSignal({ signal: _, ...asked }: ForwardedFor): ForwardedFor {
   return asked;
-}
-
-function plain(name: string): NewTopic {
-  return { name, numPartitions: -1, replicationFactor: -1, assignments: [], configs: [] };
 }
 
 function remedyOf(name: string, { error }: Refusal): string {

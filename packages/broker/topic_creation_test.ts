@@ -36,6 +36,7 @@ function bench({ error = "NONE", message, isSilent, lateMs = 0, settings = {} }:
   const clock = new SimulatedClock();
   const random = seededRandom(1);
   const [topics, created, lines] = [[] as TopicDraft[], [] as string[], [] as string[]];
+  const requested: object[] = [];
   let image: ClusterImage = clusterImage();
   let next = Promise.withResolvers<undefined>();
   const know = (name: string): void => {
@@ -51,6 +52,7 @@ function bench({ error = "NONE", message, isSilent, lateMs = 0, settings = {} }:
   ) => {
     const name = body.topics[0]?.name ?? "";
     created.push(name);
+    requested.push(...body.topics);
     if (isSilent) return await new Promise(() => undefined);
     if (signal !== undefined) await sleep(clock, lateMs, signal);
     if (error === "NONE") clock.schedule(lateMs, () => know(name));
@@ -83,7 +85,7 @@ function bench({ error = "NONE", message, isSilent, lateMs = 0, settings = {} }:
     const [topic] = (await settled(asking)).topics;
     return [errorName(topic?.errorCode ?? 0), topic?.partitions.length];
   };
-  return { services, created, lines, clock, settled, ask };
+  return { services, created, requested, lines, clock, settled, ask };
 }
 
 test("Metadata tells of a topic that it has made in its first answer", async () => {
@@ -171,6 +173,20 @@ test("FindCoordinator answers when its topic is there, or says why it is not", a
   assert.equal(await find({ error: "INVALID_REPLICATION_FACTOR" }), [
     "COORDINATOR_NOT_AVAILABLE", -1, `__consumer_offsets does not exist yet: ${message}`,
   ]);
+});
+
+test("TopicCreation sends the defaults that are set on the broker, and -1 for others", async () => {
+  const cases = [
+    [{}, -1, -1],
+    [{ "num.partitions": "1" }, 1, -1],
+    [{ "num.partitions": "5", "default.replication.factor": "2" }, 5, 2],
+  ] as const;
+  for (const [settings, numPartitions, replicationFactor] of cases) {
+    const { ask, services, requested } = bench({ settings });
+    await Promise.all([services.creation.ensure("dead"), ask("letters")]);
+    const shape = { numPartitions, replicationFactor, assignments: [], configs: [] };
+    assert.equal(requested, [{ name: "dead", ...shape }, { name: "letters", ...shape }]);
+  }
 });
 
 test.run();
