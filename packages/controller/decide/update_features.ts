@@ -98,6 +98,7 @@ function problemOf(
     const without = "without setting the upgrade type to either safe or unsafe downgrade.";
     return `${what} Can't downgrade the version of this feature ${without}`;
   }
+  if (level > present && way !== "upgrade") return `${what} Can't downgrade to a newer version.`;
   if (feature === METADATA_VERSION && losesMetadata(present, level)) {
     const why = way === "safe downgrade"
       ? "Refusing to perform the requested downgrade because it might delete metadata information."

@@ -56,6 +56,8 @@ const REFUSED: [FeatureUpdate, string][] = [
     "Unsupported metadata.version downgrade from 25 to 22. Refusing to perform"],
   [{ feature: "metadata.version", level: 20, way: "unsafe downgrade" },
     "Unsafe metadata downgrade is not supported"],
+  [{ feature: "metadata.version", level: 26, way: "safe downgrade" }, "to a newer version"],
+  [{ feature: "metadata.version", level: 26, way: "unsafe downgrade" }, "to a newer version"],
   [{ feature: "no.such", level: 1, way: "upgrade" },
     "Invalid update version 1 for feature no.such. Local controller 1 does not support this"],
   [{ feature: "kraft.version", level: 1, way: "upgrade" }, "with the quorum's voters"],
