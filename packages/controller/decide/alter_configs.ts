@@ -43,6 +43,7 @@ import {
   type Configs,
   withoutLegacy,
 } from "./compatible_configs.ts";
+import { checkCordon } from "./cordoned.ts";
 import { keepsEligible } from "./election_rules.ts";
 import { IN_SYNC_MIN } from "./in_sync_default.ts";
 
@@ -66,6 +67,8 @@ export interface AlterConfigsCommand {
   /** What is not named goes. */
   readonly isReplacement: boolean;
   readonly validateOnly: boolean;
+  /** Whether a broker has validated and forwarded the request. */
+  readonly isForwarded?: boolean;
   /** Why the requester may not alter a resource. */
   readonly refusalOf: (resource: AlteredResource) => Refusal | undefined;
 }
@@ -133,7 +136,11 @@ function alterOne(
   check(withoutLegacy(settings, present, check));
   const records = recordsBetween(resource, present, settings);
   checkReadableByKafka(records);
-  if (resourceType === CONFIG_RESOURCE.broker) checkNewBrokerValues(records, config);
+  if (resourceType === CONFIG_RESOURCE.broker) {
+    checkNewBrokerValues(records, config);
+    const { isForwarded = false } = command;
+    checkCordon(image, { before: present, after: settings, isForwarded });
+  }
   if (resourceType === CONFIG_RESOURCE.topic) checkTieredStorageKept(present, settings);
   if (resourceType === CONFIG_RESOURCE.group) checkExtensions(image, records);
   return records;

@@ -341,4 +341,26 @@ test("decideAlterConfigs sets no odradek.* group config while a broker runs Kafk
   assert.equal(alter(mixed, [key, DELETE, null]).errors, ["NONE"]);
 });
 
+test("decideAlterConfigs accepts a new cordon only from a broker, and from 4.3 on", () => {
+  const name = "cordoned.log.dirs";
+  const cases: [level: number, isForwarded: boolean, Change, ErrorName][] = [
+    [29, true, [name, SET, "*"], "INVALID_CONFIG"],
+    [29, true, [name, DELETE, null], "NONE"],
+    [29, true, ["log.cleaner.threads", SET, "2"], "NONE"],
+    [30, true, [name, APPEND, "/c"], "NONE"],
+    [30, false, [name, APPEND, "/c"], "INVALID_CONFIG"],
+    [30, false, [name, SET, "*"], "INVALID_CONFIG"],
+    [30, false, [name, SUBTRACT, "/a"], "NONE"],
+    [30, false, [name, SET, ""], "NONE"],
+  ];
+  for (const [featureLevel, isForwarded, change, error] of cases) {
+    const image = imageOf([
+      { type: "FeatureLevelRecord", name: "metadata.version", featureLevel },
+      { type: "ConfigRecord", resourceType: BROKER, resourceName: "1", name, value: "/a, /b" },
+    ], before);
+    const { errors } = decided({ resources: [resource(BROKER, "1", change)], isForwarded }, image);
+    assert.equal(errors, [error], `${[featureLevel, isForwarded, change]}`);
+  }
+});
+
 test.run();

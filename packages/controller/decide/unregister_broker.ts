@@ -5,6 +5,7 @@ import { type ClusterImage, CONFIG_RESOURCE, configKey } from "@odradek/metadata
 import { MAINTENANCE_KEY, maintenanceBrokers } from "@odradek/metadata/maintenance";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
+import { CORDON_KEY } from "./cordoned.ts";
 import type { Circumstances, MetadataDecision } from "./decision.ts";
 import { recordsWithoutContent } from "./leaders.ts";
 
@@ -37,9 +38,8 @@ export function decideUnregisterBroker(
 function clearedMarks(image: ClusterImage, id: number): MetadataRecordDraft[] {
   const records: MetadataRecordDraft[] = [];
   const record = { type: "ConfigRecord", resourceType: CONFIG_RESOURCE.broker } as const;
-  const cordon = "cordoned.log.dirs";
-  if (image.configs.get(configKey(CONFIG_RESOURCE.broker, `${id}`))?.has(cordon) === true) {
-    records.push({ ...record, resourceName: `${id}`, name: cordon, value: null });
+  if (image.configs.get(configKey(CONFIG_RESOURCE.broker, `${id}`))?.has(CORDON_KEY) === true) {
+    records.push({ ...record, resourceName: `${id}`, name: CORDON_KEY, value: null });
   }
   const inMaintenance = maintenanceBrokers(image);
   if (inMaintenance.includes(id)) {

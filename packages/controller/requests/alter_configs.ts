@@ -30,7 +30,7 @@ import { type ActiveNode, withOthersTlsCheck } from "./others_tls.ts";
 import { type TlsNode, withTlsCheck } from "./own_tls.ts";
 
 export interface AlteringNode extends TlsNode, ActiveNode {
-  /** Whether the requests come from brokers, which have validated their own TLS settings. */
+  /** Whether the requests come from brokers, which have validated their TLS settings and paths. */
   readonly isForwarded?: boolean;
 }
 
@@ -120,8 +120,9 @@ async function alter(
     const [refusal] = checked.resources.flatMap((one) => checked.refusalOf(one) ?? []);
     throw refusal ?? new Refusal("NOT_CONTROLLER");
   }
-  const own = await withTlsCheck(requested, node, image);
-  const command = isActive && !node.isForwarded ? await withOthersTlsCheck(own, node, image) : own;
+  const { isForwarded = false } = node;
+  const own = await withTlsCheck({ ...requested, isForwarded }, node, image);
+  const command = isActive && !isForwarded ? await withOthersTlsCheck(own, node, image) : own;
   return await controller.decide((next, given) => decideAlterConfigs(next, command, given));
 }
 
