@@ -36,7 +36,6 @@ import {
   type ThreadCounters,
   ThreadTls,
 } from "@odradek/network";
-import type { MetadataRecord } from "@odradek/protocol/schemas/metadata/mod";
 import {
   DEFAULT_RAFT_CONFIG,
   type RaftConfig,
@@ -44,7 +43,7 @@ import {
   type VoterSet,
 } from "@odradek/raft";
 import { Controller, type MetadataFollower } from "./controller.ts";
-import { decideBootstrap } from "./decide/bootstrap.ts";
+import { decideBootstrap, decideBootstrapRepair } from "./decide/bootstrap.ts";
 import { decideInSyncDefault } from "./decide/in_sync_default.ts";
 import { decideRegisterController } from "./decide/register_controller.ts";
 import { IdleRecords } from "./idle_records.ts";
@@ -52,6 +51,7 @@ import { ReplicaLinks } from "./quorum/replicas.ts";
 import { settingToCorrect } from "./quorum/refused/setting_to_correct.ts";
 import { BrokerPlaces } from "./sessions/broker_places.ts";
 import { Fencing } from "./sessions/fencing.ts";
+import type { BootstrapState } from "./snapshots/bootstrap.ts";
 import { ownIntervalMs, type SnapshotLimits } from "./snapshots/snapshots.ts";
 
 export interface MetadataReplicaOptions {
@@ -100,14 +100,16 @@ export interface ControllerIdentity {
   readonly endpoints: readonly EndpointImage[];
 }
 
+const NO_CHANGE = { records: [], reply: undefined } as const;
+
 export function makeController(
   { node, clusterId, clock, random, followers, fatal }: MetadataReplicaOptions,
   identity: ControllerIdentity,
   {
-    formatted,
+    bootstrap,
     activity,
   }: {
-    readonly formatted: readonly MetadataRecord[];
+    readonly bootstrap: BootstrapState;
     readonly activity: (isActive: boolean) => void;
   },
 ): Controller {
@@ -123,12 +125,13 @@ export function makeController(
     fatal,
     activity,
     claims: [
-      (next) => decideBootstrap(next, formatted),
+      (next) => (bootstrap.needsRepair ? decideBootstrapRepair(next) : NO_CHANGE),
+      (next) => decideBootstrap(next, bootstrap.formatted),
       (next) => decideInSyncDefault(next, config),
       (next) =>
         hasRecordType(next, "RegisterControllerRecord")
           ? decideRegisterController(next, registration)
-          : { records: [], reply: undefined },
+          : NO_CHANGE,
     ],
   });
 }

@@ -5,10 +5,8 @@ import type { PartitionLog } from "@odradek/log";
 import type { ClusterImage, EndpointImage } from "@odradek/metadata";
 import { type NodeConfig, readLogins, type ResolvedConfig } from "@odradek/metadata/configs/mod";
 import { isScramMechanism, type ThreadTls } from "@odradek/network";
-import type { MetadataRecord } from "@odradek/protocol/schemas/metadata/mod";
 import type { ElectionState, LogPrefix, VoterHistory } from "@odradek/raft";
 import { ClusterBalancer } from "./balancer/balancer.ts";
-import { BOOTSTRAP_FILE, readCheckpoint } from "./checkpoint_file.ts";
 import type { Committed } from "./committed.ts";
 import {
   type ControllerIdentity,
@@ -40,6 +38,7 @@ import {
 import { type StoredUsers, storedUsers } from "./snapshots/stored_users.ts";
 import { VoterChanges } from "./quorum/voter_changes.ts";
 import type { Fencing } from "./sessions/fencing.ts";
+import { type BootstrapState, readBootstrap } from "./snapshots/bootstrap.ts";
 import { clean } from "./snapshots/clean.ts";
 import { type LoadedSnapshot, loadNewestSnapshot } from "./snapshots/load.ts";
 import { Snapshots } from "./snapshots/snapshots.ts";
@@ -74,12 +73,14 @@ export async function openParts(
   const { node, directoryId, metadataLogDir, files, clock, jobs, logger, random } = options;
   const directory = `${metadataLogDir}/${METADATA_TOPIC}-0`;
   const warn = (message: string): void => logger.warn(message);
-  const loaded = await loadNewestSnapshot(files, directory, warn);
+  const newest = await loadNewestSnapshot(files, directory, warn);
   const log = await openMetadataLog(
-    { directory, config: node.config, wasClean: options.wasClean, snapshot: loaded },
+    { directory, config: node.config, wasClean: options.wasClean, snapshot: newest },
     { files, clock, jobs },
   );
-  const bootstrap = await readCheckpoint(files, `${metadataLogDir}/${BOOTSTRAP_FILE}`);
+  const bootstrap = await readBootstrap({ files, metadataLogDir, log, newest });
+  const { loaded, formatted } = bootstrap;
+  if (!bootstrap.needsRepair) await markVerified(bootstrap, options);
   const endpoints = places.map(endpointOf);
   const identity = { incarnationId: randomUuid(random), endpoints };
   const voters = await firstVoters({ node, directoryId, endpoints, loaded, log, warn });
@@ -88,14 +89,27 @@ export async function openParts(
   );
   const persisted = await readQuorumState(files, directory);
   const mark = await CommitMark.open({ log, files, clock, logger });
-  const found = { loaded, log, mark, voters, persisted, formatted: bootstrap?.records ?? [] };
+  const found = { loaded, log, mark, voters, persisted, bootstrap };
   const users = places.some((place) => takesScram(node, place))
-    ? await storedUsers(found)
+    ? await storedUsers({ loaded, log, formatted })
     : undefined;
   const protocols = [node.controllerProtocol, ...places.map((place) => place.securityProtocol)];
   const isSecured = protocols.some((protocol) => protocol !== "PLAINTEXT");
   const configs = isSecured ? await storedConfigs(found) : undefined;
   return { ...tie(options, identity, { ...found, configs }), ...identity, users };
+}
+
+/** Without the mark, a later start only repeats the check or the repair. */
+function markVerified(
+  bootstrap: BootstrapState,
+  { logger }: MetadataReplicaOptions,
+): Promise<void> {
+  if (bootstrap.needsRepair) {
+    logger.info("Appended the feature levels and SCRAM users, which brokers may have lacked");
+  }
+  return bootstrap.markVerified().catch((error: unknown) => {
+    logger.warn(`Cannot mark the bootstrap records as verified: ${reason(error)}`);
+  });
 }
 
 /** Whether clients of a listener may log in by SCRAM. Throws Fault "configuration". */
@@ -110,8 +124,7 @@ interface StoredMetadata {
   readonly mark: CommitMark;
   readonly voters: VoterHistory;
   readonly persisted: ElectionState;
-  /** The records that the cluster was formatted with. */
-  readonly formatted: readonly MetadataRecord[];
+  readonly bootstrap: BootstrapState;
   /** Undefined: no controller listener has TLS or SASL. */
   readonly configs: StoredConfigs | undefined;
 }
@@ -120,7 +133,7 @@ interface StoredMetadata {
 function tie(
   options: MetadataReplicaOptions,
   identity: ControllerIdentity,
-  { loaded, log, mark, voters, persisted, formatted, configs }: StoredMetadata,
+  { loaded, log, mark, voters, persisted, bootstrap, configs }: StoredMetadata,
 ): Omit<Parts, keyof ControllerIdentity | "users"> {
   const { files, clock, logger } = options;
   const { config } = options.node;
@@ -128,9 +141,10 @@ function tie(
     fencing.activity(isActive, quorum.lastFollowed);
     // If this node is elected again, it is its own predecessor.
     if (isActive) quorum.lastFollowed = undefined;
+    if (isActive) void markVerified(bootstrap, options);
     for (const task of [periodic, balancer, idleRecords]) task.activity(isActive);
   };
-  const controller = makeController(options, identity, { formatted, activity });
+  const controller = makeController(options, identity, { bootstrap, activity });
   const image = () => controller.image;
   const configImage = () => withStoredConfigs(controller.image, configs);
   const tls = makeTls(options, configImage);
@@ -167,15 +181,22 @@ function tie(
     controller.restore(loaded, loaded.state);
     snapshots.restored(loaded);
   }
-  const voterChanges = new VoterChanges({
-    quorum,
-    versionsOf: (address) => replicas.versionsOf(address),
-    listenerName: options.node.controllerListenerNames[0] ?? "CONTROLLER",
-    clock,
-    timeoutMs: config.value("controller.quorum.request.timeout.ms"),
-  });
+  const voterChanges = makeVoterChanges(options, { quorum, replicas });
   const deciding = { controller, periodic, balancer, fencing, idleRecords };
   return { ...deciding, quorum, replicas, tls, configImage, snapshots, voterChanges };
+}
+
+function makeVoterChanges(
+  { node, clock }: MetadataReplicaOptions,
+  { quorum, replicas }: Pick<Parts, "quorum" | "replicas">,
+): VoterChanges {
+  return new VoterChanges({
+    quorum,
+    versionsOf: (address) => replicas.versionsOf(address),
+    listenerName: node.controllerListenerNames[0] ?? "CONTROLLER",
+    clock,
+    timeoutMs: node.config.value("controller.quorum.request.timeout.ms"),
+  });
 }
 
 /** Tells the controller first, since the others look at its image. */

@@ -28,6 +28,7 @@ import { leaderChangeBatch, votersBatch } from "../quorum/control_batches.ts";
 import { firstVoters, KRAFT_VERSIONS } from "../quorum/first_voters.ts";
 import { visitBatches } from "../quorum/log/stored_batches.ts";
 import { readQuorumState, writeQuorumState } from "../quorum/quorum_state_file.ts";
+import { readBootstrap } from "../snapshots/bootstrap.ts";
 import { loadNewestSnapshot } from "../snapshots/load.ts";
 import { snapshotFileName } from "../snapshots/stored.ts";
 import { IsrHistory } from "./isr_history.ts";
@@ -75,9 +76,11 @@ export class StoredQuorum implements AsyncDisposable {
   static async open(options: StoredQuorumOptions): Promise<StoredQuorum> {
     const { node, files, warn } = options;
     const directory = `${node.metadataLogDir}/${METADATA_TOPIC}-0`;
-    const loaded = await loadNewestSnapshot(files, directory, warn);
-    const request = { directory, config: node.config, wasClean: false, snapshot: loaded };
+    const newest = await loadNewestSnapshot(files, directory, warn);
+    const request = { directory, config: node.config, wasClean: false, snapshot: newest };
     const log = await openMetadataLog(request, options);
+    const { metadataLogDir } = node;
+    const { loaded } = await readBootstrap({ files, metadataLogDir, log, newest });
     let state = loaded?.state ?? EMPTY_STATE;
     let lastRecordMs =
       loaded === undefined

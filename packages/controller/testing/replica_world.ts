@@ -86,7 +86,7 @@ export class ReplicaWorld extends SnapshotDisk {
       random: seededRandom(1),
       jobs: inlineJobs(files),
       transport: this.#network.transport("one"),
-      logger: { warn } as unknown as Logger,
+      logger: { warn, info: () => undefined } as unknown as Logger,
       loggers: LogLevels.of(["quorum"], "info"),
       followers: [following],
       fatal: (error) => (this.failure ??= error),

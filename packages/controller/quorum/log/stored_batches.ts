@@ -28,14 +28,21 @@ export async function visitBatches(
 }
 
 /** The batch that contains an offset; undefined if the offset is outside the log. */
-export async function batchAt(
+export function batchAt(log: PartitionLog, offset: number): Promise<BatchSummary | undefined> {
+  return inspectBatch(log, offset, summaryOf);
+}
+
+/** Like `batchAt`, but returns the result of `inspect`, after which the batch is invalid. */
+export async function inspectBatch<T>(
   log: PartitionLog,
   offset: number,
-): Promise<BatchSummary | undefined> {
+  inspect: (batch: Batch) => T,
+): Promise<T | undefined> {
   if (offset < log.startOffset || offset >= log.endOffset) return undefined;
   const { lease } = await log.read({ offset, upTo: log.endOffset, bytesMax: 1, minOneBatch: true });
   try {
-    return lease && firstBatch(lease.bytes);
+    const [batch] = lease === undefined ? [] : readBatches(lease.bytes);
+    return batch && inspect(batch);
   } finally {
     lease?.release();
   }
@@ -43,7 +50,9 @@ export async function batchAt(
 
 export function firstBatch(bytes: Uint8Array): BatchSummary | undefined {
   const [batch] = readBatches(bytes);
-  if (batch === undefined) return undefined;
-  const { baseOffset, leaderEpoch, crc, isControl } = batch;
+  return batch && summaryOf(batch);
+}
+
+function summaryOf({ baseOffset, leaderEpoch, crc, isControl }: Batch): BatchSummary {
   return { baseOffset, leaderEpoch, crc, isControl };
 }
