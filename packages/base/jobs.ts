@@ -16,6 +16,8 @@ export interface Job<Arguments, Result> {
   readonly isBrief?: boolean;
   /** The job may take or wait for hours; others never wait for it. */
   readonly isLong?: boolean;
+  /** A long job that mostly sleeps, so all such jobs of a log directory share one thread. */
+  readonly isPaced?: boolean;
   readonly run: (
     arguments_: Arguments,
     files: Files,
@@ -24,7 +26,12 @@ export interface Job<Arguments, Result> {
 }
 
 export interface Jobs {
-  /** Runs a job. Rejects with the job's error, or with the signal's reason if it aborts. */
+  /**
+   * Runs a job, and rejects with its error. If the signal aborts, rejects with the signal's reason:
+   * at once if the job has not started, otherwise when its disk operations have ended and its files
+   * are closed. From the abort on, the job's file operations throw and its timers never fire, so
+   * the caller has to remove its temporary files.
+   */
   run<Arguments, Result>(
     job: Job<Arguments, Result>,
     arguments_: Arguments,

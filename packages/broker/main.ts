@@ -15,11 +15,7 @@ import * as nearbyPeers from "@odradek/log/native/tcp/nearby_peers";
 import { limitUnsent } from "@odradek/log/native/unsent";
 import type { WatchedDirectory } from "@odradek/log/watch/directory_operations";
 import type { MetadataSnapshot } from "@odradek/metadata";
-import {
-  type NodeConfig,
-  type NodeConfigSources,
-  readNodeConfig,
-} from "@odradek/metadata/configs/mod";
+import { type NodeConfigSources, readNodeConfig } from "@odradek/metadata/configs/mod";
 import {
   closableCalls,
   collectAtRest,
@@ -39,7 +35,7 @@ import { Decompressor, useDecompressor } from "@odradek/protocol/records/decodin
 import { useKernelWarnings } from "@odradek/protocol/wire/wasm";
 import type { LogDirectory } from "./partitions/log_directories.ts";
 import { handleOf, reactorDiskWatch } from "./reactors/handle.ts";
-import { type PooledJobs, pooledJobsByDirectory } from "./reactors/jobs.ts";
+import { jobClient } from "./reactors/jobs/client.ts";
 import { EndsReader, EndsWriter } from "./reactors/lending/ends_board.ts";
 import { ReactorLink } from "./reactors/link/link.ts";
 import { shareWindows } from "./reactors/link/shared_windows.ts";
@@ -119,7 +115,8 @@ function host(data: ReactorThreadOptions): void {
   const connectController = portConnector(data.controller);
   const logger = createLogger(data.logging);
   useFastCodecs((message) => logger.warn(message));
-  const { jobs, disks } = diskWorkOf(data, node);
+  const jobs = jobClient(data.watched, (batch) => main.ask("runJobs", batch));
+  const disks = reactorDiskWatch(data.watched, { index, count: links.length, node });
   const loads = new LoadBoard(data.loads, clock);
   const usage = { syncMs: 0, isGathered: (): boolean => reactor.isGathered };
   const reactor: Reactor = new Reactor({
@@ -146,7 +143,7 @@ function host(data: ReactorThreadOptions): void {
   });
   data.feed.on("message", (message: FeedMessage) => feed(reactor, message));
   assert(parentPort !== null, "A reactor's host runs on a thread of its own");
-  const rest = collectAtRest({ clock, trim: trimMemory, ...workOf(jobs, counters) });
+  const rest = collectAtRest({ clock, trim: trimMemory, ...workOf(counters) });
   const pulse = startPulse(clock, counters, () => {
     if (others.length > 0) loads.publish(index, loadTotals(reactor, counters, usage));
   });
@@ -159,7 +156,6 @@ function host(data: ReactorThreadOptions): void {
     stop: async () => {
       rest.cancel();
       await handle.stop();
-      await jobs.close();
       pulse.cancel();
       for (const link of others) link.close();
       data.feed.close();
@@ -176,14 +172,6 @@ function serveRegistry({ log, validation }: RegistryLink, port: MessagePort): vo
   validation.attach((claims) => registry.ask("verify", claims));
 }
 
-function diskWorkOf({ index, links, watched }: ReactorThreadOptions, node: NodeConfig) {
-  const threadsMax = node.config.value("num.recovery.threads.per.data.dir");
-  return {
-    jobs: pooledJobsByDirectory(watched, threadsMax),
-    disks: reactorDiskWatch(watched, { index, count: links.length, node }),
-  };
-}
-
 /** By number; its own place is empty. */
 function linkAll(ways: ReactorThreadOptions["links"]): (ReactorLink | undefined)[] {
   const windows = new ForeignWindows(windowShare(ways.length));
@@ -197,9 +185,9 @@ function linkAll(ways: ReactorThreadOptions["links"]): (ReactorLink | undefined)
   });
 }
 
-/** What tells whether a collection at rest is worth its price. */
-function workOf(jobs: PooledJobs, { requests }: ThreadCounters) {
-  return { hasHelpers: () => jobs.hasThreads, answered: () => requests.answeredCount };
+/** The work by which a thread decides whether to collect garbage when it is idle. */
+function workOf({ requests }: ThreadCounters): { answered(): number } {
+  return { answered: () => requests.answeredCount };
 }
 
 interface DiskUsage {

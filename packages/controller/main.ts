@@ -3,6 +3,7 @@
 
 import { type MessagePort, parentPort } from "node:worker_threads";
 import { assert, type Files, systemClock, systemRandom, type Uuid } from "@odradek/base";
+import { inlineJobs } from "@odradek/base/inline_jobs";
 import { useBallastOf } from "@odradek/log/disk/ballast";
 import { diskFiles } from "@odradek/log/disk/files";
 import { trimMemory } from "@odradek/log/native/trim";
@@ -68,7 +69,7 @@ function host(data: QuorumThreadOptions): void {
     clock: systemClock,
     random: systemRandom,
     // The metadata log is checked before anything else can be done: there is nothing to overlap.
-    jobs: { run: async (job, arguments_) => await job.run(arguments_, files, systemClock) },
+    jobs: inlineJobs(files),
     transport: tcpTransport(limitUnsent),
     lookup: lookupAddress,
     bounds: new NodeBounds(data.bounds),

@@ -4,6 +4,7 @@
 import { resolve } from "node:path";
 import { addressText, type Fault, systemClock } from "@odradek/base";
 import { BrokerEpoch } from "@odradek/broker";
+import { type PooledJobs, pooledJobs } from "@odradek/broker/reactors/jobs";
 import { CompactionShare } from "@odradek/log/compaction/share";
 import { trimMemory } from "@odradek/log/native/trim";
 import {
@@ -201,6 +202,8 @@ async function startParts(
   const { hosts, logger, metrics, counters, services, ports: { files } } = starting;
   const brokerEpoch = BrokerEpoch.none();
   const rings = reactorRings(starting.reactors);
+  const jobs = pooledJobs({ threadsMax: node.config.value("num.recovery.threads.per.data.dir") });
+  const threading = { prepared, starting, brokerEpoch, rings, jobs };
   const { broker, threads, watchdog, start, stop } = composeNode({
     ...starting,
     node,
@@ -209,7 +212,7 @@ async function startParts(
     standstill: () =>
       standstills(counters, { nowMs: systemClock.now(), msMax: THREAD_STALL_MS })[0],
     host: systemHost(prepared.places, rings),
-    begin: (main) => startThreads(threadsOptions({ prepared, starting, brokerEpoch, rings, main })),
+    begin: (main) => startThreads(threadsOptions({ ...threading, main })),
   });
   metrics.watch(watchdog);
   exitDespiteBlockedThreads(watchdog);
@@ -226,7 +229,8 @@ async function startParts(
   }
   const tuned = tuneCollector();
   metrics.become("running");
-  const rest = collectAtRest({ clock: systemClock, trim: trimMemory });
+  const hasHelpers = (): boolean => jobs.hasThreads;
+  const rest = collectAtRest({ clock: systemClock, trim: trimMemory, hasHelpers });
   return {
     stop: async () => {
       rest.cancel();
@@ -272,11 +276,12 @@ interface Threading {
   readonly starting: Starting & Told;
   readonly brokerEpoch: BrokerEpoch;
   readonly rings: ReactorRings;
+  readonly jobs: PooledJobs;
   readonly main: MainCalls;
 }
 
 function threadsOptions(threading: Threading): ThreadsOptions {
-  const { prepared, starting, brokerEpoch, rings, main } = threading;
+  const { prepared, starting, brokerEpoch, rings, jobs, main } = threading;
   const { clusterId, incarnationId, places, opened, watched } = prepared;
   const { hosts, sources, reactors, bounds, gauges, progress, counters, logging } = starting;
   const { directory: { path, directoryId }, wasClean } = opened.metadata;
@@ -286,6 +291,7 @@ function threadsOptions(threading: Threading): ThreadsOptions {
     hosts,
     reactors,
     rings,
+    jobs,
     quorum: {
       ...own,
       metadataLogDir: path,

@@ -5,6 +5,7 @@ import { MessageChannel, type MessagePort } from "node:worker_threads";
 import { assert } from "@odradek/base";
 import type { CheckpointEntry, ReactorHandle, ToldReactor } from "@odradek/broker";
 import type { FeedMessage, ReactorThreadOptions } from "@odradek/broker/main";
+import type { PooledJobs } from "@odradek/broker/reactors/jobs";
 import { endsMemory } from "@odradek/broker/reactors/lending/ends_board";
 import { loadMemory } from "@odradek/broker/reactors/moves/load_board";
 import type { QuorumThreadOptions } from "@odradek/controller/main";
@@ -32,6 +33,8 @@ export interface ThreadsOptions {
   /** The number of reactors; 0: the node is no broker. */
   readonly reactors: number;
   readonly rings: ReactorRings;
+  /** The workers of all reactors. They are closed when the last reactor has stopped. */
+  readonly jobs: PooledJobs;
   readonly quorum: Omit<
     QuorumThreadOptions,
     "local" | "followers" | "fed" | "logging" | "counters"
@@ -100,7 +103,7 @@ export function startThreads(options: ThreadsOptions): Threads {
     const linkPorts = own.flatMap((way) => (way === null ? [] : [way.port, way.ringPort]));
     const ports = [...linkPorts, controller, feed] as MessagePort[];
     const calls = workers.start("broker", `reactor-${index}`, { data, ports });
-    return reactorHandle(calls, () => workers.stop(calls));
+    return reactorHandle(calls, () => workers.stopReactor(calls));
   });
   const own = ways[count]?.port1;
   const connectController = own && portConnector(own);
@@ -125,7 +128,7 @@ export function startThreads(options: ThreadsOptions): Threads {
 
 type WorkersOptions = Pick<
   ThreadsOptions,
-  "hosts" | "logging" | "counters" | "died" | "main" | "tellReport"
+  "hosts" | "logging" | "counters" | "died" | "main" | "tellReport" | "jobs" | "reactors"
 >;
 
 /** The worker threads. One that ends before any was stopped has died. */
@@ -133,6 +136,7 @@ class Workers {
   readonly #options: WorkersOptions;
   /** Whether the threads were told to stop, so that they may end. */
   #isEnding = false;
+  #stoppedReactors = 0;
 
   constructor(options: WorkersOptions) {
     this.#options = options;
@@ -151,10 +155,17 @@ class Workers {
     });
     return portCalls(worker, {
       tellReport,
+      runJobs: this.#options.jobs.runBatch,
       forget: (entries: readonly CheckpointEntry[]) =>
         Promise.allSettled(entries.map((entry) => main.forget(entry))),
       lookUp: (texts: readonly string[]) => main.lookUp(texts),
     });
+  }
+
+  async stopReactor(calls: PortCalls): Promise<void> {
+    const { jobs, reactors } = this.#options;
+    await this.stop(calls);
+    if (++this.#stoppedReactors === reactors) await jobs.close();
   }
 
   stop(calls: PortCalls): Promise<void> {

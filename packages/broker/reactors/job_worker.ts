@@ -1,9 +1,11 @@
 // What a thread of the pool runs: it finds the job by its module and name.
 
 import { assert, Fault, type FaultKind, type Job, systemClock } from "@odradek/base";
+import { runCancellable } from "@odradek/base/job_scope";
 import { blockingFiles } from "@odradek/log/disk/blocking_files";
 import type { WatchedDirectory } from "@odradek/log/watch/directory_operations";
 import { DiskWatch } from "@odradek/log/watch/disk_watch";
+import { JobState } from "./jobs/state.ts";
 
 export interface Order {
   readonly module: string;
@@ -11,6 +13,8 @@ export interface Order {
   readonly arguments_: unknown;
   /** The directory whose watchdog counts the job's disk operations. */
   readonly watched?: WatchedDirectory | undefined;
+  /** The memory of its `JobState`; absent if it cannot be cancelled. */
+  readonly state?: SharedArrayBuffer | undefined;
 }
 
 /** What has become of it. `kind`: of a Fault, which comes over as a plain Error. */
@@ -26,14 +30,18 @@ const files = blockingFiles({ clock: systemClock });
 /** Those that have run: an import costs more than a brief job. */
 const known = new Map<string, Job<unknown, unknown>>();
 
-/** Called by the pool. */
-export async function runJob({ module, name, arguments_, watched }: Order): Promise<JobOutcome> {
+async function runJob({ module, name, arguments_, watched, state }: Order): Promise<unknown> {
+  const job = known.get(`${module} ${name}`) ?? await load(module, name);
+  const own = watched === undefined ? files : new DiskWatch([watched]).files(files);
+  if (state === undefined) return await job.run(arguments_, own, systemClock);
+  const shared = new JobState(state);
+  const cancellation = shared.start();
+  if (cancellation === undefined) return undefined;
+  const ports = { files: own, clock: systemClock };
   try {
-    const job = known.get(`${module} ${name}`) ?? await load(module, name);
-    const own = watched === undefined ? files : new DiskWatch([watched]).files(files);
-    return { result: await job.run(arguments_, own, systemClock) };
-  } catch (error) {
-    return error instanceof Fault ? { error, kind: error.kind } : { error };
+    return await runCancellable((...scoped) => job.run(arguments_, ...scoped), ports, cancellation);
+  } finally {
+    shared.end();
   }
 }
 
@@ -44,10 +52,16 @@ async function load(module: string, name: string): Promise<Job<unknown, unknown>
   return found;
 }
 
-/** As `runJob`, one after the other. */
-export async function runBriefJobs(orders: readonly Order[]): Promise<readonly JobOutcome[]> {
+/** The entry point of the pool. Runs the jobs sequentially. */
+export async function runJobs(orders: readonly Order[]): Promise<readonly JobOutcome[]> {
   const outcomes: JobOutcome[] = [];
-  for (const order of orders) outcomes.push(await runJob(order));
+  for (const order of orders) {
+    try {
+      outcomes.push({ result: await runJob(order) });
+    } catch (error) {
+      outcomes.push(error instanceof Fault ? { error, kind: error.kind } : { error });
+    }
+  }
   return outcomes;
 }
 

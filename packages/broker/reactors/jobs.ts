@@ -1,123 +1,109 @@
-// Background jobs on a pool of threads (Piscina): recovery scans and the like. The pool starts with
-// the first job and goes when it is idle.
+// The worker threads for the background jobs of a node. The main thread owns them, so their number
+// does not depend on the reactors. They start on demand and exit when idle. No job waits for one of
+// another directory, whose disk may hang.
+//
+// | lane     | jobs                           | threads                                          |
+// |----------|--------------------------------|--------------------------------------------------|
+// | recovery | opening and recovering logs    | `threadsMax` per directory                       |
+// | paced    | scrubbing                      | one per directory, which interleaves its jobs    |
+// | long     | compaction, rebuilding indexes | one per job; the callers limit the jobs          |
 
 import { fileURLToPath } from "node:url";
-import { type Job, type Jobs, moduleBeside } from "@odradek/base";
-import {
-  directoryIndexOf,
-  DirectoryOperations,
-  type WatchedDirectory,
-} from "@odradek/log/watch/directory_operations";
-import { directoryOfJob } from "@odradek/log/watch/disk_watch";
+import { type Jobs, moduleBeside } from "@odradek/base";
+import { DirectoryOperations } from "@odradek/log/watch/directory_operations";
 import type { Piscina } from "piscina";
-import { BriefJobs, thrownBy } from "./brief_jobs.ts";
-import type { Order, JobOutcome } from "./job_worker.ts";
+import { type JobBatch, jobClient } from "./jobs/client.ts";
+import type { JobOutcome, Order } from "./job_worker.ts";
 
 export interface PooledJobs extends Jobs {
-  /** Whether any are there now. */
   readonly hasThreads: boolean;
+  /** Runs the jobs of another thread's `jobClient`. */
+  runBatch(batch: JobBatch): Promise<readonly JobOutcome[]>;
+  /** Waits for the jobs in progress, except in hung directories. */
   close(): Promise<void>;
 }
 
 export interface PooledJobsOptions {
   readonly threadsMax: number;
-  /** The directory in which the jobs work. */
-  readonly watched?: WatchedDirectory | undefined;
+}
+
+interface PoolLimits {
+  readonly threadsMax: number;
+  readonly jobsPerThread: number;
 }
 
 const INITIAL_IDLE_MS = 5000;
 /** The longest delay of a timer, about 25 days. */
 const IDLE_MS_MAX = 2 ** 31 - 1;
-/** Whoever asks for long jobs has few under way; each has a thread of its own. */
-const LONG_THREADS_MAX = 256;
+const UNLIMITED = Number.MAX_SAFE_INTEGER;
 
-/** A pool for each directory, so that jobs on a hung disk cannot occupy all threads. */
-export function pooledJobsByDirectory(
-  directories: readonly WatchedDirectory[],
-  threadsMax: number,
-): PooledJobs {
-  const elsewhere = pooledJobs({ threadsMax });
-  const pools = directories.map((watched) => pooledJobs({ threadsMax, watched }));
-  const all = [elsewhere, ...pools];
+export function pooledJobs({ threadsMax }: PooledJobsOptions): PooledJobs {
+  const limits: Record<JobBatch["lane"], PoolLimits> = {
+    recovery: { threadsMax, jobsPerThread: 1 },
+    paced: { threadsMax: 1, jobsPerThread: UNLIMITED },
+    long: { threadsMax: UNLIMITED, jobsPerThread: 1 },
+  };
+  const pools = new Map<string, Pool>();
+  const runBatch = ({ lane, orders }: JobBatch): Promise<readonly JobOutcome[]> => {
+    const key = lane === "long" ? lane : `${lane} ${orders[0]?.watched?.path}`;
+    const pool = pools.get(key) ?? new Pool(limits[lane]);
+    pools.set(key, pool);
+    return pool.run(orders);
+  };
   return {
+    ...jobClient([], runBatch),
+    runBatch,
     get hasThreads() {
-      return all.some(({ hasThreads }) => hasThreads);
-    },
-    run(job, arguments_, signal) {
-      const pool = pools[directoryIndexOf(directories, directoryOfJob(arguments_))] ?? elsewhere;
-      return pool.run(job, arguments_, signal);
+      return [...pools.values()].some(({ hasThreads }) => hasThreads);
     },
     async close() {
-      // A job in a hung directory may never return.
-      const isUsable = (index: number): boolean =>
-        !new DirectoryOperations(directories[index] as WatchedDirectory).isHung;
-      const usable = [elsewhere, ...pools.filter((_, index) => isUsable(index))];
-      await Promise.all(usable.map((pool) => pool.close()));
+      await Promise.all([...pools.values()].map((pool) => pool.close()));
     },
   };
 }
 
-export function pooledJobs({ threadsMax, watched }: PooledJobsOptions): PooledJobs {
-  const pool = new Pool(threadsMax);
-  const long = new Pool(LONG_THREADS_MAX);
-  const brief = new BriefJobs({
-    runAll: (orders) => pool.run("runBriefJobs", orders) as Promise<readonly JobOutcome[]>,
-    afterTurn: (work) => void setImmediate(work),
-  });
-  return {
-    get hasThreads() {
-      return pool.hasThreads || long.hasThreads;
-    },
-    async run<Arguments, Result>(
-      { module, name, isBrief, isLong }: Job<Arguments, Result>,
-      arguments_: Arguments,
-      signal?: AbortSignal,
-    ): Promise<Result> {
-      // An abort terminates the thread, whose operation would then count as in flight forever.
-      const order: Order = { module, name, arguments_, watched: signal ? undefined : watched };
-      if (isBrief) return await brief.run(order) as Result;
-      const outcome = await (isLong ? long : pool).run("runJob", order, signal) as JobOutcome;
-      if ("error" in outcome) throw thrownBy(outcome);
-      return outcome.result as Result;
-    },
-    async close() {
-      await Promise.all([pool.close(), long.close()]);
-    },
-  };
-}
-
-/** Most starts need none: it is there from its first job on. */
 class Pool {
   readonly #threadsMax: number;
-  #starting: Promise<Piscina> | undefined;
+  readonly #starting: Promise<Piscina>;
+  readonly #inFlight = new Set<readonly Order[]>();
   #started: Piscina | undefined;
 
-  constructor(threadsMax: number) {
+  constructor({ threadsMax, jobsPerThread }: PoolLimits) {
     this.#threadsMax = threadsMax;
+    this.#starting = this.#start(jobsPerThread);
   }
 
   get hasThreads(): boolean {
     return (this.#started?.threads.length ?? 0) > 0;
   }
 
-  async run(name: string, order: unknown, signal?: AbortSignal): Promise<unknown> {
-    this.#starting ??= this.#start();
+  async run(orders: readonly Order[]): Promise<readonly JobOutcome[]> {
     const pool = await this.#starting;
-    return await pool.run(order, { name, ...(signal && { signal }) });
+    this.#inFlight.add(orders);
+    // Piscina would start a thread for every job that arrives while another thread is starting.
+    pool.options.maxThreads = Math.min(this.#threadsMax, this.#inFlight.size);
+    try {
+      return await pool.run(orders);
+    } finally {
+      this.#inFlight.delete(orders);
+    }
   }
 
   async close(): Promise<void> {
-    await (await this.#starting)?.close();
+    const pool = await this.#starting;
+    const isHung = ({ watched }: Order): boolean =>
+      watched !== undefined && new DirectoryOperations(watched).isHung;
+    if (![...this.#inFlight].flat().some(isHung)) await pool.close();
   }
 
-  /** Loads the library on first use. */
-  async #start(): Promise<Piscina> {
+  async #start(jobsPerThread: number): Promise<Piscina> {
     const { Piscina } = await import("piscina");
     const pool = new Piscina({
       filename: fileURLToPath(moduleBeside(import.meta.url, "job_worker")),
-      name: "runJob",
+      name: "runJobs",
       minThreads: 0,
-      maxThreads: this.#threadsMax,
+      stricterFIFO: true,
+      concurrentTasksPerWorker: jobsPerThread,
       idleTimeout: INITIAL_IDLE_MS,
       // Its histograms take 360 kB each and are never freed.
       recordTiming: false,

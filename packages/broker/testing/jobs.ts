@@ -1,7 +1,7 @@
 // Jobs that tests hand to a pool of threads.
 
 import { threadId } from "node:worker_threads";
-import { Fault, type Files, type Job } from "@odradek/base";
+import { Fault, type Files, type Job, sleep } from "@odradek/base";
 
 const module = import.meta.url;
 
@@ -53,6 +53,32 @@ export const briefFailing: Job<string, never> = {
   ...failing,
   name: "briefFailing",
   isBrief: true,
+};
+
+export interface Scribbling {
+  readonly directory: string;
+  /** The job stores its thread id plus one at index 0 once it holds a descriptor and a mapping. */
+  readonly cells: Int32Array;
+  /** What it does between writes. "block" imitates a system call, until index 1 is set. */
+  readonly between: "nothing" | "sleep" | "block";
+}
+
+/** Writes to a file forever, and never closes it. */
+export const scribble: Job<Scribbling, never> = {
+  module,
+  name: "scribble",
+  run: async ({ directory, cells, between }, files, clock) => {
+    const file = await files.open(`${directory}/scribbled`, { create: true });
+    file.write([Uint8Array.of(1)], 0);
+    file.view(0, 1);
+    Atomics.store(cells, 0, threadId + 1);
+    Atomics.notify(cells, 0);
+    for (;;) {
+      if (between === "sleep") await sleep(clock, 3_600_000);
+      if (between === "block") Atomics.wait(cells, 1, 0);
+      file.write([Uint8Array.of(2)], 0);
+    }
+  },
 };
 
 export const endless: Job<undefined, never> = {

@@ -44,6 +44,7 @@ export const verifySegment: Job<VerifyRequest, SegmentDamage | undefined> = {
   module: import.meta.url,
   name: "verifySegment",
   isLong: true,
+  isPaced: true,
   run: async (request, files, clock) => {
     try {
       return await new Verification(request, files, clock).run();

@@ -1,6 +1,6 @@
 // The reports that a running node tells its callers. What makes them is loaded for the first one.
 
-import type { PooledJobs } from "@odradek/broker/reactors/jobs";
+import { pooledJobs } from "@odradek/broker/reactors/jobs";
 import type { NodeConfig } from "@odradek/metadata/configs/mod";
 import type { TellReport } from "@odradek/network";
 import { errors } from "@odradek/protocol/errors";
@@ -24,13 +24,11 @@ export interface NodeReportsOptions {
 const HEAP_KEY = "odradek.report.heap.enable";
 
 export function reportsOf({ node, ports, told, hosts }: NodeReportsOptions): NodeReports {
-  let pool: PooledJobs | undefined;
+  const jobs = pooledJobs({ threadsMax: 1 });
   const reports = new Reports({
     clock: ports.clock,
     open: async function* (section, partition, windowMs) {
-      const { pooledJobs } = await import("@odradek/broker/reactors/jobs");
       const { sectionOf } = await import("./sections.ts");
-      const jobs = (pool ??= pooledJobs({ threadsMax: 1 }));
       const worker = (thread: string) => hosts.worker(thread);
       yield* sectionOf(section, { node, ...ports, ...told, jobs, worker, partition, windowMs });
     },
@@ -42,5 +40,5 @@ export function reportsOf({ node, ports, told, hosts }: NodeReportsOptions): Nod
       `start the node with ${HEAP_KEY}=true`;
     return { errorCode: errors.CLUSTER_AUTHORIZATION_FAILED.code, errorMessage, parts: [] };
   };
-  return { tell, close: async () => await pool?.close() };
+  return { tell, close: () => jobs.close() };
 }
