@@ -4,7 +4,7 @@
 import { type MessagePort, parentPort } from "node:worker_threads";
 import { assert, type Bug, systemClock, systemRandom, type Uuid } from "@odradek/base";
 import { CompactionShare } from "@odradek/log/compaction/share";
-import { bulkShare, diskFiles } from "@odradek/log/disk/files";
+import { diskFiles } from "@odradek/log/disk/files";
 import { ForeignWindows } from "@odradek/log/disk/foreign_windows";
 import { windowShare } from "@odradek/log/disk/windows";
 import { nativeDecoders } from "@odradek/log/native/codecs/decoders";
@@ -14,6 +14,8 @@ import { trimMemory } from "@odradek/log/native/trim";
 import * as nearbyPeers from "@odradek/log/native/tcp/nearby_peers";
 import { limitUnsent } from "@odradek/log/native/unsent";
 import type { WatchedDirectory } from "@odradek/log/watch/directory_operations";
+import { SYNCS_MAX } from "@odradek/log/watch/disk_watch";
+import type { TimeSync } from "@odradek/log/watch/watched_file";
 import type { MetadataSnapshot } from "@odradek/metadata";
 import { type NodeConfigSources, readNodeConfig } from "@odradek/metadata/configs/mod";
 import {
@@ -115,20 +117,20 @@ function host(data: ReactorThreadOptions): void {
   const connectController = portConnector(data.controller);
   const logger = createLogger(data.logging);
   useFastCodecs((message) => logger.warn(message));
-  const jobs = jobClient(data.watched, (batch) => main.ask("runJobs", batch));
-  const disks = reactorDiskWatch(data.watched, { index, count: links.length, node });
   const loads = new LoadBoard(data.loads, clock);
   const usage = { syncMs: 0, isGathered: (): boolean => reactor.isGathered };
+  const timeSync = syncTimer(directories, counters, usage);
+  const disks = reactorDiskWatch(data.watched, { index, count: links.length, node, timeSync });
   const reactor: Reactor = new Reactor({
     index,
     neighbours: links,
     memoryBytes: data.memoryBytes,
     broker: { node, clusterId, incarnationId: data.incarnationId, directories },
     ports: {
-      files: disks.files(filesOf(data, { others, counters, usage })),
+      files: disks.files(filesOf(data, others, usage)),
       clock,
       random: systemRandom,
-      jobs: disks.jobs(jobs),
+      jobs: disks.jobs(jobClient(data.watched, (batch) => main.ask("runJobs", batch))),
       transport: tcpTransport(limitUnsent, duplicate, nearbyPeers),
       lookup: lookupAddress,
     },
@@ -205,24 +207,31 @@ function loadTotals(reactor: Reactor, { requests }: ThreadCounters, usage: DiskU
   };
 }
 
-/** Its part of what the node may have open and under way. */
-function filesOf(
-  { links, descriptorsMax, directories }: ReactorThreadOptions,
-  { others, counters, usage }: {
-    readonly others: readonly ReactorLink[];
-    readonly counters: ThreadCounters;
-    readonly usage: DiskUsage;
-  },
-) {
-  const bulkMax = bulkShare(links.length);
-  return diskFiles({
-    synced: (path, ms) => {
+function syncTimer(
+  directories: readonly LogDirectory[],
+  counters: ThreadCounters,
+  usage: DiskUsage,
+): TimeSync {
+  return (path) => {
+    const startMs = systemClock.monotonic();
+    return () => {
+      const ms = systemClock.monotonic() - startMs;
       const directory = directories.findIndex((one) => path.startsWith(`${one.path}/`));
       counters.synced(Math.max(0, directory), ms);
-      usage.syncMs += ms / bulkMax;
-    },
+      usage.syncMs += ms / SYNCS_MAX;
+    };
+  };
+}
+
+/** The reactor's files, with its share of the node's descriptors and mappings. */
+function filesOf(
+  { links, descriptorsMax }: ReactorThreadOptions,
+  others: readonly ReactorLink[],
+  usage: DiskUsage,
+) {
+  return diskFiles({
     clock: systemClock,
-    bulkMax,
+    bulkMax: SYNCS_MAX,
     descriptorsMax: () => descriptorsMax * (usage.isGathered() ? links.length : 1),
     ...shareWindows(others, systemClock),
   });

@@ -2,7 +2,7 @@
 
 import { resolve } from "node:path";
 import type { WatchedDirectory } from "@odradek/log/watch/directory_operations";
-import { DiskWatch } from "@odradek/log/watch/disk_watch";
+import { DiskWatch, type WatchedReactor } from "@odradek/log/watch/disk_watch";
 import type { NodeConfig } from "@odradek/metadata/configs/mod";
 import type { ReactorHandle } from "../broker.ts";
 import type { LogDirectory } from "../partitions/log_directories.ts";
@@ -29,7 +29,7 @@ export type HostedReactor = Pick<
 /** The watch that a host puts around the Files and Jobs ports of its reactor. */
 export function reactorDiskWatch(
   watched: readonly WatchedDirectory[],
-  { node, ...reactor }: { readonly index: number; readonly count: number; node: NodeConfig },
+  { node, ...reactor }: Omit<WatchedReactor, "awaitsSyncs"> & { readonly node: NodeConfig },
 ): DiskWatch {
   const logDirectories = watched.filter(({ path }) =>
     node.logDirs.some((dir) => resolve(dir) === resolve(path)),

@@ -36,17 +36,13 @@ const source = join(here, "..", "main.ts");
 /** In this project's repository; a package has what was made of the sources. */
 const isSource = existsSync(source);
 const IMPORTS = new URL("imports.mjs", import.meta.url).href;
-/**
- * Disk operations wait in this pool. It is larger than what one hung log directory can occupy: 36
- * threads, or three for each reactor.
- */
-const THREAD_POOL = Math.max(48, 3 * availableParallelism() + 12);
+/** As in node/hosts.ts. */
+const DEFAULT_REACTORS_MAX = 8;
 
 function main() {
   const args = process.argv.slice(2);
   checkArguments(args);
   const cache = process.env["NODE_COMPILE_CACHE"] ?? compileCache();
-  const threads = Math.max(THREAD_POOL, Number(process.env["UV_THREADPOOL_SIZE"] ?? 0));
   const flags = [...V8_FLAGS, ...(isSource ? ["--conditions=odradek"] : []), `--import=${IMPORTS}`];
   const ofStart = argumentsOfStart(args);
   if (ofStart !== undefined && !isCluster(ofStart)) {
@@ -55,10 +51,11 @@ function main() {
     if (problem !== undefined) throw new Error(problem);
     flags.push(...permissions([...logDirs(ofStart, process.env), cache]));
   }
+  const configuredReactors = ofStart === undefined ? "" : reactors(ofStart);
   const script = isSource ? source : join(here, "..", "dist", "bundle", "cli", "main.js");
   become(findRuntime(here), [...flags, script, ...args], {
     NODE_COMPILE_CACHE: cache,
-    UV_THREADPOOL_SIZE: String(threads),
+    UV_THREADPOOL_SIZE: String(threadPoolSize(configuredReactors)),
     // Else each thread keeps free memory of its own, that no other may use.
     MALLOC_ARENA_MAX: process.env["MALLOC_ARENA_MAX"] ?? "2",
     // Kafka's names of the tools are links to this file.
@@ -66,7 +63,7 @@ function main() {
     // By which a local cluster starts its nodes.
     ODRADEK_LAUNCHER: fileURLToPath(import.meta.url),
     ODRADEK_STARTED_MS: process.env["ODRADEK_STARTED_MS"] ?? String(startedMs),
-    ODRADEK_REACTORS: ofStart === undefined ? "" : reactors(ofStart),
+    ODRADEK_REACTORS: configuredReactors,
   });
 }
 
@@ -96,6 +93,17 @@ function reactors(args) {
   const { values, isFileUnread } = readSettings(args, process.env);
   const isBroker = values.get("process.roles")?.includes("broker") ?? true;
   return isBroker && !isFileUnread ? values.get("odradek.reactors") ?? "" : "0";
+}
+
+/**
+ * Disk operations wait in this pool. It has 12 threads more than one hung log directory can occupy:
+ * 11 plus one per reactor, for each of three classes of operations.
+ * @param {string} configuredReactors
+ */
+function threadPoolSize(configuredReactors) {
+  const byDefault = Math.max(1, Math.min(availableParallelism() - 1, DEFAULT_REACTORS_MAX));
+  const count = Number(configuredReactors) > 0 ? Number(configuredReactors) : byDefault;
+  return Math.max(3 * (11 + count) + 12, Number(process.env["UV_THREADPOOL_SIZE"] ?? 0));
 }
 
 /** Where compiled code is kept from one start to the next. */

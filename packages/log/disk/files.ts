@@ -45,14 +45,8 @@ export interface DiskOptions {
 
 /** Where nobody says how many the system lets the process have. */
 const DESCRIPTORS_MAX = 256;
-/** Of one thread; of all together half of the pool of threads that the launcher asks for. */
+/** The default for `bulkMax`. */
 const BULK_MAX = 8;
-const BULK_MAX_OF_ALL = 24;
-
-/** `bulkMax` of each of so many threads that have logs. */
-export function bulkShare(threads: number): number {
-  return Math.max(BULK_MAX / 2, Math.floor(BULK_MAX_OF_ALL / threads));
-}
 /** Of Linux; a container has that of the machine on which it runs, as it has its page cache. */
 const BOOT_ID_FILE = "/proc/sys/kernel/random/boot_id";
 /** Small files and directories that are synced at a time: each takes a descriptor. */

@@ -11,24 +11,37 @@ import {
 
 /** Writes into the page cache use the CPU, so more of them would compete with the reactors. */
 const WRITES_MAX = 2;
-/** Leaves threads of the pool to writes and syncs while many partitions are read from disk. */
-const WARMS_MAX = 8;
+
+/** Limits on the operations in flight in one directory, for all reactors together. */
+export interface DirectoryLimits {
+  /** Applies to each class of operations; undefined: no limit. */
+  readonly classMax: number | undefined;
+  readonly warmsMax: number;
+  /** Limits the syncs of all directories; undefined: the thread's own limit is enough. */
+  readonly syncs: Gate | undefined;
+}
 
 export class DirectoryGuard {
   readonly operations: DirectoryOperations;
   readonly #gates: Readonly<Record<OperationClass, Gate>> | undefined;
   /** Large transfers pass one of these before `run`, so that they hold up no other operation. */
-  readonly transfers = { stage: atMost(WRITES_MAX), warm: atMost(WARMS_MAX) } as const;
+  readonly transfers: Readonly<Record<"stage" | "warm", Gate>>;
+  readonly #syncs: Gate | undefined;
   readonly #evictions = atMost(1);
   /** The `reject` of each promise that has not settled. */
   readonly #pending = new Set<(fault: Fault) => void>();
 
-  /** `inFlightMax`: for each class of operations; undefined: no limit. */
-  constructor(directory: WatchedDirectory, inFlightMax: number | undefined) {
+  constructor(directory: WatchedDirectory, { classMax, warmsMax, syncs }: DirectoryLimits) {
     this.operations = new DirectoryOperations(directory);
-    if (inFlightMax === undefined) return;
-    const gate = (): Gate => atMost(inFlightMax);
-    this.#gates = { foreground: gate(), background: gate(), read: gate() };
+    this.transfers = { stage: atMost(WRITES_MAX), warm: this.operations.gate("warm", warmsMax) };
+    this.#syncs = syncs;
+    if (classMax === undefined) return;
+    const gate = (kind: OperationClass): Gate => this.operations.gate(kind, classMax);
+    this.#gates = {
+      foreground: gate("foreground"),
+      background: gate("background"),
+      read: gate("read"),
+    };
   }
 
   get path(): string {
@@ -40,9 +53,18 @@ export class DirectoryGuard {
     if (this.operations.isHung) throw this.#fault();
   }
 
-  /** Runs an operation that waits for the disk. `syncBytes`: what it may have to write back. */
-  run<T>(kind: OperationClass, work: () => Promise<T>, syncBytes = 0): Promise<T> {
-    const counted = (): Promise<T> => this.#counted(kind, work, Math.ceil(syncBytes / 1024));
+  /** Runs an operation that waits for the disk. */
+  run<T>(kind: OperationClass, work: () => Promise<T>): Promise<T> {
+    return this.#gated(kind, () => this.#counted(kind, work, 0));
+  }
+
+  /** Runs a sync, which may have to write back so many bytes. */
+  sync(kind: OperationClass, work: () => Promise<void>, bytes: number): Promise<void> {
+    const counted = (): Promise<void> => this.#counted(kind, work, Math.ceil(bytes / 1024));
+    return this.#gated(kind, () => this.#syncs?.(counted) ?? counted());
+  }
+
+  #gated<T>(kind: OperationClass, counted: () => Promise<T>): Promise<T> {
     const gate = this.#gates?.[kind];
     return this.abortable(gate === undefined ? counted : () => gate(counted));
   }

@@ -5,6 +5,9 @@
 // switches generations whenever the previous one is empty. An operation that remains in the
 // previous generation has therefore been in flight at least since that switch.
 
+import type { Gate } from "../native/at_most.ts";
+import { GATE_CELLS, sharedGate } from "./shared_gate.ts";
+
 /**
  * | class      | operations                                                           |
  * |------------|----------------------------------------------------------------------|
@@ -24,6 +27,8 @@ export interface WatchedDirectory {
 const [IS_HUNG, SYNC_KIB, CLASSES_AT] = [0, 1, 2];
 /** Cells of a class. `IN_FLIGHT` has one for each generation. */
 const [IN_FLIGHT, GENERATION, COMPLETED, CLASS_CELLS] = [0, 2, 3, 4];
+const GATES = [...OPERATION_CLASSES, "warm", "sync"] as const;
+const GATES_AT = CLASSES_AT + OPERATION_CLASSES.length * CLASS_CELLS;
 /** Each reactor has a cache line of its own, because it stores there at every append. */
 const LINE_CELLS = 32;
 const REACTORS_AT = LINE_CELLS;
@@ -53,6 +58,12 @@ export class DirectoryOperations {
   constructor({ path, memory }: WatchedDirectory) {
     this.path = path;
     this.#cells = new Int32Array(memory);
+  }
+
+  /** Returns a new gate, which shares its limit with all others of that name and directory. */
+  gate(name: (typeof GATES)[number], limit: number): Gate {
+    const at = GATES_AT + GATES.indexOf(name) * GATE_CELLS;
+    return sharedGate(this.#cells.subarray(at, at + GATE_CELLS), limit);
   }
 
   /** Returns the ticket for `end`. `syncKib`: what the operation may have to write back. */

@@ -5,10 +5,11 @@ import { type DataFile, type Files, type Jobs, METADATA_TOPIC } from "@odradek/b
 import { DirectoryGuard } from "./directory_guard.ts";
 import {
   directoryIndexOf,
+  DirectoryOperations,
   type OperationClass,
   type WatchedDirectory,
 } from "./directory_operations.ts";
-import { type FileWatch, WatchedFile } from "./watched_file.ts";
+import { type FileWatch, type TimeSync, WatchedFile } from "./watched_file.ts";
 
 export interface WatchedReactor {
   readonly index: number;
@@ -16,13 +17,18 @@ export interface WatchedReactor {
   readonly count: number;
   /** Whether produce responses wait for a sync. */
   readonly awaitsSyncs: boolean;
+  readonly timeSync?: TimeSync;
 }
 
 /**
- * Threads of the process's pool that one class of operations on one directory may occupy. With
- * three classes a hung directory leaves a quarter of the pool to the others.
+ * Threads of the process's pool that one class of operations on one directory may occupy. The
+ * launcher makes the pool larger than what the three classes of a hung directory can hold.
  */
 const POOL_THREADS_MAX = 12;
+/** The syncs in flight on a node: half of the smallest pool. */
+export const SYNCS_MAX = 24;
+/** Leaves threads of the pool to writes and syncs while many partitions are read from disk. */
+const WARMS_MAX = { oneReactor: 8, severalReactors: 16 } as const;
 
 /** While a change there is pending, the node applies no new metadata. */
 const METADATA_LOG = `/${METADATA_TOPIC}-0`;
@@ -34,17 +40,23 @@ export class DiskWatch {
 
   /** `reactor`: absent on other threads, where only the metadata log is foreground work. */
   constructor(directories: readonly WatchedDirectory[], reactor?: WatchedReactor) {
-    const inFlightMax =
-      reactor === undefined || directories.length === 1
-        ? undefined
-        : Math.max(1, Math.floor(POOL_THREADS_MAX / reactor.count));
-    this.#guards = directories.map((directory) => new DirectoryGuard(directory, inFlightMax));
+    const classMax =
+      reactor === undefined || directories.length === 1 ? undefined : POOL_THREADS_MAX;
+    const isShared = reactor !== undefined && reactor.count > 1;
+    const warmsMax = isShared ? WARMS_MAX.severalReactors : WARMS_MAX.oneReactor;
+    // The first directory's memory counts the syncs of the whole node.
+    const node = isShared && directories[0] ? new DirectoryOperations(directories[0]) : undefined;
+    this.#guards = directories.map((directory) => {
+      const syncs = node?.gate("sync", SYNCS_MAX);
+      return new DirectoryGuard(directory, { classMax, warmsMax, syncs });
+    });
     this.#changes = reactor === undefined ? "background" : "foreground";
     this.#watches = this.#guards.map((guard) => ({
       guard,
       changes: this.#changes,
       syncs: reactor?.awaitsSyncs === true ? "foreground" : "background",
       reactor: reactor?.index,
+      timeSync: reactor?.timeSync,
     }));
   }
 

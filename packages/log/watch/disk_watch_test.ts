@@ -31,7 +31,7 @@ test("DiskWatch limits the operations of a hung directory, and lets the others p
   const { files, started } = await bench();
   for (let i = 0; i < 100; i++) void files.remove("/a/x");
   await files.remove("/b/x");
-  assert.equal(started, ["/a/x", "/a/x", "/a/x", "/a/x", "/b/x"]);
+  assert.equal(started, [...Array(12).fill("/a/x"), "/b/x"]);
 });
 
 test("DiskWatch fails pending, queued and later work in a hung directory only", async () => {
@@ -56,8 +56,8 @@ test("DiskWatch closes a file only after its queued operations", async () => {
   const directories = [watchedDirectory("/a", 12), watchedDirectory("/b", 12)];
   const disks = new DiskWatch(directories, { index: 0, count: 12, awaitsSyncs: true });
   const watched = disks.files({ known: () => file } as never).known(file.path, 0);
-  await Promise.all([watched.sync(), watched.sync(), watched.close()]);
-  assert.equal(calls, ["sync", "sync", "close"]);
+  await Promise.all([...Array.from({ length: 13 }, () => watched.sync()), watched.close()]);
+  assert.equal(calls, [...Array(13).fill("sync"), "close"]);
 });
 
 test("DiskWatch limits and counts large transfers, and fails them if the disk hangs", async () => {
@@ -92,6 +92,34 @@ test("directoryIndexOf finds the innermost directory, by whole names", () => {
     paths.map((path) => directoryIndexOf(directories, path)),
     [0, 0, 1, 2, -1, -1],
   );
+});
+
+test("DiskWatch lets one reactor use a whole limit, and divides it among busy ones", async () => {
+  for (const [paths, limit] of [
+    [["/a"], 24],
+    [["/a", "/b"], 12],
+  ] as const) {
+    const directories = paths.map((path) => watchedDirectory(path, 7));
+    const inFlight = [0, 1, 2].map((index) => {
+      const ends: (() => void)[] = [];
+      const file = {
+        path: "/a/log",
+        size: 0,
+        sync: () => new Promise<void>((end) => ends.push(end)),
+      };
+      const disks = new DiskWatch(directories, { index, count: 7, awaitsSyncs: true });
+      const watched = disks.files({ known: () => file } as never).known(file.path, 0);
+      for (let i = 0; i < 100; i++) void watched.sync();
+      return ends;
+    });
+    const counts = (): number[] => inFlight.map(({ length }) => length);
+    assert.equal(counts(), [limit, 1, 1]);
+    for (const ends of inFlight) {
+      for (const end of ends.splice(0)) end();
+      await new Promise<void>(systemClock.soon);
+    }
+    assert.equal(counts(), [limit / 3, limit / 3, limit / 3]);
+  }
 });
 
 test.run();

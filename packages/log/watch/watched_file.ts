@@ -4,6 +4,9 @@ import type { DataFile, Lease } from "@odradek/base";
 import type { DirectoryGuard } from "./directory_guard.ts";
 import type { OperationClass } from "./directory_operations.ts";
 
+/** Called when a sync is requested. Returns the function to call when it has succeeded. */
+export type TimeSync = (path: string) => () => void;
+
 /** What the files of one thread in one directory share. */
 export interface FileWatch {
   readonly guard: DirectoryGuard;
@@ -12,6 +15,7 @@ export interface FileWatch {
   readonly syncs: OperationClass;
   /** The index of the reactor; undefined on other threads. */
   readonly reactor: number | undefined;
+  readonly timeSync: TimeSync | undefined;
 }
 
 export class WatchedFile implements DataFile {
@@ -89,11 +93,15 @@ export class WatchedFile implements DataFile {
 
   sync(): Promise<void> {
     const { size } = this;
+    const { guard, syncs, timeSync } = this.#watch;
+    const synced = timeSync?.(this.path);
     const sync = async (): Promise<void> => {
       await this.#file.sync();
       this.#syncedSize = Math.min(size, this.size);
+      synced?.();
     };
-    return this.#run(this.#watch.syncs, sync, Math.max(0, size - this.#syncedSize));
+    const bytes = Math.max(0, size - this.#syncedSize);
+    return this.#tracked((start) => guard.sync(syncs, start, bytes), sync);
   }
 
   /** Not counted: it waits for readers, and its system call is synchronous, as in `write`. */
@@ -120,8 +128,8 @@ export class WatchedFile implements DataFile {
     }
   }
 
-  #run<T>(kind: OperationClass, work: () => Promise<T>, syncBytes = 0): Promise<T> {
-    return this.#tracked((start) => this.#watch.guard.run(kind, start, syncBytes), work);
+  #run<T>(kind: OperationClass, work: () => Promise<T>): Promise<T> {
+    return this.#tracked((start) => this.#watch.guard.run(kind, start), work);
   }
 
   #transfer(name: "stage" | "warm", work: () => Promise<void>): Promise<void> {
