@@ -2,7 +2,7 @@
 // host and then waits. Loading takes as long as the rest of a start, so that it begins first, while
 // the main thread reads the configuration. A module that calls `Hosts.begin` should import little.
 
-import { availableParallelism } from "node:os";
+import { availableParallelism, totalmem } from "node:os";
 import { type ResourceLimits, type Transferable, Worker } from "node:worker_threads";
 import { moduleBeside } from "@odradek/base/jobs";
 import { SHARING_PORTS } from "@odradek/base/transport";
@@ -92,32 +92,45 @@ export class Hosts {
 }
 
 /**
- * The number of processors from which on there are several reactors by default. Where each producer
- * writes to partitions of all reactors, a small request needs up to 1.8 times the processor time of
- * one reactor (BENCHMARKS.md): two reactors would hardly do more than one, three do.
+ * If each producer writes to partitions of all reactors, a small request needs up to 1.8 times the
+ * CPU time of one reactor (docs/measurements.md), so two would hardly do more than one.
  */
-const PROCESSORS_OF_SEVERAL = 4;
+const SEVERAL_REACTORS_MIN = 3;
+/** Each pair of reactors has two rings, and each reactor has its own copy of the metadata. */
+const DEFAULT_REACTORS_MAX = 8;
+/** Leaves most of the memory to requests, compaction and the page cache. */
+const MEMORY_PER_REACTOR_BYTES = 320 * 2 ** 20;
 
+/** What this process may use. Node.js applies the cgroup's limits to cores and memory. */
 export interface Machine {
-  readonly processors: number;
+  readonly cores: number;
+  readonly memory: number;
   readonly platform: string;
+}
+
+/** The memory of the machine, or the limit of the container. */
+export function memoryBytes(): number {
+  const constrained = process.constrainedMemory();
+  return constrained > 0 ? Math.min(constrained, totalmem()) : totalmem();
 }
 
 /**
  * The number of reactors: none without a broker, and one if only one thread can listen on a port.
- * Otherwise `odradek.reactors`, or by default one below four processors, and with more, all
- * processors but one, which is left to the other threads.
+ * Otherwise `odradek.reactors`, or a default that leaves one core to the other threads.
  */
 export function reactorCount(
   { reactors, roles }: Pick<NodeConfig, "reactors" | "roles">,
-  { processors, platform }: Machine = {
-    processors: availableParallelism(),
+  { cores, memory, platform }: Machine = {
+    cores: availableParallelism(),
+    memory: memoryBytes(),
     platform: process.platform,
   },
 ): number {
   if (!roles.broker) return 0;
   if (!SHARING_PORTS.has(platform)) return 1;
-  return reactors ?? (processors < PROCESSORS_OF_SEVERAL ? 1 : processors - 1);
+  const byMemory = Math.floor(memory / MEMORY_PER_REACTOR_BYTES);
+  const fitting = Math.min(cores - 1, byMemory, DEFAULT_REACTORS_MAX);
+  return reactors ?? (fitting < SEVERAL_REACTORS_MIN ? 1 : fitting);
 }
 
 /**

@@ -6,8 +6,10 @@ import { expectedReactors, reactorCount } from "./hosts.ts";
 
 const test = suite("node/hosts");
 
-test("reactorCount is as configured, or by processors, and one where ports are not shared", () => {
-  type Case = [reactors: number | undefined, processors: number, platform: string, count: number];
+const memory = 2 ** 36;
+
+test("reactorCount is as configured, or by cores, and one where ports are not shared", () => {
+  type Case = [reactors: number | undefined, cores: number, platform: string, count: number];
   const table: Case[] = [
     [undefined, 2, "linux", 1],
     [undefined, 3, "linux", 1],
@@ -16,25 +18,36 @@ test("reactorCount is as configured, or by processors, and one where ports are n
     [undefined, 10, "darwin", 1],
     [5, 10, "darwin", 1],
   ];
-  for (const [reactors, processors, platform, count] of table) {
+  for (const [reactors, cores, platform, count] of table) {
     const roles = { broker: true, controller: true };
-    assert.is(reactorCount({ reactors, roles }, { processors, platform }), count, platform);
+    assert.is(reactorCount({ reactors, roles }, { cores, memory, platform }), count, platform);
   }
   const roles = { broker: false, controller: true };
   assert.is(reactorCount({ reactors: 3, roles }), 0);
 });
 
 test("expectedReactors is what the launcher has read, if that can be a number of threads", () => {
-  const machine = { processors: 16, platform: "linux" };
+  const machine = { cores: 16, memory, platform: "linux" };
   const table: [text: string | undefined, count: number][] = [
     ["3", 3],
     ["0", 0],
-    ["", 15],
-    [undefined, 15],
-    ["many", 15],
-    ["100000", 15],
+    ["", 8],
+    [undefined, 8],
+    ["many", 8],
+    ["100000", 8],
   ];
   for (const [text, count] of table) assert.is(expectedReactors(text, machine), count, text);
+});
+
+test("reactorCount fits the default into the memory limit, and caps it", () => {
+  const roles = { broker: true, controller: true };
+  const count = (mib: number, reactors?: number): number =>
+    reactorCount({ reactors, roles }, { cores: 64, memory: mib * 2 ** 20, platform: "linux" });
+  assert.equal(
+    [256, 768, 1024, 2048, 65_536].map((mib) => count(mib)),
+    [1, 1, 3, 6, 8],
+  );
+  assert.is(count(1024, 12), 12);
 });
 
 test.run();

@@ -29,7 +29,7 @@ import {
 } from "@odradek/network";
 import { tuneCollector } from "./collector.ts";
 import { composeNode } from "./compose.ts";
-import { type Hosts, reactorCount } from "./hosts.ts";
+import { type Hosts, memoryBytes, reactorCount } from "./hosts.ts";
 import type { HttpServices } from "./http/http_services.ts";
 import { configuredServices } from "./http/services.ts";
 import { reserveSharedPorts } from "./listeners/shared_ports.ts";
@@ -45,7 +45,7 @@ import { prepare, type Prepared } from "./prepare.ts";
 import { type ReactorRings, reactorRings } from "./reactor_ways.ts";
 import { keepLastWords, keepStop, keepUncaught } from "./report/last_words.ts";
 import { type NodeReports, reportsOf } from "./report/node_reports.ts";
-import { logDescriptorsMax, memoryBytes } from "./resources.ts";
+import { logDescriptorsMax } from "./resources.ts";
 import { startThreads, threadNames, type ThreadsOptions } from "./threads.ts";
 import { type Told, toldOf } from "./told.ts";
 import { exitDespiteBlockedThreads, systemHost } from "./watchdog/system_host.ts";

@@ -1,10 +1,10 @@
 // Computes which share of the machine's resources this process uses, and how much its clients get.
 
 import { readFileSync } from "node:fs";
-import { totalmem } from "node:os";
 import { Fault, systemRandom } from "@odradek/base";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
 import { NodeBounds, type RateTerms, type UsageTerms } from "@odradek/network";
+import { memoryBytes } from "./hosts.ts";
 
 const GIB = 2 ** 30;
 /** Descriptors that are reserved for log files, connections to other nodes and the rest. */
@@ -77,12 +77,6 @@ function keptDescriptors(descriptors: number): number {
 /** The heap limit of a thread that must fail alone, before the kernel kills the whole process. */
 export function threadHeapMb(mostMb: number, shareOfMemory: number): number {
   return Math.min(mostMb, Math.floor((memoryBytes() * shareOfMemory) / 2 ** 20));
-}
-
-/** Memory of the machine, or the limit of the container. */
-export function memoryBytes(): number {
-  const constrained = process.constrainedMemory();
-  return constrained > 0 ? Math.min(constrained, totalmem()) : totalmem();
 }
 
 /** The system's limit of open files for this process; Infinity where it is unknown. */

@@ -33,8 +33,9 @@ export const OWN = table({
       "Only the cluster-wide dynamic value has an effect."),
   "odradek.reactors": int(null, { min: 1, max: 256, importance: "high" },
     "Number of reactors: threads that serve clients, each with its own partitions and " +
-      "connections. Defaults to 1 below four cores, and otherwise to the number of cores minus " +
-      "one. Always 1 on macOS. See docs/production.md for sizing."),
+      "connections. Defaults to the number of cores minus one, but at most 8 and one per " +
+      "320 MiB of memory; to 1 if that is less than 3. " +
+      "Always 1 on macOS. See docs/production.md for sizing."),
   "odradek.reactor.balancing.enable": boolean(true, { scope: "both" },
     "Whether partitions move between reactors to follow the load. If false, each partition is on " +
       "the reactor that its topic id and number determine."),
