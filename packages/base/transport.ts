@@ -20,6 +20,12 @@ export interface Receiver {
   received(bytes: Uint8Array): void;
   /** Everything that `write` had to hold back has been sent. */
   drained(): void;
+  /**
+   * Called once when the peer has closed or reset the connection, after the last `received`, even
+   * while paused. The socket then stays open until its owner closes it, and discards writes that
+   * cannot be delivered. If this method is absent, the socket ends at once.
+   */
+  inputEnded?(): void;
   /** Called once, after the last `received`. `cause`: why it broke; undefined: a regular end. */
   ended(cause: Error | undefined): void;
 }

@@ -8,6 +8,8 @@
 // that the client does not read. Beyond a bound no further request is taken, and reading pauses.
 //
 // Requests that came in one read are answered by one write, if the answers are small.
+//
+// After the client has closed the connection, all its complete requests are still served.
 
 import { type Clock, reason, type Receiver, type Socket } from "@odradek/base";
 import { type AnswerQueue, LARGE_BYTES } from "./answers/answer_queue.ts";
@@ -18,12 +20,13 @@ import { HeldBytes, NoRoom, REQUEST_OVERHEAD_BYTES } from "./bounds/held_bytes.t
 import type { ThreadBounds } from "./bounds/thread_bounds.ts";
 import type { ConnectionFacts } from "./context.ts";
 import type { CountedConnection } from "./counters/client_usage.ts";
-import type { Affinity } from "./moving/affinity.ts";
+import { Departure } from "./moving/departure.ts";
 import type { MovingState } from "./moving/relocation.ts";
 import { type Dispatch, keptOf, type Opened, type RequestOutcome } from "./dispatch.ts";
 import type { SpareBuffers } from "./frames.ts";
 import { Pacing } from "./incoming/pacing.ts";
 import { RequestFrames } from "./incoming/request_frames.ts";
+import { RequestSignal } from "./incoming/request_signal.ts";
 import type { Logger } from "./logging.ts";
 import { openFrame, runAdmitted } from "./security/gate.ts";
 
@@ -44,8 +47,6 @@ export interface ConnectionOptions {
   readonly before?: Pick<MovingState, "received" | "sendsMuch"> | undefined;
 }
 
-/** A connection with more than that of an unfinished request is not moved: it is copied twice. */
-const MOVED_BYTES_MAX = 1024 * 1024;
 const NOTHING = new Uint8Array(0);
 /** Queues a microtask without the async resource that `queueMicrotask` creates. */
 const RESOLVED = Promise.resolve();
@@ -64,8 +65,8 @@ export class Connection implements Receiver {
   readonly #dispatch: Dispatch;
   readonly #bounds: ThreadBounds;
   readonly #clock: Clock;
-  readonly #abort = new AbortController();
-  readonly #signal = this.#abort.signal;
+  readonly #signal: RequestSignal;
+  readonly #departure: Departure;
   readonly #held: HeldBytes;
   readonly #frames: RequestFrames;
   readonly #writer: AnswerWriter;
@@ -78,8 +79,7 @@ export class Connection implements Receiver {
   #workedUntilMs = 0;
   #isCutting = false;
   #isFlushPlanned = false;
-  /** Waits for its last answers to leave, so that the connection can. */
-  #isEmptying = false;
+  #hasInputEnded = false;
   #hasEnded = false;
 
   constructor(socket: Socket, options: ConnectionOptions) {
@@ -106,12 +106,10 @@ export class Connection implements Receiver {
     this.#frames = frames;
     this.#writer = answers;
     this.#answers = answers.queue;
-    this.#pacing = new Pacing({
-      ...{ socket, frames, answers, held, turns, clock },
-      facts,
-      readLeft: () => this.#cut(undefined),
-      goOn: () => this.#goOn(),
-    });
+    this.#signal = new RequestSignal(clock);
+    const parts = { socket, frames, answers, held, turns, clock, facts, goOn: () => this.#goOn() };
+    this.#pacing = new Pacing({ ...parts, readLeft: () => this.#cut(undefined) });
+    this.#departure = new Departure(parts);
     const { before } = options;
     if (before !== undefined) {
       held.sendsMuch = before.sendsMuch;
@@ -130,8 +128,14 @@ export class Connection implements Receiver {
     return this.#writer;
   }
 
-  get isIdle(): boolean {
+  get #isIdle(): boolean {
     return this.#answers.length + this.#waiting.length === 0;
+  }
+
+  /** Monotonic ms; Infinity while the client waits for a response or for the end of a throttle. */
+  get idleSinceMs(): number {
+    const isWaiting = this.#pacing.isThrottled || !(this.#isIdle || this.#hasInputEnded);
+    return isWaiting ? Number.POSITIVE_INFINITY : Math.max(this.lastActiveMs, this.#workedUntilMs);
   }
 
   /** KiB of requests, also incomplete ones, and of responses that the client has not read. */
@@ -173,13 +177,18 @@ export class Connection implements Receiver {
     this.#goOn();
   }
 
+  inputEnded(): void {
+    this.#hasInputEnded = true;
+    this.#planFlush();
+  }
+
   ended(cause: Error | undefined): void {
     this.#stop();
     this.#answers.release();
     this.#hasEnded = true;
     this.#frames.end();
     this.#pacing.end();
-    this.#abort.abort(cause ?? new DOMException("The connection has ended", "AbortError"));
+    this.#signal.abort(cause);
     if (this.facts.reportsEnd === true) this.#dispatch.connectionEnded?.(this.facts);
     this.#options.ended(this);
   }
@@ -188,6 +197,12 @@ export class Connection implements Receiver {
   close(): void {
     this.#frames.close();
     this.#endIfDone();
+  }
+
+  /** Closes the connection without waiting for the requests of a client that has sent EOF. */
+  expire(): void {
+    if (this.#isIdle) this.close();
+    else this.destroy();
   }
 
   destroy(cause?: Error): void {
@@ -273,7 +288,7 @@ export class Connection implements Receiver {
     const slot = new Slot(opened, sizeBytes, {
       connection: this.facts,
       receivedAtMs: this.lastActiveMs,
-      signal: this.#signal,
+      signal: this.#signal.current,
     });
     this.#answers.push(slot);
     this.#running++;
@@ -361,36 +376,17 @@ export class Connection implements Receiver {
     this.#waiting.length = 0;
   }
 
-  /** Ends the connection, or its time on this thread, when what was read is answered. */
+  /** Closes the connection, or moves it to another thread, once its requests are complete. */
   #endIfDone(): void {
-    if (!this.isIdle || this.#isCutting) return;
-    if (this.#frames.isClosed) return this.#socket.close();
-    const { affinity } = this.facts;
-    if (affinity?.destination !== undefined) this.#leave(affinity, affinity.destination);
-  }
-
-  #leave(affinity: Affinity, thread: number): void {
-    // Its timer is of this thread.
-    if (this.#pacing.isThrottled || this.#isEmptying) return;
-    if (this.#socket.pendingBytes > 0) return this.#leaveLater();
-    if (this.facts.login?.isOver === false) return affinity.stay(this.#clock.monotonic());
-    const isLight = this.#frames.heldBytes <= MOVED_BYTES_MAX;
-    const handle = isLight ? this.#socket.handOver?.() : undefined;
-    if (handle === undefined) return affinity.stay(this.#clock.monotonic());
-    const received = this.#frames.takeOut();
+    if (this.#hasInputEnded) this.#signal.limitWait(this.#answers.newest);
+    if (!this.#isIdle || this.#isCutting) return;
+    const isServed = this.#hasInputEnded && this.#frames.leftBytes === 0;
+    if (isServed || this.#frames.isClosed) return this.#socket.close();
+    // The timer of a throttle belongs to this thread.
+    const state = this.#pacing.isThrottled ? undefined : this.#departure.detach();
+    if (state === undefined) return;
     this.#hasEnded = true;
     this.#pacing.end();
-    const { sendsMuch } = this.#held;
-    this.#options.left(this, { thread, handle, received, sendsMuch });
-  }
-
-  /** A lease ends when all that was written before has left. */
-  #leaveLater(): void {
-    this.#isEmptying = true;
-    const release = (): void => {
-      this.#isEmptying = false;
-      this.#goOn();
-    };
-    this.#socket.write([NOTHING], [{ bytes: NOTHING, release }]);
+    this.#options.left(this, state);
   }
 }

@@ -58,7 +58,7 @@ export interface RequestContext {
   readonly version: number;
   /** Monotonic ms when the request had arrived. */
   readonly receivedAtMs: number;
-  /** Aborts when the connection ends, since no response can be sent then. */
+  /** Aborts when the connection ends, or soon after the client has closed its side of it. */
   readonly signal: AbortSignal;
   /** Keeps a lease on bytes of the response until that is sent or the connection ends. */
   hold(lease: Lease): void;

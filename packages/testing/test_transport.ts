@@ -126,6 +126,7 @@ export class TestTransport implements Transport {
       receive({
         received: guard((bytes: Uint8Array) => receiver.received(bytes)),
         drained: guard(() => receiver.drained()),
+        ...(receiver.inputEnded && { inputEnded: guard(() => receiver.inputEnded?.()) }),
         ended: guard((cause: Error | undefined) => {
           this.#sockets.delete(socket);
           receiver.ended(cause);

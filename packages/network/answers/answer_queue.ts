@@ -43,6 +43,10 @@ export class AnswerQueue {
     return this.#slots[0];
   }
 
+  get newest(): Slot | undefined {
+    return this.#slots.at(-1);
+  }
+
   get isReady(): boolean {
     return this.#slots[0]?.outcome !== undefined;
   }

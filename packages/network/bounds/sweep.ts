@@ -32,10 +32,10 @@ export function sweepSilent(swept: Swept, { idleMsMax, stalledMsMax }: SweepLimi
       const why = `its client has not read any response data for ${stalledMsMax} ms`;
       tell(swept, connection, { bound: "odradek.connection.stalled.max.ms", why });
       connection.destroy();
-    } else if (connection.isIdle && nowMs - connection.lastActiveMs > idleMsMax) {
+    } else if (nowMs - connection.idleSinceMs > idleMsMax) {
       const why = `it was idle for ${idleMsMax} ms`;
       tell(swept, connection, { bound: "connections.max.idle.ms", why });
-      connection.close();
+      connection.expire();
     }
   }
 }

@@ -7,6 +7,7 @@
 import { writeSync } from "node:fs";
 import net from "node:net";
 import type { Lease } from "@odradek/base";
+import { isBrokenPipe } from "./broken_pipe.ts";
 
 export const SLICE_BYTES = 512 * 1024;
 /** A response with one partition of the default fetch size is written at once. */
@@ -94,11 +95,12 @@ export class SlicedStream extends net.Socket {
 
   override _write(chunk: Part, encoding: BufferEncoding, done: Done): void {
     const isPlain = chunk.length <= UNSLICED_BYTES_MAX && chunk.lease === undefined;
-    if (isPlain) super._write(chunk, encoding, done);
+    if (isPlain) super._write(chunk, encoding, this.#ignoringBrokenPipe(done));
     else this._writev([{ chunk, encoding }], done);
   }
 
-  override _writev(chunks: Chunk[], done: Done): void {
+  override _writev(chunks: Chunk[], written: Done): void {
+    const done = this.#ignoringBrokenPipe(written);
     let length = 0;
     let hasLease = false;
     for (const { chunk } of chunks) {
@@ -110,6 +112,13 @@ export class SlicedStream extends net.Socket {
     this.#waitingBytes = length;
     const rest = chunks.map(({ chunk }) => chunk).reverse();
     this.#send({ rest, done, budget: isSliced ? SLICE_BYTES : length });
+  }
+
+  #ignoringBrokenPipe(done: Done): Done {
+    return (error) => {
+      this.#waitingBytes = 0;
+      done(isBrokenPipe(error) ? undefined : error);
+    };
   }
 
   #send(transfer: Transfer): void {

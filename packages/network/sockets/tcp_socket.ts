@@ -87,6 +87,7 @@ export function adopt(
     onread: made.onread,
     // Node starts reading by itself only what `net.connect` made.
     manualStart: true,
+    allowHalfOpen: true,
   };
   const socket = new SlicedStream(options as net.SocketConstructorOpts);
   return made.attach(socket, { host: socket.remoteAddress ?? "", port: socket.remotePort ?? 0 });
@@ -103,6 +104,10 @@ export class TcpSocket implements Socket {
   /** What came before anybody wanted to have it. */
   #early: Uint8Array | undefined;
   #isPaused = false;
+  #hasInputEnded = false;
+  /** Whether the owner has called `close` or `destroy`. */
+  #isClosing = false;
+  /** Whether the stream has closed. The receiver may still be serving its input. */
   #hasEnded = false;
   readonly #leases = new Set<Lease>();
   readonly #buffer: Uint8Array | undefined;
@@ -135,7 +140,7 @@ export class TcpSocket implements Socket {
       // After its handshake a stream of TLS reports damage, and would stay open.
       socket.destroy();
     });
-    socket.on("end", () => socket.end());
+    socket.on("end", () => this.#endInput());
     socket.on("drain", () => this.#receiver?.drained());
     socket.on("close", () => this.#close());
     socket.pause();
@@ -210,8 +215,9 @@ export class TcpSocket implements Socket {
     const early = this.#early;
     this.#early = undefined;
     if (early !== undefined) receiver.received(new Uint8Array(early));
-    if (this.#hasEnded) return receiver.ended(this.#cause);
-    if (!this.#isPaused) this.#socket?.resume();
+    if (this.#hasInputEnded) this.#reportInputEnd();
+    else if (!this.#isPaused) this.#socket?.resume();
+    this.#reportEnd();
   }
 
   write(parts: readonly Uint8Array[], leases: readonly Lease[] = []): boolean {
@@ -270,22 +276,23 @@ export class TcpSocket implements Socket {
 
   resume(): void {
     this.#isPaused = false;
-    this.#socket?.resume();
+    if (!this.#hasInputEnded) this.#socket?.resume();
   }
 
   close(): void {
-    this.#socket?.destroySoon();
+    if (!this.#hasEnded) this.#socket?.destroySoon();
+    this.#markClosing();
   }
 
   destroy(cause?: Error): void {
     this.#cause ??= cause;
     this.#socket?.destroy();
+    this.#markClosing();
   }
 
   handOver(): number | undefined {
     const socket = this.#socket;
-    // Who has sent all is told so, by this thread: the connection has begun to end.
-    if (socket === undefined || this.#hasEnded || !socket.writable) return undefined;
+    if (socket === undefined || this.#hasInputEnded || !socket.writable) return undefined;
     // Its keys are known to this thread only.
     if (this.#cover !== undefined) return undefined;
     const copy = this.#fd < 0 ? undefined : this.#calls?.duplicate?.(this.#fd);
@@ -302,10 +309,38 @@ export class TcpSocket implements Socket {
     }
   }
 
+  #endInput(): void {
+    if (this.#hasInputEnded) return;
+    this.#hasInputEnded = true;
+    // Requests that arrived with the end of a TLS handshake wait for `receive`.
+    if (this.#early === undefined) this.#reportInputEnd();
+  }
+
+  #reportInputEnd(): void {
+    if (this.#isClosing) return;
+    if (this.#receiver?.inputEnded !== undefined) this.#receiver.inputEnded();
+    else if (!this.#hasEnded) this.#socket?.end();
+  }
+
   #close(): void {
     this.#hasEnded = true;
     this.#release([...this.#leases]);
-    this.#receiver?.ended(this.#cause);
+    this.#endInput();
+    this.#reportEnd();
+    // Writes are discarded from now on, so a receiver that remains has no backlog.
+    this.#receiver?.drained();
+  }
+
+  #markClosing(): void {
+    this.#isClosing = true;
+    if (this.#hasEnded) queueMicrotask(() => this.#reportEnd());
+  }
+
+  #reportEnd(): void {
+    const receiver = this.#receiver;
+    if (!this.#hasEnded || (receiver?.inputEnded !== undefined && !this.#isClosing)) return;
+    this.#receiver = undefined;
+    receiver?.ended(this.#cause);
   }
 }
 

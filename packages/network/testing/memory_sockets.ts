@@ -88,6 +88,7 @@ export class MemorySocket implements Socket {
   isPaused = false;
   #isEnded = false;
   #isHandedOver = false;
+  #hasInputEnded = false;
   readonly #arrived: (() => void)[] = [];
 
   constructor(
@@ -184,7 +185,7 @@ export class MemorySocket implements Socket {
   }
 
   handOver(): number | undefined {
-    if (this.#isEnded) return undefined;
+    if (this.#isEnded || this.#hasInputEnded) return undefined;
     this.#receiver = undefined;
     this.#isHandedOver = true;
     this.isPaused = false;
@@ -195,7 +196,7 @@ export class MemorySocket implements Socket {
 
   /** Something has come from the other side. */
   arrive(hand: (receiver: Receiver) => void): void {
-    if (this.#isEnded) return;
+    if (this.#isEnded || this.#hasInputEnded) return;
     this.#arrived.push(() => {
       if (this.#receiver !== undefined && !this.#isEnded) hand(this.#receiver);
     });
@@ -221,10 +222,21 @@ export class MemorySocket implements Socket {
     const isWaiting = this.isPaused && this.#receiver !== undefined && !this.#isEnded;
     if (this.#endedEarly !== undefined && isWaiting && (isReset || this.#arrived.length === 0)) {
       this.#endedEarly();
-      return this.#endHere(undefined);
+      return this.#endInput();
     }
-    this.#arrived.push(() => this.#endHere(undefined));
+    this.#arrived.push(() => this.#endInput());
     this.#hand();
+  }
+
+  #endInput(): void {
+    if (this.#isEnded || this.#hasInputEnded) return;
+    const receiver = this.#receiver;
+    if (receiver?.inputEnded === undefined || this.#isClosing) return this.#endHere(undefined);
+    this.#hasInputEnded = true;
+    this.#arrived.length = 0;
+    receiver.inputEnded();
+    // The other side discards what it has not read.
+    this.unblock();
   }
 
   #endHere(cause: Error | undefined): void {

@@ -130,6 +130,9 @@ class ThreadSocket implements Socket {
     this.#socket.receive({
       received: (bytes) => receiver.received(bytes),
       drained: () => this.#thread.run(() => receiver.drained()),
+      ...(receiver.inputEnded && {
+        inputEnded: () => this.#thread.run(() => receiver.inputEnded?.()),
+      }),
       ended: (cause) => {
         this.#forget();
         this.#thread.run(() => receiver.ended(cause));

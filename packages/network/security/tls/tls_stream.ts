@@ -4,6 +4,7 @@
 
 import net from "node:net";
 import { type SecureContext, TLSSocket, type TLSSocketOptions } from "node:tls";
+import { isBrokenPipe } from "../../sockets/broken_pipe.ts";
 import { alertRecord, serverSecret } from "./alert.ts";
 import { readableSlice, slicesOf } from "./slices.ts";
 
@@ -61,11 +62,13 @@ export class TlsStream extends TLSSocket {
   readonly #isServer: boolean;
   #secret: Uint8Array | undefined;
   #waitingBytes = 0;
+  #isPipeBroken = false;
 
   /** `below`: the handle of the connection, which belongs to the stream from now on. */
   constructor(below: unknown, options: TlsStreamOptions) {
     super(undefined as never, { ...options, below } as unknown as TLSSocketOptions);
     this.#isServer = options.isServer;
+    this.allowHalfOpen = options.isServer;
     const own = this as unknown as Undeclared;
     own.connecting = false;
     own._releaseControl();
@@ -129,6 +132,11 @@ export class TlsStream extends TLSSocket {
     let next = 0;
     for (const slice of slices) this.#waitingBytes += lengthOf(slice);
     const writeNext = (error?: Error | null): void => {
+      this.#isPipeBroken ||= this.#isServer && isBrokenPipe(error);
+      if (this.#isPipeBroken) {
+        this.#waitingBytes = 0;
+        return done();
+      }
       let slice: readonly Uint8Array[] | undefined = slices[next++];
       if (error || slice === undefined) return done(error);
       this.#waitingBytes -= lengthOf(slice);
