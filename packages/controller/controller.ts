@@ -197,7 +197,7 @@ export class Controller implements Committed {
       for (const batch of readBatches(bytes)) {
         const [version] = this.#versions;
         if (version?.endOffset === batch.nextOffset) {
-          this.#committed = version.state;
+          this.#committed = withKraftVersion(version.state, this.#committed);
           this.#versions.shift();
           const nowMs = this.#options.clock.monotonic();
           this.commitTimes.add(nowMs - version.appendedAtMs, nowMs);
@@ -207,6 +207,7 @@ export class Controller implements Committed {
       return this.#options.fatal(withRemedy(error));
     }
     if (this.#versions.length === 0) this.#next = this.#committed;
+    this.#next = withKraftVersion(this.#next, this.#committed);
     for (const follower of this.#options.followers) follower.follow(bytes, endOffset);
   }
 
@@ -260,6 +261,13 @@ export class Controller implements Committed {
       throw error;
     }
   }
+}
+
+/** A control record sets kraft.version, so a state proposed before its commit has the old one. */
+function withKraftVersion(state: MetadataState, committed: MetadataState): MetadataState {
+  const { kraftVersion } = committed.image;
+  if (state.image.kraftVersion === kraftVersion) return state;
+  return { ...state, image: { ...state.image, kraftVersion } };
 }
 
 function withRemedy(error: unknown): unknown {

@@ -253,6 +253,7 @@ export class MetadataReplica {
         led: () => controller.isActive ? ledQuorum(quorum.state, { self, clock }) : undefined,
         leadership: () => ({ leaderId: quorum.leaderId, leaderEpoch: quorum.epoch }),
         voterChanges: this.#parts.voterChanges,
+        upgrade: (validateOnly) => this.#parts.voterChanges.upgrade(self, validateOnly),
         voterIds: () => [...quorum.state.voters].map(({ id }) => id),
         ...memberOf({ clusterId, nodeId: own, directoryId, quorum, replicas, files, directory }),
       },

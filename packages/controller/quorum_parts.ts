@@ -196,6 +196,7 @@ function makeVoterChanges(
     listenerName: node.controllerListenerNames[0] ?? "CONTROLLER",
     clock,
     timeoutMs: node.config.value("controller.quorum.request.timeout.ms"),
+    fetchTimeoutMs: node.config.value("controller.quorum.fetch.timeout.ms"),
   });
 }
 

@@ -51,6 +51,8 @@ export interface AppendLeaderChange {
 export interface AppendVoters {
   readonly type: "append";
   readonly kind: "voters";
+  /** A KRAFT_VERSION record precedes it in the same batch. */
+  readonly isUpgrade?: true;
   readonly baseOffset: Offset;
   readonly epoch: Epoch;
   readonly voters: VoterSet;

@@ -79,7 +79,9 @@ export interface VoterChangeEvent {
   readonly token: number;
   readonly change:
     | { readonly kind: "add" | "update"; readonly voter: Voter }
-    | { readonly kind: "remove"; readonly voter: ReplicaKey };
+    | { readonly kind: "remove"; readonly voter: ReplicaKey }
+    /** Raises kraft.version to 1: the static voters, now with their directory ids. */
+    | { readonly kind: "upgrade"; readonly voters: VoterSet };
 }
 
 /** The node is shutting down, and resigns if it is the leader (KIP-595, EndQuorumEpoch). */

@@ -65,7 +65,8 @@ export function decideUpdateFeatures(
       throw new Refusal("INVALID_UPDATE_VERSION", `${all}: ${problem}`);
     }
     const { feature: name, level: featureLevel } = update;
-    if (featureLevel === levelOf(next, name)) return [];
+    // The quorum stores kraft.version in a control record.
+    if (name === KRAFT_VERSION || featureLevel === levelOf(next, name)) return [];
     return [{ type: "FeatureLevelRecord", name, featureLevel }];
   });
   if (updates.some(({ feature, level }) => feature === ELIGIBLE_LEADERS && level > 0)) {
@@ -131,10 +132,9 @@ function problemOfSupport(
 ): string | undefined {
   const local = problemOfRange(SUPPORTED_FEATURES.get(feature), level);
   if (local !== undefined) return `Local controller ${nodeId} ${local}`;
-  // In the log of the quorum itself, not in what it agrees on.
-  if (feature === KRAFT_VERSION) {
+  if (feature === KRAFT_VERSION && level <= image.kraftVersion) {
     if (level === image.kraftVersion) return undefined;
-    return "This feature changes only together with the quorum's voters.";
+    return "Can't downgrade the version of this feature.";
   }
   if (level === 0) return undefined;
   for (const { id, features } of image.brokers.values()) {

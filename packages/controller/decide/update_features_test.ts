@@ -60,7 +60,7 @@ const REFUSED: [FeatureUpdate, string][] = [
   [{ feature: "metadata.version", level: 26, way: "unsafe downgrade" }, "to a newer version"],
   [{ feature: "no.such", level: 1, way: "upgrade" },
     "Invalid update version 1 for feature no.such. Local controller 1 does not support this"],
-  [{ feature: "kraft.version", level: 1, way: "upgrade" }, "with the quorum's voters"],
+  [{ feature: "kraft.version", level: 1, way: "upgrade" }, "Broker 5 does not support this"],
   [{ feature: "group.version", level: -1, way: "upgrade" }, "cannot be less than 0"],
   [{ feature: "group.version", level: 0, way: "unknown" }, "does not support the given upgrade"],
 ];

@@ -27,6 +27,8 @@ import {
   VoterSet,
 } from "@odradek/raft";
 
+const DYNAMIC_VERSION = { type: "KRAFT_VERSION", version: 0, kRaftVersion: 1 } as const;
+
 /** `timestamp`: wall clock ms. */
 export function leaderChangeBatch(effect: AppendLeaderChange, timestamp: number): Uint8Array {
   const { baseOffset, epoch: leaderEpoch, leaderId, voters, grantingVoters, firstVoters } = effect;
@@ -40,16 +42,17 @@ export function leaderChangeBatch(effect: AppendLeaderChange, timestamp: number)
     grantingVoters: ids(grantingVoters),
   }];
   if (firstVoters !== undefined) {
-    records.push({ type: "KRAFT_VERSION", version: 0, kRaftVersion: 1 }, votersRecord(firstVoters));
+    records.push(DYNAMIC_VERSION, votersRecord(firstVoters));
   }
   const encoded = records.map(encodeControlRecord);
   return buildBatch(encoded, { baseOffset, leaderEpoch, timestamp, isControl: true });
 }
 
 export function votersBatch(effect: AppendVoters, timestamp: number): Uint8Array {
-  const { baseOffset, epoch: leaderEpoch, voters } = effect;
-  const record = encodeControlRecord(votersRecord(voters));
-  return buildBatch([record], { baseOffset, leaderEpoch, timestamp, isControl: true });
+  const { baseOffset, epoch: leaderEpoch, voters, isUpgrade } = effect;
+  const records = [...(isUpgrade ? [DYNAMIC_VERSION] : []), votersRecord(voters)];
+  const encoded = records.map(encodeControlRecord);
+  return buildBatch(encoded, { baseOffset, leaderEpoch, timestamp, isControl: true });
 }
 
 type VotersRecord = ControlRecordDraft & { readonly type: "KRAFT_VOTERS" };

@@ -12,6 +12,7 @@ import {
   type State,
   type Voter,
   type VoterChangeEvent,
+  VoterSet,
 } from "@odradek/raft";
 import { isSameVoter } from "./own_vote.ts";
 import { NoAnswer } from "./replicas.ts";
@@ -33,6 +34,7 @@ export interface VoterChangesOptions {
   readonly listenerName: string;
   readonly clock: Clock;
   readonly timeoutMs: number;
+  readonly fetchTimeoutMs: number;
 }
 
 export interface JoiningVoter extends ReplicaKey {
@@ -101,6 +103,53 @@ export class VoterChanges {
     // After a VotersRecord at kraft.version 0, Kafka can never write a snapshot again.
     if (this.#kraftVersion < DYNAMIC || isSameVoter(known, voter)) return;
     await this.#alone(async () => void (await this.#change({ kind: "update", voter })));
+  }
+
+  /**
+   * Makes a static quorum dynamic (kraft.version 1). `self` is the leader. All voters must be
+   * running, because only their fetches reveal their directory ids.
+   */
+  async upgrade(self: ReplicaKey, validateOnly: boolean): Promise<void> {
+    const { quorum } = this.#options;
+    await this.#alone(async () => {
+      const { voters: configured, voterHistory } = quorum.state;
+      // An earlier request may have timed out before the commit.
+      let endOffset = (voterHistory.latestOffset ?? -1) + 1;
+      if (!isDynamic(configured)) {
+        const identify = (voter: Voter): Voter | Promise<Voter> =>
+          voter.id === self.id ? { ...voter, ...self } : this.#identified(voter);
+        const voters = new VoterSet(await Promise.all([...configured].map(identify)));
+        if (validateOnly) return;
+        endOffset = await this.#change({ kind: "upgrade", voters });
+      }
+      await this.#whenCommitted(endOffset);
+    }).catch((error: unknown) => {
+      const isDeposed = error instanceof Refusal && quorum.state.role.name !== "leader";
+      throw isDeposed ? new Refusal("NOT_CONTROLLER") : error;
+    });
+  }
+
+  /** Adds the directory id and the supported versions to a static voter. */
+  async #identified(voter: Voter): Promise<Voter> {
+    const { quorum, versionsOf, clock, fetchTimeoutMs } = this.#options;
+    const reject = (why: string): never => {
+      const what = `Cannot upgrade ${KRAFT_VERSION} to ${DYNAMIC}: voter ${voter.id}`;
+      throw new Refusal("INVALID_UPDATE_VERSION", `${what} ${why}`);
+    };
+    const kraftVersions = await versionsOf(this.#addressOf(voter)).catch((error: unknown) => {
+      if (!(error instanceof NoAnswer)) throw error;
+      return reject("is unreachable; start it first");
+    });
+    if (kraftVersions.max < DYNAMIC) return reject("does not support it; upgrade that node first");
+    const { role } = quorum.state;
+    // After a disk replacement, the former directory has a recent fetch too.
+    const [fetching, ...others] = [...(role.name === "leader" ? role.progress.values() : [])]
+      .filter(({ replica }) => replica.id === voter.id && replica.directoryId !== ZERO_UUID)
+      .filter(({ fetchedAtMs }) => clock.monotonic() - fetchedAtMs <= fetchTimeoutMs);
+    if (fetching === undefined || others.length > 0) {
+      return reject("is not following the leader with one directory id yet; retry later");
+    }
+    return { ...voter, directoryId: fetching.replica.directoryId, kraftVersions };
   }
 
   get #kraftVersion(): number {

@@ -25,12 +25,14 @@ async function appendedBy(update: Voter, voters: readonly Voter[]): Promise<unkn
   const changes = new VoterChanges({
     quorum: {
       state,
-      changeVoters: (change) => Promise.resolve(appended.push(change.voter)),
+      changeVoters: (change) =>
+        Promise.resolve(appended.push(...("voter" in change ? [change.voter] : change.voters))),
       whenCommitted: () => new Promise(() => undefined),
     },
     versionsOf: () => Promise.reject(new Error("An update needs no ApiVersions")),
     listenerName: "CONTROLLER",
     clock,
+    fetchTimeoutMs: 2000,
     timeoutMs: 2000,
   });
   await clock.runFor(changes.update(update, EPOCH));

@@ -6,6 +6,8 @@ import type { VoterChanges } from "../quorum/voter_changes.ts";
 
 export interface ChangeableQuorum {
   readonly clusterId: string;
+  /** Raises kraft.version to 1, as `VoterChanges.upgrade`. */
+  readonly upgrade: (validateOnly: boolean) => Promise<void>;
   readonly voterChanges: VoterChanges;
   readonly voterIds: () => readonly NodeId[];
 }

@@ -1,5 +1,6 @@
 // UpdateFeatures: from brokers that hand it on, or from tools that ask the controller itself.
 
+import { KRAFT_VERSION } from "@odradek/metadata";
 import { CLUSTER, type Endpoint, endpoint, type Hooks } from "@odradek/network";
 import { errors } from "@odradek/protocol/errors";
 import { UpdateFeatures } from "@odradek/protocol/messages/update_features";
@@ -23,9 +24,17 @@ export function updateFeaturesEndpoint(
         throw new Refusal("CLUSTER_AUTHORIZATION_FAILED");
       }
       const updates = featureUpdates(request);
-      const { validateOnly } = request;
-      const command = { updates, validateOnly, nodeId, voters: quorum.voterIds() };
-      await controller.decide((next, given) => decideUpdateFeatures(next, command, given));
+      const decide = (validateOnly: boolean): Promise<undefined> => {
+        const command = { updates, validateOnly, nodeId, voters: quorum.voterIds() };
+        return controller.decide((next, given) => decideUpdateFeatures(next, command, given));
+      };
+      const { kraftVersion } = controller.image;
+      if (updates.some(({ feature, level }) => feature === KRAFT_VERSION && level > kraftVersion)) {
+        // The conversion is irreversible, so all other updates are validated first.
+        await decide(true);
+        await quorum.upgrade(request.validateOnly);
+      }
+      await decide(request.validateOnly);
       const outcome = { errorCode: errors.NONE.code, errorMessage: null };
       if (context.version > RESULTS_UNTIL) return { ...outcome, results: [] };
       return { ...outcome, results: updates.map(({ feature }) => ({ feature, ...outcome })) };

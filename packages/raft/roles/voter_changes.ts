@@ -7,7 +7,7 @@ import type { VoterChangeError } from "../effects.ts";
 import type { VoterChangeEvent } from "../events.ts";
 import type { Turn } from "../turn.ts";
 import type { State } from "../state.ts";
-import type { VoterSet } from "../voters.ts";
+import { isDynamic, type ReplicaKey, type VoterSet } from "../voters.ts";
 import { commit, progressOf } from "./leader.ts";
 import type { Leader, Transition } from "./role.ts";
 
@@ -18,7 +18,7 @@ export function voterChanged(turn: Turn, event: VoterChangeEvent): Transition | 
   const voters = changed(turn, event);
   if (voters === undefined) return refuse(turn, event, reasonOf(event));
   const { change } = event;
-  if (change.kind === "add" && !isCaughtUp(turn, role, event)) {
+  if (change.kind === "add" && !isCaughtUp(turn, role, change.voter)) {
     return refuse(turn, event, "REQUEST_TIMED_OUT");
   }
   return append(turn, event, voters);
@@ -39,6 +39,10 @@ function changed({ state: { voters } }: Turn, { change }: VoterChangeEvent): Vot
       return voters.update(change.voter);
     case "remove":
       return voters.remove(change.voter);
+    case "upgrade": {
+      const hasSameIds = `${voters}` === `${change.voters}`;
+      return hasSameIds && !isDynamic(voters) ? change.voters : undefined;
+    }
   }
 }
 
@@ -47,19 +51,21 @@ function reasonOf({ change: { kind } }: VoterChangeEvent): VoterChangeError {
 }
 
 /** A voter that is far behind would hold the high watermark back, as one that is away. */
-function isCaughtUp({ now, config }: Turn, role: Leader, { change }: VoterChangeEvent): boolean {
-  const caughtUpAtMs = progressOf(change.voter, role.progress)?.caughtUpAtMs;
+function isCaughtUp({ now, config }: Turn, role: Leader, voter: ReplicaKey): boolean {
+  const caughtUpAtMs = progressOf(voter, role.progress)?.caughtUpAtMs;
   return caughtUpAtMs !== undefined && now - caughtUpAtMs <= config.fetchTimeoutMs;
 }
 
-function append(turn: Turn, { token }: VoterChangeEvent, voters: VoterSet): Transition | undefined {
+function append(turn: Turn, event: VoterChangeEvent, voters: VoterSet): Transition | undefined {
   const { epoch, log, voterHistory } = turn.state;
   const baseOffset = log.endOffset;
-  const endOffset = offset(baseOffset + 1);
+  const isUpgrade = event.change.kind === "upgrade";
+  const endOffset = offset(baseOffset + (isUpgrade ? 2 : 1));
   turn.change({ log: log.append({ epoch, endOffset }) });
-  turn.changeVoters(voterHistory.append({ offset: baseOffset, voters }));
-  turn.emit({ type: "append", kind: "voters", baseOffset, epoch, voters });
-  turn.emit({ type: "votersChanged", token, outcome: { endOffset } });
+  turn.changeVoters(voterHistory.append({ offset: offset(endOffset - 1), voters }));
+  const batch = { baseOffset, epoch, voters, ...(isUpgrade && { isUpgrade }) };
+  turn.emit({ type: "append", kind: "voters", ...batch });
+  turn.emit({ type: "votersChanged", token: event.token, outcome: { endOffset } });
   const { role } = turn.state;
   if (role.name !== "leader") return undefined;
   const asks = new Map(turn.others.map(({ id }) => {

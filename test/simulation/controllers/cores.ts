@@ -75,7 +75,8 @@ function countEffect(
   }
 }
 
-const VOTERS = { add: "voters added", update: "voters updated", remove: "voters removed" } as const;
+const VOTERS = { add: "voters added", update: "voters updated",
+  upgrade: "voters updated", remove: "voters removed" } as const;
 
 const NAMES = {
   beginQuorumEpoch: "begin epoch",

@@ -21,7 +21,9 @@ export function releaseChanges(
     const isInDirection = direction === "up" ? level > current : level < current;
     if (!isInDirection && feature !== METADATA_VERSION) continue;
     if (feature === KRAFT_VERSION) {
-      skipped.push(`Skipping ${feature}=${level}: it is set when the controllers are formatted`);
+      const remedy = `to make the quorum dynamic, upgrade with --feature ${feature}=${level}`;
+      const why = direction === "up" ? remedy : "it cannot be downgraded";
+      skipped.push(`Skipping ${feature}=${level}: ${why}`);
     } else {
       changes.push({ feature, level });
     }

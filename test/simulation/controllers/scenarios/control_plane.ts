@@ -1,5 +1,6 @@
 // A simulated cluster without random faults, for tests that inject one fault at a chosen moment.
 
+import { Cluster } from "@odradek/client";
 import { topicRecords } from "@odradek/metadata/testing/image_of";
 import type { FirstMetadata } from "@odradek/node/formatting/format";
 import * as assert from "uvu/assert";
@@ -119,6 +120,22 @@ export class ControlPlane {
       assert.ok(await this.world.runFor(this.createTopic(name), 5000), this.explain(name));
     }
     await this.pass(1000);
+  }
+
+  /** A new client of the brokers. */
+  connect(): Cluster {
+    const { clock, network } = this.world;
+    const bootstrap = this.#options.brokers.map((id) => ({ host: hostOf(id), port: 9092 }));
+    const transport = network.transport("client");
+    return new Cluster({ bootstrap, transport, clock, random: this.world.chance(), clientId: "c" });
+  }
+
+  /** Lets time pass until a promise settles. */
+  async settle<T>(what: string, promise: Promise<T>): Promise<T> {
+    let isSettled = false;
+    void Promise.allSettled([promise]).then(() => (isSettled = true));
+    await this.until(what, () => isSettled, 90_000);
+    return await promise;
   }
 
   topicsOf(id: number): string[] {
