@@ -4,8 +4,31 @@
 
 import { type Address, type Clock, Fault, type NodeId, type Socket } from "@odradek/base";
 import type { BrokerImage, ClusterImage } from "@odradek/metadata";
-import { cannotReach, dial, type NodeRoute, Peer } from "@odradek/network";
+import {
+  type NodeConfig,
+  type ResolvedConfig,
+  routeToBrokers,
+} from "@odradek/metadata/configs/mod";
+import {
+  cannotReach,
+  dial,
+  type NodeRoute,
+  nodeRoute,
+  Peer,
+  type RoutePorts,
+} from "@odradek/network";
 import type { AnyApi, RequestDraft, Response } from "@odradek/protocol/schema/mod";
+
+/** How a broker connects to the other brokers of its cluster, also for replication. */
+export function brokerRoute(
+  { node, clusterId }: { readonly node: NodeConfig; readonly clusterId: string },
+  ports: RoutePorts<ResolvedConfig>,
+): NodeRoute {
+  return {
+    ...nodeRoute(routeToBrokers(node), ports),
+    expectedNode: (nodeId) => ({ role: "broker", clusterId, nodeId }),
+  };
+}
 
 export interface LinkRequest<A extends AnyApi> {
   /** The highest version to use; an older broker gets the highest that it supports. */
@@ -106,7 +129,7 @@ export class ConnectedBrokers implements BrokerLinks {
   }
 
   async #connect(to: NodeId, signal: AbortSignal): Promise<Peer> {
-    const { clock, nodeId, transport, sasl, reportUnsupported, connectSelf } = this.#options;
+    const { clock, nodeId, expectedNode, connectSelf } = this.#options;
     const clientId = `broker-${nodeId}`;
     this.#closing.signal.throwIfAborted();
     if (to === nodeId) return new Peer(connectSelf(), { clock, clientId });
@@ -115,7 +138,8 @@ export class ConnectedBrokers implements BrokerLinks {
       throw new Fault("network", `Broker ${to} has no registered inter-broker endpoint`);
     }
     try {
-      return await dial(address, { transport, sasl, reportUnsupported, clock, clientId, signal });
+      const expected = expectedNode?.(to);
+      return await dial(address, { ...this.#options, expected, clientId, signal });
     } catch (error) {
       throw cannotReach(address, error);
     }

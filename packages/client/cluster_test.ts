@@ -75,7 +75,7 @@ test("Cluster.topic does not lose a reason to ask that comes while it is asking"
   const fake = new FakeCluster();
   fake.addTopic("t", 1);
   const cluster = fake.cluster();
-  await fake.clock.runFor(cluster.link("any"));
+  await fake.clock.runFor(cluster.open());
   const topic = cluster.topic("t");
   await fake.clock.runUntil(fake.clock.monotonic() + 0.001);
   cluster.noteFailure(new BrokerRefused("NOT_LEADER_OR_FOLLOWER"));

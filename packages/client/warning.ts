@@ -3,6 +3,10 @@
 export type WarningCode =
   /** A broker or a bootstrap server is unreachable. */
   | "ODRADEK_UNREACHABLE"
+  /** A connection has reached another node or cluster than expected, and was closed. */
+  | "ODRADEK_WRONG_NODE"
+  /** The client has switched to another cluster, as `clusterCheck` allows. */
+  | "ODRADEK_CLUSTER_CHANGED"
   /** A request has been rejected for seconds: its topic may not exist, or have no leader. */
   | "ODRADEK_REFUSED"
   /** Processing a record is taking too long, so the consumer has left its group. */

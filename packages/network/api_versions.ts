@@ -33,8 +33,8 @@ const SOFTWARE_SINCE = 3;
 const UNKNOWN_NODE = -1;
 
 /**
- * `endpoints`: all endpoints of the listener, including this one once it is added. `self`: absent
- * where the client may have intended another node, as on a controller.
+ * `endpoints`: all endpoints of the listener, including this one once it is added. Without `self`,
+ * the ids in a request are not checked.
  */
 export function apiVersionsEndpoint(
   endpoints: () => readonly Endpoint[],

@@ -8,6 +8,7 @@ export { RareLines } from "./bounds/rare_lines.ts";
 export * from "./bounds/thread_bounds.ts";
 export * from "./outgoing/connecting.ts";
 export * from "./outgoing/dial.ts";
+export * from "./outgoing/identity/expected_node.ts";
 export * from "./outgoing/node_peer.ts";
 export * from "./outgoing/node_route.ts";
 export * from "./outgoing/peer_refused.ts";

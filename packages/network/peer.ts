@@ -3,6 +3,7 @@
 
 import {
   type Address,
+  addressText,
   type Clock,
   Fault,
   type Receiver,
@@ -61,6 +62,8 @@ export interface Renewal {
 export class Peer implements Receiver {
   /** Undefined if there is no SASL, or the session lasts as long as the connection. */
   renewal: Renewal | undefined;
+  /** Sees each response before its caller does. */
+  inspectResponse: ((api: AnyApi, response: unknown) => void) | undefined;
   readonly #socket: Socket;
   readonly #clock: Clock;
   readonly #clientId: string | null;
@@ -131,6 +134,7 @@ export class Peer implements Receiver {
     const answer = api.response.read(reader, version) as Response<A>;
     const { throttleTimeMs = 0 } = answer as { readonly throttleTimeMs?: number };
     if (throttleTimeMs > 0) this.#throttled.add(throttleTimeMs);
+    this.inspectResponse?.(api, answer);
     return answer;
   }
 
@@ -276,8 +280,7 @@ export class Peer implements Receiver {
   }
 
   get #name(): string {
-    const { host, port } = this.#socket.remote;
-    return `${host}:${port}`;
+    return addressText(this.#socket.remote);
   }
 }
 

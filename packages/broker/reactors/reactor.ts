@@ -10,12 +10,11 @@ import {
   LiveConfig,
   nodeTls,
   type ResolvedConfig,
-  routeToBrokers,
   setupLimits,
 } from "@odradek/metadata/configs/mod";
 import { storedReferenceWarnings } from "@odradek/metadata/configs/sources/dynamic_references";
-import { limitedTransport, type NodeRoute, nodeRoute, ThreadTls } from "@odradek/network";
-import { ConnectedBrokers } from "../broker_links.ts";
+import { limitedTransport, type NodeRoute, ThreadTls } from "@odradek/network";
+import { brokerRoute, ConnectedBrokers } from "../broker_links.ts";
 import { checkpointLines } from "../checkpoint_lines.ts";
 import { ControllerLink } from "../controller_link.ts";
 import { COORDINATOR_KINDS, GROUPS, TRANSACTIONS } from "../coordinators/kinds.ts";
@@ -204,11 +203,10 @@ export class Reactor {
     });
   }
 
-  /** The way to other brokers. */
   #routeToBrokers(): NodeRoute {
-    const { broker: { node }, ports, diagnostics: { logger } } = this.#options;
+    const { broker, ports, diagnostics: { logger, counters } } = this.#options;
     const config = (): ResolvedConfig => this.#config.current;
-    return nodeRoute(routeToBrokers(node), { ...ports, logger, config, tls: this.#tls });
+    return brokerRoute(broker, { ...ports, logger, counters, config, tls: this.#tls });
   }
 
   #makeTls(): ThreadTls<ResolvedConfig> {

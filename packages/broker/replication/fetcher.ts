@@ -189,7 +189,8 @@ export class ReplicaFetcher {
       throw new Fault("network", `Broker ${leader} has no registered inter-broker endpoint`);
     }
     try {
-      this.#connection = await LeaderLink.reach(this.#options, address, this.#stopping.signal);
+      const { signal } = this.#stopping;
+      this.#connection = await LeaderLink.reach(this.#options, { ...address, id: leader }, signal);
     } catch (error) {
       throw cannotReach(address, error);
     }

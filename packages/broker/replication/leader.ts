@@ -62,14 +62,12 @@ export class LeaderLink {
   /** Connects to the leader. Fault "network" if that fails. */
   static async reach(
     options: LeaderOptions,
-    address: Address,
+    { id, ...address }: Address & { readonly id?: number },
     signal: AbortSignal,
   ): Promise<LeaderLink> {
-    const { clock, nodeId, transport, sasl, reportUnsupported } = options;
-    const clientId = `replica-${nodeId}`;
-    const route = { transport, sasl, reportUnsupported, clock, clientId, signal };
-    const { spares = new SpareBuffers(clock) } = options;
-    return new LeaderLink(options, await dial(address, { ...route, spares }));
+    const { clock, nodeId, expectedNode, spares = new SpareBuffers(clock) } = options;
+    const own = { clientId: `replica-${nodeId}`, expected: expectedNode?.(id), signal, spares };
+    return new LeaderLink(options, await dial(address, { ...options, ...own }));
   }
 
   get isOpen(): boolean {

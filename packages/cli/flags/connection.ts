@@ -163,7 +163,9 @@ function settingsOf(properties: ReadonlyMap<string, string>): ClusterSettings {
   // Brokers hold what they cannot hand to a controller for as long as a request says.
   const requestTimeoutMs = milliseconds(properties, "request.timeout.ms") ??
     (callTimeoutMs === undefined ? undefined : Math.min(callTimeoutMs, CALL_TIMEOUT_MS));
+  const isUnchecked = /^\s*false\s*$/i.test(properties.get("metadata.cluster.check.enable") ?? "");
   return {
+    ...(isUnchecked && { clusterCheck: "off" }),
     ...(clientId === undefined ? {} : { clientId }),
     ...(requestTimeoutMs === undefined ? {} : { requestTimeoutMs }),
     ...(callTimeoutMs === undefined ? {} : { callTimeoutMs }),

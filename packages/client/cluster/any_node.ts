@@ -5,6 +5,7 @@
 import { type Address, addressText, type Clock, Fault, type Random, reason } from "@odradek/base";
 import { Metadata } from "@odradek/protocol/messages/metadata";
 import { BrokerRefused, isTurnedAway, throwIfRefused } from "../refused.ts";
+import type { ClusterIdentity } from "./identity/cluster_identity.ts";
 import { askControllers, noBroker } from "./controllers.ts";
 import { firstOf } from "./first_of.ts";
 import type { Link } from "./link.ts";
@@ -18,6 +19,7 @@ export interface AnyNodeOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly links: Links;
+  readonly identity: ClusterIdentity;
   readonly bootstrap: Bootstrap;
   readonly ofControllers: boolean;
   /** Time without an answer after which the known nodes count for less than `bootstrap`. */
@@ -65,7 +67,9 @@ export class AnyNode {
   ): Promise<MetadataAnswer> {
     this.#failingSinceMs ??= this.#options.clock.monotonic();
     try {
-      const answer = await this.#ask(topics, allowAutoTopicCreation);
+      const link = await this.link();
+      const answer = await this.#ask(link, topics, allowAutoTopicCreation);
+      if (this.#options.identity.observe(link, answer.clusterId)) this.#startOver();
       this.#failingSinceMs = undefined;
       this.#isAstray = false;
       return answer;
@@ -75,10 +79,10 @@ export class AnyNode {
   }
 
   async #ask(
+    link: Link,
     topics: readonly { name: string }[] | null,
     allowAutoTopicCreation: boolean,
   ): Promise<MetadataAnswer> {
-    const link = await this.link();
     if (this.#options.ofControllers) return await askControllers(link);
     if (link.versionOf(Metadata) === undefined) throw noBroker(link);
     const answer = await link.ask(Metadata, (version) => ({
@@ -92,16 +96,20 @@ export class AnyNode {
 
   /** Returns what to throw. */
   #failed(error: unknown): unknown {
-    const { clock, rebootstrapMs, onRebootstrap, links } = this.#options;
+    const { clock, rebootstrapMs } = this.#options;
     const now = clock.monotonic();
     const isSentAway = error instanceof BrokerRefused && error.error === "REBOOTSTRAP_REQUIRED";
     if (!isSentAway && now - (this.#failingSinceMs ?? now) < rebootstrapMs) return error;
     this.#failingSinceMs = undefined;
     this.#isAstray = true;
-    onRebootstrap();
-    links.closeAll();
+    this.#startOver();
     // With other nodes, the same request may succeed.
     return isSentAway ? new Fault("network", error.message, { cause: error }) : error;
+  }
+
+  #startOver(): void {
+    this.#options.onRebootstrap();
+    this.#options.links.closeAll();
   }
 
   #candidates(): Address[] {
@@ -112,6 +120,8 @@ export class AnyNode {
       ...known.slice(0, first),
       ...shuffled(this.#bootstrap, random),
       ...known.slice(first),
+      // An address that is in both lists counts as a bootstrap address, which any node may have.
+      ...this.#bootstrap,
     ];
     return [...new Map(all.map((address) => [addressText(address), address])).values()];
   }

@@ -47,7 +47,8 @@ test("REBOOTSTRAP_REQUIRED leads back to the bootstrap addresses", async () => {
   if (partition !== undefined) partition.leaderEpoch = 0;
   const topic = await fake.clock.runFor(cluster.persist(() => cluster.topic("t")));
   assert.is(topic.partitions[0]?.leader, 2);
-  assert.equal(fake.askedNodes, [1, 1, 2]);
+  // The first request on the new connection verifies the cluster id.
+  assert.equal(fake.askedNodes, [1, 1, 2, 2]);
 });
 
 test("nodes that answer nothing are given up after rebootstrapMs", async () => {

@@ -2,7 +2,6 @@
 // Producers, consumers and admin clients stand on it; any number may share one.
 
 import {
-  type Address,
   type Clock,
   Fault,
   type Random,
@@ -10,9 +9,12 @@ import {
   type Transport,
 } from "@odradek/base";
 import type { NodeRoute } from "@odradek/network/outgoing/dial";
+import type { ExpectedNode } from "@odradek/network/outgoing/identity/expected_node";
 import type { SaslLogin } from "@odradek/network/security/sasl/client/exchange";
+import { Metadata } from "@odradek/protocol/messages/metadata";
 import type { AnyApi, Response } from "@odradek/protocol/schema/mod";
 import { AnyNode, type Bootstrap } from "./any_node.ts";
+import { ClusterIdentity } from "./identity/cluster_identity.ts";
 import type { DraftFor, Link } from "./link.ts";
 import { type Lane, type LaneKind, Links } from "./links.ts";
 import { MetadataCache } from "./metadata_cache.ts";
@@ -85,6 +87,7 @@ export class Connections implements AsyncDisposable {
   readonly propagator: TracePropagator | undefined;
   /** Where all that stands on these connections counts what it does. */
   readonly meter: Meter = new Meter();
+  readonly #identity: ClusterIdentity;
   readonly #links: Links;
   readonly #anyNode: AnyNode;
   readonly #metadata: MetadataCache;
@@ -107,15 +110,18 @@ export class Connections implements AsyncDisposable {
     this.random = random;
     this.security = { tls: Boolean(tls), sasl: Boolean(login ?? sasl) };
     this.settings = clusterTerms(settings, this.security);
+    const identity = new ClusterIdentity(this.settings, clock);
+    this.#identity = identity;
     this.route = {
       transport: tls ? withTls(transport, tls === true ? {} : tls) : transport,
       sasl: login ?? (sasl && loginOf(sasl, { clock, random, settings: this.settings })),
       makePeer,
+      reportWrongNode: (error) => identity.warn(error),
     };
     this.#links = new Links({
       ...this.route,
       ...this.settings,
-      ...{ clock, random, meter: this.meter },
+      ...{ clock, random, identity, meter: this.meter },
     });
     this.#metadata = new MetadataCache({
       clock,
@@ -129,6 +135,7 @@ export class Connections implements AsyncDisposable {
       clock,
       random,
       bootstrap,
+      identity,
       links: this.#links,
       ofControllers: this.settings.ofControllers,
       rebootstrapMs: this.settings.rebootstrapMs,
@@ -187,10 +194,21 @@ export class Connections implements AsyncDisposable {
   /** An open connection to the target. Throws as `ask`. */
   async link(target: Target): Promise<Link> {
     if (target === "any") {
-      return await (this.settings.ofControllers ? this.#activeLink() : this.#anyNode.link());
+      return await (this.settings.ofControllers ? this.#activeLink() : this.#anyLink());
     }
     const id = "node" in target ? target.node : await this.#leaderOf(target.leaderOf);
     return await this.#links.open(await this.#nodeAddress(id), target.lane);
+  }
+
+  /** Connects and authenticates to any node, without fetching metadata. Throws as `ask`. */
+  async open(): Promise<void> {
+    await this.#anyNode.link();
+  }
+
+  /** What a separate connection must verify. Without an id, any node of the cluster will do. */
+  expectedNode(id?: number, role?: ExpectedNode["role"]): ExpectedNode | undefined {
+    const expected = this.#identity.expected(id);
+    return expected && { ...expected, role: role ?? expected.role };
   }
 
   /** Opens a lane: connections apart from all others, for requests that wait long. */
@@ -275,13 +293,22 @@ export class Connections implements AsyncDisposable {
     await Promise.resolve(this.close());
   }
 
+  /** Learns the cluster id first, even if the application never needs metadata. */
+  async #anyLink(): Promise<Link> {
+    const link = await this.#anyNode.link();
+    const isUnknown = link.identity.clusterId === undefined && this.settings.clusterCheck !== "off";
+    if (!isUnknown || link.versionOf(Metadata) === undefined) return link;
+    await this.#anyNode.askMetadata([]);
+    return await this.#anyNode.link();
+  }
+
   async #leaderOf(which: TopicPartition): Promise<number> {
     const { leader } = await this.partition(which);
     if (leader === undefined) throw new BrokerRefused("LEADER_NOT_AVAILABLE");
     return leader;
   }
 
-  async #nodeAddress(id: number): Promise<Address> {
+  async #nodeAddress(id: number): Promise<NodeView> {
     await this.#metadata.refresh();
     const known = this.view.nodes.get(id);
     if (known !== undefined) return known;

@@ -2,7 +2,8 @@
 // leaves in the highest version that both sides have.
 
 import { type Address, addressText, type Clock, Fault } from "@odradek/base";
-import { dialAny, type NodeRoute } from "@odradek/network/outgoing/dial";
+import { dialAny, type Dialed, type NodeRoute } from "@odradek/network/outgoing/dial";
+import type { ExpectedNode } from "@odradek/network/outgoing/identity/expected_node";
 import { commonVersion, type NodeVersions } from "@odradek/network/outgoing/node_versions";
 import { PeerRefused } from "@odradek/network/outgoing/peer_refused";
 import type { AskOptions, Peer } from "@odradek/network/peer";
@@ -20,6 +21,8 @@ import {
 export interface LinkOptions extends NodeRoute {
   readonly clock: Clock;
   readonly clientId: string;
+  /** The node that the address must lead to. If absent, nothing is verified. */
+  readonly expected?: ExpectedNode | undefined;
   /** Timeout of the connection alone, without ApiVersions. */
   readonly connectTimeoutMs: number;
   /** Default timeout of a request. */
@@ -50,6 +53,7 @@ interface VersionedRequest<A extends AnyApi> {
 export class Link {
   readonly address: Address;
   readonly offer: NodeVersions;
+  readonly identity: Dialed["identity"];
   readonly clock: Clock;
   readonly #peer: Peer;
   readonly #requestTimeoutMs: number;
@@ -61,8 +65,7 @@ export class Link {
   #usedMs: number;
 
   private constructor(
-    peer: Peer,
-    offer: NodeVersions,
+    { peer, versions, identity }: Dialed,
     to: {
       address: Address;
       timeoutMs: number;
@@ -75,7 +78,8 @@ export class Link {
     this.clock = to.clock;
     this.#usedMs = to.clock.monotonic();
     this.#peer = peer;
-    this.offer = offer;
+    this.offer = versions;
+    this.identity = identity;
     this.address = to.address;
     this.#requestTimeoutMs = to.timeoutMs;
     this.#isIn = to.isLoggedIn;
@@ -87,9 +91,9 @@ export class Link {
   static async open(address: Address, options: LinkOptions): Promise<Link> {
     const { requestTimeoutMs: timeoutMs, clock, clientId, meter } = options;
     try {
-      const { peer, versions } = await dialAny(address, { ...options, timeoutMs });
+      const dialed = await dialAny(address, { ...options, timeoutMs });
       const isLoggedIn = options.sasl !== undefined;
-      return new Link(peer, versions, { address, timeoutMs, isLoggedIn, clock, clientId, meter });
+      return new Link(dialed, { address, timeoutMs, isLoggedIn, clock, clientId, meter });
     } catch (error) {
       if (error instanceof PeerRefused) throw new BrokerRefused(error.error, error.message);
       throw error;

@@ -13,6 +13,8 @@ import {
 } from "../telemetry/channels.ts";
 import type { WarningListener } from "../warning.ts";
 import { type Backoff, backoffMs } from "./backoff.ts";
+import type { ClusterIdentity } from "./identity/cluster_identity.ts";
+import { askControllers } from "./controllers.ts";
 import { Link, type LinkOptions } from "./link.ts";
 import { type Destination, Outages } from "./outages.ts";
 
@@ -25,6 +27,7 @@ export type LaneKind = "fetches" | "member";
 
 export interface LinksOptions extends LinkOptions {
   readonly random: Random;
+  readonly identity: ClusterIdentity;
   /** Upper limit of `connectTimeoutMs`, which doubles with each failure. */
   readonly connectTimeoutMsMax: number;
   /** Idle time after which a connection is not used again. */
@@ -36,6 +39,8 @@ export interface LinksOptions extends LinkOptions {
 interface Slot {
   link: Link | undefined;
   opening: Promise<Link> | undefined;
+  /** The node id that `opening` verifies. */
+  openingFor?: number | undefined;
   /** Failures since the last success. */
   failures: number;
   /** Monotonic ms before which nobody tries again. */
@@ -55,11 +60,11 @@ export class Links {
     this.#outages = new Outages(options);
   }
 
-  /** The open connection to an address; undefined: there is none. */
-  current(address: Address, lane: Lane = "requests"): Link | undefined {
+  /** The open and verified connection to a destination, if there is one. */
+  current(address: Destination, lane: Lane = "requests"): Link | undefined {
     const link = this.#slots.get(keyOf(address, lane))?.link;
     link?.closeIfIdle(this.#options.idleTimeoutMs);
-    return link?.isOpen === true ? link : undefined;
+    return link?.isOpen === true && this.#leadsTo(link, address) ? link : undefined;
   }
 
   /**
@@ -70,11 +75,18 @@ export class Links {
     if (this.#closing.signal.aborted) return Promise.reject(new ClusterClosed());
     const slot = this.#slot(keyOf(address, lane));
     slot.link?.closeIfIdle(this.#options.idleTimeoutMs);
-    if (slot.link?.isOpen === true) return Promise.resolve(slot.link);
-    if (slot.opening !== undefined) return slot.opening;
+    if (slot.link?.isOpen === true && this.#leadsTo(slot.link, address)) {
+      return Promise.resolve(slot.link);
+    }
+    if (slot.opening !== undefined) {
+      // A bootstrap address shares its connection with the node that advertises it.
+      const isSame = slot.openingFor === address.id;
+      return isSame ? slot.opening : slot.opening.then(() => this.open(address, lane));
+    }
     if (this.#options.clock.monotonic() < slot.retryAtMs) {
       return Promise.reject(slot.failure);
     }
+    slot.openingFor = address.id;
     slot.opening = this.#make(address, slot);
     return slot.opening;
   }
@@ -115,8 +127,9 @@ export class Links {
     const connectTimeoutMs = setupTimeoutMs(slot.failures, limits, random);
     const { signal } = this.#closing;
     try {
-      const open = () => this.#open(address, { ...this.#options, connectTimeoutMs, signal });
-      const link = await this.#outages.watch(address, open);
+      const expected = this.#options.identity.expected(address.id);
+      const options = { ...this.#options, connectTimeoutMs, signal, expected };
+      const link = await this.#outages.watch(address, () => this.#verified(address, slot, options));
       slot.link = link;
       slot.failures = 0;
       if (signal.aborted) link.close();
@@ -130,6 +143,30 @@ export class Links {
       throw error;
     } finally {
       slot.opening = undefined;
+    }
+  }
+
+  #leadsTo({ identity }: Link, { id }: Destination): boolean {
+    const expected = this.#options.identity.expected(id);
+    return expected === undefined || identity.matches(expected);
+  }
+
+  /** Verifies the slot's open connection, or opens a new one. */
+  async #verified(address: Destination, slot: Slot, options: LinkOptions): Promise<Link> {
+    const { expected } = options;
+    const link = slot.link?.isOpen === true ? slot.link : await this.#open(address, options);
+    if (expected === undefined) return link;
+    const { identity, offer } = link;
+    try {
+      if (expected.role === "controller") {
+        identity.clusterId ??= (await askControllers(link)).clusterId;
+        identity.checkCluster(expected);
+      }
+      if (!identity.matches(expected)) await identity.verify(expected, offer);
+      return link;
+    } catch (error) {
+      link.close();
+      throw error;
     }
   }
 

@@ -33,6 +33,14 @@ export interface ClusterSettings {
    * and reconnects through them (KIP-1102). Default: 5 minutes.
    */
   readonly rebootstrapMs?: number;
+  /** The id of the cluster to use. Default: that of the first broker that responds. */
+  readonly clusterId?: string;
+  /**
+   * "strict" (default): each connection must reach the expected cluster and node (KIP-1242).
+   * "follow": likewise, but the client switches to the cluster that its bootstrap servers lead to.
+   * "off": nothing is verified.
+   */
+  readonly clusterCheck?: "strict" | "follow" | "off";
   /** Backoff between retries of a call. Default: 100 ms, doubled up to 1 s. */
   readonly retryBackoff?: BackoffOptions;
   /** Backoff between attempts to connect to a node. Default: 50 ms, doubled up to 1 s. */
@@ -72,6 +80,8 @@ const DEFAULTS = {
   metadataAgeMsMax: 300_000,
   metadataIdleMsMax: 300_000,
   rebootstrapMs: 300_000,
+  clusterId: "",
+  clusterCheck: "strict",
   retryBackoff: { firstMs: 100, mostMs: 1000 },
   reconnectBackoff: { firstMs: 50, mostMs: 1000 },
   autoCreateTopics: false,
@@ -94,6 +104,8 @@ const NAMES: OptionNames<ClusterSettings> = {
     metadataAgeMsMax: true,
     metadataIdleMsMax: true,
     rebootstrapMs: true,
+    clusterId: true,
+    clusterCheck: true,
     retryBackoff: true,
     reconnectBackoff: true,
     autoCreateTopics: true,
@@ -176,7 +188,12 @@ export function clusterTerms(given: ClusterSettings, security: Security): Cluste
   } = given;
   // The values of unknown options are dropped, because they may be secrets.
   const known = Object.entries(rest).filter(([name]) => Object.hasOwn(DEFAULTS, name));
-  const settings: ClusterTerms = withDefaults(DEFAULTS, Object.fromEntries(known));
+  const settings: ClusterTerms = withDefaults(DEFAULTS, Object.fromEntries(known), {
+    clusterCheck: ["strict", "follow", "off"],
+  });
+  if (settings.clusterId !== "" && settings.clusterCheck !== "strict") {
+    throw wrongArgument("clusterCheck", settings.clusterCheck, '"strict", since clusterId is set');
+  }
   if (settings.idleTimeoutMs < IDLE_MS_MIN) {
     throw wrongArgument("idleTimeoutMs", settings.idleTimeoutMs, `a number >= ${IDLE_MS_MIN}`);
   }

@@ -124,8 +124,11 @@ test("Producer.send has several batches in flight only if they are numbered", as
     await fake.clock.runFor(sendAll(producer, ["first"]));
     fake.asked.length = 0;
     const all = sendAll(producer, numbers(20));
-    await fake.clock.runUntil(fake.clock.monotonic() + 1.99);
-    assert.ok(fake.asked.length <= requests, `${fake.asked.length} of ${requests}`);
+    fake.frozen.add(1);
+    await fake.clock.runUntil(fake.clock.monotonic() + 100);
+    assert.is(fake.asked.length, requests);
+    fake.frozen.clear();
+    fake.cut();
     await fake.clock.runFor(all);
     assert.equal(fake.log("t").values(), ["first", ...numbers(20)]);
   }

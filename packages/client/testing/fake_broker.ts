@@ -75,6 +75,8 @@ export interface SharedState {
   readonly frozen: ReadonlySet<number>;
   /** Nodes that send clients back to their bootstrap addresses. */
   readonly outdated: ReadonlySet<number>;
+  /** The nodes that report another cluster id than "fake". */
+  readonly clusterIds: ReadonlyMap<number, string>;
   nextProducerId: number;
   /** Leaders go round. */
   addTopic(name: string, partitions: number): FakeTopic;

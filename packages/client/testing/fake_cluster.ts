@@ -50,6 +50,7 @@ export class FakeCluster implements SharedState {
   readonly throttles: number[] = [];
   readonly frozen = new Set<number>();
   readonly outdated = new Set<number>();
+  readonly clusterIds = new Map<number, string>();
   /** Where the names of hosts lead, for clients that look them up now. */
   readonly names = new Map<string, Address>();
   readonly #network: SimulatedNetwork;

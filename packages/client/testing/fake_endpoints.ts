@@ -13,6 +13,7 @@ import {
   ListPartitionReassignments,
 } from "@odradek/protocol/messages/list_partition_reassignments";
 import { Metadata } from "@odradek/protocol/messages/metadata";
+import { Vote } from "@odradek/protocol/messages/vote";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { Request } from "@odradek/protocol/schema/mod";
 import type { ApiName } from "@odradek/protocol/apis";
@@ -60,12 +61,23 @@ export function fakeEndpoints(
     serve(ListPartitionReassignments, listReassignments),
     ...cluster.options.more?.(serve) ?? [],
   ];
+  return [...endpoints, versionsEndpoint(broker, endpoints, apiVersionsMax)];
+}
+
+function versionsEndpoint(
+  { cluster, node }: FakeBroker,
+  endpoints: readonly Endpoint[],
+  apiVersionsMax: number,
+): Endpoint {
   const apiKeys = endpoints.map(({ api, advertised: [minVersion, maxVersion] }) => {
     const bound = cluster.options.versionsMax?.[api.name as ApiName] ?? maxVersion;
     const withIds = Math.min(maxVersion, bound);
     const max = cluster.hasTopicIds ? withIds : Math.min(withIds, 9);
     return { apiKey: api.key, minVersion, maxVersion: max };
   });
+  apiKeys.push({ apiKey: ApiVersions.key, minVersion: 0, maxVersion: apiVersionsMax });
+  // A fake node is also a controller, which clients recognize by this API.
+  apiKeys.push({ apiKey: Vote.key, minVersion: 0, maxVersion: 0 });
   const level = cluster.options.transactionVersion ?? 2;
   const versions = {
     errorCode: 0,
@@ -75,15 +87,16 @@ export function fakeEndpoints(
       { name: "transaction.version", minVersionLevel: level, maxVersionLevel: level },
     ],
   };
-  return [
-    ...endpoints,
-    endpoint(ApiVersions, {
-      versions: [0, apiVersionsMax],
-      unknownVersion: () => ({ ...versions, errorCode: errorCode("UNSUPPORTED_VERSION") }),
-      handle: () => versions,
-      refuse: (_, { code }) => ({ errorCode: code, apiKeys: [] }),
-    }),
-  ];
+  return endpoint(ApiVersions, {
+    versions: [0, apiVersionsMax],
+    unknownVersion: () => ({ ...versions, errorCode: errorCode("UNSUPPORTED_VERSION") }),
+    handle: ({ clusterId, nodeId }) => {
+      const isMeant = clusterId === (cluster.clusterIds.get(node) ?? "fake") && nodeId === node;
+      if (clusterId === null || isMeant) return versions;
+      return { errorCode: errorCode("REBOOTSTRAP_REQUIRED"), apiKeys: [] };
+    },
+    refuse: (_, { code }) => ({ errorCode: code, apiKeys: [] }),
+  });
 }
 
 /** Makes an endpoint of what answers. */
@@ -95,7 +108,7 @@ function metadata({ cluster, node }: FakeBroker, request: Request<typeof Metadat
   return {
     errorCode: cluster.outdated.has(node) ? errorCode("REBOOTSTRAP_REQUIRED") : 0,
     brokers: [...cluster.addresses].map(([nodeId, address]) => ({ nodeId, ...address })),
-    clusterId: "fake",
+    clusterId: cluster.clusterIds.get(node) ?? "fake",
     topics: names.map((name) => {
       const topic = cluster.topics.get(name);
       return {

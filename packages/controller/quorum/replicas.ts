@@ -13,13 +13,12 @@ import {
   type Random,
 } from "@odradek/base";
 import {
-  dial,
   dialAny,
-  type DialOptions,
   isRefusedByPeer,
   type NodePeer,
   type NodeRoute,
   UnsupportedByNode,
+  WrongNode,
 } from "@odradek/network";
 import { KRAFT_VERSION } from "@odradek/metadata";
 import { BeginQuorumEpoch } from "@odradek/protocol/messages/begin_quorum_epoch";
@@ -27,6 +26,7 @@ import { EndQuorumEpoch } from "@odradek/protocol/messages/end_quorum_epoch";
 import { Fetch } from "@odradek/protocol/messages/fetch";
 import { FetchSnapshot } from "@odradek/protocol/messages/fetch_snapshot";
 import { Vote } from "@odradek/protocol/messages/vote";
+import { Refusal } from "@odradek/protocol/refusal";
 import type { AnyApi, RequestDraft, Response } from "@odradek/protocol/schema/mod";
 import type {
   RaftEndpoint,
@@ -37,6 +37,12 @@ import type {
   RaftVoteRequest,
   Voter,
 } from "@odradek/raft";
+import {
+  type ControllerDialOptions,
+  dialForRelay,
+  dialVoter,
+  isFromOtherCluster,
+} from "./refused/dial_controller.ts";
 import { Refusals } from "./refused/refusals.ts";
 import { encodeBegin } from "./wire/begin_quorum_epoch.ts";
 import { encodeEnd } from "./wire/end_quorum_epoch.ts";
@@ -118,7 +124,11 @@ export class ReplicaLinks {
 
   constructor(options: ReplicasOptions) {
     this.#options = options;
-    const { clock, random, turnedAway: tell } = options;
+    const { clock, random, turnedAway } = options;
+    // The route has already logged a wrong node.
+    const tell = (by: Address, why: Fault) => {
+      if (!(why instanceof WrongNode)) turnedAway(by, why);
+    };
     this.#refusals = new Refusals({ clock, random, tell });
   }
 
@@ -183,9 +193,9 @@ export class ReplicaLinks {
   }
 
   /** Which kraft versions the node there says that it speaks. Throws NoAnswer. */
-  async versionsOf(address: Address): Promise<Voter["kraftVersions"]> {
+  async versionsOf({ id, ...address }: Address & { id: NodeId }): Promise<Voter["kraftVersions"]> {
     try {
-      const { peer, versions } = await dialAny(address, this.#dialing());
+      const { peer, versions } = await dialAny(address, this.#dialing(id));
       peer.close();
       const [min, max] = versions.supportedFeatures.get(KRAFT_VERSION) ?? [0, 0];
       return { min, max };
@@ -234,17 +244,21 @@ export class ReplicaLinks {
     const address = to === NO_NODE ? this.#somebody() : this.addressOf(to);
     if (address === undefined) throw this.#noAddress(to);
     try {
-      const peer = await this.#inTime(this.#peer(address, use), timeoutMs);
+      const peer = await this.#inTime(this.#peer(to, address, use), timeoutMs);
       if (call.fallback !== undefined && !peer.supports(api, version)) return call.fallback;
       const leftMs = Math.max(1, beganMs + timeoutMs - clock.monotonic());
       const answer = await peer.ask(api, { version, body }, { timeoutMs: leftMs });
+      // The next connection resolves the address again.
+      if (isFromOtherCluster(answer)) peer.destroy();
       this.#learnFrom(answer);
       this.#failures.delete(to);
       this.#refusals.letIn(address);
       return answer;
     } catch (error) {
+      if (error instanceof Refusal) this.#switchAddress(to, address);
       if (!(error instanceof Fault)) throw error;
-      if (isRefusedByPeer(error)) this.#refusals.refused(address, error);
+      const needsBackoff = error instanceof WrongNode || isRefusedByPeer(error);
+      if (needsBackoff) this.#refusals.refused(address, error);
       this.#failures.set(to, error.message);
       this.#switchAddress(to, address);
       const isLate = clock.monotonic() - beganMs >= timeoutMs;
@@ -274,14 +288,15 @@ export class ReplicaLinks {
     return new NoAnswer(`No response from node ${to}: ${why}`, { isGone: false });
   }
 
-  async #peer(address: Address, use: Use): Promise<NodePeer> {
-    const key = `${use} ${address.host} ${address.port}`;
+  async #peer(to: NodeId, address: Address, use: Use): Promise<NodePeer> {
+    const key = `${use} ${to} ${address.host} ${address.port}`;
     const known = this.#peers.get(key);
     if (known !== undefined && (await known).isOpen) return await known;
     const { signal } = this.#stopping;
+    const dial = use === "log" || use === "votes" ? dialVoter : dialForRelay;
     const connecting = this.#refusals
       .pass(address, signal)
-      .then(() => dial(address, this.#dialing()));
+      .then(() => dial(address, this.#dialing(to)));
     this.#peers.set(key, connecting);
     try {
       return await connecting;
@@ -291,11 +306,14 @@ export class ReplicaLinks {
     }
   }
 
-  #dialing(): DialOptions {
-    const { clock, transport, sasl, reportUnsupported, nodeId: own, timeoutMs } = this.#options;
-    const { signal } = this.#stopping;
-    const clientId = `raft-${own}`;
-    return { clock, transport, sasl, reportUnsupported, clientId, timeoutMs, signal };
+  #dialing(to: NodeId): ControllerDialOptions {
+    const { clusterId, nodeId: own } = this.#options;
+    return {
+      ...this.#options,
+      expected: { role: "controller", clusterId, nodeId: to === NO_NODE ? undefined : to },
+      clientId: `raft-${own}`,
+      signal: this.#stopping.signal,
+    };
   }
 
   #somebody(): Address | undefined {
@@ -310,9 +328,9 @@ export class ReplicaLinks {
   }
 }
 
-/** A node that rejects this one is running, and may be a healthy leader for the others. */
+/** After these errors the node may still be running, and be a healthy leader for the others. */
 function isRejection(error: unknown): boolean {
-  return error instanceof UnsupportedByNode || isRefusedByPeer(error);
+  return error instanceof UnsupportedByNode || error instanceof WrongNode || isRefusedByPeer(error);
 }
 
 function bare(response: RaftResponse): RemoteAnswer {

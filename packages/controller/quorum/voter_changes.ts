@@ -29,7 +29,7 @@ export interface ChangedQuorum {
 export interface VoterChangesOptions {
   readonly quorum: ChangedQuorum;
   /** Which kraft versions a node says that it speaks. Throws NoAnswer. */
-  readonly versionsOf: (address: Address) => Promise<KraftVersions>;
+  readonly versionsOf: (voter: Address & Pick<ReplicaKey, "id">) => Promise<KraftVersions>;
   /** The name of the listener by which voters reach each other. */
   readonly listenerName: string;
   readonly clock: Clock;
@@ -136,7 +136,8 @@ export class VoterChanges {
       const what = `Cannot upgrade ${KRAFT_VERSION} to ${DYNAMIC}: voter ${voter.id}`;
       throw new Refusal("INVALID_UPDATE_VERSION", `${what} ${why}`);
     };
-    const kraftVersions = await versionsOf(this.#addressOf(voter)).catch((error: unknown) => {
+    const target = { ...this.#addressOf(voter), id: voter.id };
+    const kraftVersions = await versionsOf(target).catch((error: unknown) => {
       if (!(error instanceof NoAnswer)) throw error;
       return reject("is unreachable; start it first");
     });
@@ -205,7 +206,7 @@ export class VoterChanges {
   async #versionsOf(voter: ReplicaKey, address: Address): Promise<KraftVersions> {
     let versions: KraftVersions;
     try {
-      versions = await this.#options.versionsOf(address);
+      versions = await this.#options.versionsOf({ ...address, id: voter.id });
     } catch (error) {
       if (!(error instanceof NoAnswer)) throw error;
       const why = "since API_VERSIONS returned an error BROKER_NOT_AVAILABLE";

@@ -139,7 +139,8 @@ export function localDispatch(services: ControllerServices, active: ActiveContro
   return dispatchOf({ ...services, hooks }, endpoints);
 }
 
-function versionsEndpoint({ quorum }: ControllerServices, others: readonly Endpoint[]): Endpoint {
+function versionsEndpoint(services: ControllerServices, others: readonly Endpoint[]): Endpoint {
+  const { quorum, nodeId } = services;
   const own: Endpoint = apiVersionsEndpoint(
     () => [...others, own],
     () => {
@@ -147,6 +148,7 @@ function versionsEndpoint({ quorum }: ControllerServices, others: readonly Endpo
       const finalized = finalizedFeatures(image);
       return { supported: SUPPORTED_FEATURES, finalized, epoch: image.endOffset - 1 };
     },
+    { clusterId: quorum.clusterId, nodeId },
   );
   return own;
 }

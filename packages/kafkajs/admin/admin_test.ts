@@ -187,6 +187,8 @@ test("events tell of connections and requests", async () => {
   assert.equal(seen, [
     "admin.network.request ApiVersions",
     "admin.connect ",
+    // The first one learns the cluster id.
+    "admin.network.request Metadata",
     "admin.network.request Metadata",
     "admin.disconnect ",
   ]);

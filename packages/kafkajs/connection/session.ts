@@ -147,7 +147,7 @@ class OwnSession implements KafkaSession {
     this.#cluster = cluster;
     try {
       await this.retrying(async (retryCount, retryTime) => {
-        await cluster.link("any").catch((thrown: unknown) => {
+        await cluster.open().catch((thrown: unknown) => {
           const { message } = kafkajsErrorOf(thrown);
           this.#connectionLogger.error(message, { retryCount, retryTime });
           throw thrown;
@@ -165,7 +165,7 @@ class OwnSession implements KafkaSession {
     const { requestTimeout = REQUEST_TIMEOUT_MS, enforceRequestTimeout = true } = this.#config;
     const { metadataMaxAge = 300_000, allowAutoTopicCreation = true } = this.#options;
     const { initialRetryTime, maxRetryTime } = this.retry;
-    const { brokers, sasl } = this.#config;
+    const { brokers, sasl, clusterCheck = "strict" } = this.#config;
     // The first look shows what is wrong with them.
     const addresses = await brokerAddresses(brokers);
     return new Cluster({
@@ -174,6 +174,7 @@ class OwnSession implements KafkaSession {
       makePeer: (socket, peer, address) => this.#observe(socket, peer, address),
       bootstrap: typeof brokers === "function" ? () => brokerAddresses(brokers) : addresses,
       clientId,
+      clusterCheck,
       connectTimeoutMs: connectionTimeout,
       connectTimeoutMsMax: connectionTimeout,
       requestTimeoutMs: enforceRequestTimeout ? requestTimeout : Number.POSITIVE_INFINITY,

@@ -57,4 +57,6 @@ export interface KafkaConfig {
   /** Default: INFO. The environment variable KAFKAJS_LOG_LEVEL takes precedence. */
   logLevel?: logLevel;
   logCreator?: logCreator;
+  /** Not in kafkajs: the option of `@odradek/client`. Default: "strict". */
+  clusterCheck?: "strict" | "follow" | "off";
 }

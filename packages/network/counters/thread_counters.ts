@@ -9,7 +9,7 @@ import { RequestCounters } from "./request_counters.ts";
 const LISTENERS_MAX = 60;
 
 const [BEAT_MS, BUGS, IS_WATCHED, DENIALS, LOGS_TO_OPEN] = [0, 1, 2, 3, 4];
-const [DISABLED_MECHANISMS, FAILED_KEY_REFRESHES, COLLECTIONS_AT] = [5, 6, 7];
+const [DISABLED_MECHANISMS, FAILED_KEY_REFRESHES, WRONG_NODES, COLLECTIONS_AT] = [5, 6, 7, 8];
 /** Kinds of collections of garbage, as Prometheus' client names them. */
 export const COLLECTIONS = ["minor", "major", "incremental", "weakcb"] as const;
 /** Of each how many there were, and how many ms they took. */
@@ -92,6 +92,15 @@ export class ThreadCounters {
 
   get denials(): number {
     return this.#cell(DENIALS);
+  }
+
+  /** Counts an outgoing connection that has reached the wrong node. */
+  reachedWrongNode(): void {
+    this.#add(WRONG_NODES);
+  }
+
+  get wrongNodes(): number {
+    return this.#cell(WRONG_NODES);
   }
 
   /** Sets how many logs of the thread's replicas are not open yet. */

@@ -1,5 +1,5 @@
 // Opens every connection from this process to a node: connects, with TLS if the transport has it,
-// fetches the node's API versions, and authenticates.
+// fetches the node's API versions, verifies its identity, and authenticates.
 
 import {
   type Address,
@@ -14,9 +14,11 @@ import { SaslAuthenticate } from "@odradek/protocol/messages/sasl_authenticate";
 import { Peer, type PeerOptions } from "../peer.ts";
 import type { SaslLogin } from "../security/sasl/client/exchange.ts";
 import { connectWithin } from "./connecting.ts";
+import type { ExpectedNode, ReportWrongNode } from "./identity/expected_node.ts";
+import { PeerIdentity } from "./identity/peer_identity.ts";
 import { logIn } from "./login.ts";
 import { NodePeer, type ReportUnsupported } from "./node_peer.ts";
-import { askVersions, commonVersion, type NodeVersions } from "./node_versions.ts";
+import { commonVersion, type NodeVersions } from "./node_versions.ts";
 import { CertificateRefused, isRefusedByPeer, PeerRefused } from "./peer_refused.ts";
 
 /** How nodes of one kind are reached: the brokers of a cluster, or its controllers. */
@@ -29,6 +31,10 @@ export interface NodeRoute {
   readonly makePeer?: MakePeer | undefined;
   /** Called when a node of this cluster is too old for a request. */
   readonly reportUnsupported?: ReportUnsupported | undefined;
+  /** Returns the identity of a node on this route. Absent: nodes are not verified. */
+  readonly expectedNode?: ((nodeId: number | undefined) => ExpectedNode) | undefined;
+  /** Called when a connection is closed because it has reached the wrong node. */
+  readonly reportWrongNode?: ReportWrongNode | undefined;
 }
 
 /** `address`: the node's, as it was connected to. */
@@ -39,6 +45,8 @@ const newPeer: MakePeer = (socket, options) => new Peer(socket, options);
 export interface DialOptions extends NodeRoute {
   readonly clock: Clock;
   readonly clientId: string | null;
+  /** The node that the address must lead to. Absent only if the cluster is not known yet. */
+  readonly expected?: ExpectedNode | undefined;
   /** Limits the time to connect, TLS included. Absent: the transport does. */
   readonly connectTimeoutMs?: number | undefined;
   /** Limits the wait for each response until the connection can be used. Default: 10 s. */
@@ -52,13 +60,14 @@ export interface DialOptions extends NodeRoute {
 export interface Dialed {
   readonly peer: Peer;
   readonly versions: NodeVersions;
+  readonly identity: PeerIdentity;
 }
 
 const TIMEOUT_MS = 10_000;
 
 /**
  * Connects to a node of this cluster; the connection negotiates the version of each request. Throws
- * PeerRefused if authentication fails, and Fault "network" if the node is unreachable.
+ * PeerRefused if authentication fails, WrongNode, and Fault "network" if the node is unreachable.
  */
 export async function dial(
   address: Address,
@@ -82,14 +91,16 @@ export function dialBare(address: Address, options: Omit<DialOptions, "sasl">): 
 /** Connects to any node, learns which versions it supports, and authenticates. Throws as `dial`. */
 export async function dialAny(address: Address, options: DialOptions): Promise<Dialed> {
   return await connected(address, options, async (peer, timeoutMs) => {
-    // A node answers this before the login too, and which versions a login takes depends on it.
-    const versions = await askVersions(peer, timeoutMs);
+    const { clock, expected, reportWrongNode } = options;
+    const identity = new PeerIdentity(peer, { address, clock, timeoutMs, reportWrongNode });
+    const versions = await identity.handshake(expected);
     if (options.sasl !== undefined) {
       const version = commonVersion(versions, SaslAuthenticate);
       if (version === undefined) throw noSasl(options.sasl);
-      await logIn(peer, options.sasl, { clock: options.clock, address, timeoutMs, version });
+      await logIn(peer, options.sasl, { clock, address, timeoutMs, version });
     }
-    return { peer, versions };
+    if (expected !== undefined) await identity.complete(expected, versions);
+    return { peer, versions, identity };
   });
 }
 

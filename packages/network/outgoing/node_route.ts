@@ -1,7 +1,7 @@
 // How a node connects to others of its cluster, made from what its configuration says. Certificates
 // that change are used by the next connection.
 
-import type { Transport } from "@odradek/base";
+import { addressText, type Transport } from "@odradek/base";
 import { RareLines } from "../bounds/rare_lines.ts";
 import { type ConfiguredCredentials, credentialsOf } from "../security/sasl/client/configured.ts";
 import { saslLogin } from "../security/sasl/client/credentials.ts";
@@ -30,6 +30,11 @@ export function nodeRoute<Config extends object>(
     sasl: sasl && saslLogin(credentialsOf(sasl, ports), random),
     reportUnsupported: ({ api, message }) =>
       lines.write(api, { level: "warn", fields: { api }, text: message }),
+    reportWrongNode: ({ address, message }) => {
+      ports.counters?.reachedWrongNode();
+      const fields = { address: addressText(address) };
+      lines.write(fields.address, { level: "warn", fields, text: message });
+    },
   };
 }
 

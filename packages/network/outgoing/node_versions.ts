@@ -23,23 +23,27 @@ export interface NodeVersions {
 
 /** The client's name and version, which it sends with ApiVersions (KIP-511). */
 const SOFTWARE = { clientSoftwareName: "odradek", clientSoftwareVersion: VERSION };
-/**
- * The versions to try, in order. 5 only adds a check of the cluster and node id (KIP-1242). Kafka
- * 2.4 to 3.8 end at 3, the first version that has the features. Every node has 0.
- */
+/** Kafka 2.4 to 3.8 end at version 3, the first that has the features. Every node has 0. */
 const API_VERSIONS_TRIED = [4, 3, 0];
+/** The version of ApiVersions that adds the expected cluster id and node id (KIP-1242). */
+export const IDS_SINCE = 5;
 
 /**
  * Sends ApiVersions. A node that lacks the version of the request responds in version 0, which does
  * not decode, and an older version is then tried. Throws PeerRefused, and Fault "network".
  */
-export async function askVersions(peer: Peer, timeoutMs: number): Promise<NodeVersions> {
+export async function askVersions(
+  peer: Peer,
+  timeoutMs: number,
+  ids?: { readonly clusterId: string; readonly nodeId: number },
+): Promise<NodeVersions> {
+  const body = { ...SOFTWARE, ...ids };
   const ask = ([version = 0, ...older]: readonly number[]): Promise<Response<typeof ApiVersions>> =>
-    peer.ask(ApiVersions, { version, body: SOFTWARE }, { timeoutMs }).catch((error: unknown) => {
+    peer.ask(ApiVersions, { version, body }, { timeoutMs }).catch((error: unknown) => {
       if (error instanceof Malformed && older.length > 0) return ask(older);
       throw error;
     });
-  const answer = await ask(API_VERSIONS_TRIED);
+  const answer = await ask(ids ? [IDS_SINCE, ...API_VERSIONS_TRIED] : API_VERSIONS_TRIED);
   if (answer.errorCode !== 0) throw new PeerRefused(errorName(answer.errorCode));
   return {
     versions: new Map(

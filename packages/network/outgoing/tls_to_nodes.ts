@@ -1,6 +1,7 @@
 // TLS between nodes. A node connects with its own settings for the listener that it connects to.
 
 import type { Clock, Files, Random, Transport } from "@odradek/base";
+import type { ThreadCounters } from "../counters/thread_counters.ts";
 import type { Logger } from "../logging.ts";
 import type { ThreadTls } from "../security/thread_tls.ts";
 import {
@@ -23,6 +24,7 @@ export interface RoutePorts<Config extends object> {
   readonly random: Random;
   readonly files: Pick<Files, "readWhole" | "modifiedMs">;
   readonly logger: Logger;
+  readonly counters?: ThreadCounters | undefined;
   /** The current configuration: a new object after each change. */
   readonly config: () => Config;
   /** The thread's validated material. Absent: each connection reads the files as they are. */

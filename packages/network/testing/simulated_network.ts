@@ -14,7 +14,12 @@ import {
   Unreached,
 } from "@odradek/base";
 import { parseIpAddress } from "@odradek/base/texts/ip_address";
-import { type MemorySocket, socketPair, takeOverMemorySocket } from "./memory_sockets.ts";
+import {
+  type MemorySocket,
+  type SocketObserver,
+  socketPair,
+  takeOverMemorySocket,
+} from "./memory_sockets.ts";
 
 export interface SimulatedNetworkOptions {
   readonly clock: Clock;
@@ -47,6 +52,13 @@ interface Held {
 /** Whether nothing gets through from one owner to another. */
 export type Severed = (from: string, to: string) => boolean;
 
+/** Where a new connection goes instead of its address. */
+export interface Redirection {
+  readonly address: Address;
+  /** Watches the server's socket. */
+  readonly observer?: SocketObserver;
+}
+
 export class SimulatedNetwork {
   readonly #clock: Clock;
   readonly #random: Random;
@@ -64,6 +76,8 @@ export class SimulatedNetwork {
   endedEarly = 0;
   /** Called with the server's socket of each new connection, before the server accepts it. */
   onConnection: ((server: string, socket: MemorySocket) => void) | undefined;
+  /** Simulates stale DNS records. Open connections are not affected. */
+  redirect: ((client: string, address: Address) => Redirection | undefined) | undefined;
 
   constructor({ clock, random, latencyMsMax = 2 }: SimulatedNetworkOptions) {
     this.#clock = clock;
@@ -161,7 +175,8 @@ export class SimulatedNetwork {
     };
   }
 
-  async #connect(owner: string, address: Address, signal?: AbortSignal): Promise<Socket> {
+  async #connect(owner: string, named: Address, signal?: AbortSignal): Promise<Socket> {
+    const { address = named, observer } = this.redirect?.(owner, named) ?? {};
     await new Promise<void>((resolve) => this.#clock.schedule(this.#latency(), resolve));
     const asked = this.#listening(address);
     if (this.#isUnplugged(owner) || this.#isUnplugged(asked.owner)) {
@@ -182,6 +197,7 @@ export class SimulatedNetwork {
     });
     this.#links = this.#links.filter(({ sockets }) => !sockets.every((socket) => socket.isEnded));
     this.#links.push({ owners: [owner, to], sockets: [near, far] });
+    far.observer = observer;
     this.onConnection?.(to, far);
     accept(far);
     return near;

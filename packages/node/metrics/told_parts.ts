@@ -1,6 +1,7 @@
 // Connects the metrics to a broker and its threads.
 
 import {
+  addressText,
   type Clock,
   type Files,
   keyOf,
@@ -76,7 +77,7 @@ export function toldParts(telling: Telling): ToldParts {
 function addressesOf({ image }: Broker, { nodeId, interBrokerListener }: NodeConfig): string[] {
   return [...image.brokers.values()].filter(({ id, isFenced }) => id !== nodeId && !isFenced)
     .flatMap(({ endpoints }) => endpoints.filter(({ name }) => name === interBrokerListener))
-    .map(({ host, port }) => `${host}:${port}`);
+    .map(addressText);
 }
 
 /** Undefined if there are no other brokers. */
@@ -87,7 +88,9 @@ async function otherBrokers(telling: Telling): Promise<Cluster | undefined> {
   const ports = { transport: tcpTransport(), files, logger, config: () => node.config };
   // The first scrape waits for the measurement, so a broker that hangs must not delay it for long.
   const settings = { clientId: `broker-${node.nodeId}`, requestTimeoutMs: 3000 };
-  return await nodeClient(addresses, { route: routeToBrokers(node), ports, ...settings });
+  const { clusterId } = telling.prepared;
+  const route = routeToBrokers(node);
+  return await nodeClient(addresses, { route, ports, clusterId, ...settings });
 }
 
 async function endsByLeaders(

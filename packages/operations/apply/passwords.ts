@@ -24,7 +24,8 @@ export async function checkPassword(
     try {
       await cluster.persist(async () => {
         const { address } = await cluster.link("any");
-        (await Link.open(address, { ...route, ...settings, clock, sasl })).close();
+        const expected = cluster.expectedNode();
+        (await Link.open(address, { ...route, ...settings, clock, sasl, expected })).close();
       });
       result = "same";
     } catch (error) {

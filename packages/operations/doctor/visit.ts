@@ -1,7 +1,7 @@
 // One address, as a client of this machine finds it: how far one gets, and what is told there.
 
 import { type Address, METADATA_TOPIC, reason, systemClock } from "@odradek/base";
-import { Link } from "@odradek/client/cluster/link";
+import { Link, type LinkOptions } from "@odradek/client/cluster/link";
 import { isTurnedAway, throwIfRefused } from "@odradek/client/refused";
 import type { NodeRoute } from "@odradek/network/outgoing/dial";
 import { RequestTimeout } from "@odradek/network/outgoing/peer_faults";
@@ -49,7 +49,7 @@ const BROKER = 4;
 const FENCED_SINCE = 2;
 const HOST_CODES = ["ENOTFOUND", "EAI_AGAIN", "EAI_NONAME"];
 
-export interface VisitSettings extends NodeRoute {
+export interface VisitSettings extends NodeRoute, Pick<LinkOptions, "expected"> {
   readonly clientId: string;
   /** The timeout of each request, and of connecting. */
   readonly requestTimeoutMs: number;
@@ -104,7 +104,7 @@ export async function controllerTrouble(
 
 export function openLink(
   address: Address,
-  { transport, sasl, clientId, requestTimeoutMs }: VisitSettings,
+  { transport, sasl, clientId, requestTimeoutMs, expected }: VisitSettings,
   connected = (): unknown => undefined,
 ): Promise<Link> {
   return Link.open(address, {
@@ -116,6 +116,7 @@ export function openLink(
       },
     },
     sasl,
+    expected,
     clock: systemClock,
     clientId,
     connectTimeoutMs: requestTimeoutMs,

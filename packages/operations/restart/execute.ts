@@ -98,9 +98,11 @@ export class RollingRestart {
 
   /** A controller's listener is often closed to clients. Then the command has to be trusted. */
   async #watch({ id, address, isBroker }: ClusterNode): Promise<ProcessWatch | undefined> {
+    const { cluster } = this.#context;
+    const expected = cluster.expectedNode(id, isBroker ? "broker" : "controller");
     let cause = "its address is unknown";
     try {
-      if (address !== null) return await ProcessWatch.open(this.#context.cluster, address);
+      if (address !== null) return await ProcessWatch.open(cluster, address, expected);
     } catch (error) {
       if (isBroker || !(error instanceof Fault || error instanceof BrokerRefused)) throw error;
       cause = reason(error);

@@ -3,7 +3,7 @@
 
 import { type Address, sleep } from "@odradek/base";
 import type { Cluster } from "@odradek/client";
-import { Link } from "@odradek/client/cluster/link";
+import { Link, type LinkOptions } from "@odradek/client/cluster/link";
 import { ApiVersions } from "@odradek/protocol/messages/api_versions";
 
 /** Requests keep the connection from being idle, and detect a host that has lost power. */
@@ -22,9 +22,13 @@ export class ProcessWatch implements Disposable {
   }
 
   /** Throws Fault or BrokerRefused if the node cannot be reached. */
-  static async open({ route, clock, settings }: Cluster, address: Address): Promise<ProcessWatch> {
+  static async open(
+    { route, clock, settings }: Cluster,
+    address: Address,
+    expected: LinkOptions["expected"],
+  ): Promise<ProcessWatch> {
     const { clientId, connectTimeoutMs, requestTimeoutMs } = settings;
-    const options = { ...route, clock, clientId, connectTimeoutMs, requestTimeoutMs };
+    const options = { ...route, clock, clientId, expected, connectTimeoutMs, requestTimeoutMs };
     return new ProcessWatch(await Link.open(address, options));
   }
 

@@ -128,6 +128,28 @@ for (const [release, newest] of Object.entries(KAFKA_RELEASES)) {
   });
 }
 
+for (const [what, newest, evidence] of [
+  ["with", {}, /Expected broker 1 .* another node responded/],
+  ["without", { ApiVersions: 4 }, /Expected broker 1 .* keeps returning NOT_LEADER_OR_FOLLOWER/],
+] as const) {
+  test(`nodes ${what} KIP-1242 recover from connections to the wrong node`, async () => {
+    const settings = { ...SETTINGS, "min.insync.replicas": 3 };
+    const cluster = new ControlPlane({ controllers: THREE, brokers: THREE, settings });
+    const { network } = cluster.world;
+    limitVersions(network, newest);
+    await cluster.start(...THREE);
+    await transact(cluster, "t", THREE);
+    network.redirect = (_, { host, port }) =>
+      host === hostOf(1) ? { address: { host: hostOf(3), port } } : undefined;
+    network.cut(() => true);
+    await cluster.pass(3000);
+    network.redirect = undefined;
+    await cluster.pass(10_000);
+    assert.ok(cluster.logged(evidence).length > 0);
+    await transact(cluster, "u", THREE);
+  });
+}
+
 test("a voter that returns does not depose the leader of voters without pre-vote", async () => {
   const cluster = new ControlPlane({ controllers: THREE, brokers: [] });
   limitVersions(cluster.world.network, KAFKA_RELEASES["3.9"] ?? {});

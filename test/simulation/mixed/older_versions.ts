@@ -60,6 +60,11 @@ function intercept(socket: Socket, newest: NewestVersions, sent: Set<string>): S
   socket.write = (parts, leases) => {
     const request = Buffer.concat(parts);
     const [key, version] = [request.readInt16BE(4), request.readInt16BE(6)];
+    // Every node rejects a newer ApiVersions with UNSUPPORTED_VERSION, and keeps the connection.
+    if (key === ApiVersions.key && version > (newest.ApiVersions ?? Infinity)) {
+      request.writeInt16BE(ApiVersions.versions[1] + 1, 6);
+      return write([request], leases);
+    }
     sent.add(`${apiName(key)} ${version}`);
     if (key === ApiVersions.key) pending.set(request.readInt32BE(8), version);
     return write(parts, leases);

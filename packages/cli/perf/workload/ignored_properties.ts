@@ -15,6 +15,7 @@ const APPLIED: readonly string[] = [
   "delivery.timeout.ms",
   "enable.idempotence",
   "max.block.ms",
+  "metadata.cluster.check.enable",
   "metadata.max.age.ms",
   "request.timeout.ms",
   "security.protocol",

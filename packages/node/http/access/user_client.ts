@@ -17,6 +17,7 @@ import type { NodePorts } from "../../ports.ts";
 
 export interface UserConnectorOptions {
   readonly node: NodeConfig;
+  readonly clusterId: string;
   readonly places: Places;
   readonly listener: HttpListener;
   readonly config: () => ResolvedConfig;
@@ -25,7 +26,7 @@ export interface UserConnectorOptions {
 }
 
 export function userConnector(options: UserConnectorOptions): AppContext["connect"] {
-  const { node, places, config, ports, logger } = options;
+  const { node, clusterId, places, config, ports, logger } = options;
   const { name, protocol } = options.listener.security;
   const { advertised, bound } = ownAddresses(places, name);
   // Behind NAT, as in a container, a node cannot reach its own advertised address.
@@ -48,10 +49,11 @@ export function userConnector(options: UserConnectorOptions): AppContext["connec
   const { clock, random } = ports;
   return (credentials, settings) =>
     new Cluster({
-      onWarning: ({ message }) => logger.debug(message),
+      onWarning: ({ code, message }) =>
+        logger[code === "ODRADEK_WRONG_NODE" ? "warn" : "debug"](message),
       ...settings,
       ...(credentials && { sasl: credentials }),
-      ...{ bootstrap: [advertised], transport, clock, random },
+      ...{ bootstrap: [advertised], clusterId, transport, clock, random },
     });
 }
 

@@ -97,6 +97,7 @@ export function connectionFamilies(
       "Client operations denied by ACLs.",
       threads.reduce((sum, { counters }) => sum + counters.denials, 0),
     ),
+    misroutedFamily(threads.map(({ counters }) => counters.wrongNodes)),
     counter(
       "odradek_bugs_total",
       "Requests that failed because of a bug in Odradek.",
@@ -157,4 +158,12 @@ export function boundFamilies(bounds: ReadonlyMap<string, NodeBounds>): Family[]
       samples: each((one) => one.requestKibMax * 1024),
     },
   ];
+}
+
+function misroutedFamily(byThread: readonly number[]): Family {
+  return counter(
+    "odradek_misrouted_connections_total",
+    "Connections to other nodes that reached the wrong node or cluster.",
+    byThread.reduce((sum, count) => sum + count, 0),
+  );
 }

@@ -87,12 +87,13 @@ export function nodeSource(node: ReportedNode): string {
  * node that has not answered before.
  */
 export async function onLink<T>(
-  { settings }: LiveCluster,
+  { cluster, settings }: LiveCluster,
   node: ReportedNode,
   use: (link: Link) => Promise<T>,
 ): Promise<T> {
   if (node.trouble !== undefined) throw new Error(node.trouble);
-  const link = await openLink(node.address, settings);
+  const expected = cluster.expectedNode(node.id, node.role);
+  const link = await openLink(node.address, { ...settings, expected });
   try {
     return await use(link);
   } finally {
