@@ -15,7 +15,7 @@ export { TRAFFIC, type TrafficName } from "./figures/traffic.ts";
 export * from "./lifecycle.ts";
 export {
   isFull,
-  publishSpace,
+  publishSpace, scratchBytesOf,
   reserveBytesOf,
   UNLIMITED_BUDGET_BYTES,
   unmeasuredSpace,

@@ -3,7 +3,7 @@
 // compaction. Nothing outside of the package uses the core.
 
 import { assert, type Clock, type Files } from "@odradek/base";
-import type { CompactionConfig } from "./compaction/range.ts";
+import type { CompactionConfig, TombstoneExpiry } from "./compaction/range.ts";
 import { formatEpochs, LEADER_EPOCH_FILE, replaceFile } from "./directories/checkpoints.ts";
 import { Durability } from "./durability.ts";
 import type { LeaderEpochs } from "./epochs.ts";
@@ -12,6 +12,7 @@ import type { RetentionLimits } from "./retention.ts";
 import type { RollConfig } from "./segments/roll.ts";
 import type { Segment } from "./segments/segment.ts";
 import { SegmentList } from "./segments/segment_list.ts";
+import { LogTasks } from "./tasks/log_tasks.ts";
 
 /** The part of a topic's configuration that its logs use, in bytes and ms. */
 export interface LogConfig extends RollConfig {
@@ -57,6 +58,7 @@ export interface LogState {
   readonly recoveryPoint: number;
   /** The offset at which the last round of compaction ended; undefined: there was none. */
   readonly compactedTo: number | undefined;
+  readonly tombstones?: TombstoneExpiry | undefined;
   /** Whether the log was closed cleanly and is unchanged since. */
   readonly isAsClosed: boolean;
   /** As `LogCore.startOffsetMin`. Default: `startOffset`. */
@@ -74,6 +76,7 @@ export class LogCore {
   readonly list: SegmentList;
   readonly epochs: LeaderEpochs;
   readonly durability: Durability;
+  readonly tasks = new LogTasks();
   lowerCheckpoints: LowerCheckpoints | undefined;
   /** The number of truncations since the log was opened. */
   truncations = 0;
@@ -81,6 +84,8 @@ export class LogCore {
   config: LogConfig;
   /** The offset at which the last round of compaction ended; undefined: there was none. */
   compactedTo: number | undefined;
+  /** Undefined until compaction first checks the log. */
+  tombstones: TombstoneExpiry | undefined;
   /** Whether a truncation is under way, during which the last segment may exceed the end offset. */
   isBeingCut = false;
   /** Whether the files are as a clean stop has left them, so that closing writes nothing. */
@@ -111,6 +116,7 @@ export class LogCore {
     if (state.hasLeftovers === true) this.doomedFiles = 1;
     this.#endOffset = state.endOffset;
     this.compactedTo = state.compactedTo;
+    this.tombstones = state.tombstones;
     this.isAsClosed = state.isAsClosed;
     this.lowerCheckpoints = state.lowerCheckpoints;
     this.files = files;

@@ -125,7 +125,8 @@ export class Durability {
   /** As `later`, when no sync is under way that began before: for files that are to be closed. */
   afterSync(work: () => Promise<void>): void {
     this.later(async () => {
-      while (this.#flushing !== undefined) await this.#flushing;
+      // Files must be closed even if the sync fails.
+      while (this.#flushing !== undefined) await this.#flushing.catch(() => undefined);
       await this.#ahead;
       await work();
     });
@@ -139,6 +140,7 @@ export class Durability {
     this.check();
     let isDone = false;
     this.afterSync(async () => {
+      this.check();
       await work();
       isDone = true;
     });
@@ -171,6 +173,16 @@ export class Durability {
   async settled(): Promise<void> {
     await this.#background;
     await this.#ahead;
+  }
+
+  /** As `settled`, but also waits for syncs, and for work that begins meanwhile. */
+  async drained(): Promise<void> {
+    for (;;) {
+      const pending = this.#background ?? this.#ahead ?? this.#flushing;
+      if (pending === undefined) return;
+      // The log keeps the error of a sync as its failure.
+      await pending.catch(() => undefined);
+    }
   }
 
   /**

@@ -5,20 +5,18 @@
 import { assert, type Clock, type DataFile, type Files } from "@odradek/base";
 import type { Batch } from "@odradek/protocol/records/batch";
 import { Refusal } from "@odradek/protocol/refusal";
-import { compact, type CompactContext, findRange } from "./compaction/compact.ts";
+import { compact, type CompactContext, findRange, isSameCleanup } from "./compaction/compact.ts";
 import type { CompactionRange } from "./compaction/range.ts";
-import { inRewriteTurn } from "./compaction/rewrite_turn.ts";
 import { type LogConfig, LogCore, type LogState } from "./core.ts";
 import type { EpochEnd, LeaderEpochs } from "./epochs.ts";
 import { type EvictionRequest, evictOffsets } from "./eviction.ts";
 import { LogCopy } from "./moving/log_copy.ts";
 import { type ProducerStates, replay } from "./producers/producers.ts";
-import { writeSnapshot } from "./producers/snapshot_files.ts";
 import { BatchList, type ListRequest } from "./reading/batch_list.ts";
 import { ColdBytes, warmFor, withoutBlocking } from "./reading/cold.ts";
 import { abortedBetween, bytesBetween, readSlice, readTail } from "./reading/lookups.ts";
 import type { LogSlice, ReadRequest } from "./reads.ts";
-import { deleteRemovedFiles, expired, removeFirst } from "./removal.ts";
+import { deleteRemovedFiles, expired, removeExpired, removeFirst } from "./removal.ts";
 import { roll } from "./rolling.ts";
 import { ClosedSegment } from "./scrub/closed_segment.ts";
 import { type Ahead, isOverdue, mustRoll } from "./segments/roll.ts";
@@ -27,6 +25,8 @@ import type { AbortedTransaction } from "./segments/transaction_index.ts";
 import { handOver, type LogHandover } from "./opening/handover.ts";
 import type { Survey } from "./opening/survey.ts";
 import { type Stretch, type StretchRequest, stretchOf } from "./stretches.ts";
+import { abandonLog, closeLog } from "./tasks/closing.ts";
+import type { LogTasks } from "./tasks/log_tasks.ts";
 import { truncateFully, truncateTo } from "./truncation.ts";
 
 export type { LogConfig, LogState };
@@ -49,8 +49,19 @@ export class PartitionLog {
     return this.#core.config;
   }
 
-  set config(config: LogConfig) {
+  /**
+   * Applies a configuration at once. If it changes the cleanup settings, it cancels a compaction in
+   * progress, and resolves when that has ended.
+   */
+  configure(config: LogConfig): Promise<unknown> | undefined {
+    const before = this.config;
     this.#core.config = config;
+    if (this.tasks.isIdle || isSameCleanup(before, config)) return undefined;
+    return this.tasks.cancel("the topic was reconfigured", "compaction");
+  }
+
+  get tasks(): LogTasks {
+    return this.#core.tasks;
   }
 
   /** The states of idempotent producers. A truncation replaces the object. */
@@ -168,7 +179,7 @@ export class PartitionLog {
    * Nothing may be appended until it resolves.
    */
   roll(baseOffset: number = this.endOffset): Promise<void> {
-    return roll(this.#core, baseOffset);
+    return this.tasks.run("roll", () => roll(this.#core, baseOffset));
   }
 
   /**
@@ -272,15 +283,17 @@ export class PartitionLog {
     this.#core.advanceStart(offset);
   }
 
-  /**
-   * The segments that retention removes. If that is all of them, roll the active one first. Returns
-   * a promise if it must access the disk.
-   */
+  /** The segments that retention would remove now. Returns a promise if it must access the disk. */
   expired(highWatermark: number): readonly Segment[] | Promise<readonly Segment[]> {
     return expired(this.#core, highWatermark);
   }
 
-  /** Removes the first segments, but never the active one. Their files are deleted later. */
+  /** Applies retention, which may roll the log. Nothing may be appended until it resolves. */
+  removeExpired(highWatermark: number): Promise<void> {
+    return removeExpired(this.#core, highWatermark);
+  }
+
+  /** Removes the first segments, but never the active one, and none during a rewrite. */
   removeFirst(segments: readonly Segment[]): void {
     removeFirst(this.#core, segments);
   }
@@ -303,11 +316,11 @@ export class PartitionLog {
   }
 
   /**
-   * Compacts segments. Resolves with false if the log has lost some of them meanwhile. Rejects with
-   * Fault "corrupt" if their records cannot be read.
+   * Runs a round of compaction, and resolves with false if none is due. Rejects with TaskCancelled,
+   * or with Fault "corrupt" if records cannot be read.
    */
-  compact(range: CompactionRange, context: CompactContext): Promise<boolean> {
-    return inRewriteTurn(this.#core, () => compact(this.#core, range, context));
+  compact(lastStableOffset: number, context: CompactContext): Promise<boolean> {
+    return compact(this.#core, lastStableOffset, context);
   }
 
   /** Returns the segment with this base offset for scrubbing, if it is closed and synced. */
@@ -341,32 +354,13 @@ export class PartitionLog {
    * Returns the result of a survey of the directory, which the next start can reuse; undefined: it
    * has files that must be removed first.
    */
-  async close(): Promise<Omit<Survey, "topicId"> | undefined> {
-    const { durability, list, files, directory } = this.#core;
-    await durability.settled();
-    const producers = this.producerCount === 0 ? [] : this.producers.all();
-    if (!this.#core.isAsClosed) {
-      list.active.finishIndexes();
-      await writeSnapshot(files, directory, { offset: this.endOffset, producers });
-      durability.hasNewNames();
-      await this.flush();
-    }
-    const segments = this.segments.map((segment) => segment.state);
-    for (const segment of this.segments) {
-      // An earlier flush may have been under way, without the latest index entries.
-      await segment.syncIndexes();
-      await segment.close();
-    }
-    if (this.#core.doomedFiles > 0 || this.#core.hasCleaned) return undefined;
-    const { endOffset } = this;
-    // An epoch without records is not in the files.
-    const epochs = this.epochs.entries.filter(({ startOffset }) => startOffset < endOffset);
-    return { segments, endOffset, epochs, producers, recovered: undefined };
+  close(): Promise<Omit<Survey, "topicId"> | undefined> {
+    return closeLog(this.#core);
   }
 
-  /** Whether the log works and has no sync or other file operation in progress. */
+  /** Whether the log works and has no task, sync or other file operation in progress. */
   get isIdle(): boolean {
-    return this.#core.durability.isIdle;
+    return this.#core.durability.isIdle && this.tasks.isIdle;
   }
 
   /**
@@ -383,11 +377,8 @@ export class PartitionLog {
   }
 
   /** Closes the log without writing anything, if it is removed or its disk has failed. */
-  async abandon(): Promise<void> {
-    await this.#core.durability.settled();
-    for (const segment of this.segments) await segment.close();
-    // A fetch may have started an eviction meanwhile, which can find a lost write.
-    await this.#core.durability.settled();
+  abandon(): Promise<void> {
+    return abandonLog(this.#core);
   }
 }
 

@@ -8,7 +8,6 @@ import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import type { LogConfig, PartitionLog } from "./log.ts";
 import { textBatch, textsIn } from "./testing/batches.ts";
-import { inlineJobs } from "@odradek/base/inline_jobs";
 import { SimulatedLog, SMALL_COMPACTION, SMALL_LOG } from "./testing/simulated_log.ts";
 import { findByTimestamp, findLargestTimestamp } from "./timestamps.ts";
 
@@ -150,10 +149,7 @@ test("compaction writes what it keeps as record batches", async () => {
     const { world, open } = await found(messages(options));
     const log = await open({ compaction: SMALL_COMPACTION });
     await world.settle(log.roll());
-    const range = await world.settle(log.compactionRange(COUNT));
-    assert.ok(range);
-    const context = { jobs: inlineJobs(world.files), signal: new AbortController().signal };
-    assert.ok(await world.settle(log.compact(range, context)));
+    assert.ok(await world.settle(log.compact(COUNT, world.taskContext)));
     const batches = [...readBatches(await world.read(log, 0))];
     assert.ok(batches.every((batch) => batch.magic === 2 && batch.isCrcValid()));
     assert.ok(batches.every(({ codec }) => codec === (options.codec ?? 0)));

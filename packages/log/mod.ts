@@ -20,4 +20,6 @@ export type { SegmentPatch } from "./scrub/patch.ts";
 export type { DamagedRange, SegmentDamage } from "./scrub/verify_job.ts";
 export type { AbortedTransaction } from "./segments/transaction_index.ts";
 export type { Survey } from "./opening/survey.ts";
+export type { ScratchVolume } from "./rewriting/scratch_space.ts";
+export { TaskCancelled } from "./tasks/log_tasks.ts";
 export * from "./timestamps.ts";

@@ -3,6 +3,7 @@
 
 import type { LogCore } from "./core.ts";
 import { expiredSegments } from "./retention.ts";
+import { roll } from "./rolling.ts";
 import type { Segment } from "./segments/segment.ts";
 import { doomSegments, isUntimed, modifiedTimes } from "./segments/segment_files.ts";
 
@@ -39,8 +40,25 @@ function expiredBy(
   });
 }
 
-/** Takes segments away from the front, never the one that is written to. */
+/** As `PartitionLog.removeExpired`. Each removal is decided in the turn that applies it. */
+export function removeExpired(core: LogCore, highWatermark: number): Promise<void> {
+  return core.tasks.run("retention", async (signal) => {
+    const { files, directory, segments } = core;
+    const hasUntimed = segments.some(isUntimed);
+    const times = hasUntimed ? await modifiedTimes(files, directory, segments) : NO_TIMES;
+    if (signal.aborted) return;
+    const found = expiredBy(times, core, highWatermark);
+    // The closed segments go first, because a roll needs free space.
+    removeFirst(core, found);
+    if (found.at(-1) !== core.list.active) return;
+    await roll(core, core.endOffset);
+    if (!signal.aborted) removeFirst(core, expiredBy(times, core, highWatermark));
+  });
+}
+
+/** As `PartitionLog.removeFirst`. */
 export function removeFirst(core: LogCore, segments: readonly Segment[]): void {
+  if (core.tasks.isRewriting) return;
   const removed = core.list.removeFirst(segments);
   if (removed.length === 0) return;
   core.advanceStart(core.list.startOffset);
@@ -51,28 +69,21 @@ export function removeFirst(core: LogCore, segments: readonly Segment[]): void {
   core.durability.afterSync(() => close(core, removed, doomed));
 }
 
-/**
- * Of segments that the log has parted with, while no sync is under way. The snapshot at one offset
- * may be wanted still.
- */
-export async function discard(
-  core: LogCore,
-  segments: readonly Segment[],
-  keep: { readonly keepSnapshotOf?: number } = {},
-): Promise<void> {
-  await close(core, segments, await doom(core, segments, keep));
+/** Closes and deletes segments that have left the log. No sync may be in progress. */
+export async function discard(core: LogCore, segments: readonly Segment[]): Promise<void> {
+  let doomed: readonly string[] = [];
+  try {
+    doomed = await doom(core, segments);
+  } finally {
+    await close(core, segments, doomed);
+  }
 }
 
-/** Their files get names that say so; returns those. */
-async function doom(
-  core: LogCore,
-  segments: readonly Segment[],
-  { keepSnapshotOf }: { readonly keepSnapshotOf?: number } = {},
-): Promise<readonly string[]> {
-  const { files, directory } = core;
+/** Renames the files to `.deleted`, and returns their new paths. */
+async function doom(core: LogCore, segments: readonly Segment[]): Promise<readonly string[]> {
   core.isAsClosed = false;
   const baseOffsets = segments.map(({ baseOffset }) => baseOffset);
-  return await doomSegments(files, directory, { baseOffsets, keepSnapshotOf });
+  return await doomSegments(core.files, core.directory, { baseOffsets });
 }
 
 async function close(

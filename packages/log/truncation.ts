@@ -15,12 +15,24 @@ import { removeSnapshots } from "./producers/snapshot_files.ts";
 import { discard } from "./removal.ts";
 import { makeSegment } from "./rolling.ts";
 
-/** Everything at or above `offset` goes, and the batch that holds it. */
+/** As `PartitionLog.truncateTo`. */
 export async function truncateTo(core: LogCore, offset: number): Promise<void> {
+  if (offset < core.endOffset) await asTruncation(core, () => removeFrom(core, offset));
+}
+
+/** As `PartitionLog.truncateFully`. */
+export function truncateFully(core: LogCore, offset: number): Promise<void> {
+  return asTruncation(core, () => restartAt(core, offset));
+}
+
+function asTruncation({ tasks }: LogCore, change: () => Promise<void>): Promise<void> {
+  return tasks.run("truncation", () => tasks.interrupt("the log is being truncated", change));
+}
+
+async function removeFrom(core: LogCore, offset: number): Promise<void> {
   const { list, durability } = core;
-  if (offset >= core.endOffset) return;
   // Nothing would be left.
-  if (offset <= list.startOffset) return await truncateFully(core, offset);
+  if (offset <= list.startOffset) return await restartAt(core, offset);
   const [holder] = core.segments.slice(list.indexOf(offset - 1));
   const endOffset = Math.min(offset, await holder?.startOf(offset) ?? offset);
   core.isBeingCut = true;
@@ -44,8 +56,7 @@ export async function truncateTo(core: LogCore, offset: number): Promise<void> {
   });
 }
 
-/** Everything goes; the log starts anew, empty, at an offset: where its leader's log starts. */
-export async function truncateFully(core: LogCore, offset: number): Promise<void> {
+async function restartAt(core: LogCore, offset: number): Promise<void> {
   const { list, durability } = core;
   core.publish({ startOffset: offset, endOffset: offset });
   await durability.exclusively(async () => {

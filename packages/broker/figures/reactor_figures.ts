@@ -7,6 +7,7 @@ import type { Partition } from "../partitions/partition.ts";
 import type { ShareTotals } from "../partitions/share/share_partitions.ts";
 import type { BalancerTotals } from "../reactors/moves/balancer.ts";
 import type { CacheEvictionTotals } from "../partitions/upkeep/cache_eviction.ts";
+import type { CompactionTotals } from "../partitions/upkeep/compactor.ts";
 import type { ScrubTotals } from "../scrubbing/scrubber.ts";
 import type { ShareSessionTotals } from "../sessions/share_sessions.ts";
 import type { ShareStateCounts } from "../share/counts.ts";
@@ -47,6 +48,7 @@ export interface PartitionTotals
   extends ScrubTotals,
     GuardTotals,
     ShareTotals,
+    CompactionTotals,
     CacheEvictionTotals {
   readonly inSyncShrinks: number;
   readonly inSyncExpands: number;

@@ -203,6 +203,8 @@ export class PartitionCore implements Mobility {
     this.#isGone = true;
     this.#leadership = undefined;
     this.#activity?.flush?.stop();
+    void this.log.tasks.cancel("the replica is out of service");
+    void this.log.tasks.cancel("the replica is out of service", "move");
     this.wakeAll();
   }
 

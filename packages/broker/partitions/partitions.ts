@@ -39,7 +39,7 @@ export class Partitions {
       follower?.follow(partition);
     };
     const moves = new DirectoryMoves(options, {
-      isReady: (one) => this.#isHealthy(one) && !this.offline.isUsed(one),
+      isReady: (one) => this.#isHealthy(one),
       switched: (one) => {
         this.#table.changed();
         this.offline.relocated(one);
@@ -49,7 +49,7 @@ export class Partitions {
       sourceFailed: (one, fault) => this.failed(one, fault, "maintenance"),
     });
     this.moves = moves;
-    this.#reconciler = new Reconciler(options, { table: this.#table, image, leave, moves });
+    this.#reconciler = new Reconciler(options, { table: this.#table, image, leave });
     this.#nodeId = options.nodeId;
     this.#directories = options.directories;
     this.#shutdown = new LogShutdown(context.files, leave);
@@ -187,7 +187,7 @@ export class Partitions {
   isMovable(owned: Partition): boolean {
     const { topicId, partition, directory } = owned;
     if (!this.#isHealthy(owned) || this.offline.has(owned)) return false;
-    if (this.offline.isUsed(owned) || this.moves.has(owned)) return false;
+    if (owned.log.tasks.isRewriting || this.moves.has(owned)) return false;
     if (owned.mobility.isCommitBlocked) return false;
     const cluster = this.#reconciler.image;
     const image = cluster.topics.get(topicId)?.partitions[partition];

@@ -15,7 +15,6 @@ import {
   type TopicImage,
 } from "@odradek/metadata";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
-import type { DirectoryMoves } from "./moving/directory_moves.ts";
 import { OfflineReplicas } from "./offline/offline_replicas.ts";
 import type { ReplicaLocation } from "./offline/outage.ts";
 import { atMost, MAKING_MAX, OPENING_MAX } from "./opening/at_most.ts";
@@ -36,7 +35,6 @@ export interface ReconcilerParts {
   readonly image: ClusterImage;
   /** Ends the use of a partition. */
   readonly leave: (partition: Partition) => void;
-  readonly moves: Pick<DirectoryMoves, "cancel">;
 }
 
 /** Opens or drops a replica. `isOneOfMany`: there are many such tasks, so other threads help. */
@@ -47,7 +45,6 @@ export class Reconciler {
   readonly #options: PartitionsOptions;
   readonly #table: PartitionTable;
   readonly #leave: (partition: Partition) => void;
-  readonly #moves: ReconcilerParts["moves"];
   readonly #configs: TopicConfigs;
   readonly #disk: ReplicaDisk;
   readonly #opener: PartitionOpener;
@@ -60,13 +57,12 @@ export class Reconciler {
   /** The configuration of the node that the partitions have now. */
   #config: ResolvedConfig;
 
-  constructor(options: PartitionsOptions, { table, image, leave, moves }: ReconcilerParts) {
+  constructor(options: PartitionsOptions, { table, image, leave }: ReconcilerParts) {
     const { context, random, forget, drops } = options;
     this.#options = options;
     this.#table = table;
     this.#image = image;
     this.#leave = leave;
-    this.#moves = moves;
     this.#config = options.config();
     this.#configs = new TopicConfigs(options);
     this.#bustle = new Bustle(context.clock);
@@ -100,13 +96,15 @@ export class Reconciler {
     const isUpgraded = this.#hasBegun && hasDirectories(image) && !hasDirectories(this.#image);
     this.#image = image;
     if (isUpgraded) this.#table.each((one) => this.#options.placed?.(one, one.directory.id));
+    // First, because the old settings must not remove records while other replicas are opened.
+    const configured = this.#configure(delta);
     for (const { before, after } of delta.topics) {
       if (before !== undefined && after === undefined) await this.#dropTopic(before);
     }
     this.#options.drops?.dropped(image.endOffset);
     await this.#carryOut(delta.topics.flatMap((topic) => this.#follow(topic)));
     this.#hasBegun = true;
-    this.#configure(delta);
+    await Promise.all(configured);
   }
 
   /** As `Partitions.release`. After a Fault nothing has changed. */
@@ -175,7 +173,6 @@ export class Reconciler {
   }
 
   async #reopen({ topicId, partition, directory }: ReplicaLocation): Promise<void> {
-    await this.#moves.cancel({ topicId, partition });
     const cluster = this.#image;
     const topic = cluster.topics.get(topicId);
     const image = topic?.partitions[partition];
@@ -194,8 +191,10 @@ export class Reconciler {
 
   /** Removes a replica from the table, and renames its directory for a later deletion. */
   async #drop(replica: PartitionRef): Promise<void> {
-    // A request may start another move while this one ends.
-    for (let end = this.#moves.cancel(replica); end; end = this.#moves.cancel(replica)) await end;
+    // `forget` waits for a repair, which is a task of the log.
+    void this.#table
+      .get(replica.topicId, replica.partition)
+      ?.log.tasks.cancel("the replica was deleted", "repair");
     const location = this.offline.has(replica) ? await this.offline.forget(replica) : undefined;
     this.#table.forgetUnusable(replica);
     const partition = this.#table.get(replica.topicId, replica.partition);
@@ -208,15 +207,20 @@ export class Reconciler {
     await deleteReplica(partition, this.#disk, this.#options);
   }
 
-  #configure({ configs }: Delta): void {
+  /** Returns the ends of the compactions that the new settings have cancelled. */
+  #configure({ configs }: Delta): Promise<unknown>[] {
     const isForAll = this.#config !== this.#options.config();
     this.#config = this.#options.config();
-    if (configs.size === 0 && !isForAll) return;
+    if (configs.size === 0 && !isForAll) return [];
+    const cancellations: Promise<unknown>[] = [];
     this.#table.each((partition) => {
       const isConcerned = configs.has(configKey(CONFIG_RESOURCE.topic, partition.topic));
-      if (!isConcerned && !isForAll) return;
+      // The settings under a deleted topic's name are the defaults, or those of a new topic.
+      if ((!isConcerned && !isForAll) || !this.#image.topics.has(partition.topicId)) return;
       partition.config = this.#configs.of(this.#image, partition.topic);
-      partition.log.config = this.#configs.logOf(partition.config);
+      const cancellation = partition.log.configure(this.#configs.logOf(partition.config));
+      if (cancellation !== undefined) cancellations.push(cancellation);
     });
+    return cancellations;
   }
 }

@@ -2,6 +2,7 @@
 // brokers lead, and the upkeep of their logs.
 
 import type { Uuid } from "@odradek/base";
+import { offsetsKey } from "@odradek/log";
 import { type ClusterImage, EMPTY_IMAGE, shareVersion } from "@odradek/metadata";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
 import { NodeBounds, type NodeRoute } from "@odradek/network";
@@ -70,8 +71,8 @@ export class DataPlane {
       config,
       controller,
     } = options;
-    const { clock, jobs } = ports;
-    const { compactionShare, brokerEpoch, board } = shared;
+    const { clock } = ports;
+    const { brokerEpoch, board } = shared;
     const warn: Warn = (message, error) => diagnostics.logger.error({ err: error }, message);
     const { nodeId } = broker.node;
     this.#guard = this.#makeGuard();
@@ -80,8 +81,7 @@ export class DataPlane {
     this.partitions = this.#makePartitions(warn);
     const { partitions } = this;
     this.#scrubber = this.#makeScrubber(warn);
-    const damaged = (partition: Partition): void => this.#scrubber.suspect(partition);
-    this.#upkeep = new Upkeep({ damaged, partitions, jobs, compactionShare, config, clock, warn });
+    this.#upkeep = this.#makeUpkeep(warn);
     const throttle = this.#replication.leaderThrottle;
     const { transactions } = options;
     this.#eviction = new CacheEviction({
@@ -156,6 +156,26 @@ export class DataPlane {
       watch: this.#guard,
       warn,
       tell: (line) => reactor.diagnostics.logger.info(line),
+    });
+  }
+
+  #makeUpkeep(warn: Warn): Upkeep {
+    const { reactor, config } = this.#options;
+    const { ports, shared, main } = reactor;
+    return new Upkeep({
+      partitions: this.partitions,
+      jobs: ports.jobs,
+      clock: ports.clock,
+      compactionShare: shared.compactionShare,
+      config,
+      warn,
+      damaged: (partition) => this.#scrubber.suspect(partition),
+      checkpoint: ({ directory, topic, partition }) =>
+        main.forget({
+          directory: directory.id,
+          key: offsetsKey(topic, partition),
+          isRefresh: true,
+        }),
     });
   }
 
@@ -252,6 +272,7 @@ export class DataPlane {
     const { fetches, produces, deletes } = this.service.waiting;
     return {
       ...this.#scrubber.totals,
+      ...this.#upkeep.totals,
       ...this.#eviction.totals,
       inSyncShrinks: shrinks,
       inSyncExpands: expands,

@@ -3,7 +3,12 @@
 // `schedule.ts` says when a segment is due, and `segment_repairs.ts` acts on damage.
 
 import { Fault, idKeyOf, type PartitionRef, reason, sleep, type Timer } from "@odradek/base";
-import { type ClosedSegment, CompactionShare, type SegmentDamage } from "@odradek/log";
+import {
+  type ClosedSegment,
+  CompactionShare,
+  type SegmentDamage,
+  TaskCancelled,
+} from "@odradek/log";
 import type { Partition } from "../partitions/partition.ts";
 import { Slices } from "../slices.ts";
 import { DamagedSegments, type SegmentRef } from "./damaged_segments.ts";
@@ -36,6 +41,8 @@ const TICK_MS_MAX = 60_000;
 const TICKS_MIN = 4;
 /** How often a verification in progress picks up a changed rate. */
 const RATE_POLL_MS = 1000;
+/** The backoff after a truncation or a move has cancelled a verification. */
+const RETRY_MS = 1000;
 /** Batches of this size count as plausible in any topic, since its limit may have been higher. */
 const BATCH_BYTES_PLAUSIBLE = 128 * 1024 * 1024;
 
@@ -176,20 +183,22 @@ export class Scrubber {
   async #scrub(ref: SegmentRef): Promise<void> {
     this.#current = ref;
     try {
-      await this.#scrubSegment(ref);
+      while ((await this.#scrubSegment(ref)) === "cancelled") {
+        await sleep(this.#options.clock, RETRY_MS, this.#stopping.signal);
+      }
     } finally {
       this.#current = undefined;
     }
   }
 
-  async #scrubSegment(ref: SegmentRef): Promise<void> {
+  async #scrubSegment(ref: SegmentRef): Promise<"cancelled" | undefined> {
     const { partitions, warn } = this.#options;
     const partition = partitions.get(ref.topicId, ref.partition);
     if (partition?.isGone === false) await syncClosedSegments(partition);
     // An offline replica keeps its entry until it is open again.
     if (partition?.isGone === true) return;
     const segment = partition?.log.closedSegment(ref.baseOffset);
-    if (partition === undefined || segment === undefined) return this.#damaged.remove(ref);
+    if (partition === undefined || segment === undefined) return void this.#damaged.remove(ref);
     if (segment.endOffset > partition.highWatermark) return;
     try {
       // A second pass rules out a transient error and a race with a change of the files.
@@ -197,10 +206,11 @@ export class Scrubber {
         (await this.#verify(partition, segment)) && (await this.#verify(partition, segment));
       // The replica may have been deleted or taken offline meanwhile.
       if (partition.isGone) return;
-      if (damage === undefined) return this.#damaged.remove(ref);
+      if (damage === undefined) return void this.#damaged.remove(ref);
       await this.#repair(ref, { partition, segment, damage });
     } catch (error) {
       this.#stopping.signal.throwIfAborted();
+      if (error instanceof TaskCancelled) return "cancelled";
       // No error may end the reactor: after a restart the same segment would be due again. Errors
       // of a job also lose their class between threads.
       const action = this.#damaged.get(ref) === undefined ? "verify" : "repair";

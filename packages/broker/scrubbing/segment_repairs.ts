@@ -7,6 +7,7 @@ import type { ClosedSegment, DamagedRange, SegmentDamage } from "@odradek/log";
 import type { ClusterImage } from "@odradek/metadata";
 import type { Partition } from "../partitions/partition.ts";
 import type { Partitions } from "../partitions/partitions.ts";
+import { scratchVolumeOf } from "../partitions/writing/free_space.ts";
 import { LeaderLink, type LeaderOptions } from "../replication/leader.ts";
 import { LeaderCopy } from "./leader_copy.ts";
 import { repairFromLeader } from "./repair.ts";
@@ -27,7 +28,6 @@ export interface FoundDamage {
 }
 
 const RANGES_NAMED_MAX = 3;
-const ASSIGNMENT_CHECK_MS = 250;
 
 export function describeDamage(damage: SegmentDamage): string {
   if (damage.kind === "unreadable") return damage.cause;
@@ -52,8 +52,8 @@ export async function repairSegment(
   const { partition, segment, damage } = found;
   const { partitions, jobs } = options;
   if (damage.kind === "indexes") {
-    const rebuilding = segment.rebuildIndexes(damage.suffixes, { jobs, signal });
-    const isRebuilt = await partitions.offline.using(partition, rebuilding);
+    const volume = scratchVolumeOf(partition.directory);
+    const isRebuilt = await segment.rebuildIndexes(damage.suffixes, { jobs, signal, volume });
     return isRebuilt ? "rebuilt its indexes" : "the segment has since been removed";
   }
   if (!partition.isInSyncElsewhere) {
@@ -67,30 +67,14 @@ export async function repairSegment(
     const needs = "an active controller, and min.insync.replicas other replicas in sync";
     throw new Fault("in use", `The replica cannot leave the ISR, which needs ${needs}`);
   }
-  const assigned = whileAssigned(partition, options);
   try {
     const ranges = damage.kind === "records" ? damage.ranges : undefined;
-    const either = AbortSignal.any([signal, assigned.signal]);
-    return await repairOffline({ partition, segment, ranges }, options, either);
+    const task = (cancelled: AbortSignal): Promise<string> =>
+      repairOffline({ partition, segment, ranges }, options, cancelled);
+    return await partition.log.tasks.run("repair", task, signal);
   } finally {
-    assigned.cancel();
     partitions.offline.reopen(partition);
   }
-}
-
-/** The signal aborts when the replica is deleted, since the metadata apply waits for a repair. */
-function whileAssigned(
-  { topicId, partition }: Partition,
-  { image, clock, nodeId }: SegmentRepairOptions,
-): { readonly signal: AbortSignal; readonly cancel: () => void } {
-  const controller = new AbortController();
-  const check = (): void => {
-    const replicas = image().topics.get(topicId)?.partitions[partition]?.replicas ?? [];
-    if (replicas.includes(nodeId)) timer = clock.schedule(ASSIGNMENT_CHECK_MS, check);
-    else controller.abort(new Fault("in use", "The replica was deleted"));
-  };
-  let timer = clock.schedule(ASSIGNMENT_CHECK_MS, check);
-  return { signal: controller.signal, cancel: () => timer.cancel() };
 }
 
 async function repairOffline(

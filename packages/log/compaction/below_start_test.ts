@@ -1,6 +1,5 @@
 // Compaction ignores segments below the log start offset, which recovery does not check.
 
-import { inlineJobs } from "@odradek/base/inline_jobs";
 import { Batch, readBatches } from "@odradek/protocol/records/batch";
 import { buildBatch } from "@odradek/protocol/records/builder";
 import { suite } from "uvu";
@@ -23,10 +22,7 @@ test("PartitionLog.compact succeeds although a segment below the log start is to
   }
   const config = { ...SMALL_LOG, compaction: SMALL_COMPACTION };
   const log = await world.open({ config, logStartOffset: 1 });
-  const range = await world.settle(log.compactionRange(log.endOffset));
-  assert.ok(range);
-  const context = { jobs: inlineJobs(world.files), signal: new AbortController().signal };
-  assert.ok(await world.settle(log.compact(range, context)));
+  assert.ok(await world.settle(log.compact(log.endOffset, world.taskContext)));
   assert.is(log.compactedTo, 3);
 });
 
@@ -44,10 +40,7 @@ test("PartitionLog.compact keeps a producer's commit after an abort below the st
   }
   await world.settle(before.close());
   const log = await world.open({ config, wasClean: true, logStartOffset: 2 });
-  const range = await world.settle(log.compactionRange(log.endOffset));
-  assert.ok(range);
-  const context = { jobs: inlineJobs(world.files), signal: new AbortController().signal };
-  assert.ok(await world.settle(log.compact(range, context)));
+  assert.ok(await world.settle(log.compact(log.endOffset, world.taskContext)));
   const [first] = readBatches(await world.read(log, 2));
   assert.equal([first?.baseOffset, first?.recordCount], [2, 1]);
 });

@@ -36,7 +36,7 @@ export function cleanBatch(
   terms: CleanTerms,
 ): Batch | "large" | undefined {
   const bare = (): Batch | undefined => fate.keepsHeader ? emptied(batch) : undefined;
-  if (batch.recordCount === 0) return bare();
+  if (batch.recordCount === 0) return fate.keepsHeader ? batch : undefined;
   if (batch.isControl) return cleanMarker(batch, fate, terms) ?? bare();
   if (fate.isDiscarded) return bare();
   const records = smallRecordBytes(batch);
@@ -64,12 +64,13 @@ function cleanMarker(
   return rebuilt(batch, records, { sieve, horizonMs: now + deleteRetentionMs });
 }
 
-/** When the tombstones that stay may go: known from the first round on that finds them. */
+/** When a batch's tombstones expire. The first round that retains them sets it. */
 export function horizonOf(
   { deleteHorizonMs }: Batch,
   { keepsTombstone }: Sieve,
-  { now, deleteRetentionMs }: CleanTerms,
+  { now, deleteRetentionMs, keepsTombstones }: CleanTerms,
 ): number | undefined {
+  if (keepsTombstones) return deleteHorizonMs;
   return deleteHorizonMs ?? (keepsTombstone ? now + deleteRetentionMs : undefined);
 }
 

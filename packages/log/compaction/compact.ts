@@ -1,17 +1,23 @@
-// A round of compaction of one log: what is due, the job that does it, and its result put in place,
-// unless the log was cut or lost segments meanwhile.
+// A round of compaction, as a task of its log: decides what is due, and has a job rewrite it.
 
-import type { DataFile, Jobs } from "@odradek/base";
-import type { LogCore } from "../core.ts";
+import { type DataFile, unlessAborted } from "@odradek/base";
+import type { LogConfig, LogCore } from "../core.ts";
 import { whenWarm } from "../reading/cold.ts";
 import { abortedBetween } from "../reading/lookups.ts";
+import { type RewriteContext, rewrite } from "../rewriting/rewrite.ts";
 import type { Segment } from "../segments/segment.ts";
-import { type Compacted, type CompactRequest, compactSegments } from "./compact_job.ts";
+import { type CompactionPlan, compactSegments } from "./compact_job.ts";
 import { type CompactionRange, compactionRange } from "./range.ts";
 import type { CompactionShare } from "./share.ts";
-import { removeCleaned, swapIn } from "./swap.ts";
 
-/** What is due; undefined: nothing, or the log is not compacted. */
+export interface CompactContext extends RewriteContext {
+  /** Absent: the round is not throttled. */
+  readonly share?: CompactionShare;
+  /** Writes the checkpoint files. Absent: the log has none. */
+  readonly checkpoint?: () => Promise<void>;
+}
+
+/** As `PartitionLog.compactionRange`. */
 export async function findRange(
   core: LogCore,
   lastStableOffset: number,
@@ -22,91 +28,106 @@ export async function findRange(
   if (config.lagMaxMs < Number.MAX_SAFE_INTEGER) {
     for (const segment of core.segments) times.set(segment, await segment.readFirstTimestamp());
   }
+  const now = core.clock.now();
+  core.tombstones ??= { checkedMs: now, horizonMs: 0 };
   return compactionRange(core.segments, {
     config,
     startOffset: core.startOffset,
     endOffset: core.endOffset,
     compactedTo: core.compactedTo,
+    tombstones: core.tombstones,
     lastStableOffset,
-    now: core.clock.now(),
+    now,
     firstTimestamp: (segment) => times.get(segment) ?? -1,
   });
 }
 
-export interface CompactContext {
-  readonly jobs: Jobs;
-  readonly signal: AbortSignal;
-  /** Absent: nothing holds it back. */
-  readonly share?: CompactionShare;
+/** Whether a round that began under one configuration may continue under the other. */
+export function isSameCleanup(before: LogConfig, after: LogConfig): boolean {
+  const settingsOf = ({ compaction, retention, segmentBytes }: LogConfig): string =>
+    [
+      compaction?.dirtyRatioMin,
+      compaction?.lagMinMs,
+      compaction?.lagMaxMs,
+      compaction?.deleteRetentionMs,
+      segmentBytes,
+      // Retention waits for the round, so new limits would otherwise take effect late.
+      retention?.ms,
+      retention?.bytes,
+    ].join();
+  return before === after || settingsOf(before) === settingsOf(after);
 }
 
-/** Whether something was done. Fault "corrupt" if the log cannot be compacted. */
-export async function compact(
+/** As `PartitionLog.compact`. */
+export function compact(
+  core: LogCore,
+  lastStableOffset: number,
+  context: CompactContext,
+): Promise<boolean> {
+  const task = async (signal: AbortSignal): Promise<boolean> => {
+    const range = await findRange(core, lastStableOffset);
+    if (range !== undefined) await runRound(core, range, { ...context, signal });
+    return range !== undefined;
+  };
+  return core.tasks.run("compaction", task, context.signal);
+}
+
+async function runRound(
   core: LogCore,
   range: CompactionRange,
-  { jobs, signal, share }: CompactContext,
-): Promise<boolean> {
-  const sources = core.segments
-    .slice(core.list.indexOf(core.startOffsetMin))
-    .filter(({ baseOffset }) => baseOffset < range.upTo);
-  const sizes = sources.map(({ sizeBytes }) => sizeBytes);
-  const isStale = (): boolean =>
-    sources.some((segment, i) => segment.isGone || segment.sizeBytes !== sizes[i]);
-  // Of a round that came to nothing: beside finished ones they would count as unfinished.
-  await core.durability.exclusively(() => removeCleaned(core));
-  core.hasCleaned = true;
-  let compacted: Compacted;
-  try {
-    const owner = { uses: (file: DataFile) => core.segments.some((one) => one.uses(file)) };
-    const lookup = () => ({ ...requestOf(core, range, sources), share: share?.memory });
-    const request = await whenWarm(owner, lookup);
-    compacted = await jobs.run(compactSegments, request, signal);
-  } catch (error) {
-    if (signal.aborted) return false;
-    // Where the disk is full nothing else would make room.
-    await core.durability.exclusively(() => removeCleaned(core));
-    if (!isStale()) throw error;
-    return false;
-  }
-  let isDone = false;
-  await core.durability.exclusively(async () => {
-    if (isStale()) return await removeCleaned(core);
-    for (const group of compacted.groups) {
-      const own = sources.filter(({ baseOffset }) => group.sources.includes(baseOffset));
-      await swapIn(core, own, group);
-    }
-    core.hasCleaned = false;
-    core.compactedTo = compacted.endOffset;
-    isDone = true;
-  });
-  return isDone;
+  context: CompactContext,
+): Promise<void> {
+  const { jobs, signal, share } = context;
+  // A record may be removed only when the one that supersedes it survives a power loss.
+  if (core.durability.recoveryPoint < range.upTo) await core.durability.flush();
+  if (core.compactedTo === undefined) await markCompacted(core, context);
+  const owner = { uses: (file: DataFile) => core.segments.some((one) => one.uses(file)) };
+  const plan = await whenWarm(owner, () => planOf(core, range));
+  core.tombstones = { checkedMs: plan.now, horizonMs: 0 };
+  const { endOffset, horizonMs } = await rewrite(core, context, (request) =>
+    jobs.run(compactSegments, { ...request, ...plan, share: share?.memory }, signal),
+  );
+  core.compactedTo = endOffset;
+  core.tombstones = { checkedMs: core.clock.now(), horizonMs };
 }
 
-function requestOf(
-  core: LogCore,
-  { firstDirtyOffset, upTo }: CompactionRange,
-  sources: readonly Segment[],
-): CompactRequest {
-  const { directory, clock } = core;
-  const { segmentBytes, indexIntervalBytes, compaction } = core.config;
+/**
+ * Checkpoints a cleaner offset before the log has its first gap. Otherwise: (1) a round leaves a
+ * gap between two segments; (2) the topic returns to `cleanup.policy=delete`; (3) the node crashes
+ * before its next checkpoint; (4) recovery takes the gap for a lost write, and ends the log there.
+ */
+async function markCompacted(core: LogCore, { checkpoint, signal }: CompactContext): Promise<void> {
+  core.compactedTo = 0;
+  try {
+    if (checkpoint !== undefined) await unlessAborted(checkpoint(), signal);
+  } catch (error) {
+    core.compactedTo = undefined;
+    throw error;
+  }
+}
+
+function planOf(core: LogCore, range: CompactionRange): CompactionPlan {
+  const { segmentBytes, compaction } = core.config;
+  const segments = core.segments
+    .slice(core.list.indexOf(core.startOffsetMin))
+    .filter(({ baseOffset }) => baseOffset < range.upTo)
+    .map(({ baseOffset, sizeBytes }, i, all) => {
+      return { baseOffset, sizeBytes, endOffset: all[i + 1]?.baseOffset ?? range.upTo };
+    });
   // A transaction whose marker the job never reads would claim its producer's later batches.
-  const from = sources[0]?.baseOffset ?? 0;
+  const from = segments[0]?.baseOffset ?? 0;
   return {
-    directory,
-    segments: sources.map(({ baseOffset, sizeBytes }) => ({ baseOffset, sizeBytes })),
-    firstDirtyOffset,
-    upTo,
-    aborted: abortedBetween(core, from, () => upTo),
+    ...range,
+    segments,
+    aborted: abortedBetween(core, from, () => range.upTo),
     producers: core.producers.all().map(({ producerId, epoch, batches }) => ({
       producerId,
       epoch,
       lastDataOffset: batches.at(-1)?.lastOffset ?? -1,
     })),
     segmentBytes,
-    indexIntervalBytes,
     mapBytesMax: compaction?.mapBytesMax ?? 0,
     deleteRetentionMs: compaction?.deleteRetentionMs ?? 0,
-    bufferBytes: compaction?.bufferBytes ?? 0,
-    now: clock.now(),
+    now: core.clock.now(),
   };
 }

@@ -1,25 +1,28 @@
-// A round of compaction, as a job: it reads the segments twice, first for the last offset of each
-// key, then to write what stays into `.cleaned` files, a few small segments into one. It changes
-// nothing that the log uses: see swap.ts.
+// A round of compaction, as a job. It first maps each key of the dirty segments to its last offset.
+// Then it rewrites the log from its start, one group of small segments at a time, and has the log
+// swap in each before it begins the next. A segment that would not change is only read.
 
-import { type Clock, type DataFile, Fault, type Files, type Job, reason } from "@odradek/base";
+import { type Clock, Fault, type Files, type Job, reason } from "@odradek/base";
 import type { Batch } from "@odradek/protocol/records/batch";
 import { readLargeBatch } from "@odradek/protocol/records/large_batch";
 import { RecordCursor, smallRecordBytes } from "@odradek/protocol/records/record";
 import { Malformed } from "@odradek/protocol/wire/malformed";
-import { IndexBuilder } from "../segments/index_builder.ts";
-import { scan } from "../segments/scan.ts";
-import { segmentFileName, type SegmentSuffix } from "../segments/parts.ts";
+import {
+  CleanedWriter,
+  type RewriteRequest,
+  removeCleaned,
+  sourceBatches,
+} from "../rewriting/cleaned_files.ts";
+import { SwapChannel } from "../rewriting/swap_channel.ts";
 import { type AbortedTransaction, encodeAborted } from "../segments/transaction_index.ts";
 import { type BatchFate, cleanBatch } from "./clean_batch.ts";
 import { cleanLargeBatch } from "./clean_large_batch.ts";
 import { KeyOffsets } from "./key_offsets.ts";
+import type { CompactionRange } from "./range.ts";
 import { CompactionShare, Pacer } from "./share.ts";
 import { TransactionsSeen } from "./transactions_seen.ts";
 
-export const CLEANED = ".cleaned";
-
-/** Of a producer that is known: its last data batch, or the epoch of its last marker. */
+/** A known producer's last data batch, or the epoch of its last marker. */
 export interface LastOfProducer {
   readonly producerId: number;
   readonly epoch: number;
@@ -27,38 +30,48 @@ export interface LastOfProducer {
   readonly lastDataOffset: number;
 }
 
-export interface CompactRequest {
-  readonly directory: string;
-  /** All that lie below `upTo`, ascending, with the bytes that they have. */
-  readonly segments: readonly { readonly baseOffset: number; readonly sizeBytes: number }[];
-  readonly firstDirtyOffset: number;
-  readonly upTo: number;
+interface SourceSegment {
+  readonly baseOffset: number;
+  readonly endOffset: number;
+  readonly sizeBytes: number;
+}
+
+export interface CompactionPlan extends CompactionRange {
+  /** All segments below `upTo`, ascending. */
+  readonly segments: readonly SourceSegment[];
   readonly aborted: readonly AbortedTransaction[];
   readonly producers: readonly LastOfProducer[];
   readonly segmentBytes: number;
-  readonly indexIntervalBytes: number;
   readonly mapBytesMax: number;
   readonly deleteRetentionMs: number;
-  /** Read, and written, at a time. */
-  readonly bufferBytes: number;
   /** Wall clock ms. */
   readonly now: number;
-  /** `CompactionShare` of the node. Absent: nothing holds it back. */
+}
+
+export interface CompactRequest extends CompactionPlan, RewriteRequest {
+  /** The memory of the node's `CompactionShare`. Absent: the job is not throttled. */
   readonly share?: SharedArrayBuffer | undefined;
 }
 
-/** One new segment, and the old ones whose place it takes. */
-export interface CompactedGroup {
-  readonly sources: readonly number[];
-  readonly suffixes: readonly SegmentSuffix[];
-}
-
 export interface Compacted {
-  readonly groups: readonly CompactedGroup[];
   /** The next round begins here. */
   readonly endOffset: number;
+  /** As `TombstoneExpiry.horizonMs`. */
+  readonly horizonMs: number;
 }
 
+/** Adjacent segments that become one. */
+interface Group {
+  readonly baseOffset: number;
+  endOffset: number;
+  sizeBytes: number;
+  /** The base offsets of the segments. */
+  readonly sources: number[];
+}
+
+const RELATIVE_OFFSET_MAX = 0x7fff_ffff;
+
+/** Rejects with Fault "disk full" if a group did not fit, after it has compacted the others. */
 export const compactSegments: Job<CompactRequest, Compacted> = {
   module: import.meta.url,
   name: "compactSegments",
@@ -72,10 +85,17 @@ class Compaction {
   readonly #keys: KeyOffsets;
   readonly #producers: ReadonlyMap<number, LastOfProducer>;
   readonly #pacer: Pacer;
+  readonly #clock: Clock;
+  readonly #seen: TransactionsSeen;
+  #horizonMs = Number.POSITIVE_INFINITY;
+  /** Set once a group was skipped for lack of space. */
+  #shortage: Fault | undefined;
 
   constructor(request: CompactRequest, files: Files, clock: Clock) {
     this.#request = request;
     this.#files = files;
+    this.#clock = clock;
+    this.#seen = new TransactionsSeen(request.aborted);
     this.#pacer = new Pacer(new CompactionShare(request.share), clock);
     this.#keys = new KeyOffsets(request.mapBytesMax, request.firstDirtyOffset);
     this.#producers = new Map(request.producers.map((one) => [one.producerId, one]));
@@ -94,37 +114,39 @@ class Compaction {
   }
 
   async #run(): Promise<Compacted> {
-    await this.#mapKeys();
+    if (!this.#request.isExpiryOnly) await this.#mapKeys();
+    const channel = new SwapChannel(this.#request.channel);
     const { endOffset } = this.#keys;
-    const seen = new TransactionsSeen(this.#request.aborted);
-    const groups: CompactedGroup[] = [];
-    for (const sources of this.#grouped(endOffset)) {
-      groups.push(await this.#clean(sources, seen));
+    for (const group of this.#groupsBelow(endOffset)) {
+      if (!(await this.#clean(group))) continue;
+      const compactedTo = this.#shortage === undefined ? Math.min(group.endOffset, endOffset) : 0;
+      await channel.offer({ ...group, compactedTo }, this.#clock);
     }
-    return { groups, endOffset };
+    if (this.#shortage !== undefined) throw this.#shortage;
+    return { endOffset, horizonMs: this.#horizonMs };
   }
 
   async #mapKeys(): Promise<void> {
-    const { segments, firstDirtyOffset, aborted, upTo } = this.#request;
-    // The markers of others are not passed here.
+    const { segments, firstDirtyOffset, aborted } = this.#request;
+    // This pass does not read the markers of earlier transactions.
     const seen = new TransactionsSeen(
       aborted.filter(({ lastOffset }) => lastOffset >= firstDirtyOffset),
     );
-    for (const [i, { baseOffset }] of segments.entries()) {
-      const end = segments[i + 1]?.baseOffset ?? upTo;
-      if (end <= firstDirtyOffset) continue;
+    for (const { baseOffset, endOffset } of segments) {
+      if (endOffset <= firstDirtyOffset) continue;
       for await (const batch of this.#batches(baseOffset)) {
+        await this.#pacer.took(batch.bytes.length);
         if (batch.lastOffset < firstDirtyOffset) continue;
         if (batch.isControl) seen.end(batch);
-        else if (!seen.isAborted(batch) && !await this.#mapBatch(batch)) return;
+        else if (!seen.isAborted(batch) && !(await this.#mapBatch(batch))) return;
         this.#keys.endOffset = batch.nextOffset;
       }
-      // Behind its last batch there may be a gap.
-      this.#keys.endOffset = end;
+      // A gap may follow the last batch.
+      this.#keys.endOffset = endOffset;
     }
   }
 
-  /** False: there is no room for more keys. */
+  /** Returns false if the map is full. */
   async #mapBatch(batch: Batch): Promise<boolean> {
     if (this.#keys.isFull) return false;
     const records = smallRecordBytes(batch);
@@ -133,7 +155,7 @@ class Compaction {
       return true;
     }
     for await (const some of readLargeBatch(batch)) {
-      // One batch may have more keys than there is room for.
+      // One batch may have more keys than the map can hold.
       if (this.#keys.isFull) return false;
       if (some instanceof Uint8Array) this.#mapRecords(batch, some);
       else this.#mapKey(await some.key(), batch.baseOffset + some.offsetDelta);
@@ -142,7 +164,7 @@ class Compaction {
   }
 
   #mapRecords({ baseOffset }: Batch, records: Uint8Array): void {
-    for (const cursor = new RecordCursor(records); !cursor.isAtEnd;) {
+    for (const cursor = new RecordCursor(records); !cursor.isAtEnd; ) {
       cursor.next();
       this.#mapKey(cursor.key, baseOffset + cursor.offsetDelta);
     }
@@ -154,71 +176,91 @@ class Compaction {
     this.#keys.endOffset = offset + 1;
   }
 
-  /** Neighbours that fit into one segment. */
-  #grouped(endOffset: number): number[][] {
-    const groups: { sources: number[]; sizeBytes: number }[] = [];
-    const { segments, segmentBytes, upTo } = this.#request;
-    for (const [i, { baseOffset, sizeBytes }] of segments.entries()) {
-      if (baseOffset >= endOffset) break;
-      const end = segments[i + 1]?.baseOffset ?? upTo;
+  #groupsBelow(offset: number): Group[] {
+    const groups: Group[] = [];
+    const { segments, segmentBytes } = this.#request;
+    for (const { baseOffset, endOffset, sizeBytes } of segments) {
+      if (baseOffset >= offset) break;
       const last = groups.at(-1);
-      const fits = last !== undefined && last.sizeBytes + sizeBytes <= segmentBytes &&
-        end - 1 - (last.sources[0] ?? 0) <= RELATIVE_OFFSET_MAX;
+      const fits =
+        last !== undefined &&
+        last.sizeBytes + sizeBytes <= segmentBytes &&
+        endOffset - 1 - last.baseOffset <= RELATIVE_OFFSET_MAX;
       if (fits) {
         last.sources.push(baseOffset);
         last.sizeBytes += sizeBytes;
-      } else groups.push({ sources: [baseOffset], sizeBytes });
+        last.endOffset = endOffset;
+      } else groups.push({ baseOffset, endOffset, sizeBytes, sources: [baseOffset] });
     }
-    return groups.map(({ sources }) => sources);
+    return groups;
   }
 
-  async #clean(sources: readonly number[], seen: TransactionsSeen): Promise<CompactedGroup> {
-    const [baseOffset = 0] = sources;
-    const path = (suffix: SegmentSuffix): string => this.#path(baseOffset, suffix) + CLEANED;
-    await this.#files.remove(path("log"));
-    const file = await this.#files.open(path("log"), { create: true });
-    const index = new IndexBuilder(baseOffset, this.#request.indexIntervalBytes);
+  /** Writes a group's `.cleaned` files. Returns false if it is unchanged, or does not fit. */
+  async #clean({ baseOffset, sources }: Group): Promise<boolean> {
+    const writer = new CleanedWriter(this.#files, this.#request, baseOffset);
     const aborted: AbortedTransaction[] = [];
+    let isChanged = sources.length > 1;
+    let fits = true;
+    const skip = async (error: unknown): Promise<void> => {
+      if (!(error instanceof Fault && error.kind === "disk full")) throw error;
+      fits = false;
+      this.#shortage = error;
+      await writer.close();
+      await removeCleaned(this.#files, this.#request);
+    };
     try {
-      const writer = new BatchWriter(file, index, this.#request.bufferBytes);
+      // A skipped group is still read to its end, since its transactions continue in later ones.
       for (const source of sources) {
         for await (const batch of this.#batches(source)) {
-          const kept = await this.#keep(batch, seen, aborted);
-          if (kept === undefined) continue;
-          writer.write(kept);
-          await this.#pacer.took(kept.bytes.length);
+          const kept = await this.#keep(batch, aborted);
+          if (!isChanged && kept !== batch) {
+            isChanged = true;
+            await this.#copyBefore(batch, source, writer).catch(skip);
+          }
+          const written = isChanged && fits ? kept : undefined;
+          if (written !== undefined) await writer.write(written).catch(skip);
+          await this.#pacer.took(batch.bytes.length + (written?.bytes.length ?? 0));
         }
       }
-      writer.flush();
-      await file.sync();
+      const lastSource = sources.at(-1) ?? baseOffset;
+      if (isChanged && fits) await writer.finish(encodeAborted(aborted), lastSource).catch(skip);
+      return isChanged && fits;
     } finally {
-      await file.close();
+      await writer.close();
     }
-    await this.#files.writeWhole(path("index"), index.offsetIndex());
-    await this.#files.writeWhole(path("timeindex"), index.timeIndex());
-    if (aborted.length === 0) return { sources, suffixes: ["index", "timeindex", "log"] };
-    await this.#files.writeWhole(path("txnindex"), encodeAborted(aborted));
-    return { sources, suffixes: ["index", "timeindex", "txnindex", "log"] };
   }
 
-  async #keep(
-    batch: Batch,
-    seen: TransactionsSeen,
-    aborted: AbortedTransaction[],
-  ): Promise<Batch | undefined> {
-    const { now, deleteRetentionMs, upTo } = this.#request;
-    const end = batch.isControl ? seen.end(batch) : undefined;
+  /** Copies the batches that precede a segment's first change. */
+  async #copyBefore(changed: Batch, source: number, writer: CleanedWriter): Promise<void> {
+    for await (const batch of this.#batches(source)) {
+      if (batch.lastOffset === changed.lastOffset) return;
+      await writer.write(batch);
+      await this.#pacer.took(batch.bytes.length);
+    }
+  }
+
+  async #keep(batch: Batch, aborted: AbortedTransaction[]): Promise<Batch | undefined> {
+    const { now, deleteRetentionMs, upTo, isExpiryOnly } = this.#request;
+    const end = batch.isControl ? this.#seen.end(batch) : undefined;
     if (end?.kept !== undefined) aborted.push(end.kept);
-    const isDiscarded = end === undefined ? seen.isAborted(batch) : end.isEmpty;
-    // What ends the round is kept, so that nobody wonders where the log went on.
+    const isDiscarded = end === undefined ? this.#seen.isAborted(batch) : end.isEmpty;
+    if (isExpiryOnly && batch.deleteHorizonMs === undefined) return batch;
+    // The header of the round's last batch lets consumers advance to the end of the range.
     const keepsHeader = this.#isLastOfProducer(batch) || batch.nextOffset === upTo;
     const fate: BatchFate = { isDiscarded, keepsHeader };
-    const terms = { keys: this.#keys, now, deleteRetentionMs };
-    const cleaned = cleanBatch(batch, fate, terms);
-    return cleaned === "large" ? await cleanLargeBatch(batch, fate, terms) : cleaned;
+    const keepsTombstones = this.#shortage !== undefined;
+    const options = { keys: this.#keys, now, deleteRetentionMs, keepsTombstones };
+    const cleaned = cleanBatch(batch, fate, options);
+    const kept = cleaned === "large" ? await cleanLargeBatch(batch, fate, options) : cleaned;
+    // A batch keeps its horizon after its tombstones are gone.
+    const horizonMs = kept?.deleteHorizonMs;
+    if (horizonMs !== undefined && (horizonMs > now || batch.deleteHorizonMs === undefined)) {
+      this.#horizonMs = Math.min(this.#horizonMs, horizonMs);
+    }
+    return kept;
   }
 
-  /** It tells of a producer that is known where its sequences or epochs go on. */
+  /** Whether recovery needs the batch to restore a known producer's sequence or epoch. */
   #isLastOfProducer(batch: Batch): boolean {
     const last = this.#producers.get(batch.producerId);
     if (last === undefined) return false;
@@ -226,62 +268,7 @@ class Compaction {
     return batch.isControl && batch.producerEpoch === last.epoch;
   }
 
-  /** Fault "corrupt" if the segment does not consist of whole, valid batches. */
-  async *#batches(baseOffset: number): AsyncGenerator<Batch> {
-    const path = this.#path(baseOffset, "log");
-    const file = await this.#files.open(path);
-    try {
-      let end = 0;
-      for await (const { batch, position } of scan(file, 0, this.#request.bufferBytes)) {
-        await this.#pacer.took(batch.bytes.length);
-        if (!batch.isCrcValid()) throw corrupt(path, position);
-        yield batch;
-        end = position + batch.bytes.length;
-      }
-      if (end < file.size) throw corrupt(path, end);
-    } finally {
-      await file.close();
-    }
+  #batches(baseOffset: number): AsyncGenerator<Batch> {
+    return sourceBatches(this.#files, this.#request, baseOffset);
   }
-
-  #path(baseOffset: number, suffix: SegmentSuffix): string {
-    return `${this.#request.directory}/${segmentFileName(baseOffset, suffix)}`;
-  }
-}
-
-const RELATIVE_OFFSET_MAX = 0x7fff_ffff;
-
-/** Gathers batches to a few large writes. */
-class BatchWriter {
-  readonly #file: DataFile;
-  readonly #index: IndexBuilder;
-  readonly #bufferBytes: number;
-  #parts: Uint8Array[] = [];
-  #pendingBytes = 0;
-  #position = 0;
-
-  constructor(file: DataFile, index: IndexBuilder, bufferBytes: number) {
-    this.#file = file;
-    this.#index = index;
-    this.#bufferBytes = bufferBytes;
-  }
-
-  write(batch: Batch): void {
-    this.#index.add(batch, this.#position + this.#pendingBytes);
-    this.#parts.push(batch.bytes);
-    this.#pendingBytes += batch.bytes.length;
-    if (this.#pendingBytes >= this.#bufferBytes) this.flush();
-  }
-
-  flush(): void {
-    if (this.#parts.length === 0) return;
-    this.#file.write(this.#parts, this.#position);
-    this.#position += this.#pendingBytes;
-    this.#parts = [];
-    this.#pendingBytes = 0;
-  }
-}
-
-function corrupt(path: string, position: number): Fault {
-  return new Fault("corrupt", `Cannot compact "${path}": no valid batch at byte ${position}`);
 }

@@ -10,7 +10,6 @@ import * as assert from "uvu/assert";
 import type { LogConfig, PartitionLog } from "../log.ts";
 import { readMarker } from "../producers/markers.ts";
 import { markerBatch } from "../testing/batches.ts";
-import { inlineJobs } from "@odradek/base/inline_jobs";
 import { SimulatedLog, SMALL_COMPACTION, SMALL_LOG } from "../testing/simulated_log.ts";
 
 const test = suite("compaction");
@@ -32,10 +31,7 @@ const bytes = (one: string): Uint8Array => new TextEncoder().encode(one);
 
 class World extends SimulatedLog {
   async compact(log: PartitionLog): Promise<boolean> {
-    const range = await this.settle(log.compactionRange(stableOffset(log)));
-    if (range === undefined) return false;
-    const { signal } = new AbortController();
-    return await this.settle(log.compact(range, { jobs: inlineJobs(this.files), signal }));
+    return await this.settle(log.compact(stableOffset(log), this.taskContext));
   }
 
   async batches(log: PartitionLog): Promise<Batch[]> {
@@ -242,9 +238,9 @@ test("compaction leaves alone what is too young, and takes what is overdue", asy
   assert.not(await world.compact(log));
   world.clock.jump(2 * DAY_MS);
   const overdue = { ...SMALL_COMPACTION, dirtyRatioMin: 1, lagMaxMs: DAY_MS };
-  log.config = { ...CONFIG, compaction: { ...overdue, lagMaxMs: 3 * DAY_MS } };
+  void log.configure({ ...CONFIG, compaction: { ...overdue, lagMaxMs: 3 * DAY_MS } });
   assert.not(await world.compact(log), "neither dirty enough nor overdue");
-  log.config = { ...CONFIG, compaction: overdue };
+  void log.configure({ ...CONFIG, compaction: overdue });
   assert.ok(await world.compact(log));
 });
 
@@ -273,17 +269,16 @@ test("keys of a producer that has aborted before an earlier round are compacted"
   assert.equal(await values(), ["2"]);
 });
 
-test("compaction gives up when the log loses segments meanwhile", async () => {
+test("retention removes no segment during a round, which therefore completes", async () => {
   const { world, log } = await open();
   for (let i = 0; i < 5; i++) await put(world, log, [["same", "y".repeat(1500)]]);
-  const range = await world.settle(log.compactionRange(log.endOffset));
-  const { signal } = new AbortController();
-  const compacted = log.compact(range as never, { jobs: inlineJobs(world.files), signal });
+  const compacted = log.compact(log.endOffset, world.taskContext);
   await world.clock.runUntil(world.clock.monotonic() + 1);
   log.removeFirst(log.segments.slice(0, 1));
-  assert.not(await world.settle(compacted));
+  assert.ok(await world.settle(compacted));
+  assert.is(log.startOffset, 0);
   assert.is(log.failure, undefined);
-  assert.is((await world.batches(log)).length, 4);
+  assert.is((await world.batches(log)).length, 2);
 });
 
 test("compaction is a Fault where a batch is damaged, and changes nothing", async () => {
@@ -308,10 +303,8 @@ for (let seed = 1; seed <= 40; seed++) {
     await world.settle(log.flush());
     const { recoveryPoint, endOffset } = log;
     const before = lastOf(committed(await world.batches(log), endOffset));
-    const range = await world.settle(log.compactionRange(stableOffset(log)));
-    const { signal } = new AbortController();
-    void log.compact(range as never, { jobs: inlineJobs(world.files), signal });
-    await world.clock.runUntil(world.clock.monotonic() + seed);
+    void log.compact(stableOffset(log), world.taskContext);
+    await world.clock.runUntil(world.clock.monotonic() + 3 * seed);
     world.crash({ losesPower: seed % 2 === 0 });
     const again = await world.open({ config: CONFIG, recoveryPoint });
     assert.is(again.endOffset, endOffset);

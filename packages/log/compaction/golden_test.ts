@@ -106,7 +106,7 @@ goldenTest("the last value of every key stays, at its offset", () =>
       const range = await log.compactionRange(stable);
       if (range !== undefined) {
         const { signal } = new AbortController();
-        assert.ok(await log.compact(range, { jobs, signal }), name);
+        assert.ok(await log.compact(stable, { jobs, signal }), name);
       }
       const is = contentOf(await batchesOf(log), aborted);
       assert.equal(is.last, was.last, name);

@@ -4,6 +4,8 @@
 const BYTES = new TextDecoder("windows-1252");
 /** What an entry costs beside its key, roughly. */
 const ENTRY_BYTES = 64;
+/** A Map throws above 2^24 entries, and `isFull` is checked only between batches. */
+const ENTRIES_MAX = 2 ** 23;
 
 export class KeyOffsets {
   readonly #offsets = new Map<string, number>();
@@ -21,8 +23,9 @@ export class KeyOffsets {
     return this.#offsets.size;
   }
 
+  /** An empty map is never full, so every round makes progress. */
   get isFull(): boolean {
-    return this.#bytes >= this.#bytesMax;
+    return this.#bytes >= Math.max(1, this.#bytesMax) || this.size >= ENTRIES_MAX;
   }
 
   set(key: Uint8Array, offset: number): void {

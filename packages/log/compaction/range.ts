@@ -19,7 +19,19 @@ export interface CompactionConfig {
   readonly bufferBytes: number;
 }
 
+/** What is known of the tombstones in the compacted part of a log. Times are wall clock ms. */
+export interface TombstoneExpiry {
+  /** The earliest delete horizon: Infinity if there is none, and 0 if it is unknown. */
+  readonly horizonMs: number;
+  /** The time of the last round, or else of the first check since the log was opened. */
+  readonly checkedMs: number;
+}
+
+/** Expiry reads the whole compacted part, so it waits this long for an ordinary round instead. */
+const EXPIRY_DELAY_MS_MAX = 3_600_000;
+
 export interface RangeTerms {
+  readonly tombstones: TombstoneExpiry;
   readonly config: CompactionConfig;
   readonly startOffset: number;
   readonly endOffset: number;
@@ -38,6 +50,8 @@ export interface CompactionRange {
   /** A segment's base offset. That segment and later ones are not compacted. */
   readonly upTo: number;
   readonly dirtyRatio: number;
+  /** Whether the round only removes expired tombstones, and leaves the dirty part as it is. */
+  readonly isExpiryOnly: boolean;
 }
 
 /** Undefined: there is nothing to be gained yet. `segments` as in a log: the last is written to. */
@@ -60,13 +74,22 @@ export function compactionRange(
   const bytesOf = (some: readonly Segment[]): number =>
     some.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
   const dirtyBytes = bytesOf(dirty.filter(({ baseOffset }) => baseOffset < upTo));
-  if (dirtyBytes === 0) return undefined;
   const cleanBytes = bytesOf(closed.filter(({ baseOffset }, i) =>
     baseOffset < firstDirtyOffset && endsAt(i) <= firstDirtyOffset
   ));
   const dirtyRatio = dirtyBytes / (cleanBytes + dirtyBytes);
-  if (dirtyRatio <= config.dirtyRatioMin && !isOverdue(dirty, terms)) return undefined;
-  return { firstDirtyOffset, upTo, dirtyRatio };
+  if (dirtyBytes > 0 && (dirtyRatio > config.dirtyRatioMin || isOverdue(dirty, terms))) {
+    return { firstDirtyOffset, upTo, dirtyRatio, isExpiryOnly: false };
+  }
+  if (firstDirtyOffset === startOffset || !isExpiryDue(terms)) return undefined;
+  const cleanEnd = segments.find(({ baseOffset }) => baseOffset >= firstDirtyOffset)?.baseOffset;
+  if (cleanEnd === undefined || cleanEnd > upTo) return undefined;
+  return { firstDirtyOffset, upTo: cleanEnd, dirtyRatio: 0, isExpiryOnly: true };
+}
+
+function isExpiryDue({ tombstones, config, now }: RangeTerms): boolean {
+  const delayMs = Math.min(config.deleteRetentionMs, EXPIRY_DELAY_MS_MAX);
+  return now >= tombstones.horizonMs && Math.abs(now - tombstones.checkedMs) >= delayMs;
 }
 
 function isOverdue(

@@ -10,6 +10,8 @@ export interface CleanTerms {
   /** Wall clock ms. */
   readonly now: number;
   readonly deleteRetentionMs: number;
+  /** Set if earlier segments were skipped, so the values that tombstones delete may still exist. */
+  readonly keepsTombstones?: boolean;
 }
 
 export interface RawRecord {
@@ -69,7 +71,8 @@ export class Sieve {
   constructor({ baseOffset, deleteHorizonMs }: Batch, terms: CleanTerms) {
     this.#terms = terms;
     this.#baseOffset = baseOffset;
-    this.#areTombstonesOver = deleteHorizonMs !== undefined && deleteHorizonMs <= terms.now;
+    this.#areTombstonesOver =
+      !terms.keepsTombstones && deleteHorizonMs !== undefined && deleteHorizonMs <= terms.now;
   }
 
   /** `value`: null, or anything. */

@@ -2,6 +2,7 @@
 // memory that they share, so that a change holds at once for what is under way.
 
 import { type Clock, sleep } from "@odradek/base";
+import { pollUntil } from "../tasks/poll.ts";
 
 // The memory: int32 counts, then an int64.
 const [TICKETS, ENDED, RUNNING] = [0, 1, 2];
@@ -11,8 +12,8 @@ const BYTES = RATE_AT + BigInt64Array.BYTES_PER_ELEMENT;
 /** Tickets wrap at 32 bits. They start just below the wrap, so that every run crosses it. */
 const FIRST_TICKET = 2 ** 31 - 2;
 
-/** How often who waits looks whether it may go on. */
-const LOOK_MS = 1000;
+/** How often a throttled job checks for a new rate. */
+const RATE_CHECK_MS = 1000;
 const AHEAD_MS_MAX = 100;
 
 export interface TurnTerms {
@@ -54,10 +55,8 @@ export class CompactionShare {
     // Who comes next is known by tickets: a thread with much to compact would push in else.
     const ticket = Atomics.add(this.#counts, TICKETS, 1);
     try {
-      while (((ticket - this.#count(ENDED)) | 0) >= threadsMax()) {
-        if (signal.aborted) return;
-        await sleep(clock, LOOK_MS, signal).catch(() => undefined);
-      }
+      const isNext = (): boolean => ((ticket - this.#count(ENDED)) | 0) < threadsMax();
+      if (!(await pollUntil(clock, isNext, signal))) return;
       Atomics.add(this.#counts, RUNNING, 1);
       try {
         await work();
@@ -106,7 +105,7 @@ export class Pacer {
   async #wait(): Promise<void> {
     while (this.#ahead > 0) {
       // Never long: the limit may be another one by then.
-      await sleep(this.#clock, Math.min(Math.ceil(this.#aheadMs), LOOK_MS));
+      await sleep(this.#clock, Math.min(Math.ceil(this.#aheadMs), RATE_CHECK_MS));
       this.#catchUp();
     }
   }

@@ -6,7 +6,6 @@
 // truncation or a repair has changed.
 
 import { assert, type DataFile, type DirectoryEntry, Fault } from "@odradek/base";
-import { inRewriteTurn } from "../compaction/rewrite_turn.ts";
 import type { LogCore, LowerCheckpoints } from "../core.ts";
 import { formatEpochs, LEADER_EPOCH_FILE } from "../directories/checkpoints.ts";
 import { resumedSegment, segmentHandover } from "../opening/handover.ts";
@@ -80,14 +79,9 @@ export class LogCopy {
     await this.#pass(beforeChunk, false);
   }
 
-  /** Runs `work` while no compaction or repair rewrites the log's segments. */
-  withoutRewrites<T>(work: () => Promise<T>): Promise<T> {
-    return inRewriteTurn(this.#core, work);
-  }
-
   /**
-   * Syncs the log, and runs `work` while its files do not change. The caller must keep appends,
-   * truncations, retention and rewrites away.
+   * Syncs the log, and runs `work` while its files do not change. The caller must hold the write
+   * queue, and have interrupted the log's tasks.
    */
   async whileFrozen<T>(work: () => Promise<T>): Promise<T> {
     const core = this.#core;

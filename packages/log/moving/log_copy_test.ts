@@ -48,9 +48,8 @@ class Bench extends SimulatedLog {
     if (choice === 0) await log.truncateTo(Math.max(0, log.endOffset - random.below(12)));
     else if (choice === 1) log.removeFirst(log.segments.slice(0, 1));
     else if (choice === 2) {
-      const range = await log.compactionRange(log.firstUndecidedOffset(log.endOffset));
       const context = { jobs: inlineJobs(files, clock), signal: new AbortController().signal };
-      if (range !== undefined) await log.compact(range, context);
+      await log.compact(log.firstUndecidedOffset(log.endOffset), context);
     } else if (choice === 3 && random.below(10) === 0) await log.truncateFully(log.endOffset + 5);
     else await this.write(log, random);
   }

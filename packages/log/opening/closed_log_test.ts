@@ -169,6 +169,7 @@ test("closedLogLine of a log with aborted transactions is hidden from older rele
   await world.format();
   const log = await world.open();
   await abort(world, log);
+  const aborted = log.segments[0]?.transactions.entries;
   const survey = { ...await world.settle(log.close()) as Survey, topicId: TOPIC_ID };
   const { files, directory } = world;
   const lines = closedLogLine(files, directory, survey);
@@ -180,7 +181,7 @@ test("closedLogLine of a log with aborted transactions is hidden from older rele
 
   const older = JSON.parse(logs.get("t-0") ?? "");
   delete older.survey.segments[0].abortedCount;
-  older.survey.segments[0].aborted = log.segments[0]?.transactions.entries;
+  older.survey.segments[0].aborted = aborted;
   logs.set("t-0", JSON.stringify(older));
   assert.is(closedLog(files, directory, logs)?.segments[0]?.abortedCount, 1);
 });

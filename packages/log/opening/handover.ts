@@ -31,7 +31,7 @@ export type ResumeOptions = Pick<LogState, "config" | "lowerCheckpoints">;
 /** As `PartitionLog.handOver`. */
 export function handOver(core: LogCore): LogHandover {
   const { directory, durability } = core;
-  assert(durability.isIdle && !core.isBeingCut, "Only an idle log is handed over", { directory });
+  assert(durability.isIdle && core.tasks.isIdle, "Only an idle log is handed over", { directory });
   const handover: LogHandover = {
     directory,
     segments: core.segments.map(segmentHandover),
@@ -43,6 +43,7 @@ export function handOver(core: LogCore): LogHandover {
     endOffset: core.endOffset,
     recoveryPoint: durability.recoveryPoint,
     compactedTo: core.compactedTo,
+    tombstones: core.tombstones,
     isAsClosed: core.isAsClosed,
     hasLeftovers: core.doomedFiles > 0 || core.hasCleaned,
   };

@@ -1,21 +1,14 @@
 // What the scrubber can do with one closed segment of a live log: verify it, rebuild its indexes,
 // or patch its batches. Retention, compaction or a truncation may take the segment away at any
-// time.
+// time. `verify` and `rebuildIndexes` are tasks of the log, and may reject with TaskCancelled.
 
-import type { Jobs } from "@odradek/base";
-import { inRewriteTurn } from "../compaction/rewrite_turn.ts";
-import { removeCleaned, swapIn } from "../compaction/swap.ts";
 import type { LogCore } from "../core.ts";
+import { type RewriteContext, rewrite } from "../rewriting/rewrite.ts";
 import { segmentFileName } from "../segments/parts.ts";
 import type { Segment } from "../segments/segment.ts";
 import { applyPatches, type SegmentPatch } from "./patch.ts";
 import { reindexSegment } from "./reindex_job.ts";
 import { type IndexSuffix, type SegmentDamage, verifySegment } from "./verify_job.ts";
-
-export interface ScrubContext {
-  readonly jobs: Jobs;
-  readonly signal: AbortSignal;
-}
 
 export interface VerifyLimits {
   /** The memory of a `CompactionShare` that holds the read rate. */
@@ -66,7 +59,12 @@ export class ClosedSegment {
   }
 
   /** Resolves with undefined if the segment is intact, or if it has changed meanwhile. */
-  async verify(limits: VerifyLimits, context: ScrubContext): Promise<SegmentDamage | undefined> {
+  verify(limits: VerifyLimits, context: RewriteContext): Promise<SegmentDamage | undefined> {
+    const task = (signal: AbortSignal) => this.#verify(limits, { ...context, signal });
+    return this.#core.tasks.run("verification", task, context.signal);
+  }
+
+  async #verify(limits: VerifyLimits, context: RewriteContext): Promise<SegmentDamage | undefined> {
     const core = this.#core;
     const { baseOffset, endOffset, sizeBytes } = this;
     // A segment that compaction has just swapped in does not have its final name yet.
@@ -75,6 +73,7 @@ export class ClosedSegment {
     const { directory, epochs } = core;
     const request = { directory, baseOffset, endOffset, sizeBytes, epochs: epochs.entries };
     const damage = await context.jobs.run(verifySegment, { ...request, ...limits }, context.signal);
+    context.signal.throwIfAborted();
     if (!this.isCurrent) return undefined;
     if (damage?.kind === "indexes" && baseOffset < core.startOffset) {
       // Recovery does not restore the time and transaction entries of deleted records.
@@ -86,38 +85,21 @@ export class ClosedSegment {
   }
 
   /** Needs free space for a copy of the segment. Resolves with false if the segment has changed. */
-  rebuildIndexes(damaged: readonly IndexSuffix[], context: ScrubContext): Promise<boolean> {
+  rebuildIndexes(damaged: readonly IndexSuffix[], context: RewriteContext): Promise<boolean> {
     const core = this.#core;
-    return inRewriteTurn(core, async () => {
+    const task = async (signal: AbortSignal): Promise<boolean> => {
       if (!this.isCurrent) return false;
-      await core.durability.exclusively(() => removeCleaned(core));
-      core.hasCleaned = true;
-      try {
-        return await this.#reindex(damaged.includes("txnindex"), context);
-      } finally {
-        await core.durability.exclusively(() => removeCleaned(core));
-      }
-    });
-  }
-
-  async #reindex(isReplayed: boolean, { jobs, signal }: ScrubContext): Promise<boolean> {
-    const core = this.#core;
-    const segments = core.segments.map(({ baseOffset }) => baseOffset);
-    const request = {
-      directory: core.directory,
-      baseOffset: this.baseOffset,
-      endOffset: this.endOffset,
-      indexIntervalBytes: core.config.indexIntervalBytes,
+      const { baseOffset, endOffset } = this;
+      const segments = core.segments.map((segment) => segment.baseOffset);
       // Snapshots at or below this offset are ignored, and the first segment may need its own.
-      replay: isReplayed ? { logStartOffset: core.list.startOffset - 1, segments } : undefined,
+      const logStartOffset = core.list.startOffset - 1;
+      const replay = damaged.includes("txnindex") ? { logStartOffset, segments } : undefined;
+      await rewrite(core, { ...context, signal }, (request) =>
+        context.jobs.run(reindexSegment, { ...request, baseOffset, endOffset, replay }, signal),
+      );
+      return true;
     };
-    const copy = await jobs.run(reindexSegment, request, signal);
-    let isSwapped = false;
-    await core.durability.exclusively(async () => {
-      isSwapped = this.isCurrent;
-      if (isSwapped) await swapIn(core, [this.#segment], copy);
-    });
-    return isSwapped;
+    return core.tasks.run("reindexing", task, context.signal);
   }
 
   /** Resolves with false, and changes nothing, if the patches do not fit or the segment changed. */

@@ -41,6 +41,12 @@ export class SimulatedDisk {
   readonly stagedBytes = new Map<FileNode, number>();
   /** Decides which appends are staged first. */
   isWriteSlow: (length: number) => boolean = () => false;
+  /** The time that staging takes beyond the usual latency. */
+  stagingMs: (length: number) => number = () => 0;
+  /** The files for which the running process would have a descriptor or a mapping. */
+  readonly openFiles = new Set<SimulatedFile>();
+  /** Called when a file is in use whose directory has been renamed or removed. */
+  usedOrphan: ((path: string) => void) | undefined;
 
   constructor({ clock, random }: SimulatedDiskOptions) {
     this.#clock = clock;
@@ -115,6 +121,10 @@ export class SimulatedDisk {
     throw new Fault("disk full", `Cannot write "${path}": no space left`);
   }
 
+  isMounted(mounted: Mounted): boolean {
+    return mounted === this.#mounted;
+  }
+
   assertMounted(mounted: Mounted): void {
     if (mounted !== this.#mounted) {
       throw new Fault("disk", "Cannot use the files of a dead process");
@@ -144,6 +154,7 @@ export class SimulatedDisk {
     this.#mounted = undefined;
     this.#locks.clear();
     this.stagedBytes.clear();
+    this.openFiles.clear();
   }
 }
 
@@ -167,8 +178,10 @@ class MountedFiles implements Files {
 
   known(path: string): DataFile {
     const node = this.disk.tree.find(path);
-    if (node?.kind === "file") return new SimulatedFile(path, node, this);
-    throw new Fault("disk", `Cannot open "${path}": no file`);
+    if (node?.kind !== "file") throw new Fault("disk", `Cannot open "${path}": no file`);
+    const file = new SimulatedFile(path, node, this);
+    file.mayCloseLate = true;
+    return file;
   }
 
   async readWhole(path: string): Promise<Uint8Array | undefined> {

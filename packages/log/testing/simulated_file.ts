@@ -35,6 +35,11 @@ export interface Mounted extends Pick<Files, "rename"> {
     readonly clock: Clock;
     readonly stagedBytes: Map<FileNode, number>;
     readonly isWriteSlow: (length: number) => boolean;
+    readonly stagingMs: (length: number) => number;
+    readonly openFiles: Set<SimulatedFile>;
+    readonly usedOrphan: ((path: string) => void) | undefined;
+    find(path: string): object | undefined;
+    isMounted(mounted: Mounted): boolean;
     delay(mounted: Mounted, access?: Access, path?: string): Promise<void>;
     checkSpace(path: string, growthBytes: number): void;
     assertMounted(mounted: Mounted): void;
@@ -64,6 +69,8 @@ function leasesOn(node: FileNode, files: Mounted): LeaseEnds {
 /** An open file of a process. Only what it has written or warmed counts as in memory. */
 export class SimulatedFile implements DataFile {
   path: string;
+  /** Whether it is a segment's, which a previous reactor may still be closing after a move. */
+  mayCloseLate = false;
   readonly #node: FileNode;
   readonly #files: Mounted;
   #writtenFrom = Number.POSITIVE_INFINITY;
@@ -73,12 +80,40 @@ export class SimulatedFile implements DataFile {
   /** The parts that the node has behind `size`. */
   #staged: readonly Uint8Array[] = [];
   #isStaging = false;
+  #isClosed = false;
+  readonly #ownLeases = new Set<Lease>();
+  readonly #directory: { readonly path: string; readonly node: object | undefined };
 
   constructor(path: string, node: FileNode, files: Mounted) {
     this.path = path;
     this.#node = node;
     this.#files = files;
     this.#leases = leasesOn(node, files);
+    const directory = path.slice(0, path.lastIndexOf("/"));
+    this.#directory = { path: directory, node: files.disk.find(directory) };
+  }
+
+  /** Whether its path still names this file. */
+  get isLinked(): boolean {
+    return this.#files.disk.find(this.path) === this.#node;
+  }
+
+  /** As in the real driver, the first use opens a descriptor, and a closed file cannot be used. */
+  #use(): void {
+    const { disk } = this.#files;
+    if (!disk.isMounted(this.#files)) return;
+    if (this.#isClosed) throw new Fault("process", `Cannot use "${this.path}": it is closed`);
+    disk.openFiles.add(this);
+    this.#checkDirectory();
+  }
+
+  #checkDirectory(): void {
+    const { disk } = this.#files;
+    if (disk.find(this.#directory.path) !== this.#directory.node) disk.usedOrphan?.(this.path);
+  }
+
+  #forgetIfUnused(): void {
+    if (this.#isClosed && this.#ownLeases.size === 0) this.#files.disk.openFiles.delete(this);
   }
 
   get size(): number {
@@ -87,6 +122,7 @@ export class SimulatedFile implements DataFile {
 
   write(pieces: readonly Uint8Array[], position: number): void {
     this.#files.disk.assertMounted(this.#files);
+    this.#use();
     const staged = this.#staged;
     const isStaged =
       position === this.size &&
@@ -106,9 +142,12 @@ export class SimulatedFile implements DataFile {
   /** Reads the parts late and returns later still, as another thread would. */
   async stage(parts: readonly Uint8Array[]): Promise<void> {
     const { disk } = this.#files;
+    this.#use();
     this.unstage();
     this.#isStaging = true;
     try {
+      const slowMs = disk.stagingMs(lengthOf(parts));
+      if (slowMs > 0) await sleep(disk.clock, slowMs);
       await disk.delay(this.#files, "write", this.path);
       this.#put(parts, this.size);
       this.#setStaged(parts);
@@ -152,12 +191,19 @@ export class SimulatedFile implements DataFile {
 
   view(position: number, length: number): Lease {
     const bytes = this.#bytesAt(position, length);
-    const lease: Lease = { bytes, release: () => void this.#leases.delete(lease) };
+    const release = (): void => {
+      this.#leases.delete(lease);
+      this.#ownLeases.delete(lease);
+      this.#forgetIfUnused();
+    };
+    const lease: Lease = { bytes, release };
+    this.#ownLeases.add(lease);
     this.#leases.set(lease, position + length);
     return lease;
   }
 
   #bytesAt(position: number, length: number): Uint8Array {
+    this.#use();
     if (position + length > this.size) {
       throw new Fault("disk", `A view beyond the end of "${this.path}"`);
     }
@@ -198,6 +244,7 @@ export class SimulatedFile implements DataFile {
   }
 
   async read(position: number, length: number): Promise<Uint8Array> {
+    this.#use();
     await this.#files.disk.delay(this.#files, "read", this.path);
     return this.#node.content.slice(
       position,
@@ -206,6 +253,7 @@ export class SimulatedFile implements DataFile {
   }
 
   async sync(): Promise<void> {
+    this.#use();
     // What is written meanwhile, or covered by another sync that ends sooner, is not for this one.
     const { unsynced } = this.#node;
     const newest = unsynced.at(-1);
@@ -214,6 +262,7 @@ export class SimulatedFile implements DataFile {
   }
 
   async truncate(size: number): Promise<void> {
+    this.#use();
     if (this.#leasesAbove(size).length > 0) await this.#endLeasesAbove(size);
     await this.#files.disk.delay(this.#files, "write", this.path);
     this.#cut(size);
@@ -256,6 +305,9 @@ export class SimulatedFile implements DataFile {
   }
 
   async close(): Promise<void> {
+    if (!this.mayCloseLate && this.#files.disk.openFiles.has(this)) this.#checkDirectory();
+    this.#isClosed = true;
+    this.#forgetIfUnused();
     await this.#files.disk.delay(this.#files);
     if (!this.#isStaging) this.unstage();
   }

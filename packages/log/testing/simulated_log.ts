@@ -8,6 +8,7 @@ import type { CompactionConfig } from "../compaction/range.ts";
 import type { LogConfig, PartitionLog } from "../log.ts";
 import { openLog, type OpenRequest } from "../opening/open.ts";
 import { inlineJobs } from "@odradek/base/inline_jobs";
+import type { RewriteContext } from "../rewriting/rewrite.ts";
 import { SimulatedDisk } from "./simulated_disk.ts";
 
 /** Small, so that a few batches fill segments and indexes. */
@@ -46,6 +47,11 @@ export class SimulatedLog {
   constructor(seed = 1) {
     this.disk = new SimulatedDisk({ clock: this.clock, random: seededRandom(seed) });
     this.files = this.disk.mount();
+  }
+
+  /** For compaction and scrubbing, with jobs that run in this process. */
+  get taskContext(): RewriteContext {
+    return { jobs: inlineJobs(this.files, this.clock), signal: new AbortController().signal };
   }
 
   /** Lets simulated time pass until the promise has settled. */

@@ -43,6 +43,11 @@ export class SimulatedTree extends FileTree<FileNode, FolderNode> {
       const node = before === after || this.#random.below(2) === 0 ? after : before;
       if (node !== undefined) survivors.set(name, node);
     }
+    // A rename is atomic: the file has its old name or its new one.
+    const [old, kept] = [new Set(synced.values()), new Set(survivors.values())];
+    for (const [name, node] of entries) {
+      if (old.has(node) && !kept.has(node)) survivors.set(name, node);
+    }
     return survivors;
   }
 

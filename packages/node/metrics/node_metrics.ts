@@ -42,6 +42,7 @@ import { diskFamilies, syncFamilies } from "./families/syncs.ts";
 import { lossFamilies } from "./families/losses.ts";
 import { type DirectoryView, directoryFamilies, trafficFamilies } from "./families/traffic.ts";
 import { scrubbingFamilies } from "./families/scrubbing.ts";
+import { compactionFamilies } from "./families/storage/compaction.ts";
 import { sharePartitionFamilies } from "./families/share/partitions.ts";
 import { shareStateFamilies } from "./families/share/state.ts";
 import { pageCacheFamilies } from "./families/storage/page_cache.ts";
@@ -295,6 +296,7 @@ export class NodeMetrics {
       }),
       ...sharePartitionFamilies(figures),
       ...shareStateFamilies(figures),
+      ...compactionFamilies(figures),
       ...scrubbingFamilies(figures),
       ...pageCacheFamilies(figures),
       ...trafficFamilies(hosted, figures),

@@ -36,6 +36,19 @@ export function resumeBytes(reserveBytes: number): number {
   return reserveBytes * 1.25;
 }
 
+/**
+ * The free space by which the state is decided. The reserve lends up to half of itself to the
+ * temporary files of compaction (`log/rewriting/scratch_space.ts`), so these count as free.
+ */
+export function freeBytesWith(
+  scratchBytes: number,
+  usableBytes: number,
+  reserveBytes: number,
+): number {
+  if (usableBytes < reserveBytes / 4) return usableBytes;
+  return usableBytes + Math.min(scratchBytes, reserveBytes / 2);
+}
+
 export function nextState(
   state: VolumeState,
   usableBytes: number,

@@ -7,6 +7,7 @@ import {
   isOffline,
   type LogDirectory,
   publishSpace,
+  scratchBytesOf,
   UNLIMITED_BUDGET_BYTES,
 } from "@odradek/broker";
 import type { Logger } from "@odradek/network";
@@ -15,6 +16,7 @@ import { ballastSize, deleteBallast, writeBallast } from "./ballast_file.ts";
 import {
   ballastBytes,
   defaultReserveBytes,
+  freeBytesWith,
   nextState,
   resumeBytes,
   type VolumeState,
@@ -93,14 +95,18 @@ export class VolumeMonitor {
   async #measure(): Promise<number> {
     const { path, directory, files } = this.#options;
     const ballast = await ballastSize(files, path);
+    const scratchBytes = (): number => (directory === undefined ? 0 : scratchBytesOf(directory));
+    const scratchBefore = scratchBytes();
     const { totalBytes, usableBytes } = await files.space(path);
     // Some network and FUSE file systems report no size.
     const configured = totalBytes === 0 ? 0 : this.#options.reserveBytes;
     const reserveBytes = configured ?? defaultReserveBytes(totalBytes);
     // The quorum thread deletes the ballast when a write has found no space.
     const before = this.#hadBallast && ballast === 0 ? "exhausted" : this.#state;
-    const state = nextState(before, usableBytes, reserveBytes);
-    const spareBytes = reserveBytes === 0 ? UNLIMITED_BUDGET_BYTES : usableBytes - reserveBytes;
+    const scratch = Math.max(scratchBefore, scratchBytes());
+    const freeBytes = freeBytesWith(scratch, usableBytes, reserveBytes);
+    const state = nextState(before, freeBytes, reserveBytes);
+    const spareBytes = reserveBytes === 0 ? UNLIMITED_BUDGET_BYTES : freeBytes - reserveBytes;
     const budgetBytes = state === "available" ? spareBytes : 0;
     const isExhausted = state === "exhausted";
     if (directory) publishSpace(directory, { budgetBytes, reserveBytes, isExhausted });

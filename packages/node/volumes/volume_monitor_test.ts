@@ -3,6 +3,7 @@
 import { seededRandom, ZERO_UUID } from "@odradek/base";
 import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
 import { isFull, online, reserveBytesOf, unusableDirectory } from "@odradek/broker";
+import { scratchVolumeOf } from "@odradek/broker/partitions/writing/free_space";
 import { SimulatedDisk } from "@odradek/log/testing/simulated_disk";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
@@ -107,6 +108,15 @@ test("a start deletes the ballast only if the volume is full", async () => {
     await clock.runFor(lockDirectories(files, ["/data"]));
     assert.is(hasBallast(), freeKiB > 0);
   }
+});
+
+test("the files of a compaction may take half of the reserve before a volume is full", async () => {
+  const { directory, leaveFree } = await monitored(MIB);
+  scratchVolumeOf(directory).claimedKib[0] = 100;
+  await leaveFree(70 * KIB);
+  assert.not(isFull(directory));
+  await leaveFree(60 * KIB);
+  assert.ok(isFull(directory));
 });
 
 test.run();

@@ -49,7 +49,12 @@ export class FuzzedCheckpoints {
 
   /** A periodic checkpoint, or the one of a clean shutdown. */
   write(log: PartitionLog): Promise<void> {
+    return this.#world.settle(this.refresh(log));
+  }
+
+  /** As `write`, for a task of the log: it does not advance the clock itself. */
+  refresh(log: PartitionLog): Promise<void> {
     this.#logs = [log];
-    return this.#world.settle(this.#files.write());
+    return this.#files.write();
   }
 }

@@ -4,8 +4,7 @@
 
 import { type Lease, type Random, seededRandom } from "@odradek/base";
 import { appendAll } from "@odradek/broker/replication/fetched";
-import type { LogConfig, PartitionLog } from "@odradek/log";
-import { inlineJobs } from "@odradek/base/inline_jobs";
+import { type LogConfig, type PartitionLog, TaskCancelled } from "@odradek/log";
 import { markerBatch } from "@odradek/log/testing/batches";
 import { SimulatedLog, SMALL_COMPACTION, SMALL_LOG } from "@odradek/log/testing/simulated_log";
 import { Batch } from "@odradek/protocol/records/batch";
@@ -47,6 +46,8 @@ class Run {
   #held: Held[] = [];
   #checkpoints!: FuzzedCheckpoints;
   #epoch = 0;
+  /** Whether a compacted topic has been changed to `cleanup.policy=delete` for the moment. */
+  #isReverted = false;
   readonly #sequences = new Map<number, number>();
 
   constructor(options: FuzzOptions) {
@@ -95,6 +96,8 @@ class Run {
       [3, "truncate", () => this.#truncate()],
       [1, "truncate fully", () => this.#truncateFully()],
       [this.#isCompacted ? 8 : 0, "compact", () => this.#compact()],
+      [this.#isCompacted ? 8 : 0, "interrupt a compaction", () => this.#interruptCompaction()],
+      [this.#isReverted ? 20 : 0, "change the policy", () => this.#setPolicy("compact")],
       [this.#isCompacted ? 4 : 0, "copy from a compacted leader", () => this.#copyWithGap()],
     ];
     let at = this.#random.below(choices.reduce((sum, [weight]) => sum + weight, 0));
@@ -108,7 +111,7 @@ class Run {
     return {
       ...SMALL_LOG,
       segmentBytes: 1500,
-      compaction: this.#isCompacted ? SMALL_COMPACTION : undefined,
+      compaction: this.#isCompacted && !this.#isReverted ? SMALL_COMPACTION : undefined,
     };
   }
 
@@ -196,22 +199,45 @@ class Run {
   async #retain(): Promise<void> {
     const log = this.#log;
     const bytes = this.#isCompacted ? -1 : this.#random.below(2) * 3000 - 1;
-    log.config = { ...log.config, retention: { ms: -1, bytes } };
+    void log.configure({ ...log.config, retention: { ms: -1, bytes } });
     const expired = await this.#world.settle(Promise.resolve(log.expired(log.endOffset)));
     if (expired.length === log.segments.length) await this.#world.settle(log.roll());
     log.removeFirst(expired);
     this.#model.deleteBefore(log.segments[0]?.baseOffset ?? 0);
   }
 
-  async #compact(): Promise<void> {
+  #startCompaction(): Promise<boolean> {
     const log = this.#log;
     const stable = Math.min(log.endOffset, log.producers.firstUndecidedOffset(log.endOffset));
-    const range = await this.#world.settle(log.compactionRange(stable));
-    if (range === undefined) return;
-    const { signal } = new AbortController();
-    const jobs = inlineJobs(this.#world.files);
-    await this.#world.settle(log.compact(range, { jobs, signal }));
-    await checkCompacted(this.#world, this.#model);
+    const checkpoint = (): Promise<void> => this.#checkpoints.refresh(log);
+    return log.compact(stable, { ...this.#world.taskContext, checkpoint });
+  }
+
+  async #compact(): Promise<void> {
+    const isCompacted = await this.#world.settle(this.#startCompaction());
+    if (isCompacted) await checkCompacted(this.#world, this.#model);
+  }
+
+  /** Changes the policy or crashes at any point of a round, which may be inside a swap. */
+  async #interruptCompaction(): Promise<void> {
+    const world = this.#world;
+    await world.settle(this.#log.flush());
+    world.disk.latencyMsMax = 1;
+    const round = this.#startCompaction().catch((error: unknown) => {
+      if (!(error instanceof TaskCancelled)) throw error;
+    });
+    await world.clock.runUntil(world.clock.monotonic() + this.#random.below(800) / 10);
+    world.disk.latencyMsMax = 0.01;
+    const adopt = (): Promise<void> => checkCompacted(world, this.#model);
+    if (this.#random.below(2) === 0) return await this.#crash(this.#random.below(2) === 0, adopt);
+    await this.#setPolicy("delete");
+    await world.settle(round);
+    await adopt();
+  }
+
+  async #setPolicy(policy: "compact" | "delete"): Promise<void> {
+    this.#isReverted = policy === "delete";
+    await this.#world.settle(Promise.resolve(this.#log.configure(this.#config())));
   }
 
   async #hold(): Promise<void> {
@@ -251,11 +277,12 @@ class Run {
     }
   }
 
-  async #crash(losesPower: boolean): Promise<void> {
+  async #crash(losesPower: boolean, restarted?: () => Promise<void>): Promise<void> {
     this.#held = [];
     const { recoveryPoint } = this.#log;
     this.#world.crash({ losesPower });
     await this.#start(false);
+    await restarted?.();
     const { startOffset, endOffset } = this.#log;
     const least = this.#model.endBelow(losesPower ? recoveryPoint : this.#model.endOffset);
     if (endOffset < least) throw new Error(`It ends at ${endOffset}, ${least} was on disk`);

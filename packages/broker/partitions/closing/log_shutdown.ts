@@ -30,6 +30,7 @@ export class LogShutdown {
   async #close(partition: Partition): Promise<void> {
     const { directory, log, topicId } = partition;
     this.#leave(partition);
+    await partition.holdWrites();
     if (log.failure !== undefined) needsRecovery(directory);
     if (log.failure !== undefined || isOffline(directory)) return await log.abandon();
     const survey = await log.close();

@@ -20,6 +20,8 @@ export async function deleteReplica(
   options: DeletionOptions,
 ): Promise<void> {
   try {
+    await partition.log.tasks.close();
+    await partition.holdWrites();
     await partition.log.abandon();
     if (!isOffline(partition.directory)) await deleteLater(partition, disk, options);
   } catch (error) {

@@ -27,7 +27,7 @@ export interface MoveHost {
   readonly inTurn: <T>(work: () => Promise<T>) => Promise<T>;
   /** Resolves when the throttle permits so many more bytes. */
   readonly throttle: (bytes: number, signal: AbortSignal) => Promise<void>;
-  /** Whether the replica works, and no retention or compaction is in progress on it. */
+  /** Whether the replica works. */
   readonly isReady: (partition: Partition) => boolean;
   readonly switched: (partition: Partition) => void;
   readonly sourceFailed: (partition: Partition, fault: Fault) => void;
@@ -51,7 +51,7 @@ export class ReplicaDirectoryMove {
   readonly destination: LogDirectory;
   /** Resolves when the move has ended and has cleaned up. Rejects only with a bug. */
   readonly ended: Promise<void>;
-  /** Whether the switch is near: retention pauses, and the destination checkpoints the replica. */
+  /** Whether the switch is near, so that the destination checkpoints the replica. */
   isSwitching = false;
   readonly #host: MoveHost;
   readonly #target: ReplicaPath;
@@ -158,7 +158,7 @@ export class ReplicaDirectoryMove {
         this.#host.isReady(partition) &&
         copy.truncations === truncations &&
         this.#missingBytes <= 2 * CAUGHT_UP_BYTES;
-      await copy.withoutRewrites(() =>
+      await partition.log.tasks.interrupt("the replica is being moved", () =>
         partition.holdWrites(async () => {
           if (isReady()) await copy.whileFrozen(() => this.#switch());
         }),

@@ -1,7 +1,7 @@
 // The moves of a reactor's replicas between log directories (AlterReplicaLogDirs). A replica stays
 // on its reactor and is not compacted while it moves.
 
-import { Fault, idKeyOf, type PartitionRef, sleep, type Uuid } from "@odradek/base";
+import { Fault, idKeyOf, onAbort, type PartitionRef, sleep, type Uuid } from "@odradek/base";
 import { hasFutureName, partitionDirectoryName } from "@odradek/log";
 import { balancingSettings } from "@odradek/metadata/balancing/continuous";
 import { UsageAccount } from "@odradek/network";
@@ -59,7 +59,18 @@ export class DirectoryMoves {
       before,
     );
     this.#moves.set(key, move);
-    void move.ended.then(() => this.#forget(move));
+    void this.#runAsTask(move);
+  }
+
+  async #runAsTask(move: ReplicaDirectoryMove): Promise<void> {
+    const { tasks } = move.partition.log;
+    // The segments that compaction replaces would have to be copied again.
+    void tasks.cancel("the replica is being moved", "compaction");
+    await tasks.run("move", (signal) => {
+      onAbort(signal, () => move.cancel());
+      return this.#untilEnded(move);
+    });
+    this.#forget(move);
   }
 
   /** Starts the moves again that the last shutdown or crash has interrupted. */
@@ -92,14 +103,6 @@ export class DirectoryMoves {
   futureOf(replica: PartitionRef): FutureReplica | undefined {
     const move = this.#of(replica);
     return move?.isPending ? { directoryId: move.destination.id, ...move.progress } : undefined;
-  }
-
-  /** Resolves when no move uses the replica's files. Undefined: none does. */
-  cancel(replica: PartitionRef): Promise<void> | undefined {
-    const move = this.#of(replica);
-    if (move === undefined) return undefined;
-    move.cancel();
-    return this.#untilEnded(move).then(() => this.#forget(move));
   }
 
   async stop(): Promise<void> {

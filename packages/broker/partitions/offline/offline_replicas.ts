@@ -54,8 +54,6 @@ export class OfflineReplicas {
   readonly #parts: OfflineParts;
   readonly #outages = new Map<string, Outage>();
   readonly #holds = new WeakMap<Outage, Hold>();
-  /** The number of retention and compaction tasks that use a partition's log. */
-  readonly #users = new WeakMap<Partition, number>();
   #timer: Timer | undefined;
   #isStopped = false;
   /** How often a replica was withdrawn from the ISR. */
@@ -145,21 +143,6 @@ export class OfflineReplicas {
   /** Whether a replica has an outage. */
   has(replica: PartitionRef): boolean {
     return this.#outages.size > 0 && this.#of(replica) !== undefined;
-  }
-
-  /** Runs retention or compaction. The log is neither reopened nor repaired meanwhile. */
-  async using<T>(partition: Partition, work: Promise<T>): Promise<T> {
-    this.#users.set(partition, (this.#users.get(partition) ?? 0) + 1);
-    try {
-      return await work;
-    } finally {
-      this.#users.set(partition, (this.#users.get(partition) ?? 1) - 1);
-    }
-  }
-
-  /** Whether work that was passed to `using` is in progress. */
-  isUsed(partition: Partition): boolean {
-    return (this.#users.get(partition) ?? 0) > 0;
   }
 
   /** Forgets a replica that is being deleted. Resolves when its files are not in use. */
@@ -300,7 +283,7 @@ export class OfflineReplicas {
   }
 
   #reopenIfDue(outage: Outage, { image, nowMs, isFull }: ReplicaStatus): void {
-    if (nowMs < outage.reopenDueMs || this.#isInUse(outage)) return;
+    if (nowMs < outage.reopenDueMs || outage.work !== undefined) return;
     const partition = this.#partitionOf(outage);
     if (outage.phase === "failed" && partition !== undefined) {
       // Recovery may need free space, and retention can only make some while the log is open.
@@ -321,7 +304,7 @@ export class OfflineReplicas {
 
   #isInUse(outage: Outage): boolean {
     const partition = this.#partitionOf(outage);
-    return outage.work !== undefined || (partition !== undefined && this.isUsed(partition));
+    return outage.work !== undefined || (partition !== undefined && !partition.log.tasks.isIdle);
   }
 
   /** Undefined if the metadata no longer assigns the replica to this broker. */

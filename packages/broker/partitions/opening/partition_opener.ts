@@ -84,7 +84,7 @@ export class PartitionOpener {
         : this.#reopenLog(replica, previous, config));
       const newest = this.#newest(replica);
       const current = configs.of(newest.cluster, topic.name);
-      if (current !== config) log.config = configs.logOf(current);
+      if (current !== config) void log.configure(configs.logOf(current));
       this.#enter(newest, { directory, config: current, log });
     } catch (error) {
       if (error instanceof Bug) throw error;

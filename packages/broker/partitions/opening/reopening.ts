@@ -12,6 +12,7 @@ import type { Partition } from "../partition.ts";
  */
 export async function closeForReopening(previous: Partition, files: Files): Promise<LogDirectory> {
   const { log, directory, topic, partition } = previous;
+  await log.tasks.close();
   await previous.holdWrites();
   await log.abandon();
   // Background work may have met a lost write since, which a new descriptor would not report.

@@ -1,14 +1,15 @@
-// Compacts the logs of a reactor's partitions: the dirtiest first, until none is dirty enough, and
-// as many at a time as the node may. `upkeep.ts` calls it at intervals.
+// Compacts the logs of a reactor's partitions, as many at a time as the node permits. Each pass
+// gives every log that is due one round, the dirtiest first, so a busy log starves no other.
 //
-// A damaged log causes one warning, and is left out until it is repaired. A log that failed for
-// another reason, such as a full disk, is tried again in the next round.
+// A damaged log causes one warning, and is skipped until it is repaired. After any other failure,
+// such as a full disk, the log is retried with a backoff.
 
 import { type Clock, Fault, type Jobs, reason, sleep } from "@odradek/base";
-import type { CompactionRange, CompactionShare } from "@odradek/log";
+import { type CompactionRange, type CompactionShare, TaskCancelled } from "@odradek/log";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
-import { isExhausted } from "../writing/free_space.ts";
+import { Slices } from "../../slices.ts";
 import type { Partition } from "../partition.ts";
+import { isExhausted, scratchVolumeOf } from "../writing/free_space.ts";
 
 export interface CompactorOptions {
   readonly jobs: Jobs;
@@ -20,129 +21,166 @@ export interface CompactorOptions {
   readonly warn: (message: string, error: unknown) => void;
   /** Called when a log has turned out to be damaged. */
   readonly damaged?: ((partition: Partition) => void) | undefined;
-  /** Called when a disk has failed. */
+  /** Called for any other fault. */
   readonly failed: (partition: Partition, fault: Fault) => void;
   /** Whether a log must not be compacted now. */
   readonly isPaused?: (partition: Partition) => boolean;
-  /** As `OfflineReplicas.using`. */
-  readonly using?: <T>(partition: Partition, work: Promise<T>) => Promise<T>;
+  /** Writes the checkpoint files, before the first round of a log. */
+  readonly checkpoint?: (partition: Partition) => Promise<void>;
 }
 
-const LOOK_MS_MIN = 1000;
+/** The number of rounds, by outcome. */
+export interface CompactionTotals {
+  compactionsCompleted: number;
+  compactionsCancelled: number;
+  compactionsFailed: number;
+}
+
+interface DueLog extends CompactionRange {
+  readonly partition: Partition;
+}
+
+const BACKOFF_MS_MIN = 1000;
+/** Consecutive failures double a log's backoff up to this multiple of `log.cleaner.backoff.ms`. */
+const BACKOFF_FACTOR_MAX = 16;
 
 export class Compactor {
+  readonly totals: CompactionTotals = {
+    compactionsCompleted: 0,
+    compactionsCancelled: 0,
+    compactionsFailed: 0,
+  };
   readonly #options: CompactorOptions;
-  readonly #damaged = new WeakSet<Partition>();
+  readonly #running = new Map<Partition, Promise<void>>();
+  /** `untilMs` is monotonic, and Infinity for a damaged log. */
+  readonly #backoffs = new WeakMap<Partition, { untilMs: number; factor: number }>();
 
   constructor(options: CompactorOptions) {
     this.#options = options;
     this.configured();
   }
 
-  /** Called when the configuration may have changed. Applies to compactions under way too. */
+  /** Called when the configuration may have changed. Applies to rounds in progress too. */
   configured(): void {
     const { config, share } = this.#options;
     share.bytesPerSecondMax = config().value("log.cleaner.io.max.bytes.per.second");
+    if (this.#threadsMax > 0) return;
+    for (const { log } of this.#running.keys()) {
+      void log.tasks.cancel("log.cleaner.threads is 0", "compaction");
+    }
   }
 
   get #threadsMax(): number {
     return this.#options.config().value("log.cleaner.threads");
   }
 
-  /** Resolves when no log is dirty enough any more, or the signal has aborted. */
+  get #backoffMs(): number {
+    return Math.max(BACKOFF_MS_MIN, this.#options.config().value("log.cleaner.backoff.ms"));
+  }
+
+  /** Settles when no log is due any more, or the signal has aborted. */
   async compactAll(partitions: () => Iterable<Partition>, signal: AbortSignal): Promise<void> {
-    const underWay = new Map<Partition, Promise<void>>();
-    /** The partitions that have failed in this round. */
-    let failed = new Set<Partition>();
-    while (!signal.aborted && this.#threadsMax > 0) {
-      const isFull = underWay.size >= this.#threadsMax;
-      const partition = isFull ? undefined : await this.#dirtiest(partitions(), (one) =>
-        underWay.has(one) || failed.has(one));
-      if (partition !== undefined) {
-        const compacted = this.#compact(partition, signal).then((isWell) => {
-          underWay.delete(partition);
-          if (!isWell) failed.add(partition);
-        });
-        underWay.set(partition, compacted);
-      } else if (underWay.size === 0) return;
-      else if (await this.#isTimeToLook(underWay.values())) failed = new Set();
-    }
-    await Promise.all(underWay.values());
-  }
-
-  /** Waits for a compaction to end. Returns true if that takes long enough for a new round. */
-  async #isTimeToLook(underWay: Iterable<Promise<void>>): Promise<boolean> {
-    const { clock, config } = this.#options;
-    const waiting = new AbortController();
-    const lookMs = Math.max(LOOK_MS_MIN, config().value("log.cleaner.backoff.ms"));
-    const late = sleep(clock, lookMs, waiting.signal).then(() => true, () => false);
-    const isLate = await Promise.race([...underWay, late]);
-    waiting.abort();
-    return isLate === true;
-  }
-
-  /** Returns false if the compaction has failed. */
-  async #compact(partition: Partition, signal: AbortSignal): Promise<boolean> {
-    const { jobs, share, clock } = this.#options;
-    let isWell = true;
-    const work = async (): Promise<void> => {
-      const done = await this.#attempt(partition, async () => {
-        // The log may have changed while it waited for its turn.
-        const range = await rangeOf(partition);
-        if (range !== undefined) await partition.log.compact(range, { jobs, signal, share });
-        return true;
-      });
-      isWell = done === true;
-    };
-    await share.take(work, { threadsMax: () => this.#threadsMax, clock, signal });
-    return isWell;
-  }
-
-  async #dirtiest(
-    partitions: Iterable<Partition>,
-    isLeftOut: (partition: Partition) => boolean,
-  ): Promise<Partition | undefined> {
-    let dirtiest: Partition | undefined;
-    let most = -1;
-    for (const partition of partitions) {
-      // Most logs are not compacted. They should not cost a promise each time.
-      if (partition.log.config.compaction === undefined) continue;
-      if (partition.isGone || this.#damaged.has(partition) || isLeftOut(partition)) continue;
-      // Compaction needs free space before it releases any.
-      if (isExhausted(partition.directory)) continue;
-      const range = await this.#attempt(partition, () => rangeOf(partition));
-      if (range === undefined || range.dirtyRatio <= most) continue;
-      most = range.dirtyRatio;
-      dirtiest = partition;
-    }
-    return dirtiest;
-  }
-
-  /** Returns undefined if the work has failed. */
-  async #attempt<T>(partition: Partition, work: () => Promise<T>): Promise<T | undefined> {
-    if (partition.isGone || this.#options.isPaused?.(partition) === true) return undefined;
     try {
-      const working = work();
-      return await (this.#options.using?.(partition, working) ?? working);
-    } catch (error) {
-      if (!(error instanceof Fault)) throw error;
-      this.#failed(partition, error);
-      return undefined;
+      while (!signal.aborted && this.#threadsMax > 0) {
+        const due = await this.#findDue(partitions(), signal);
+        if (due.length > 0) await this.#pass(due, signal);
+        else if (this.#running.size > 0) await this.#waitForRound();
+        else return;
+      }
+    } finally {
+      await Promise.all(this.#running.values());
     }
   }
 
-  #failed(partition: Partition, error: Fault): void {
-    const { warn, failed } = this.#options;
+  async #pass(due: readonly DueLog[], signal: AbortSignal): Promise<void> {
+    const { clock, share } = this.#options;
+    const startMs = clock.monotonic();
+    const turn = { threadsMax: () => this.#threadsMax, clock, signal };
+    for (const { partition, isExpiryOnly } of due) {
+      if (signal.aborted || this.#threadsMax === 0) return;
+      const round = share.take(() => this.#round(partition, signal), turn);
+      this.#running.set(
+        partition,
+        round.then(() => void this.#running.delete(partition)),
+      );
+      while (this.#running.size >= Math.max(1, this.#threadsMax)) await this.#waitForRound();
+      // After a restart all logs are due for expiry, which must not delay the dirty ones.
+      if (isExpiryOnly && clock.monotonic() - startMs > this.#backoffMs) return;
+    }
+  }
+
+  /** Waits until a round ends, but no longer than the backoff. */
+  async #waitForRound(): Promise<void> {
+    const waiting = new AbortController();
+    const timeout = sleep(this.#options.clock, this.#backoffMs, waiting.signal);
+    await Promise.race([...this.#running.values(), timeout]).finally(() => waiting.abort());
+  }
+
+  async #round(partition: Partition, signal: AbortSignal): Promise<void> {
+    // The replica may have changed while it waited for its turn.
+    if (!this.#isEligible(partition)) return;
+    const { jobs, share } = this.#options;
+    const volume = scratchVolumeOf(partition.directory);
+    const context = { jobs, signal, share, volume, checkpoint: () => this.#checkpoint(partition) };
+    try {
+      if (await partition.log.compact(partition.lastStableOffset, context)) {
+        this.totals.compactionsCompleted++;
+      }
+      this.#backoffs.delete(partition);
+      // Retention skips a log during its rounds, which may follow each other without a break.
+      await partition.retain();
+    } catch (error) {
+      this.#handle(partition, error);
+    }
+  }
+
+  async #checkpoint(partition: Partition): Promise<void> {
+    await this.#options.checkpoint?.(partition).catch((error: unknown) => {
+      // The disk that has failed may be another one, and is offline already.
+      throw new Fault("process", reason(error), { cause: error });
+    });
+  }
+
+  /** Returns the logs that are due, the dirtiest first. */
+  async #findDue(partitions: Iterable<Partition>, signal: AbortSignal): Promise<DueLog[]> {
+    const slices = new Slices(this.#options.clock, signal);
+    const due: DueLog[] = [];
+    for (const partition of partitions) {
+      if (!this.#isEligible(partition) || this.#running.has(partition)) continue;
+      try {
+        await partition.closeOverdue();
+        const range = await partition.log.compactionRange(partition.lastStableOffset);
+        if (range !== undefined) due.push({ ...range, partition });
+      } catch (error) {
+        if (!partition.isGone) this.#handle(partition, error);
+      }
+      if (slices.isOverAfterStep) await slices.pause();
+    }
+    return due.sort((a, b) => b.dirtyRatio - a.dirtyRatio);
+  }
+
+  #isEligible(partition: Partition): boolean {
+    const { clock, isPaused } = this.#options;
+    if (partition.log.config.compaction === undefined || partition.isGone) return false;
+    // Compaction needs free space before it releases any.
+    if (isExhausted(partition.directory) || isPaused?.(partition) === true) return false;
+    const backoff = this.#backoffs.get(partition);
+    return backoff === undefined || clock.monotonic() >= backoff.untilMs;
+  }
+
+  #handle(partition: Partition, error: unknown): void {
+    if (!(error instanceof Fault)) throw error;
+    const { clock, warn, failed, damaged } = this.#options;
+    const isCancelled = error instanceof TaskCancelled;
+    const previous = isCancelled ? undefined : this.#backoffs.get(partition);
+    const factor = previous === undefined ? 1 : Math.min(2 * previous.factor, BACKOFF_FACTOR_MAX);
+    const backoffMs = error.kind === "corrupt" ? Infinity : factor * this.#backoffMs;
+    this.#backoffs.set(partition, { untilMs: clock.monotonic() + backoffMs, factor });
+    this.totals[isCancelled ? "compactionsCancelled" : "compactionsFailed"]++;
+    if (isCancelled) return;
     if (error.kind !== "corrupt") return failed(partition, error);
-    this.#damaged.add(partition);
-    this.#options.damaged?.(partition);
+    damaged?.(partition);
     const name = `${partition.topic}-${partition.partition}`;
     warn(`Compaction of partition ${name} has stopped: ${reason(error)}`, error);
   }
-}
-
-/** Returns the part of the log to compact, if there is one. */
-async function rangeOf(partition: Partition): Promise<CompactionRange | undefined> {
-  await partition.closeOverdue();
-  return await partition.log.compactionRange(partition.lastStableOffset);
 }

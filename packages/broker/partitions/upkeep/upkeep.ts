@@ -5,7 +5,7 @@
 import { type Clock, Fault, type Jobs, reason, sleep } from "@odradek/base";
 import { CompactionShare } from "@odradek/log";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
-import { Compactor } from "./compactor.ts";
+import { type CompactionTotals, Compactor } from "./compactor.ts";
 import type { Partition } from "../partition.ts";
 import type { Partitions } from "../partitions.ts";
 import { Slices } from "../../slices.ts";
@@ -18,6 +18,8 @@ export interface UpkeepOptions {
   readonly compactionShare?: CompactionShare | undefined;
   /** Called when compaction has met damage in a log. */
   readonly damaged?: (partition: Partition) => void;
+  /** As in `CompactorOptions`. */
+  readonly checkpoint?: (partition: Partition) => Promise<void>;
   /** Returns the current configuration. */
   readonly config: () => ResolvedConfig;
   readonly clock: Clock;
@@ -55,13 +57,10 @@ export class Upkeep {
       share: options.compactionShare ?? new CompactionShare(),
       failed: (partition, fault) => partitions.failed(partition, fault, "maintenance"),
       isPaused: (partition) => partitions.moves.has(partition),
-      using: (partition, work) => partitions.offline.using(partition, work),
     });
     this.#compactor = compactor;
     this.#loops = [
-      this.#each("log.retention.check.interval.ms", (one) =>
-        partitions.moves.isSwitching(one) ? undefined : one.retain(),
-      ),
+      this.#each("log.retention.check.interval.ms", (one) => one.retain()),
       this.#each("producer.id.expiration.check.interval.ms", ({ log }) => {
         log.expireProducers(config().value("producer.id.expiration.ms"));
         return undefined;
@@ -70,6 +69,10 @@ export class Upkeep {
         await compactor.compactAll(() => partitions.all(), this.#stopping.signal);
       }),
     ];
+  }
+
+  get totals(): CompactionTotals {
+    return this.#compactor.totals;
   }
 
   /** Called when the configuration may have changed. */
@@ -126,11 +129,7 @@ export class Upkeep {
 
   #attempt(partition: Partition, work: Work): Promise<void> | undefined {
     try {
-      const working = work(partition);
-      if (working === undefined) return undefined;
-      return this.#options.partitions.offline
-        .using(partition, working)
-        .catch((error: unknown) => this.#failed(partition, error));
+      return work(partition)?.catch((error: unknown) => this.#failed(partition, error));
     } catch (error) {
       this.#failed(partition, error);
       return undefined;

@@ -161,7 +161,9 @@ test("Upkeep compacts a log once the disk has room again", async () => {
   });
   const key = new TextEncoder().encode("k");
   for (let i = 0; i < 20; i++) {
-    const batch = batchOf([{ key, value: new Uint8Array(100) }]);
+    // A segment without a record to keep would need no space.
+    const unique = { key: Uint8Array.of(i), value: key };
+    const batch = batchOf([{ key, value: new Uint8Array(100) }, unique]);
     await owned.world.settle(owned.find(TOPIC).append(batch, 1));
   }
   // What the appends have left to do.
@@ -171,12 +173,23 @@ test("Upkeep compacts a log once the disk has room again", async () => {
   await pass(MINUTE_MS);
   assert.is(log.sizeBytes, sizeBytes, "nothing was compacted");
   assert.is(owned.warnings.length, 1);
-  assert.match(owned.warnings[0] ?? "", /no space left/);
+  assert.match(owned.warnings[0] ?? "", /needs free space of twice .* enlarge the volume/);
   const files = await owned.world.settle(owned.world.context.files.list(log.directory)) ?? [];
   assert.equal(files.filter(({ name }) => name.endsWith(".cleaned")), []);
   owned.world.disk.isFull = false;
   await pass(MINUTE_MS);
   assert.is(log.sizeBytes < sizeBytes, true);
+});
+
+test("retention keeps a record that is being written to an expired segment", async () => {
+  const { owned, log } = await kept({ "retention.ms": String(MINUTE_MS) });
+  const { clock, disk, settle } = owned.world;
+  const partition = owned.find(TOPIC);
+  await settle(partition.append(batchOf(["old"], { timestamp: clock.now() - 2 * MINUTE_MS }), 1));
+  disk.isWriteSlow = () => true;
+  const append = () => partition.append(batchOf(["x".repeat(300)], { timestamp: clock.now() }), 1);
+  await settle(Promise.all([append(), append(), partition.retain()]));
+  assert.equal([log.startOffset, log.endOffset, log.segments.length], [0, 3, 2]);
 });
 
 test("Upkeep ends when it is stopped", async () => {

@@ -36,12 +36,18 @@ export async function truncate(core: PartitionCore, wanted: LogCut): Promise<voi
   const isToBe = (): boolean => leaderEpoch === undefined || core.isFollowerIn(leaderEpoch);
   if (!isToBe()) return;
   assert(!core.isLeader, "A leader's log is never truncated", { topic: core.topic, offset });
-  await core.activity.writes.take(async () => {
-    // This replica may have become the leader while it waited for its turn.
+  const cutIfFollower = async (): Promise<void> => {
+    // This replica may have become the leader while it waited for writes and tasks.
     if (core.isLeader || !isToBe()) return;
     core.beforeCut(offset);
     await cut();
     core.afterCut();
-  });
+  };
+  const { log } = core;
+  await core.activity.writes.take(() =>
+    offset === log.endOffset
+      ? cutIfFollower()
+      : log.tasks.interrupt("the log is being truncated", cutIfFollower),
+  );
   core.wakeAll();
 }

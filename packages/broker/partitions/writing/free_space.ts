@@ -3,6 +3,7 @@
 // that fast producers cannot overrun the reserve of a small volume.
 
 import { Fault } from "@odradek/base";
+import type { ScratchVolume } from "@odradek/log";
 import { isInternalTopicName } from "@odradek/metadata";
 
 export interface MeasuredSpace {
@@ -18,8 +19,8 @@ interface Volume {
   readonly space: Int32Array;
 }
 
-/** The cells of `space`. The budget is in units, and the reserve in KiB. */
-const [BUDGET, RESERVE, EXHAUSTED] = [0, 1, 2];
+/** The cells of `space`. The budget is in units, the reserve and the scratch files in KiB. */
+const [BUDGET, RESERVE, EXHAUSTED, SCRATCH] = [0, 1, 2, 3];
 const UNIT_BYTES = 64;
 /** A budget that cannot be spent before the next measurement, and is therefore not counted. */
 const UNLIMITED = 2 ** 30;
@@ -27,7 +28,7 @@ export const UNLIMITED_BUDGET_BYTES = UNLIMITED * UNIT_BYTES;
 
 /** Returns `LogDirectory.space` for a volume that has not been measured. It accepts all writes. */
 export function unmeasuredSpace(): Int32Array {
-  const space = new Int32Array(new SharedArrayBuffer(3 * Int32Array.BYTES_PER_ELEMENT));
+  const space = new Int32Array(new SharedArrayBuffer(4 * Int32Array.BYTES_PER_ELEMENT));
   space[BUDGET] = UNLIMITED;
   return space;
 }
@@ -41,6 +42,15 @@ export function publishSpace({ space }: Volume, measured: MeasuredSpace): void {
 
 export function reserveBytesOf({ space }: Volume): number {
   return Atomics.load(space, RESERVE) * 1024;
+}
+
+/** What compaction and reindexing charge their temporary files to. */
+export function scratchVolumeOf(volume: Volume): ScratchVolume {
+  return { reserveBytes: reserveBytesOf(volume), claimedKib: volume.space.subarray(SCRATCH) };
+}
+
+export function scratchBytesOf({ space }: Volume): number {
+  return Atomics.load(space, SCRATCH) * 1024;
 }
 
 /** Whether the volume rejects the records of producers. */

@@ -1,7 +1,6 @@
 // Removes records from the beginning of a partition, because a client deletes them or the topic's
 // retention does not keep them. `partition.ts` calls these functions.
 
-import type { PartitionLog } from "@odradek/log";
 import { Refusal } from "@odradek/protocol/refusal";
 import { checkLeader } from "../replica/checks.ts";
 import type { PartitionCore } from "../core.ts";
@@ -21,7 +20,8 @@ export function deleteRecordsBefore(core: PartitionCore, offset: number): number
 
 /** As `Partition.retain`. On a full volume it also frees what would otherwise wait. */
 export function retain(core: PartitionCore, isFull: boolean): Promise<void> | undefined {
-  return isFull && !core.isGone ? freeSpace(core) : removeExpired(core);
+  if (core.isGone) return undefined;
+  return isFull ? freeSpace(core) : removeExpired(core);
 }
 
 async function freeSpace(core: PartitionCore): Promise<void> {
@@ -33,14 +33,28 @@ async function freeSpace(core: PartitionCore): Promise<void> {
       if (!core.isGone && isAllDeleted()) await log.roll();
     });
   }
+  if (log.tasks.isRewriting && (await log.expired(core.highWatermark)).length > 0) {
+    await log.tasks.cancel("retention must free space", "compaction");
+  }
   await removeExpired(core);
   await log.deleteRemovedFiles();
 }
 
+/** Most logs have nothing to remove, and should cost neither a promise nor a write queue. */
 function removeExpired(core: PartitionCore): Promise<void> | undefined {
+  if (core.isGone || core.log.tasks.isRewriting) return undefined;
   const expired = core.log.expired(core.highWatermark);
-  if (expired instanceof Promise) return expired.then((found) => remove(core, found));
-  return expired.length === 0 ? undefined : remove(core, expired);
+  const removeAny = (found: readonly unknown[]): Promise<void> | undefined =>
+    found.length === 0 ? undefined : removeInTurn(core);
+  return expired instanceof Promise ? expired.then(removeAny) : removeAny(expired);
+}
+
+/** Writes that are ahead in the queue can change what has expired, so the log decides again. */
+function removeInTurn(core: PartitionCore): Promise<void> {
+  return core.activity.writes.take(async () => {
+    if (core.isGone) return;
+    await core.log.removeExpired(core.highWatermark).finally(() => core.wakeAll());
+  });
 }
 
 /** As `Partition.closeOverdue`. */
@@ -49,22 +63,8 @@ export async function closeOverdue(core: PartitionCore): Promise<void> {
   if (!(await log.isOverdue())) return;
   await core.activity.writes.take(async () => {
     // An append may have rolled the segment meanwhile.
-    if (!core.isGone && (await log.isOverdue())) await log.roll();
+    if ((await log.isOverdue()) && !core.isGone) await log.roll();
   });
-}
-
-async function remove(core: PartitionCore, expired: PartitionLog["segments"]): Promise<void> {
-  const { log } = core;
-  if (expired.length === 0 || core.isGone) return;
-  if (expired.at(-1) === log.segments.at(-1)) {
-    await core.activity.writes.take(async () => {
-      // The segment may have got new records meanwhile, and is not expired then.
-      const still = await log.expired(core.highWatermark);
-      if (still.length === log.segments.length) await log.roll();
-    });
-  }
-  log.removeFirst(expired);
-  core.wakeAll();
 }
 
 const DELETE_TO_HIGH_WATERMARK = -1;

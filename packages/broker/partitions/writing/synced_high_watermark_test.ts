@@ -76,7 +76,7 @@ test("the high watermark rises without an append after flush.messages is lowered
   const image = { replicas: [1, 2], isr: [1, 2] };
   const partition = await openPartition(world, { image, cluster: wellCluster() });
   void partition.append(batchOf(["value"]), 1);
-  partition.log.config = { ...partition.log.config, flushMessages: 1 };
+  partition.log.configure({ ...partition.log.config, flushMessages: 1 });
   partition.fetchedBy(nodeId(2), { offset: 1, startOffset: 0, brokerEpoch: 1, leaderEpoch: 0 });
   await world.clock.runUntil(world.clock.monotonic() + 100);
   assert.equal([partition.log.recoveryPoint, partition.highWatermark], [1, 1]);
