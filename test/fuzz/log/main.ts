@@ -1,7 +1,15 @@
 // Operation fuzz of the log for as many seeds as wanted: one line per seed that fails.
 
 import { parseArgs } from "node:util";
-import { fuzzLog } from "./operations.ts";
+import { plant } from "../../simulation/planted/planted_bug.ts";
+import { UPKEEP_BUGS } from "../../simulation/planted/upkeep_bugs.ts";
+import type { FuzzOptions } from "./operations.ts";
+
+/** Loads the code under test only now, after a bug may have been planted in it. */
+async function fuzzLog(options: FuzzOptions): Promise<void> {
+  await (await import("./administered.ts")).fuzzAdministration(options);
+  await (await import("./operations.ts")).fuzzLog(options);
+}
 
 async function main(): Promise<number> {
   const { values } = parseArgs({
@@ -10,8 +18,16 @@ async function main(): Promise<number> {
       from: { type: "string", default: "1" },
       steps: { type: "string", default: "150" },
       seed: { type: "string" },
+      bug: { type: "string" },
     },
   });
+  const bug = UPKEEP_BUGS.find(({ name }) => name === values.bug);
+  if (bug !== undefined) plant(bug);
+  else if (values.bug !== undefined) {
+    const names = UPKEEP_BUGS.map(({ name }) => name).join(", ");
+    console.error(`Unknown bug "${values.bug}": expected one of ${names}`);
+    return 2;
+  }
   const steps = Number(values.steps);
   if (values.seed !== undefined) {
     await fuzzLog({ seed: Number(values.seed), steps, print: (line) => console.log(line) });

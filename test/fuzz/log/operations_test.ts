@@ -1,12 +1,18 @@
 // A few seeds of the operation fuzz; scripts/fuzz_log.ts runs many.
 
 import { suite } from "uvu";
+import { fuzzAdministration } from "./administered.ts";
 import { fuzzLog } from "./operations.ts";
 
 const test = suite("operations on a log");
 
 for (let seed = 1; seed <= 24; seed++) {
   test(`fuzzLog finds nothing wrong (${seed})`, () => fuzzLog({ seed, steps: 60 }));
+}
+
+for (let seed = 1; seed <= 3; seed++) {
+  test(`fuzzAdministration finds nothing wrong (${seed})`, () =>
+    fuzzAdministration({ seed, steps: 40 }));
 }
 
 test("a producer snapshot above the end of a reopened log is not used", () =>

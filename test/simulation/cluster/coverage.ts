@@ -1,6 +1,7 @@
 // What has happened to a simulated cluster, counted by name: a checker that has seen nothing happen
 // has shown nothing.
 
+import { ADMINISTRATION_EVENTS } from "../administration/administrator.ts";
 import { Counts } from "../run/counts.ts";
 
 /** What goes wrong. */
@@ -65,6 +66,7 @@ export const COVERED = [
   "transactions of unknown end",
   "producers fenced",
   "outputs",
+  ...ADMINISTRATION_EVENTS,
 ] as const;
 
 export type Covered = typeof COVERED[number];

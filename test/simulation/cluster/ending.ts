@@ -11,7 +11,6 @@ import {
 } from "@odradek/client";
 import { originOf, originText, valueText } from "../truth/stored.ts";
 import { Reader } from "./clients/consumers.ts";
-import { NODES } from "./properties.ts";
 import { type ClientSurroundings, clusterOf, GROUP } from "./surroundings.ts";
 import { INPUTS, inputText, OUTPUTS, workToEnds } from "./clients/workers.ts";
 
@@ -124,7 +123,7 @@ async function allInSync({ world }: ClientSurroundings, cluster: Cluster): Promi
     const all = [...listed.values()];
     const isSo = all.every((topic) =>
       "partitions" in topic &&
-      topic.partitions.every(({ inSyncReplicas }) => inSyncReplicas.length === NODES.length)
+      topic.partitions.every((one) => one.inSyncReplicas.length === one.replicas.length)
     );
     if (isSo) return;
     await sleep(world.clock, LOOK_MS);

@@ -40,6 +40,7 @@ export function volumesOf({ logDirs, metadataLogDir }: Layout): string[] {
 export interface ClusterProperties {
   textOf(id: number): string;
   readonly layout: Layout;
+  readonly cleanerBytesPerSecond: number;
   /** Undefined: the default, which is longer than a seed. */
   readonly scrubIntervalMs: number | undefined;
   /** Every node syncs before it acknowledges: then losses of power lose nothing. */
@@ -59,7 +60,9 @@ function metadataSizes(random: Random, times: number): Readonly<Record<string, n
 function compaction(random: Random): Readonly<Record<string, number>> {
   return {
     "log.roll.ms": between(random, 60_000, 200_000),
-    "log.cleaner.backoff.ms": between(random, 5000, 30_000),
+    "log.cleaner.backoff.ms": between(random, 1000, 10_000),
+    "log.retention.check.interval.ms": between(random, 100, 1000),
+    "log.cleaner.threads": between(random, 1, 2),
     "log.cleaner.dedupe.buffer.size": 65_536,
     "log.cleaner.io.buffer.size": 65_536,
     "log.segment.delete.delay.ms": between(random, 0, 10_000),
@@ -71,6 +74,7 @@ export function clusterProperties(random: Random, reactors?: number): ClusterPro
   const isSynced = random.below(2) === 0;
   const layout = oneOf(random, LAYOUTS);
   const scrubIntervalMs = oneOf(random, [undefined, between(random, 20_000, 30_000)]);
+  const cleanerBytesPerSecond = oneOf(random, [10_000, 50_000, 1_000_000]);
   const shared = {
     "process.roles": "broker,controller",
     "controller.listener.names": "CONTROLLER",
@@ -96,6 +100,7 @@ export function clusterProperties(random: Random, reactors?: number): ClusterPro
     "metadata.log.max.snapshot.interval.ms": between(random, 10_000, 60_000),
     ...weighted(random, [[2, metadataSizes(random, 10)], [1, metadataSizes(random, 1)]]),
     ...compaction(random),
+    "log.cleaner.io.max.bytes.per.second": cleanerBytesPerSecond,
     ...(scrubIntervalMs && { "odradek.scrub.interval.ms": scrubIntervalMs }),
     "odradek.connection.queued.max.response.bytes": oneOf(random, [1024, 65_536]),
     "replica.high.watermark.checkpoint.interval.ms": between(random, 500, 8000),
@@ -108,6 +113,7 @@ export function clusterProperties(random: Random, reactors?: number): ClusterPro
     isSynced,
     layout,
     scrubIntervalMs,
+    cleanerBytesPerSecond,
     textOf(id) {
       const own = {
         "node.id": id,

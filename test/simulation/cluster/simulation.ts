@@ -4,6 +4,10 @@
 // what the clients were told.
 
 import { contentLines } from "@odradek/metadata/testing/image_of";
+import { Administrator, slowLargeWrites } from "../administration/administrator.ts";
+import { ClusterTarget } from "../administration/cluster_target.ts";
+import { removeStaleCopy } from "../administration/duplicates.ts";
+import { watchOpenFiles } from "../checkers/storage/open_files.ts";
 import { ExactlyOnce } from "../checkers/exactly_once.ts";
 import { History } from "../checkers/history.ts";
 import { startNode, type SimulatedNode } from "../node/composition.ts";
@@ -24,7 +28,7 @@ import { checkAll } from "./ending.ts";
 import { ClusterFaults } from "./faults.ts";
 import { beMember } from "./clients/members.ts";
 import { produce } from "./clients/producers.ts";
-import { clusterProperties, hostOf, NODES } from "./properties.ts";
+import { type ClusterProperties, clusterProperties, hostOf, NODES } from "./properties.ts";
 import { ReplicaFaults } from "./moments/replica_faults.ts";
 import { Outages } from "./outages/outages.ts";
 import { readNear } from "./clients/rack_readers.ts";
@@ -79,6 +83,7 @@ class ClusterSimulation {
   readonly #aging: Aging;
   readonly #probes: Probes;
   readonly #outages: Outages;
+  readonly #administrator: Administrator;
   readonly #latest: LatestValues;
   readonly #surroundings: ClientSurroundings;
   readonly #stopping = new AbortController();
@@ -137,6 +142,26 @@ class ClusterSimulation {
     this.#probes = new Probes(this.#surroundings, this.#machines);
     const parts = { faults: this.#faults, watch: this.#watch, probes: this.#probes };
     this.#outages = new Outages({ ...watched, ...parts, layout, scrubIntervalMs });
+    this.#administrator = this.#makeAdministrator(properties);
+  }
+
+  #makeAdministrator({ layout, cleanerBytesPerSecond }: ClusterProperties): Administrator {
+    const world = this.#world;
+    const administrator = new Administrator({
+      world,
+      target: new ClusterTarget(world, this.#machines, layout.logDirs),
+      pauseMsMax: 4000,
+      cleanerBytesPerSecond,
+      count: (event) => this.#coverage.count(event),
+    });
+    for (const machine of this.#machines) {
+      const { name, disk, watchers } = machine;
+      slowLargeWrites(disk);
+      machine.repairAfterOutage = (message) => removeStaleCopy(machine, message);
+      watchOpenFiles(world, machine);
+      watchers.push({ operation: (...event) => administrator.observe(name, ...event) });
+    }
+    return administrator;
   }
 
   async run(isAged: boolean): Promise<void> {
@@ -200,6 +225,7 @@ class ClusterSimulation {
       auditGroup(surroundings),
       writeKeyed(surroundings, this.#latest),
       this.#probes.run(),
+      this.#administrator.run(surroundings.stopping),
       ...names("producer", PRODUCERS).map((name) => produce(name, surroundings)),
       ...names("consumer", CONSUMERS).map((name) => consume(name, surroundings)),
       ...names("near", RACK_READERS).map((name) => readNear(name, surroundings)),
@@ -230,6 +256,8 @@ class ClusterSimulation {
     const checked = await world.runFor(checking, HEALED_MS);
     world.expect(checked !== undefined, "liveness", () =>
       `${HEALED_MS} ms were not enough to write and read all, with all replicas in sync`);
+    // Its checks have their own deadlines.
+    await world.runFor(watchedClient(world, this.#administrator.finish()), Infinity);
     await world.runUntil(world.clock.monotonic() + 2000);
     for (const machine of this.#machines) this.#checkBugs(machine);
     if (world.violation !== undefined || checked === undefined) return;

@@ -3,6 +3,7 @@
 
 import type { NodeId } from "@odradek/base";
 import type { Partition } from "@odradek/broker/partitions/partition";
+import { ADMINISTERED } from "../administration/administrator.ts";
 import { HighWatermark } from "../checkers/high_watermark.ts";
 import { InSync } from "../checkers/in_sync.ts";
 import { LastStable } from "../checkers/last_stable.ts";
@@ -270,7 +271,10 @@ export class ClusterWatch implements Witness {
   #seenOf(partition: Partition): Seen {
     const known = this.#seen.get(partition);
     if (known !== undefined) return known;
-    const name = `${partition.topic}-${partition.partition}`;
+    const { topic, topicId } = partition;
+    // A topic that is recreated begins again with epoch 0 and offset 0.
+    const suffix = ADMINISTERED.includes(topic) ? ` (${topicId})` : "";
+    const name = `${topic}-${partition.partition}${suffix}`;
     const seen = { name, isLeader: false, leaderEpoch: -1, highWatermark: -1 };
     this.#seen.set(partition, seen);
     return seen;

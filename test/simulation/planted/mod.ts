@@ -36,3 +36,4 @@ export { RAFT_BUGS } from "./raft_bugs.ts";
 export { REACTOR_BUGS } from "./reactor_bugs.ts";
 export { RING_BUGS } from "./ring_bugs.ts";
 export { TRANSACTION_BUGS } from "./transaction_bugs.ts";
+export { UPKEEP_BUGS } from "./upkeep_bugs.ts";

@@ -17,6 +17,7 @@ import {
   REACTOR_BUGS,
   TRANSACTION_BUGS,
   RING_BUGS,
+  UPKEEP_BUGS,
 } from "./mod.ts";
 import { filesOf, type PlantedBug, withBug } from "./planted_bug.ts";
 
@@ -62,6 +63,7 @@ const BUGS = [
   ...DURABILITY_BUGS,
   ...REACTOR_BUGS,
   ...TRANSACTION_BUGS,
+  ...UPKEEP_BUGS,
 ];
 
 for (const bug of BUGS) {

@@ -13,6 +13,7 @@ import {
   REACTOR_BUGS,
   RING_BUGS,
   TRANSACTION_BUGS,
+  UPKEEP_BUGS,
 } from "../planted/mod.ts";
 import { QUEUE_BUGS } from "../queues/planted_bugs.ts";
 import type { Outcome, SeedOptions } from "./outcome.ts";
@@ -55,7 +56,7 @@ export const SIMULATIONS = {
   },
   cluster: {
     load: async () => (await import("../cluster/simulation.ts")).simulateCluster,
-    planted: [...CLUSTER_BUGS, ...DURABILITY_BUGS, ...REACTOR_BUGS, ...TRANSACTION_BUGS],
+    planted: [CLUSTER_BUGS, DURABILITY_BUGS, REACTOR_BUGS, TRANSACTION_BUGS, UPKEEP_BUGS].flat(),
     terms: CLUSTER_TERMS,
     plantedSeeds: 100,
     hasReactors: true,

@@ -2,8 +2,7 @@
 // checked in the segment files of every replica, since clients see only the leader's.
 
 import type { SimulatedDisk } from "@odradek/log/testing/simulated_disk";
-import { readBatches } from "@odradek/protocol/records/batch";
-import { readRecords } from "@odradek/protocol/records/record";
+import { storedRecords } from "../../truth/stored_records.ts";
 import type { World } from "../../world/world.ts";
 
 const NAME = "compaction";
@@ -12,7 +11,7 @@ export const COMPACTED = "compacted";
 
 interface Value {
   readonly offset: number;
-  readonly value: string;
+  readonly value: string | null;
 }
 
 export interface CompactedReplica {
@@ -21,8 +20,6 @@ export interface CompactedReplica {
   /** The partition's directory. */
   readonly path: string;
 }
-
-const utf8 = new TextDecoder();
 
 export class LatestValues {
   readonly #world: World;
@@ -55,19 +52,8 @@ export class LatestValues {
   }
 }
 
-/** The last record of each key. While segments are being replaced, a `.swap` file holds theirs. */
+/** The last record of each key. */
 function storedValues({ disk, path }: CompactedReplica): Map<string, Value> {
-  const values = new Map<string, Value>();
-  for (const { name } of disk.tree.list(path) ?? []) {
-    if (!name.endsWith(".log") && !name.endsWith(".log.swap")) continue;
-    const { content, size } = disk.tree.file(`${path}/${name}`);
-    for (const batch of readBatches(content.subarray(0, size))) {
-      for (const { key, value, offset } of readRecords(batch)) {
-        const text = utf8.decode(key ?? undefined);
-        if (offset < (values.get(text)?.offset ?? -1)) continue;
-        values.set(text, { offset, value: utf8.decode(value ?? undefined) });
-      }
-    }
-  }
-  return values;
+  const records = [...storedRecords(disk, path).values()].sort((a, b) => a.offset - b.offset);
+  return new Map(records.map((record) => [record.key, record]));
 }

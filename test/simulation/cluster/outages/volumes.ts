@@ -1,6 +1,7 @@
 // Outages in which a node restarts with other data than it had: an empty volume, a stale copy of a
 // volume, or a partition on two disks. They are isolated, so the other nodes have every record.
 
+import { ADMINISTERED } from "../../administration/administrator.ts";
 import { between, oneOf } from "../../workload/chances.ts";
 import { volumesOf } from "../properties.ts";
 import { backUp, restore, rollBack } from "./backups.ts";
@@ -39,7 +40,10 @@ export const restoreVolumes: Outage = async (context) => {
 /** An operator has copied a partition to the other disk. The node must never use that copy. */
 export const duplicatePartition: Outage = async (context) => {
   const { world, victim, layout, random, faults, watch, report } = context;
-  const used = [...(victim.program?.partitions() ?? [])].filter(({ log }) => log.endOffset > 0);
+  // The administrator may move or delete the original of one of its own partitions meanwhile.
+  const used = [...(victim.program?.partitions() ?? [])].filter(
+    ({ log, topic }) => log.endOffset > 0 && !ADMINISTERED.includes(topic),
+  );
   if (layout.logDirs.length < 2 || used.length === 0) return undefined;
   const { topic, partition, directory } = oneOf(random, used);
   const name = `${topic}-${partition}`;

@@ -1,0 +1,37 @@
+// No descriptor, mapping or job outlives its log. Once a segment's path is gone, its file must be
+// closed and its leases released; once its directory is, nothing may read or write it.
+
+import type { SimulatedDisk } from "@odradek/log/testing/simulated_disk";
+import type { SimulatedFile } from "@odradek/log/testing/simulated_file";
+import type { World } from "../../world/world.ts";
+
+const NAME = "open_files";
+
+const CHECK_MS = 2000;
+/** Covers a slow reader that holds a lease. */
+const GRACE_MS = 30_000;
+
+export interface FileHolder {
+  readonly name: string;
+  readonly disk: SimulatedDisk;
+  /** As `Machine.healthySinceMs`. */
+  readonly healthySinceMs: number;
+}
+
+export function watchOpenFiles(world: World, holder: FileHolder): void {
+  const { name, disk } = holder;
+  const orphanedMs = new WeakMap<SimulatedFile, number>();
+  disk.usedOrphan = (path) => world.fail(NAME, `${name} uses ${path} of a log that is gone`);
+  const check = (): void => {
+    const nowMs = world.clock.monotonic();
+    for (const file of disk.openFiles) {
+      if (file.isLinked) continue;
+      const sinceMs = orphanedMs.get(file) ?? nowMs;
+      orphanedMs.set(file, sinceMs);
+      const isLeaked = nowMs - Math.max(sinceMs, holder.healthySinceMs) > GRACE_MS;
+      world.expect(!isLeaked, NAME, () => `${name} still holds the deleted file ${file.path}`);
+    }
+    world.clock.schedule(CHECK_MS, check);
+  };
+  check();
+}
