@@ -5,7 +5,7 @@
 // there is a set of states, and no state is in it twice. Transitions between sets are cached, so
 // that a pattern costs one lookup per character once it has seen similar strings.
 
-import { parsePattern } from "./parser.ts";
+import { parsePattern, type PatternOptions } from "./parser.ts";
 import { kindOf, type PatternPart, type PlaceTest } from "./parts.ts";
 import { PatternError } from "./pattern_error.ts";
 
@@ -42,8 +42,8 @@ export class LinearPattern {
   #steps = 0;
 
   /** `text`: in RE2's syntax. Throws PatternError. */
-  constructor(text: string) {
-    this.#start = this.#add(parsePattern(text), FINAL);
+  constructor(text: string, options?: PatternOptions) {
+    this.#start = this.#add(parsePattern(text, options), FINAL);
   }
 
   /** Whether the whole text matches. */

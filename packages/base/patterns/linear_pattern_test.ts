@@ -32,6 +32,10 @@ const table: readonly [pattern: string, yes: readonly string[], no: readonly str
   ["^a$\\n?", ["a"], ["a\n"]],
   ["(?m)^a$\\n^b$", ["a\nb"], []],
   ["[\\w.]+\\s\\S", ["a.b c"], ["a b "]],
+  ["orders[\\w-.]+", ["orders-a.b"], ["orders,"]],
+  ["[\\d-a-c][\\pL-9]", ["b-", "-9"], ["d9", "18"]],
+  ["a(?i)*b\\Q\\E+", ["aaBb", "b"], ["Ab"]],
+  ["\\x{00000061}\\p{Unknown}?", ["a"], ["aa"]],
 ];
 
 for (const [pattern, yes, no] of table) {
@@ -73,6 +77,14 @@ test("LinearPattern refuses what RE2 does, and says why", () => {
       assert.instance(error, PatternError, pattern);
       assert.match((error as Error).message, why);
     }
+  }
+});
+
+test("LinearPattern accepts syntax that RE2/J lacks only if it is lenient", () => {
+  const patterns = ["\\p{Letter}", "\\p{Latn}", "\\X61", "(?<n>a)(?<n>)", "a{*", "[[:a b:]]?"];
+  for (const pattern of patterns) {
+    assert.throws(() => new LinearPattern(pattern), pattern);
+    assert.ok(new LinearPattern(pattern, { isLenient: true }).matches("a"), pattern);
   }
 });
 

@@ -10,6 +10,7 @@ import {
 } from "./characters.ts";
 import { type PatternPart, PLACES } from "./parts.ts";
 import { PatternError } from "./pattern_error.ts";
+import { isRe2Class } from "./unicode_names.ts";
 
 /** As in RE2. */
 const DEPTH_MAX = 1000;
@@ -36,9 +37,17 @@ interface Flags {
   s: boolean;
 }
 
+export interface PatternOptions {
+  /**
+   * Also accepts the unambiguous syntax that RE2/J rejects, such as `\p{Letter}`. JSON Schemas and
+   * stored subscriptions can contain it. Default: false.
+   */
+  readonly isLenient?: boolean;
+}
+
 /** Throws PatternError. */
-export function parsePattern(text: string): PatternPart {
-  const parser = new Parser(text);
+export function parsePattern(text: string, options: PatternOptions = {}): PatternPart {
+  const parser = new Parser(text, options);
   const part = parser.choice({ i: false, m: false, s: false }, 0);
   if (!parser.isAtEnd) throw new PatternError("a ) is missing its (");
   return part;
@@ -47,9 +56,12 @@ export function parsePattern(text: string): PatternPart {
 class Parser {
   readonly #text: string;
   readonly #tests = new CharacterTests();
+  readonly #groupNames = new Set<string>();
+  readonly #isLenient: boolean;
   #at = 0;
 
-  constructor(text: string) {
+  constructor(text: string, { isLenient = false }: PatternOptions) {
+    this.#isLenient = isLenient;
     this.#text = text;
   }
 
@@ -70,8 +82,9 @@ class Parser {
     const parts: PatternPart[] = [];
     while (!this.isAtEnd && !/[|)]/.test(this.#text.charAt(this.#at))) {
       const some = this.#takes("\\Q") ? this.#quoted(flags) : [this.#atom(flags, depth)];
-      const last = some.pop();
       for (const one of some) if (one !== undefined) parts.push(one);
+      // A quantifier after flags or an empty quotation applies to the part before them.
+      const last = parts.pop();
       if (last !== undefined) parts.push(this.#repeated(last));
     }
     return { type: "sequence", parts };
@@ -96,6 +109,7 @@ class Parser {
       case "\\":
         return this.#place() ?? this.#character(this.#escape(), flags);
       default:
+        if (next === "{" && this.#isAt(REPETITION)) this.#rejectIfStrict("a repeated { needs a \\");
         return this.#character(characterSource(next), flags);
     }
   }
@@ -104,7 +118,7 @@ class Parser {
     if (this.#match(/\?<?[=!]/y) !== undefined)
       throw new PatternError("lookahead and lookbehind are not supported");
     let inner = { ...flags };
-    if (this.#takes("?") && this.#match(/P?<\w+>/y) === undefined) {
+    if (this.#takes("?") && !this.#takesGroupName()) {
       const [, on = "", off = "", end] = this.#match(/([imsU]*)(?:-([imsU]+))?([:)])/y) ?? [];
       if (end === undefined) throw new PatternError("(? has an invalid flag or group name");
       inner = { ...flags, ...flagsOf(on, true), ...flagsOf(off, false) };
@@ -113,6 +127,14 @@ class Parser {
     const part = this.choice(inner, depth + 1);
     if (!this.#takes(")")) throw new PatternError("a ( is missing its )");
     return part;
+  }
+
+  #takesGroupName(): boolean {
+    const [, name] = this.#match(/P?<(\w+)>/y) ?? [];
+    if (name === undefined) return false;
+    if (this.#groupNames.has(name)) this.#rejectIfStrict(`two groups are named ${name}`);
+    this.#groupNames.add(name);
+    return true;
   }
 
   #repeated(part: PatternPart): PatternPart {
@@ -156,10 +178,15 @@ class Parser {
     if (this.isAtEnd) throw new PatternError("it ends with a backslash");
     const [octal] = this.#match(/0[0-7]{0,2}|[1-7][0-7]{1,2}/y) ?? [];
     if (octal !== undefined) return codeSource(Number.parseInt(octal, 8));
-    const [hex, short, long] = this.#match(/x(?:([\da-f]{2})|\{([\da-f]{1,6})\})/iy) ?? [];
+    const [hex, short, long] = this.#match(/x(?:([\da-f]{2})|\{([\da-f]+)\})/iy) ?? [];
+    if (hex?.startsWith("X")) this.#rejectIfStrict("\\X is an invalid escape");
     if (hex !== undefined) return codeSource(Number.parseInt(short ?? long ?? "", 16));
     const [property, sign, name, letter] = this.#match(/([pP])(?:\{([^}]*)\}|(\w))/y) ?? [];
-    if (property !== undefined) return unicodeClass(name ?? letter ?? "", sign === "P");
+    if (property !== undefined) {
+      const className = name ?? letter ?? "";
+      if (!isRe2Class(className)) this.#rejectIfStrict(`unknown character class \\${property}`);
+      return unicodeClass(className, sign === "P");
+    }
     const next = this.#next();
     const control = Object.hasOwn(CONTROLS, next) ? CONTROLS[next] : undefined;
     if (control !== undefined) return characterSource(control);
@@ -177,6 +204,9 @@ class Parser {
     while (sources.length === 0 || !this.#takes("]")) {
       if (this.isAtEnd) throw new PatternError("a [ is missing its ]");
       const [, posix] = this.#match(/\[:(\^?\w+):\]/y) ?? [];
+      if (posix === undefined && this.#isAt(/\[(?=:).*?:\]/sy)) {
+        this.#rejectIfStrict("unknown character class between [: and :]");
+      }
       sources.push(posix === undefined ? this.#range() : posixClass(posix));
     }
     return `[${opposite}${sources.join("")}]`;
@@ -184,14 +214,11 @@ class Parser {
 
   #range(): string {
     const from = this.#member();
-    if (this.#match(/-(?=[^\]])/y) === undefined) return from;
+    const first = codeOf(from);
+    // A hyphen after a class such as \w is a literal.
+    if (first === undefined || this.#match(/-(?=[^\]])/y) === undefined) return from;
     const to = this.#member();
-    const [first, last] = [from, to].map((one) => /^\\u\{([\da-f]+)\}$/.exec(one)?.[1]);
-    const isRange =
-      first !== undefined &&
-      last !== undefined &&
-      Number.parseInt(first, 16) <= Number.parseInt(last, 16);
-    if (!isRange) throw new PatternError("a range in [] is invalid");
+    if ((codeOf(to) ?? -1) < first) throw new PatternError("a range in [] is invalid");
     return `${from}-${to}`;
   }
 
@@ -218,6 +245,15 @@ class Parser {
     return true;
   }
 
+  #rejectIfStrict(problem: string): void {
+    if (!this.#isLenient) throw new PatternError(problem);
+  }
+
+  #isAt(sticky: RegExp): boolean {
+    sticky.lastIndex = this.#at;
+    return sticky.test(this.#text);
+  }
+
   /** `expression` is sticky. */
   #match(expression: RegExp): RegExpExecArray | undefined {
     expression.lastIndex = this.#at;
@@ -225,6 +261,11 @@ class Parser {
     this.#at += found?.[0].length ?? 0;
     return found;
   }
+}
+
+/** The inverse of `codeSource`; undefined for a class. */
+function codeOf(source: string): number | undefined {
+  return source.startsWith("\\u{") ? Number.parseInt(source.slice(3), 16) : undefined;
 }
 
 function codeSource(code: number): string {
@@ -236,7 +277,7 @@ function boundsOf({ sign, min, comma, max }: Readonly<Record<string, string | un
   if (sign !== undefined) return { min: sign === "+" ? 1 : 0, max: sign === "?" ? 1 : Infinity };
   const least = Number(min);
   if (comma === undefined) return { min: least, max: least };
-  return { min: least, max: max === "" ? Infinity : Number(max) };
+  return { min: least, max: max === "" ? Infinity : Math.min(Number(max), Number.MAX_VALUE) };
 }
 
 function flagsOf(letters: string, isSet: boolean): Partial<Flags> {

@@ -42,7 +42,7 @@ export class PropertyPatterns {
   #compile(source: string): LinearPattern | undefined {
     this.#budget.spend(STEPS_PER_PATTERN + source.length);
     try {
-      return new LinearPattern(`(?s:.*)(?:${source})(?s:.*)`);
+      return new LinearPattern(`(?s:.*)(?:${source})(?s:.*)`, { isLenient: true });
     } catch (error) {
       if (error instanceof PatternError) return undefined;
       throw error;

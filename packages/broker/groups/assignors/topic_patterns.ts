@@ -3,6 +3,7 @@
 
 import { compareStrings, type Steps, sortSteps, WorkMeter } from "@odradek/base/steps";
 import { LinearPattern } from "@odradek/base/patterns/linear_pattern";
+import type { PatternOptions } from "@odradek/base/patterns/parser";
 import { PatternError } from "@odradek/base/patterns/pattern_error";
 import type { ClusterImage } from "@odradek/metadata";
 import { Refusal } from "@odradek/protocol/refusal";
@@ -30,7 +31,7 @@ export function* matchTopics(
   image: ClusterImage,
   workMax = WORK_MAX,
 ): Steps<string[]> {
-  const compiled = compile(pattern);
+  const compiled = compile(pattern, { isLenient: true });
   const meter = new WorkMeter();
   const names: string[] = [];
   let total = 0;
@@ -52,13 +53,13 @@ export function* matchTopics(
   return yield* sortSteps(names, compareStrings);
 }
 
-function compile(pattern: string): LinearPattern {
+function compile(pattern: string, options?: PatternOptions): LinearPattern {
   if (pattern.length > PATTERN_LENGTH_MAX) {
     const limit = `it has ${pattern.length} characters and the limit is ${PATTERN_LENGTH_MAX}`;
     throw invalid(pattern, `${limit}; subscribe to topics by name instead`);
   }
   try {
-    return new LinearPattern(pattern);
+    return new LinearPattern(pattern, options);
   } catch (error) {
     if (!(error instanceof PatternError)) throw error;
     throw invalid(pattern, error.message);
