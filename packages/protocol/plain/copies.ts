@@ -4,9 +4,10 @@
 const HASH_BITS = 13;
 /** Both formats have two bytes for it. */
 const BACK_MAX = 65_535;
-/** LZ4 wants the last copy to begin and to end so far before the end. */
-const LAST_BEGIN = 12;
-const LAST_END = 5;
+/** In LZ4, the last match of a block starts at least this many bytes before its end. */
+export const LAST_MATCH_MARGIN = 12;
+/** An LZ4 block with a match ends with at least this many literals. */
+export const LAST_LITERALS = 5;
 
 /** The last place of four bytes, by their hash, counted from 1. */
 const places = new Int32Array(1 << HASH_BITS);
@@ -17,8 +18,8 @@ export type TakeCopy = (from: number, at: number, back: number, length: number) 
 /** Returns from where on nothing is copied. */
 export function findCopies(bytes: Uint8Array, take: TakeCopy): number {
   places.fill(0);
-  const lastBegin = bytes.length - LAST_BEGIN;
-  const lastEnd = bytes.length - LAST_END;
+  const lastBegin = bytes.length - LAST_MATCH_MARGIN;
+  const lastEnd = bytes.length - LAST_LITERALS;
   let from = 0;
   for (let at = 0; at <= lastBegin; ) {
     const four = fourAt(bytes, at);

@@ -2,7 +2,7 @@
 // not enough, bytes are added to them up to the first that is not 255. The last has no copy.
 
 import { Malformed } from "../wire/malformed.ts";
-import { findCopies } from "./copies.ts";
+import { findCopies, LAST_LITERALS } from "./copies.ts";
 import { Output } from "./output.ts";
 import {
   type BlockRange,
@@ -67,11 +67,19 @@ export function uncompressLz4(
 /**
  * Returns the end of the output, or NOT_DECODED. Each memory access costs a bounds check, so short
  * literals and matches are copied with the fewest. `| 0` saves the overflow check of a position.
+ *
+ * With `matchStartMax`, the rules for the end of a block apply. liblz4 measures the margin of the
+ * last match from the frame's block size, not from the end of the output, so callers do too.
  */
-export function decodeLz4Block(space: Workspace, range: BlockRange): number {
+export function decodeLz4Block(
+  space: Workspace,
+  range: BlockRange,
+  matchStartMax?: number,
+): number {
   const { view } = space;
   const { inputEnd, outputLimit, historyStart } = range;
   let { inputStart: at, outputStart: end } = range;
+  let matchStart = -1;
   while (at < inputEnd) {
     const token = view.getUint8(at);
     at = (at + 1) | 0;
@@ -88,7 +96,12 @@ export function decodeLz4Block(space: Workspace, range: BlockRange): number {
     }
     end = (end + length) | 0;
     at = (at + length + 2) | 0;
-    if (at > inputEnd) return at - 2 === inputEnd && end <= outputLimit ? end : NOT_DECODED;
+    if (at > inputEnd) {
+      if (at - 2 !== inputEnd || end > outputLimit) return NOT_DECODED;
+      if (matchStartMax === undefined || matchStart < 0) return end;
+      return length >= LAST_LITERALS && matchStart <= matchStartMax ? end : NOT_DECODED;
+    }
+    matchStart = end;
     const distance = view.getUint16((at - 2) | 0, true);
     const from = (end - distance) | 0;
     length = COPY_MIN + (token & LENGTH_MAX);

@@ -7,11 +7,50 @@ const PRIME_4 = 0x27d4_eb2f;
 const PRIME_5 = 0x1656_67b1;
 const STRIPE_BYTES = 16;
 
+type Lanes = readonly [number, number, number, number];
+const INITIAL_LANES: Lanes = [(PRIME_1 + PRIME_2) | 0, PRIME_2, 0, -PRIME_1 | 0];
+
+interface Range {
+  readonly view: DataView;
+  readonly start: number;
+  readonly end: number;
+}
+
 /** The hash of the bytes from `start` to `end`, as a signed 32-bit integer. */
 export function xxh32(view: DataView, start: number, end: number): number {
-  const length = end - start;
+  const range = { view, start, end };
+  return finish(addStripes(INITIAL_LANES, range), range, end - start);
+}
+
+/** The same hash of bytes that arrive in parts. */
+export class Xxh32 {
+  #lanes = INITIAL_LANES;
+  /** The bytes after the last complete stripe. */
+  #tail: Uint8Array = new Uint8Array(0);
+  #length = 0;
+
+  update(part: Uint8Array): void {
+    const bytes = Buffer.concat([this.#tail, part]);
+    this.#lanes = addStripes(this.#lanes, rangeOf(bytes));
+    this.#tail = bytes.subarray(bytes.length - (bytes.length % STRIPE_BYTES));
+    this.#length += part.length;
+  }
+
+  digest(): number {
+    return finish(this.#lanes, rangeOf(this.#tail), this.#length);
+  }
+}
+
+function rangeOf({ buffer, byteOffset, length }: Uint8Array): Range {
+  return { view: new DataView(buffer, byteOffset, length), start: 0, end: length };
+}
+
+/** Merges the lanes, and adds the incomplete stripe at the end of the range. */
+function finish(lanes: Lanes, { view, end }: Range, length: number): number {
+  const { 0: a, 1: b, 2: c, 3: d } = lanes;
+  const merged = rotate(a, 1) + rotate(b, 7) + rotate(c, 12) + rotate(d, 18);
+  let hash = ((length < STRIPE_BYTES ? PRIME_5 : merged) + length) | 0;
   let at = end - (length % STRIPE_BYTES);
-  let hash = ((at > start ? hashStripes(view, start, at) : PRIME_5) + length) | 0;
   for (; at + 4 <= end; at += 4) {
     hash = Math.imul(rotate(hash + Math.imul(view.getInt32(at, true), PRIME_3), 17), PRIME_4);
   }
@@ -23,18 +62,18 @@ export function xxh32(view: DataView, start: number, end: number): number {
   return hash ^ (hash >>> 16);
 }
 
-function hashStripes(view: DataView, start: number, end: number): number {
-  let a = (PRIME_1 + PRIME_2) | 0;
-  let b = PRIME_2;
-  let c = 0;
-  let d = -PRIME_1 | 0;
-  for (let at = start; at < end; at += STRIPE_BYTES) {
+function addStripes(lanes: Lanes, { view, start, end }: Range): Lanes {
+  let a = lanes[0] | 0;
+  let b = lanes[1] | 0;
+  let c = lanes[2] | 0;
+  let d = lanes[3] | 0;
+  for (let at = start; at + STRIPE_BYTES <= end; at += STRIPE_BYTES) {
     a = round(a, view.getInt32(at, true));
     b = round(b, view.getInt32(at + 4, true));
     c = round(c, view.getInt32(at + 8, true));
     d = round(d, view.getInt32(at + 12, true));
   }
-  return (rotate(a, 1) + rotate(b, 7) + rotate(c, 12) + rotate(d, 18)) | 0;
+  return [a, b, c, d];
 }
 
 function round(accumulator: number, lane: number): number {

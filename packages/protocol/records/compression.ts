@@ -54,9 +54,16 @@ export function decompressUpTo(
   bytes: Uint8Array,
   bytesMax: number,
 ): Uint8Array | undefined {
+  return decompressWith(inflate, { codec, bytes, bytesMax });
+}
+
+/** Like `decompressUpTo`, with another decoder. */
+export function decompressWith(
+  decode: typeof inflate,
+  { codec, bytes, bytesMax }: { codec: number; bytes: Uint8Array; bytesMax: number },
+): Uint8Array | undefined {
   try {
-    const inflated = inflate(codec, bytes, bytesMax);
-    return inflated && plain(inflated);
+    return declaresMore(codec, bytes, bytesMax) ? undefined : plain(decode(codec, bytes, bytesMax));
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === "ERR_BUFFER_TOO_LARGE") return undefined;
     throw unreadable(codec, error);
@@ -87,8 +94,8 @@ export function declaresMore(codec: number, bytes: Uint8Array, bytesMax: number)
   }
 }
 
-function inflate(codec: number, bytes: Uint8Array, bytesMax: number): Uint8Array | undefined {
-  if (declaresMore(codec, bytes, bytesMax)) return undefined;
+/** Calls the codec's library. `bytesMax` limits only codecs for which `declaresMore` cannot. */
+export function inflate(codec: number, bytes: Uint8Array, bytesMax: number): Uint8Array {
   switch (codecName(codec)) {
     case "none":
       return bytes;

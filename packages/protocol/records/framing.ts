@@ -7,19 +7,30 @@
 //   zstd:   28 B5 2F FD, FHD, [window], [dictionary], [content size], blocks (RFC 8878)
 
 import { xxh32 } from "../plain/xxh32.ts";
+import { int32At } from "../wire/big_endian.ts";
 import { Malformed } from "../wire/malformed.ts";
 import { Reader } from "../wire/reader.ts";
 
-export const XERIAL_MAGIC = [0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0x00];
+const XERIAL_MAGIC = [0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0x00];
 export const XERIAL_HEADER_BYTES = 16;
 
 export function xerialHeader(): Uint8Array {
   return Uint8Array.of(...XERIAL_MAGIC, 0, 0, 0, 1, 0, 0, 0, 1);
 }
 
+export function hasXerialMagic(bytes: Uint8Array, start = 0): boolean {
+  return XERIAL_MAGIC.every((byte, i) => bytes[start + i] === byte);
+}
+
+/** Throws Malformed for a version below 1, which snappy-java rejects. */
+export function checkXerialVersion(bytes: Uint8Array): void {
+  const version = hasXerialMagic(bytes) ? int32At(bytes, XERIAL_MAGIC.length) : 1;
+  if (version < 1) throw new Malformed(`Invalid snappy framing version ${version}: expected 1`);
+}
+
 /** The raw snappy blocks of Xerial's framing; bytes without its header are one block. */
 export function snappyBlocks(bytes: Uint8Array): Uint8Array[] {
-  if (!XERIAL_MAGIC.every((byte, i) => bytes[i] === byte)) return [bytes];
+  if (!hasXerialMagic(bytes)) return [bytes];
   if (bytes.length < XERIAL_HEADER_BYTES) {
     throw new Malformed("Cannot read snappy: truncated header");
   }

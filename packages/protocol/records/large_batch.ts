@@ -20,7 +20,10 @@ const VARINT_BYTES_MAX = 5;
 export type SomeRecords = Uint8Array | LargeRecord;
 
 /** What cursors and large records tell of a record. */
-export type RecordHead = Pick<RecordCursor, "offsetDelta" | "timestampDelta" | "hasKey">;
+export type RecordHead = Pick<
+  RecordCursor,
+  "offsetDelta" | "timestampDelta" | "hasKey" | "hasInvalidLength"
+>;
 
 /**
  * All of them. Malformed if they are not as many as the batch says, or do not decompress. Refuses
@@ -29,8 +32,9 @@ export type RecordHead = Pick<RecordCursor, "offsetDelta" | "timestampDelta" | "
 export async function* readLargeBatch(
   batch: Batch,
   bodyBytesMax: number = Number.POSITIVE_INFINITY,
+  decompress: (batch: Batch) => AsyncIterable<Uint8Array> = unpackedOf,
 ): AsyncGenerator<SomeRecords> {
-  const pieces = new Pieces(batch instanceof Message ? [batch.records] : unpackedOf(batch));
+  const pieces = new Pieces(batch instanceof Message ? [batch.records] : decompress(batch));
   try {
     for (let left = batch.recordCount; left > 0; ) {
       const ready = await pieces.ready();

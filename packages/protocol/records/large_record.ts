@@ -11,6 +11,8 @@ const VARINT_BYTES_MAX = 5;
 export class LargeRecord {
   readonly timestampDelta: number;
   readonly offsetDelta: number;
+  /** As in `RecordCursor`; final once the whole record has been read. */
+  hasInvalidLength = false;
   readonly #pieces: Pieces;
   /** Where it ends. */
   readonly #end: number;
@@ -119,6 +121,7 @@ export class LargeRecord {
     if (length > this.#left) {
       throw new Malformed(`Cannot read record: ${length} bytes, ${this.#left} left`);
     }
+    this.hasInvalidLength ||= length < -1;
     if (length > 0) yield* this.#pieces.parts(length);
   }
 }
@@ -135,12 +138,12 @@ function wholeHeaders(ready: Uint8Array, countMax: number) {
   return { bytes, count };
 }
 
-/** False: it goes on in the next piece. */
+/** False: the field continues in the next piece, or its length is invalid. */
 function skipField(reader: Reader, check?: (length: number) => void): boolean {
   if (reader.remaining < VARINT_BYTES_MAX) return false;
   const length = reader.varint();
   check?.(length);
-  if (length > reader.remaining) return false;
+  if (length > reader.remaining || length < -1) return false;
   if (length > 0) reader.skip(length);
   return true;
 }

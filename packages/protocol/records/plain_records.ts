@@ -43,6 +43,7 @@ export function plainRecords(records: Uint8Array, count: number): PlainRecords |
     const valueLength = signed(value);
     at += value >>> SHORT_BITS;
     if (valueLength > 0) at += valueLength;
+    if (keyLength < -1 || valueLength < -1) return undefined;
     const headersEnd = records[at] === 0 ? at + 1 : endOfShortHeaders(records, at);
     if (headersEnd !== end || end <= start) return undefined;
     const delta = signed(timestamp);

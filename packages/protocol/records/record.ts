@@ -36,6 +36,7 @@ export class RecordCursor {
   #valueLength = -1;
   /** The size of the record, from its length prefix to its last header. */
   sizeBytes = 0;
+  #headerLengthMin = 0;
   #headersAt = 0;
   #headers: HeaderReader | undefined;
 
@@ -88,6 +89,7 @@ export class RecordCursor {
     this.#keyLength = keyLength;
     this.#valueAt = valueAt;
     this.#valueLength = valueLength;
+    this.#headerLengthMin = 0;
     this.#headersAt = at;
     this.sizeBytes = end - position;
     this.#reader.position = end;
@@ -114,7 +116,7 @@ export class RecordCursor {
     this.#valueAt = reader.position;
     if (this.#valueLength > 0) reader.skip(this.#valueLength);
     this.#headersAt = reader.position;
-    skipHeaders(reader);
+    this.#headerLengthMin = skipHeaders(reader);
     if (reader.position !== end) {
       throw new Malformed(
         `Cannot read record: ${size} bytes, ${reader.position - start} used`,
@@ -125,6 +127,11 @@ export class RecordCursor {
 
   get hasKey(): boolean {
     return this.#keyLength >= 0;
+  }
+
+  /** Whether a length is below -1. The Java consumer reads that as null, but librdkafka fails. */
+  get hasInvalidLength(): boolean {
+    return Math.min(this.#keyLength, this.#valueLength, this.#headerLengthMin) < -1;
   }
 
   get key(): Uint8Array | null {
@@ -151,7 +158,9 @@ export class RecordCursor {
   }
 }
 
-function skipHeaders(reader: Reader): void {
+/** Returns the lowest negative length of a value, or 0. */
+function skipHeaders(reader: Reader): number {
+  let lengthMin = 0;
   const count = reader.varint();
   // Each takes two bytes at least.
   if (count < 0 || count * 2 > reader.remaining) {
@@ -167,7 +176,9 @@ function skipHeaders(reader: Reader): void {
     reader.skip(keyLength);
     const valueLength = reader.varint();
     if (valueLength > 0) reader.skip(valueLength);
+    else lengthMin = Math.min(lengthMin, valueLength);
   }
+  return lengthMin;
 }
 
 /** Larger batches are decompressed incrementally on other threads, to limit memory use. */

@@ -92,7 +92,7 @@ export function endOfShortHeaders(bytes: Uint8Array, start: number): number {
     if (keySize === 0 || signed(keySize) < 0) return 0;
     at += (keySize >>> SHORT_BITS) + signed(keySize);
     const valueSize = shortVarint(bytes, at);
-    if (valueSize === 0) return 0;
+    if (valueSize === 0 || signed(valueSize) < -1) return 0;
     at += (valueSize >>> SHORT_BITS) + Math.max(0, signed(valueSize));
   }
   return at;

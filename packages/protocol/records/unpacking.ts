@@ -9,15 +9,19 @@ import { asBuffer, lz4, plain, snappy, zlib } from "./libraries.ts";
 
 /** Decompressed bytes per piece: validating one blocks a thread for at most 2 ms. */
 const PIECE_BYTES = 256 * 1024;
-/** What another thread makes in one go: each time, this thread must be woken. */
-const INFLATED_BYTES = 1024 * 1024;
+/** Output bytes per call to the thread pool, each of which wakes this thread. */
+export const INFLATED_BYTES = 1024 * 1024;
 /** So far back linked blocks of LZ4 refer. */
 const LZ4_WINDOW_BYTES = 64 * 1024;
 
-/** What a payload unpacks to. Malformed if the codec is unknown, or the bytes are not its. */
-export async function* unpack(codec: number, bytes: Uint8Array): AsyncGenerator<Uint8Array> {
+/** Decompresses a payload in pieces. Throws Malformed for an unknown codec or invalid input. */
+export async function* unpack(
+  codec: number,
+  bytes: Uint8Array,
+  decode: typeof blocksOf = blocksOf,
+): AsyncGenerator<Uint8Array> {
   try {
-    for await (const block of blocksOf(codec, bytes)) {
+    for await (const block of decode(codec, bytes)) {
       for (let at = 0; at < block.length; at += PIECE_BYTES) {
         yield plain(block.subarray(at, at + PIECE_BYTES));
       }
@@ -27,7 +31,8 @@ export async function* unpack(codec: number, bytes: Uint8Array): AsyncGenerator<
   }
 }
 
-function blocksOf(
+/** The output of the codec's library, in blocks of any size. */
+export function blocksOf(
   codec: number,
   bytes: Uint8Array,
 ): AsyncIterable<Uint8Array> | Iterable<Uint8Array> {

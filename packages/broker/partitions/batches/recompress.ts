@@ -4,6 +4,7 @@
 import type { TopicCompression, TopicConfig } from "@odradek/metadata/configs/mod";
 import { Batch, BATCH_HEADER_BYTES, writeHeader } from "@odradek/protocol/records/batch";
 import { CODECS, compress } from "@odradek/protocol/records/compression";
+import { strictPieces } from "@odradek/protocol/records/decoding/strict";
 import { headsOf, readLargeBatch, type SomeRecords } from "@odradek/protocol/records/large_batch";
 import { recordBytes } from "@odradek/protocol/records/record";
 import { Packer } from "@odradek/protocol/records/unpacking";
@@ -48,11 +49,12 @@ export async function largeAsStored(
   const { codec, level } = codecFor(batch, config.compression);
   const bytesMax = config.messageBytesMax - BATCH_HEADER_BYTES;
   const packer = codec === batch.codec ? undefined : new Packer(codec, { ...level, bytesMax });
+  const decompress = (): AsyncIterable<Uint8Array> => pacedPieces(batch, pause);
   try {
-    for await (const some of readLargeBatch(batch, config.decompressedBytesMax)) {
-      for (const head of headsOf(some)) checks.see(head);
+    for await (const some of readLargeBatch(batch, config.decompressedBytesMax, decompress)) {
       if (packer !== undefined) await pack(packer, some);
-      await pause();
+      else if (!(some instanceof Uint8Array)) await some.finish();
+      for (const head of headsOf(some)) checks.see(head);
     }
   } catch (error) {
     throw recordsRefused(error);
@@ -60,6 +62,13 @@ export async function largeAsStored(
   const maxTimestamp = checks.finish();
   const stored = packer === undefined ? batch : withPayload(batch, codec, await packer.finish());
   return finished(stored, config, config.timestampType === "CreateTime" ? maxTimestamp : now);
+}
+
+async function* pacedPieces(batch: Batch, pause: LargeTerms["pause"]): AsyncGenerator<Uint8Array> {
+  for await (const piece of strictPieces(batch.codec, batch.payload)) {
+    yield piece;
+    await pause();
+  }
 }
 
 async function pack(packer: Packer, some: SomeRecords): Promise<void> {
@@ -94,8 +103,8 @@ export function recompress(
   return withPayload(batch, codec, compress(codec, records ?? recordBytes(batch), level));
 }
 
-function codecFor(
-  batch: Batch,
+export function codecFor(
+  batch: Pick<Batch, "codec">,
   { type, gzipLevel, zstdLevel }: TopicCompression,
 ): { readonly codec: number; readonly level: { readonly level?: number } } {
   if (type === "producer") return { codec: batch.codec, level: {} };
@@ -106,7 +115,7 @@ function codecFor(
 }
 
 /** `payload` undefined: it would be larger than the topic takes. */
-function withPayload(batch: Batch, codec: number, payload: Uint8Array | undefined): Batch {
+export function withPayload(batch: Batch, codec: number, payload: Uint8Array | undefined): Batch {
   if (payload === undefined) {
     const why =
       "larger than the topic's max.message.bytes after conversion to its compression.type";

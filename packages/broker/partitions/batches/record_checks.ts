@@ -56,8 +56,12 @@ export class RecordChecks {
   }
 
   /** The next one. */
-  see({ hasKey, timestampDelta }: RecordHead): void {
+  see({ hasKey, timestampDelta, hasInvalidLength }: RecordHead): void {
     const index = this.#index++;
+    if (hasInvalidLength) {
+      const message = `Record ${index} has a negative length other than -1, which marks null`;
+      throw new RecordsRefusal("INVALID_RECORD", message, [{ index, message }]);
+    }
     const timestamp = this.#isAppendTime
       ? this.#batchTimestamp
       : this.#baseTimestamp + timestampDelta;

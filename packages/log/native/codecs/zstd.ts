@@ -6,6 +6,7 @@
 
 import { NOT_DECODED, type Workspace } from "@odradek/protocol/plain/workspace";
 import type { Decoder } from "@odradek/protocol/records/decoding/decompressor";
+import { zstdWindowBytes } from "@odradek/protocol/records/decoding/zstd_frames";
 import koffi from "koffi";
 
 const MAGIC = 0xfd2f_b528 | 0;
@@ -102,8 +103,7 @@ function contextKey({ view, inputStart, outputBytesMax }: Workspace): number | u
   const contentBytes = contentSize(view, inputStart + (isSingleSegment ? 5 : 6), descriptor >> 6);
   if (contentBytes !== undefined && contentBytes > outputBytesMax) return undefined;
   if (isSingleSegment) return FITS_WINDOW;
-  const window = view.getUint8(inputStart + 5);
-  const windowBytes = 2 ** (7 + (window >> 3)) * (8 + (window & 7));
+  const windowBytes = zstdWindowBytes(view.getUint8(inputStart + 5));
   if (windowBytes > WINDOW_BYTES_MAX) return undefined;
   return contentBytes !== undefined && contentBytes <= windowBytes ? FITS_WINDOW : windowBytes;
 }

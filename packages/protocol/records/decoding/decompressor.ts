@@ -2,16 +2,17 @@
 // buffer and codec context for each batch would cost several times the decompression.
 //
 // The decoders accept only valid payloads of the forms that clients send. All others go to
-// `compression.ts`, which alone rejects a payload and words the error.
+// `strict.ts`, which alone rejects a payload and words the error.
 
 import type { Clock } from "@odradek/base";
 import { NOT_DECODED, Workspace } from "../../plain/workspace.ts";
 import { Malformed } from "../../wire/malformed.ts";
 import { CODECS, type CodecName, declaresMore } from "../compression.ts";
-import { AT_ONCE_BYTES_MAX, smallRecordBytes } from "../record.ts";
+import { AT_ONCE_BYTES_MAX } from "../record.ts";
 import type { Batch } from "../record_batch.ts";
 import { decodeLz4Frame, decodeSnappy } from "./frames.ts";
 import { createLz4Kernel, type DecodeLz4 } from "./lz4_kernel.ts";
+import { checkFraming, decompressStrictly } from "./strict.ts";
 
 const LZ4 = 3;
 
@@ -60,10 +61,16 @@ export class Decompressor {
    */
   decompress(codec: number, payload: Uint8Array): Uint8Array | undefined {
     const decoder = this.#decoderOf(codec);
-    if (decoder === null || isTooLarge(codec, payload)) return undefined;
-    return (
-      (codec === LZ4 ? this.#decodeSmallLz4(payload) : undefined) ?? this.#decode(decoder, payload)
-    );
+    try {
+      if (decoder === null || isTooLarge(codec, payload)) return undefined;
+      const small = codec === LZ4 ? this.#decodeSmallLz4(payload) : undefined;
+      const content = small ?? this.#decode(decoder, payload);
+      if (content !== undefined) checkFraming(codec, payload, content.length);
+      return content;
+    } catch (error) {
+      if (error instanceof Malformed) return undefined;
+      throw error;
+    }
   }
 
   #decodeSmallLz4(payload: Uint8Array): Uint8Array | undefined {
@@ -104,15 +111,10 @@ export class Decompressor {
   }
 }
 
-/** Avoids decoding megabytes in vain. A payload with invalid framing is not decoded either. */
+/** Avoids decoding megabytes in vain. Throws Malformed for invalid framing. */
 function isTooLarge(codec: number, payload: Uint8Array): boolean {
   if (payload.length < CHECKED_BYTES_MIN) return false;
-  try {
-    return payload.length > AT_ONCE_BYTES_MAX || declaresMore(codec, payload, AT_ONCE_BYTES_MAX);
-  } catch (error) {
-    if (error instanceof Malformed) return true;
-    throw error;
-  }
+  return payload.length > AT_ONCE_BYTES_MAX || declaresMore(codec, payload, AT_ONCE_BYTES_MAX);
 }
 
 let threadDecompressor: Decompressor | undefined;
@@ -122,9 +124,9 @@ export function useDecompressor(decompressor: Decompressor | undefined): void {
   threadDecompressor = decompressor;
 }
 
-/** Like `smallRecordBytes` for a batch of magic 2, but the next call may overwrite the result. */
+/** Like `decompressStrictly` for a produced batch, but the next call may overwrite the result. */
 export function transientRecordBytes(batch: Batch): Uint8Array | undefined {
   const { codec, payload } = batch;
   if (codec === 0) return payload;
-  return threadDecompressor?.decompress(codec, payload) ?? smallRecordBytes(batch);
+  return threadDecompressor?.decompress(codec, payload) ?? decompressStrictly(codec, payload);
 }

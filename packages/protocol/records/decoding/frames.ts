@@ -1,71 +1,46 @@
 // Decodes LZ4 and snappy payloads in a workspace. Their native libraries cannot write into a given
 // buffer, and allocating one costs more than decoding in JavaScript. `framing.ts` has the formats.
 
+import { LAST_MATCH_MARGIN } from "../../plain/copies.ts";
 import { decodeLz4Block } from "../../plain/lz4.ts";
 import { decodeSnappyBlock } from "../../plain/snappy.ts";
 import { type BlockRange, NOT_DECODED, type Workspace } from "../../plain/workspace.ts";
 import { xxh32 } from "../../plain/xxh32.ts";
-import { LZ4_BLOCK_BYTES, LZ4_MAGIC, XERIAL_HEADER_BYTES, XERIAL_MAGIC } from "../framing.ts";
+import { Malformed } from "../../wire/malformed.ts";
+import { hasXerialMagic, XERIAL_HEADER_BYTES } from "../framing.ts";
+import { Lz4Frame } from "./lz4_frame.ts";
 
-const HAS_BLOCK_CHECKSUMS = 0b1_0000;
-const HAS_CONTENT_SIZE = 0b1000;
-const HAS_CONTENT_CHECKSUM = 0b100;
-const OPTIONAL_FLAGS = HAS_BLOCK_CHECKSUMS | HAS_CONTENT_SIZE | HAS_CONTENT_CHECKSUM;
-/** Version 1, independent blocks and no dictionary: Kafka accepts no other frames. */
-const REQUIRED_FLAGS = 0b0110_0000;
-const BLOCK_SIZE_BITS = 0b0111_0000;
+export type DecodeLz4Block = (space: Workspace, range: BlockRange, matchStartMax: number) => number;
 
-/** Returns the output length of a payload that is exactly one frame, or NOT_DECODED. */
-export function decodeLz4Frame(space: Workspace, decodeBlock = decodeLz4Block): number {
-  const { view, inputStart, inputEnd, outputBytesMax } = space;
-  let at = endOfLz4Header(space);
-  if (at === NOT_DECODED) return NOT_DECODED;
-  const flags = view.getUint8(inputStart + 4);
-  const blockBytesMax = LZ4_BLOCK_BYTES[view.getUint8(inputStart + 5) >> 4] as number;
-  const checksumBytes = (flags & HAS_BLOCK_CHECKSUMS) === 0 ? 0 : 4;
+/** Returns the output length, or NOT_DECODED. */
+export function decodeLz4Frame(
+  space: Workspace,
+  decodeBlock: DecodeLz4Block = decodeLz4Block,
+): number {
+  try {
+    return decodeLz4Blocks(space, decodeBlock);
+  } catch (error) {
+    if (error instanceof Malformed) return NOT_DECODED;
+    throw error;
+  }
+}
+
+function decodeLz4Blocks(space: Workspace, decodeBlock: DecodeLz4Block): number {
+  const frame = new Lz4Frame(space.view, space.inputStart, space.inputEnd);
   let length = 0;
-  for (let head = view.getInt32(at, true); head !== 0; head = view.getInt32(at, true)) {
-    at += 4;
-    const size = head & 0x7fff_ffff;
-    if (size > blockBytesMax || size + checksumBytes > inputEnd - at) return NOT_DECODED;
-    if (checksumBytes > 0 && view.getInt32(at + size, true) !== xxh32(view, at, at + size)) {
-      return NOT_DECODED;
-    }
-    const outputLimit = Math.min(outputBytesMax, length + blockBytesMax);
-    const range = blockRange(at, at + size, { outputStart: length, outputLimit });
-    // The highest bit marks an uncompressed block.
-    const end = head < 0 ? copyBlock(space, range) : decodeBlock(space, range);
-    // Some decoders take an empty block for the end of the frame.
+  while (frame.nextBlock()) {
+    const blockLimit = length + frame.blockBytesMax;
+    const output = { outputStart: length, outputLimit: Math.min(space.outputBytesMax, blockLimit) };
+    const range = blockRange(frame.blockStart, frame.blockEnd, output);
+    const end = frame.isBlockCompressed
+      ? decodeBlock(space, range, blockLimit - LAST_MATCH_MARGIN)
+      : copyBlock(space, range);
+    // The Java consumer takes a block without output for the end of the records.
     if (end <= length) return NOT_DECODED;
     length = end;
-    at += size + checksumBytes;
   }
-  return isLz4End(space, at + 4, length) ? length : NOT_DECODED;
-}
-
-function endOfLz4Header({ view, inputStart, inputEnd }: Workspace): number {
-  const flags = view.getUint8(inputStart + 4);
-  const sizes = view.getUint8(inputStart + 5);
-  const checksumAt = inputStart + ((flags & HAS_CONTENT_SIZE) === 0 ? 6 : 14);
-  const isValid =
-    checksumAt < inputEnd &&
-    view.getInt32(inputStart, true) === LZ4_MAGIC &&
-    (flags & ~OPTIONAL_FLAGS) === REQUIRED_FLAGS &&
-    (sizes & ~BLOCK_SIZE_BITS) === 0 &&
-    LZ4_BLOCK_BYTES[sizes >> 4] !== 0 &&
-    view.getUint8(checksumAt) === ((xxh32(view, inputStart + 4, checksumAt) >>> 8) & 0xff);
-  return isValid ? checksumAt + 1 : NOT_DECODED;
-}
-
-/** Whether the input ends after the end mark, and the declared size and checksum are correct. */
-function isLz4End({ view, inputStart, inputEnd }: Workspace, at: number, length: number): boolean {
-  const flags = view.getUint8(inputStart + 4);
-  const hasWrongSize =
-    (flags & HAS_CONTENT_SIZE) !== 0 &&
-    (view.getInt32(inputStart + 6, true) !== length || view.getInt32(inputStart + 10) !== 0);
-  if (hasWrongSize) return false;
-  if ((flags & HAS_CONTENT_CHECKSUM) === 0) return at === inputEnd;
-  return at + 4 === inputEnd && view.getInt32(at, true) === xxh32(view, 0, length);
+  frame.finish(length, frame.hasContentChecksum ? xxh32(space.view, 0, length) : 0);
+  return length;
 }
 
 function copyBlock({ bytes }: Workspace, range: BlockRange): number {
@@ -95,8 +70,7 @@ export function decodeSnappy(space: Workspace): number {
 }
 
 function hasXerialHeader({ bytes, inputStart, inputEnd }: Workspace): boolean {
-  if (inputEnd - inputStart < XERIAL_HEADER_BYTES) return false;
-  return XERIAL_MAGIC.every((byte, i) => bytes[inputStart + i] === byte);
+  return inputEnd - inputStart >= XERIAL_HEADER_BYTES && hasXerialMagic(bytes, inputStart);
 }
 
 /** A block that refers only to its own output. */

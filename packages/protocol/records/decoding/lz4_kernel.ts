@@ -1,9 +1,10 @@
 // Decodes LZ4 payloads of common sizes in WebAssembly, about twice as fast as `plain/lz4.ts`.
 // Both accept the same blocks.
 
-import { type BlockRange, NOT_DECODED, Workspace } from "../../plain/workspace.ts";
+import { LAST_LITERALS } from "../../plain/copies.ts";
+import { NOT_DECODED, Workspace } from "../../plain/workspace.ts";
 import * as wasm from "../../wire/wasm.ts";
-import { decodeLz4Frame } from "./frames.ts";
+import { type DecodeLz4Block, decodeLz4Frame } from "./frames.ts";
 
 /** WebAssembly memory cannot be freed at will, so it is small, and kept. */
 const OUTPUT_BYTES_MAX = 1024 * 1024;
@@ -19,13 +20,13 @@ export type DecodeLz4 = (payload: Uint8Array) => Uint8Array | undefined;
 
 /** Undefined if the runtime cannot run it. */
 export function createLz4Kernel(): DecodeLz4 | undefined {
-  const source = { pages: PAGES, parameters: 4, variables: 11, body: block() };
+  const source = { pages: PAGES, parameters: 5, variables: 13, body: block() };
   const kernel = wasm.instantiate("Validating lz4 batches", source);
   if (kernel === undefined) return undefined;
   const { memory, run } = kernel;
   const space = new Workspace(OUTPUT_BYTES_MAX, INPUT_BYTES_MAX, memory.buffer);
-  const decodeBlock = (_: Workspace, range: BlockRange): number =>
-    run(range.inputStart, range.inputEnd, range.outputStart, range.outputLimit);
+  const decodeBlock: DecodeLz4Block = (_, range, startMax) =>
+    run(range.inputStart, range.inputEnd, range.outputStart, range.outputLimit, startMax);
   return (payload) => {
     if (payload.length > INPUT_BYTES_MAX) return undefined;
     space.load(payload);
@@ -42,14 +43,17 @@ const at = { index: 0 };
 const inputEnd = { index: 1 };
 const end = { index: 2 };
 const outputLimit = { index: 3 };
+const matchStartMax = { index: 4 };
 // The local variables.
-const historyStart = { index: 4 };
-const token = { index: 5 };
-const length = { index: 6 };
-const more = { index: 7 };
-const distance = { index: 8 };
-const from = { index: 9 };
-const copied = { index: 10 };
+const historyStart = { index: 5 };
+const token = { index: 6 };
+const length = { index: 7 };
+const more = { index: 8 };
+const distance = { index: 9 };
+const from = { index: 10 };
+const copied = { index: 11 };
+/** 0 until the first match, which needs output before it. */
+const matchStart = { index: 12 };
 
 /** Decodes an independent block. Returns the end of the output, or NOT_DECODED. */
 function block(): wasm.Code[] {
@@ -61,6 +65,8 @@ function block(): wasm.Code[] {
     ...literals(),
     when(greater(add(at, 2), inputEnd), [
       returnIf(greater(end, outputLimit), NOT_DECODED),
+      returnIf(greater(matchStart, matchStartMax), NOT_DECODED),
+      returnIf(and(greater(matchStart, 0), less(length, LAST_LITERALS)), NOT_DECODED),
       returnIf(equal(at, inputEnd), end),
       returnIf(1, NOT_DECODED),
     ]),
@@ -88,6 +94,7 @@ function literals(): wasm.Code[] {
 
 function match(): wasm.Code[] {
   return [
+    set(matchStart, end),
     set(distance, wasm.loadUint16(at)),
     increase(at, 2),
     set(from, subtract(end, distance)),
