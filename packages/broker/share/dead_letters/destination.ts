@@ -2,7 +2,12 @@
 
 import type { NodeId, Uuid } from "@odradek/base";
 import { type ClusterImage, CONFIG_RESOURCE, configKey, topicNamed } from "@odradek/metadata";
-import { type ResolvedConfig, topicSetting } from "@odradek/metadata/configs/mod";
+import {
+  type ResolvedConfig,
+  type TopicCompression,
+  topicConfig,
+  topicSetting,
+} from "@odradek/metadata/configs/mod";
 import { errorName } from "@odradek/protocol/errors";
 import { Produce } from "@odradek/protocol/messages/produce";
 import { Refusal } from "@odradek/protocol/refusal";
@@ -23,6 +28,9 @@ export interface DeadLetterDestination {
   readonly leader: NodeId;
   /** The largest batch that the topic accepts. */
   readonly bytesMax: number;
+  /** The largest record that is copied if it fits the topic only when compressed. */
+  readonly decompressedBytesMax: number;
+  readonly compression: TopicCompression;
 }
 
 const ENABLE_KEY = "errors.deadletterqueue.group.enable";
@@ -30,6 +38,8 @@ const CREATED_WITH = { [ENABLE_KEY]: "true", "message.timestamp.type": "CreateTi
 /** The first version that names the topic by its id, so the topic that was checked is written. */
 const PRODUCE_VERSION = 13;
 const ACKS_ALL = -1;
+/** A dead letter is built in memory, and a small batch can decompress to gigabytes. */
+const DECOMPRESSED_BYTES_MAX = 32 * 1024 * 1024;
 
 /** Why the topic cannot take dead letters, with the remedy; undefined if it can, once created. */
 export function problemOfDestination(
@@ -76,11 +86,17 @@ export async function destinationOf(
   if (leader === undefined || leader < 0) {
     throw new Refusal("LEADER_NOT_AVAILABLE", `partition ${partition} has no leader`);
   }
-  const bytesMax = Math.min(
-    topicSetting("max.message.bytes", overrides, config()),
-    topicSetting("segment.bytes", overrides, config()),
-  );
-  return { topicId: topic.id, partition, leader, bytesMax };
+  const settings = topicConfig(overrides, config());
+  const bytesMax = Math.min(settings.messageBytesMax, settings.segmentBytes);
+  const heldBytesMax = Math.max(bytesMax, DECOMPRESSED_BYTES_MAX);
+  return {
+    topicId: topic.id,
+    partition,
+    leader,
+    bytesMax,
+    decompressedBytesMax: Math.min(settings.decompressedBytesMax, heldBytesMax),
+    compression: settings.compression,
+  };
 }
 
 function overridesOf(image: ClusterImage, topic: string): ReadonlyMap<string, string> {

@@ -17,7 +17,7 @@ import {
   produceTo,
 } from "./destination.ts";
 import { letterBatch } from "./records.ts";
-import { readSources, type SourceRecord } from "./sources.ts";
+import { readSources, type SourceLimits, type SourceRecord } from "./sources.ts";
 
 export interface DeadLetterProducerOptions extends DestinationServices {
   /** The log of a partition that this reactor owns. */
@@ -134,12 +134,12 @@ export class DeadLetterProducer implements DeadLetterQueue {
     const { clock, counts, log } = this.#options;
     const { ref, topic, backlog } = source;
     const destination = await destinationOf(this.#options, config, ref.partition);
-    const { bytesMax } = destination;
     const letters = backlog.peek(LETTERS_MAX);
     const offsets = letters.map(({ offset }) => offset);
-    const sources = config.copiesRecord ? await this.#read(ref, offsets, bytesMax) : undefined;
+    const sources = config.copiesRecord ? await this.#read(ref, offsets, destination) : undefined;
     if (backlog.size === 0) return;
-    const batch = letterBatch(letters, { topic, sources, bytesMax, timestamp: clock.now() });
+    const batch = await letterBatch(letters, { topic, sources, destination, clock });
+    if (backlog.size === 0) return;
     await produceTo(this.#options, destination, batch.bytes);
     counts.deadLettersWritten += batch.count;
     counts.deadLettersIncomplete += batch.incomplete.length;
@@ -154,11 +154,11 @@ export class DeadLetterProducer implements DeadLetterQueue {
   #read(
     ref: PartitionRef,
     offsets: readonly number[],
-    bytesMax: number,
+    limits: SourceLimits,
   ): Promise<readonly SourceRecord[]> {
     const log = this.#options.logOf(ref);
     if (log === undefined) throw new Fault("disk", "the source partition is not open");
-    return readSources(log, offsets, bytesMax);
+    return readSources(log, offsets, limits);
   }
 }
 

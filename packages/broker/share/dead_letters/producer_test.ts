@@ -89,6 +89,14 @@ class Bench {
     return this.producer.write({ ...range, ...more }, this.dropping.signal);
   }
 
+  /** Large batches are compressed and decompressed on other threads, which takes real time. */
+  async writeLarge(firstOffset: number, lastOffset: number): Promise<void> {
+    let isWritten = false;
+    void this.write(firstOffset, lastOffset).then((result) => (isWritten = result));
+    const deadline = Date.now() + 60_000;
+    while (!isWritten && Date.now() < deadline) await this.pass(1);
+  }
+
   get letters(): LogRecord[] {
     return this.batches.flatMap(({ batch }) => [...readRecords(batch)]);
   }
@@ -151,11 +159,7 @@ test("batches fit the topic, and a record that cannot fit does not block the oth
   bench.topic = { ...ENABLED, "max.message.bytes": "2000" };
   await bench.append(["a".repeat(900), "b".repeat(900), "c".repeat(1900), "d".repeat(900)]);
   await bench.append(["e".repeat(5_000_000), "f"], { codec: 1 });
-  let isWritten = false;
-  void bench.write(0, 5).then((result) => (isWritten = result));
-  // The large batch is decompressed on another thread, which takes real time.
-  const deadline = Date.now() + 60_000;
-  while (!isWritten && Date.now() < deadline) await bench.pass(1);
+  await bench.writeLarge(0, 5);
   assert.equal(bench.contents, ["0=a", "1=b", "2=null", "3=d", "4=null", "5=f"]);
   assert.equal(
     bench.batches.filter(({ batch }) => batch.bytes.length > 2000),
@@ -163,6 +167,27 @@ test("batches fit the topic, and a record that cannot fit does not block the oth
   );
   assert.is(bench.counts.deadLettersIncomplete, 2);
   assert.match(bench.warnings.join(), "too large; raise max.message.bytes of dlq.t");
+});
+
+test("a record that fits only when compressed gets the topic's codec or its own", async () => {
+  const cases: [Settings, sourceCodec: number, length: number, codec: number | undefined][] = [
+    [{ "compression.type": "gzip" }, 0, 50_000, 1],
+    [{}, 3, 50_000, 3],
+    [{}, 4, 5_000_000, 4],
+    [{ "compression.type": "uncompressed" }, 3, 50_000, undefined],
+    [{ "max.decompressed.message.bytes": "50000" }, 3, 50_000, undefined],
+  ];
+  for (const [settings, sourceCodec, length, codec] of cases) {
+    const bench = new Bench();
+    bench.group = COPYING;
+    bench.topic = { ...ENABLED, "max.message.bytes": "2000", ...settings };
+    await bench.append(["a", "b".repeat(length), "c"], { codec: sourceCodec });
+    await bench.writeLarge(0, 2);
+    const lengths = bench.letters.map(({ value }) => value?.length);
+    assert.equal(lengths, [1, codec && length, 1]);
+    assert.is(bench.batches[1]?.batch.codec, codec ?? 0);
+    assert.ok(bench.batches.every(({ batch }) => batch.isCrcValid() && batch.sizeBytes <= 2000));
+  }
 });
 
 test("a long range is written completely and once", async () => {

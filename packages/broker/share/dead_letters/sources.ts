@@ -7,10 +7,15 @@ import { readLargeBatch } from "@odradek/protocol/records/large_batch";
 import type { LargeRecord } from "@odradek/protocol/records/large_record";
 import { RecordCursor, smallRecordBytes } from "@odradek/protocol/records/record";
 import { Malformed } from "@odradek/protocol/wire/malformed";
+import type { DeadLetterDestination } from "./destination.ts";
+
+export type SourceLimits = Pick<DeadLetterDestination, "bytesMax" | "decompressedBytesMax">;
 
 export interface SourceContent {
   readonly key: Uint8Array | null;
   readonly value: Uint8Array | null;
+  /** The compression codec of its batch. */
+  readonly codec: number;
 }
 
 /** The content of a record, or why a dead letter cannot have it. */
@@ -23,9 +28,9 @@ export type SourceRecord = SourceContent | "no longer in the log" | "too large" 
 export async function readSources(
   log: PartitionLog,
   offsets: readonly number[],
-  bytesMax: number,
+  limits: SourceLimits,
 ): Promise<readonly SourceRecord[]> {
-  const reading = new SourceReading(offsets, bytesMax);
+  const reading = new SourceReading(offsets, limits);
   for (let offset = reading.wanted; offset !== undefined; offset = reading.wanted) {
     try {
       const batch = await batchAt(log, offset);
@@ -63,11 +68,13 @@ class SourceReading {
   readonly found: SourceRecord[] = [];
   readonly #offsets: readonly number[];
   readonly #bytesMax: number;
+  readonly #recordBytesMax: number;
   #bytes = 0;
 
-  constructor(offsets: readonly number[], bytesMax: number) {
+  constructor(offsets: readonly number[], { bytesMax, decompressedBytesMax }: SourceLimits) {
     this.#offsets = offsets;
     this.#bytesMax = bytesMax;
+    this.#recordBytesMax = Math.max(bytesMax, decompressedBytesMax);
   }
 
   /** The next offset to read; undefined: the reading is complete. */
@@ -90,13 +97,17 @@ class SourceReading {
     }
   }
 
-  #takeRecords({ baseOffset }: Batch, records: Uint8Array): void {
+  #takeRecords({ baseOffset, codec }: Batch, records: Uint8Array): void {
     for (const cursor = new RecordCursor(records); !cursor.isAtEnd; ) {
       cursor.next();
       if (!this.#reach(baseOffset + cursor.offsetDelta)) continue;
       // Copies, so that a few small records do not keep large batches in memory.
       const { key, value } = cursor;
-      this.found.push({ key: key && new Uint8Array(key), value: value && new Uint8Array(value) });
+      this.found.push({
+        key: key && new Uint8Array(key),
+        value: value && new Uint8Array(value),
+        codec,
+      });
       this.#bytes += cursor.sizeBytes;
     }
   }
@@ -108,9 +119,9 @@ class SourceReading {
     let bytes = 0;
     for await (const part of record.parts()) {
       bytes += part.length;
-      if (bytes <= this.#bytesMax) parts.push(part);
+      if (bytes <= this.#recordBytesMax) parts.push(part);
     }
-    if (bytes > this.#bytesMax) this.found.push("too large");
+    if (bytes > this.#recordBytesMax) this.found.push("too large");
     else this.#takeRecords(batch, Buffer.concat(parts));
   }
 
