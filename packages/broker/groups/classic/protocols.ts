@@ -80,6 +80,18 @@ export function subscribedTopics(group: ClassicGroup): ReadonlySet<string> | und
   }
 }
 
+/**
+ * Compares only the topics, since owned partitions and user data differ after every restart. True
+ * if the members are not consumers, or a subscription is malformed.
+ */
+export function hasSameTopics(group: ClassicGroup, a: ClassicMember, b: ClassicMember): boolean {
+  const [before, after] = [a, b].map((member) =>
+    subscribedTopics({ ...group, members: new Map([[member.id, member]]) })
+  );
+  if (before === undefined || after === undefined) return true;
+  return before.size === after.size && before.isSubsetOf(after);
+}
+
 /** All versions begin as the first does. */
 function topicsOf(metadata: Uint8Array): readonly string[] {
   const reader = new Reader(metadata);

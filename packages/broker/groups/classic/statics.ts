@@ -6,7 +6,7 @@ import type { JoinGroupCommand } from "./commands.ts";
 import type { DecisionDraft } from "../decision_draft.ts";
 import { joined, joinRefused, syncRefused } from "./answers.ts";
 import { type ClassicGroup, type ClassicMember, withMember, withoutMember } from "./group.ts";
-import { chosenProtocol } from "./protocols.ts";
+import { chosenProtocol, hasSameTopics } from "./protocols.ts";
 import { completeIfAllJoined, prepareRebalance, rebalanceOrComplete } from "./rebalance.ts";
 import { endSession, renewSession } from "./sessions.ts";
 
@@ -31,6 +31,8 @@ export function takeOver(
   const member: ClassicMember = {
     ...old,
     id: memberId,
+    clientId: command.clientId,
+    clientHost: command.clientHost,
     protocols: request.protocols,
     rebalanceTimeoutMs: request.rebalanceTimeoutMs,
     sessionTimeoutMs: request.sessionTimeoutMs,
@@ -45,7 +47,9 @@ export function takeOver(
     return prepareRebalance(draft, replaced);
   }
   if (group.state !== "Stable") return completeIfAllJoined(draft, replaced);
-  if (chosenProtocol(replaced) !== group.protocol) return rebalanceOrComplete(draft, replaced);
+  if (chosenProtocol(replaced) !== group.protocol || !hasSameTopics(group, old, member)) {
+    return rebalanceOrComplete(draft, replaced);
+  }
   goOn(draft, replaced, { member, before: group, version: command.version });
 }
 

@@ -53,7 +53,10 @@ export function decideConsumerHeartbeat(
     memberEpoch === JOIN_EPOCH
       ? joiningMember(draft, found, request)
       : knownMember(found, request, owned);
-  const after = withReported(before, command);
+  const after = withReported(
+    memberEpoch === JOIN_EPOCH ? withoutSettings(before) : before,
+    command,
+  );
   if (before.classic !== null) cancelClassicTimers(draft, groupId, memberId);
   const update = { before, after, mustRebalance };
   const hasSubscriptionChanged = updateMember(draft, current(draft, groupId), update);
@@ -129,6 +132,12 @@ function knownMember(
     `Member ${member.id} has epoch ${member.epoch}, not ${memberEpoch}: ` +
       "it must release its partitions and rejoin",
   );
+}
+
+/** A join has all settings, so a null field is unset and not inherited from an earlier process. */
+function withoutSettings(member: ConsumerGroupMember): ConsumerGroupMember {
+  const { rackId, topics, pattern, assignor } = newMember(member.id);
+  return { ...member, rackId, topics, pattern, assignor };
 }
 
 /** Fields that are null or -1 have not changed since the member's last heartbeat. */

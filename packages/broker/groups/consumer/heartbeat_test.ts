@@ -181,6 +181,22 @@ test("a static member returns under a new id without a rebalance, even to a full
   assert.equal([bench.memberIds, bench.consumer.epoch], [["b"], 2]);
 });
 
+test("a restarted static member has only the settings of its own join", () => {
+  const bench = new ConsumerGroupBench();
+  const settings = (id: string): unknown[] => {
+    const { rackId, assignor, pattern, topics } = bench.consumer.members.get(id) ?? {};
+    return [rackId, assignor, pattern, topics?.size];
+  };
+  bench.joinAs("a", { ...STATIC, rackId: "r", serverAssignor: "range", subscribedTopicRegex: "x" });
+  bench.beat("a", -2, STATIC);
+  bench.joinAs("b", STATIC);
+  assert.equal(settings("b"), [null, null, "", 1]);
+  bench.beat("b", -2, STATIC);
+  const byPattern = { ...STATIC, subscribedTopicNames: null, subscribedTopicRegex: "y" };
+  assert.equal(bench.joinAs("c", byPattern).assigned, []);
+  assert.equal(settings("c"), [null, null, "y", 0]);
+});
+
 test("a static member repeats its join after a lost response", () => {
   const bench = new ConsumerGroupBench();
   bench.joinAs("a", STATIC);

@@ -48,11 +48,12 @@ export function joinConsumerGroup(
   const after: ConsumerGroupMember = {
     ...before,
     instanceId: instanceId ?? before.instanceId,
-    rackId: subscription.rackId || before.rackId,
+    rackId: subscription.rackId || null,
     clientId: command.clientId,
     clientHost: command.clientHost,
     topics: new Set(subscription.topics),
     pattern: "",
+    assignor: null,
     rebalanceTimeoutMs: request.rebalanceTimeoutMs,
     classic: { sessionTimeoutMs: request.sessionTimeoutMs, protocols },
   };

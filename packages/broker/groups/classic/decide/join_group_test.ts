@@ -304,6 +304,20 @@ test("decideJoinGroup gives a static member that comes back its place, under ano
   assert.is(bench.answer(bench.heartbeatCommand(memberId, 2, "two"))?.error, "NONE");
 });
 
+test("decideJoinGroup rebalances for a restarted static member only if its topics differ", () => {
+  // Version 0 of a subscription, with one letter per topic and one byte of user data.
+  const subscribing = (topics: string, userData: string): Joining => {
+    const names = String.fromCharCode(topics.length) + topics.replaceAll(/./g, "\0\x01$&");
+    return { instanceId: "one", protocols: { range: `\0\0\0\0\0${names}\0\0\0\x01${userData}` } };
+  };
+  for (const topics of ["ba", "a", "abc", "ac"]) {
+    const bench = new GroupBench();
+    bench.stable(subscribing("ab", "x"), { instanceId: "two" });
+    bench.join(subscribing(topics, "y"));
+    assert.is(bench.group.state, topics === "ba" ? "Stable" : "PreparingRebalance", topics);
+  }
+});
+
 test("decideJoinGroup keeps a leader that comes back from assigning again", () => {
   const bench = new GroupBench();
   const [a = ""] = bench.stable({ instanceId: "one" }, { instanceId: "two" });

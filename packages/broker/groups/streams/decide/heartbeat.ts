@@ -159,10 +159,12 @@ function updateMember(
   return after.instanceId === null ? !isSame : !isSamePlacement;
 }
 
-/** A null field is unchanged, except that a join without an endpoint removes it. */
-function updatedMetadata(before: Metadata, command: StreamsHeartbeatCommand): Metadata {
+/** A null field is unchanged, except in a join, where an optional setting is then unset. */
+function updatedMetadata(stored: Metadata, command: StreamsHeartbeatCommand): Metadata {
   const { request, clientId, clientHost } = command;
   const { rebalanceTimeoutMs, userEndpoint, clientTags } = request;
+  const isJoin = request.memberEpoch === JOIN_EPOCH;
+  const before = isJoin ? { ...stored, rackId: null, userEndpoint: null, clientTags: [] } : stored;
   return {
     instanceId: request.instanceId ?? before.instanceId,
     rackId: request.rackId ?? before.rackId,
@@ -171,7 +173,7 @@ function updatedMetadata(before: Metadata, command: StreamsHeartbeatCommand): Me
     rebalanceTimeoutMs: rebalanceTimeoutMs === -1 ? before.rebalanceTimeoutMs : rebalanceTimeoutMs,
     topologyEpoch: request.topology?.epoch ?? before.topologyEpoch,
     processId: request.processId ?? before.processId,
-    userEndpoint: userEndpoint ?? (request.memberEpoch === JOIN_EPOCH ? null : before.userEndpoint),
+    userEndpoint: userEndpoint ?? before.userEndpoint,
     clientTags: clientTags?.toSorted((a, b) => compareStrings(a.key, b.key)) ?? before.clientTags,
   };
 }

@@ -147,6 +147,15 @@ test("a static member keeps its tasks while it is away, until its session ends",
   assert.equal(brief(bench.beat("b")), [4, "0,1,2,3|"]);
 });
 
+test("a restarted static member does not inherit a rack or client tags", () => {
+  const bench = new StreamsBench();
+  bench.joinAs("a", { instanceId: "i", rackId: "r", clientTags: [{ key: "k", value: "v" }] });
+  bench.beat("a", { memberEpoch: -2, instanceId: "i" });
+  bench.joinAs("b", { instanceId: "i", rackId: null, clientTags: null });
+  const { rackId, clientTags } = bench.streams.members.get("b")?.metadata ?? {};
+  assert.equal([rackId, clientTags], [null, []]);
+});
+
 test("a known member that takes over an instance id is removed first", () => {
   const bench = new StreamsBench();
   bench.joinPair({ instanceId: "i" });
