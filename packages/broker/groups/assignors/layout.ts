@@ -14,6 +14,8 @@ export interface LayoutTopic {
   readonly subscriptions: SharedSubscription[];
   /** The index of each partition's member. */
   readonly owners: Int32Array;
+  /** The owners by the current targets, once `keepTargets` has run. */
+  readonly previousOwners: Int32Array;
 }
 
 /** The members that subscribe to the same topics. */
@@ -104,7 +106,7 @@ class SubscriptionIndex {
     const image = topicNamed(this.#image, name);
     if (image === undefined) return undefined;
     const owners = new Int32Array(image.partitions.length).fill(NO_OWNER);
-    const topic: LayoutTopic = { image, subscriptions: [], owners };
+    const topic: LayoutTopic = { image, subscriptions: [], owners, previousOwners: owners.slice() };
     this.#numbers.set(topic, this.topics.size);
     this.topics.set(name, topic);
     return topic;
@@ -115,9 +117,12 @@ class SubscriptionIndex {
 export function* keepTargets({ members, subscriptions, meter }: Layout): Steps<void> {
   for (const [member, { target }] of members.entries()) {
     for (const [topicId, partitions] of target) {
-      const owners = subscriptions[member]?.topics.get(topicId)?.owners;
+      const topic = subscriptions[member]?.topics.get(topicId);
       for (const partition of partitions) {
-        if (owners?.[partition] === NO_OWNER) owners[partition] = member;
+        if (topic?.owners[partition] === NO_OWNER) {
+          topic.owners[partition] = member;
+          topic.previousOwners[partition] = member;
+        }
         if (meter.isDue()) yield;
       }
     }

@@ -2,24 +2,20 @@
 // counts, it puts as many partitions as possible on members in the rack of one of their replicas,
 // which saves cross-rack traffic when consumers fetch from followers (KIP-392).
 //
-// The priorities are balance, then locality, then stickiness. For each pool:
+// The priorities are balance, then locality, then the spread of topics, then stickiness.
 // 1. Partitions are matched to racks (`RackMatching`), starting from the result of `uniform`.
 // 2. Within its rack, a partition goes to its previous owner, else to the member that `uniform`
 //    chose, else to any member that is below its count.
+// 3. Members swap partitions to spread each topic, but no local partition becomes remote.
 
+import type { NodeId } from "@odradek/base";
 import type { Steps } from "@odradek/base/steps";
 import type { ClusterImage } from "@odradek/metadata";
 import type { TopicAssignment, AssignorInput } from "./assignor.ts";
-import {
-  keepTargets,
-  type Layout,
-  type LayoutTopic,
-  layoutOf,
-  NO_OWNER,
-  targetsOf,
-} from "./layout.ts";
+import { keepTargets, type Layout, layoutOf, NO_OWNER, targetsOf } from "./layout.ts";
 import { type Pool, poolsOf } from "./pools.ts";
 import { RackMatching, type RackPartition } from "./rack_matching.ts";
+import { spreadTopics } from "./topic_spread.ts";
 import { balance } from "./uniform.ts";
 
 interface Candidate extends RackPartition {
@@ -27,12 +23,6 @@ interface Candidate extends RackPartition {
   readonly index: number;
   /** The member that `uniform` chose. */
   readonly proposed: number;
-}
-
-interface Context {
-  readonly layout: Layout;
-  readonly image: ClusterImage;
-  readonly previousOwners: ReadonlyMap<LayoutTopic, Int32Array>;
 }
 
 /** The members that a partition goes to if they are in its rack, in the order of priority. */
@@ -45,34 +35,38 @@ const PREFERENCES: readonly ((candidate: Candidate) => number)[] = [
 export function* assignRackAware(input: AssignorInput): Steps<Map<string, TopicAssignment>> {
   const layout = yield* layoutOf(input);
   yield* keepTargets(layout);
-  const previousOwners = new Map<LayoutTopic, Int32Array>();
-  for (const topic of layout.topics) {
-    previousOwners.set(topic, topic.owners.slice());
-    if (layout.meter.isDue(2)) yield;
-  }
   const pools = yield* poolsOf(layout);
   yield* balance(layout, pools);
   for (const pool of pools) {
-    const candidates = yield* candidatesOf(pool, { layout, image: input.image, previousOwners });
+    const candidates = yield* candidatesOf(pool, layout, input.image);
     const matching = yield* matchRacks(candidates, layout);
     yield* chooseMembers(candidates, matching, layout);
   }
+  yield* spreadTopics(layout, pools, ({ topic, index, owner }, member) => {
+    const racks = racksOf(topic.image.partitions[index]?.replicas ?? [], input.image);
+    const isLocal = (one: number): boolean => racks.some((rack) => rack === rackOf(layout, one));
+    return isLocal(member) || !isLocal(owner);
+  });
   return yield* targetsOf(layout);
 }
 
-function* candidatesOf(pool: Pool, { layout, image, previousOwners }: Context): Steps<Candidate[]> {
+function* candidatesOf(pool: Pool, layout: Layout, image: ClusterImage): Steps<Candidate[]> {
   const candidates: Candidate[] = [];
   for (const topic of pool.topics) {
     const { owners } = topic;
     for (const [index, { replicas }] of topic.image.partitions.entries()) {
-      const racks = replicas.flatMap((id) => image.brokers.get(id)?.rack ?? []);
-      const previous = previousOwners.get(topic)?.[index] as number;
+      const racks = racksOf(replicas, image);
+      const previous = topic.previousOwners[index] as number;
       const proposed = owners[index] as number;
       candidates.push({ owners, index, racks, previous, proposed, rack: undefined });
       if (layout.meter.isDue(6)) yield;
     }
   }
   return candidates;
+}
+
+function racksOf(replicas: readonly NodeId[], image: ClusterImage): string[] {
+  return replicas.flatMap((id) => image.brokers.get(id)?.rack ?? []);
 }
 
 function rackOf({ members }: Layout, member: number): string | undefined {

@@ -4,12 +4,15 @@
 // 2. Each unassigned partition goes to its least loaded subscriber.
 // 3. The most loaded member gives a partition to a subscriber that has at least two fewer, until no
 //    such move is left.
+// 4. Members swap partitions until each topic is spread too.
 
-import type { Steps } from "@odradek/base/steps";
+import { surplusCounter } from "@odradek/base/assignment/spread";
+import { type Steps, sortSteps } from "@odradek/base/steps";
 import type { TopicAssignment, AssignorInput } from "./assignor.ts";
 import { BinaryHeap } from "./heap.ts";
 import { keepTargets, type Layout, layoutOf, NO_OWNER, targetsOf } from "./layout.ts";
 import { type Pool, poolsOf } from "./pools.ts";
+import { spreadTopics } from "./topic_spread.ts";
 
 /**
  * Limits step 3. Equal subscriptions need one round; only long chains of overlapping subscriptions
@@ -20,6 +23,8 @@ const ROUNDS_MAX = 32;
 interface Partition {
   readonly owners: Int32Array;
   readonly index: number;
+  /** See `surplusCounter`; 0 if it had no owner. */
+  readonly surplus: number;
 }
 
 /** A member with its load at the time when it entered a heap. */
@@ -28,12 +33,19 @@ interface Ranked {
   readonly load: number;
 }
 
+interface Donor extends Ranked {
+  /** The highest surplus among the partitions that it would give up next. */
+  readonly surplus: number;
+}
+
 const leastLoadedFirst = (a: Ranked, b: Ranked): number => a.load - b.load || a.member - b.member;
 
 export function* assignUniform(input: AssignorInput): Steps<Map<string, TopicAssignment>> {
   const layout = yield* layoutOf(input);
   yield* keepTargets(layout);
-  yield* balance(layout, yield* poolsOf(layout));
+  const pools = yield* poolsOf(layout);
+  yield* balance(layout, pools);
+  yield* spreadTopics(layout, pools);
   return yield* targetsOf(layout);
 }
 
@@ -60,18 +72,20 @@ class Balancer {
     this.#owned = new Array(layout.members.length);
   }
 
-  /** Goes by partition, then topic, so that a member gives up a share of each topic. */
+  /** Orders each member's partitions by ascending surplus. */
   *countOwned(pool: Pool): Steps<void> {
-    for (let topics = pool.topics, index = 0; topics.length > 0; index++) {
-      const longer = [];
-      for (const topic of topics) {
-        const { owners } = topic;
-        const owner = owners[index] ?? NO_OWNER;
-        if (owner !== NO_OWNER) this.#give(owner, pool, { owners, index });
-        if (index + 1 < owners.length) longer.push(topic);
-        if (this.#layout.meter.isDue()) yield;
+    for (const { owners } of pool.topics) {
+      const surplusOf = surplusCounter(owners.length, pool.members.length);
+      for (const [index, owner] of owners.entries()) {
+        if (owner !== NO_OWNER)
+          this.#give(owner, pool, { owners, index, surplus: surplusOf(owner) });
+        if (this.#layout.meter.isDue(2)) yield;
       }
-      topics = longer;
+    }
+    for (const member of pool.topics.length > 1 ? pool.members : []) {
+      const owned = this.#owned[member];
+      owned?.set(pool, yield* sortSteps(owned.get(pool) ?? [], (a, b) => a.surplus - b.surplus));
+      if (this.#layout.meter.isDue(2)) yield;
     }
   }
 
@@ -80,7 +94,8 @@ class Balancer {
     for (const { owners } of pool.topics) {
       for (let index = 0; index < owners.length; index++) {
         const isUnowned = owners[index] === NO_OWNER;
-        if (isUnowned) this.#give(this.#leastLoaded(pool).member, pool, { owners, index });
+        if (isUnowned)
+          this.#give(this.#leastLoaded(pool).member, pool, { owners, index, surplus: 0 });
         if (this.#layout.meter.isDue(isUnowned ? 4 : 1)) yield;
       }
     }
@@ -90,9 +105,11 @@ class Balancer {
   *movePartitions(pools: readonly Pool[]): Steps<boolean> {
     const { meter } = this.#layout;
     for (const pool of pools) yield* this.#rankReceivers(pool);
-    const donors = new BinaryHeap<Ranked>((a, b) => leastLoadedFirst(b, a));
+    const donors = new BinaryHeap<Donor>(
+      (a, b) => b.load - a.load || b.surplus - a.surplus || b.member - a.member,
+    );
     for (const member of this.#loads.keys()) {
-      donors.push(this.#ranked(member));
+      donors.push(this.#donor(member));
       if (meter.isDue()) yield;
     }
     let hasMoved = false;
@@ -108,7 +125,7 @@ class Balancer {
       if (meter.isDue(4)) yield;
       if (best === undefined || best.load + 2 > (this.#loads[member] as number)) continue;
       this.#give(best.member, best.pool, this.#take(member, best.pool));
-      donors.push(this.#ranked(member));
+      donors.push(this.#donor(member));
       hasMoved = true;
     }
     return hasMoved;
@@ -136,6 +153,14 @@ class Balancer {
 
   #ranked(member: number): Ranked {
     return { member, load: this.#loads[member] as number };
+  }
+
+  #donor(member: number): Donor {
+    let surplus = 0;
+    for (const partitions of this.#owned[member]?.values() ?? []) {
+      surplus = Math.max(surplus, partitions.at(-1)?.surplus ?? 0);
+    }
+    return { ...this.#ranked(member), surplus };
   }
 
   #give(member: number, pool: Pool, partition: Partition): void {

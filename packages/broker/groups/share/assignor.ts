@@ -2,10 +2,18 @@
 //
 // It fills pools: all partitions if all members have the same subscription, and otherwise each
 // topic with its subscribers. In a pool of M members and P partitions, each partition goes to
-// ceil(M / P) members, the members' counts differ by at most 1, and members keep what they can.
+// ceil(M / P) members, the members' counts differ by at most 1, and members keep what they can
+// while each topic stays spread.
 
 import type { Uuid } from "@odradek/base";
-import { compareStrings, type Steps, sortSteps, WorkMeter } from "@odradek/base/steps";
+import { spread, surplusCounter } from "@odradek/base/assignment/spread";
+import {
+  compareStrings,
+  forEachInSteps,
+  type Steps,
+  sortSteps,
+  WorkMeter,
+} from "@odradek/base/steps";
 import type { ClusterImage } from "@odradek/metadata";
 import type { KeyedPartitions } from "../assignments/assignment.ts";
 import type { TopicAssignment } from "../assignors/assignor.ts";
@@ -27,6 +35,14 @@ export interface ShareAssignorInput {
 
 interface Assignee extends ShareAssignorMember {
   readonly assigned: Map<Uuid, number[]>;
+}
+
+/** A partition of a pool in a member's current target. */
+interface Claim {
+  readonly member: number;
+  readonly partition: number;
+  /** See `surplusCounter`. */
+  readonly surplus: number;
 }
 
 interface PoolTopic {
@@ -123,6 +139,8 @@ class SharePool {
   /** `#sharing` members for each partition, of which the first `#holderCounts` are set. */
   readonly #holders: Int32Array;
   readonly #holderCounts: Int32Array;
+  /** A member that had each partition before, or -1. */
+  readonly #previousHolders: Int32Array;
   readonly #loads: Int32Array;
   /** The partition that each member got last. */
   readonly #latest: Int32Array;
@@ -139,6 +157,7 @@ class SharePool {
     this.#sharing = Math.ceil(members.length / count);
     this.#holders = new Int32Array(this.#sharing * count);
     this.#holderCounts = new Int32Array(count);
+    this.#previousHolders = new Int32Array(count).fill(-1);
     this.#loads = new Int32Array(members.length);
     this.#latest = new Int32Array(members.length).fill(-1);
     this.#quota = Math.floor(this.#holders.length / members.length);
@@ -147,21 +166,34 @@ class SharePool {
 
   /** Adds the pool's partitions to the `assigned` of its members. */
   *assign(): Steps<void> {
-    const previous = yield* this.#previousPartitions();
-    for (const [member, partitions] of previous.entries()) {
-      yield* this.#keep(member, partitions, this.#quota);
-    }
-    for (const [member, partitions] of previous.entries()) {
-      if (this.#extras > 0) yield* this.#keep(member, partitions, this.#quota + 1);
-    }
+    const claims = yield* sortSteps(yield* this.#claims(), (a, b) => a.surplus - b.surplus);
+    yield* this.#keep(yield* this.#keep(claims, this.#quota), this.#quota + 1);
     yield* this.#fillUpTo(this.#quota);
     yield* this.#fillUpTo(this.#quota + 1);
+    // With shared partitions, a member has at most two.
+    if (this.#sharing === 1 && this.#topics.length > 1) yield* this.#spreadTopics();
     yield* this.#collect();
   }
 
-  /** The partitions of the pool in each member's current target. */
-  *#previousPartitions(): Steps<number[][]> {
-    const previous = this.#members.map((): number[] => []);
+  *#spreadTopics(): Steps<void> {
+    const all: { readonly partition: number; owner: number }[] = [];
+    yield* forEachInSteps(this.#holders, (owner) => all.push({ partition: all.length, owner }));
+    const members = [...this.#members.keys()];
+    let end = 0;
+    const groups = this.#topics.map(({ partitions: { length } }) => {
+      end += length;
+      return { items: all.slice(end - length, end), members };
+    });
+    yield* spread(groups, {
+      cost: ({ partition }, member) => Number(this.#previousHolders[partition] !== member),
+    });
+    yield* forEachInSteps(all, ({ partition, owner }) => {
+      this.#holders[partition] = owner;
+    });
+  }
+
+  *#claims(): Steps<Claim[]> {
+    const claims: Claim[] = [];
     let first = 0;
     for (const { id, partitions } of this.#topics) {
       const numbers = new Int32Array((partitions.at(-1) ?? 0) + 1).fill(-1);
@@ -169,26 +201,36 @@ class SharePool {
         numbers[partition] = first++;
         if (this.#meter.isDue()) yield;
       }
+      const surplusOf = surplusCounter(partitions.length, this.#members.length);
       for (const [member, { target }] of this.#members.entries()) {
-        for (const partition of target?.get(id) ?? []) {
+        for (const partition of target?.get(id)?.toReversed() ?? []) {
           const number = numbers[partition] ?? -1;
-          if (number >= 0) previous[member]?.push(number);
+          if (number >= 0) {
+            claims.push({ member, partition: number, surplus: surplusOf(member) });
+            this.#previousHolders[number] = member;
+          }
           if (this.#meter.isDue()) yield;
         }
         if (this.#meter.isDue()) yield;
       }
     }
-    return previous;
+    return claims;
   }
 
-  /** Removes the partitions that it has considered from `previous`. */
-  *#keep(member: number, previous: number[], limit: number): Steps<void> {
-    while (previous.length > 0 && (this.#loads[member] as number) < limit) {
-      const partition = previous.pop() as number;
-      if (this.#isOpen(partition)) this.#give(member, partition);
+  /** Returns the claims of the members that have reached the limit. */
+  *#keep(claims: readonly Claim[], limit: number): Steps<Claim[]> {
+    const rest: Claim[] = [];
+    for (const claim of claims) {
+      const { member, partition } = claim;
+      if (limit > this.#quota && this.#extras === 0) break;
+      if ((this.#loads[member] as number) >= limit) rest.push(claim);
+      else if (this.#isOpen(partition)) {
+        this.#give(member, partition);
+        this.#previousHolders[partition] = member;
+      }
       if (this.#meter.isDue()) yield;
     }
-    if (this.#meter.isDue()) yield;
+    return rest;
   }
 
   /**

@@ -21,7 +21,7 @@ export const cooperativeSticky: Assignor = {
         ? subscription.generation
         : decodeGeneration(subscription.userData),
     })));
-    const shares = stickyShares({ members, partitionCounts, claims });
+    const shares = stickyShares({ members, partitionCounts, claims, isCooperative: true });
     return new Map([...shares].map(([memberId, share]) => [
       memberId,
       share.filter((which) => (claims.get(keyOf(which)) ?? memberId) === memberId),

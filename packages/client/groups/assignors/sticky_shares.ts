@@ -1,9 +1,13 @@
-// How partitions are shared when members should keep what they had: each gets back what it alone
-// claims, the least loaded get what is free, and then single partitions move from the most loaded
-// members until nobody has two more than another who could read one of them. So no more moves than
-// the balance needs. Whatever the order in which members come, the outcome is the same.
+// The assignment of both sticky assignors. It does not depend on the order of the members.
+//
+// 1. Each member keeps the partitions that it alone claims.
+// 2. Unclaimed partitions go to their least loaded subscribers.
+// 3. Partitions move until no member has two more than another that could take one of them.
+// 4. Members swap partitions until each topic is spread too.
 
 import { keyOf, type TopicPartition } from "@odradek/base";
+import { spread, surplusCounter } from "@odradek/base/assignment/spread";
+import { runSteps } from "@odradek/base/steps";
 import {
   type Assignment,
   type GroupMember,
@@ -23,6 +27,7 @@ export interface Sharing {
   readonly members: readonly GroupMember[];
   readonly partitionCounts: ReadonlyMap<string, number>;
   readonly claims: Claims;
+  readonly isCooperative?: boolean;
 }
 
 /**
@@ -46,7 +51,8 @@ export function claimsOf(claimants: readonly Claimant[]): Claims {
   );
 }
 
-export function stickyShares({ members, partitionCounts, claims }: Sharing): Assignment {
+export function stickyShares(sharing: Sharing): Assignment {
+  const { members, partitionCounts, claims, isCooperative = false } = sharing;
   const shares = new Shares(inOrder(members));
   const free: TopicPartition[] = [];
   for (const which of wantedPartitions(members, partitionCounts)) {
@@ -54,11 +60,14 @@ export function stickyShares({ members, partitionCounts, claims }: Sharing): Ass
     if (owner !== undefined && shares.reads(owner, which)) shares.give(owner, which);
     else free.push(which);
   }
+  shares.orderBySurplus(partitionCounts);
   // Partitions with few readers come first, since the others can then balance the loads.
   const byReaders = free.map((which) => ({ which, readers: shares.readersOf(which) }))
     .sort((a, b) => a.readers - b.readers);
   for (const { which } of byReaders) shares.give(shares.leastLoaded(which), which);
   shares.balance();
+  // The second round of a cooperative rebalance must not cause a third.
+  shares.spreadTopics(claims, !isCooperative || free.length === 0);
   return shares.all;
 }
 
@@ -67,6 +76,8 @@ class Shares {
   /** The members that read a topic, in order. */
   readonly #readers: ReadonlyMap<string, readonly string[]>;
   readonly #topics: ReadonlyMap<string, ReadonlySet<string>>;
+  /** See `surplusCounter`. Only claimed partitions have one. */
+  readonly #surpluses = new Map<TopicPartition | undefined, number>();
 
   constructor(members: readonly GroupMember[]) {
     this.#shares = new Map(members.map(({ memberId }) => [memberId, []]));
@@ -110,15 +121,56 @@ class Shares {
     return least;
   }
 
+  /** Puts the partitions that a member should give up first at the end of its share. */
+  orderBySurplus(partitionCounts: ReadonlyMap<string, number>): void {
+    const counters = new Map([...this.#readers].map(([topic, { length }]) => [
+      topic,
+      surplusCounter(partitionCounts.get(topic) ?? 0, length),
+    ]));
+    for (const [memberId, share] of this.#shares) {
+      for (const one of share) this.#surpluses.set(one, counters.get(one.topic)?.(memberId) ?? 0);
+      share.sort((a, b) => this.#surplus(a) - this.#surplus(b));
+    }
+  }
+
+  #surplus(which: TopicPartition | undefined): number {
+    return this.#surpluses.get(which) ?? 0;
+  }
+
   /** Moves single partitions while that balances the loads. Each move does, so that it ends. */
   balance(): void {
+    const byLoad = [...this.#shares];
     for (let hasMoved = true; hasMoved;) {
-      const byLoad = [...this.#shares].sort(([, a], [, b]) => b.length - a.length);
+      const most = byLoad.reduce((max, [, { length }]) => Math.max(max, length), 0);
+      // Nearly sorted from the last move, so this takes linear time.
+      byLoad.sort(([, a], [, b]) =>
+        b.length - a.length ||
+        (a.length < most ? 0 : this.#surplus(b.at(-1)) - this.#surplus(a.at(-1)))
+      );
       const least = byLoad.at(-1)?.[1].length ?? 0;
       hasMoved = byLoad.some(([memberId, { length }]) =>
         length > least + 1 && this.#moveOne(memberId)
       );
     }
+  }
+
+  /** `mayAddCost`: whether more partitions may leave their owners than the balance requires. */
+  spreadTopics(claims: Claims, mayAddCost: boolean): void {
+    const all = [...this.#shares].flatMap(([owner, share]) =>
+      share.map((which) => ({ which, owner, previous: claims.get(keyOf(which)) }))
+    );
+    const loadsMax = new Map<string, number>();
+    const groups = [...Map.groupBy(all, ({ which }) => which.topic)].map(([topic, items]) => {
+      loadsMax.set(topic, this.#load(this.leastLoaded({ topic, partition: 0 })) + 1);
+      return { items, members: this.#readers.get(topic) ?? [] };
+    });
+    const cost = ({ which, previous }: (typeof all)[number], memberId: string): number =>
+      this.reads(memberId, which) && this.#load(memberId) <= (loadsMax.get(which.topic) ?? 0)
+        ? Number(memberId !== previous)
+        : Infinity;
+    runSteps(spread(groups, { cost, mayAddCost }));
+    for (const share of this.#shares.values()) share.length = 0;
+    for (const { which, owner } of all) this.give(owner, which);
   }
 
   /** Moves the last partition that another member can take. Those that it had before come first. */

@@ -4,19 +4,30 @@
 import type { Steps, WorkMeter } from "@odradek/base/steps";
 import { BinaryHeap } from "../../assignors/heap.ts";
 
+/**
+ * What a task adds to the weight of its member. The numbers of active tasks differ by at most 1, so
+ * equal weights balance the standby tasks first, and then the totals.
+ */
+export const WEIGHTS = { active: 1, standby: 2 } as const;
+
+export function addLoad(member: MemberLoad, weight: number): void {
+  member.weight += weight;
+  member.process.weight += weight;
+}
+
 export class ProcessLoad {
   /** Its position among the processes, which breaks ties. */
   readonly index: number;
   readonly members: MemberLoad[] = [];
-  taskCount = 0;
+  weight = 0;
 
   constructor(index: number) {
     this.index = index;
   }
 
-  /** Tasks per member. */
+  /** Weight per member. */
   get load(): number {
-    return this.taskCount / this.members.length;
+    return this.weight / this.members.length;
   }
 }
 
@@ -26,12 +37,12 @@ export interface MemberLoad {
   /** Partitions by subtopology id, in the order of their assignment. */
   readonly active: Map<string, number[]>;
   readonly standby: Map<string, number[]>;
-  taskCount: number;
+  weight: number;
 }
 
 /**
- * The most tasks that a member may keep: the tasks divided by the members, rounded up. Each member
- * that reaches it leaves the calculation, so that only the remainder gets the extra task.
+ * The most active tasks that a member may keep: the tasks divided by the members, rounded up. Each
+ * member that reaches it leaves the calculation, so that only the remainder gets the extra task.
  */
 export class TaskQuota {
   #tasks: number;
@@ -47,13 +58,13 @@ export class TaskQuota {
   }
 
   admits(member: MemberLoad): boolean {
-    return member.taskCount < this.#limit;
+    return member.weight < this.#limit;
   }
 
   /** Called after a member has received a task. */
-  count({ taskCount }: MemberLoad): void {
-    if (taskCount !== this.#limit) return;
-    this.#tasks -= taskCount;
+  count({ weight }: MemberLoad): void {
+    if (weight !== this.#limit) return;
+    this.#tasks -= weight;
     this.#members--;
   }
 }
@@ -67,17 +78,17 @@ interface QueuedProcess {
 export class LoadQueue {
   readonly #processes = new BinaryHeap<QueuedProcess>(
     (a, b) =>
-      (a.members.first?.taskCount ?? 0) - (b.members.first?.taskCount ?? 0) ||
+      (a.members.first?.weight ?? 0) - (b.members.first?.weight ?? 0) ||
       a.process.load - b.process.load ||
       a.process.index - b.process.index,
   );
 
-  /** While the queue is in use, loads may change only through `place`. */
+  /** Loads may rise only through `place`. A member whose load drops may be missed. */
   static *of(processes: Iterable<ProcessLoad>, meter: WorkMeter): Steps<LoadQueue> {
     const queue = new LoadQueue();
     for (const process of processes) {
       const members = new BinaryHeap<MemberLoad>(
-        (a, b) => a.taskCount - b.taskCount || (a.id < b.id ? -1 : 1),
+        (a, b) => a.weight - b.weight || (a.id < b.id ? -1 : 1),
       );
       for (const member of process.members) {
         members.push(member);
@@ -88,12 +99,16 @@ export class LoadQueue {
     return queue;
   }
 
-  /** Calls `assign` with the least loaded member outside of `excluded`, if there is one. */
-  place(excluded: readonly ProcessLoad[], assign: (member: MemberLoad) => void): void {
+  get weightMin(): number {
+    return this.#processes.first?.members.first?.weight ?? 0;
+  }
+
+  /** Calls `assign` with the least loaded member of the processes that are not excluded, if any. */
+  place(isExcluded: (process: ProcessLoad) => boolean, assign: (member: MemberLoad) => void): void {
     const removed: QueuedProcess[] = [];
     for (let next = this.#processes.pop(); next !== undefined; next = this.#processes.pop()) {
       removed.push(next);
-      if (excluded.includes(next.process)) continue;
+      if (isExcluded(next.process)) continue;
       const member = next.members.pop() as MemberLoad;
       assign(member);
       next.members.push(member);

@@ -126,6 +126,25 @@ test("a standby finds its former holder although the first candidate has the tas
   assert.equal(assigned(1, 1, [holder("a"), member("b"), holder("c")]), ["s0|", "|", "|s0"]);
 });
 
+test("scaling out spreads stateful and standby tasks over members and processes", () => {
+  const scaled = (sizes: readonly number[], processes: string, standbyReplicas: number) => {
+    const subtopologies = sizes.map((taskCount, i) => {
+      return { id: "stuvwxyz".charAt(i), taskCount, isStateful: i < sizes.length / 2 };
+    });
+    let members: readonly TaskAssignorMember[] = [];
+    for (const process of processes) {
+      members = [...members, member(`m${members.length}`, NO_TASKS, process)];
+      members = withTargets({ members, subtopologies, standbyReplicas }).members;
+    }
+    return (role: keyof Tasks, kind: RegExp): number[] =>
+      members.map(({ target }) => namesOf(target[role]).filter((one) => kind.test(one)).length);
+  };
+  assert.equal(scaled(new Array(8).fill(1), "abcd", 0)("active", /[s-v]/), [1, 1, 1, 1]);
+  assert.equal(scaled([4, 4], "aaaabbbb", 0)("active", /s/).slice(4).sort(), [0, 0, 1, 1]);
+  assert.equal(scaled([24, 4], "aabb", 2)("standby", /s/), [6, 6, 6, 6]);
+  assert.equal(scaled([8, 64, 4, 4], "abcd", 1)("standby", /s/), [2, 2, 2, 2]);
+});
+
 test("a small group is assigned inline and a large one is not", () => {
   const groupOf = (memberCount: number, taskCount: number): TaskAssignorInput => ({
     members: Array.from({ length: memberCount }, (_, i) => member(`m${i}`)),
