@@ -8,8 +8,11 @@ import type { World } from "../world/world.ts";
 import { HEARTBEAT_MS, type Plan } from "./plan.ts";
 
 const PORT = 9092;
+export const CLUSTER_ID = "AAAAAAAAQACAAAAAAAAAAQ";
 
 export interface BrokerOptions extends Pick<Plan, "nodes" | "sessionTimeoutMs"> {
+  /** Default: "node". */
+  readonly hostPrefix?: string;
   /** Additional broker configuration. */
   readonly config?: Readonly<Record<string, string | number | boolean>> | undefined;
 }
@@ -20,12 +23,12 @@ export class Brokers {
 
   constructor(world: World, options: BrokerOptions) {
     const ids = Array.from({ length: options.nodes }, (_, i) => i + 1);
-    this.addresses = ids.map((id) => ({ host: hostOf(id), port: PORT }));
+    this.addresses = ids.map((id) => ({ host: hostOf(id, options), port: PORT }));
     this.machines = ids.map(
       (id) =>
         new Machine({
           world,
-          name: hostOf(id),
+          name: hostOf(id, options),
           start: (process, fatal) => {
             const logger = transcriptLogger(world, process);
             const properties = propertiesOf(id, ids, options);
@@ -40,18 +43,19 @@ export class Brokers {
   }
 }
 
-function hostOf(id: number): string {
-  return `node-${id}`;
+function hostOf(id: number, { hostPrefix = "node" }: BrokerOptions): string {
+  return `${hostPrefix}-${id}`;
 }
 
 function propertiesOf(id: number, ids: readonly number[], options: BrokerOptions): string {
+  const host = hostOf(id, options);
   const all = {
     "process.roles": "broker,controller",
     "node.id": id,
-    listeners: `PLAINTEXT://${hostOf(id)}:${PORT},CONTROLLER://${hostOf(id)}:9093`,
+    listeners: `PLAINTEXT://${host}:${PORT},CONTROLLER://${host}:9093`,
     "controller.listener.names": "CONTROLLER",
-    "controller.quorum.voters": ids.map((one) => `${one}@${hostOf(one)}:9093`).join(","),
-    "cluster.id": "AAAAAAAAQACAAAAAAAAAAQ",
+    "controller.quorum.voters": ids.map((one) => `${one}@${hostOf(one, options)}:9093`).join(","),
+    "cluster.id": CLUSTER_ID,
     "log.dirs": "/data",
     "auto.create.topics.enable": false,
     "default.replication.factor": ids.length,

@@ -4,6 +4,7 @@ import { type Clock, type Random, sleep, type Socket, type Timer } from "@odrade
 import { Cluster, type Warning } from "@odradek/client";
 import type { AnyApi } from "@odradek/protocol/schema/mod";
 import { between } from "../workload/chances.ts";
+import { CLUSTER_ID } from "./brokers.ts";
 import { FaultySocket, type RequestFault } from "./faulty_socket.ts";
 import type { Model } from "./model.ts";
 import { CALL_TIMEOUT_MS } from "./plan.ts";
@@ -39,6 +40,8 @@ export class ClientProcess {
       clock: this.clock,
       random: world.chance(),
       clientId: name,
+      // A process may start while a bootstrap address leads to another cluster.
+      clusterId: CLUSTER_ID,
       callTimeoutMs: CALL_TIMEOUT_MS,
       requestTimeoutMs: CALL_TIMEOUT_MS,
       connectTimeoutMs: CALL_TIMEOUT_MS,

@@ -14,6 +14,7 @@ import type { AnyApi } from "@odradek/protocol/schema/mod";
 import { between, oneOf, weighted } from "../workload/chances.ts";
 import { APPLICATIONS } from "./applications.ts";
 import type { Brokers } from "./brokers.ts";
+import { StaleDns } from "./connections/stale_dns.ts";
 import { Member } from "./member.ts";
 import type { Model } from "./model.ts";
 import { CALL_TIMEOUT_MS, isExactlyOnce } from "./plan.ts";
@@ -76,6 +77,7 @@ export class Deployment {
 
   #weightedActions(): (readonly [number, Action])[] {
     const { application, hasFaults, hasSeeks } = this.#model.plan;
+    const staleDns = new StaleDns(this.#model, this.#random);
     const faults: (readonly [number, Action])[] = [
       [2, (member) => member.kill()],
       [2, (member) => this.#killAtRequest(member)],
@@ -86,6 +88,7 @@ export class Deployment {
       [6, (member) => this.#loseRequests(member, this.#randomApi())],
       [1, () => this.#killBroker()],
       [1, () => this.#cutConnections()],
+      [1, () => staleDns.run()],
     ];
     return [
       [20, () => this.#join()],

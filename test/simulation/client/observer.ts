@@ -2,6 +2,7 @@
 
 import { type ConsumerRecord, type TopicTable, type Topic, unwrap } from "@odradek/client";
 import { ClientProcess } from "./client_process.ts";
+import { BURSTS } from "./connections/closing_producer.ts";
 import type { Model } from "./model.ts";
 import { GROUP, OUTPUT_BYTES_MAX } from "./plan.ts";
 import { DEAD_LETTERS, INPUT, type Input, OUTPUT } from "./topics.ts";
@@ -25,6 +26,7 @@ export class Observer {
       { name: INPUT.name, partitions },
       { name: OUTPUT.name, partitions: 2, configs: { "max.message.bytes": `${OUTPUT_BYTES_MAX}` } },
       { name: DEAD_LETTERS.name, partitions: 1 },
+      { name: BURSTS, partitions: 1 },
     ];
     for (const outcome of (await admin.createTopics(topics)).values()) unwrap(outcome);
     if (transactionVersion === 2) return;

@@ -9,6 +9,27 @@ const CONSUMER_PROTOCOL = "packages/client/groups/protocols/consumer/consumer_gr
 
 export const CLIENT_BUGS: readonly PlantedBug[] = [
   {
+    name: "client_verifies_no_node",
+    file: "packages/client/cluster/identity/cluster_identity.ts",
+    text: "clusterId: this.#clusterId, nodeId };",
+    instead: "clusterId: this.#clusterId };",
+    caughtBy: ["wrong_node"],
+  },
+  {
+    name: "client_adopts_another_cluster",
+    file: "packages/client/cluster/identity/cluster_identity.ts",
+    text: 'nodeId === undefined && clusterCheck === "follow"',
+    instead: "nodeId === undefined",
+    caughtBy: ["wrong_node"],
+  },
+  {
+    name: "eof_drops_requests",
+    file: "packages/network/connection.ts",
+    text: "this.#hasInputEnded = true;",
+    instead: "this.destroy();",
+    caughtBy: ["orderly_close"],
+  },
+  {
     name: "aborted_handler_counts_as_done",
     file: DISPATCHER,
     text: "task.work.isLost || task.isInterrupted",

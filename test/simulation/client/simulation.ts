@@ -10,6 +10,7 @@ import { names, watchedClient } from "../world/clients.ts";
 import { runToEnd } from "../world/run_to_end.ts";
 import { World } from "../world/world.ts";
 import { Brokers } from "./brokers.ts";
+import { runClosingProducer } from "./connections/closing_producer.ts";
 import { Deployment } from "./deployment.ts";
 import { Disturbances } from "./disturbances.ts";
 import { EVENTS, type Model } from "./model.ts";
@@ -70,6 +71,7 @@ class ClientSimulation {
     const clients = [
       this.#deployment.run(),
       this.#observer.openTable(),
+      runClosingProducer(model),
       ...names("writer", WRITERS).map((name) => runWriter(model, name)),
     ].map((running) => watchedClient(model.world, running));
     await sleep(model.world.clock, ACTIVE_MS);
