@@ -23,7 +23,14 @@ export function warm(root, cache) {
   const urls = MODULES.map((module) => pathToFileURL(join(root, module)).href);
   const script = `await Promise.all(${JSON.stringify(urls)}.map((url) => import(url)))`;
   const args = ["--conditions=odradek", ...V8_FLAGS, "--input-type=module", "-e", script];
-  spawnSync(findRuntime(root), args, {
+  let node;
+  try {
+    node = findRuntime(root);
+  } catch {
+    // The launcher reports this next, without a stack trace.
+    return;
+  }
+  spawnSync(node, args, {
     stdio: "ignore",
     env: { ...process.env, NODE_COMPILE_CACHE: cache },
   });

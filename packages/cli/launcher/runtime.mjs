@@ -1,7 +1,7 @@
 // Finds the Node that the project runs on: the one that runs this, if it is new enough, else the
 // one that npm installed beside us. Plain JavaScript of Node 20, since that may be what runs it.
 
-import { spawn } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
@@ -40,13 +40,20 @@ export function isNewEnough(version = process.versions.node) {
  * Path of the executable.
  * @param {string} from file or folder from whose `node_modules` packages are looked up
  */
-export function findRuntime(from) {
-  if (isNewEnough()) return process.execPath;
+export function findRuntime(from, version = process.versions.node) {
+  if (isNewEnough(version)) return process.execPath;
   const name = RUNTIMES.get(`${process.platform}-${process.arch}`);
   const found = name === undefined ? undefined : packagedNode(name, from);
-  if (found !== undefined) return found;
+  if (found !== undefined) {
+    if (spawnSync(found, ["--version"], { stdio: "ignore" }).status === 0) return found;
+    // The packages for Linux need glibc, which Alpine lacks.
+    throw new Error(
+      `Install Node.js ${NODE_MAJOR_MIN} or newer (for Alpine: the image node:${NODE_MAJOR_MIN}-` +
+        `alpine), because this is ${version} and ${name} does not run on this OS`,
+    );
+  }
   throw new Error(
-    `Node ${NODE_MAJOR_MIN} or newer is required, but this is ${process.versions.node}: ` +
+    `Node ${NODE_MAJOR_MIN} or newer is required, but this is ${version}: ` +
       `install it, or the npm package ${name ?? "with Node for your platform"}`,
   );
 }
