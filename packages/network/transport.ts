@@ -92,7 +92,7 @@ async function listen(request: ListenRequest): Promise<Listening> {
       close: () => new Promise((done) => server.close(() => done())),
     };
   } catch (error) {
-    throw listenFault(address, error as Error);
+    throw listenFault(address, error as Error, options);
   }
 }
 
@@ -127,7 +127,11 @@ export function listenOn(
   });
 }
 
-function listenFault(address: Address, error: NodeJS.ErrnoException): Fault {
+function listenFault(
+  address: Address,
+  error: NodeJS.ErrnoException,
+  { shared = false }: ListenOptions = {},
+): Fault {
   const where = addressText(address);
   if (error.code === "EADDRINUSE") {
     return new Fault("in use", `Cannot listen on ${where}: the port is in use`, { cause: error });
@@ -137,7 +141,8 @@ function listenFault(address: Address, error: NodeJS.ErrnoException): Fault {
     return new Fault("configuration", message, { cause: error });
   }
   const why = error.code === "EACCES" ? "permission denied" : error.code ?? error.message;
-  const message = `Cannot listen on ${where}: ${why}`;
+  const remedy = shared ? " (if SO_REUSEPORT is unavailable, set odradek.reactors=1)" : "";
+  const message = `Cannot listen on ${where}: ${why}${remedy}`;
   return new Fault("configuration", message, { cause: error });
 }
 

@@ -6,6 +6,7 @@ import { addressText, type Fault, systemClock } from "@odradek/base";
 import { BrokerEpoch } from "@odradek/broker";
 import { type PooledJobs, pooledJobs } from "@odradek/broker/reactors/jobs";
 import { CompactionShare } from "@odradek/log/compaction/share";
+import { describeFallbacks } from "@odradek/log/native/probes/fallbacks";
 import { trimMemory } from "@odradek/log/native/trim";
 import {
   checkLogins,
@@ -99,6 +100,8 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   const logger = createLogger({ ...logging, thread: "main" });
   for (const warning of [...warnings, ...doubts]) logger.warn(warning);
   for (const note of notes) logger.debug(note);
+  const fallbacks = describeFallbacks();
+  if (fallbacks !== undefined) logger.info(fallbacks);
   if (node.roles.broker && reactors < (node.reactors ?? 0)) {
     const why = "on this platform only one thread can listen on a port";
     logger.warn(`Using one reactor instead of ${node.reactors}: ${why}`);

@@ -10,7 +10,7 @@ export const SLOW_SUITES: readonly RegExp[] = [
   /^test\/integration\/(start|readme|doctor|report_command|dead_letters)_test/,
   /^test\/integration\/(copying|groups|kill|eligible_leaders|coordinator_failover|voters)_test/,
   /^test\/integration\/(identity|offline_directory|failed_directory|streams_groups)_test/,
-  /^test\/integration\/(disks|group_tools|handlers|reactors)\//,
+  /^test\/integration\/(disks|group_tools|handlers|platforms|reactors)\//,
   /^test\/integration\/(consumer_groups|report|replication|quotas|single_roles|readiness)_test/,
   /^test\/integration\/(transaction_failover|transactional_offsets|perf|perf_workload)_test/,
   /^test\/integration\/(outsiders|replicas_verify|local_cluster|reassign|leaderless_stop)_test/,

@@ -2,7 +2,7 @@
 // more for each window and let go before its owner unmaps it. At most so many are kept; those that
 // nobody reads go first.
 
-import { Fault, type MappedPlace } from "@odradek/base";
+import type { MappedPlace } from "@odradek/base";
 import { mapAgain, type Mapping, unmap } from "../native/mapping.ts";
 import { WINDOWS_MAX } from "./windows.ts";
 
@@ -20,18 +20,14 @@ export class ForeignWindows {
     this.#countMax = countMax;
   }
 
-  /** Good until it is given back by `end`, while the owner's lease lasts. Fault "process". */
+  /** The view is valid until `end` is called or the owner's lease ends. */
   view({ window, windowLength, start, length }: MappedPlace): Uint8Array {
     let found = this.#windows.get(window);
     // At the same address another window may lie by now, if this one never was let go.
     if (found === undefined || found.mapping.buffer.byteLength !== windowLength) {
       this.letGo(window);
       this.#makeRoom();
-      const mapping = mapAgain(window, windowLength);
-      if (mapping === undefined) {
-        throw new Fault("process", "Cannot map a file: no more memory mappings are available");
-      }
-      found = { mapping, views: 0 };
+      found = { mapping: mapAgain(window, windowLength), views: 0 };
     } else this.#windows.delete(window);
     found.views++;
     this.#windows.set(window, found);

@@ -33,6 +33,10 @@ function copyDirectly(source: Uint8Array, target: Uint8Array): boolean {
   return Number(processVmReadv(process.pid, targetVector, 1, sourceVector, 1, 0)) === source.length;
 }
 
+export function canCopyDirectly(): boolean {
+  return copyDirectly(new Uint8Array(new ArrayBuffer(1)), new Uint8Array(new ArrayBuffer(1)));
+}
+
 /** The read and write descriptors of this thread's pipe, which is empty between copies. */
 let ends: readonly [number, number] | undefined;
 

@@ -2,6 +2,7 @@
 // one: Node closes that of the socket which had it.
 
 import koffi from "koffi";
+import { worksOnFile } from "./probes/probe.ts";
 import { system } from "./systems.ts";
 
 const libc = koffi.load(null);
@@ -12,4 +13,11 @@ const fcntl = libc.func("int fcntl(int fd, int command, ...)");
 export function duplicate(fd: number): number | undefined {
   const copy: number = fcntl(fd, system.duplicate, "int", 0);
   return copy < 0 ? undefined : copy;
+}
+
+export function canDuplicate(): boolean {
+  return worksOnFile((fd) => {
+    const copy = duplicate(fd);
+    return copy !== undefined && libc.func("int close(int fd)")(copy) === 0;
+  });
 }

@@ -14,7 +14,7 @@
 
 import { type EvictionCalls, loadEvictionCalls } from "./cache/eviction.ts";
 import { knowsPopulate, populate } from "./mapping.ts";
-import { isFileInMemory, isMappingInMemory, knowsCachestat } from "./page_cache.ts";
+import { hasMincore, isFileInMemory, isMappingInMemory, knowsCachestat } from "./page_cache.ts";
 
 /** Undefined: the kernel does not know it. */
 export interface Kernel {
@@ -31,6 +31,6 @@ export interface Kernel {
 export const kernel: Kernel = {
   populate: knowsPopulate() ? populate : undefined,
   isFileInMemory: knowsCachestat() ? isFileInMemory : undefined,
-  isMappingInMemory,
+  isMappingInMemory: hasMincore() ? isMappingInMemory : undefined,
   eviction: loadEvictionCalls(),
 };

@@ -14,6 +14,7 @@ import { registerMapped } from "@odradek/base/mapped_memory";
 import koffi from "koffi";
 import { callAside } from "./calls.ts";
 import { copyMapped } from "./copy.ts";
+import { worksOnFile } from "./probes/probe.ts";
 import { system } from "./systems.ts";
 
 const libc = koffi.load(null);
@@ -55,14 +56,35 @@ export function map(fd: number, offset: number, length: number): Mapping | undef
 }
 
 /**
- * What another thread of this process has mapped, once more. It must be unmapped here before it is
- * there: where a system maps nothing twice, this is the same memory.
+ * Maps what another thread has mapped; it must be unmapped here first. If mremap is missing or
+ * fails, the result is a view of the same memory, which costs more garbage collections.
  */
-export function mapAgain(address: number, length: number): Mapping | undefined {
-  if (mremap === undefined) return registered(address, koffi.view(BigInt(address), length));
-  // Of length 0 the old one stays as it is.
-  return mapOver(length, (again) =>
+export function mapAgain(address: number, length: number): Mapping {
+  return remap(address, length) ?? registered(address, koffi.view(BigInt(address), length));
+}
+
+function remap(address: number, length: number): Mapping | undefined {
+  // An old length of 0 keeps the original mapping. QEMU's user mode does not support that.
+  return mremap && mapOver(length, (again) =>
     mremap(address, 0, length, MREMAP_MAYMOVE | MREMAP_FIXED, again));
+}
+
+export function canMapFiles(): boolean {
+  return worksOnFile((fd) => endProbe(map(fd, 0, PAGE_BYTES)));
+}
+
+export function canMapAgain(): boolean {
+  return worksOnFile((fd) => {
+    const first = map(fd, 0, PAGE_BYTES);
+    const second = first && remap(first.address, PAGE_BYTES);
+    return !endProbe(first) || endProbe(second);
+  });
+}
+
+/** Unmaps a probe's mapping, and returns whether there was one. */
+function endProbe(mapping: Mapping | undefined): boolean {
+  if (mapping !== undefined) void unmap(mapping);
+  return mapping !== undefined;
 }
 
 /**

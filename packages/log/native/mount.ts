@@ -1,7 +1,7 @@
 // What statx reports and Node does not: the unique id of a mount, since a volume that was detached
 // may come back with the same device number, and whether a file has a real birth time.
 
-import { readlinkSync } from "node:fs";
+import { existsSync, readlinkSync } from "node:fs";
 import koffi from "koffi";
 import type { Mount } from "@odradek/base";
 
@@ -13,11 +13,17 @@ const STATX_BYTES = 256;
 const [MASK_AT, DEVICE_MAJOR_AT, DEVICE_MINOR_AT, MOUNT_ID_AT] = [0, 0x88, 0x8c, 0x90];
 const [BIRTH_SECONDS_AT, BIRTH_NANOS_AT] = [0x50, 0x58];
 const AT_FDCWD = -100;
+const NAMESPACE = "/proc/self/ns/mnt";
 
 const statx = process.platform === "linux" ? find() : undefined;
 
-/** Undefined: the system does not tell. */
+export function hasStatx(): boolean {
+  return statx?.(AT_FDCWD, "/", 0, 0, new Uint8Array(STATX_BYTES)) === 0;
+}
+
+/** Undefined without statx or /proc. */
 export function mountOf(path: string): Mount | undefined {
+  if (!existsSync(NAMESPACE)) return undefined;
   const bytes = new Uint8Array(STATX_BYTES);
   if (statx?.(AT_FDCWD, path, 0, STATX_MNT_ID_UNIQUE, bytes) !== 0) return undefined;
   const found = new DataView(bytes.buffer);
@@ -25,7 +31,7 @@ export function mountOf(path: string): Mount | undefined {
   const hasId = (number(MASK_AT) & STATX_MNT_ID_UNIQUE) !== 0;
   return {
     device: `${number(DEVICE_MAJOR_AT)}:${number(DEVICE_MINOR_AT)}`,
-    namespace: readlinkSync("/proc/self/ns/mnt"),
+    namespace: readlinkSync(NAMESPACE),
     id: hasId ? String(found.getBigUint64(MOUNT_ID_AT, true)) : "",
   };
 }

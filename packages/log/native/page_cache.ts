@@ -3,6 +3,7 @@
 
 import koffi from "koffi";
 import { PAGE_BYTES } from "./mapping.ts";
+import { rejectsBadDescriptor } from "./probes/probe.ts";
 import { system } from "./systems.ts";
 
 const libc = koffi.load(null);
@@ -22,11 +23,16 @@ const stat = new BigUint64Array(5);
 const pages = new Uint8Array(4096);
 const sendPosition = new BigUint64Array(new ArrayBuffer(8));
 
+export const HAS_SENDFILE: boolean = rejectsBadDescriptor(() => sendfile?.(-1, -1, null, 1));
+
 export function knowsCachestat(): boolean {
   if (system.cachestat === undefined) return false;
-  // For no file, a kernel that knows the call says EBADF; others, and filters of calls, do not.
-  syscall(system.cachestat, -1, range, stat, 0);
-  return koffi.errno() === koffi.os.errno["EBADF"];
+  return rejectsBadDescriptor(() => syscall(system.cachestat, -1, range, stat, 0));
+}
+
+export function hasMincore(): boolean {
+  const address = Number(koffi.address(pages.buffer));
+  return mincore(address - (address % PAGE_BYTES), PAGE_BYTES, pages) === 0;
 }
 
 /** Whether all of the bytes, which the file has, are in memory; false if it cannot be told. */
@@ -59,7 +65,7 @@ export function sendFile(
   fd: number,
   { position, length }: { readonly position: number; readonly length: number },
 ): number | undefined {
-  if (sendfile === undefined) return undefined;
+  if (sendfile === undefined || !HAS_SENDFILE) return undefined;
   sendPosition[0] = BigInt(position);
   const sent = Number(sendfile(socketFd, fd, sendPosition, length));
   if (sent > 0) return sent;

@@ -4,6 +4,7 @@
 import koffi from "koffi";
 import { Fault } from "@odradek/base";
 import { callAside } from "./calls.ts";
+import { rejectsBadDescriptor } from "./probes/probe.ts";
 import { type System, system } from "./systems.ts";
 
 const libc = koffi.load(null);
@@ -19,11 +20,19 @@ export interface Syncs {
   readonly whole: readonly Sync[];
 }
 
+export function hasFdatasync(): boolean {
+  // macOS uses F_FULLFSYNC instead of fdatasync.
+  if (system.fullSync !== undefined) return true;
+  return rejectsBadDescriptor(() => libc.func("int fdatasync(int fd)")(-1));
+}
+
 /** Where `fsync` leaves what it writes in the drive's cache, another call goes before it. */
 export function syncsOf({ fullSync }: Pick<System, "fullSync">): Syncs {
   const fsync: Sync = libc.func("int fsync(int fd)");
   if (fullSync === undefined) {
-    return { content: [libc.func("int fdatasync(int fd)")], whole: [fsync] };
+    // The choice is made once: a second call after a failed sync would hide the I/O error.
+    const content: Sync = hasFdatasync() ? libc.func("int fdatasync(int fd)") : fsync;
+    return { content: [content], whole: [fsync] };
   }
   const fcntl = libc.func("int fcntl(int fd, int command)");
   const async = (fd: number, done: unknown): void => fcntl.async(fd, fullSync, done);

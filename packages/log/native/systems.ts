@@ -12,6 +12,8 @@ export interface System {
   readonly writeLock: number;
   /** A command of `fcntl`: a lock of the open file, which no other close in this process ends. */
   readonly setLock: number;
+  /** F_SETLK. */
+  readonly setProcessLock: number;
   /** A command of `fcntl` by which the drive keeps what it has in its cache; else `fsync` does. */
   readonly fullSync: number | undefined;
   /** Number of the system call, the same on every processor. */
@@ -31,6 +33,7 @@ const LINUX: System = {
   flock: { l_type: "short", l_whence: "short", l_start: "int64", l_len: "int64", l_pid: "int" },
   writeLock: 1,
   setLock: 37,
+  setProcessLock: 6,
   fullSync: undefined,
   cachestat: 451,
   populateRead: 22,
@@ -45,6 +48,7 @@ const MACOS: System = {
   flock: { l_start: "int64", l_len: "int64", l_pid: "int", l_type: "short", l_whence: "short" },
   writeLock: 3,
   setLock: 90,
+  setProcessLock: 8,
   fullSync: 51,
   cachestat: undefined,
   populateRead: undefined,

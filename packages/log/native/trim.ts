@@ -11,6 +11,7 @@ const KEPT_BYTES = 64 * 1024 * 1024;
 const FREED_BYTES = 96 * 1024;
 
 const trim = find();
+export const CAN_TRIM: boolean = trim !== undefined;
 
 /** Does nothing where the library has no such function: it is the GNU one's. */
 export function trimMemory(): void {

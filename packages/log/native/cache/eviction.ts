@@ -3,6 +3,7 @@
 import type { ByteRange } from "@odradek/base";
 import koffi from "koffi";
 import { callAside } from "../calls.ts";
+import { rejectsBadDescriptor } from "../probes/probe.ts";
 
 const SYNC_FILE_RANGE_WRITE_AND_WAIT = 7;
 const POSIX_FADV_DONTNEED = 4;
@@ -20,15 +21,16 @@ export interface EvictionCalls {
   dropPages(fd: number, range: ByteRange): Promise<unknown>;
 }
 
-/** Returns undefined on other operating systems, or if a seccomp filter blocks the writeback. */
+/** Returns undefined on other operating systems, or if a seccomp filter blocks a call. */
 export function loadEvictionCalls(): EvictionCalls | undefined {
   if (process.platform !== "linux" || koffi.sizeof("long") !== 8) return undefined;
   const libc = koffi.load(null);
   const sync = libc.func("int sync_file_range(int fd, long position, long length, int flags)");
   const fadvise = libc.func("int posix_fadvise(int fd, long position, long length, int advice)");
   const madvise = libc.func("int madvise(size_t address, size_t length, int advice)");
-  sync(-1, 0, 0, SYNC_FILE_RANGE_WRITE_AND_WAIT);
-  if (koffi.errno() !== koffi.os.errno["EBADF"]) return undefined;
+  if (!rejectsBadDescriptor(() => sync(-1, 0, 0, SYNC_FILE_RANGE_WRITE_AND_WAIT))) return undefined;
+  // posix_fadvise returns its error number.
+  if (fadvise(-1, 0, 0, POSIX_FADV_DONTNEED) !== koffi.os.errno["EBADF"]) return undefined;
   return {
     writeBack: async (fd, { position, length }) =>
       (await callAside(sync, [fd, position, length, SYNC_FILE_RANGE_WRITE_AND_WAIT])) === 0,

@@ -1,7 +1,7 @@
 // Marks a thread as background work for Linux's scheduler. A nice value alone only sets a thread's
 // share of a busy core: a reactor that wakes up may still wait for the rest of its time slice.
 
-import { getPriority } from "node:os";
+import { getPriority, setPriority } from "node:os";
 import koffi from "koffi";
 
 /** sched_setattr, for which the C library had no function before glibc 2.41. */
@@ -16,15 +16,34 @@ const ATTRIBUTES_BYTES = 48;
  * of the CPU time. Returns false if the system does not support it.
  */
 export function runInBackground(): boolean {
-  const number = process.platform === "linux" ? SCHED_SETATTR[process.arch] : undefined;
-  if (number === undefined) return false;
+  if (!hasPriorities()) return false;
   const attributes = Buffer.alloc(ATTRIBUTES_BYTES);
   attributes.writeUInt32LE(ATTRIBUTES_BYTES, 0);
   attributes.writeUInt32LE(SCHED_BATCH, 4);
   attributes.writeInt32LE(getPriority(), 16);
   attributes.writeBigUInt64LE(SLICE_NS, 24);
+  return setAttributes(attributes) === 0;
+}
+
+export function hasPriorities(): boolean {
+  try {
+    setPriority(getPriority());
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** Changes nothing: the kernel rejects missing attributes with EINVAL. */
+export function hasSchedSetattr(): boolean {
+  return setAttributes(null) === -1 && koffi.errno() === koffi.os.errno["EINVAL"];
+}
+
+function setAttributes(attributes: Buffer | null): number | undefined {
+  const number = process.platform === "linux" ? SCHED_SETATTR[process.arch] : undefined;
+  if (number === undefined) return undefined;
   const syscall = koffi
     .load(null)
     .func("long syscall(long number, int tid, void *attr, int flags)");
-  return Number(syscall(number, 0, attributes, 0)) === 0;
+  return Number(syscall(number, 0, attributes, 0));
 }
