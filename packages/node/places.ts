@@ -4,7 +4,7 @@
 import type { Address, Transport } from "@odradek/base";
 import type { ListenerPlace } from "@odradek/broker";
 import type { ControllerPlace } from "@odradek/controller";
-import type { ListenerConfig, NodeConfig } from "@odradek/metadata/configs/mod";
+import { bindAddress, type ListenerConfig, type NodeConfig } from "@odradek/metadata/configs/mod";
 import { withListenerRemedy } from "@odradek/network/sockets/listen_failure";
 
 export interface Places {
@@ -25,7 +25,7 @@ export async function findPlaces(
 ): Promise<Places> {
   const bound = new Map<string, Address>();
   for (const listener of node.listeners) {
-    bound.set(listener.name, await tryAddress(transport, listener));
+    bound.set(listener.name, await tryAddress(transport, bindAddress(listener, node)));
   }
   const advertisedPort = ({ name, port }: ListenerConfig): number =>
     port === 0 ? bound.get(name)?.port ?? 0 : port;

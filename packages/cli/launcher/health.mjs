@@ -11,6 +11,8 @@ const PORT = 9404;
 const THIS_MACHINE = "127.0.0.1";
 /** Of a listener on all interfaces. */
 const ANY_HOST = ["", "0.0.0.0", "::"];
+/** The errors of a host whose loopback interface has only IPv6. */
+const NO_IPV4 = ["ENETUNREACH", "EADDRNOTAVAIL", "EAFNOSUPPORT"];
 const ANSWER_MS_MAX = 5000;
 
 /**
@@ -60,7 +62,11 @@ export async function askHealth({ isLive, url, properties }, env) {
     return { isWell: false, line: `Invalid address "${text}": expected host:port` };
   }
   try {
-    const answer = await get(address, isLive ? "/livez" : "/readyz");
+    const path = isLive ? "/livez" : "/readyz";
+    const answer = await get(address, path).catch((error) => {
+      if (address.host !== THIS_MACHINE || !NO_IPV4.includes(error.code)) throw error;
+      return get({ ...address, host: "::1" }, path);
+    });
     const { isWell, why, node, addresses = [] } = read(answer);
     if (node !== undefined && meant !== undefined && String(node) !== meant) {
       const remedy = `give each node its own ${KEY}`;
@@ -122,7 +128,8 @@ async function get({ host, port, isSecure }, path) {
     }, ANSWER_MS_MAX);
     socket.setEncoding("utf8");
     socket.on(isSecure ? "secureConnect" : "connect", () => {
-      socket.write(`GET ${path} HTTP/1.0\r\nHost: ${host}\r\n\r\n`);
+      const name = host.includes(":") ? `[${host}]` : host;
+      socket.write(`GET ${path} HTTP/1.0\r\nHost: ${name}\r\n\r\n`);
     });
     socket.on("data", (part) => (text += part));
     socket.on("end", () => resolve(text));

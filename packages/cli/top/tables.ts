@@ -1,5 +1,6 @@
 // The tables of `top`: their columns, and how they fit the width of a terminal.
 
+import { addressText } from "@odradek/base";
 import { onOneLine } from "@odradek/base/texts/one_line";
 import type { GroupRow } from "@odradek/operations/lag/group_lag";
 import { durationText, percent, sizeText } from "@odradek/operations/texts";
@@ -57,7 +58,7 @@ const BROKERS: readonly Column<BrokerRow>[] = [
   { title: "SIZE", text: (row) => bytesText(row.sizeBytes), dropOrder: 3 },
   { title: "CONNS", text: (row) => countText(row.connections), dropOrder: 5 },
   { title: "RACK", text: ({ rack }) => rack, isName: true, dropOrder: 6 },
-  { title: "ADDRESS", text: ({ host, port }) => `${host}:${port}`, isName: true, dropOrder: 7 },
+  { title: "ADDRESS", text: addressText, isName: true, dropOrder: 7 },
 ];
 
 const TOPICS: readonly Column<TopicRow>[] = [

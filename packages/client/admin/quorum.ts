@@ -1,6 +1,6 @@
 // Describes and changes the quorum of controllers, and the cluster's finalized features.
 
-import { METADATA_TOPIC, safeInteger, type Uuid } from "@odradek/base";
+import { addressText, METADATA_TOPIC, safeInteger, type Uuid } from "@odradek/base";
 import { type ErrorName, errorName } from "@odradek/protocol/errors";
 import { AddRaftVoter } from "@odradek/protocol/messages/add_raft_voter";
 import { DescribeQuorum } from "@odradek/protocol/messages/describe_quorum";
@@ -53,7 +53,7 @@ export function describeQuorum(cluster: Connections): Promise<DescribedQuorum> {
       observers: told.observers.map(replica),
       endpoints: new Map(answer.nodes.map(({ nodeId, listeners }) => [
         nodeId,
-        listeners.map(({ name, host, port }) => `${name}://${host}:${port}`),
+        listeners.map((one) => `${one.name}://${addressText(one)}`),
       ])),
     };
   });

@@ -6,6 +6,7 @@ import { isConfiguration } from "@odradek/base/texts/environment.mjs";
 import { readEnvironment } from "./sources/environment.ts";
 import { checkConsistency } from "./node/consistency.ts";
 import { containerListeners } from "./node/container_listeners.ts";
+import { bindAddress } from "./node/endpoints.ts";
 import { ignoredDynamicWarnings } from "./node/ignored_dynamic.ts";
 import { listenerPrefixWarnings } from "./node/listener_prefixes.ts";
 import { type ListenerConfig, readListeners, type SecurityProtocol } from "./node/listeners.ts";
@@ -28,7 +29,7 @@ import type { ResolvedConfig } from "./resolved_config.ts";
 import type { JaasFile } from "./security/jaas.ts";
 import type { LookUp } from "./sources/look_up.ts";
 import { inOrder, type NodeConfigSources, settingsOf } from "./sources/node_sources.ts";
-import { allowedUrls, javaProperties } from "./sources/java_properties.ts";
+import { allowedUrls, javaProperties, prefersIpv4 } from "./sources/java_properties.ts";
 import { withoutSecrets } from "./sources/references.ts";
 import type { Setting } from "./sources/setting.ts";
 
@@ -39,6 +40,8 @@ export interface NodeConfig {
   readonly rack: string | null;
   /** The addresses to bind. An empty host means every interface; port 0 means any free port. */
   readonly listeners: readonly ListenerConfig[];
+  /** Whether `0.0.0.0` excludes IPv6: see `bindAddress`. */
+  readonly prefersIpv4: boolean;
   /** The addresses for clients. An empty host means the one that a client has connected to. */
   readonly advertised: readonly ListenerConfig[];
   readonly controllerListenerNames: readonly string[];
@@ -112,12 +115,15 @@ function read(sources: NodeConfigSources, lookUp: LookUp | undefined): NodeReadi
   const { listeners, advertised, controllerNames, controllerProtocol, interBroker, ...told } =
     readListeners(config, roles, sources.insideContainer);
   const logDirs = readLogDirs(config);
+  const stack = { listeners, prefersIpv4: prefersIpv4(sources.environment) };
+  const metrics = readMetricsListener(config, isConfigured);
+  const state = readStateAddresses(config);
   const node: NodeConfig = {
     nodeId: id,
     roles,
     // The zone of a machine without one comes as an empty variable.
     rack: config.value("broker.rack") || null,
-    listeners,
+    ...stack,
     advertised,
     controllerListenerNames: controllerNames,
     controllerProtocol,
@@ -127,8 +133,8 @@ function read(sources: NodeConfigSources, lookUp: LookUp | undefined): NodeReadi
     metadataLogDir: config.value("metadata.log.dir") || first(logDirs),
     clusterId: config.value("cluster.id") ?? undefined,
     reactors: config.value("odradek.reactors") ?? undefined,
-    metricsListener: readMetricsListener(config, isConfigured),
-    stateAddresses: readStateAddresses(config),
+    metricsListener: metrics && bindAddress(metrics, stack),
+    stateAddresses: state.map((one) => bindAddress(one, { ...stack, listeners: state })),
     fsync: readFsync(config),
     logging: readLogging(config, environment),
     loginSources: loginSourcesOf(sources),

@@ -94,6 +94,7 @@ test("readNodeConfig of nothing is one node on this machine", () => {
     logging: { format: null, rootLevel: undefined, loggers: new Map(), levelsFile: undefined },
     loginSources: { jaasFile: undefined, allowedUrls: [] },
     isConfigured: false,
+    prefersIpv4: false,
   });
   assert.equal(warnings({}), []);
 });
@@ -270,7 +271,7 @@ test("readNodeConfig reads our own keys", () => {
   });
   assert.equal(node.fsync, { kind: "group", ms: 5 });
   assert.is(node.reactors, 3);
-  assert.equal(node.metricsListener, { host: "0.0.0.0", port: 9999, isAskedFor: true });
+  assert.equal(node.metricsListener, { host: "", port: 9999, isAskedFor: true });
   assert.equal(node.logging, {
     format: "json",
     rootLevel: "warn",

@@ -4,7 +4,12 @@
 import type { MessagePort } from "node:worker_threads";
 import { addressText, Fault, moduleBeside } from "@odradek/base";
 import type { ClusterImage } from "@odradek/metadata";
-import { isWildcard, type NodeConfig, type NodeConfigSources } from "@odradek/metadata/configs/mod";
+import {
+  bindAddress,
+  isWildcard,
+  type NodeConfig,
+  type NodeConfigSources,
+} from "@odradek/metadata/configs/mod";
 import type { Logger, LoggingOptions } from "@odradek/network";
 import type { Family } from "../metrics/family.ts";
 import { systemPorts } from "../ports.ts";
@@ -129,7 +134,7 @@ async function bindService(
   }
   const key = `${listener.prefix}.listener`;
   try {
-    return await ServicePort.bind(listener.address, { name, taken });
+    return await ServicePort.bind(bindAddress(listener.address, node), { name, taken });
   } catch (cause) {
     if (!(cause instanceof Fault)) throw cause;
     const remedy = `set ${key} to a free address, or disable it with ${key}=`;

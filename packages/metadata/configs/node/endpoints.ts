@@ -40,6 +40,25 @@ export function isWildcard(host: string): boolean {
   return host === "" || host === "0.0.0.0" || /^(0*:)*:?0*$/.test(host);
 }
 
+/** What decides whether `0.0.0.0` includes IPv6. */
+export interface IpStack {
+  readonly listeners: readonly Address[];
+  /** Java's property `java.net.preferIPv4Stack`. */
+  readonly prefersIpv4: boolean;
+}
+
+/**
+ * The address to bind. As in the JVM, `0.0.0.0` includes IPv6 where that is available, like the
+ * empty host. It does not if an IPv6 listener has the same port (KIP-797).
+ */
+export function bindAddress<A extends Address>(address: A, stack: IpStack): A {
+  if (address.host !== "0.0.0.0" || stack.prefersIpv4) return address;
+  const isShared = stack.listeners.some(
+    ({ host, port }) => port !== 0 && port === address.port && ipVersion(host) === 6,
+  );
+  return isShared ? address : { ...address, host: "" };
+}
+
 /** Whether a host is this machine alone. */
 export function isLoopback(host: string): boolean {
   return host.toLowerCase() === "localhost" || host === "::1" || /^127\./.test(host);

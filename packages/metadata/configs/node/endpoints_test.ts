@@ -3,6 +3,7 @@
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import {
+  bindAddress,
   ipVersion,
   isLoopback,
   isWildcard,
@@ -56,6 +57,17 @@ test("isWildcard, isLoopback and ipVersion tell hosts apart", () => {
   for (const [host, ...expected] of rows) {
     assert.equal([isWildcard(host), isLoopback(host), ipVersion(host)], expected, host);
   }
+});
+
+test("bindAddress gives 0.0.0.0 IPv6 too, unless that is taken or turned off", () => {
+  const hostOf = (host: string, ipv6Port: number, prefersIpv4 = false): string => {
+    const listeners = [{ host: "::1", port: ipv6Port }];
+    return bindAddress({ host, port: 9092 }, { listeners, prefersIpv4 }).host;
+  };
+  assert.is(hostOf("0.0.0.0", 9093), "");
+  assert.is(hostOf("0.0.0.0", 9092), "0.0.0.0");
+  assert.is(hostOf("0.0.0.0", 9093, true), "0.0.0.0");
+  assert.is(hostOf("127.0.0.1", 9093), "127.0.0.1");
 });
 
 test.run();

@@ -5,6 +5,8 @@
 export const JAAS_FILE = "java.security.auth.login.config";
 /** URLs from which keys and tokens of OAuth may be fetched, separated by commas. */
 export const ALLOWED_URLS = "org.apache.kafka.sasl.oauthbearer.allowed.urls";
+const PREFER_IPV4 = "java.net.preferIPv4Stack";
+const USED = [JAAS_FILE, ALLOWED_URLS, PREFER_IPV4];
 
 /** In the order of Java's command line: a later one overrides an earlier one. */
 const VARIABLES = [
@@ -36,6 +38,11 @@ export function jaasFilePath(environment: Environment): string | undefined {
   return withoutQuotes(value.replace(/^=/, "")).replace(/^file:(\/\/(?=\/))?/, "") || undefined;
 }
 
+/** Whether `0.0.0.0` excludes IPv6. */
+export function prefersIpv4(environment: Environment): boolean {
+  return javaProperties(environment).get(PREFER_IPV4)?.toLowerCase() === "true";
+}
+
 /** The URLs that may be called. */
 export function allowedUrls(environment: Environment): string[] {
   const urls = javaProperties(environment).get(ALLOWED_URLS) ?? "";
@@ -58,7 +65,7 @@ export function ignoredOptions(
   const words = wordsOf(environment[variable]);
   const used = words
     .flatMap((word) => /^-D([^=]+)=/.exec(word)?.[1] ?? [])
-    .filter((name) => [JAAS_FILE, ALLOWED_URLS].includes(name) || jaasText.includes(`\${${name}}`));
+    .filter((name) => USED.includes(name) || jaasText.includes(`\${${name}}`));
   if (used.length === words.length) return undefined;
   return used.length === 0 ? variable : `${variable} (except ${used.join(" and ")})`;
 }

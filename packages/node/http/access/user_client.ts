@@ -1,7 +1,7 @@
 // Kafka clients that act for a user of an HTTP service. They connect to the security listener like
 // any other client, so ACLs, quotas and the authorizer's log apply to them.
 
-import { type Address, addressText, type Transport } from "@odradek/base";
+import { type Address, addressText, type Socket, type Transport, Unreached } from "@odradek/base";
 import { Cluster } from "@odradek/client";
 import type { AppContext } from "@odradek/http";
 import {
@@ -33,7 +33,8 @@ export function userConnector(options: UserConnectorOptions): AppContext["connec
   const direct: Pick<Transport, "connect"> = {
     connect: (address, signal) => {
       const isOwn = addressText(address) === addressText(advertised);
-      return ports.transport.connect(isOwn ? bound : address, signal);
+      if (!isOwn) return ports.transport.connect(address, signal);
+      return connectLocally(ports.transport, bound, signal);
     },
   };
   const shared = nodeTls(node).find((use) => use.listener === name);
@@ -57,9 +58,24 @@ export function userConnector(options: UserConnectorOptions): AppContext["connec
     });
 }
 
+/** A wildcard listener is reached by loopback, which may have only an IPv6 address. */
+async function connectLocally(
+  transport: Transport,
+  { host, port }: Address,
+  signal: AbortSignal | undefined,
+): Promise<Socket> {
+  if (!isWildcard(host)) return await transport.connect({ host, port }, signal);
+  try {
+    return await transport.connect({ host: "127.0.0.1", port }, signal);
+  } catch (error) {
+    if (!(error instanceof Unreached) || error.why !== "other") throw error;
+    return await transport.connect({ host: "::1", port }, signal);
+  }
+}
+
 function ownAddresses(places: Places, listener: string): Record<"advertised" | "bound", Address> {
   const { address } = places.brokers.find(({ name }) => name === listener) as Places["brokers"][0];
-  const bound = { ...address, host: isWildcard(address.host) ? "127.0.0.1" : address.host };
-  const { host, port } = places.advertised.find(({ name }) => name === listener) ?? bound;
-  return { bound, advertised: host === "" ? bound : { host, port } };
+  const local = { ...address, host: isWildcard(address.host) ? "127.0.0.1" : address.host };
+  const { host, port } = places.advertised.find(({ name }) => name === listener) ?? local;
+  return { bound: address, advertised: host === "" ? local : { host, port } };
 }

@@ -1,5 +1,6 @@
 // Metrics of the broker and of the cluster, as its main thread knows them.
 
+import { addressText } from "@odradek/base";
 import type { ClusterImage } from "@odradek/metadata";
 import { type Family, gauge } from "../family.ts";
 
@@ -38,7 +39,7 @@ export function brokerFamilies({ image, appliedEndOffset, state }: BrokerView): 
       help: "The brokers and their addresses.",
       type: "gauge",
       samples: brokers.map(({ id, endpoints: [first] }) => ({
-        labels: { id, address: first === undefined ? "" : `${first.host}:${first.port}` },
+        labels: { id, address: first === undefined ? "" : addressText(first) },
         value: 1,
       })),
     },
