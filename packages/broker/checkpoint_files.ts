@@ -5,8 +5,9 @@
 // 2. At the start the new topic's replica is found, and beside it the old one's log start.
 // 3. The new log ends below that start: all of its records would go.
 //
-// So a replica that is made waits until the files do not speak of its name. Likewise, a log that
-// has become shorter accepts no append until the files have no offset above its new end.
+// So a new replica waits until no log directory has a line with its name; a line in another one
+// would make it count as shortened at the next start. Likewise, a log that has become shorter
+// accepts no append until the files have no offset above its new end.
 //
 // A replica that has not been opened since the start keeps its lines. Without them the next
 // recovery would begin at offset 0, and would end the log at a torn segment below the log start.
@@ -107,7 +108,7 @@ export class CheckpointFiles {
   async forget(entry: CheckpointEntry): Promise<void> {
     if (entry.isRefresh) return await this.write();
     await this.#gathering;
-    if (!this.#speaksOf(entry)) return;
+    if (!this.#hasOffsets(entry)) return;
     if (entry.above === undefined) await this.#next(() => this.#writeUnlessForgotten(entry));
     else await this.#lower(entry, entry.above);
   }
@@ -146,13 +147,17 @@ export class CheckpointFiles {
 
   /** The round before may have done it. */
   async #writeUnlessForgotten(entry: CheckpointEntry): Promise<void> {
-    if (!this.#speaksOf(entry)) return;
+    if (!this.#hasOffsets(entry)) return;
     this.#marks = undefined;
     await this.#writeAll(entry);
   }
 
-  #speaksOf({ directory, key, above = Number.NEGATIVE_INFINITY }: CheckpointEntry): boolean {
-    return this.#written.get(directory)?.some((lines) => highestOf(lines, key) > above) === true;
+  #hasOffsets({ directory, key, above }: CheckpointEntry): boolean {
+    const isAbove = (lines: CheckpointLines): boolean => highestOf(lines, key) > (above ?? -1);
+    return this.#options.directories.some((one) => {
+      const isConcerned = one.id === directory || (above === undefined && !isOffline(one));
+      return isConcerned && this.#written.get(one.id)?.some(isAbove) === true;
+    });
   }
 
   async #writeAll(without: CheckpointEntry | undefined): Promise<void> {
@@ -180,9 +185,8 @@ export class CheckpointFiles {
     return directories.flatMap((directory, i) => {
       if (isOffline(directory)) return [];
       const { id } = directory;
-      const left = without?.directory === id ? without.key : undefined;
       const reported = parts.map((part) => part[i] as CheckpointLines);
-      const checkpoints = merged([...reported, this.#unopenedLines(id, reported)], left);
+      const checkpoints = merged([...reported, this.#unopenedLines(id, reported)], without?.key);
       this.#written.set(id, [checkpoints, ...this.#written.get(id) ?? []]);
       return [{ directory, checkpoints }];
     });

@@ -7,6 +7,7 @@ import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { type CheckpointEntry, CheckpointFiles, checkpointIntervalMs } from "./checkpoint_files.ts";
 import { type DirectoryDraft, logDirectory } from "./testing/directories.ts";
+import { testUuid } from "./testing/images.ts";
 import { simulatedWorld } from "./testing/world.ts";
 
 const test = suite("CheckpointFiles");
@@ -86,6 +87,17 @@ test("CheckpointFiles.forget leaves out what a reactor still says of the deleted
   await settle(written.write());
   await settle(written.forget(entry));
   assert.not((await read()).logStarts.has(KEY));
+});
+
+test("CheckpointFiles.forget also removes a name from the other log directories", async () => {
+  const { context: { files }, settle } = simulatedWorld();
+  const directories = ["/a", "/b"].map((path, i) => logDirectory(path, { id: testUuid(i + 1) }));
+  for (const { path } of directories) await settle(files.makeDirectory(path));
+  const gather = async () => [[lines({ [KEY]: 700 }), lines({})]];
+  const written = new CheckpointFiles({ directories, files, gather, marks: async () => [] });
+  await settle(written.write());
+  await settle(written.forget({ directory: testUuid(2), key: KEY }));
+  assert.not((await settle(readCheckpoints(files, "/a"))).highWatermarks.has(KEY));
 });
 
 test("CheckpointFiles.forget costs nothing for a name that was never written", async () => {
