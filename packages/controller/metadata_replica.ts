@@ -21,7 +21,7 @@ import { ControllerListeners } from "./listeners.ts";
 import { ledQuorum } from "./quorum/led.ts";
 import { KRAFT_VERSIONS } from "./quorum/first_voters.ts";
 import { memberOf } from "./quorum/member.ts";
-import { hasCommittedVoters, keepOwnVote } from "./quorum/own_vote.ts";
+import { keepOwnVote } from "./quorum/own_vote.ts";
 import { takeOwnVoteStep } from "./quorum/own_vote_request.ts";
 import { newestUsers } from "./snapshots/stored_users.ts";
 import type { QuorumGauges } from "./gauges/quorum_gauges.ts";
@@ -195,7 +195,7 @@ export class MetadataReplica {
       self: { id, directoryId, endpoints, kraftVersions: KRAFT_VERSIONS },
       joins: this.#joins,
       voters: () => quorum.state.voters,
-      isCommitted: () => hasCommittedVoters(quorum.state),
+      hasBeenVoter: () => quorum.hasBeenVoter,
       take: (step) => takeOwnVoteStep(step, { clusterId, quorum, replicas, voterChanges }),
       clock,
       lines: this.#lines,

@@ -67,8 +67,8 @@ export type ToTake = Exclude<OwnVoteStep, { readonly is: "nothing" | "wait" }>;
 
 export interface OwnVoteOptions extends OwnVote {
   readonly voters: () => VoterSet;
-  /** Whether `voters` is the quorum's current, committed voter set. */
-  readonly isCommitted?: () => boolean;
+  /** Whether this process has been a committed voter, even if only between two checks. */
+  readonly hasBeenVoter?: () => boolean;
   /** Rejects where it cannot be done now. */
   readonly take: (step: ToTake) => Promise<unknown>;
   readonly clock: Clock;
@@ -90,11 +90,10 @@ const UNDONE: Readonly<Record<ToTake["is"], string>> = {
 
 /** Resolves when the signal aborts. */
 export async function keepOwnVote(options: OwnVoteOptions): Promise<void> {
-  const { self, voters, isCommitted, take, clock, lines, signal } = options;
-  let { joins } = options;
+  const { self, voters, hasBeenVoter, take, clock, lines, signal } = options;
   while (!signal.aborted) {
     // A voter that an operator removes must not undo that by joining again before it is stopped.
-    if (voters().has(self) && isCommitted?.() === true) joins = false;
+    const joins = options.joins && hasBeenVoter?.() !== true;
     const step = ownVoteStep(voters(), { self, joins });
     if (step.is === "wait") tellWaiting(options, step.voter);
     else if (step.is !== "nothing") {

@@ -95,7 +95,7 @@ for (const isCommitted of [true, false]) {
       self: SELF,
       joins: true,
       voters: () => voters,
-      isCommitted: () => isCommitted,
+      hasBeenVoter: () => isCommitted,
       take: ({ is }) => Promise.resolve(steps.push(is)),
       clock,
       lines: new RareLines(clock, {} as Logger),

@@ -45,6 +45,7 @@ import { viewOf } from "./log/log_view.ts";
 import { LogWriter } from "./log/log_writer.ts";
 import { StallWatch } from "./log/stall_watch.ts";
 import { Outsider } from "./outsider.ts";
+import { hasCommittedVoters } from "./own_vote.ts";
 import { writeQuorumState } from "./quorum_state_file.ts";
 import type { ReplicaLinks } from "./replicas.ts";
 
@@ -91,6 +92,8 @@ export class Quorum {
   #changing: Promise<void> | undefined;
   /** A snapshot of the leader that is on disk, until the log begins after it. */
   #installed: LoadedSnapshot | undefined;
+  /** Whether this process has seen itself in the current, committed voter set. */
+  hasBeenVoter = false;
   #isStopped = false;
 
   constructor(options: QuorumOptions) {
@@ -255,6 +258,9 @@ export class Quorum {
   #step(event: Event, payload?: AnswerPayload): readonly Effect[] {
     if (this.#isStopped) return [];
     const effects = this.contact.step(this.#raft, event);
+    const { nodeId: id, directoryId } = this.#options;
+    const { state } = this;
+    this.hasBeenVoter ||= state.voters.has({ id, directoryId }) && hasCommittedVoters(state);
     if (event.type === "answered" && event.from === this.leaderId) {
       this.lastFollowed = { id: event.from, heardMs: this.#options.clock.monotonic() };
     }
