@@ -27,6 +27,8 @@ import { openMetadataLog } from "./metadata_log.ts";
 import { PeriodicDecisions } from "./periodic_decisions.ts";
 import { firstVoters } from "./quorum/first_voters.ts";
 import { CommitMark } from "./quorum/history/commit_mark.ts";
+import { lacksMetadata } from "./quorum/history/election_hold.ts";
+import { heldPartition, lostMetadataFault } from "./quorum/history/lost_metadata.ts";
 import { Quorum } from "./quorum/quorum.ts";
 import { readQuorumState } from "./quorum/quorum_state_file.ts";
 import type { ReplicaLinks } from "./quorum/replicas.ts";
@@ -87,9 +89,13 @@ export async function openParts(
   await clean({ files, clock, log, limits: snapshotLimits(node) }).catch((error: unknown) =>
     warn(`Cannot remove old metadata snapshots: ${reason(error)}`),
   );
-  const persisted = await readQuorumState(files, directory);
-  const mark = await CommitMark.open({ log, files, clock, logger });
-  const found = { loaded, log, mark, voters, persisted, bootstrap };
+  const orphan = await orphanOf(options, log, voters);
+  const stored = await readQuorumState(files, directory);
+  // Epoch 0 would confirm to another controller that it may bootstrap a new quorum.
+  const persisted = orphan && stored.epoch === 0 ? { ...stored, epoch: 1 as Epoch } : stored;
+  const dataDirectories = witnessDirectories(node);
+  const mark = await CommitMark.open({ log, dataDirectories, files, clock, logger });
+  const found = { loaded, log, mark, voters, persisted, bootstrap, orphan };
   const users = places.some((place) => takesScram(node, place))
     ? await storedUsers({ loaded, log, formatted })
     : undefined;
@@ -97,6 +103,25 @@ export async function openParts(
   const isSecured = protocols.some((protocol) => protocol !== "PLAINTEXT");
   const configs = isSecured ? await storedConfigs(found) : undefined;
   return { ...tie(options, identity, { ...found, configs }), ...identity, users };
+}
+
+/** Only a combined node has both a vote and data volumes. */
+function witnessDirectories({ roles, logDirs, metadataLogDir }: NodeConfig): string[] {
+  return roles.controller && roles.broker ? logDirs.filter((dir) => dir !== metadataLogDir) : [];
+}
+
+/** A partition beside a controller's empty metadata log. Throws Fault if it is the only voter. */
+async function orphanOf(
+  { node, metadataLogDir, directoryId, files }: MetadataReplicaOptions,
+  log: PartitionLog,
+  voters: VoterHistory,
+): Promise<string | undefined> {
+  if (!node.roles.controller || !lacksMetadata(log)) return undefined;
+  const partition = await heldPartition(node, files);
+  const isAlone = voters.latest.isOnlyVoter({ id: node.nodeId, directoryId });
+  if (partition === undefined || !isAlone) return partition;
+  await log.close();
+  throw lostMetadataFault(metadataLogDir, partition);
 }
 
 /** Without the mark, a later start only repeats the check or the repair. */
@@ -125,6 +150,7 @@ interface StoredMetadata {
   readonly voters: VoterHistory;
   readonly persisted: ElectionState;
   readonly bootstrap: BootstrapState;
+  readonly orphan: string | undefined;
   /** Undefined: no controller listener has TLS or SASL. */
   readonly configs: StoredConfigs | undefined;
 }
@@ -133,7 +159,7 @@ interface StoredMetadata {
 function tie(
   options: MetadataReplicaOptions,
   identity: ControllerIdentity,
-  { loaded, log, mark, voters, persisted, bootstrap, configs }: StoredMetadata,
+  { loaded, log, mark, voters, persisted, bootstrap, orphan, configs }: StoredMetadata,
 ): Omit<Parts, keyof ControllerIdentity | "users"> {
   const { files, clock, logger } = options;
   const { config } = options.node;
@@ -168,6 +194,7 @@ function tie(
   const quorum: Quorum = new Quorum({
     ...quorumOptions(options, voters),
     persisted,
+    orphan,
     log,
     mark,
     image,

@@ -2,6 +2,7 @@
 
 import { Fault, type Files, randomUuid, type Uuid } from "@odradek/base";
 import { unusableDirectory } from "@odradek/broker";
+import { heldPartition, lostMetadataFault } from "@odradek/controller/quorum/history/lost_metadata";
 import { mayBeFromKafka, readIdentity, recoverMoves } from "@odradek/log/directories/mod";
 import { type WatchedDirectory, watchedDirectory } from "@odradek/log/watch/directory_operations";
 import { ConnectionLimitsReader, type NodeConfig, nodeTls } from "@odradek/metadata/configs/mod";
@@ -73,6 +74,7 @@ export async function prepare(
   const ask = askAsNode(node, asking);
   const isOwn = isOwnQuorum(node, endpoints);
   const former = await formerMetadataDir(usable, { files, isAlone: isOwn });
+  if (isOwn && former === undefined) await checkNewCluster(usable, found, files);
   const known = isOwn ? undefined : await idInQuorum(node, own, { files, ask });
   const { clusterId, directories, fresh } = await formatDirectories(
     usable,
@@ -102,6 +104,16 @@ export async function prepare(
   const watched = [...paths].map((path) => watchedDirectory(path, reactors));
   const all = { ...opened, logs, previousBrokerEpoch };
   return { clusterId, incarnationId, places, opened: all, watched };
+}
+
+/** Fails before a mount point is formatted. The quorum checks a formatted directory itself. */
+async function checkNewCluster(
+  node: NodeConfig,
+  found: ReadonlyMap<string, unknown>,
+  files: Files,
+): Promise<void> {
+  const partition = found.has(node.metadataLogDir) ? undefined : await heldPartition(node, files);
+  if (partition !== undefined) throw lostMetadataFault(node.metadataLogDir, partition);
 }
 
 /** Throws Fault "configuration" if Kafka has left replicas of tiered topics. */

@@ -50,7 +50,7 @@ import { writeQuorumState } from "./quorum_state_file.ts";
 import type { ReplicaLinks } from "./replicas.ts";
 
 export interface QuorumOptions
-  extends Pick<HistoryGuardOptions, "mark" | "waitsForVoters" | "image"> {
+  extends Pick<HistoryGuardOptions, "mark" | "waitsForVoters" | "orphan" | "image"> {
   readonly nodeId: NodeId;
   readonly directoryId: Uuid;
   readonly voters: VoterHistory;

@@ -1,6 +1,13 @@
 // The directory of one replica: its name, its `partition.metadata`, and how it is taken away.
 
-import { type Files, isUuid, type TopicPartition, type Uuid } from "@odradek/base";
+import {
+  type DirectoryEntry,
+  type Files,
+  isUuid,
+  METADATA_TOPIC,
+  type TopicPartition,
+  type Uuid,
+} from "@odradek/base";
 import { readText, replaceFile } from "./checkpoints.ts";
 
 const METADATA_FILE = "partition.metadata";
@@ -20,6 +27,21 @@ export function parsePartitionDirectory(
   if (/\.[0-9a-f]{32}-(delete|future|stray)$/.test(name)) return undefined;
   const match = /^(.+)-(\d+)$/.exec(name);
   return match === null ? undefined : { topic: match[1] ?? "", partition: Number(match[2]) };
+}
+
+/** The names of the replicas among a log directory's entries, without the metadata log. */
+export function replicaNames(entries: readonly DirectoryEntry[] = []): Set<string> {
+  const names = entries.filter(({ kind }) => kind === "directory").map(({ name }) => name);
+  const isReplica = (name: string): boolean =>
+    parsePartitionDirectory(name) !== undefined && name !== `${METADATA_TOPIC}-0`;
+  return new Set(names.filter(isReplica));
+}
+
+/** When a replica's log was last written, in ms since 1970. Undefined: it ends at offset 0. */
+export async function lastWriteMs(files: Files, directory: string): Promise<number | undefined> {
+  return ((await files.list(directory)) ?? []).findLast(
+    ({ name, size }) => name.endsWith(".log") && (size > 0 || Number.parseInt(name, 10) > 0),
+  )?.modifiedMs;
 }
 
 /** Whether the directory holds a deleted replica whose files have yet to be removed. */

@@ -12,7 +12,9 @@ import { isCopiedDirectory, renewCopyMark } from "@odradek/log/directories/mod";
 import { metadataBatchType } from "@odradek/metadata";
 import { type Logger, RareLines } from "@odradek/network";
 import { readBatches } from "@odradek/protocol/records/batch";
+import type { LogPrefix } from "@odradek/raft";
 import { batchAt } from "../log/stored_batches.ts";
+import { CommitWitness } from "./commit_witness.ts";
 
 const FILE = ".odradek_committed";
 const DIGITS = 20;
@@ -21,6 +23,8 @@ const RENEW_DELAY_MS = 2000;
 
 export interface CommitMarkContext {
   readonly log: PartitionLog;
+  /** The directories for a `CommitWitness`. */
+  readonly dataDirectories?: readonly string[];
   readonly files: Files;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -29,6 +33,7 @@ export interface CommitMarkContext {
 export class CommitMark {
   readonly #context: CommitMarkContext;
   readonly #lines: RareLines;
+  readonly #witness: CommitWitness;
   #file: DataFile | undefined;
   #timer: Timer | undefined;
   #renewing: Promise<void> = Promise.resolve();
@@ -37,9 +42,12 @@ export class CommitMark {
   endOffset = 0;
   /** The log is a copy or has lost committed records, and has not caught up with a leader since. */
   isStale = false;
+  /** If the log was empty at startup: what the data directories know to have been committed. */
+  witnessed: readonly LogPrefix[] = [];
 
   private constructor(context: CommitMarkContext) {
     this.#context = context;
+    this.#witness = new CommitWitness({ dataDirectories: [], ...context });
     this.#lines = new RareLines(context.clock, context.logger);
   }
 
@@ -51,6 +59,7 @@ export class CommitMark {
     mark.isStale = stored > log.endOffset || (await isCopiedDirectory(files, log.directory));
     // Live copies of a cluster's nodes end at different offsets, and are restored together.
     mark.endOffset = Math.max(mark.isStale ? 0 : stored, await provenEndOffset(log));
+    if (log.endOffset === 0) mark.witnessed = await mark.#witness.read();
     mark.#file = await files.open(path, { create: true }).catch((error) => mark.#failed(error));
     await mark.#renew();
     return mark;
@@ -61,7 +70,9 @@ export class CommitMark {
     let { endOffset } = this;
     for (const batch of readBatches(bytes)) {
       if (batch.nextOffset <= endOffset || batch.isControl) continue;
-      if (metadataBatchType(batch) !== "NoOpRecord") endOffset = batch.nextOffset;
+      if (metadataBatchType(batch) === "NoOpRecord") continue;
+      endOffset = batch.nextOffset;
+      this.#witness.record(endOffset, batch.leaderEpoch);
     }
     if (endOffset === this.endOffset) return;
     this.endOffset = endOffset;
@@ -84,6 +95,7 @@ export class CommitMark {
     this.#isClosed = true;
     this.#timer?.cancel();
     await this.#renew();
+    await this.#witness.close();
     await this.#file?.close();
   }
 

@@ -20,10 +20,17 @@ import {
 const FIRST_BATCH_RECORDS_MAX = 3;
 const NO_LOG: LogPrefix = { endOffset: EMPTY_LOG.endOffset, epoch: EMPTY_LOG.lastEpoch };
 
+/** Whether a metadata log with this end offset is that of a cluster that has not started yet. */
+export function lacksMetadata({ endOffset }: { readonly endOffset: number }): boolean {
+  return endOffset <= FIRST_BATCH_RECORDS_MAX;
+}
+
 export interface ElectionHoldOptions {
   readonly nodeId: NodeId;
-  /** An empty voter cannot tell a new cluster from a lost disk, except by other nodes' logs. */
-  readonly origin: "restored" | "empty";
+  /** "empty": only other nodes' logs can show that this is a lost disk, not a new cluster. */
+  readonly origin: "incomplete" | "empty";
+  /** Committed prefixes that this node has lost. A candidate must have them. */
+  readonly witnessed: readonly LogPrefix[];
   /** How long a request from a node with metadata shows that the cluster exists. */
   readonly evidenceMs: number;
 }
@@ -51,7 +58,7 @@ export class ElectionHold {
         ? [request.candidate, request.log]
         : [request.replica, { endOffset: request.fetchOffset, epoch: request.lastFetchedEpoch }];
     const { id } = replica;
-    if (log.endOffset > FIRST_BATCH_RECORDS_MAX) this.#evidence = { id, atMs: nowMs };
+    if (!lacksMetadata(log)) this.#evidence = { id, atMs: nowMs };
     if (voters.get(id) === undefined) return;
     const firstEpoch = this.#peers.get(id)?.firstEpoch ?? request.epoch;
     // A node with a voter's id and another directory cannot be elected, whatever it has.
@@ -60,11 +67,16 @@ export class ElectionHold {
 
   /** Why this node must not support a candidacy, its own included; undefined if it may. */
   objection(request: RaftVoteRequest, { voters }: State, nowMs: number): string | undefined {
-    const { nodeId, origin, evidenceMs } = this.#options;
+    const { nodeId, origin, witnessed, evidenceMs } = this.#options;
+    const lost = witnessed.find((prefix) => !isUpToDate(request.log, prefix));
+    if (lost !== undefined) {
+      const what = `the candidate lacks committed records below offset ${lost.endOffset}`;
+      return `${what}, which this node had; mount its metadata volume`;
+    }
     const evidence = this.#evidence;
     if (origin === "empty") {
       if (evidence === undefined || nowMs - evidence.atMs > evidenceMs) return undefined;
-      if (request.log.endOffset <= FIRST_BATCH_RECORDS_MAX) {
+      if (lacksMetadata(request.log)) {
         const node = evidence.id === NO_NODE ? "another node" : `node ${evidence.id}`;
         return `${node} has metadata of this cluster id, and the candidate has none`;
       }

@@ -9,6 +9,7 @@
 // | a leader whose epoch is older than its log               | does not depose it; stops if it    |
 // |                                                          | keeps leading                      |
 // | an election, while its own log is a copy or empty        | waits (election_hold.ts)           |
+// | an empty candidate, while this node has partitions       | rejects it (lost_metadata.ts)      |
 
 import { type Clock, Fault, NO_NODE, type NodeId } from "@odradek/base";
 import type { PartitionLog } from "@odradek/log";
@@ -25,8 +26,9 @@ import type {
 } from "@odradek/raft";
 import { NoAnswer, type RemoteAnswer, type ReplicaLinks } from "../replicas.ts";
 import type { CommitMark } from "./commit_mark.ts";
-import { ElectionHold } from "./election_hold.ts";
+import { ElectionHold, lacksMetadata } from "./election_hold.ts";
 import { commonEndOffset, compareLogs, lacking } from "./log_comparison.ts";
+import { LOST_METADATA_REMEDY } from "./lost_metadata.ts";
 import { isUnrelated } from "./snapshot_lineage.ts";
 
 export interface HistoryGuardOptions {
@@ -37,6 +39,8 @@ export interface HistoryGuardOptions {
   readonly timing: RaftConfig;
   /** `odradek.quorum.wait.for.voters`. */
   readonly waitsForVoters: boolean;
+  /** A partition that this node holds although its metadata log was empty at startup. */
+  readonly orphan?: string | undefined;
   readonly replicas: Pick<ReplicaLinks, "ask" | "probe">;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -73,15 +77,17 @@ export class HistoryGuard {
   withheldVotes = 0;
 
   constructor(options: HistoryGuardOptions) {
-    const { nodeId, log, mark, timing, waitsForVoters, clock, logger } = options;
+    const { nodeId, log, mark, timing, waitsForVoters, orphan, clock, logger } = options;
     this.#options = options;
     this.#lines = new RareLines(clock, logger);
     this.#trusted = options.persisted;
     this.isConfirmed = log.endOffset === 0;
-    if (waitsForVoters && (mark.isStale || log.endOffset === 0)) {
-      const origin = mark.isStale && log.endOffset > 0 ? "restored" : "empty";
+    const isIncomplete = (mark.isStale && log.endOffset > 0) || orphan !== undefined;
+    if (waitsForVoters && (isIncomplete || log.endOffset === 0)) {
+      const origin = isIncomplete ? "incomplete" : "empty";
       const evidenceMs = 2 * (timing.fetchTimeoutMs + timing.electionTimeoutMs);
-      this.#hold = new ElectionHold({ nodeId, origin, evidenceMs });
+      const witnessed = orphan === undefined ? [] : mark.witnessed;
+      this.#hold = new ElectionHold({ nodeId, origin, witnessed, evidenceMs });
     }
   }
 
@@ -210,18 +216,30 @@ export class HistoryGuard {
   }
 
   #objects(request: RaftVoteRequest): boolean {
-    const { log, mark, state } = this.#options;
-    const objection = this.#hold?.objection(request, state(), this.#now);
-    if (objection === undefined) return false;
+    const text = this.#objection(request);
+    if (text === undefined) return false;
     this.withheldVotes++;
-    const condition = mark.isStale ? "is a copy or has lost records" : "was empty at startup";
-    const text =
-      `The metadata log in "${log.directory}" ${condition}, so this node does not vote yet: ` +
-      `${objection}. Start all voters that still have their data. For a new cluster, stop the ` +
-      "nodes of the former one. If a voter is lost permanently, set " +
-      "odradek.quorum.wait.for.voters=false and accept the loss of what only that voter had";
     this.#lines.write("hold", { level: "warn", fields: {}, text });
     return true;
+  }
+
+  #objection(request: RaftVoteRequest): string | undefined {
+    const { log, mark, orphan, state } = this.#options;
+    const condition = mark.isStale ? "is a copy or has lost records" : "was empty at startup";
+    const subject = `The metadata log in "${log.directory}"`;
+    const held = `${subject} ${condition}, so this node does not vote yet`;
+    const advice = "Start all voters that still have their data";
+    if (orphan !== undefined && lacksMetadata(request.log)) {
+      const cause = `it has partitions such as "${orphan}", and the candidate has no metadata`;
+      return `${held}: ${cause}. ${advice}. ${LOST_METADATA_REMEDY}`;
+    }
+    const objection = this.#hold?.objection(request, state(), this.#now);
+    if (objection === undefined) return undefined;
+    return (
+      `${held}: ${objection}. ${advice}. For a new cluster, stop the nodes of the former one. If ` +
+      "a voter is lost permanently, set odradek.quorum.wait.for.voters=false and accept the loss " +
+      "of what only that voter had"
+    );
   }
 
   /** Returns the error with which the interrupted operation ends. */

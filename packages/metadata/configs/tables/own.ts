@@ -153,6 +153,9 @@ export const OWN = table({
   "odradek.stall.timeout.ms": int(30_000, { min: 3000 },
     "Time, in ms, without any progress after which a log directory is taken offline, or the " +
       "node fails its liveness check."),
+  "odradek.quorum.abandon.partitions": boolean(false, {},
+    "Whether a controller that has partitions but no metadata log may start a new cluster, or " +
+      "vote for one. Its partitions are then renamed to -stray. Set it for one start only."),
   "odradek.quorum.wait.for.voters": boolean(true, {},
     "Whether a controller whose metadata log was restored or lost waits for all other voters " +
       "before it votes."),

@@ -77,7 +77,11 @@ test("the broker of a paused active controller is fenced after one session timeo
   const host = `node-${paused}.`;
   cluster.machine(paused).pause();
   cluster.world.network.sever((from, to) => from.startsWith(host) !== to.startsWith(host));
-  await cluster.pass(8000);
+  const pausedMs = cluster.world.clock.monotonic();
+  await cluster.until("another controller is active", () => cluster.active !== paused);
+  const electionMs = cluster.world.clock.monotonic() - pausedMs;
+  // The election counts towards the session of 9 s, up to a third of it.
+  await cluster.pass(8000 - Math.min(electionMs, 3000));
   assert.equal(fenced(cluster), []);
   await cluster.pass(1200);
   assert.equal(fenced(cluster), [paused]);
