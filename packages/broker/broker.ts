@@ -37,7 +37,12 @@ import { Lifecycle, type LifecycleOptions } from "./lifecycle.ts";
 import { MetadataFeed } from "./metadata_feed.ts";
 import { newsIn } from "./news.ts";
 import { leftoversIn, removeLeftovers } from "./partitions/closing/leftovers.ts";
-import { isInOrder, isOffline, type LogDirectory } from "./partitions/log_directories.ts";
+import {
+  countReplicas,
+  isInOrder,
+  isOffline,
+  type LogDirectory,
+} from "./partitions/log_directories.ts";
 import type { ListenerPlace } from "./reactors/listeners.ts";
 
 /** A handle to a reactor on this thread or another. */
@@ -318,6 +323,7 @@ export class Broker {
       if (partition?.replicas.includes(nodeId) && !outdated.includes(name)) continue;
       const stray = (await moveStray(`${path}/${name}`, { files, random }))?.slice(path.length + 1);
       if (stray === undefined) continue;
+      countReplicas(directory, -1);
       logger.warn(`${path}/${name} does not belong to this broker: moved to ${stray}`);
     }
   }

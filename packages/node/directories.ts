@@ -1,21 +1,22 @@
 // Prepares the log directories at a start: locks and formats them, and reads whether the last stop
 // was clean.
 
-import { Fault, type FileLock, type Files, METADATA_TOPIC, type Uuid } from "@odradek/base";
-import { online, unmeasuredSpace } from "@odradek/broker";
+import { Fault, type FileLock, type Files, type Uuid } from "@odradek/base";
 import type { FoundDirectory } from "@odradek/broker/identity/found_directory";
+import { directoryState } from "@odradek/broker/partitions/log_directories";
 import {
   type CleanShutdown,
   type LastIncarnation,
+  lastWriteMs,
   lockDirectory,
   markedIncarnation,
   markIncarnation,
-  parsePartitionDirectory,
   readCheckpoints,
   readClosedLogs,
   readCopyMark,
   readIdentity,
   readTopicId,
+  replicaNames,
   takeCleanShutdown,
 } from "@odradek/log/directories/mod";
 import type { FormattedDirectory } from "./formatting/format.ts";
@@ -129,12 +130,13 @@ export async function openDirectories(
     epochs.add(brokerEpoch);
     const checkpoints = await readCheckpoints(files, path);
     const closedLogs = await readClosedLogs(files, path, { brokerEpoch, wasClean });
-    const replicas = await replicasIn(files, path);
+    const entries = (await files.list(path)) ?? [];
+    const replicas = replicaNames(entries);
+    const strays = entries.map(({ name }) => name).filter((name) => name.endsWith("-stray"));
     const copy = isCopy ? { brokerEpoch } : undefined;
-    const lastRun = { wasClean, copy, hasAllWrites: wasClean || brokerEpoch >= 0 };
-    const shared = { offline: online(), space: unmeasuredSpace() };
-    const found = { checkpoints, closedLogs, replicas, incoming: incoming?.get(path) };
-    logs.push({ path, id, ...lastRun, ...found, ...shared });
+    const lastRun = { wasClean, copy, brokerEpoch, hasAllWrites: wasClean || brokerEpoch >= 0 };
+    const found = { checkpoints, closedLogs, strays, incoming: incoming?.get(path) };
+    logs.push({ path, id, ...lastRun, ...found, ...directoryState(replicas) });
   }
   if (metadata === undefined) throw new Fault("configuration", "There is no metadata.log.dir");
   // A new or replaced directory lacks records.
@@ -153,12 +155,14 @@ async function withDuplicates(
   all: readonly FoundDirectory[],
 ): Promise<FoundDirectory> {
   const duplicates = new Map<string, Uuid | undefined>();
+  const emptyDuplicates = new Set<string>();
   for (const name of log.replicas) {
     if (!all.some((other) => other !== log && other.replicas.has(name))) continue;
     const topicId = await readTopicId(files, `${log.path}/${name}`);
     duplicates.set(name, topicId === "none" ? undefined : topicId);
+    if ((await lastWriteMs(files, `${log.path}/${name}`)) === undefined) emptyDuplicates.add(name);
   }
-  return { ...log, duplicates };
+  return { ...log, duplicates, emptyDuplicates };
 }
 
 interface LastRun extends LastIncarnation {
@@ -193,14 +197,4 @@ async function lastIncarnation(
   // Otherwise, a start that ends before the broker has registered would count as an unclean stop.
   if (clean.brokerEpoch >= 0) await markIncarnation(files, path, clean.brokerEpoch);
   return clean.brokerEpoch;
-}
-
-async function replicasIn(files: Files, path: string): Promise<Set<string>> {
-  const entries = await files.list(path) ?? [];
-  return new Set(
-    entries.filter(({ kind, name }) =>
-      kind === "directory" && parsePartitionDirectory(name) !== undefined &&
-      name !== `${METADATA_TOPIC}-0`
-    ).map(({ name }) => name),
-  );
 }

@@ -1,10 +1,10 @@
-// Resolves replicas whose name exists in several log directories. Only the topic id can tell them
-// apart. The directory in the metadata cannot: after a start without one disk, it names the empty
-// replacement, while the records are on the disk that has come back.
+// Resolves replicas whose name exists in several log directories. The directory in the metadata
+// alone cannot decide: after a start without one disk, it names the replacement, while the records
+// may be on the disk that has come back.
 
 import { Fault, type NodeId, type Uuid } from "@odradek/base";
 import { parsePartitionDirectory } from "@odradek/log/directories/mod";
-import { type ClusterImage, topicNamed } from "@odradek/metadata";
+import { type ClusterImage, type PartitionImage, topicNamed } from "@odradek/metadata";
 import type { FoundDirectory } from "./found_directory.ts";
 
 export interface DuplicateReplica {
@@ -14,7 +14,7 @@ export interface DuplicateReplica {
   readonly partition: number;
   /** The directories that may have the current topic's replica: its topic id, or none. */
   readonly current: readonly FoundDirectory[];
-  /** The directories in which the name belongs to a deleted topic. */
+  /** The directories in which the name belongs to a deleted topic or an obsolete copy. */
   readonly outdated: readonly FoundDirectory[];
 }
 
@@ -28,14 +28,30 @@ export function duplicatesOf(
   return [...names].flatMap((name) => {
     const id = parsePartitionDirectory(name);
     const topic = id && topicNamed(image, id.topic);
-    if (id === undefined || !topic?.partitions[id.partition]?.replicas.includes(nodeId)) return [];
+    const assignment = id && topic?.partitions[id.partition];
+    if (!id || !topic || !assignment?.replicas.includes(nodeId)) return [];
     const all = directories.filter(({ duplicates }) => duplicates?.has(name));
-    const current = all.filter(
-      ({ duplicates }) => (duplicates?.get(name) ?? topic.id) === topic.id,
-    );
+    const own = all.filter(({ duplicates }) => (duplicates?.get(name) ?? topic.id) === topic.id);
+    const written = own.filter(({ emptyDuplicates }) => !emptyDuplicates?.has(name));
+    const current =
+      written.length > 0 ? withoutReplaced(written, assignment, nodeId) : own.slice(0, 1);
     const outdated = all.filter((directory) => !current.includes(directory));
     return [{ ...id, name, topicId: topic.id, current, outdated }];
   });
+}
+
+/**
+ * Omits the copies in directories that missed the last run, if a replacement has fetched from a
+ * leader since. The replacement of an only replica has other records instead.
+ */
+function withoutReplaced(
+  copies: readonly FoundDirectory[],
+  { replicas, directories }: PartitionImage,
+  nodeId: NodeId,
+): readonly FoundDirectory[] {
+  const latest = copies.find(({ id }) => id === directories[replicas.indexOf(nodeId)])?.brokerEpoch;
+  if (latest === undefined || replicas.length === 1) return copies;
+  return copies.filter(({ brokerEpoch = latest }) => brokerEpoch >= latest);
 }
 
 export function isAmbiguous({ current }: DuplicateReplica): boolean {

@@ -1,7 +1,7 @@
 // Finds out at a start which replicas lack records that they had. The checkpoints of all log
 // directories and the directory in the metadata tell what to expect before the logs are opened.
 
-import type { NodeId, PartitionRef } from "@odradek/base";
+import type { NodeId, PartitionRef, Uuid } from "@odradek/base";
 import { markPath, offsetsKey, partitionDirectoryName } from "@odradek/log/directories/mod";
 import {
   isUnassigned,
@@ -14,6 +14,8 @@ import type { FoundDirectory } from "./found_directory.ts";
 
 export interface NamedReplica extends PartitionRef {
   readonly topic: string;
+  /** The log directory with its records, if that is missing. It may only be unmounted. */
+  readonly missingDirectory?: Uuid | undefined;
 }
 
 export interface ExpectedReplica extends NamedReplica {
@@ -71,7 +73,9 @@ export function expectedReplica(
     doubt = `"${home.path}" was restored from a copy`;
   }
   if ((absence ?? doubt) === undefined && offsets.highWatermark === 0) return undefined;
-  return { topic, topicId, partition, ...offsets, absence, mayBeDeletedFrom, doubt };
+  const missingDirectory = home === undefined && isAway ? assigned : undefined;
+  const replica = { topic, topicId, partition, missingDirectory };
+  return { ...replica, ...offsets, absence, mayBeDeletedFrom, doubt };
 }
 
 /** All directories count: a replica that was moved by hand left its checkpoints behind. */

@@ -1,7 +1,9 @@
-// An empty file for each withheld replica, so that it stays withheld after a restart: by then its
-// log and its checkpoints agree again. Kafka and older releases ignore these files.
+// A file for each withheld replica, so that it stays withheld after a restart: by then its log and
+// its checkpoints agree again. It contains the id of the replica's missing log directory, if there
+// is one. Kafka and older releases ignore these files.
 
-import { type Files, isUuid, type PartitionRef } from "@odradek/base";
+import { type Files, isUuid, type PartitionRef, type Uuid } from "@odradek/base";
+import { readText } from "@odradek/log";
 
 const PREFIX = ".odradek_incomplete";
 
@@ -16,17 +18,25 @@ export function parseMarkName(name: string): PartitionRef | undefined {
   return isUuid(topicId) ? { topicId, partition: Number(partition) } : undefined;
 }
 
+/** The missing log directory that a mark names. An unreadable mark only withholds its replica. */
+export async function readMark(files: Files, path: string): Promise<Uuid | undefined> {
+  const text = await readText(files, path).catch(() => undefined);
+  return text !== undefined && isUuid(text) ? text : undefined;
+}
+
 export interface MarkChange extends PartitionRef {
   /** The path of the log directory. */
   readonly path: string;
   readonly isMarked: boolean;
+  readonly missingDirectory?: Uuid | undefined;
 }
 
 /** Resolves when the changes survive a power loss. Fault if a disk fails. */
 export async function changeMarks(files: Files, changes: readonly MarkChange[]): Promise<void> {
-  for (const { path, topicId, partition, isMarked } of changes) {
+  for (const { path, topicId, partition, isMarked, missingDirectory = "" } of changes) {
     const file = `${path}/${markName({ topicId, partition })}`;
-    if (isMarked) await files.writeWhole(file, new Uint8Array(0), { isSynced: false });
+    const content = new TextEncoder().encode(missingDirectory);
+    if (isMarked) await files.writeWhole(file, content, { isSynced: false });
     else await files.remove(file);
   }
   for (const path of new Set(changes.map((one) => one.path))) await files.syncDirectory(path);

@@ -80,8 +80,9 @@ export class IncompleteReplicas {
   }
 
   /** Takes effect with the next `follow`. `markPath`: where an earlier run left its mark. */
-  add({ topic, topicId, partition }: NamedReplica, cause: string, markPath?: string): void {
-    const replica = { topic, topicId, partition };
+  add(named: NamedReplica, cause: string, markPath?: string): void {
+    const { topic, topicId, partition, missingDirectory } = named;
+    const replica = { topic, topicId, partition, missingDirectory };
     if (this.#all.has(idKeyOf(replica))) return;
     const state = { verdict: undefined, markPath, leaderHighWatermark: Number.POSITIVE_INFINITY };
     this.#all.set(idKeyOf(replica), { ...replica, cause, ...state });
@@ -149,6 +150,7 @@ export class IncompleteReplicas {
       image,
       brokers,
       hasCaughtUp: (partition(replica)?.log.endOffset ?? -1) >= replica.leaderHighWatermark,
+      mayReturn: replica.missingDirectory !== undefined,
       allowsUnclean: topicSetting("unclean.leader.election.enable", overrides, config()),
     });
   }
@@ -171,6 +173,7 @@ function withheldText(replica: Incomplete): string {
     "stays without a leader, stop this broker, bring back the original directory and delete " +
     `${markName(replica)} from the log directories. Or accept a loss of records: start the other ` +
     "replicas, then run `odradek leader-election --election-type unclean " +
-    `--topic ${topic} --partition ${partition}\``
+    `--topic ${topic} --partition ${partition}\`. If all replicas have lost their log ` +
+    "directories, set unclean.leader.election.enable=true on the topic"
   );
 }

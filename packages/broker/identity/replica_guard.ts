@@ -15,9 +15,10 @@ import type { FollowerWatch } from "../replication/partition_answers.ts";
 import { duplicatesOf, isAmbiguous } from "./duplicates.ts";
 import { IncompleteReplicas } from "./incomplete_replicas.ts";
 import { StartAudit, type StartAuditOptions } from "./start_audit.ts";
+import { type RestorationOptions, restoreStrays } from "./stray_restoration.ts";
 import { isTiered } from "./tiered_topics.ts";
 
-export interface ReplicaGuardOptions extends StartAuditOptions {
+export interface ReplicaGuardOptions extends StartAuditOptions, RestorationOptions {
   /** Ends the use of an open replica, and leaves its files. */
   readonly leave: (partition: Partition) => void;
   /** Resolves when the controller has accepted all assignments so far. */
@@ -73,6 +74,7 @@ export class ReplicaGuard implements FollowerWatch {
     this.#image = image;
     if (isFirst) {
       this.#resolveDuplicates(image);
+      await restoreStrays(image, { ...this.#options, owns: (id, i) => this.serves(id, i) });
       await this.#audit.beforeOpening(image);
       await this.#incomplete.follow(image);
     }

@@ -1,6 +1,6 @@
 // What a reactor does with replicas that are missing, shortened, copied or tiered.
 
-import { nodeId, type Uuid } from "@odradek/base";
+import { nodeId, seededRandom, type Uuid } from "@odradek/base";
 import { LOST_DIRECTORY as LOST } from "@odradek/metadata";
 import { configOf } from "@odradek/metadata/configs/mod";
 import { suite } from "uvu";
@@ -31,6 +31,8 @@ function started(world: World, found: Partial<FoundDirectory> = {}) {
     config: () => configOf({}),
     logger: { info: log, warn: log, error: log },
     owns: () => true,
+    random: seededRandom(1),
+    forget: () => Promise.resolve(),
     partition: ({ topicId, partition }) => owned.partitions.get(topicId, partition),
     leave: (partition) => partition.leave(),
     assign: (_, id) => void assigned.push(id),

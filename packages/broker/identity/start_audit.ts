@@ -10,10 +10,12 @@ import {
 import type { ClusterImage } from "@odradek/metadata";
 import { isOffline } from "../partitions/log_directories.ts";
 import { type ExpectedReplica, expectedReplica } from "./expected_replicas.ts";
-import { parseMarkName } from "./incomplete_marks.ts";
+import type { FoundDirectory } from "./found_directory.ts";
+import { parseMarkName, readMark } from "./incomplete_marks.ts";
 import type { IncompleteReplicas, IncompleteReplicasOptions } from "./incomplete_replicas.ts";
 
 export interface StartAuditOptions extends IncompleteReplicasOptions {
+  readonly directories: readonly FoundDirectory[];
   readonly owns: (topicId: Uuid, partition: number) => boolean;
 }
 
@@ -41,12 +43,11 @@ export class StartAudit {
   async beforeOpening(cluster: ClusterImage): Promise<void> {
     const { nodeId, owns } = this.#options;
     const entries = await this.#list();
-    this.#resume(entries, cluster);
+    const settled = await this.#resume(entries, cluster);
     const names = entries.map(({ name }) => name);
     this.#strays = new Set(names.filter((name) => name.endsWith("-stray")));
     const paths = new Set(entries.map(({ path, name }) => `${path}/${withoutHex(name)}`));
     const found = { ...this.#options, paths };
-    const settled: string[] = [];
     for (const topic of cluster.topics.values()) {
       for (const image of topic.partitions) {
         if (!image.replicas.includes(nodeId) || !owns(topic.id, image.partition)) continue;
@@ -108,14 +109,24 @@ export class StartAudit {
     this.#incomplete.add(replica, cause);
   }
 
-  /** Takes up the replicas that were withheld when the broker stopped. */
-  #resume(entries: readonly Entry[], { topics }: ClusterImage): void {
+  /** Withholds the marked replicas again. Returns the marks of those whose directory is back. */
+  async #resume(entries: readonly Entry[], { topics }: ClusterImage): Promise<string[]> {
+    const { owns, files, directories } = this.#options;
+    const obsolete: string[] = [];
     for (const { path, name } of entries) {
       const marked = parseMarkName(name);
-      if (marked === undefined || !this.#options.owns(marked.topicId, marked.partition)) continue;
+      if (marked === undefined || !owns(marked.topicId, marked.partition)) continue;
       const topic = topics.get(marked.topicId)?.name ?? marked.topicId;
-      this.#incomplete.add({ ...marked, topic }, "it was incomplete at an earlier startup", path);
+      const missingDirectory = await readMark(files, `${path}/${name}`);
+      const replica = { ...marked, topic, missingDirectory };
+      const original = directories.find(({ id }) => id === missingDirectory);
+      // If all duplicates are empty, any one of them may have been kept.
+      const own = partitionDirectoryName(replica);
+      const isBack = original?.replicas.has(own) || original?.emptyDuplicates?.has(own);
+      if (isBack) obsolete.push(`${path}/${name}`);
+      else this.#incomplete.add(replica, "it was incomplete at an earlier startup", path);
     }
+    return obsolete;
   }
 
   async #list(): Promise<Entry[]> {

@@ -11,6 +11,9 @@
 // next in line learns that no replica has more, as after all nodes were restored from live copies.
 // An intact replica that could not be written is LOST too, until its broker sees that the partition
 // has no leader. So LOST counts as withheld only on a broker that has been running for a while.
+//
+// A replica whose log directory is missing is not released that way. If the volumes were only not
+// mounted, each replica that got its volume back would truncate it to the empty leader's log.
 
 import type { NodeId } from "@odradek/base";
 import {
@@ -31,6 +34,8 @@ export interface IncompleteStatus {
   /** The log has reached the high watermark of a leader. */
   readonly hasCaughtUp: boolean;
   readonly allowsUnclean: boolean;
+  /** Its records are in a missing log directory, which an operator may bring back. */
+  readonly mayReturn: boolean;
   /** For how long `areOthersLost` has been true; 0 if it is false. */
   readonly othersLostMs: number;
 }
@@ -57,7 +62,7 @@ export function verdictOf(status: IncompleteStatus): Withholding {
   if (leader >= 0 && isr.includes(nodeId)) return "complete";
   const isNext = [...isr, ...eligibleLeaderReplicas, ...lastKnownElr].includes(nodeId);
   if (leader >= 0) return isNext ? "withheld" : "released";
-  if (isNext && othersLostMs >= OTHERS_LOST_MS_MIN) return "released";
+  if (isNext && !status.mayReturn && othersLostMs >= OTHERS_LOST_MS_MIN) return "released";
   const canOtherLead = replicas.some((id) => {
     const broker = id === nodeId ? undefined : brokers.get(id);
     return broker !== undefined && isActive(broker) && isOnDisk(image, broker);

@@ -9,7 +9,7 @@ import {
   partitionDirectoryName,
   type PartitionOffsets,
 } from "@odradek/log/directories/mod";
-import type { ClusterImage } from "@odradek/metadata";
+import { type ClusterImage, isUnassigned } from "@odradek/metadata";
 import { isFull, unmeasuredSpace } from "./writing/free_space.ts";
 
 export interface LogDirectory {
@@ -32,6 +32,10 @@ export interface LogDirectory {
   readonly space: Int32Array;
   /** The names of the replicas that existed at startup and are not open yet. */
   readonly replicas: Set<string>;
+  /** Those of `replicas` that were strays at the last shutdown, which therefore need recovery. */
+  readonly restored: Set<string>;
+  /** The number of its replicas on all reactors, in shared memory. */
+  readonly replicaCount: Int32Array;
   /** The names of the replicas that were being moved here when the broker stopped. */
   readonly incoming?: ReadonlySet<string> | undefined;
 }
@@ -43,6 +47,7 @@ export function forgetFound(found: LogDirectory, id: TopicPartition): void {
   const name = partitionDirectoryName(id);
   found.closedLogs.delete(name);
   found.replicas.delete(name);
+  found.restored.delete(name);
 }
 
 /** As `forgetFound`, for the replicas of other reactors. */
@@ -73,6 +78,20 @@ function offsetsIn(checkpoints: Checkpoints): readonly PartitionOffsets[] {
 /** Returns `LogDirectory.offline` for a directory that works. */
 export function online(): Int32Array {
   return new Int32Array(new SharedArrayBuffer(8));
+}
+
+/** The initial state of a directory that works, and has these replicas. */
+export function directoryState(
+  replicas: Set<string>,
+): Pick<LogDirectory, "offline" | "space" | "replicas" | "restored" | "replicaCount"> {
+  const replicaCount = new Int32Array(new SharedArrayBuffer(4)).fill(replicas.size);
+  const shared = { offline: online(), space: unmeasuredSpace(), replicaCount };
+  return { ...shared, replicas, restored: new Set() };
+}
+
+/** Records that a replica has entered or left a directory. `placeOf` counts a new one itself. */
+export function countReplicas({ replicaCount }: LogDirectory, change: 1 | -1): void {
+  Atomics.add(replicaCount, 0, change);
 }
 
 /** Whether a directory has failed. It then stays offline until the next start. */
@@ -110,8 +129,8 @@ export async function allOffline(
 /** Returns an entry for a directory that could not be read at the start. It is offline. */
 export function unusableDirectory(path: string, id: Uuid): LogDirectory {
   const none = (): PartitionOffsets => new Map();
-  const offline = online();
-  takeOffline({ offline });
+  const state = directoryState(new Set());
+  takeOffline(state);
   return {
     path,
     id,
@@ -123,9 +142,7 @@ export function unusableDirectory(path: string, id: Uuid): LogDirectory {
       compactedTo: none(),
     },
     closedLogs: new Map(),
-    offline,
-    space: unmeasuredSpace(),
-    replicas: new Set(),
+    ...state,
   };
 }
 
@@ -146,13 +163,14 @@ export interface Drops {
 
 export class LogDirectories {
   readonly all: readonly LogDirectory[];
-  readonly #counts = new Map<LogDirectory, number>();
+  /** The directories that had no replicas at startup. */
+  readonly #blank: readonly LogDirectory[];
   /** The directories that AlterReplicaLogDirs has named for replicas that are yet to come. */
   readonly #preferred = new Map<string, LogDirectory>();
 
   constructor(all: readonly LogDirectory[]) {
     this.all = all;
-    for (const directory of all) this.#counts.set(directory, 0);
+    this.#blank = all.filter(({ replicas }) => replicas.size === 0);
   }
 
   /**
@@ -164,9 +182,10 @@ export class LogDirectories {
     const preferred = this.#preferred.get(name);
     this.#preferred.delete(name);
     const isUsable = preferred !== undefined && !isOffline(preferred) && !isFull(preferred);
-    const chosen = present ?? (isUsable ? preferred : undefined) ??
-      this.all.find(({ id }) => id === assigned) ?? this.#emptiest(cordoned);
-    this.#counts.set(chosen, (this.#counts.get(chosen) ?? 0) + 1);
+    if (present !== undefined) return present;
+    const chosen = isUsable ? preferred : this.all.find(({ id }) => id === assigned);
+    if (chosen === undefined) return claimEmptiest(this.#candidates(assigned, cordoned));
+    countReplicas(chosen, 1);
     return chosen;
   }
 
@@ -179,13 +198,24 @@ export class LogDirectories {
     return this.all.some(isOffline) && !this.all.some(({ replicas }) => replicas.has(name));
   }
 
-  #emptiest(cordoned: readonly Uuid[]): LogDirectory {
-    const count = (directory: LogDirectory): number => this.#counts.get(directory) ?? 0;
+  #candidates(assigned: Uuid | undefined, cordoned: readonly Uuid[]): readonly LogDirectory[] {
     const usable = this.all.filter((directory) => !isOffline(directory));
     const open = usable.filter(({ id }) => !cordoned.includes(id));
     const spacious = open.filter((directory) => !isFull(directory));
+    // A blank directory has probably replaced the assigned one. If it is only the mount point, a
+    // replica on another disk would be a duplicate once the volume is back.
+    const blank = isUnassigned(assigned) ? [] : spacious.filter((one) => this.#blank.includes(one));
     // If all are offline, the caller finds that out from the one that is returned.
-    const choice = [spacious, open, usable, this.all].find((some) => some.length > 0) ?? [];
-    return choice.reduce((least, one) => (count(one) < count(least) ? one : least));
+    return [blank, spacious, open, usable].find((some) => some.length > 0) ?? this.all;
+  }
+}
+
+/** Counts a new replica in the directory with the fewest. Retries if another reactor was faster. */
+function claimEmptiest(candidates: readonly LogDirectory[]): LogDirectory {
+  for (;;) {
+    const counts = candidates.map(({ replicaCount }) => Atomics.load(replicaCount, 0));
+    const least = Math.min(...counts);
+    const chosen = candidates[counts.indexOf(least)] as LogDirectory;
+    if (Atomics.compareExchange(chosen.replicaCount, 0, least, least + 1) === least) return chosen;
   }
 }

@@ -8,10 +8,9 @@ import { LogDirectories } from "./log_directories.ts";
 
 const test = suite("partitions/log_directories");
 
-const [a, b, c] = [1, 2, 3].map((number) =>
-  logDirectory(`/data/${number}`, { id: testUuid(number) })
-);
-assert.ok(a && b && c);
+const blank = (number: number) => logDirectory(`/data/${number}`, { id: testUuid(number) });
+let [a, b, c] = [blank(1), blank(2), blank(3)];
+test.before.each(() => void ([a, b, c] = [blank(1), blank(2), blank(3)]));
 
 test("LogDirectories.placeOf finds a replica where it lies, whatever is assigned", () => {
   const holding = logDirectory("/data/9", { id: testUuid(9), replicas: ["t-0"] });
@@ -42,6 +41,12 @@ test("LogDirectories.placeOf makes nothing in cordoned directories while there a
   const places = ["t-0", "t-1"].map((name) => directories.placeOf(name, undefined, cordoned));
   assert.equal(places, [b, b]);
   assert.is(directories.placeOf("t-2", undefined, [a.id, b.id]), a, "it has been decided");
+});
+
+test("LogDirectories.placeOf counts the replicas of all reactors, opened or not", () => {
+  const holding = logDirectory("/data/9", { id: testUuid(9), replicas: ["old-0"] });
+  const places = [0, 1, 2, 3].map((i) => new LogDirectories([holding, a, b]).placeOf(`t-${i}`));
+  assert.equal(places, [a, b, holding, a]);
 });
 
 test.run();

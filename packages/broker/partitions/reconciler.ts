@@ -15,6 +15,7 @@ import {
   type TopicImage,
 } from "@odradek/metadata";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
+import { countReplicas } from "./log_directories.ts";
 import { OfflineReplicas } from "./offline/offline_replicas.ts";
 import type { ReplicaLocation } from "./offline/outage.ts";
 import { atMost, MAKING_MAX, OPENING_MAX } from "./opening/at_most.ts";
@@ -70,6 +71,7 @@ export class Reconciler {
       context,
       random,
       forget,
+      image: () => this.#image,
       untilDropped: async () => await drops?.untilDropped(this.#image.endOffset),
     };
     const newest = (): ClusterImage => this.#image;
@@ -198,6 +200,8 @@ export class Reconciler {
     const location = this.offline.has(replica) ? await this.offline.forget(replica) : undefined;
     this.#table.forgetUnusable(replica);
     const partition = this.#table.get(replica.topicId, replica.partition);
+    const directory = (partition ?? location)?.directory;
+    if (directory !== undefined) countReplicas(directory, -1);
     if (partition === undefined) {
       if (location !== undefined) await deleteUnopened(location, this.#disk, this.#options);
       return;

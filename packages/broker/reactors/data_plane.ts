@@ -112,6 +112,8 @@ export class DataPlane {
       directories,
       config,
       owns,
+      forget: reactor.main.forget,
+      random: reactor.ports.random,
       files: reactor.ports.files,
       clock: reactor.ports.clock,
       logger: reactor.diagnostics.logger,

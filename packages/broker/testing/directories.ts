@@ -2,8 +2,7 @@
 
 import type { Uuid } from "@odradek/base";
 import type { Checkpoints } from "@odradek/log";
-import { unmeasuredSpace } from "../partitions/writing/free_space.ts";
-import { type LogDirectory, online } from "../partitions/log_directories.ts";
+import { directoryState, type LogDirectory } from "../partitions/log_directories.ts";
 import { testUuid } from "./images.ts";
 
 export interface DirectoryDraft {
@@ -27,8 +26,6 @@ export function logDirectory(path: string, draft: DirectoryDraft = {}): LogDirec
       ...draft.checkpoints,
     },
     closedLogs: new Map(),
-    offline: online(),
-    space: unmeasuredSpace(),
-    replicas: new Set(draft.replicas),
+    ...directoryState(new Set(draft.replicas)),
   };
 }

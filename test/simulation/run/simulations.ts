@@ -16,6 +16,7 @@ import {
   UPKEEP_BUGS,
 } from "../planted/mod.ts";
 import { QUEUE_BUGS } from "../queues/planted_bugs.ts";
+import { START_BUGS } from "../starts/planted_bugs.ts";
 import type { Outcome, SeedOptions } from "./outcome.ts";
 
 export type Simulate = (seed: number, options?: SeedOptions) => Promise<Outcome>;
@@ -60,6 +61,11 @@ export const SIMULATIONS = {
     terms: CLUSTER_TERMS,
     plantedSeeds: 100,
     hasReactors: true,
+  },
+  starts: {
+    load: async () => (await import("../starts/simulation.ts")).simulateStarts,
+    planted: START_BUGS,
+    plantedSeeds: 200,
   },
   client: {
     load: async () => (await import("../client/simulation.ts")).simulateClient,

@@ -15,7 +15,7 @@ import {
   writeTopicId,
 } from "@odradek/log";
 import { removeReplicaDirectory } from "../closing/leftovers.ts";
-import { isOffline, type LogDirectory, takeOffline } from "../log_directories.ts";
+import { countReplicas, isOffline, type LogDirectory, takeOffline } from "../log_directories.ts";
 import { checkpointLowering } from "../opening/replica_log.ts";
 import type { Partition } from "../partition.ts";
 import type { PartitionsOptions } from "../partitions_options.ts";
@@ -229,6 +229,8 @@ export class ReplicaDirectoryMove {
     const lowerCheckpoints = checkpointLowering(forget, destination.id, key);
     const closeOld = this.#copy.switchTo({ directory: this.#path, lowerCheckpoints });
     this.#isSwitched = true;
+    countReplicas(source, -1);
+    countReplicas(destination, 1);
     partition.directory = destination;
     this.#host.switched(partition);
     const retired = closeOld().then(() => this.#retire(sourcePath));

@@ -16,8 +16,10 @@ import {
   surveyDirectory,
   writeTopicId,
 } from "@odradek/log";
+import type { ClusterImage } from "@odradek/metadata";
 import type { CheckpointEntry } from "../../checkpoint_files.ts";
 import type { LogDirectory } from "../log_directories.ts";
+import { claimDirectoryName } from "./case_collisions.ts";
 
 export interface PlacedReplica {
   readonly topic: { readonly name: string; readonly id: Uuid };
@@ -33,6 +35,8 @@ export interface PlacedReplica {
 export interface ReplicaDisk {
   readonly context: OpenContext;
   readonly random: Random;
+  /** Returns the newest metadata. */
+  readonly image: () => ClusterImage;
   /** As `CheckpointFiles.forget`. */
   readonly forget: (entry: CheckpointEntry) => Promise<void>;
   /** Resolves when all reactors have dropped their deleted replicas: see `Drops`. */
@@ -46,8 +50,9 @@ export async function openReplicaLog(
 ): Promise<PartitionLog> {
   const { topic, partition, directory: place, config, isOneOfMany } = replica;
   const { context, forget, untilDropped } = disk;
-  const { path, wasClean, checkpoints, closedLogs, replicas } = place;
+  const { path, checkpoints, closedLogs, replicas } = place;
   const name = partitionDirectoryName({ topic: topic.name, partition });
+  const wasClean = place.wasClean && !place.restored.has(name);
   const directory = `${path}/${name}`;
   const key = offsetsKey(topic.name, partition);
   const lowerCheckpoints = checkpointLowering(forget, place.id, key);
@@ -64,6 +69,7 @@ export async function openReplicaLog(
   let survey = replicas.has(name) ? closed ?? await surveyDirectory(kept, context) : undefined;
   if (survey === undefined || !isOwn(survey)) {
     await untilDropped();
+    await claimDirectoryName(replica, context.files, disk.image);
     await forget({ directory: place.id, key });
     const log = await makeLog({ ...request, recoveryPoint: 0, logStartOffset: 0 }, context);
     if (log !== undefined) return log;

@@ -7,7 +7,7 @@ import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import type { CheckpointEntry } from "../../checkpoint_files.ts";
 import { logDirectory } from "../../testing/directories.ts";
-import { testUuid } from "../../testing/images.ts";
+import { clusterImage, testUuid } from "../../testing/images.ts";
 import { batchOf, openTestLog, simulatedWorld } from "../../testing/world.ts";
 import { openReplicaLog } from "./replica_log.ts";
 
@@ -38,7 +38,8 @@ async function opened(checkpoints: Partial<Checkpoints>, failure?: Error) {
     isOneOfMany: false,
   };
   const { context, settle } = world;
-  const disk = { context, random: seededRandom(1), forget, untilDropped: () => Promise.resolve() };
+  const untilDropped = () => Promise.resolve();
+  const disk = { context, random: seededRandom(1), forget, untilDropped, image: clusterImage };
   return { log: await settle(openReplicaLog(replica, disk)), lowered, settle };
 }
 

@@ -1,0 +1,41 @@
+// Bugs that the simulation of mistaken starts must catch.
+
+import type { PlantedBug } from "../planted/planted_bug.ts";
+
+export const START_BUGS: readonly PlantedBug[] = [
+  {
+    name: "partitions_do_not_prevent_new_cluster",
+    file: "packages/controller/quorum/history/lost_metadata.ts",
+    text: "if (config.value(OVERRIDE_KEY))",
+    instead: "if (true)",
+    caughtBy: ["no_new_cluster"],
+  },
+  {
+    name: "holder_votes_for_empty_log",
+    file: "packages/controller/quorum/history/history_guard.ts",
+    text: "orphan !== undefined && lacksMetadata(request.log)",
+    instead: "false",
+    caughtBy: ["no_new_cluster"],
+  },
+  {
+    name: "holders_elect_lagging_voter",
+    file: "packages/controller/quorum/history/history_guard.ts",
+    text: "mark.witnessed",
+    instead: "[]",
+    caughtBy: ["liveness", "records_return"],
+  },
+  {
+    name: "strays_not_restored",
+    file: "packages/broker/identity/stray_restoration.ts",
+    text: "directory.strays ?? []",
+    instead: "[]",
+    caughtBy: ["records_return"],
+  },
+  {
+    name: "unmounted_replica_leads",
+    file: "packages/broker/identity/withholding.ts",
+    text: " && !status.mayReturn",
+    instead: "",
+    caughtBy: ["records_return"],
+  },
+];
