@@ -69,7 +69,8 @@ function featureSection({ supportedFeatures, finalizedFeatures }: NodeVersions):
     // The quorum's configuration selects the initial level of kraft.version.
     const isQuorum = name === KRAFT_VERSION;
     const initial = isQuorum
-      ? "0 with a static quorum, 1 with a dynamic one"
+      ? "0 with a static quorum, 1 with a dynamic one; a running quorum " +
+        "[can be upgraded](quorum.md#static-and-dynamic-quorum)"
       : label(finalizedFeatures.get(name) ?? 0);
     return `| \`${name}\` | ${label(min)} to ${label(max)} | ${initial} |`;
   });
