@@ -62,7 +62,7 @@ export class LeaderLink {
   /** Connects to the leader. Fault "network" if that fails. */
   static async reach(
     options: LeaderOptions,
-    { id, ...address }: Address & { readonly id?: number },
+    { id, ...address }: Address & { readonly id: number },
     signal: AbortSignal,
   ): Promise<LeaderLink> {
     const { clock, nodeId, expectedNode, spares = new SpareBuffers(clock) } = options;

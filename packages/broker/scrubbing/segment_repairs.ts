@@ -91,7 +91,7 @@ async function repairOffline(
   if (address === undefined) {
     throw new Fault("network", `Leader ${leader} has no registered inter-broker endpoint`);
   }
-  const link = await LeaderLink.reach(options, address, signal);
+  const link = await LeaderLink.reach(options, { ...address, id: leader }, signal);
   const close = (): void => link.destroy();
   signal.addEventListener("abort", close);
   try {

@@ -32,7 +32,7 @@ export interface NodeRoute {
   /** Called when a node of this cluster is too old for a request. */
   readonly reportUnsupported?: ReportUnsupported | undefined;
   /** Returns the identity of a node on this route. Absent: nodes are not verified. */
-  readonly expectedNode?: ((nodeId: number | undefined) => ExpectedNode) | undefined;
+  readonly expectedNode?: ((nodeId: number) => ExpectedNode) | undefined;
   /** Called when a connection is closed because it has reached the wrong node. */
   readonly reportWrongNode?: ReportWrongNode | undefined;
 }
