@@ -20,6 +20,7 @@ export const FAULTS = [
 export const COVERED = [
   ...FAULTS,
   "flapping connections",
+  "stale DNS records",
   "slow readers",
   "responses delayed by slow readers",
   "early ends of sockets",

@@ -30,6 +30,7 @@ import { beMember } from "./clients/members.ts";
 import { produce } from "./clients/producers.ts";
 import { type ClusterProperties, clusterProperties, hostOf, NODES } from "./properties.ts";
 import { ReplicaFaults } from "./moments/replica_faults.ts";
+import { staleDns } from "./moments/stale_dns.ts";
 import { Outages } from "./outages/outages.ts";
 import { readNear } from "./clients/rack_readers.ts";
 import type { ClientSurroundings } from "./surroundings.ts";
@@ -120,8 +121,10 @@ class ClusterSimulation {
     if (layout.logDirs.length > 1) this.#coverage.count("clusters with several log directories");
     const stopping = this.#faulting.signal;
     const pauseMsMax = PAUSE_MS_MAX;
-    const more = (faults: ClusterFaults) =>
-      new ReplicaFaults({ ...watched, isSynced, stopping }, faults).ofNetwork;
+    const more = (faults: ClusterFaults) => [
+      ...new ReplicaFaults({ ...watched, isSynced, stopping }, faults).ofNetwork,
+      [3, staleDns(world, this.#coverage, faults)] as const,
+    ];
     this.#faults = new ClusterFaults({ ...watched, isSynced, stopping, more, pauseMsMax });
     this.#watch = new ClusterWatch({ ...watched, isSynced, logDirs: layout.logDirs });
     for (const machine of this.#machines) {

@@ -11,6 +11,28 @@ const FETCH = "packages/broker/partitions/fetch.ts";
 
 export const CLUSTER_BUGS: readonly PlantedBug[] = [
   {
+    // KIP-1242: this and the next two connect without verifying their peer.
+    name: "follower_verifies_no_leader",
+    file: "packages/broker/replication/leader.ts",
+    text: "expected: expectedNode?.(id)",
+    instead: "expected: undefined",
+    caughtBy: ["wrong_node"],
+  },
+  {
+    name: "coordinator_verifies_no_broker",
+    file: "packages/broker/broker_links.ts",
+    text: "expectedNode?.(to)",
+    instead: "undefined",
+    caughtBy: ["wrong_node"],
+  },
+  {
+    name: "node_verifies_no_controller",
+    file: "packages/controller/quorum/replicas.ts",
+    text: "nodeId: to === NO_NODE ? undefined : to",
+    instead: "nodeId: undefined",
+    caughtBy: ["wrong_node"],
+  },
+  {
     // KIP-966: the high watermark waits for everybody who is in sync.
     name: "high_watermark_by_leader_alone",
     file: IN_SYNC,
