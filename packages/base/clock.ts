@@ -10,7 +10,7 @@ export interface Timer {
 export interface Clock {
   /** Wall clock, ms since 1970. May jump in both directions: for timestamps only. */
   now(): number;
-  /** Monotonic ms with a fraction, from an arbitrary origin: for every wait and timeout. */
+  /** Monotonic ms with a fraction, from an origin that all threads share: for every duration. */
   monotonic(): number;
   /** Runs `task` once, `ms` from now. */
   schedule(ms: number, task: () => void): Timer;

@@ -265,7 +265,7 @@ export class Lifecycle {
     const offlineLogDirs = await offlineDirectoryIds();
     const cordonedLogDirs = this.#options.cordonedDirectoryIds();
     const version = cordonedLogDirs ? HEARTBEAT_VERSION_CORDONED : HEARTBEAT_VERSION;
-    const sessionEndMs = this.#options.clock.now() + this.#options.sessionMs;
+    const sessionEndMs = this.#options.clock.monotonic() + this.#options.sessionMs;
     const answer = await controller.ask(BrokerHeartbeat, version, {
       brokerId: nodeId,
       brokerEpoch: BigInt(this.#brokerEpoch),

@@ -213,7 +213,7 @@ async function startParts(
     prepared,
     brokerEpoch,
     standstill: () =>
-      standstills(counters, { nowMs: systemClock.now(), msMax: THREAD_STALL_MS })[0],
+      standstills(counters, { nowMs: systemClock.monotonic(), msMax: THREAD_STALL_MS })[0],
     host: systemHost(prepared.places, rings),
     begin: (main) => startThreads(threadsOptions({ ...threading, main })),
   });

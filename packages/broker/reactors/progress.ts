@@ -127,7 +127,7 @@ export class BrokerEpoch {
     Atomics.store(this.#epoch, 0, BigInt(epoch));
   }
 
-  /** Wall clock: the controller does not fence this registration for its silence before then. */
+  /** Monotonic: the controller does not fence this registration for its silence before then. */
   get sessionEndMs(): number {
     return Number(Atomics.load(this.#epoch, 1));
   }

@@ -65,7 +65,7 @@ export class Throttle {
   holdsBack(partition: Throttleable): boolean {
     if (!this.covers(partition)) return false;
     const { side, clock } = this.#options;
-    const [limit, nowMs] = [this.#limit, clock.now()];
+    const [limit, nowMs] = [this.#limit, clock.monotonic()];
     return this.#account.use(nowMs, ({ rate, bucket }) => {
       return rate.perSecond(nowMs) > limit || (side === "follower" && bucket.fill(nowMs) < 0);
     });
@@ -80,7 +80,7 @@ export class Throttle {
   /** Counts bytes that a partition has sent or received. */
   moved(partition: Throttleable, bytes: number): void {
     if (bytes === 0 || !this.covers(partition)) return;
-    const [limit, nowMs] = [this.#limit, this.#options.clock.now()];
+    const [limit, nowMs] = [this.#limit, this.#options.clock.monotonic()];
     this.#account.use(nowMs, ({ rate, bucket }) => {
       rate.add(bytes, nowMs);
       bucket.follow({ perSecond: limit, burstSeconds: BURST_SECONDS });

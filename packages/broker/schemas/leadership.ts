@@ -30,7 +30,7 @@ export async function confirmLeadership(
   const foreign = brokersWithoutExtensions(image);
   const witnesses = isr.filter((id) => id !== nodeId && !foreign.includes(id));
   // Without witnesses, only the session says that the controller has elected no other replica.
-  const hasSession = clock.now() < (sessionEndMs?.() ?? Number.POSITIVE_INFINITY);
+  const hasSession = clock.monotonic() < (sessionEndMs?.() ?? Number.POSITIVE_INFINITY);
   if (witnesses.length === 0 && replicas.length > 1 && !hasSession) {
     throw new Refusal("NOT_LEADER_OR_FOLLOWER", "Its leader has lost contact with the controller");
   }

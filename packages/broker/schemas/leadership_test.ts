@@ -25,7 +25,7 @@ function confirm(followers: readonly (ErrorName | "down")[], replicas: number, s
     image: () => ({ ...EMPTY_IMAGE, topics: EMPTY_IMAGE.topics.with(id, topic) }),
     links: { ask, close: () => undefined },
     clock: systemClock,
-    sessionEndMs: () => systemClock.now() + sessionMs,
+    sessionEndMs: () => systemClock.monotonic() + sessionMs,
   };
   return confirmLeadership(services, id).then(
     () => "confirmed",

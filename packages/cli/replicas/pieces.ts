@@ -66,11 +66,11 @@ async function* batchesOf(
   reading: ReplicaReading,
 ): AsyncGenerator<Batch, void, undefined> {
   const { from, upTo, waitMs } = reading;
-  let deadline = Date.now() + waitMs;
+  let deadline = performance.now() + waitMs;
   for (let offset = from; offset < upTo;) {
     const batches = await fetched(cluster, reading, offset);
-    if (batches.length > 0) deadline = Date.now() + waitMs;
-    else if (Date.now() > deadline) {
+    if (batches.length > 0) deadline = performance.now() + waitMs;
+    else if (performance.now() > deadline) {
       const { topic, partition, node } = reading;
       const missing = `${upTo - offset} records starting at offset ${offset}`;
       throw new Failure(`${topic}-${partition}: replica ${node} does not have ${missing}`);

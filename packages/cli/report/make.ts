@@ -55,7 +55,7 @@ export interface ReportOptions {
 /** Throws if the archive cannot be written. */
 export async function makeReport(sources: ReportSources, options: ReportOptions): Promise<void> {
   const { output, secrets, print, signal, clock = systemClock } = options;
-  const createdMs = clock.now();
+  const [createdMs, beganMs] = [clock.now(), clock.monotonic()];
   const archive = new ReportArchive(output);
   const early = new AbortController();
   signal.addEventListener("abort", () => early.abort(new Error("the report was interrupted")));
@@ -76,7 +76,7 @@ export async function makeReport(sources: ReportSources, options: ReportOptions)
     version: 1,
     odradek: VERSION,
     createdMs,
-    tookMs: clock.now() - createdMs,
+    tookMs: Math.round(clock.monotonic() - beganMs),
     secrets,
     servers: sources.live?.servers ?? null,
     files: collection.manifest,

@@ -26,7 +26,7 @@ export function startPulse(
       void import("./collections.ts").then(({ countCollections }) => countCollections(counters));
     }
     const nowMs = clock.monotonic();
-    counters.beat(clock.now(), Math.max(0, nowMs - dueMs));
+    counters.beat(nowMs, Math.max(0, nowMs - dueMs));
     beaten();
     dueMs = nowMs + BEAT_MS;
     timer = clock.schedule(BEAT_MS, beat);

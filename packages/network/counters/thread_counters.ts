@@ -200,7 +200,7 @@ export class ThreadCounters {
     return this.#cell(BUGS);
   }
 
-  /** Records a heartbeat at wall clock time `nowMs`, `lateMs` after it was due. */
+  /** Records a heartbeat at monotonic time `nowMs`, `lateMs` after it was due. */
   beat(nowMs: number, lateMs: number): void {
     this.#cells[BEAT_MS] = nowMs;
     this.#add(LAGS_AT + durationBucket(lateMs));
@@ -211,7 +211,7 @@ export class ThreadCounters {
     this.#cells[BEAT_MS] = 0;
   }
 
-  /** Wall clock, ms, of the last pulse; 0 before the first one and after `endPulse`. */
+  /** Monotonic ms of the last pulse; 0 before the first one and after `endPulse`. */
   get beatAtMs(): number {
     return this.#cell(BEAT_MS);
   }

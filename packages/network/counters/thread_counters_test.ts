@@ -59,7 +59,7 @@ test("startPulse tells that the thread is alive", () => {
   const pulse = startPulse(systemClock, counters);
   const { beatAtMs } = counters;
   pulse.cancel();
-  assert.ok(Math.abs(beatAtMs - Date.now()) < 60_000);
+  assert.ok(Math.abs(beatAtMs - performance.now()) < 60_000);
   assert.is(counters.beatAtMs, 0, "a thread that has shut down is not stalled");
 });
 

@@ -27,7 +27,7 @@ export interface QuotaContext {
   readonly clientId: string | null;
 }
 
-type QuotaClock = Pick<Clock, "now" | "monotonic">;
+type QuotaClock = Pick<Clock, "monotonic">;
 
 interface Allowance {
   readonly limit: number;
@@ -93,7 +93,7 @@ export class ClientQuotas {
     if (allowance === undefined) return 0;
     const { limit, account } = allowance;
     const { samples, windowMs } = this.#table.memory.terms.clients;
-    const nowMs = this.#clock.now();
+    const nowMs = this.#clock.monotonic();
     return account.use(nowMs, (usage) => {
       const { bucket, rate } = usage;
       bucket.follow({ perSecond: limit, burstSeconds: 0 });
@@ -120,7 +120,7 @@ export class ClientQuotas {
     const allowance = this.#allowance("Fetch", context);
     if (allowance === undefined) return;
     const isOversized = bytes > this.fetchBytesMax(context);
-    const nowMs = this.#clock.now();
+    const nowMs = this.#clock.monotonic();
     allowance.account.use(nowMs, ({ bucket, rate }) => {
       rate.add(bytes, nowMs);
       if (isOversized) bucket.take(bytes, nowMs);
@@ -169,7 +169,7 @@ export class ClientQuotas {
 
   /** Counts the time for a request that is never throttled, for metrics. */
   workedExempt(workedMs: number): void {
-    const nowMs = this.#clock.now();
+    const nowMs = this.#clock.monotonic();
     this.#exempt.use(nowMs, ({ rate }) => rate.add((workedMs * PERCENT) / S, nowMs));
   }
 
@@ -182,7 +182,7 @@ export class ClientQuotas {
     const allowance = this.#allowance(kind, context);
     if (allowance === undefined) return 0;
     const { limit, account } = allowance;
-    const nowMs = this.#clock.now();
+    const nowMs = this.#clock.monotonic();
     return account.use(nowMs, (usage) => addTo(usage, { amount, limit, nowMs }));
   }
 
@@ -190,7 +190,7 @@ export class ClientQuotas {
     const allowance = this.#allowance(kind, context);
     if (allowance === undefined) return 0;
     const { limit, account } = allowance;
-    const nowMs = this.#clock.now();
+    const nowMs = this.#clock.monotonic();
     return account.use(nowMs, (usage) => addUnlessOver(usage, { amount, limit, nowMs }));
   }
 
@@ -202,7 +202,7 @@ export class ClientQuotas {
     if (allowance === undefined) return undefined;
     const { samples, windowMs } = this.#table.memory.terms.mutations;
     const terms = { perSecond: allowance.limit, burstSeconds: (samples * windowMs) / S };
-    const nowMs = this.#clock.now();
+    const nowMs = this.#clock.monotonic();
     return allowance.account.use(nowMs, (usage) => {
       usage.bucket.follow(terms);
       return action(usage, nowMs);

@@ -50,7 +50,7 @@ test("ClientQuotas.changed makes only those wait that are throttled", async () =
   assert.is(quotas.changesLeft(client), 22);
   assert.is(quotas.changed(client, 25, false), 0);
   assert.is(quotas.changed(client, 0, true), 1500);
-  const [report] = new UsageTable(memory).reports(clock.now());
+  const [report] = new UsageTable(memory).reports(clock.monotonic());
   assert.equal(
     [report?.kind, report?.tokens, report?.throttleMs],
     ["ControllerMutation", -3, 1500],

@@ -33,7 +33,6 @@ function bench(limits: ClientLimits, workMs = 0): Bench {
   const clock = new SimulatedClock();
   let looks = 0;
   const quotas = new ClientQuotas(UsageTable.of(), {
-    now: () => clock.now(),
     monotonic: () => clock.monotonic() + workMs * looks++,
   });
   quotas.follow(limits);

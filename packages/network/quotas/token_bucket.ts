@@ -27,15 +27,16 @@ export class TokenBucket {
     this.#cells[BURST_SECONDS] = burstSeconds;
   }
 
-  /** The tokens at a wall clock time in ms; below 0 there is debt. */
+  /** The tokens at a monotonic time in ms; below 0 there is debt. */
   fill(nowMs: number): number {
     const [tokens = 0, filledMs = 0, perSecond = 0, burstSeconds = 0] = this.#cells;
     const full = perSecond * burstSeconds;
-    // The clock may have been set back.
+    // Another thread may have read the clock later, but taken the lock earlier.
     const elapsedMs = Math.max(0, nowMs - filledMs);
     const filled = filledMs === 0 ? full : Math.min(full, tokens + (perSecond * elapsedMs) / S);
     this.#cells[TOKENS] = filled;
-    this.#cells[FILLED_MS] = nowMs;
+    // 0 marks an unused bucket.
+    this.#cells[FILLED_MS] = nowMs || Number.MIN_VALUE;
     return filled;
   }
 

@@ -92,7 +92,7 @@ export class Usage {
     return hash.every((word, i) => this.#ints[HASH + i] === word);
   }
 
-  /** Wall clock ms; 0: the slot is free. */
+  /** Monotonic ms; 0: the slot is free. */
   get lastUsedMs(): number {
     return this.#cells[USED_MS] as number;
   }

@@ -144,7 +144,7 @@ export class UsageAccount {
     this.#hash = table.hashOf(name);
   }
 
-  /** Calls `action` while no other thread uses the account. `nowMs` is wall clock time. */
+  /** Calls `action` while no other thread uses the account. `nowMs` is monotonic time. */
   use<Result>(nowMs: number, action: (usage: Usage) => Result): Result {
     for (;;) {
       this.#usage ??= this.#table.find(this.#name, this.#hash, nowMs);

@@ -158,7 +158,8 @@ export class NodeMetrics {
   }
 
   get liveness(): Health {
-    return liveness(this.#options.counters, systemClock.now(), this.#watchdog?.livenessFailures);
+    const nowMs = systemClock.monotonic();
+    return liveness(this.#options.counters, nowMs, this.#watchdog?.livenessFailures);
   }
 
   get readiness(): Health {
@@ -228,7 +229,7 @@ export class NodeMetrics {
       ...requestFamilies(requestCounts(counters.values()), this.#requests, nowMs),
       ...connectionFamilies(this.#listening(), { rates: this.#rates, nowMs }),
       ...boundFamilies(bounds),
-      ...quotaFamilies(bounds.values(), systemClock.now()),
+      ...quotaFamilies(bounds.values(), systemClock.monotonic()),
       ...certificateFamilies(this.#tlsStatuses()),
       disabledMechanismsFamily(this.#options.counters.values()),
       failedKeyRefreshesFamily(this.#options.counters.values()),
@@ -319,7 +320,7 @@ export class NodeMetrics {
 
   #look(): void {
     if (this.#parts === undefined) return;
-    this.history.tick(systemClock.now());
+    this.history.tick(systemClock.now(), systemClock.monotonic());
     const { endOffset } = this.#parts.broker.image;
     this.#metadataLag.look(systemClock.monotonic(), this.#options.appliedEndOffset(), endOffset);
     // What counts is what is missing after the start, and not when somebody first asks.

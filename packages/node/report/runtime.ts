@@ -64,7 +64,7 @@ async function threadOf({ clock, worker }: RuntimeFacts, name: string, counters:
   return {
     name,
     /** Threads give a sign of life twice a second; 0: not yet. */
-    beatAtMs,
+    beatAtMs: beatAtMs && Math.round(clock.now() - (clock.monotonic() - beatAtMs)),
     loopDelayMsP50: quantileMs(lags, 0.5),
     loopDelayMsP99: quantileMs(lags, 0.99),
     loopUtilization: (thread?.performance ?? performance).eventLoopUtilization().utilization,

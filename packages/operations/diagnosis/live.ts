@@ -70,7 +70,7 @@ async function collectFacts(
   stepsOf: (live: LiveCluster) => readonly ReportStep[],
 ): Promise<ReportFacts> {
   const { clock } = cluster;
-  const createdMs = clock.now();
+  const [createdMs, beganMs] = [clock.now(), clock.monotonic()];
   const servers = addressText((await cluster.persist(() => cluster.link("any"))).address);
   const contents = new Map<string, Buffer>();
   const files: ManifestFile[] = [];
@@ -94,7 +94,7 @@ async function collectFacts(
     version: 1,
     odradek: VERSION,
     createdMs,
-    tookMs: clock.now() - createdMs,
+    tookMs: Math.round(clock.monotonic() - beganMs),
     secrets: "hidden",
     servers,
     files,

@@ -138,7 +138,7 @@ export class DirectoryMoves {
     this.#account ??= new UsageAccount(usage, name);
     for (;;) {
       const limit = config().value("replica.alter.log.dirs.io.max.bytes.per.second");
-      const nowMs = clock.now();
+      const nowMs = clock.monotonic();
       const isGranted = this.#account.use(nowMs, ({ rate }) => {
         if (rate.perSecond(nowMs) > Math.min(limit, ownLimit)) return false;
         rate.add(bytes, nowMs);

@@ -25,7 +25,7 @@ export interface ReactorLoad {
 export type LoadTotals = ThreadTimes & Omit<ReactorLoad, "busy">;
 
 const FIELDS = ["busy", "cpu", "syncs", "requests", "crossings"] as const;
-/** A row ends with the wall clock time at which it was written. */
+/** A row ends with the monotonic time at which it was written. */
 const ROW_CELLS = FIELDS.length + 1;
 /** A reactor that has not written its row for so long is stalled. */
 const STALE_MS = 3000;
@@ -62,7 +62,10 @@ export class LoadBoard {
       requests: 1000 * rate("requests"),
       crossings: 1000 * rate("crossings"),
     };
-    this.#cells.set([...FIELDS.map((name) => load[name]), this.#clock.now()], reactor * ROW_CELLS);
+    this.#cells.set(
+      [...FIELDS.map((name) => load[name]), this.#clock.monotonic()],
+      reactor * ROW_CELLS,
+    );
   }
 
   /** Returns the load of each reactor; undefined if one of them is stalled or has not started. */
@@ -71,7 +74,7 @@ export class LoadBoard {
     for (let at = 0; at < this.#cells.length; at += ROW_CELLS) {
       const row = this.#cells.subarray(at, at + ROW_CELLS);
       const [busy = 0, cpu = 0, syncs = 0, requests = 0, crossings = 0, writtenMs = 0] = row;
-      if (this.#clock.now() - writtenMs > STALE_MS) return undefined;
+      if (writtenMs === 0 || this.#clock.monotonic() - writtenMs > STALE_MS) return undefined;
       loads.push({ busy, cpu, syncs, requests, crossings });
     }
     return loads;

@@ -70,7 +70,7 @@ const TOTALS: readonly Figure[] = [
   },
 ];
 
-/** `nowMs`: wall clock. */
+/** `nowMs`: monotonic. */
 export function quotaFamilies(bounds: Iterable<NodeBounds>, nowMs: number): Family[] {
   const usages = Map.groupBy(
     [...bounds].flatMap((one) => one.usage.reports(nowMs)),

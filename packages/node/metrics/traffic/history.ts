@@ -18,6 +18,7 @@ type Threads = readonly { readonly requests: Pick<RequestCounters, "of"> }[];
 
 interface Totals {
   readonly timeMs: number;
+  readonly monotonicMs: number;
   readonly produce: RequestCounts | undefined;
   readonly bytesOut: number;
 }
@@ -33,13 +34,13 @@ export class RequestHistory {
   }
 
   /** Takes a sample if a step has ended since the last one. `nowMs`: the wall clock. */
-  tick(nowMs: number): void {
+  tick(nowMs: number, monotonicMs: number = nowMs): void {
     const before = this.#last;
     if (before !== undefined && stepOf(before.timeMs) === stepOf(nowMs)) return;
-    const now = (this.#last = this.#totals(nowMs));
+    const now = (this.#last = this.#totals(nowMs, monotonicMs));
     // The wall clock can go back.
     if (before === undefined || nowMs < before.timeMs) return;
-    const perSecond = 1000 / (nowMs - before.timeMs);
+    const perSecond = 1000 / (monotonicMs - before.monotonicMs);
     const durations =
       now.produce?.buckets.map((count, i) => count - (before.produce?.buckets[i] ?? 0)) ?? [];
     const sample: HistorySample = [
@@ -62,11 +63,11 @@ export class RequestHistory {
     });
   }
 
-  #totals(timeMs: number): Totals {
+  #totals(timeMs: number, monotonicMs: number): Totals {
     const sum = (...keys: readonly number[]): RequestCounts | undefined =>
       sumOf(this.#threads.flatMap(({ requests }) => keys.map((key) => requests.of(key))));
     const bytesOut = sum(Fetch.key, ShareFetch.key)?.bytesOut ?? 0;
-    return { timeMs, produce: sum(Produce.key), bytesOut };
+    return { timeMs, monotonicMs, produce: sum(Produce.key), bytesOut };
   }
 }
 

@@ -1,0 +1,33 @@
+// A node whose wall clock steps forward, as after a correction by NTP.
+
+import { suite } from "uvu";
+import * as assert from "uvu/assert";
+import { freePorts, removeFolder, startProcess, temporaryFolder } from "../processes.ts";
+
+const test = suite("clock steps");
+
+/** After SIGUSR2, each reading of the wall clock is an hour later than the previous one. */
+const STEPPING = `process.on("SIGUSR2", () => {
+  let ms = Date.now();
+  Date.now = () => (ms += 3_600_000);
+});`;
+
+test("a node stays live and ready while its wall clock steps forward", async () => {
+  const [port, dataDir] = [await freePorts(2), await temporaryFolder("clock-step")];
+  const node = await startProcess({
+    ...{ port, dataDir, overrides: [`odradek.metrics.listener=127.0.0.1:${port + 1}`] },
+    environment: { NODE_OPTIONS: `--import=data:text/javascript,${encodeURI(STEPPING)}` },
+  });
+  try {
+    process.kill(node.pid, "SIGUSR2");
+    for (const path of ["livez", "readyz", "livez"]) {
+      const response = await fetch(`http://127.0.0.1:${port + 1}/${path}`);
+      assert.is(response.status, 200, await response.text());
+    }
+  } finally {
+    await node.kill();
+    await removeFolder(dataDir);
+  }
+});
+
+test.run();
