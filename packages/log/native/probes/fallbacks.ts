@@ -1,5 +1,5 @@
 // The optional native calls, and what a node does without each. The node logs the missing ones at
-// startup. All other native calls are among those that Node.js itself needs.
+// startup. The others are basic POSIX calls, such as fsync, or socket tuning that may fail.
 
 import { canCopyDirectly } from "../copy.ts";
 import { canDuplicate } from "../duplicate.ts";
