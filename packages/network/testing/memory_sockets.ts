@@ -19,6 +19,7 @@ export interface PairOptions {
   /**
    * Present: like a real socket, a paused one reports the other side's end without waiting for
    * `resume`, unless that is a regular close behind unread bytes. Called each time it does.
+   * Only such a socket stays half open; the others end at once, like those between threads.
    */
   readonly endedEarly?: () => void;
 }
@@ -231,7 +232,8 @@ export class MemorySocket implements Socket {
   #endInput(): void {
     if (this.#isEnded || this.#hasInputEnded) return;
     const receiver = this.#receiver;
-    if (receiver?.inputEnded === undefined || this.#isClosing) return this.#endHere(undefined);
+    const staysOpen = this.#endedEarly !== undefined && !this.#isClosing;
+    if (!staysOpen || receiver?.inputEnded === undefined) return this.#endHere(undefined);
     this.#hasInputEnded = true;
     this.#arrived.length = 0;
     receiver.inputEnded();
