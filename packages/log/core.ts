@@ -84,6 +84,8 @@ export class LogCore {
   config: LogConfig;
   /** The offset at which the last round of compaction ended; undefined: there was none. */
   compactedTo: number | undefined;
+  /** Where the next round begins to map keys after one has skipped a group; otherwise 0. */
+  mappedTo = 0;
   /** Undefined until compaction first checks the log. */
   tombstones: TombstoneExpiry | undefined;
   /** Whether a truncation is under way, during which the last segment may exceed the end offset. */

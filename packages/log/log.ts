@@ -317,7 +317,7 @@ export class PartitionLog {
 
   /**
    * Runs a round of compaction, and resolves with false if none is due. Rejects with TaskCancelled,
-   * or with Fault "corrupt" if records cannot be read.
+   * with Fault "corrupt" if records cannot be read, or with "disk full" if it has skipped segments.
    */
   compact(lastStableOffset: number, context: CompactContext): Promise<boolean> {
     return compact(this.#core, lastStableOffset, context);

@@ -1,6 +1,6 @@
 // A round of compaction, as a task of its log: decides what is due, and has a job rewrite it.
 
-import { type DataFile, unlessAborted } from "@odradek/base";
+import { type DataFile, Fault, unlessAborted } from "@odradek/base";
 import type { LogConfig, LogCore } from "../core.ts";
 import { whenWarm } from "../reading/cold.ts";
 import { abortedBetween } from "../reading/lookups.ts";
@@ -84,9 +84,14 @@ async function runRound(
   const owner = { uses: (file: DataFile) => core.segments.some((one) => one.uses(file)) };
   const plan = await whenWarm(owner, () => planOf(core, range));
   core.tombstones = { checkedMs: plan.now, horizonMs: 0 };
-  const { endOffset, horizonMs } = await rewrite(core, context, (request) =>
+  const { endOffset, horizonMs, shortage } = await rewrite(core, context, (request) =>
     jobs.run(compactSegments, { ...request, ...plan, share: share?.memory }, signal),
   );
+  const isPartial = plan.isPartial || shortage !== undefined;
+  // Otherwise each retry would map the same keys, and never reach the segments after them.
+  core.mappedTo = isPartial && endOffset < range.upTo ? endOffset : 0;
+  if (shortage !== undefined) throw new Fault("disk full", shortage);
+  if (isPartial) return;
   core.compactedTo = endOffset;
   core.tombstones = { checkedMs: core.clock.now(), horizonMs };
 }
@@ -116,8 +121,13 @@ function planOf(core: LogCore, range: CompactionRange): CompactionPlan {
     });
   // A transaction whose marker the job never reads would claim its producer's later batches.
   const from = segments[0]?.baseOffset ?? 0;
+  const { mappedTo } = core;
+  const isPartial =
+    !range.isExpiryOnly && mappedTo > range.firstDirtyOffset && mappedTo < range.upTo;
   return {
     ...range,
+    isPartial,
+    firstDirtyOffset: isPartial ? mappedTo : range.firstDirtyOffset,
     segments,
     aborted: abortedBetween(core, from, () => range.upTo),
     producers: core.producers.all().map(({ producerId, epoch, batches }) => ({

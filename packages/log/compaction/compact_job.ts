@@ -37,6 +37,8 @@ interface SourceSegment {
 }
 
 export interface CompactionPlan extends CompactionRange {
+  /** Whether records below `firstDirtyOffset` are dirty too, since a group did not fit. */
+  readonly isPartial: boolean;
   /** All segments below `upTo`, ascending. */
   readonly segments: readonly SourceSegment[];
   readonly aborted: readonly AbortedTransaction[];
@@ -58,6 +60,8 @@ export interface Compacted {
   readonly endOffset: number;
   /** As `TombstoneExpiry.horizonMs`. */
   readonly horizonMs: number;
+  /** The error message, if a group was skipped for lack of space. */
+  readonly shortage: string | undefined;
 }
 
 /** Adjacent segments that become one. */
@@ -71,7 +75,6 @@ interface Group {
 
 const RELATIVE_OFFSET_MAX = 0x7fff_ffff;
 
-/** Rejects with Fault "disk full" if a group did not fit, after it has compacted the others. */
 export const compactSegments: Job<CompactRequest, Compacted> = {
   module: import.meta.url,
   name: "compactSegments",
@@ -89,7 +92,7 @@ class Compaction {
   readonly #seen: TransactionsSeen;
   #horizonMs = Number.POSITIVE_INFINITY;
   /** Set once a group was skipped for lack of space. */
-  #shortage: Fault | undefined;
+  #shortage: string | undefined;
 
   constructor(request: CompactRequest, files: Files, clock: Clock) {
     this.#request = request;
@@ -119,11 +122,14 @@ class Compaction {
     const { endOffset } = this.#keys;
     for (const group of this.#groupsBelow(endOffset)) {
       if (!(await this.#clean(group))) continue;
-      const compactedTo = this.#shortage === undefined ? Math.min(group.endOffset, endOffset) : 0;
+      const compactedTo = this.#isPartial ? 0 : Math.min(group.endOffset, endOffset);
       await channel.offer({ ...group, compactedTo }, this.#clock);
     }
-    if (this.#shortage !== undefined) throw this.#shortage;
-    return { endOffset, horizonMs: this.#horizonMs };
+    return { endOffset, horizonMs: this.#horizonMs, shortage: this.#shortage };
+  }
+
+  get #isPartial(): boolean {
+    return this.#request.isPartial || this.#shortage !== undefined;
   }
 
   async #mapKeys(): Promise<void> {
@@ -204,7 +210,7 @@ class Compaction {
     const skip = async (error: unknown): Promise<void> => {
       if (!(error instanceof Fault && error.kind === "disk full")) throw error;
       fits = false;
-      this.#shortage = error;
+      this.#shortage = error.message;
       await writer.close();
       await removeCleaned(this.#files, this.#request);
     };
@@ -248,7 +254,7 @@ class Compaction {
     // The header of the round's last batch lets consumers advance to the end of the range.
     const keepsHeader = this.#isLastOfProducer(batch) || batch.nextOffset === upTo;
     const fate: BatchFate = { isDiscarded, keepsHeader };
-    const keepsTombstones = this.#shortage !== undefined;
+    const keepsTombstones = this.#isPartial;
     const options = { keys: this.#keys, now, deleteRetentionMs, keepsTombstones };
     const cleaned = cleanBatch(batch, fate, options);
     const kept = cleaned === "large" ? await cleanLargeBatch(batch, fate, options) : cleaned;

@@ -113,6 +113,38 @@ test("a group that does not fit is skipped, and keeps the tombstones of its keys
   assert.is(await letters(), "bcdeAx");
 });
 
+test("rounds get past a group that does not fit, even if its keys fill the map", async () => {
+  const compaction = { ...CONFIG.compaction, mapBytesMax: 300 };
+  const { world, log, pass, start, letters } = await logOf("aabcde Bxx xx", {
+    ...CONFIG,
+    compaction,
+  });
+  const { faults } = world.disk;
+  const lift = faults.limit("/data", faults.usedBytes("/data") + 2.5 * VALUE_BYTES);
+  const rounds = async () => {
+    for (let round = 0; round < 4; round++) await world.settle(start()).then(() => pass(5000));
+  };
+  await rounds();
+  assert.equal([await letters(), log.compactedTo], ["aabcdeBx", 0]);
+  lift();
+  await rounds();
+  assert.is(await letters(), "acdex");
+});
+
+test("an unfinished swap stays unfinished if its cleanup is interrupted", async () => {
+  const { world } = await logOf("ab");
+  const [index, cleaned] = [`${"0".repeat(20)}.index`, `${"0".repeat(20)}.log.cleaned`];
+  const before = (await world.contents()).get(index);
+  for (const name of [`${index}.swap`, cleaned]) await world.put(name, new Uint8Array(0));
+  world.crash();
+  const heal = world.disk.faults.fail(`${world.directory}/${index}.swap`);
+  assert.instance(await world.open({ wasClean: true }).catch((error) => error), Error);
+  heal();
+  assert.ok((await world.contents()).has(cleaned));
+  await world.open({ wasClean: true });
+  assert.equal((await world.contents()).get(index), before);
+});
+
 test("rounds make progress without any memory for keys", async () => {
   const compaction = { ...CONFIG.compaction, mapBytesMax: 0 };
   const { world, start, letters } = await logOf("aa aa", { ...CONFIG, compaction });

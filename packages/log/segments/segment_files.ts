@@ -147,10 +147,12 @@ export async function removeLeftovers(
   };
   const cleaned = names.filter((name) => name.endsWith(".cleaned"));
   const unfinishedFrom = Math.min(...cleaned.map(offsetOf));
-  await remove([...cleaned, ...names.filter((name) => name.endsWith(DELETED))]);
   const swaps = names.filter((name) => name.endsWith(SWAP));
   const finished = swaps.filter((name) => offsetOf(name) < unfinishedFrom);
   await remove(swaps.filter((name) => !finished.includes(name)));
+  // Only the `.cleaned` files show the next recovery that those swaps were unfinished.
+  if (hasChanged) await files.syncDirectory(directory);
+  await remove([...cleaned, ...names.filter((name) => name.endsWith(DELETED))]);
   const own = names.filter((name) => OWN_FILE.test(name));
   const covered = await coveredBy(files, directory, finished);
   await remove(own.filter((name) => covered(offsetOf(name))));
