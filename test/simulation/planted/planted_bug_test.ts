@@ -27,7 +27,7 @@ const ROOT = new URL("../../../", import.meta.url);
 const BUG: PlantedBug = { name: "b", file: "f.ts", text: "x < 1", instead: "x < 2", caughtBy: [] };
 
 function isThere(checker: string): boolean {
-  const folders = ["checkers", "checkers/control_plane", "checkers/storage"];
+  const folders = ["checkers", "checkers/control_plane", "checkers/network", "checkers/storage"];
   return checker === "no_bugs" || checker === "age" ||
     folders.some((one) => existsSync(new URL(`test/simulation/${one}/${checker}.ts`, ROOT)));
 }

@@ -1,7 +1,7 @@
 // A stale DNS record: new connections to one host reach another. The checker "wrong_node" watches
 // these connections for as long as they stay open.
 
-import { watchMisrouted } from "../checkers/wrong_node.ts";
+import { watchMisrouted } from "../checkers/network/wrong_node.ts";
 import type { World } from "./world.ts";
 
 export interface Misrouting {

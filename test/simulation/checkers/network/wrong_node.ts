@@ -4,7 +4,7 @@ import { FrameCutter } from "@odradek/network/frames";
 import type { SocketObserver } from "@odradek/network/testing/memory_sockets";
 import { apiName } from "@odradek/protocol/apis";
 import { Reader } from "@odradek/protocol/wire/reader";
-import type { World } from "../world/world.ts";
+import type { World } from "../../world/world.ts";
 
 export interface MisroutedConnection {
   readonly client: string;
