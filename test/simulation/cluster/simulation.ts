@@ -111,6 +111,7 @@ class ClusterSimulation {
             properties: properties.textOf(id),
             logger: transcriptLogger(world, process),
             onRelease: (...released) => this.#watch.released(hostOf(id), ...released),
+            starting: (partitions) => this.#watch.starting(hostOf(id), partitions),
             fatal,
           });
         },

@@ -53,6 +53,8 @@ interface Watched {
   readonly damaged: Set<string>;
   /** The checker of the current process. */
   owners: OneOwner;
+  /** The replicas of the current process, also while it starts. */
+  partitions?: SimulatedNode["partitions"] | undefined;
 }
 
 /** A replica at the last look: most are as they were. */
@@ -99,6 +101,7 @@ export class ClusterWatch implements Witness {
         // What it has committed last counts, too.
         ending: () => {
           this.#lookAtReplicas(node);
+          node.partitions = undefined;
           node.owners = new OneOwner(world, coverage);
         },
         operation: (operation, path) => {
@@ -172,6 +175,10 @@ export class ClusterWatch implements Witness {
     const name = `${topic}-${partition}`;
     this.#lookIfNew(name, offset);
     this.#highWatermark.checkCommitted(name, offset, `A consumer was shown ${value}`);
+  }
+
+  starting(name: string, partitions: SimulatedNode["partitions"]): void {
+    (this.#nodes.find(({ machine }) => machine.name === name) as Watched).partitions = partitions;
   }
 
   /** A replica is on no reactor while it moves, so its last high watermark is recorded now. */
@@ -257,7 +264,7 @@ export class ClusterWatch implements Witness {
   }
 
   #lookAtReplicas(node: Watched): void {
-    for (const partition of node.machine.running?.partitions() ?? []) {
+    for (const partition of node.partitions?.() ?? []) {
       const seen = this.#seenOf(partition);
       const { isLeader, leaderEpoch, highWatermark } = partition;
       const isSame = seen.highWatermark === highWatermark && seen.isLeader === isLeader &&

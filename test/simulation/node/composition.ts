@@ -39,6 +39,8 @@ export interface NodeOptions {
   /** Told of the metadata as well. */
   readonly follower?: MetadataFollower;
   readonly onRelease?: OnRelease;
+  /** Called before the start. On a slow disk a broker can lead before its start has resolved. */
+  readonly starting?: (partitions: SimulatedNode["partitions"]) => void;
   /** Only what belongs to the control plane: its broker has no partitions. */
   readonly isWithoutPartitions?: boolean;
 }
@@ -118,12 +120,14 @@ export async function startNode(process: Process, options: NodeOptions): Promise
       }),
   });
   if (broker !== undefined) watchDisks(broker, { ...parts, halted: fatal }, pollOffline(process));
+  const partitions = () => threads.hosted.flatMap((reactor) => [...reactor.partitions]);
+  options.starting?.(partitions);
   await start();
   return {
     controller: threads.replica.controller,
     voters: () => votersOf(threads.replica),
     bugs: () => threads.hosted.reduce((sum, { bugs }) => sum + bugs, 0),
-    partitions: () => threads.hosted.flatMap(({ partitions }) => [...partitions]),
+    partitions,
     hasOfflineDirectory: () => prepared.opened.logs.some(isOffline),
     threads: simulated,
     stop,
