@@ -1,6 +1,7 @@
 // The host of one reactor: a worker thread that has nothing else to do. The node's main thread
 // starts it and hands it its ports.
 
+import { omitRefusalStackTraces } from "@odradek/protocol/refusal";
 import { type MessagePort, parentPort } from "node:worker_threads";
 import { assert, type Bug, systemClock, systemRandom, type Uuid } from "@odradek/base";
 import { CompactionShare } from "@odradek/log/compaction/share";
@@ -102,9 +103,10 @@ export type FeedMessage =
   | { readonly snapshot: MetadataSnapshot };
 
 /** `warn` reports each codec that falls back to slower code on this thread. */
-function useFastCodecs(warn: (message: string) => void): void {
+function tuneThread(warn: (message: string) => void): void {
   useDecompressor(new Decompressor(systemClock, nativeDecoders(warn)));
   useKernelWarnings(warn);
+  omitRefusalStackTraces();
 }
 
 function host(data: ReactorThreadOptions): void {
@@ -116,7 +118,7 @@ function host(data: ReactorThreadOptions): void {
   const counters = new ThreadCounters(data.counters);
   const connectController = portConnector(data.controller);
   const logger = createLogger(data.logging);
-  useFastCodecs((message) => logger.warn(message));
+  tuneThread((message) => logger.warn(message));
   const loads = new LoadBoard(data.loads, clock);
   const usage = { syncMs: 0, isGathered: (): boolean => reactor.isGathered };
   const timeSync = syncTimer(directories, counters, usage);

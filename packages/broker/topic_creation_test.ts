@@ -72,7 +72,7 @@ function bench({ error = "NONE", message, isSilent, lateMs = 0, settings = {} }:
     controller, config: () => config, metadata, clock, logger,
   });
   const services = {
-    image: () => image, hooks: allowAll, config, clusterId: "c", random, creation,
+    image: () => image, hooks: allowAll, config, clusterId: "c", random, creation, clock,
     nodeId: 1 as NodeId, logger,
   };
   const settled = async <T>(promise: Promise<T>, ms = 10_000): Promise<T> => {
@@ -95,6 +95,15 @@ test("Metadata tells of a topic that it has made in its first answer", async () 
     assert.equal(await ask("letters"), ["NONE", 1]);
     assert.equal(created, ["letters"]);
   }
+});
+
+test("one Metadata request creates at most 1,000 topics, and the client retries", async () => {
+  const { services, created, settled } = bench({ error: "POLICY_VIOLATION" });
+  const topics = Array.from({ length: 1001 }, (_, i) => ({ name: `t${i}` }));
+  const request = { version: 6, body: { topics, allowAutoTopicCreation: true } };
+  const response = await settled(answerOf(Metadata, metadataEndpoint(services), request));
+  assert.is(created.length, 1000);
+  assert.is(errorName(response.topics[1000]?.errorCode ?? 0), "LEADER_NOT_AVAILABLE");
 });
 
 test("a topic is made though whoever asked for it first has gone", async () => {

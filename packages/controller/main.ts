@@ -1,6 +1,7 @@
 // The host of the quorum replica: a worker thread that keeps the metadata log and, when elected, is
 // the active controller. The node's main thread starts it and hands it its ports.
 
+import { omitRefusalStackTraces } from "@odradek/protocol/refusal";
 import { type MessagePort, parentPort } from "node:worker_threads";
 import { assert, type Files, systemClock, systemRandom, type Uuid } from "@odradek/base";
 import { inlineJobs } from "@odradek/base/inline_jobs";
@@ -90,6 +91,7 @@ function host(data: QuorumThreadOptions): void {
     tellReport: (asked) => main.ask("tellReport", asked),
     fatal,
   }, data.places);
+  omitRefusalStackTraces();
   const rest = collectAtRest({ clock: systemClock, trim: trimMemory });
   const gauges = new QuorumGauges(data.gauges);
   let replica: MetadataReplica | undefined;

@@ -11,6 +11,8 @@ import {
 } from "@odradek/metadata";
 import { checkTlsKeysUsed, LiveConfig, type ResolvedConfig } from "@odradek/metadata/configs/mod";
 import { ClientQuotas, NodeBounds, RareLines, withTokens } from "@odradek/network";
+import { LargeRequests } from "@odradek/network/bounds/large_requests";
+import { ThreadBounds } from "@odradek/network/bounds/thread_bounds";
 import { ControllerRegistration } from "@odradek/protocol/messages/controller_registration";
 import { decideRegisterController } from "./decide/register_controller.ts";
 import { controllerHooks } from "./requests/access.ts";
@@ -269,6 +271,7 @@ export class MetadataReplica {
       hooks: controllerHooks({ config, controller, quorum, logger, counters }),
       logger,
       lines: this.#lines,
+      largeRequests: new LargeRequests(new ThreadBounds(clock, logger, bounds), clock),
       counters,
       tellReport,
       fatal: (bug: Bug) => fatal(bug),

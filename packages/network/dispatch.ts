@@ -5,10 +5,12 @@
 import { Bug, Fault, type FaultKind, reason } from "@odradek/base";
 import { apiName } from "@odradek/protocol/apis";
 import { Refusal } from "@odradek/protocol/refusal";
+import { FEW_ELEMENTS, readRequest, RequestTooLarge } from "@odradek/protocol/request_limits";
 import { Malformed } from "@odradek/protocol/wire/malformed";
 import { Reader } from "@odradek/protocol/wire/reader";
 import { RequestHeader, ResponseHeader } from "@odradek/protocol/header";
 import type { Writer } from "@odradek/protocol/wire/writer";
+import type { LargeRequests, ReleaseCharge } from "./bounds/large_requests.ts";
 import { FETCH_OF_FOLLOWER, rowOfKey } from "./counters/request_counters.ts";
 import { ThreadCounters } from "./counters/thread_counters.ts";
 import type { Logger } from "./logging.ts";
@@ -57,6 +59,8 @@ export interface DispatchOptions {
   readonly counters?: ThreadCounters | undefined;
   /** The quotas of clients. Absent: no client has any. */
   readonly quotas?: ClientQuotas | undefined;
+  /** Absent: large requests never wait. */
+  readonly largeRequests?: LargeRequests | undefined;
   /** Called when a connection with `reportsEnd` ends, on the thread that has it then. */
   readonly connectionEnded?: (connection: ConnectionFacts) => void;
 }
@@ -67,6 +71,7 @@ export class Dispatch {
   readonly #logger: Logger;
   readonly #fatal: (bug: Bug) => void;
   readonly #quotas: ClientQuotas | undefined;
+  readonly #largeRequests: LargeRequests | undefined;
   /** The counters of the thread. */
   readonly counters: ThreadCounters;
   readonly connectionEnded: DispatchOptions["connectionEnded"];
@@ -79,6 +84,7 @@ export class Dispatch {
     this.#logger = logger;
     this.#fatal = fatal;
     this.#quotas = quotas;
+    this.#largeRequests = options.largeRequests;
     this.counters = counters ?? new ThreadCounters();
   }
 
@@ -138,7 +144,37 @@ export class Dispatch {
     if (opened.isUnknownVersion) {
       return { answer: endpoint.unknownVersion?.(), version: 0, closes: false };
     }
-    const request = endpoint.api.request.read(body, version);
+    const { request, elements } = readRequest(endpoint.api, body, version);
+    const limiter = this.#largeRequests;
+    if (elements <= FEW_ELEMENTS || limiter === undefined) {
+      return this.#handle(opened, request, context);
+    }
+    const large = { api: endpoint.api.name, elements, isUrgent: isUrgent(endpoint) };
+    const release = limiter.tryAdmit(large);
+    if (release !== undefined) {
+      return charged(release, () => this.#handle(opened, request, context));
+    }
+    return this.#handleLater(opened, limiter.admit(large), context);
+  }
+
+  /** Decodes the request again, so that it takes little memory while it waits. */
+  async #handleLater(
+    opened: Opened,
+    admission: Promise<ReleaseCharge>,
+    context: RequestContext,
+  ): Promise<RequestOutcome> {
+    return await charged(await admission, () => {
+      const { request } = readRequest(opened.endpoint.api, opened.body, opened.version);
+      return this.#handle(opened, request, context);
+    });
+  }
+
+  #handle(
+    opened: Opened,
+    request: unknown,
+    context: RequestContext,
+  ): RequestOutcome | Promise<RequestOutcome> {
+    const { endpoint, version } = opened;
     if (endpoint.isOfFollower?.(request, version) === true) opened.row = FETCH_OF_FOLLOWER;
     try {
       const answer = endpoint.handle(request, context);
@@ -192,6 +228,26 @@ export class Dispatch {
   }
 }
 
+/** Overlapping requests must start in order, and a fetch is idle for most of its time. */
+function isUrgent({ overlaps, readsInPlace, api }: Endpoint): boolean {
+  return overlaps || readsInPlace || api.name === "Fetch" || api.name === "ShareFetch";
+}
+
+/** Releases the charge when the request is complete, without delaying its outcome. */
+function charged(
+  release: ReleaseCharge,
+  handle: () => RequestOutcome | Promise<RequestOutcome>,
+): RequestOutcome | Promise<RequestOutcome> {
+  let outcome: RequestOutcome | Promise<RequestOutcome> | undefined;
+  try {
+    outcome = handle();
+    return outcome;
+  } finally {
+    if (outcome instanceof Promise) outcome.then(release, release);
+    else release();
+  }
+}
+
 /** Kinds of faults after which a client is to try again. */
 const STORAGE: ReadonlySet<FaultKind> = new Set(["disk", "disk full", "process"]);
 
@@ -223,6 +279,9 @@ export function writeFrame(writer: Writer, opened: Opened, outcome: RequestOutco
 /** The tagged fields of a header: none is known. */
 function skipTags(reader: Reader): void {
   const count = reader.uvarint() >>> 0;
+  if (count > FEW_ELEMENTS) {
+    throw new RequestTooLarge(`The request header has more than ${FEW_ELEMENTS} tagged fields`);
+  }
   for (let i = 0; i < count; i++) {
     reader.uvarint();
     reader.skip(reader.uvarint() >>> 0);

@@ -14,6 +14,16 @@ export function limitDetail(detail: string): string {
   return `${detail.slice(0, half - 1)}…${detail.slice(-half)}`;
 }
 
+let hasStackTraces = true;
+
+/**
+ * For the threads of a node, where a request can cause one Refusal per element, and the stack trace
+ * is most of its cost. Applications keep their stack traces.
+ */
+export function omitRefusalStackTraces(): void {
+  hasStackTraces = false;
+}
+
 /** Rejects a request or a part of one. `detail` is the error message for the client. */
 export class Refusal extends Error {
   override readonly name = "Refusal";
@@ -22,7 +32,10 @@ export class Refusal extends Error {
   readonly detail: string | undefined;
 
   constructor(error: ErrorName, detail?: string) {
+    const { stackTraceLimit } = Error;
+    if (!hasStackTraces) Error.stackTraceLimit = 0;
     super(detail ?? errors[error].message);
+    if (!hasStackTraces) Error.stackTraceLimit = stackTraceLimit;
     this.error = error;
     this.detail = detail === undefined ? undefined : limitDetail(detail);
   }

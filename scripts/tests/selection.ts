@@ -5,6 +5,7 @@
 export const SLOW_SUITES: readonly RegExp[] = [
   /^test\/packaging\//,
   /^test\/migration\//,
+  /^test\/requests\/long_arrays_test/,
   /^test\/console\/browser_test/,
   /^test\/clients\/(clients|transactions)_test/,
   /^test\/integration\/(start|readme|doctor|report_command|dead_letters)_test/,

@@ -17,6 +17,7 @@ import {
   type ThreadTls,
   withTokens,
 } from "@odradek/network";
+import { LargeRequests } from "@odradek/network/bounds/large_requests";
 import { LoadReporter } from "../balancing/load_reporter.ts";
 import type { BrokerLinks } from "../broker_links.ts";
 import type { ControllerLink } from "../controller_link.ts";
@@ -287,9 +288,9 @@ export class Serving {
       tellReport,
     });
     const endpoints = reactor.interpose === undefined ? own : own.map(reactor.interpose);
-    const quotas = this.#quotas;
     const { connectionEnded } = this.shareSessions;
-    return new Dispatch({ endpoints, hooks, logger, fatal, counters, quotas, connectionEnded });
+    const limits = { quotas: this.#quotas, largeRequests: new LargeRequests(this.#bounds, clock) };
+    return new Dispatch({ endpoints, hooks, logger, fatal, counters, connectionEnded, ...limits });
   }
 
   /** Without an authorizer nothing is asked, which costs nothing. */

@@ -14,9 +14,10 @@ import { Refusal } from "@odradek/protocol/refusal";
 import { refusedBy } from "../partitions/refused.ts";
 import type { EnlistedPartitions } from "../transactions/commands.ts";
 import type { CompletionOptions } from "../transactions/when_completed.ts";
+import { mapInSlices } from "./long_lists.ts";
 import { perTopic } from "./per_partition.ts";
 import type { Services } from "./services.ts";
-import { isInternalTopic, PREAUTHORIZED, requirePartition, resolveTopic } from "./topics.ts";
+import { isInternalTopic, PREAUTHORIZED, withPartition, resolveTopic } from "./topics.ts";
 import {
   addForProducer,
   authorizeTransaction,
@@ -25,7 +26,9 @@ import {
   WITH_EPOCHS,
 } from "./transaction_requests.ts";
 
-type AddPartitionsToTxnServices = TransactionServices & CompletionOptions & Pick<Services, "image">;
+type AddPartitionsToTxnServices = TransactionServices &
+  CompletionOptions &
+  Pick<Services, "clock" | "image">;
 type AskedTransaction = AddPartitionsToTxnRequest["transactions"][number];
 type TransactionResult = NonNullable<AddPartitionsToTxnResponse["resultsByTransaction"]>[number];
 
@@ -59,8 +62,10 @@ async function handleAddPartitionsToTxn(
   if (!services.hooks.authorize(context, "ClusterAction", CLUSTER)) {
     throw new Refusal("CLUSTER_AUTHORIZATION_FAILED");
   }
-  const answering = request.transactions.map((asked) => answerFor(services, asked, context));
-  return { errorCode, resultsByTransaction: await Promise.all(answering) };
+  const resultsByTransaction = await mapInSlices(services.clock, request.transactions, (one) =>
+    answerFor(services, one, context),
+  );
+  return { errorCode, resultsByTransaction };
 }
 
 /** The only transaction of a request up to version 3. */
@@ -111,12 +116,8 @@ function problemOf(
   const isFromBroker = context.version >= FROM_BROKERS_SINCE;
   if (!isFromBroker && isInternalTopic(name)) return "TOPIC_AUTHORIZATION_FAILED";
   const operation = isFromBroker ? PREAUTHORIZED : "Write";
-  try {
-    requirePartition(resolveTopic(services, context, { operation, name }), partition);
-    return undefined;
-  } catch (error) {
-    return refusedBy(error).refused;
-  }
+  const topic = withPartition(resolveTopic(services, context, { operation, name }), partition);
+  return typeof topic === "string" ? topic : undefined;
 }
 
 /** An error for each partition, as far as they differ. Refuses. */

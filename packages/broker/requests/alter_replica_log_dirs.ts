@@ -11,13 +11,13 @@ import {
 import { Refusal } from "@odradek/protocol/refusal";
 import { isOffline } from "../partitions/log_directories.ts";
 import { codeOf, isRefused } from "../partitions/refused.ts";
-import { askPartitions } from "./per_partition.ts";
+import { callPartitions } from "./per_partition.ts";
 import type { Services } from "./services.ts";
-import { PREAUTHORIZED, requirePartition, resolveTopic } from "./topics.ts";
+import { PREAUTHORIZED, withPartition, resolveTopic } from "./topics.ts";
 
 type AlterReplicaLogDirsServices = Pick<
   Services,
-  "image" | "partitions" | "hooks" | "logDirs" | "nodeId"
+  "clock" | "image" | "partitions" | "hooks" | "logDirs" | "nodeId"
 >;
 
 interface Move {
@@ -53,19 +53,19 @@ async function answerAll(
 ) {
   const { partitions, logDirs, image, nodeId } = services;
   const cordoned = image().brokers.get(nodeId)?.cordonedDirectories ?? [];
-  const outcomes = await askPartitions(
-    moves,
-    ({ path, topic, partition }) => {
+  const outcomes = await callPartitions(services.clock, moves, {
+    resolve: ({ path, topic, partition }) => {
       const directory = logDirs.all.find((one) => one.path === path);
-      if (directory === undefined) throw new Refusal("LOG_DIR_NOT_FOUND");
-      if (isOffline(directory)) throw new Refusal("KAFKA_STORAGE_ERROR");
+      if (directory === undefined) return "LOG_DIR_NOT_FOUND";
+      if (isOffline(directory)) return "KAFKA_STORAGE_ERROR";
       const resolved = resolveTopic(services, context, { operation: PREAUTHORIZED, name: topic });
-      const topicId = requirePartition(resolved, partition).id;
+      const found = withPartition(resolved, partition);
+      if (typeof found === "string") return found;
       const isCordoned = cordoned.includes(directory.id);
-      return { topicId, partition, topic, directoryId: directory.id, isCordoned };
+      return { topicId: found.id, partition, topic, directoryId: directory.id, isCordoned };
     },
-    (calls) => partitions.moveToDirectory(calls),
-  );
+    perform: (calls) => partitions.moveToDirectory(calls),
+  });
   return answersOf(moves, (_, i) => {
     const outcome = outcomes[i];
     if (outcome === undefined) return errors.UNKNOWN_SERVER_ERROR.code;

@@ -1,6 +1,7 @@
 // Configurations as a broker tells and alters them: what it answers itself, and what it hands on.
 
 import { Fault, nodeId } from "@odradek/base";
+import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
 import { CONFIG_RESOURCE } from "@odradek/metadata";
 import { configOf, type ResolvedConfig } from "@odradek/metadata/configs/mod";
 import { imageOf } from "@odradek/metadata/testing/image_of";
@@ -48,6 +49,7 @@ function services() {
     },
     nodeId: nodeId(1),
     hooks: allowAll,
+    clock: new SimulatedClock(),
     loggers: LogLevels.of(["main"], "info"),
     controller: { forward } as unknown as ControllerLink,
   };

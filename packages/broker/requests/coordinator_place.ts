@@ -10,7 +10,9 @@ import type { TopicCreation } from "../topic_creation.ts";
 import { forwardedFor } from "./forwarded_for.ts";
 import type { Services } from "./services.ts";
 
-export type PlaceServices = Pick<Services, "image"> & { readonly creation: TopicCreation };
+export type PlaceServices = Pick<Services, "image"> & {
+  readonly creation: Pick<TopicCreation, "want">;
+};
 
 /** Refuses with COORDINATOR_NOT_AVAILABLE if the topic cannot be created now. */
 export async function createdPlaceOf(

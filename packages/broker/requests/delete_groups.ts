@@ -7,9 +7,10 @@ import {
   type DeleteGroupsResponse,
 } from "@odradek/protocol/messages/delete_groups";
 import { Refusal } from "@odradek/protocol/refusal";
-import { authorizeGroup, type GroupServices } from "./group_requests.ts";
+import { authorizeGroup, type GroupListServices } from "./group_requests.ts";
+import { mapInSlices } from "./long_lists.ts";
 
-export function deleteGroupsEndpoint(services: GroupServices): Endpoint {
+export function deleteGroupsEndpoint(services: GroupListServices): Endpoint {
   return endpoint(DeleteGroups, {
     handle: (request, context) => handleDeleteGroups(services, request, context),
     refuse: ({ groupsNames }, { code }) => ({
@@ -19,15 +20,16 @@ export function deleteGroupsEndpoint(services: GroupServices): Endpoint {
 }
 
 async function handleDeleteGroups(
-  services: GroupServices,
+  services: GroupListServices,
   { groupsNames }: DeleteGroupsRequest,
   context: RequestContext,
 ): Promise<DeleteGroupsResponse> {
   const names = [...new Set(groupsNames)];
-  return { results: await Promise.all(names.map((name) => remove(services, context, name))) };
+  const results = await mapInSlices(services.clock, names, (id) => remove(services, context, id));
+  return { results };
 }
 
-async function remove(services: GroupServices, context: RequestContext, groupId: string) {
+async function remove(services: GroupListServices, context: RequestContext, groupId: string) {
   try {
     authorizeGroup(services, context, { operation: "Delete", groupId });
     const reply = await services.groups.ask(groupId, { type: "deleteGroup", groupId });

@@ -12,11 +12,11 @@ import {
 } from "@odradek/protocol/messages/delete_records";
 import { Refusal } from "@odradek/protocol/refusal";
 import { codeOf, isRefused } from "../partitions/refused.ts";
-import { askPartitions, perTopic } from "./per_partition.ts";
+import { callPartitions, perTopic } from "./per_partition.ts";
 import type { Services } from "./services.ts";
-import { isInternalTopic, requirePartition, resolveTopic } from "./topics.ts";
+import { isInternalTopic, withPartition, resolveTopic } from "./topics.ts";
 
-type DeleteRecordsServices = Pick<Services, "image" | "partitions" | "hooks" | "config">;
+type DeleteRecordsServices = Pick<Services, "clock" | "image" | "partitions" | "hooks" | "config">;
 
 export function deleteRecordsEndpoint(services: DeleteRecordsServices): Endpoint {
   return endpoint(DeleteRecords, {
@@ -42,16 +42,16 @@ async function handleDeleteRecords(
   const items = request.topics.flatMap(({ name, partitions }) =>
     partitions.map((one) => ({ name, ...one })),
   );
-  const outcomes = await askPartitions(
-    items,
-    ({ name, partitionIndex, offset }) => {
+  const outcomes = await callPartitions(services.clock, items, {
+    resolve: ({ name, partitionIndex, offset }) => {
       const resolved = resolveTopic(services, context, { operation: "Delete", name });
-      const topic = requirePartition(resolved, partitionIndex);
+      const topic = withPartition(resolved, partitionIndex);
+      if (typeof topic === "string") return topic;
       checkDeletable(services, services.image(), name);
       return { topicId: topic.id, partition: partitionIndex, offset: safeInteger(offset) };
     },
-    (calls) => services.partitions.deleteRecords(calls, { timeoutMs: request.timeoutMs }),
-  );
+    perform: (calls) => services.partitions.deleteRecords(calls, { timeoutMs: request.timeoutMs }),
+  });
   const answers = items.map(({ partitionIndex }, i) => {
     const outcome = outcomes[i];
     if (outcome === undefined || isRefused(outcome)) {

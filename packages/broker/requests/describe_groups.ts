@@ -9,12 +9,17 @@ import {
 } from "@odradek/protocol/messages/describe_groups";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { GroupDescription } from "../groups/commands.ts";
-import { authorizeGroup, type GroupServices, withAuthorizedOperations } from "./group_requests.ts";
+import {
+  authorizeGroup,
+  type GroupListServices,
+  withAuthorizedOperations,
+} from "./group_requests.ts";
+import { describeInSlices } from "./long_lists.ts";
 
 /** From here on a group that is not there is an error; before, it is dead. */
 const NOT_FOUND_SINCE = 6;
 
-export function describeGroupsEndpoint(services: GroupServices): Endpoint {
+export function describeGroupsEndpoint(services: GroupListServices): Endpoint {
   return endpoint(DescribeGroups, {
     handle: (request, context) => handleDescribeGroups(services, request, context),
     refuse: ({ groups }, { error }) => ({ groups: groups.map((id) => refused(id, error)) }),
@@ -22,12 +27,14 @@ export function describeGroupsEndpoint(services: GroupServices): Endpoint {
 }
 
 async function handleDescribeGroups(
-  services: GroupServices,
+  services: GroupListServices,
   request: DescribeGroupsRequest,
   context: RequestContext,
 ): Promise<DescribeGroupsResponse> {
-  const asked = request.groups.map((groupId) => describe(services, context, groupId));
-  const groups = await Promise.all(asked);
+  const groups = await describeInSlices(services.clock, request.groups, {
+    keyOf: (groupId) => groupId,
+    describe: (groupId) => describe(services, context, groupId),
+  });
   if (!request.includeAuthorizedOperations) return { groups };
   const withOperations = (group: GroupDescription): GroupDescription =>
     group.errorCode === errors.NONE.code
@@ -37,7 +44,7 @@ async function handleDescribeGroups(
 }
 
 async function describe(
-  services: GroupServices,
+  services: GroupListServices,
   context: RequestContext,
   groupId: string,
 ): Promise<GroupDescription> {

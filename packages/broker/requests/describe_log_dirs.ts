@@ -74,7 +74,7 @@ export async function describeLogDirs(
   );
 }
 
-/** Those of this broker that are asked for. */
+/** The requested replicas that this broker has, each once. */
 function replicasOf(
   { image, nodeId }: LogDirsSource,
   { topics }: DescribeLogDirsRequest,
@@ -86,7 +86,16 @@ function replicasOf(
           .map(([topic]) => topic)
           .sort()
           .map((topic) => ({ topic, partitions: undefined }))
-      : topics.map(({ topic, partitions }) => ({ topic, partitions: new Set(partitions) }));
+      : Array.from(
+          Map.groupBy(
+            topics.filter(({ topic }) => now.topicIds.has(topic)),
+            ({ topic }) => topic,
+          ),
+          ([topic, same]) => ({
+            topic,
+            partitions: new Set(same.flatMap((one) => one.partitions)),
+          }),
+        );
   return wanted.flatMap(({ topic, partitions }) =>
     partitionsOf(now, topic)
       .filter(({ replicas }) => replicas.includes(nodeId))

@@ -9,13 +9,13 @@ import {
   type DescribeProducersRequest,
   type DescribeProducersResponse,
 } from "@odradek/protocol/messages/describe_producers";
-import { Refusal } from "@odradek/protocol/refusal";
 import { codeOf, isRefused } from "../partitions/refused.ts";
-import { askPartitions, perTopic } from "./per_partition.ts";
+import { RepeatLimit } from "./long_lists.ts";
+import { callPartitions, perTopic } from "./per_partition.ts";
 import type { Services } from "./services.ts";
-import { requirePartition, resolveTopic } from "./topics.ts";
+import { withPartition, resolveTopic } from "./topics.ts";
 
-type DescribeProducersServices = Pick<Services, "image" | "partitions" | "hooks">;
+type DescribeProducersServices = Pick<Services, "clock" | "image" | "partitions" | "hooks">;
 
 export function describeProducersEndpoint(services: DescribeProducersServices): Endpoint {
   return endpoint(DescribeProducers, {
@@ -38,15 +38,21 @@ async function handleDescribeProducers(
   request: DescribeProducersRequest,
   context: RequestContext,
 ): Promise<DescribeProducersResponse> {
-  const items = request.topics.flatMap(({ name, partitionIndexes }) =>
+  const requested = withoutRepeats(request.topics);
+  const items = requested.flatMap(({ name, partitionIndexes }) =>
     partitionIndexes.map((partition) => ({ name, partition }))
   );
-  const outcomes = await askPartitions(items, ({ name, partition }) => {
-    const resolved = resolveTopic(services, context, { operation: "Read", name });
-    if (resolved === "TOPIC_AUTHORIZATION_FAILED") throw new Refusal(resolved);
-    if (problemOfTopicName(name) !== undefined) throw new Refusal("INVALID_TOPIC_EXCEPTION");
-    return { topicId: requirePartition(resolved, partition).id, partition };
-  }, (calls) => services.partitions.producers(calls));
+  const outcomes = await callPartitions(services.clock, items, {
+    resolve: ({ name, partition }) => {
+      const resolved = resolveTopic(services, context, { operation: "Read", name });
+      if (resolved === "TOPIC_AUTHORIZATION_FAILED") return resolved;
+      if (problemOfTopicName(name) !== undefined) return "INVALID_TOPIC_EXCEPTION";
+      const topic = withPartition(resolved, partition);
+      if (typeof topic === "string") return topic;
+      return { topicId: topic.id, partition };
+    },
+    perform: (calls) => services.partitions.producers(calls),
+  });
   const answers = items.map(({ partition: partitionIndex }, i) => {
     const outcome = outcomes[i];
     if (outcome === undefined || isRefused(outcome)) {
@@ -56,8 +62,18 @@ async function handleDescribeProducers(
     const activeProducers = outcome.producers.map(activeProducer);
     return { partitionIndex, errorCode: errors.NONE.code, activeProducers };
   });
-  const topics = perTopic(request.topics, (topic) => topic.partitionIndexes.length, answers);
+  const topics = perTopic(requested, (topic) => topic.partitionIndexes.length, answers);
   return { topics: topics.map(([{ name }, own]) => ({ name, partitions: own })) };
+}
+
+/** A partition can have many producers, so it is described once. Throws Refusal. */
+function withoutRepeats(topics: DescribeProducersRequest["topics"]): typeof topics {
+  const repeats = new RepeatLimit();
+  return topics.map((topic) => {
+    const { name, partitionIndexes: all } = topic;
+    const partitionIndexes = all.filter((partition) => !repeats.add(name, partition));
+    return partitionIndexes.length === all.length ? topic : { name, partitionIndexes };
+  });
 }
 
 function activeProducer(state: ProducerState) {

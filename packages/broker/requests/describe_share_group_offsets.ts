@@ -14,13 +14,15 @@ import { type CallOutcome, isRefused, type Refused } from "../partitions/refused
 import type { StateSummary } from "../share/state.ts";
 import { type EndOffset, type EndOffsetServices, endOffsets } from "./end_offsets.ts";
 import { authorizeGroup, type GroupServices } from "./group_requests.ts";
+import { mapInSlices, RepeatLimit } from "./long_lists.ts";
 import { checkProtocolEnabled } from "./member_requests.ts";
+import { perTopic } from "./per_partition.ts";
 import type { Services } from "./services.ts";
 import { resolveTopic } from "./topics.ts";
 
 type DescribeServices = GroupServices &
   EndOffsetServices &
-  Pick<Services, "config" | "image" | "shareState">;
+  Pick<Services, "clock" | "config" | "image" | "shareState">;
 type RequestedGroup = DescribeShareGroupOffsetsRequest["groups"][number];
 type GroupOffsets = DescribeShareGroupOffsetsResponse["groups"][number];
 type TopicOffsets = GroupOffsets["topics"][number];
@@ -43,13 +45,13 @@ export function describeShareGroupOffsetsEndpoint(services: DescribeServices): E
   return endpoint(DescribeShareGroupOffsets, {
     handle: async (request, context) => {
       checkProtocolEnabled(services, "share");
-      const described = distinct(request.groups).map((group) =>
+      const groups = await mapInSlices(services.clock, distinct(request.groups), (group) =>
         describe(services, context, group).catch((error: unknown) => {
           if (error instanceof Refusal) return rejected(group.groupId, error);
           throw error;
         }),
       );
-      return { groups: await Promise.all(described) };
+      return { groups };
     },
     refuse: ({ groups }, refusal) => ({
       groups: groups.map(({ groupId }) => rejected(groupId, refusal)),
@@ -82,9 +84,11 @@ async function describe(
   const wanted = named === null ? await initializedTopics(services, context, groupId) : [];
   const unknown: TopicOffsets[] = [];
   const denied: TopicOffsets[] = [];
+  const repeats = new RepeatLimit();
   for (const { topicName, partitions } of named ?? []) {
     const topic = resolveTopic(services, context, { operation: "Describe", name: topicName });
     if (typeof topic !== "string") {
+      for (const partition of new Set(partitions)) repeats.add(topicName, partition);
       wanted.push({ topic, partitions });
       continue;
     }
@@ -122,22 +126,28 @@ async function offsetsOf(
   groupId: string,
   wanted: readonly WantedTopic[],
 ): Promise<TopicOffsets[]> {
+  // Later slices do not wait for the retries of an outage again.
+  let outage: Refused | undefined;
   const summarize = async (topic: TopicImage, partition: number) => {
     const summary: CallOutcome<StateSummary> =
       topic.partitions[partition] === undefined
         ? NO_STATE
-        : await services.shareState.summary({ groupId, topicId: topic.id, partition });
+        : (outage ??
+          (await services.shareState.summary({ groupId, topicId: topic.id, partition })));
+    if (isRefused(summary) && summary.refused === "COORDINATOR_NOT_AVAILABLE") outage = summary;
     return { topic, partition, summary };
   };
-  const byTopic = await Promise.all(
-    wanted.map(({ topic, partitions }) =>
-      Promise.all([...new Set(partitions)].map((partition) => summarize(topic, partition))),
-    ),
+  const lists = wanted.map(({ topic, partitions }) =>
+    Array.from(new Set(partitions), (partition) => ({ topic, partition })),
   );
+  const summaries = await mapInSlices(services.clock, lists.flat(), ({ topic, partition }) =>
+    summarize(topic, partition),
+  );
+  const byTopic = perTopic(lists, ({ length }) => length, summaries).map(([, own]) => own);
   // The end offsets are read second, so that the lag of an active group is not negative.
   const ends = await endOffsets(
     services,
-    byTopic.flat().filter(({ summary }) => hasLag(summary)),
+    summaries.filter(({ summary }) => hasLag(summary)),
   );
   return wanted.map(({ topic }, i) => ({
     topicName: topic.name,

@@ -10,8 +10,8 @@ import {
   type DescribeTransactionsResponse,
 } from "@odradek/protocol/messages/describe_transactions";
 import { Refusal } from "@odradek/protocol/refusal";
-import { Slices } from "../slices.ts";
 import type { TransactionDescription } from "../transactions/commands.ts";
+import { describeInSlices } from "./long_lists.ts";
 import type { Services } from "./services.ts";
 
 type DescribeTransactionsServices = Pick<Services, "transactions" | "hooks"> & {
@@ -32,14 +32,11 @@ async function handleDescribeTransactions(
   { transactionalIds }: DescribeTransactionsRequest,
   context: RequestContext,
 ): Promise<DescribeTransactionsResponse> {
-  const describing: Promise<TransactionDescription>[] = [];
-  // A request may name very many ids, and other clients must not wait for all of them.
-  const slices = new Slices(services.clock, context.signal);
-  for (const id of transactionalIds) {
-    if (slices.isOverAfterStep) await slices.pause();
-    describing.push(describe(services, context, id));
-  }
-  return { transactionStates: await Promise.all(describing) };
+  const transactionStates = await describeInSlices(services.clock, transactionalIds, {
+    keyOf: (id) => id,
+    describe: (id) => describe(services, context, id),
+  });
+  return { transactionStates };
 }
 
 async function describe(

@@ -27,6 +27,8 @@ import {
 import { forDataPath } from "./services.ts";
 
 const NO_SESSION = 0;
+/** Unknown or unauthorized partitions in a session, which could otherwise grow without limit. */
+const UNRESOLVED_MAX = 1000;
 
 export function fetchEndpoint(all: FetchServices): Endpoint {
   const services = forDataPath(all);
@@ -61,7 +63,9 @@ function fullFetch(fetch: IncomingFetch, request?: SessionRequest): MaybePromise
     if (throttled !== undefined) return throttled;
     // A follower's session evicts those of consumers, so claiming a replica id is not enough.
     const isImpostor = limits.replicaId >= 0 && parts.some(isDenied);
-    if (!wantsSession || isImpostor) return fetchAnswer(fetch, parts, NO_SESSION);
+    if (!wantsSession || isImpostor || hasManyUnresolved(parts)) {
+      return fetchAnswer(fetch, parts, NO_SESSION);
+    }
     const outcomes = parts.map(({ outcome }) => outcome);
     const created = services.sessions.create(request, outcomes);
     return andThen(created, (sessionId) => {
@@ -80,14 +84,25 @@ function incrementalFetch(fetch: IncomingFetch, session: Session): MaybePromise<
   return andThen(reading.read(), (parts) => {
     countSessionFetch(fetch.services, fetch.context, { parts, size: session.size });
     const throttled = withheld(fetch, parts, session.id);
-    if (throttled !== undefined) return throttled;
-    const news: FetchPart[] = [];
-    for (const part of parts) {
-      if (session.report(part.entry as SessionEntry, part.outcome)) news.push(part);
-      reading.rest(part);
-    }
-    return fetchAnswer(fetch, news, session.id);
+    const response = throttled ?? fetchAnswer(fetch, newsOf(parts, session, reading), session.id);
+    // The client's next fetch gets FETCH_SESSION_ID_NOT_FOUND, and it continues with full fetches.
+    if (hasManyUnresolved(parts)) fetch.services.sessions.evict(session);
+    return response;
   });
+}
+
+function newsOf(parts: readonly FetchPart[], session: Session, reading: FetchReading): FetchPart[] {
+  const news: FetchPart[] = [];
+  for (const part of parts) {
+    if (session.report(part.entry as SessionEntry, part.outcome)) news.push(part);
+    reading.rest(part);
+  }
+  return news;
+}
+
+function hasManyUnresolved(parts: readonly FetchPart[]): boolean {
+  if (parts.length <= UNRESOLVED_MAX) return false;
+  return parts.filter(({ call }) => call === undefined).length > UNRESOLVED_MAX;
 }
 
 function isDenied({ outcome }: FetchPart): boolean {

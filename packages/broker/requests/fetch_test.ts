@@ -119,4 +119,25 @@ test("Fetch authorizes each topic once, and reads a repeated partition once", as
   assert.equal(authorized, ["t0", "t1"]);
 });
 
+test("a fetch session does not accumulate partitions that do not exist", async () => {
+  const clock = new SimulatedClock();
+  const image = clusterImage({ topics: [{ name: "t", id: TOPIC_ID }] });
+  const sessions = sessionCache({ clock });
+  const endpoint = fetchEndpoint({
+    image: () => image, hooks: allowAll, partitions: EMPTY, sessions, clock, config: configOf({}),
+  });
+  const fetch = (sessionId: number, sessionEpoch: number, length: number) => {
+    const partitions = Array.from({ length }, (_, i) => {
+      return { partition: 1 + 1000 * sessionEpoch + i, fetchOffset: 0n, partitionMaxBytes: 1 };
+    });
+    const topics = [{ topicId: TOPIC_ID, partitions }];
+    const body = { sessionId, sessionEpoch, maxWaitMs: 0, minBytes: 0, topics };
+    return answerOf(Fetch, endpoint, { version: VERSION, body });
+  };
+  assert.is((await fetch(0, 0, 1001)).sessionId, 0);
+  const { sessionId } = await fetch(0, 0, 1000);
+  assert.is((await fetch(sessionId, 1, 1)).responses[0]?.partitions.length, 1001);
+  assert.is(errorName((await fetch(sessionId, 2, 1)).errorCode), "FETCH_SESSION_ID_NOT_FOUND");
+});
+
 test.run();

@@ -13,10 +13,11 @@ import { Refusal } from "@odradek/protocol/refusal";
 import { COORDINATOR_KINDS, GROUPS } from "../coordinators/kinds.ts";
 import { refusedBy } from "../partitions/refused.ts";
 import { createdPlaceOf, type PlaceServices } from "./coordinator_place.ts";
+import { mapInSlices } from "./long_lists.ts";
 import { addressOf, type NodeAddress } from "./nodes.ts";
 import type { Services } from "./services.ts";
 
-type FindCoordinatorServices = PlaceServices & Pick<Services, "hooks">;
+type FindCoordinatorServices = PlaceServices & Pick<Services, "clock" | "hooks">;
 type CoordinatorAnswer = NonNullable<FindCoordinatorResponse["coordinators"]>[number];
 
 /** Names the first version with several keys (KIP-699). */
@@ -45,8 +46,16 @@ async function handleFindCoordinator(
   if (context.version < KEYS_SINCE) {
     return single(await find(services, { keyType, key: request.key }, context));
   }
-  const finding = request.coordinatorKeys.map((key) => find(services, { keyType, key }, context));
-  return { coordinators: await Promise.all(finding) };
+  // All slices share one attempt to create the internal topic, which can take seconds to fail.
+  let creating: Promise<Refusal | undefined> | undefined;
+  const want: PlaceServices["creation"]["want"] = (name, caller) =>
+    (creating ??= services.creation.want(name, caller));
+  const { image, hooks, clock } = services;
+  const once = { image, hooks, clock, creation: { want } };
+  const coordinators = await mapInSlices(clock, request.coordinatorKeys, (key) =>
+    find(once, { keyType, key }, context),
+  );
+  return { coordinators };
 }
 
 interface CoordinatorQuestion {

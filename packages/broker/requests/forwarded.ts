@@ -27,6 +27,7 @@ import { UnregisterController } from "@odradek/protocol/messages/unregister_cont
 import { UpdateFeatures } from "@odradek/protocol/messages/update_features";
 import type { AnyApi, RequestDraft } from "@odradek/protocol/schema/mod";
 import { forwardedFor } from "./forwarded_for.ts";
+import { forwardInSlices } from "./forwarded_slices.ts";
 import type { Services } from "./services.ts";
 
 /** Before that an answer to ElectLeaders has only the errors of partitions. */
@@ -52,28 +53,14 @@ export function forwardedEndpoints(services: ForwardedServices): Endpoint[] {
       errorMessage: message,
       results: [],
     })),
-    forwarded(services, ElectLeaders, ({ topicPartitions }, { code, message }, version) => ({
-      ...(version >= ELECTION_ERROR_SINCE && { errorCode: code }),
-      replicaElectionResults: (topicPartitions ?? []).map(({ topic, partitions }) => ({
-        topic,
-        partitionResult: partitions.map((partitionId) => ({
-          partitionId,
-          errorCode: code,
-          errorMessage: message,
-        })),
-      })),
-    })),
+    electLeadersEndpoint(services),
     ...[UnregisterBroker, UnregisterController, AddRaftVoter, RemoveRaftVoter].map((api) =>
       forwarded<AnyApi>(services, api, (_, { code, message }) => ({
         errorCode: code,
         errorMessage: message,
       }) as never)
     ),
-    forwarded(services, AlterPartitionReassignments, (_, { code, message }) => ({
-      errorCode: code,
-      errorMessage: message,
-      responses: [],
-    })),
+    reassignmentsEndpoint(services),
     forwarded(services, ListPartitionReassignments, (_, { code, message }) => ({
       errorCode: code,
       errorMessage: message,
@@ -86,6 +73,51 @@ export function forwardedEndpoints(services: ForwardedServices): Endpoint[] {
       nodes: [],
     })),
   ];
+}
+
+function electLeadersEndpoint({ controller }: ForwardedServices): Endpoint {
+  return endpoint(ElectLeaders, {
+    handle(request, context) {
+      const forward = (topicPartitions: typeof request.topicPartitions) => {
+        const slice = { version: context.version, body: { ...request, topicPartitions } };
+        return controller.forward(ElectLeaders, slice, forwardedFor(context));
+      };
+      if (request.topicPartitions === null) return forward(null);
+      return forwardInSlices(request.topicPartitions, {
+        forward,
+        resultsOf: ({ replicaElectionResults }) => replicaElectionResults,
+        nameOf: ({ topic }) => topic,
+        partitionsOf: ({ partitionResult }) => partitionResult,
+      });
+    },
+    refuse: ({ topicPartitions }, { code, message }, version) => ({
+      ...(version >= ELECTION_ERROR_SINCE && { errorCode: code }),
+      replicaElectionResults: (topicPartitions ?? []).map(({ topic, partitions }) => ({
+        topic,
+        partitionResult: partitions.map((partitionId) => ({
+          partitionId,
+          errorCode: code,
+          errorMessage: message,
+        })),
+      })),
+    }),
+  });
+}
+
+function reassignmentsEndpoint({ controller }: ForwardedServices): Endpoint {
+  return endpoint(AlterPartitionReassignments, {
+    handle: (request, context) =>
+      forwardInSlices(request.topics, {
+        forward(topics) {
+          const slice = { version: context.version, body: { ...request, topics } };
+          return controller.forward(AlterPartitionReassignments, slice, forwardedFor(context));
+        },
+        resultsOf: ({ responses }) => responses,
+        nameOf: ({ name }) => name,
+        partitionsOf: ({ partitions }) => partitions,
+      }),
+    refuse: (_, { code, message }) => ({ errorCode: code, errorMessage: message, responses: [] }),
+  });
 }
 
 function forwardedAcls(services: ForwardedServices): Endpoint[] {

@@ -10,6 +10,8 @@ import { Refusal } from "@odradek/protocol/refusal";
 import type { Services } from "./services.ts";
 
 export type GroupServices = Pick<Services, "groups" | "hooks">;
+/** For requests that list groups. */
+export type GroupListServices = GroupServices & Pick<Services, "clock">;
 
 /** Refuses with GROUP_AUTHORIZATION_FAILED. */
 export function authorizeGroup(

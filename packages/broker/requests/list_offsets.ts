@@ -8,14 +8,13 @@ import {
   type ListOffsetsRequest,
   type ListOffsetsResponse,
 } from "@odradek/protocol/messages/list_offsets";
-import { Refusal } from "@odradek/protocol/refusal";
 import type { OffsetAtTime } from "../partitions/offsets.ts";
 import { codeOf, type CallOutcome, isRefused } from "../partitions/refused.ts";
-import { askPartitions } from "./per_partition.ts";
+import { callPartitions, hasRepeats, perTopic } from "./per_partition.ts";
 import type { Services } from "./services.ts";
-import { PREAUTHORIZED, requirePartition, resolveTopic } from "./topics.ts";
+import { PREAUTHORIZED, withPartition, resolveTopic } from "./topics.ts";
 
-type ListOffsetsServices = Pick<Services, "image" | "partitions" | "hooks">;
+type ListOffsetsServices = Pick<Services, "clock" | "image" | "partitions" | "hooks">;
 type PartitionAnswer = ListOffsetsResponse["topics"][number]["partitions"][number];
 
 const READ_COMMITTED = 1;
@@ -38,37 +37,65 @@ async function handleListOffsets(
   context: RequestContext,
 ): Promise<ListOffsetsResponse> {
   const { partitions, hooks } = services;
-  const all = request.topics.flatMap(({ name, partitions: asked }) =>
-    asked.map((one) => ({ name, ...one }))
-  );
-  const mentions = Map.groupBy(all, ({ name, partitionIndex }) => `${name} ${partitionIndex}`);
-  const items = [...mentions.values()].flatMap((same) => same.slice(0, 1));
+  const byName = distinctPartitions(request);
+  const items = [...byName.values()].flat();
   const isReadCommitted = request.isolationLevel === READ_COMMITTED;
   // A follower that may fetch all records may also ask where they begin and end.
   const isFollower = request.replicaId >= 0 && hooks.allows(context, "ClusterAction", CLUSTER);
   const operation = isFollower ? PREAUTHORIZED : "Describe";
-  const outcomes = await askPartitions(items, (item) => {
-    const resolved = resolveTopic(services, context, { operation, name: item.name });
-    if (resolved === "TOPIC_AUTHORIZATION_FAILED") throw new Refusal(resolved);
-    const isRepeated = mentions.get(`${item.name} ${item.partitionIndex}`)?.length !== 1;
-    if (isRepeated) throw new Refusal("INVALID_REQUEST");
-    const topic = requirePartition(resolved, item.partitionIndex);
-    return {
-      topicId: topic.id,
-      partition: item.partitionIndex,
-      timestamp: safeInteger(item.timestamp),
-      leaderEpoch: item.currentLeaderEpoch,
-      replicaId: request.replicaId,
-      isReadCommitted,
-      version: context.version,
-    };
-  }, (calls) => partitions.offsets(calls));
+  const outcomes = await callPartitions(services.clock, items, {
+    resolve: (item) => {
+      const resolved = resolveTopic(services, context, { operation, name: item.name });
+      if (resolved === "TOPIC_AUTHORIZATION_FAILED") return resolved;
+      if (item.isRepeated) return "INVALID_REQUEST";
+      const topic = withPartition(resolved, item.partitionIndex);
+      if (typeof topic === "string") return topic;
+      return {
+        topicId: topic.id,
+        partition: item.partitionIndex,
+        timestamp: safeInteger(item.timestamp),
+        leaderEpoch: item.currentLeaderEpoch,
+        replicaId: request.replicaId,
+        isReadCommitted,
+        version: context.version,
+      };
+    },
+    perform: (calls) => partitions.offsets(calls),
+  });
   const answers = items.map(({ partitionIndex }, i) =>
     partitionAnswer(partitionIndex, outcomes[i] as CallOutcome<OffsetAtTime>, context.version)
   );
-  const names = [...new Set(request.topics.map(({ name }) => name))];
-  const byName = Map.groupBy(answers, (_, i) => items[i]?.name);
-  return { topics: names.map((name) => ({ name, partitions: byName.get(name) ?? [] })) };
+  const topics = perTopic([...byName], ([, own]) => own.length, answers);
+  return { topics: topics.map(([[name], own]) => ({ name, partitions: own })) };
+}
+
+type RequestedPartition = ListOffsetsRequest["topics"][number]["partitions"][number] & {
+  readonly name: string;
+  isRepeated: boolean;
+};
+
+/** The first mention of each partition, by topic. */
+function distinctPartitions({ topics }: ListOffsetsRequest): Map<string, RequestedPartition[]> {
+  const byName = new Map<string, RequestedPartition[]>();
+  for (const { name, partitions } of topics) {
+    const items = partitions.map(({ partitionIndex, timestamp, currentLeaderEpoch }) => {
+      return { name, partitionIndex, timestamp, currentLeaderEpoch, isRepeated: false };
+    });
+    const known = byName.get(name);
+    if (known === undefined) byName.set(name, items);
+    else for (const item of items) known.push(item);
+  }
+  for (const [name, items] of byName) {
+    if (!hasRepeats(items, ({ partitionIndex }) => partitionIndex)) continue;
+    const firsts = new Map<number, RequestedPartition>();
+    for (const item of items) {
+      const first = firsts.get(item.partitionIndex);
+      if (first === undefined) firsts.set(item.partitionIndex, item);
+      else first.isRepeated = true;
+    }
+    byName.set(name, [...firsts.values()]);
+  }
+  return byName;
 }
 
 /** From here on the answer tells the epoch of the offset. */

@@ -1,5 +1,6 @@
 // How the ListOffsets handler groups its results, and treats a partition that is named twice.
 
+import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
 import { allowAll } from "@odradek/network";
 import { ListOffsets } from "@odradek/protocol/messages/list_offsets";
 import { suite } from "uvu";
@@ -16,7 +17,8 @@ test("each topic and partition appears once, and a repeated partition is invalid
     calls.map(({ partition }) => ({ timestamp: -1, offset: 10 + partition, leaderEpoch: 0 }));
   const image = imageWith({ t: 4, u: 2 });
   const partitions = { offsets } as PartitionService;
-  const endpoint = listOffsetsEndpoint({ image: () => image, hooks: allowAll, partitions });
+  const clock = new SimulatedClock();
+  const endpoint = listOffsetsEndpoint({ clock, image: () => image, hooks: allowAll, partitions });
   const named = (name: string, ...indexes: number[]) => ({
     name,
     partitions: indexes.map((partitionIndex) => ({ partitionIndex, timestamp: -1n })),

@@ -129,24 +129,16 @@ test("DescribeTransactions describes each id, or says why it does not", async ()
 });
 
 test("DescribeTransactions lets others go on while it describes very many ids", async () => {
-  let nowMs = 0;
   let pauses = 0;
   const pause = (resume: () => void): void => {
     pauses++;
     setImmediate(resume);
   };
-  const slow = {
-    monotonic: () => ++nowMs,
-    soon: pause,
-    schedule: (_: number, resume: () => void) => {
-      pause(resume);
-      return { cancel: () => undefined };
-    },
-  } as unknown as Clock;
+  const slow = { soon: pause } as unknown as Clock;
   const endpoint = describeTransactionsEndpoint({ ...servicesWith(allowAll), clock: slow });
-  const body = { transactionalIds: Array.from({ length: 40 }, () => "b") };
+  const body = { transactionalIds: Array.from({ length: 5500 }, (_, i) => `id-${i}`) };
   const answer = await answerOf(DescribeTransactions, endpoint, { version: 0, body });
-  assert.is(answer.transactionStates.length, 40);
+  assert.is(answer.transactionStates.length, 5500);
   assert.is(pauses, 10);
 });
 

@@ -1,6 +1,7 @@
 // Log directories as a broker tells of them.
 
 import { nodeId } from "@odradek/base";
+import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
 import { allowAll } from "@odradek/network";
 import { errorName } from "@odradek/protocol/errors";
 import { AlterReplicaLogDirs } from "@odradek/protocol/messages/alter_replica_log_dirs";
@@ -26,6 +27,7 @@ function services() {
   return {
     image: () => image,
     hooks: allowAll,
+    clock: new SimulatedClock(),
     nodeId: nodeId(1),
     partitions: fakePartitions({
       moveToDirectory: ({ partition }) =>

@@ -5,6 +5,7 @@ import type { RequestContext } from "@odradek/network";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { DescribedShareGroup } from "../groups/share/commands.ts";
 import { authorizeGroup, checkGroupId, withAuthorizedOperations } from "./group_requests.ts";
+import { mapInSlices } from "./long_lists.ts";
 import type { Services } from "./services.ts";
 
 /** The maximum length of a member, instance or rack id. Each member keeps them in memory. */
@@ -162,7 +163,7 @@ export interface GroupDescriber<Described> {
 
 /** Describes each group once, so that a small request cannot multiply a large description. */
 export function describeEach<Described extends { readonly groupId: string }>(
-  services: Pick<Services, "hooks">,
+  services: Pick<Services, "hooks" | "clock">,
   context: RequestContext,
   { groupIds, includeAuthorizedOperations, describe, rejected }: GroupDescriber<Described>,
 ): Promise<Described[]> {
@@ -178,5 +179,5 @@ export function describeEach<Described extends { readonly groupId: string }>(
       throw error;
     }
   };
-  return Promise.all([...new Set(groupIds)].map(describeOne));
+  return mapInSlices(services.clock, [...new Set(groupIds)], describeOne);
 }

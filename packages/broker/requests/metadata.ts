@@ -38,6 +38,10 @@ type TopicAnswer = MetadataResponse["topics"][number];
 type PartitionAnswer = TopicAnswer["partitions"][number];
 
 const TOPIC_IDS_SINCE = 12;
+/** Topics that one request auto-creates. Clients retry for the others. */
+const CREATIONS_MAX = 1000;
+const DEFERRED = new Refusal("REQUEST_TIMED_OUT");
+const DENIED = new Refusal("TOPIC_AUTHORIZATION_FAILED");
 
 export function metadataEndpoint(services: MetadataServices): Endpoint {
   return endpoint(Metadata, {
@@ -62,17 +66,16 @@ function handleMetadata(
   if (absent.length === 0) return answerOf(services, request, { context, refusals: NONE });
   const asked = forwardedFor(context);
   const mayCreateAll = services.hooks.allows(context, "Create", CLUSTER);
-  const wanted = absent.map(async (name) => {
+  const refusals = new Map<string, Refusal | undefined>();
+  const creations: Promise<unknown>[] = [];
+  for (const name of absent) {
     const mayCreate =
       mayCreateAll || services.hooks.authorize(context, "Create", { type: "Topic", name });
-    const refusal = mayCreate
-      ? await services.creation.want(name, asked)
-      : new Refusal("TOPIC_AUTHORIZATION_FAILED");
-    return [name, refusal] as const;
-  });
-  return Promise.all(wanted).then((created) =>
-    answerOf(services, request, { context, refusals: new Map(created) }),
-  );
+    refusals.set(name, mayCreate ? DEFERRED : DENIED);
+    if (!mayCreate || creations.length === CREATIONS_MAX) continue;
+    creations.push(services.creation.want(name, asked).then((error) => refusals.set(name, error)));
+  }
+  return Promise.all(creations).then(() => answerOf(services, request, { context, refusals }));
 }
 
 /** Topics that are not there, and are made because a client names them. */
@@ -113,10 +116,11 @@ function answerOf(
     clusterId: services.clusterId,
     // Any broker hands on what is for the controller.
     controllerId: nodes[services.random.below(Math.max(1, nodes.length))]?.nodeId ?? -1,
-    topics: topics.map((topic) => ({
-      ...topic,
-      topicAuthorizedOperations: operationsOn(topic, request, { services, context }),
-    })),
+    topics: topics.map((topic) => {
+      const operations = operationsOn(topic, request, { services, context });
+      if (operations === OPERATIONS_NOT_ASKED) return topic;
+      return { ...topic, topicAuthorizedOperations: operations };
+    }),
     ...(mayDescribe
       ? {
           clusterAuthorizedOperations: clusterOperationBits(services.hooks, context),

@@ -1,16 +1,15 @@
 // OffsetDelete: a group forgets where it was in some partitions.
 
 import { type Endpoint, endpoint, type RequestContext } from "@odradek/network";
-import { type ErrorName, errors } from "@odradek/protocol/errors";
+import { errors } from "@odradek/protocol/errors";
 import {
   OffsetDelete,
   type OffsetDeleteRequest,
   type OffsetDeleteResponse,
 } from "@odradek/protocol/messages/offset_delete";
-import { refusedBy } from "../partitions/refused.ts";
 import { authorizeGroup, checkGroupId, type GroupServices } from "./group_requests.ts";
 import type { Services } from "./services.ts";
-import { requirePartition, resolveTopic } from "./topics.ts";
+import { withPartition, resolveTopic } from "./topics.ts";
 
 type OffsetDeleteServices = GroupServices & Pick<Services, "image">;
 type Topic = OffsetDeleteRequest["topics"][number];
@@ -36,30 +35,23 @@ async function handleOffsetDelete(
     groupId,
     topics: left.map(({ topic, partitions }) => ({ topic: topic.name, partitions })),
   });
-  const answers = judged.map(({ topic, failed }) => {
-    const place = left.findIndex((one) => one.topic === topic);
-    const outcome = outcomes[place] ?? "NONE";
-    const partitions = topic.partitions.map(({ partitionIndex }) => ({
-      partitionIndex,
-      errorCode: errors[failed.get(partitionIndex) ?? outcome].code,
-    }));
+  let next = 0;
+  const answers = judged.map(({ topic, resolved, partitions: existing }) => {
+    const outcome = existing.length === 0 ? "NONE" : (outcomes[next++] ?? "NONE");
+    const partitions = topic.partitions.map(({ partitionIndex }) => {
+      const found = withPartition(resolved, partitionIndex);
+      const error = typeof found === "string" ? found : outcome;
+      return { partitionIndex, errorCode: errors[error].code };
+    });
     return { name: topic.name, partitions };
   });
   return { errorCode: errors.NONE.code, topics: answers };
 }
 
-/** Which of its partitions the group is asked about, and why not the others. */
+/** Resolves a topic, and selects the requested partitions that it has. */
 function judge(services: OffsetDeleteServices, context: RequestContext, topic: Topic) {
-  const failed = new Map<number, ErrorName>();
-  for (const { partitionIndex } of topic.partitions) {
-    try {
-      const resolved = resolveTopic(services, context, { operation: "Read", name: topic.name });
-      requirePartition(resolved, partitionIndex);
-    } catch (error) {
-      failed.set(partitionIndex, refusedBy(error).refused);
-    }
-  }
+  const resolved = resolveTopic(services, context, { operation: "Read", name: topic.name });
   const partitions = topic.partitions.map(({ partitionIndex }) => partitionIndex)
-    .filter((partition) => !failed.has(partition));
-  return { topic, failed, partitions };
+    .filter((partition) => typeof withPartition(resolved, partition) !== "string");
+  return { topic, resolved, partitions };
 }

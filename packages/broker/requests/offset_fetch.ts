@@ -12,10 +12,11 @@ import {
 import { Refusal } from "@odradek/protocol/refusal";
 import type { FetchedReply, FetchOffsetsCommand } from "../groups/commands.ts";
 import { authorizeGroup, type GroupServices } from "./group_requests.ts";
+import { describeInSlices, RepeatLimit } from "./long_lists.ts";
 import type { Services } from "./services.ts";
 import { resolveTopic } from "./topics.ts";
 
-type OffsetFetchServices = GroupServices & Pick<Services, "image">;
+type OffsetFetchServices = GroupServices & Pick<Services, "clock" | "image">;
 type GroupAnswer = NonNullable<OffsetFetchResponse["groups"]>[number];
 type TopicAnswer = GroupAnswer["topics"][number];
 
@@ -43,10 +44,10 @@ interface AskedTopic {
 export function offsetFetchEndpoint(services: OffsetFetchServices): Endpoint {
   return endpoint(OffsetFetch, {
     handle: (request, context) => handleOffsetFetch(services, request, context),
-    // What is refused is refused for a group; for the whole there is no answer of its own.
-    refuse: (request, { error }) => {
-      const groups = askedGroups(request, SEVERAL_SINCE).map((group) => refused(group, error));
-      return { ...single(groups[0] ?? refused(NOBODY, error)), groups };
+    refuse: (request, { error }, version) => {
+      const asked = askedGroups(request, version);
+      const groups = asked.map((group) => refused(group, error));
+      return responseOf(groups, asked, version);
     },
   });
 }
@@ -58,7 +59,30 @@ async function handleOffsetFetch(
 ): Promise<OffsetFetchResponse> {
   const { version } = context;
   const asked = askedGroups(request, version);
-  const groups = await Promise.all(asked.map((group) => fetchGroup(services, context, group)));
+  limitRepeats(asked);
+  const groups = await describeInSlices(services.clock, asked, {
+    keyOf: ({ groupId }) => groupId,
+    describe: (group) => fetchGroup(services, context, group),
+  });
+  return responseOf(groups, asked, version);
+}
+
+/** Each repetition of a partition would return its metadata again. Throws Refusal. */
+function limitRepeats(groups: readonly GroupOffsetsRequest[]): void {
+  const repeats = new RepeatLimit();
+  for (const { topics = [] } of groups) {
+    repeats.forgetEntries();
+    for (const { name, topicId, partitionIndexes } of topics) {
+      for (const partition of partitionIndexes) repeats.add(name || topicId, partition);
+    }
+  }
+}
+
+function responseOf(
+  groups: readonly GroupAnswer[],
+  asked: readonly GroupOffsetsRequest[],
+  version: number,
+): OffsetFetchResponse {
   if (version >= SEVERAL_SINCE) return { groups };
   const [only = refused(NOBODY, "UNKNOWN_SERVER_ERROR")] = groups;
   return version >= GROUP_ERROR_SINCE ? single(only) : spread(only, asked[0] ?? NOBODY);
@@ -77,7 +101,11 @@ function askedGroups(request: OffsetFetchRequest, version: number): GroupOffsets
       requireStable,
     }));
   }
-  const topics = request.topics?.map((topic) => ({ ...topic, topicId: ZERO_UUID }));
+  const topics = request.topics?.map(({ name, partitionIndexes }) => ({
+    name,
+    topicId: ZERO_UUID,
+    partitionIndexes,
+  }));
   return [{ groupId: request.groupId, topics, requireStable }];
 }
 

@@ -9,11 +9,11 @@ import {
   type OffsetForLeaderEpochResponse,
 } from "@odradek/protocol/messages/offset_for_leader_epoch";
 import { codeOf, isRefused } from "../partitions/refused.ts";
-import { askPartitions, perTopic } from "./per_partition.ts";
+import { callPartitions, perTopic } from "./per_partition.ts";
 import type { Services } from "./services.ts";
-import { PREAUTHORIZED, requirePartition, resolveTopic } from "./topics.ts";
+import { PREAUTHORIZED, withPartition, resolveTopic } from "./topics.ts";
 
-type OffsetForLeaderEpochServices = Pick<Services, "image" | "partitions" | "hooks">;
+type OffsetForLeaderEpochServices = Pick<Services, "clock" | "image" | "partitions" | "hooks">;
 
 export function offsetForLeaderEpochEndpoint(services: OffsetForLeaderEpochServices): Endpoint {
   return endpoint(OffsetForLeaderEpoch, {
@@ -37,16 +37,20 @@ async function handleOffsetForLeaderEpoch(
     asked.map((one) => ({ topic, ...one }))
   );
   const operation = hooks.allows(context, "ClusterAction", CLUSTER) ? PREAUTHORIZED : "Describe";
-  const outcomes = await askPartitions(items, (item) => {
-    const resolved = resolveTopic(services, context, { operation, name: item.topic });
-    const topic = requirePartition(resolved, item.partition);
-    return {
-      topicId: topic.id,
-      partition: item.partition,
-      leaderEpoch: item.currentLeaderEpoch,
-      epoch: item.leaderEpoch,
-    };
-  }, (calls) => partitions.epochEnds(calls));
+  const outcomes = await callPartitions(services.clock, items, {
+    resolve: (item) => {
+      const resolved = resolveTopic(services, context, { operation, name: item.topic });
+      const topic = withPartition(resolved, item.partition);
+      if (typeof topic === "string") return topic;
+      return {
+        topicId: topic.id,
+        partition: item.partition,
+        leaderEpoch: item.currentLeaderEpoch,
+        epoch: item.leaderEpoch,
+      };
+    },
+    perform: (calls) => partitions.epochEnds(calls),
+  });
   const answers = items.map(({ partition }, i) => {
     const outcome = outcomes[i];
     if (outcome === undefined || isRefused(outcome)) {

@@ -8,10 +8,9 @@ import { type ErrorName, errors } from "@odradek/protocol/errors";
 import type { OffsetCommitRequest } from "@odradek/protocol/messages/offset_commit";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { CommittedReply, OffsetToCommit } from "../groups/commands.ts";
-import { refusedBy } from "../partitions/refused.ts";
 import { perTopic } from "./per_partition.ts";
 import type { Services } from "./services.ts";
-import { requirePartition, resolveTopic, type TopicError } from "./topics.ts";
+import { withPartition, resolveTopic, type TopicError } from "./topics.ts";
 
 export type CommitTopic = OffsetCommitRequest["topics"][number];
 type CommitPartition = CommitTopic["partitions"][number];
@@ -33,6 +32,9 @@ export interface OffsetsToCommit {
   keep(offsets: readonly OffsetToCommit[]): Promise<CommittedReply>;
 }
 
+/** A commit is one batch, which has at most 20,000 offsets at the default `message.max.bytes`. */
+const OFFSETS_MAX = 100_000;
+
 /** One partition of the request, and what becomes of it. */
 interface Part {
   error: ErrorName | undefined;
@@ -50,7 +52,9 @@ export async function commitOffsets(
   });
   const left = parts.filter(({ offset }) => offset !== undefined);
   const offsets = left.flatMap(({ offset }) => (offset === undefined ? [] : [offset]));
-  if (offsets.length > 0) {
+  if (offsets.length > OFFSETS_MAX) {
+    for (const part of left) part.error = "INVALID_COMMIT_OFFSET_SIZE";
+  } else if (offsets.length > 0) {
     const outcomes = await outcomesOf(keep(offsets));
     left.forEach((part, i) => (part.error = outcomes(i)));
   }
@@ -84,12 +88,9 @@ async function outcomesOf(
 }
 
 function prepared(resolved: TopicImage | TopicError, partition: CommitPartition): Part {
-  try {
-    const topic = requirePartition(resolved, partition.partitionIndex);
-    return { error: undefined, offset: offsetOf(topic, partition) };
-  } catch (error) {
-    return { error: refusedBy(error).refused, offset: undefined };
-  }
+  const topic = withPartition(resolved, partition.partitionIndex);
+  if (typeof topic === "string") return { error: topic, offset: undefined };
+  return { error: undefined, offset: offsetOf(topic, partition) };
 }
 
 function offsetOf(

@@ -1,30 +1,54 @@
 // Requests that name many partitions: each is resolved and asked for itself, and a refusal of one
 // is that one's answer.
 
-import { type CallOutcome, refusedBy } from "../partitions/refused.ts";
+import type { Clock, PartitionRef } from "@odradek/base";
+import type { ErrorName } from "@odradek/protocol/errors";
+import { attempt, type CallOutcome, isRefused, type Refused } from "../partitions/refused.ts";
 import type { MaybePromise, Outcomes } from "../partitions/service.ts";
+import { nextTurn, RepeatLimit, SLICE_ENTRIES } from "./long_lists.ts";
+
+export interface PartitionCalls<Item, Call, Result extends object> {
+  /** Returns the call for an item, or its error. It may also throw Refusal. */
+  readonly resolve: (item: Item) => Call | ErrorName;
+  readonly perform: (calls: readonly Call[]) => MaybePromise<Outcomes<Result>>;
+}
 
 /**
- * The outcomes of all `items`, in their order. `resolve` makes the call for one, or refuses;
- * `ask` carries out all calls that were made.
+ * The outcomes of all items, in their order. Rejects with Refusal, before any call is performed, if
+ * too many partitions are repeated.
  */
-export async function askPartitions<Item, Call, Answer extends object>(
+export async function callPartitions<Item, Call extends PartitionRef, Result extends object>(
+  clock: Clock,
   items: readonly Item[],
-  resolve: (item: Item) => Call,
-  ask: (calls: readonly Call[]) => MaybePromise<Outcomes<Answer>>,
-): Promise<CallOutcome<Answer>[]> {
+  { resolve, perform }: PartitionCalls<Item, Call, Result>,
+): Promise<CallOutcome<Result>[]> {
+  const repeats = new RepeatLimit();
   const calls: Call[] = [];
-  const outcomes: (CallOutcome<Answer> | undefined)[] = items.map((item) => {
-    try {
-      calls.push(resolve(item));
-      return undefined;
-    } catch (error) {
-      return refusedBy(error);
+  const failures: (Refused | undefined)[] = [];
+  for (const item of items) {
+    const call: CallOutcome<Call> = attempt((): CallOutcome<Call> => {
+      const resolved = resolve(item);
+      return typeof resolved === "string" ? { refused: resolved } : resolved;
+    });
+    if (!isRefused(call)) {
+      repeats.add(call.topicId, call.partition);
+      calls.push(call);
     }
-  });
-  const answers = calls.length === 0 ? [] : await ask(calls);
+    failures.push(isRefused(call) ? call : undefined);
+    if (failures.length % SLICE_ENTRIES === 0) await nextTurn(clock);
+  }
+  // A slice does not wait for the one before it, so that all share the request's timeout.
+  const slices: Promise<Outcomes<Result>>[] = [];
+  for (let at = 0; at < calls.length; at += SLICE_ENTRIES) {
+    if (at > 0) await nextTurn(clock);
+    const slice = Promise.resolve(perform(calls.slice(at, at + SLICE_ENTRIES)));
+    // `Promise.all` reports the error, but only in a later turn.
+    slice.catch(() => undefined);
+    slices.push(slice);
+  }
+  const results = (await Promise.all(slices)).flat();
   let next = 0;
-  return outcomes.map((outcome) => outcome ?? (answers[next++] as CallOutcome<Answer>));
+  return failures.map((failure) => failure ?? (results[next++] as CallOutcome<Result>));
 }
 
 /** Splits what was answered for all partitions into the answers of each topic. */

@@ -10,7 +10,7 @@ import {
   type ProduceRequest,
   type ProduceResponse,
 } from "@odradek/protocol/messages/produce";
-import { Batch } from "@odradek/protocol/records/batch";
+import { Batch, BATCH_HEADER_BYTES } from "@odradek/protocol/records/batch";
 import { Refusal } from "@odradek/protocol/refusal";
 import { codeOf, type CallOutcome, isRefused, refusedBy } from "../partitions/refused.ts";
 import type { AppendAnswer, AppendCall, Outcomes } from "../partitions/service.ts";
@@ -20,7 +20,7 @@ import { countOwner } from "./belonging.ts";
 import { nodeEndpoints } from "./nodes.ts";
 import { hasRepeats } from "./per_partition.ts";
 import { forDataPath, type Services } from "./services.ts";
-import { isInternalTopic, requirePartition, resolveTopic, type TopicError } from "./topics.ts";
+import { isInternalTopic, withPartition, resolveTopic, type TopicError } from "./topics.ts";
 
 type Topic = ProduceRequest["topicData"][number];
 type TopicAnswer = ProduceResponse["responses"][number];
@@ -132,6 +132,11 @@ function prepare(
   part: Part,
   given: { readonly resolved: TopicImage | TopicError; readonly records: Uint8Array | null },
 ): void {
+  const topic = withPartition(given.resolved, part.index);
+  if (typeof topic === "string" && (given.records?.length ?? 0) < BATCH_HEADER_BYTES) {
+    part.outcome = { refused: topic };
+    return;
+  }
   let batch: Batch | undefined;
   let problem: unknown;
   try {
@@ -140,7 +145,7 @@ function prepare(
     problem = error;
   }
   try {
-    const topic = requirePartition(given.resolved, part.index);
+    if (typeof topic === "string") throw new Refusal(topic);
     if (batch === undefined) throw problem;
     checkAcks(acks);
     if (isInternalTopic(topic.name) && context.clientId !== ADMIN_CLIENT) {

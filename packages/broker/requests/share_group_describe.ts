@@ -12,7 +12,7 @@ import {
 } from "./member_requests.ts";
 import type { Services } from "./services.ts";
 
-type DescribeServices = GroupServices & Pick<Services, "config" | "image">;
+type DescribeServices = GroupServices & Pick<Services, "clock" | "config" | "image">;
 
 export function shareGroupDescribeEndpoint(services: DescribeServices): Endpoint {
   return endpoint(ShareGroupDescribe, {

@@ -23,9 +23,11 @@ import type {
 import { shareKeyOf } from "../share/key.ts";
 import type { SharePartitionRef } from "../share/state.ts";
 import { fromWireBatch, toWireBatch } from "../share/state_batches.ts";
+import { mapInSlices } from "./long_lists.ts";
+import { perTopic } from "./per_partition.ts";
 import type { Services } from "./services.ts";
 
-type StateServices = Pick<Services, "image" | "hooks" | "shareCoordinators">;
+type StateServices = Pick<Services, "clock" | "image" | "hooks" | "shareCoordinators">;
 
 export function shareGroupStateEndpoints(services: StateServices): Endpoint[] {
   const serve = <Data extends StatePartition, T extends ShareCallType, Fields>(
@@ -162,15 +164,15 @@ function handlerOf<Data extends StatePartition, T extends ShareCallType, Fields>
       if (groupId === "" || topics.some(({ partitions }) => partitions.length === 0)) {
         return { results: [] };
       }
-      const results = topics.map(async ({ topicId, partitions }) => {
-        const pending = partitions.map(async (data) => {
-          const call = callOf({ groupId, topicId, partition: data.partition }, data);
-          const operation = { type, key: shareKeyOf(call), call } as ShareOperation;
-          return resultOf(data.partition, await send(services, operation));
-        });
-        return { topicId, partitions: await Promise.all(pending) };
+      const calls = topics.flatMap(({ topicId, partitions }) =>
+        partitions.map((data) => callOf({ groupId, topicId, partition: data.partition }, data)),
+      );
+      const results = await mapInSlices(services.clock, calls, async (call) => {
+        const operation = { type, key: shareKeyOf(call), call } as ShareOperation;
+        return resultOf(call.partition, await send(services, operation));
       });
-      return { results: await Promise.all(results) };
+      const byTopic = perTopic(topics, ({ partitions }) => partitions.length, results);
+      return { results: byTopic.map(([{ topicId }, partitions]) => ({ topicId, partitions })) };
     },
     refuse: ({ topics }, refusal) => ({
       results: topics.map(({ topicId, partitions }) => ({

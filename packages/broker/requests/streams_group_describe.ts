@@ -9,7 +9,7 @@ import type { GroupServices } from "./group_requests.ts";
 import { checkProtocolEnabled, describeEach } from "./member_requests.ts";
 import type { Services } from "./services.ts";
 
-type DescribeServices = GroupServices & Pick<Services, "config" | "image">;
+type DescribeServices = GroupServices & Pick<Services, "clock" | "config" | "image">;
 
 /** The status of a topology description: brokers store none. */
 const NOT_STORED = 1;

@@ -58,6 +58,7 @@ test("a description needs Describe on every topic of the topology", async () => 
   bench.joinAs("a");
   const describe = async (...denied: string[]): Promise<unknown[]> => {
     const endpoint = streamsGroupDescribeEndpoint({
+      clock: new SimulatedClock(),
       groups: { query: async () => bench.describe() } as unknown as Services["groups"],
       hooks: denying(...denied),
       config: configOf({}),

@@ -4,7 +4,6 @@
 import type { Uuid } from "@odradek/base";
 import { type TopicImage, topicNamed } from "@odradek/metadata";
 import type { Operation, RequestContext } from "@odradek/network";
-import { Refusal } from "@odradek/protocol/refusal";
 import { internalTopic } from "../internal_topics/definitions.ts";
 import type { Services } from "./services.ts";
 
@@ -46,13 +45,15 @@ export function resolveTopic(
 }
 
 /**
- * Returns a resolved topic that has the partition. Throws Refusal with the error of `resolveTopic`,
- * or with UNKNOWN_TOPIC_OR_PARTITION.
+ * Returns a resolved topic if it has the partition, and else the error. It does not throw, since an
+ * exception for each partition would be most of the cost of a long request.
  */
-export function requirePartition(topic: TopicImage | TopicError, partition: number): TopicImage {
-  if (typeof topic === "string") throw new Refusal(topic);
-  if (topic.partitions[partition] === undefined) throw new Refusal("UNKNOWN_TOPIC_OR_PARTITION");
-  return topic;
+export function withPartition(
+  topic: TopicImage | TopicError,
+  partition: number,
+): TopicImage | TopicError {
+  if (typeof topic === "string" || topic.partitions[partition] !== undefined) return topic;
+  return "UNKNOWN_TOPIC_OR_PARTITION";
 }
 
 /** Whether only brokers write to the topic. */

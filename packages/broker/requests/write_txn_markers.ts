@@ -15,7 +15,7 @@ import { OFFSETS_TOPIC } from "../internal_topics/definitions.ts";
 import { codeOf, isRefused, type Refused, refusedBy } from "../partitions/refused.ts";
 import type { EndCall } from "../partitions/service.ts";
 import type { Services } from "./services.ts";
-import { PREAUTHORIZED, requirePartition, resolveTopic } from "./topics.ts";
+import { PREAUTHORIZED, withPartition, resolveTopic } from "./topics.ts";
 
 type MarkerServices = Pick<Services, "image" | "partitions" | "groups" | "hooks" | "config">;
 type WrittenMarker = WriteTxnMarkersRequest["markers"][number];
@@ -97,21 +97,21 @@ class EndingWork {
   }
 
   add(end: End, topicName: string, partition: number): void {
-    try {
-      const access = { operation: PREAUTHORIZED, name: topicName } as const;
-      const resolved = resolveTopic(this.#services, this.#context, access);
-      const { id: topicId } = requirePartition(resolved, partition);
-      if (topicName === OFFSETS_TOPIC.name) {
-        this.#offsets.push(this.#endOffsets(end, { topicId, partition }));
-        return;
-      }
-      const key = `${topicId} ${partition}`;
-      const known = this.#partitions.get(key);
-      if (known === undefined) this.#partitions.set(key, { topicId, partition, ends: [end] });
-      else known.ends.push(end);
-    } catch (error) {
-      end.refused = refusedBy(error);
+    const access = { operation: PREAUTHORIZED, name: topicName } as const;
+    const topic = withPartition(resolveTopic(this.#services, this.#context, access), partition);
+    if (typeof topic === "string") {
+      end.refused = { refused: topic };
+      return;
     }
+    const { id: topicId } = topic;
+    if (topicName === OFFSETS_TOPIC.name) {
+      this.#offsets.push(this.#endOffsets(end, { topicId, partition }));
+      return;
+    }
+    const key = `${topicId} ${partition}`;
+    const known = this.#partitions.get(key);
+    if (known === undefined) this.#partitions.set(key, { topicId, partition, ends: [end] });
+    else known.ends.push(end);
   }
 
   async done(): Promise<void> {

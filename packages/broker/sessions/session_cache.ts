@@ -91,6 +91,11 @@ export class SessionCache implements FetchSessions {
     return session?.snapshot;
   }
 
+  /** Ends a session, unless it has ended or moved already. */
+  evict(session: Session): void {
+    if (this.#sessions.get(session.id) === session) this.#end(session);
+  }
+
   giveSlot(isFollower: boolean): boolean {
     const nowMs = this.#options.clock.monotonic();
     let evicted: Session | undefined;

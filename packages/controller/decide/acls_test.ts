@@ -142,4 +142,13 @@ test("decideDeleteAcls refuses a filter with an unknown code, and goes on", () =
   assert.is(records.length, 1);
 });
 
+test("decideDeleteAcls serves many exact filters, but not many that match everything", () => {
+  const names = Array.from({ length: 400 }, (_, i) => `t${i}`);
+  const { after } = create(names.map((name) => creationOf(`Allow User:a Read Topic ${name}`)));
+  const remove = (filters: AclQuery[]) =>
+    decideDeleteAcls(after, { filters, index: new AclIndex() }).records.length;
+  assert.is(remove(names.slice(1).map((name) => ({ ...ANY_ACL, resourceNameFilter: name }))), 399);
+  assert.throws(() => remove(names.map(() => ANY_ACL)), /cover too many ACLs/);
+});
+
 test.run();

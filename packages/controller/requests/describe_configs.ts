@@ -1,10 +1,10 @@
 // DescribeConfigs on a controller, for tools that know no broker (KIP-919): what the metadata and
-// the node's own configuration say; see describeResources.
+// the node's own configuration say; see resourceDescriber.
 
 import type { NodeId } from "@odradek/base";
 import type { ClusterImage } from "@odradek/metadata";
 import {
-  describeResources,
+  resourceDescriber,
   LiveConfig,
   type Loggers,
   type ResolvedConfig,
@@ -27,20 +27,19 @@ export function describeConfigsEndpoint(node: ConfiguredNode, hooks: Hooks): End
     handle(request, context) {
       const image = node.image();
       live.follow(image);
-      return {
-        results: describeResources(request, {
-          nodeId: node.nodeId,
-          config: live.current,
-          image,
-          loggers: node.loggers,
-          isAllowed: (type, name) =>
-            hooks.authorize(
-              context,
-              "DescribeConfigs",
-              type === "Cluster" ? CLUSTER : { type, name },
-            ),
-        }),
-      };
+      const describe = resourceDescriber(request, {
+        nodeId: node.nodeId,
+        config: live.current,
+        image,
+        loggers: node.loggers,
+        isAllowed: (type, name) =>
+          hooks.authorize(
+            context,
+            "DescribeConfigs",
+            type === "Cluster" ? CLUSTER : { type, name },
+          ),
+      });
+      return { results: request.resources.map(describe) };
     },
     refuse: ({ resources }, refusal) => ({
       results: resources.map((asked) => undescribed(asked, refusal)),

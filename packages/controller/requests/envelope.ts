@@ -18,6 +18,7 @@ import { errors } from "@odradek/protocol/errors";
 import { RequestHeader } from "@odradek/protocol/header";
 import { Envelope, type EnvelopeRequest } from "@odradek/protocol/messages/envelope";
 import { Refusal } from "@odradek/protocol/refusal";
+import { embeddedReader, RequestTooLarge } from "@odradek/protocol/request_limits";
 import { DefaultPrincipal } from "@odradek/protocol/schemas/principal";
 import { Malformed } from "@odradek/protocol/wire/malformed";
 import { Reader } from "@odradek/protocol/wire/reader";
@@ -81,6 +82,7 @@ async function carryOut(
     writeAnswer(writer, opened, outcome);
     return writer.finishWhole();
   } catch (error) {
+    if (error instanceof RequestTooLarge) throw new Refusal("INVALID_REQUEST", error.message);
     if (error instanceof Malformed) throw new Refusal("UNSUPPORTED_VERSION", error.message);
     throw error;
   }
@@ -96,7 +98,7 @@ function open(inner: Dispatch, frame: Uint8Array): Opened {
 function principalOf(bytes: Uint8Array | null): Principal {
   try {
     if (bytes === null) throw new Malformed("Cannot read principal: it is missing");
-    const reader = new Reader(bytes);
+    const reader = embeddedReader(DefaultPrincipal.name, bytes);
     const version = reader.int16();
     if (version !== 0) throw new Malformed(`Cannot read principal: unknown version ${version}`);
     const { type, name, tokenAuthenticated } = DefaultPrincipal.read(reader, version);

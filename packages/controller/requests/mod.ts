@@ -18,6 +18,7 @@ import {
   type ThreadCounters,
   type ThreadTls,
 } from "@odradek/network";
+import type { LargeRequests } from "@odradek/network/bounds/large_requests";
 import { CreateTopics } from "@odradek/protocol/messages/create_topics";
 import { Envelope } from "@odradek/protocol/messages/envelope";
 import { BrokerLoad } from "@odradek/protocol/messages/odradek/broker_load";
@@ -81,6 +82,7 @@ export interface ControllerServices {
   readonly hooks: Hooks;
   readonly logger: Logger;
   readonly lines: RareLines;
+  readonly largeRequests: LargeRequests;
   /** Those of the thread. */
   readonly counters: ThreadCounters | undefined;
   /** See `nodeReportEndpoint`. */
@@ -154,8 +156,8 @@ function versionsEndpoint(services: ControllerServices, others: readonly Endpoin
 }
 
 function dispatchOf(services: ControllerServices, endpoints: Endpoint[]): Dispatch {
-  const { hooks, logger, fatal, counters } = services;
-  return new Dispatch({ endpoints, hooks, logger, fatal, counters });
+  const { hooks, logger, fatal, counters, largeRequests } = services;
+  return new Dispatch({ endpoints, hooks, logger, fatal, counters, largeRequests });
 }
 
 /** What clients ask of any broker, and brokers hand on. */
@@ -184,10 +186,10 @@ function ofClients(services: ControllerServices, isForwarded = false): Endpoint[
 
 /** What brokers and controllers ask of the active controller. `hooks`: for the node that asks. */
 function ofBrokers(services: ControllerServices, hooks: Hooks): Endpoint[] {
-  const { controller, sessions, logger, fatal, counters } = services;
+  const { controller, sessions, logger } = services;
   const tokens = delegationTokenEndpoints({ ...services, isForwarded: true });
   const endpoints = [...ofClients(services, true), ...tokens].map(handedOn);
-  const handed = new Dispatch({ endpoints, hooks: services.hooks, logger, fatal, counters });
+  const handed = dispatchOf(services, endpoints);
   return [
     envelopeEndpoint(handed, hooks),
     brokerRegistrationEndpoint(controller, sessions, { hooks, logger }),

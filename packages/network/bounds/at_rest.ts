@@ -136,7 +136,7 @@ export function collectAtRest(options: AtRestOptions): Timer {
   return { cancel: () => timer.cancel() };
 }
 
-function ownHeap(): Heap {
+export function ownHeap(): Heap {
   const { used_heap_size: used, total_heap_size: total } = getHeapStatistics();
   return { used, total };
 }
@@ -177,7 +177,7 @@ const TRIES = 5;
  * flag does not hold under it: so it is set for a moment, at the first collection. The context
  * stays, 130 kB. False: other threads have ended that moment each time.
  */
-function ownCollect(): (what: "all" | "young") => boolean {
+export function ownCollect(): (what: "all" | "young") => boolean {
   let gc: typeof globalThis.gc;
   return (what) => {
     for (let tries = 0; gc === undefined && tries < TRIES; tries++) {

@@ -1,5 +1,6 @@
 // What one connection may use, and which bound a client has met.
 
+import { RequestTooLarge } from "@odradek/protocol/request_limits";
 import type { ConnectionFacts } from "../context.ts";
 import { TooLarge } from "../frames.ts";
 import { NoRoom } from "./held_bytes.ts";
@@ -39,6 +40,7 @@ export function requestBytesMax(facts: ConnectionFacts, limits: ConnectionLimits
 /** Returns the limit that a connection has reached, from the error that closed it. */
 export function boundMet(error: unknown, facts: ConnectionFacts): Bound {
   if (error instanceof NoRoom) return "queued.max.request.bytes";
+  if (error instanceof RequestTooLarge) return "request_elements";
   if (!(error instanceof TooLarge)) return "malformed";
   return isUnknown(facts) ? "sasl.server.max.receive.size" : "socket.request.max.bytes";
 }

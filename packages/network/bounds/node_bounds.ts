@@ -24,9 +24,11 @@ export const BOUNDS = [
   "group.share.max.size",
   "group.streams.max.size",
   "connection_creation_rate",
+  "request_elements",
+  "large_requests",
   "malformed",
 ] as const;
-/** "malformed" has no configuration key: invalid input is always rejected. */
+/** The last three are fixed, and have no configuration key. */
 export type Bound = (typeof BOUNDS)[number];
 
 export interface NodeAllowance {
@@ -54,7 +56,7 @@ const INT_MAX = 2 ** 31 - 1;
 
 // The memory: int32 gauges, then int64 counters, then the rows of addresses.
 const [REQUEST_KIB, REQUEST_KIB_MAX, CONNECTIONS, CONNECTIONS_MAX] = [0, 1, 2, 3];
-const [FETCH_SESSIONS, LISTENERS] = [4, 5];
+const [FETCH_SESSIONS, ELEMENTS, LISTENERS] = [4, 5, 6];
 const LISTENERS_MAX = 60;
 const GAUGES = LISTENERS + LISTENERS_MAX;
 /** Addresses are counted in several rows of cells, each by another hash; the least counts. */
@@ -138,12 +140,16 @@ export class NodeBounds {
 
   /** Counts one more fetch session; false: there are `max` already. */
   takeFetchSession(max: number): boolean {
-    for (;;) {
-      const count = this.fetchSessions;
-      if (count >= max) return false;
-      const found = Atomics.compareExchange(this.#gauges, FETCH_SESSIONS, count, count + 1);
-      if (found === count) return true;
-    }
+    return this.#take(FETCH_SESSIONS, 1, max);
+  }
+
+  /** Counts the elements of a large request in flight; false: the total would exceed `max`. */
+  takeElements(count: number, max: number): boolean {
+    return this.#take(ELEMENTS, count, max);
+  }
+
+  releaseElements(count: number): void {
+    Atomics.sub(this.#gauges, ELEMENTS, count);
   }
 
   endFetchSession(): void {
@@ -171,6 +177,14 @@ export class NodeBounds {
   /** Never undercounts; overcounts only if the address collides with others in every row. */
   connectionsFrom(address: string): number {
     return Math.min(...cellsOf(address).map((cell) => Atomics.load(this.#cells, cell)));
+  }
+
+  #take(at: number, count: number, max: number): boolean {
+    for (;;) {
+      const used = this.#gauge(at);
+      if (used + count > max) return false;
+      if (Atomics.compareExchange(this.#gauges, at, used, used + count) === used) return true;
+    }
   }
 
   #gauge(at: number): number {

@@ -6,6 +6,7 @@ import { ApiVersions } from "@odradek/protocol/messages/api_versions";
 import type { SaslAuthenticateResponse } from "@odradek/protocol/messages/sasl_authenticate";
 import { SaslHandshake } from "@odradek/protocol/messages/sasl_handshake";
 import { Refusal } from "@odradek/protocol/refusal";
+import { FEW_ELEMENTS, readRequest } from "@odradek/protocol/request_limits";
 import { Malformed } from "@odradek/protocol/wire/malformed";
 import { Reader } from "@odradek/protocol/wire/reader";
 import type { RequestContext } from "../context.ts";
@@ -86,8 +87,11 @@ function untilAnswered(login: LoginState, answer: () => Outcome): Outcome {
 function refused({ endpoint, version, body, ...opened }: Opened, login: LoginState): Outcome {
   if (opened.isUnknownVersion)
     throw new Malformed(`Cannot serve ${endpoint.api.name} during authentication`);
-  const request = endpoint.api.request.read(body, version);
-  const answer = endpoint.refuse(request, new Refusal("ILLEGAL_SASL_STATE"), version);
+  // The response repeats the request's elements, so a large request gets none.
+  const isSmall = body.remaining <= FEW_ELEMENTS;
+  const decoded = isSmall ? readRequest(endpoint.api, body, version) : undefined;
+  const refusal = new Refusal("ILLEGAL_SASL_STATE");
+  const answer = decoded && endpoint.refuse(decoded.request, refusal, version);
   return login
     .fail(`${endpoint.api.name} was received before authentication completed`)
     .then(() => ({ answer, version, closes: true }));

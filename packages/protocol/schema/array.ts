@@ -46,10 +46,14 @@ function arrayCodec<Read, Write>(
 ): Codec<Read[], readonly Write[]> {
   const lengths = form.flexible ? compactLengths : int32Lengths;
   const { bytesMin } = lengths;
+  const { field = "" } = form;
   const readCount = (reader: Reader): number => {
     const count = lengths.read(reader);
-    if (count * element.bytesMin <= reader.remaining) return count;
-    throw new Malformed(`Cannot read ${count} elements: ${reader.remaining} bytes left`);
+    if (count * element.bytesMin > reader.remaining) {
+      throw new Malformed(`Cannot read ${count} elements: ${reader.remaining} bytes left`);
+    }
+    if (count > 0) reader.budget?.takeElements(field, count);
+    return count;
   };
   const generated = form.isGenerated && generatedArray({ bytesMin, element, lengths, readCount });
   if (generated) return generated as Codec<Read[], readonly Write[]>;
@@ -59,11 +63,11 @@ function arrayCodec<Read, Write>(
       const count = readCount(reader);
       // Kafka reads any negative count as null. The struct rejects null where it is not allowed.
       if (count < 0) return null as unknown as Read[];
-      const elements: Read[] = [];
+      const elements: Read[] = new Array(count);
       for (let i = 0; i < count; i++) {
         const one = element.read(reader);
         if (one === null) throw new Malformed(`Cannot read element ${i}: it may not be null`);
-        elements.push(one);
+        elements[i] = one;
       }
       return elements;
     },

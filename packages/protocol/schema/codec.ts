@@ -9,6 +9,8 @@ export interface Form {
   readonly flexible: boolean;
   /** Whether structs and arrays get generated code (`generated.ts`). Default: false. */
   readonly isGenerated?: boolean;
+  /** The field that is compiled, under whose name a `ReadBudget` counts an array. */
+  readonly field?: string;
 }
 
 /** Reads and writes the values of a type in one version. */

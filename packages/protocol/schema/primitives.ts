@@ -142,6 +142,7 @@ export const string: Field<string, string, false> = sized<string, string>({
     if (length > STRING_BYTES_MAX) {
       throw new Malformed(`Cannot read string: ${length} bytes long`);
     }
+    reader.budget?.takeString(length);
     const text = reader.text(length);
     // An invalid byte becomes U+FFFD, which takes 3 bytes in a response or a stored record.
     if (3 * length > STRING_BYTES_MAX && encodeText(text).length > STRING_BYTES_MAX) {

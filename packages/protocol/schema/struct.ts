@@ -2,7 +2,7 @@
 // rules of fields: versions, defaults and null.
 
 import { Malformed } from "../wire/malformed.ts";
-import type { Reader } from "../wire/reader.ts";
+import { type Reader, TAGGED_FIELDS } from "../wire/reader.ts";
 import type { Writer } from "../wire/writer.ts";
 import { type Codec, type Form, type Type, Unsupported } from "./codec.ts";
 import { type AnyField, Field } from "./field.ts";
@@ -129,6 +129,7 @@ function planOf(entries: [string, AnyField][], form: Form): StructPlan {
       for (const one of absent) refuseAbsent(one, draft[one.name], form);
     },
     readTagged(reader, message, count) {
+      if (count > 0) reader.budget?.takeElements(TAGGED_FIELDS, count);
       for (let i = 0; i < count; i++) readTag(reader, tagged, message);
     },
     writeTagged: (writer, draft) => writeTagged(writer, tagged, draft),
@@ -169,7 +170,7 @@ function step(name: string, field: AnyField, form: Form): FieldStep {
     return { name, field, codec: undefined, nullable };
   }
   const type = field.type as unknown as Type<unknown, unknown>;
-  const codec = type.compile(field.form(form));
+  const codec = type.compile({ ...field.form(form), field: name });
   const presence = nullable && type.kind === "struct";
   return {
     name,

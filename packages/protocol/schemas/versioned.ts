@@ -46,9 +46,9 @@ export function decodeVersioned<Read>(schema: Decodes<Read>, bytes: Uint8Array):
  */
 export function decodeVersionedOrNewer<Read>(
   schema: Decodes<Read>,
-  bytes: Uint8Array,
+  input: Uint8Array | Reader,
 ): Versioned<Read> {
-  const reader = new Reader(bytes);
+  const reader = input instanceof Reader ? input : new Reader(input);
   const version = reader.int16();
   const [min, max] = schema.versions;
   if (version < min) throw unknownVersion(schema, version);

@@ -27,7 +27,18 @@ const SHORT_VARINT_BYTES = 4;
 /** Converts eight bytes to a bigint or a float. */
 const eightBytes = new DataView(new ArrayBuffer(8));
 
+/** Limits the contents of a message. A method throws Malformed before the excess is allocated. */
+export interface ReadBudget {
+  takeElements(field: string, count: number): void;
+  takeString(bytes: number): void;
+}
+
+/** The name under which a budget counts tagged fields. */
+export const TAGGED_FIELDS = "tagged fields";
+
 export class Reader {
+  /** Undefined for responses and stored records, which only their size limits. */
+  budget: ReadBudget | undefined;
   readonly bytes: Uint8Array;
   position: number;
   readonly end: number;

@@ -2,9 +2,9 @@
 // their subscriptions.
 
 import { assert } from "@odradek/base";
+import { embeddedReader } from "@odradek/protocol/request_limits";
 import { ConsumerProtocolSubscription } from "@odradek/protocol/schemas/group/mod";
 import { Malformed } from "@odradek/protocol/wire/malformed";
-import { Reader } from "@odradek/protocol/wire/reader";
 import {
   type ClassicGroup,
   type ClassicMember,
@@ -94,7 +94,7 @@ export function hasSameTopics(group: ClassicGroup, a: ClassicMember, b: ClassicM
 
 /** All versions begin as the first does. */
 function topicsOf(metadata: Uint8Array): readonly string[] {
-  const reader = new Reader(metadata);
+  const reader = embeddedReader(ConsumerProtocolSubscription.name, metadata);
   reader.int16();
   return ConsumerProtocolSubscription.read(reader, 0).topics;
 }

@@ -3,6 +3,7 @@
 
 import type { Uuid } from "@odradek/base";
 import { type ClusterImage, topicNamed } from "@odradek/metadata";
+import { embeddedReader } from "@odradek/protocol/request_limits";
 import {
   ConsumerProtocolAssignment,
   ConsumerProtocolSubscription,
@@ -28,7 +29,7 @@ export function readAssignment(bytes: Uint8Array): ConsumerProtocolAssignment | 
 
 function read<Message>(schema: Decodes<Message>, bytes: Uint8Array): Message | undefined {
   try {
-    return decodeVersionedOrNewer(schema, bytes).message;
+    return decodeVersionedOrNewer(schema, embeddedReader(schema.name, bytes)).message;
   } catch (error) {
     if (error instanceof Malformed) return undefined;
     throw error;

@@ -36,6 +36,8 @@ interface Lane {
 
 /** Kafka handles a connection's requests one at a time, so more of them would only queue there. */
 const IN_FLIGHT_MAX = 5;
+/** Operations and their state batches in one request, well below what a broker accepts. */
+const ELEMENTS_MAX = 20_000;
 
 export const CANCELLED: Refused = {
   refused: "COORDINATOR_NOT_AVAILABLE",
@@ -116,11 +118,15 @@ function settle({ callers }: QueuedOperation, outcome: CallOutcome<object>): voi
 function takeRequest(lane: Lane): QueuedOperation[] {
   const taken = new Map<string, QueuedOperation>();
   const later: QueuedOperation[] = [];
+  let elements = 0;
   for (const one of lane.queued) {
     const earlier = taken.get(one.operation.key);
     if (one.signal?.aborted) settle(one, CANCELLED);
+    else if (elements >= ELEMENTS_MAX) later.push(one);
     else if (earlier === undefined) taken.set(one.operation.key, one);
     else if (!coalesce(earlier, one)) later.push(one);
+    const { call } = one.operation;
+    elements += 1 + ("stateBatches" in call ? call.stateBatches.length : 0);
   }
   lane.queued = later;
   return [...taken.values()];

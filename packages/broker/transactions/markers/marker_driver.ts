@@ -34,6 +34,8 @@ const PAUSE_MS_MAX = 1000;
 
 /** So many requests to a broker wait for their answers at most. Later markers gather meanwhile. */
 const REQUESTS_MAX = 5;
+/** Partitions in one request, well below what a broker accepts. */
+const PARTITIONS_MAX = 20_000;
 
 /** A transaction that waits for a partition after so many attempts, some seconds, is told of. */
 const TOLD_AFTER = 10;
@@ -101,7 +103,8 @@ export class MarkerDriver implements Driver<TransactionTypes> {
       for (const partition of partitions) leader.held.push(partition);
       this.#watch(leader);
     } else if (partitions.some(({ failures }) => failures >= leader.unanswered)) {
-      void this.#send(id, leader, partitions);
+      void this.#send(id, leader, partitions.slice(0, PARTITIONS_MAX));
+      if (partitions.length > PARTITIONS_MAX) this.#sendTo(id, partitions.slice(PARTITIONS_MAX));
     } else {
       // The broker is away. Markers that are new wait for the next attempt to reach it.
       for (const partition of partitions) partition.failures = leader.unanswered;

@@ -34,18 +34,60 @@ export interface DescribingNode {
   readonly isAllowed: (type: "Topic" | "Group" | "Cluster", name: string) => boolean;
 }
 
-export function describeResources(
+/**
+ * Limits the configs that are computed for resources other than distinct topics: a group has
+ * configs whether or not it exists, and a resource can be repeated.
+ */
+const OTHER_BYTES_MAX = 64 * 1024 * 1024;
+/** About what a config or synonym takes in memory, apart from its strings. */
+const CONFIG_BYTES = 100;
+
+/** Returns a function that describes one resource of the request. */
+export function resourceDescriber(
   request: DescribeConfigsRequest,
   node: DescribingNode,
-): Answered[] {
-  return request.resources.map((asked) => {
+): (asked: Asked) => Answered {
+  const topics = new Set<string>();
+  /** Topics with equal overrides share one list. */
+  const shared = new Map<string, Answered["configs"]>();
+  let otherBytes = 0;
+  let tooMany: Refusal | undefined;
+  const ofTopic = (asked: Asked): Answered["configs"] => {
+    const { resourceType, resourceName, configurationKeys } = asked;
+    checkTopic(node.image, resourceName);
+    topics.add(resourceName);
+    const overrides = node.image.configs.get(configKey(resourceType, resourceName)) ?? [];
+    const key = JSON.stringify([configurationKeys, ...overrides]);
+    const configs = shared.get(key) ?? selected(describe(node, asked), asked, request);
+    shared.set(key, configs);
+    return configs;
+  };
+  const ofOther = (asked: Asked): Answered["configs"] => {
+    const all = describe(node, asked);
+    otherBytes += all.reduce((sum, one) => sum + sizeOf(one, request), 0);
+    if (otherBytes > OTHER_BYTES_MAX) tooMany = invalid("Too many resources; send fewer at once");
+    return selected(all, asked, request);
+  };
+  return (asked) => {
+    const { resourceType, resourceName } = asked;
     try {
-      return described(asked, request, node);
+      const [type, error] = guarded(resourceType);
+      if (!node.isAllowed(type, resourceName)) throw new Refusal(error);
+      const isNewTopic = type === "Topic" && !topics.has(resourceName);
+      if (!isNewTopic && tooMany !== undefined) return undescribed(asked, tooMany);
+      const configs = isNewTopic ? ofTopic(asked) : ofOther(asked);
+      return { errorCode: errors.NONE.code, errorMessage: "", resourceType, resourceName, configs };
     } catch (error) {
       if (!(error instanceof Refusal)) throw error;
       return undescribed(asked, error);
     }
-  });
+  };
+}
+
+function sizeOf(config: DescribedConfig, request: DescribeConfigsRequest): number {
+  const copies = 1 + (request.includeSynonyms ? config.synonyms.length : 0);
+  const documentation = request.includeDocumentation ? (config.documentation?.length ?? 0) : 0;
+  return copies * (CONFIG_BYTES + config.name.length + (config.value?.length ?? 0)) + documentation;
 }
 
 export function undescribed(
@@ -55,16 +97,13 @@ export function undescribed(
   return { errorCode: code, errorMessage: message, resourceType, resourceName, configs: [] };
 }
 
-function described(
-  asked: Asked,
+function selected(
+  all: readonly DescribedConfig[],
+  { configurationKeys }: Asked,
   { includeSynonyms, includeDocumentation }: DescribeConfigsRequest,
-  node: DescribingNode,
-): Answered {
-  const { resourceType, resourceName, configurationKeys } = asked;
-  const [type, error] = guarded(resourceType);
-  if (!node.isAllowed(type, resourceName)) throw new Refusal(error);
+): Answered["configs"] {
   const isAsked = isWanted(configurationKeys);
-  const configs = describe(node, asked).filter(({ name }) => isAsked(name)).map((one) => ({
+  return all.filter(({ name }) => isAsked(name)).map((one) => ({
     name: one.name,
     value: one.value,
     readOnly: one.readOnly,
@@ -74,7 +113,6 @@ function described(
     configType: one.type,
     documentation: includeDocumentation ? one.documentation : null,
   }));
-  return { errorCode: errors.NONE.code, errorMessage: "", resourceType, resourceName, configs };
 }
 
 /** No keys are all of them, as null is. */
