@@ -13,6 +13,7 @@ import {
   openDirectories,
   type OpenedDirectories,
 } from "./directories.ts";
+import { bootstrapsElsewhere } from "./formatting/bootstrap_server.ts";
 import { askEpochAsNode, beginsQuorum } from "./formatting/first_quorum.ts";
 import { checkFormatted, firstMetadataOf, isOwnQuorum } from "./formatting/first_start.ts";
 import { readFirstUsers } from "./formatting/first_users.ts";
@@ -63,17 +64,17 @@ export async function prepare(
   const found = await readIdentities(usable, files);
   checkFormatted(usable, found);
   const asking = { transport, files, logger, clock };
-  const begins = found.size === 0 && given === undefined && await beginsQuorum(node, endpoints, {
-    ask: askEpochAsNode(node, asking),
-    clock,
-    logger,
-  });
-  const first = given ?? firstMetadataOf(node, endpoints, { found, begins });
+  const probing = { ...asking, ask: askEpochAsNode(node, asking) };
+  const isNew = given === undefined && !found.has(node.metadataLogDir);
+  const begins = isNew && found.size === 0 && await beginsQuorum(node, endpoints, probing);
+  const mayBeOwn = isOwnQuorum(node, endpoints);
+  const former = await formerMetadataDir(usable, { files, isAlone: mayBeOwn });
+  const isOwn = mayBeOwn &&
+    !(isNew && await bootstrapsElsewhere(node, places.controllers, probing));
+  const first = given ?? firstMetadataOf(node, endpoints, { found, isAlone: begins || isOwn });
   const users = found.has(node.metadataLogDir) ? [] : await readFirstUsers(node, files);
   const own = [...found.values()][0]?.clusterId ?? node.clusterId;
   const ask = askAsNode(node, asking);
-  const isOwn = isOwnQuorum(node, endpoints);
-  const former = await formerMetadataDir(usable, { files, isAlone: isOwn });
   if (isOwn && former === undefined) await checkNewCluster(usable, found, files);
   const known = isOwn ? undefined : await idInQuorum(node, own, { files, ask });
   const { clusterId, directories, fresh } = await formatDirectories(

@@ -30,8 +30,8 @@ export function checkFormatted(node: NodeConfig, found: ReadonlyMap<string, unkn
 export interface FirstStart {
   /** The identities of formatted directories, by path. */
   readonly found: ReadonlyMap<string, unknown>;
-  /** Whether the node begins the quorum of several controllers. */
-  readonly begins: boolean;
+  /** Whether the node is the only voter of a new quorum. */
+  readonly isAlone: boolean;
 }
 
 /**
@@ -41,9 +41,8 @@ export interface FirstStart {
 export function firstMetadataOf(
   node: NodeConfig,
   endpoints: readonly ListenerEndpoint[],
-  { found, begins }: FirstStart,
+  { found, isAlone }: FirstStart,
 ): FirstMetadata {
-  const isAlone = begins || isOwnQuorum(node, endpoints);
   if (!isAlone && found.size === 0) refuseGuesses(node);
   const self = (directoryId: Uuid) => [{ id: node.nodeId, directoryId, endpoints }];
   const votesAlone = isAlone && node.quorum.kind !== "static";
@@ -63,7 +62,10 @@ function firstVersion({ config }: NodeConfig): number | undefined {
   throw new Fault("configuration", `Cannot use ${key}="${release}": ${why}; ${remedy}`);
 }
 
-/** Whether this node is the only voter in its configuration. */
+/**
+ * Whether this node is the only voter in its configuration. A bootstrap server is compared only by
+ * its port: `bootstrapsElsewhere` checks the host.
+ */
 export function isOwnQuorum(
   { roles, quorum, nodeId }: NodeConfig,
   endpoints: readonly ListenerEndpoint[],

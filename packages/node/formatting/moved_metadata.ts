@@ -4,34 +4,50 @@
 
 import { Fault, type Files, METADATA_TOPIC } from "@odradek/base";
 import type { NodeConfig } from "@odradek/metadata/configs/mod";
+import { Malformed } from "@odradek/protocol/wire/malformed";
 import { directoriesOf, hasMetadata } from "./identities.ts";
 
 const PART_BYTES = 1024 * 1024;
 
-type Node = Pick<NodeConfig, "logDirs" | "metadataLogDir" | "quorum">;
+type Node = Pick<NodeConfig, "logDirs" | "metadataLogDir" | "quorum" | "roles">;
 
 /**
  * The directory from which the metadata log has to be moved; undefined: it is in its place, or the
  * node gets it from the quorum. `isAlone`: there is no other controller. Throws Fault
- * "configuration" for a quorum that knows its only voter by the directory.
+ * "configuration" for a quorum that knows this voter by its directory id.
  */
 export async function formerMetadataDir(
   node: Node,
   { files, isAlone }: { readonly files: Files; readonly isAlone: boolean },
 ): Promise<string | undefined> {
-  const { metadataLogDir, quorum } = node;
+  const { metadataLogDir, quorum, roles } = node;
   if (await hasMetadata(files, metadataLogDir)) return undefined;
   for (const path of directoriesOf(node)) {
     if (!(await hasMetadata(files, path))) continue;
-    if (quorum.kind === "static") return path;
-    if (!isAlone) return undefined;
+    if (quorum.kind === "static") {
+      // With an empty log, a voter of an upgraded quorum would act as a static voter again.
+      if (!roles.controller || (await isStaticQuorum(files, path))) return path;
+    } else if (!isAlone) return undefined;
     throw new Fault(
       "configuration",
       `Cannot start with an empty metadata log in "${metadataLogDir}": this node's metadata ` +
-        `log is in "${path}", and all topics would be lost; set metadata.log.dir=${path}`,
+        `log is in "${path}", and a dynamic quorum identifies a voter by that directory's id; ` +
+        `set metadata.log.dir=${path}`,
     );
   }
   return undefined;
+}
+
+/** The log decides: `controller.quorum.voters` may predate an upgrade of kraft.version. */
+async function isStaticQuorum(files: Files, path: string): Promise<boolean> {
+  const { storedImage } = await import("./stored_image.ts");
+  try {
+    return (await storedImage(files, path)).kraftVersion === 0;
+  } catch (cause) {
+    if (!(cause instanceof Fault || cause instanceof Malformed)) throw cause;
+    const what = `Cannot move the metadata log in "${path}": ${cause.message}`;
+    throw new Fault("configuration", `${what}; set metadata.log.dir=${path}`, { cause });
+  }
 }
 
 /** Copies the log, since the disks may differ, and then removes the old one. */

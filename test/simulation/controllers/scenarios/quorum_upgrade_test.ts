@@ -86,4 +86,30 @@ test("a leader that loses power during the upgrade leaves one voter set", async 
   }
 });
 
+for (const controllers of [[1], [1, 2, 3]]) {
+  test(`the metadata log of voters ${controllers} follows log.dirs only before it`, async () => {
+    const cluster = await ControlPlane.started({ controllers, brokers: [4] });
+    const all = [...controllers, 4];
+    const stopFor = (logDirs: string): void => {
+      cluster.kill(...all);
+      for (const id of all) cluster.overrides.set(id, { "log.dirs": logDirs });
+    };
+    await cluster.createTopics("orders");
+    stopFor("/a,/data");
+    await cluster.start(...all);
+    await cluster.pass(3000);
+    assert.is(await update(cluster, [UPGRADE]), "");
+    await cluster.pass(1000);
+    stopFor("/b,/a,/data");
+    cluster.powerOn(...controllers);
+    await cluster.until("they exit", () => cluster.deaths.size === controllers.length);
+    for (const id of controllers) {
+      assert.match(`${cluster.deaths.get(id)}`, /set metadata\.log\.dir=\/a$/);
+      cluster.overrides.set(id, { "log.dirs": "/b,/a,/data", "metadata.log.dir": "/a" });
+    }
+    await cluster.start(...all);
+    assert.equal(cluster.topicsOf(4), ["orders"]);
+  });
+}
+
 test.run();
