@@ -28,7 +28,7 @@ import { Attention } from "./attention.ts";
 import { type CheckpointEntry, CheckpointFiles } from "./checkpoint_files.ts";
 import { FailedDirectories } from "./failed_directories.ts";
 import { renewCopyMarks } from "./identity/copy_marks.ts";
-import { duplicatesOf, rejectDuplicates } from "./identity/duplicates.ts";
+import { rejectDuplicates } from "./identity/duplicates.ts";
 import { ignoredConfigWarnings } from "./identity/ignored_configs.ts";
 import { moveStray } from "./identity/strays.ts";
 import { rejectTieredReplicas, tieredReplicas } from "./identity/tiered_topics.ts";
@@ -311,16 +311,13 @@ export class Broker {
 
   /** Replicas that the metadata does not give to this broker are put aside, never served. */
   async #moveStrays(directory: LogDirectory): Promise<void> {
-    const { directories, files, random, nodeId, logger } = this.#options;
+    const { files, random, nodeId, logger } = this.#options;
     const { path, replicas } = directory;
-    const outdated = duplicatesOf(directories, this.image, nodeId)
-      .filter((one) => one.current.length === 1 && one.outdated.includes(directory))
-      .map(({ name }) => name);
-    for (const name of new Set([...replicas, ...outdated])) {
+    for (const name of [...replicas]) {
       const replica = parsePartitionDirectory(name);
       const topic = replica && topicNamed(this.image, replica.topic);
       const partition = topic?.partitions[replica?.partition ?? -1];
-      if (partition?.replicas.includes(nodeId) && !outdated.includes(name)) continue;
+      if (partition?.replicas.includes(nodeId)) continue;
       const stray = (await moveStray(`${path}/${name}`, { files, random }))?.slice(path.length + 1);
       if (stray === undefined) continue;
       countReplicas(directory, -1);

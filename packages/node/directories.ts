@@ -1,13 +1,12 @@
 // Prepares the log directories at a start: locks and formats them, and reads whether the last stop
 // was clean.
 
-import { Fault, type FileLock, type Files, type Uuid } from "@odradek/base";
-import type { FoundDirectory } from "@odradek/broker/identity/found_directory";
+import { Fault, type FileLock, type Files } from "@odradek/base";
+import type { FoundCopy, FoundDirectory } from "@odradek/broker/identity/found_directory";
 import { directoryState } from "@odradek/broker/partitions/log_directories";
 import {
   type CleanShutdown,
   type LastIncarnation,
-  lastWriteMs,
   lockDirectory,
   markedIncarnation,
   markIncarnation,
@@ -134,7 +133,7 @@ export async function openDirectories(
     const replicas = replicaNames(entries);
     const strays = entries.map(({ name }) => name).filter((name) => name.endsWith("-stray"));
     const copy = isCopy ? { brokerEpoch } : undefined;
-    const lastRun = { wasClean, copy, brokerEpoch, hasAllWrites: wasClean || brokerEpoch >= 0 };
+    const lastRun = { wasClean, copy, hasAllWrites: wasClean || brokerEpoch >= 0 };
     const found = { checkpoints, closedLogs, strays, incoming: incoming?.get(path) };
     logs.push({ path, id, ...lastRun, ...found, ...directoryState(replicas) });
   }
@@ -148,21 +147,22 @@ export async function openDirectories(
   };
 }
 
-/** Adds the topic ids of the replicas whose names also exist in another log directory. */
+/** Adds the topic ids and log ends of the replicas whose names are in several log directories. */
 async function withDuplicates(
   files: Files,
   log: FoundDirectory,
   all: readonly FoundDirectory[],
 ): Promise<FoundDirectory> {
-  const duplicates = new Map<string, Uuid | undefined>();
-  const emptyDuplicates = new Set<string>();
+  const duplicates = new Map<string, FoundCopy>();
   for (const name of log.replicas) {
     if (!all.some((other) => other !== log && other.replicas.has(name))) continue;
     const topicId = await readTopicId(files, `${log.path}/${name}`);
-    duplicates.set(name, topicId === "none" ? undefined : topicId);
-    if ((await lastWriteMs(files, `${log.path}/${name}`)) === undefined) emptyDuplicates.add(name);
+    // Few starts need the code that reads segments on this thread.
+    const { readLogEnd } = await import("@odradek/log/directories/log_end");
+    const end = await readLogEnd(files, `${log.path}/${name}`);
+    duplicates.set(name, { ...end, topicId: topicId === "none" ? undefined : topicId });
   }
-  return { ...log, duplicates, emptyDuplicates };
+  return { ...log, duplicates };
 }
 
 interface LastRun extends LastIncarnation {

@@ -1,11 +1,12 @@
 // Resolves replicas whose name exists in several log directories. The directory in the metadata
 // alone cannot decide: after a start without one disk, it names the replacement, while the records
-// may be on the disk that has come back.
+// may be on the disk that has come back. So the logs are compared first.
 
 import { Fault, type NodeId, type Uuid } from "@odradek/base";
 import { parsePartitionDirectory } from "@odradek/log/directories/mod";
-import { type ClusterImage, type PartitionImage, topicNamed } from "@odradek/metadata";
-import type { FoundDirectory } from "./found_directory.ts";
+import { LeaderEpochs } from "@odradek/log/epochs";
+import { type ClusterImage, topicNamed } from "@odradek/metadata";
+import type { FoundCopy, FoundDirectory } from "./found_directory.ts";
 
 export interface DuplicateReplica {
   readonly name: string;
@@ -16,6 +17,12 @@ export interface DuplicateReplica {
   readonly current: readonly FoundDirectory[];
   /** The directories in which the name belongs to a deleted topic or an obsolete copy. */
   readonly outdated: readonly FoundDirectory[];
+  /** The directory in the metadata, if it has a copy of the current topic's replica. */
+  readonly usedLast: FoundDirectory | undefined;
+}
+
+interface Copy extends FoundCopy {
+  readonly directory: FoundDirectory;
 }
 
 /** The duplicates among the replicas that the metadata assigns to a broker. */
@@ -31,27 +38,44 @@ export function duplicatesOf(
     const assignment = id && topic?.partitions[id.partition];
     if (!id || !topic || !assignment?.replicas.includes(nodeId)) return [];
     const all = directories.filter(({ duplicates }) => duplicates?.has(name));
-    const own = all.filter(({ duplicates }) => (duplicates?.get(name) ?? topic.id) === topic.id);
-    const written = own.filter(({ emptyDuplicates }) => !emptyDuplicates?.has(name));
-    const current =
-      written.length > 0 ? withoutReplaced(written, assignment, nodeId) : own.slice(0, 1);
+    const copies = all
+      .map((directory) => ({ ...(directory.duplicates?.get(name) as FoundCopy), directory }))
+      .filter(({ topicId = topic.id }) => topicId === topic.id);
+    const assigned = assignment.directories[assignment.replicas.indexOf(nodeId)];
+    const last = copies.find(({ directory }) => directory.id === assigned);
+    const best = bestCopies(copies, last, assignment.replicas.length > 1);
+    const current = best.map(({ directory }) => directory);
     const outdated = all.filter((directory) => !current.includes(directory));
-    return [{ ...id, name, topicId: topic.id, current, outdated }];
+    return [{ ...id, name, topicId: topic.id, current, outdated, usedLast: last?.directory }];
   });
 }
 
 /**
- * Omits the copies in directories that missed the last run, if a replacement has fetched from a
- * leader since. The replacement of an only replica has other records instead.
+ * If the copies have diverged, the one used last has followed the latest leader, even if the other
+ * ends with uncommitted records of a higher epoch. Those of an only replica may all have
+ * acknowledged records, so the operator must choose.
  */
-function withoutReplaced(
-  copies: readonly FoundDirectory[],
-  { replicas, directories }: PartitionImage,
-  nodeId: NodeId,
-): readonly FoundDirectory[] {
-  const latest = copies.find(({ id }) => id === directories[replicas.indexOf(nodeId)])?.brokerEpoch;
-  if (latest === undefined || replicas.length === 1) return copies;
-  return copies.filter(({ brokerEpoch = latest }) => brokerEpoch >= latest);
+function bestCopies(
+  copies: readonly Copy[],
+  last: Copy | undefined,
+  isReplicated: boolean,
+): Copy[] {
+  const best = copies.filter((copy) => !copies.some((one) => continues(one, copy, isReplicated)));
+  if (!isReplicated && best.some(({ endOffset }) => endOffset > 0)) return best;
+  if (last !== undefined && best.includes(last)) return [last];
+  return best.sort((a, b) => b.lastEpoch - a.lastEpoch || b.endOffset - a.endOffset).slice(0, 1);
+}
+
+/** Whether `longer` ends later, and `shorter` could follow it without a truncation (KIP-101). */
+function continues(longer: Copy, shorter: Copy, isReplicated: boolean): boolean {
+  const { endOffset, lastEpoch } = shorter;
+  if (endOffset >= longer.endOffset) return false;
+  if (lastEpoch < 0) return isReplicated || endOffset === 0;
+  const epochs = new LeaderEpochs(longer.epochs);
+  // The replacement of an only replica starts at offset 0, so only an overlap proves one history.
+  if (!isReplicated) return epochs.epochAt(endOffset - 1) === lastEpoch;
+  const end = epochs.endOffsetFor(lastEpoch, longer.endOffset);
+  return end.epoch === lastEpoch && end.endOffset >= endOffset;
 }
 
 export function isAmbiguous({ current }: DuplicateReplica): boolean {
@@ -66,11 +90,9 @@ export function rejectDuplicates(
 ): void {
   const [first, ...others] = duplicatesOf(directories, image, nodeId).filter(isAmbiguous);
   if (first === undefined) return;
-  const { name, current, topicId, partition } = first;
-  const assignment = image.topics.get(topicId)?.partitions[partition];
-  const assigned = assignment?.directories[assignment.replicas.indexOf(nodeId)];
+  const { name, current, usedLast } = first;
   const paths = current.map(
-    ({ path, id }) => `"${path}/${name}"${id === assigned ? " (used last)" : ""}`,
+    ({ path, id }) => `"${path}/${name}"${id === usedLast?.id ? " (used last)" : ""}`,
   );
   const more = others.length > 0 ? `, and ${others.length} more partitions are duplicated` : "";
   throw new Fault(

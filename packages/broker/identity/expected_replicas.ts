@@ -11,6 +11,7 @@ import {
 } from "@odradek/metadata";
 import { isOffline } from "../partitions/log_directories.ts";
 import type { FoundDirectory } from "./found_directory.ts";
+import { isNextInLine } from "./withholding.ts";
 
 export interface NamedReplica extends PartitionRef {
   readonly topic: string;
@@ -52,6 +53,7 @@ export function expectedReplica(
   const offsets = checkpointed(offsetsKey(topic, partition), directories);
   const assigned = image.directories[image.replicas.indexOf(nodeId)];
   const isAway = !isUnassigned(assigned) && !directories.some(({ id }) => id === assigned);
+  const isStale = isAway && assigned !== LOST_DIRECTORY && mayLeadUnverified(image, nodeId);
   let absence: string | undefined;
   let doubt: string | undefined;
   let mayBeDeletedFrom: string[] = [];
@@ -71,11 +73,18 @@ export function expectedReplica(
     doubt = `it is the copy of an unfinished move from log directory ${assigned}, which is gone`;
   } else if (isOutdatedCopy(home, image, nodeId)) {
     doubt = `"${home.path}" was restored from a copy`;
+  } else if (isStale) {
+    doubt = `it was last used in log directory ${assigned}, which is missing or hidden by a mount`;
   }
   if ((absence ?? doubt) === undefined && offsets.highWatermark === 0) return undefined;
-  const missingDirectory = home === undefined && isAway ? assigned : undefined;
+  const missingDirectory = (home === undefined && isAway) || isStale ? assigned : undefined;
   const replica = { topic, topicId, partition, missingDirectory };
   return { ...replica, ...offsets, absence, mayBeDeletedFrom, doubt };
+}
+
+/** Only the ELR proves that the broker is back with the log directories of its last run. */
+function mayLeadUnverified(image: PartitionImage, nodeId: NodeId): boolean {
+  return isNextInLine(image, nodeId) && !image.eligibleLeaderReplicas.includes(nodeId);
 }
 
 /** All directories count: a replica that was moved by hand left its checkpoints behind. */

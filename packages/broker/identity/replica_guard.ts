@@ -9,9 +9,9 @@ import {
   LOST_DIRECTORY,
   type TopicImage,
 } from "@odradek/metadata";
-import { forgetFound } from "../partitions/log_directories.ts";
 import type { Partition } from "../partitions/partition.ts";
 import type { FollowerWatch } from "../replication/partition_answers.ts";
+import { retireOutdated } from "./duplicate_retirement.ts";
 import { duplicatesOf, isAmbiguous } from "./duplicates.ts";
 import { IncompleteReplicas } from "./incomplete_replicas.ts";
 import { StartAudit, type StartAuditOptions } from "./start_audit.ts";
@@ -73,7 +73,7 @@ export class ReplicaGuard implements FollowerWatch {
     this.#closeTiered(image, isFirst);
     this.#image = image;
     if (isFirst) {
-      this.#resolveDuplicates(image);
+      await this.#resolveDuplicates(image);
       await restoreStrays(image, { ...this.#options, owns: (id, i) => this.serves(id, i) });
       await this.#audit.beforeOpening(image);
       await this.#incomplete.follow(image);
@@ -114,13 +114,14 @@ export class ReplicaGuard implements FollowerWatch {
     return this.#closed.size > 0 && this.#closed.has(idKeyOf(replica));
   }
 
-  /** The main thread fails the start for an ambiguous one, and moves outdated ones aside. */
-  #resolveDuplicates(image: ClusterImage): void {
+  /** The main thread fails the start for an ambiguous one. */
+  async #resolveDuplicates(image: ClusterImage): Promise<void> {
     const { directories, nodeId } = this.#options;
     for (const duplicate of duplicatesOf(directories, image, nodeId)) {
       if (isAmbiguous(duplicate)) this.#closed.set(idKeyOf(duplicate), duplicate);
-      if (duplicate.current.length !== 1) continue;
-      for (const directory of duplicate.outdated) forgetFound(directory, duplicate);
+      const { current, topicId, partition } = duplicate;
+      if (current.length !== 1 || !this.serves(topicId, partition)) continue;
+      await retireOutdated(duplicate, this.#options);
     }
   }
 

@@ -89,6 +89,47 @@ for (const [what, found, logged, expected] of CASES) {
   });
 }
 
+test("a replica last used in a missing directory is withheld if it could lead", async () => {
+  const table: [PartitionSketch, Uuid[]][] = [
+    [{}, [LOST]],
+    // A cluster without ELR.
+    [{ isr: [1], lastKnownElr: [] }, [LOST]],
+    [{ eligibleLeaderReplicas: [1] }, []],
+    [{ lastKnownElr: [2] }, []],
+    [{ directories: [LOST, THERE] }, []],
+  ];
+  for (const [partition, expected] of table) {
+    const { apply, assigned } = started(await writtenWorld(), checkpointed(1));
+    await apply({ ...LAST_LEADER, directories: [testUuid(902), THERE], ...partition });
+    assert.equal(assigned, expected, JSON.stringify(partition));
+  }
+});
+
+test("a stray is restored only if the partition may depend on it", async () => {
+  const stray = `t-0.${"a".repeat(32)}-stray`;
+  const following = { ...PAIR, leader: 2, isr: [2] };
+  const waiting = { ...LAST_LEADER, lastKnownElr: [2] };
+  const table: [PartitionSketch, highWatermark: number, endOffset: number][] = [
+    [LAST_LEADER, 9, 1],
+    [following, 0, 0],
+    [{ ...following, eligibleLeaderReplicas: [1] }, 1, 1],
+    [{ ...following, eligibleLeaderReplicas: [1] }, 2, 0],
+    [waiting, 1, 1],
+    [waiting, 2, 0],
+    [{ ...waiting, adding: [1] }, 0, 0],
+  ];
+  for (const [partition, highWatermark, endOffset] of table) {
+    const world = await writtenWorld();
+    await world.settle(world.context.files.rename("/data/t-0", `/data/${stray}`));
+    const { apply, owned } = started(world, {
+      ...checkpointed(highWatermark, []),
+      strays: [stray],
+    });
+    await apply(partition);
+    assert.is(owned.find(TOPIC).log.endOffset, endOffset, JSON.stringify(partition));
+  }
+});
+
 test("a start trusts a stopped node that was moved to another disk", async () => {
   const found = { ...checkpointed(1), copy: { brokerEpoch: 7 } };
   const { apply, lines } = started(await writtenWorld(), found);

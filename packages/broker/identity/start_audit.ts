@@ -120,9 +120,9 @@ export class StartAudit {
       const missingDirectory = await readMark(files, `${path}/${name}`);
       const replica = { ...marked, topic, missingDirectory };
       const original = directories.find(({ id }) => id === missingDirectory);
-      // If all duplicates are empty, any one of them may have been kept.
+      // A duplicate that has superseded the original lacks none of its committed records.
       const own = partitionDirectoryName(replica);
-      const isBack = original?.replicas.has(own) || original?.emptyDuplicates?.has(own);
+      const isBack = original?.replicas.has(own) || original?.duplicates?.has(own);
       if (isBack) obsolete.push(`${path}/${name}`);
       else this.#incomplete.add(replica, "it was incomplete at an earlier startup", path);
     }

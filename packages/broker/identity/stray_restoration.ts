@@ -2,6 +2,7 @@
 // identifies it. This runs at startup, before a reactor audits and opens its replicas.
 
 import { Fault, type Files, type NodeId, type Random, type Uuid } from "@odradek/base";
+import { readLogEnd } from "@odradek/log/directories/log_end";
 import {
   lastWriteMs,
   offsetsKey,
@@ -20,6 +21,7 @@ import {
 } from "../partitions/log_directories.ts";
 import type { NamedReplica } from "./expected_replicas.ts";
 import type { FoundDirectory } from "./found_directory.ts";
+import { isNextInLine } from "./withholding.ts";
 
 export interface RestorationOptions {
   readonly nodeId: NodeId;
@@ -68,7 +70,7 @@ export async function restoreStrays(
 }
 
 /** A failure takes the directory offline, so that no replica in it starts empty. */
-async function inDirectory(
+export async function inDirectory(
   directory: FoundDirectory,
   { logger }: RestorationOptions,
   work: () => Promise<void>,
@@ -78,7 +80,7 @@ async function inDirectory(
   } catch (error) {
     if (!(error instanceof Fault)) throw error;
     takeOffline(directory);
-    const what = `Log directory "${directory.path}" is offline: cannot restore its stray replicas`;
+    const what = `Log directory "${directory.path}" is offline: cannot read or rename a replica`;
     logger.error({ err: error }, `${what}: ${error.message}`);
   }
 }
@@ -103,10 +105,8 @@ async function* straysIn(
 }
 
 /** Why a stray must stay one; undefined if it can be restored. */
-async function obstacleTo(
-  stray: Stray,
-  { directories, files, nodeId }: RestorationOptions,
-): Promise<string | undefined> {
+async function obstacleTo(stray: Stray, options: RestorationOptions): Promise<string | undefined> {
+  const { directories, files, nodeId } = options;
   const { image, topicId } = stray;
   const name = partitionDirectoryName(stray);
   for (const { path, duplicates } of directories.filter(({ replicas }) => replicas.has(name))) {
@@ -120,7 +120,23 @@ async function obstacleTo(
   const isLatest = isUnassigned(assigned)
     ? !directories.some(isOffline)
     : assigned === stray.directory.id;
-  return isLatest ? undefined : "the replica may have continued in another log directory";
+  if (!isLatest) return "the replica may have continued in another log directory";
+  return (await mustRefetch(stray, options)) ? "the replica is fetched from its leader" : undefined;
+}
+
+/**
+ * A stray may be left from an earlier assignment. If it has missed tombstones that have expired
+ * since, it brings deleted keys back. So it is restored only if the partition may depend on it.
+ */
+async function mustRefetch(stray: Stray, { files, nodeId }: RestorationOptions): Promise<boolean> {
+  const { image, directory, topic, partition, path } = stray;
+  const [isNext, hasLeader] = [isNextInLine(image, nodeId), image.leader >= 0];
+  if (image.replicas.length === 1 || (isNext && !hasLeader)) return false;
+  if (!isNext && (hasLeader || image.adding.includes(nodeId))) return true;
+  // The checkpoint is that of another topic with this name, or else of a log that was removed.
+  if (directory.replicas.has(partitionDirectoryName(stray))) return false;
+  const highWatermark = directory.checkpoints.highWatermarks.get(offsetsKey(topic, partition)) ?? 0;
+  return (await readLogEnd(files, path)).endOffset < highWatermark;
 }
 
 async function restore(stray: Stray, options: RestorationOptions): Promise<void> {

@@ -6,7 +6,6 @@
 import { contentLines } from "@odradek/metadata/testing/image_of";
 import { Administrator, slowLargeWrites } from "../administration/administrator.ts";
 import { ClusterTarget } from "../administration/cluster_target.ts";
-import { removeStaleCopy } from "../administration/duplicates.ts";
 import { watchOpenFiles } from "../checkers/storage/open_files.ts";
 import { ExactlyOnce } from "../checkers/exactly_once.ts";
 import { History } from "../checkers/history.ts";
@@ -161,7 +160,6 @@ class ClusterSimulation {
     for (const machine of this.#machines) {
       const { name, disk, watchers } = machine;
       slowLargeWrites(disk);
-      machine.repairAfterOutage = (message) => removeStaleCopy(machine, message);
       watchOpenFiles(world, machine);
       watchers.push({ operation: (...event) => administrator.observe(name, ...event) });
     }

@@ -68,11 +68,11 @@ export const DURABILITY_BUGS: readonly PlantedBug[] = [
     caughtBy: ["compaction"],
   },
   {
-    // A broker that finds a partition on two disks does not choose one.
+    // A broker that finds a partition on two disks keeps the newer copy.
     name: "first_of_two_copies_opened",
     file: "packages/broker/identity/duplicates.ts",
-    text: "  return current.length > 1;\n",
-    instead: "  return current.length < 0;\n",
+    text: "bestCopies(copies, last, assignment.replicas.length > 1)",
+    instead: "copies.slice(0, 1)",
     caughtBy: LOSSES,
   },
   {

@@ -1,12 +1,23 @@
 // A cluster stops, some nodes start with missing volumes or wrong directories, and the operator
 // corrects that. Checkers: "no_new_cluster" during the mistake, "records_return" after it.
+// Every third seed runs a case of `returning_replicas.ts` instead.
 
 import { type Random, reason, seededRandom } from "@odradek/base";
+import { Admin } from "@odradek/client";
 import { ControlPlane } from "../controllers/scenarios/control_plane.ts";
 import { dynamic } from "../controllers/scenarios/dynamic_voters.ts";
 import type { Outcome, SeedOptions } from "../run/outcome.ts";
 import { between, oneOf } from "../workload/chances.ts";
-import { namesIn, readAll, shutDown, type TopicShape, unmount, write } from "./operator.ts";
+import {
+  namesIn,
+  readAll,
+  shutDown,
+  type TopicShape,
+  unmount,
+  withClient,
+  write,
+} from "./operator.ts";
+import { RETURNS, ReturningReplicas } from "./returning_replicas.ts";
 
 interface Mistake {
   readonly unmounted?: readonly string[];
@@ -16,8 +27,9 @@ interface Mistake {
 }
 
 const OVERRIDE = "odradek.quorum.abandon.partitions";
+const NO_METADATA: Mistake = { unmounted: ["/meta"] };
 const MISTAKES: readonly Mistake[] = [
-  { unmounted: ["/meta"] },
+  NO_METADATA,
   {
     unmounted: ["/meta"],
     settings: { "odradek.quorum.wait.for.voters": false },
@@ -38,11 +50,15 @@ const SHAPES = [
   { controllers: [1], brokers: [4, 5] },
   { controllers: [1, 2, 3], brokers: [4, 5] },
 ] as const;
+const LATE = { name: "late", partitions: 2, replicationFactor: 2 };
 /** Longer than a session, and than the wait before an incomplete replica may lead. */
 const SETTLE_MS = 20_000;
 
 export async function simulateStarts(seed: number, { print }: SeedOptions = {}): Promise<Outcome> {
-  const simulation = new StartsSimulation(seed);
+  const kind = seed % 3 === 0 ? RETURNS[(seed / 3) % RETURNS.length] : undefined;
+  const simulation = kind
+    ? new ReturningReplicas(seededRandom(seed), kind)
+    : new StartsSimulation(seed);
   const { nodes, ids, acknowledged } = simulation;
   await simulation.run().catch((error: unknown) => nodes.world.fail("liveness", reason(error)));
   for (const line of nodes.lines) print?.(line);
@@ -68,11 +84,14 @@ class StartsSimulation {
   faults = 0;
   readonly #random: Random;
   readonly #brokers: readonly number[];
-  readonly #topics: readonly TopicShape[];
+  readonly #topics: TopicShape[];
+  /** One of three combined nodes misses a topic, and the other two lose their metadata logs. */
+  readonly #hasLaggard: boolean;
 
   constructor(seed: number) {
     const random = seededRandom(seed);
-    const { controllers, brokers } = oneOf(random, SHAPES);
+    this.#hasLaggard = seed % 10 === 0;
+    const { controllers, brokers } = this.#hasLaggard ? SHAPES[1] : oneOf(random, SHAPES);
     const quorum = random.below(3) === 0 ? dynamic(controllers, brokers) : undefined;
     const settings = {
       ...quorum?.settings,
@@ -97,7 +116,14 @@ class StartsSimulation {
     await nodes.start(...ids);
     await this.#write("before");
     await nodes.pass(between(this.#random, 1000, 8000));
-    const mistake = oneOf(this.#random, MISTAKES);
+    const mistake = this.#hasLaggard ? NO_METADATA : oneOf(this.#random, MISTAKES);
+    if (this.#random.below(3) === 0) await this.#upgradeQuorum();
+    if (this.#hasLaggard) {
+      await shutDown(nodes, 1);
+      this.#topics.push(LATE);
+      this.acknowledged.push(...(await write(nodes, LATE, "before")));
+      await nodes.pass(1000);
+    }
     if (mistake.electsAnyLog) nodes.kill(...ids);
     else await this.#stop(ids);
     await this.#correct(await this.#startWith(mistake));
@@ -105,6 +131,14 @@ class StartsSimulation {
     for (const { name } of this.#topics) this.read.push(...(await readAll(nodes, name)));
     const lost = this.acknowledged.filter((record) => !this.read.includes(record));
     nodes.world.expect(lost.length === 0, "records_return", () => `Lost ${lost.join(", ")}`);
+  }
+
+  /** A static quorum becomes dynamic, and keeps `controller.quorum.voters`. */
+  async #upgradeQuorum(): Promise<void> {
+    await withClient(this.nodes, "kraft.version is 1", (client) =>
+      new Admin(client).updateFeatures([{ feature: "kraft.version", level: 1, way: "upgrade" }]),
+    );
+    await this.nodes.pass(1000);
   }
 
   async #write(value: string): Promise<void> {
@@ -121,7 +155,7 @@ class StartsSimulation {
   async #startWith(mistake: Mistake): Promise<Map<number, (() => void)[]>> {
     const { nodes, ids } = this;
     const { unmounted = [], settings = {} } = mistake;
-    const some = ids.filter(() => this.#random.below(3) > 0);
+    const some = ids.filter((id) => (this.#hasLaggard ? id !== 1 : this.#random.below(3) > 0));
     const victims = some.length > 0 ? oneOf(this.#random, [some, some, ids]) : ids;
     nodes.world.transcript.note("fault", `nodes ${victims}`, JSON.stringify(mistake));
     this.faults += victims.length;

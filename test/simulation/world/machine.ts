@@ -66,11 +66,6 @@ export class Machine<P extends Program> {
   /** Kills and losses of power so far. */
   crashes = 0;
   powerLosses = 0;
-  /** The message with which its process is expected to refuse to run. */
-  expectedExit: RegExp | undefined;
-  /** Called for an exit soon after a disk outage. Returns whether it has removed the cause. */
-  repairAfterOutage: ((message: string) => boolean) | undefined;
-  #outageEndedMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: MachineOptions<P>) {
     const { world, name } = options;
@@ -120,10 +115,7 @@ export class Machine<P extends Program> {
   endangerData(): () => void {
     this.#dataHazards++;
     this.#isExcused = true;
-    return () => {
-      this.#dataHazards--;
-      this.#outageEndedMs = this.#world.clock.monotonic();
-    };
+    return () => void this.#dataHazards--;
   }
 
   powerOn(): void {
@@ -235,11 +227,7 @@ export class Machine<P extends Program> {
   #died(process: Process, error: unknown): void {
     if (!process.isAlive) return;
     this.#world.transcript.note(this.name, "dies", reason(error));
-    const isAfterOutage = this.isDataEndangered ||
-      this.#world.clock.monotonic() - this.#outageEndedMs < PATIENCE_MS;
-    const isExcused = (this.#isExcused && isExcusable(error)) ||
-      (isAfterOutage && this.repairAfterOutage?.(reason(error)) === true) ||
-      (error instanceof Fault && this.expectedExit?.test(error.message) === true);
+    const isExcused = this.#isExcused && isExcusable(error);
     this.#world.expect(isExcused, "no_bugs", () => `The node died: ${stackOf(error)}`);
     this.#end("exit");
   }

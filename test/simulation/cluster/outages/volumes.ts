@@ -45,14 +45,19 @@ export const duplicatePartition: Outage = async (context) => {
     ({ log, topic }) => log.endOffset > 0 && !ADMINISTERED.includes(topic),
   );
   if (layout.logDirs.length < 2 || used.length === 0) return undefined;
-  const { topic, partition, directory } = oneOf(random, used);
+  const { topic, partition, directory, log } = oneOf(random, used);
+  const copiedEnd = log.endOffset;
   const name = `${topic}-${partition}`;
   const stale = `${layout.logDirs.find((path) => path !== directory.path)}/${name}`;
   const backup = backUp(victim.disk, `${directory.path}/${name}`);
   if (!(await faults.rest(between(random, 2000, 8000)))) return undefined;
+  // Until the original has committed more, the node may keep either.
+  const isStale = [...(victim.program?.partitions() ?? [])].some(
+    (one) => one.topic === topic && one.partition === partition && one.highWatermark > copiedEnd,
+  );
+  if (!isStale) return undefined;
   report("partitions on two disks", `will restart with a stale copy in ${stale}`);
   await restartWith(context, () => restore(victim.disk, stale, backup));
-  victim.expectedExit = new RegExp(`partition ${name} is in `);
   const watcher = {
     operation: (operation: string, path: string) =>
       world.expect(
@@ -67,7 +72,6 @@ export const duplicatePartition: Outage = async (context) => {
     victim.disk.tree.remove(stale);
     victim.disk.tree.parent(stale).synced.delete(name);
     victim.watchers.splice(victim.watchers.indexOf(watcher), 1);
-    victim.expectedExit = undefined;
     watch.reread(victim);
   };
 };

@@ -9,7 +9,7 @@ import { simulateStarts } from "../../starts/simulation.ts";
 
 const test = suite("mistaken starts");
 
-for (let seed = 1; seed <= 10; seed++) {
+for (let seed = 1; seed <= 15; seed++) {
   test(`seed ${seed} has all records after the correction`, async () => {
     assert.equal((await simulateStarts(seed)).failure, undefined);
   });
