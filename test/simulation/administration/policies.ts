@@ -3,8 +3,11 @@
 import type { Random } from "@odradek/base";
 import { between, oneOf } from "../workload/chances.ts";
 
-/** The only finite `retention.ms`. Records are much younger or much older, whatever clocks do. */
-export const RETENTION_MS = 86_400_000;
+/**
+ * The only finite `retention.ms`. Records are much younger or twice as old, whatever clocks do.
+ * That age is below `producer.id.expiration.ms`, beyond which a retry can be appended twice.
+ */
+export const RETENTION_MS = 21_600_000;
 export const DELETE_RETENTION_MS = 3000;
 
 export interface Policy {
