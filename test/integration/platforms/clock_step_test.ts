@@ -2,6 +2,7 @@
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { until } from "../client/client_suite.ts";
 import { freePorts, removeFolder, startProcess, temporaryFolder } from "../processes.ts";
 
 const test = suite("clock steps");
@@ -19,6 +20,13 @@ test("a node stays live and ready while its wall clock steps forward", async () 
     environment: { NODE_OPTIONS: `--import=data:text/javascript,${encodeURI(STEPPING)}` },
   });
   try {
+    // The node listens before it is ready.
+    await until(() =>
+      fetch(`http://127.0.0.1:${port + 1}/readyz`).then(
+        ({ ok }) => ok,
+        () => false,
+      ),
+    );
     process.kill(node.pid, "SIGUSR2");
     for (const path of ["livez", "readyz", "livez"]) {
       const response = await fetch(`http://127.0.0.1:${port + 1}/${path}`);
