@@ -15,13 +15,23 @@ export class SchemaRegistryError extends Error {
     this.status = status;
     this.code = code;
   }
+
+  /**
+   * True if the credentials were rejected, or the response is not a registry's, such as a proxy's
+   * error page. Neither is the fault of a record, so the client writes no dead letter.
+   */
+  get retriable(): boolean {
+    return this.status === 401 || this.status === 403 || this.code === 0;
+  }
 }
 
 /**
  * The registry cannot serve a request now. Consumers retry the record instead of skipping or
  * dead-lettering it. They recognize the error by its `name`, which is therefore inherited.
  */
-export class RegistryUnavailable extends RetriableSerdeError {}
+export class RegistryUnavailable extends RetriableSerdeError {
+  readonly retriable = true;
+}
 
 /** The bytes of a key or value do not match their schema, or the reader's. */
 export class InvalidRecord extends Error {

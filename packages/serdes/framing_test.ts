@@ -102,6 +102,35 @@ test("only an id that the registry does not know is the record's fault", async (
   assert.is(await serde.decode(PAID, ORDERS), "PAID");
 });
 
+test("outages and rejected credentials are retriable, and never cached", async () => {
+  const server = new MemoryRegistry();
+  const isRetriable = async (call: () => unknown): Promise<boolean> =>
+    Reflect.get(await failureOf(call), "retriable") === true;
+  const [serde, latest] = [avro(server.client(), STATE), avro(server.client())];
+  const { decode } = recordDecoder(server.client());
+  const rejection = (status: number) => () =>
+    Response.json({ error_code: status * 100 + 1, message: "No" }, { status });
+  const calls = [
+    () => serde.encode("PAID", ORDERS),
+    () => latest.encode("PAID", ORDERS),
+    () => serde.decode(PAID, ORDERS),
+    () => decode(PAID, ORDERS),
+  ];
+  assert.not(await isRetriable(() => serde.decode(PAID, ORDERS)), "an unknown id");
+  server.override = rejection(409);
+  assert.not(await isRetriable(() => serde.encode("PAID", ORDERS)), "an incompatible schema");
+  for (const respond of [
+    ...[200, 302, 400, 404, 407, 502].map((status) => () => new Response("<html>", { status })),
+    ...[401, 403, 408, 429, 500].map(rejection),
+    () => Response.json({ maintenance: true }),
+  ]) {
+    server.override = respond;
+    for (const call of calls) assert.ok(await isRetriable(call), `${respond().status}: ${call}`);
+  }
+  server.override = undefined;
+  for (const call of calls) await call();
+});
+
 test("a guid is unknown to a registry without guids, and tools remember unknown ids", async () => {
   const server = new MemoryRegistry();
   server.override = () => Response.json({ error_code: 404, message: "Not Found" }, { status: 404 });
