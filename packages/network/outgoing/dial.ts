@@ -99,7 +99,11 @@ export async function dialAny(address: Address, options: DialOptions): Promise<D
       if (version === undefined) throw noSasl(options.sasl);
       await logIn(peer, options.sasl, { clock, address, timeoutMs, version });
     }
-    if (expected !== undefined) await identity.complete(expected, versions);
+    if (expected !== undefined) {
+      // Kafka ignores the ids of an ApiVersions request that precedes SASL authentication.
+      if (options.sasl !== undefined) await identity.verify(expected, versions);
+      else await identity.complete(expected, versions);
+    }
     return { peer, versions, identity };
   });
 }

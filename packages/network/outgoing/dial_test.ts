@@ -7,7 +7,7 @@ import { SaslHandshake } from "@odradek/protocol/messages/sasl_handshake";
 import { Refusal } from "@odradek/protocol/refusal";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { apiVersionsEndpoint } from "../api_versions.ts";
+import { apiVersionsEndpoint, type Identity } from "../api_versions.ts";
 import { allowAll } from "../context.ts";
 import { Dispatch } from "../dispatch.ts";
 import { type Endpoint, endpoint } from "../endpoint.ts";
@@ -17,11 +17,13 @@ import type { SaslLogin } from "../security/sasl/client/exchange.ts";
 import { Echo, Echoes } from "../testing/echo.ts";
 import { SimulatedNetwork } from "../testing/simulated_network.ts";
 import { dial, dialAny } from "./dial.ts";
+import { WrongNode } from "./identity/expected_node.ts";
 import { PeerRefused } from "./peer_refused.ts";
 
 const test = suite("dial");
 
 const ADDRESS = { host: "there", port: 9092 };
+const SELF: Identity = { clusterId: "own", nodeId: 1 };
 const LIFETIME_MS = 10_000;
 
 /** A node that asks for a password in two steps, and says in which order it was asked for what. */
@@ -54,12 +56,16 @@ class Bench {
       }),
     ];
     const features = { supported: new Map(), finalized: new Map(), epoch: -1 };
-    endpoints.push(
+    const versions = (self?: Identity): Endpoint =>
       apiVersionsEndpoint(
         () => endpoints,
         () => features,
-      ),
-    );
+        self,
+      );
+    // Like Kafka, it checks the ids in ApiVersions only after authentication.
+    const handle: Endpoint["handle"] = (request, context) =>
+      versions(this.asked.includes(this.password) ? SELF : undefined).handle(request, context);
+    endpoints.push({ ...versions(), handle });
     const dispatch = new Dispatch({
       endpoints,
       hooks: allowAll,
@@ -158,6 +164,15 @@ test("dial ends a connection whose login is refused the second time", async () =
   const asking = peer.ask(Echo, echo("a"), TERMS).catch((error: unknown) => error);
   assert.ok((await clock.runFor(asking)) instanceof PeerRefused);
   assert.not(peer.isOpen);
+});
+
+test("dial verifies a node that ignores the ids before authentication", async () => {
+  for (const ids of [SELF, { ...SELF, clusterId: "other" }, { ...SELF, nodeId: 2 }]) {
+    const bench = await new Bench().listen();
+    const dialing = dial(ADDRESS, { ...bench.options(), expected: { role: "broker", ...ids } });
+    const result = await bench.clock.runFor(dialing.catch((error: unknown) => error));
+    assert.ok(ids === SELF ? !(result instanceof Error) : result instanceof WrongNode);
+  }
 });
 
 test.run();
