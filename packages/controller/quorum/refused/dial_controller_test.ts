@@ -1,6 +1,7 @@
 // Connections that reach the wrong controller, whether or not it checks the ids in ApiVersions.
 
 import { systemClock } from "@odradek/base";
+import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
 import {
   allowAll,
   apiVersionsEndpoint,
@@ -13,7 +14,7 @@ import {
 } from "@odradek/network";
 import { socketPair } from "@odradek/network/testing/memory_sockets";
 import { Fetch } from "@odradek/protocol/messages/fetch";
-import type { Refusal } from "@odradek/protocol/refusal";
+import { Refusal } from "@odradek/protocol/refusal";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { checkClusterId } from "../wire/partition.ts";
@@ -25,7 +26,7 @@ function transportTo(self: Identity, checksIds: boolean) {
   const fetch = endpoint(Fetch, {
     handle: ({ clusterId }) => {
       checkClusterId(clusterId, self.clusterId);
-      return { responses: [] };
+      throw new Refusal("NOT_LEADER_OR_FOLLOWER");
     },
     refuse: (_, { code }) => ({ errorCode: code, responses: [] }),
   });
@@ -71,5 +72,22 @@ for (const [dial, clusterId, nodeId, checksIds, outcome] of [
     assert.equal([result, reported.length], [outcome, outcome === "connected" ? 0 : 1]);
   });
 }
+
+test("polling a voter of a leaderless quorum reconnects, but reports no wrong node", async () => {
+  const [clock, self] = [new SimulatedClock(), { clusterId: "own", nodeId: 1 }];
+  const reported: WrongNode[] = [];
+  const address = { host: "controller", port: 9093 };
+  const peer = await dialVoter(address, {
+    ...{ clock, clientId: null, timeoutMs: 60_000, transport: transportTo(self, true) },
+    expected: { role: "controller", ...self },
+    reportWrongNode: (error) => void reported.push(error),
+  });
+  const body = { clusterId: "own", maxWaitMs: 0, minBytes: 0, topics: [] };
+  for (let second = 1; second <= 10 && peer.isOpen; second++) {
+    await peer.ask(Fetch, { version: 18, body }, { timeoutMs: 60_000 });
+    await clock.runUntil(second * 1000);
+  }
+  assert.equal([peer.isOpen, reported.map(String)], [false, []]);
+});
 
 test.run();

@@ -107,7 +107,12 @@ export class PeerIdentity {
     this.#peer.inspectResponse = (api, response) => {
       // Metadata describes other nodes, and its responses are large.
       const error = api === Metadata ? undefined : errors.persistentIn(api.name, response);
-      if (error !== undefined) this.#reject(expected, `that node keeps returning ${error}`);
+      if (error === undefined) return;
+      const evidence = `that node keeps returning ${error}`;
+      if (expected.role === "broker") return void this.#reject(expected, evidence);
+      // The right controller returns these errors too: without a leader, after its disk was
+      // replaced, and when it validates a config. They justify a new connection, but no warning.
+      this.#peer.destroy(new WrongNode(this.#options.address, expected, evidence));
     };
   }
 }
