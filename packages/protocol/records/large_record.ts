@@ -55,11 +55,14 @@ export class LargeRecord {
   }
 
   /** All of it, with its length, unless something of it was read. Malformed if it is no record. */
-  async *parts(timestampDelta: number = this.timestampDelta): AsyncGenerator<Uint8Array> {
+  async *parts(
+    timestampDelta: number = this.timestampDelta,
+    offsetDelta: number = this.offsetDelta,
+  ): AsyncGenerator<Uint8Array> {
     const head = new Writer(64);
     head.int8(0);
     head.varlong(BigInt(timestampDelta));
-    head.varint(this.offsetDelta);
+    head.varint(offsetDelta);
     head.varint(this.#keyLength);
     const size = new Writer(16);
     size.varint(head.length + this.#left);

@@ -10,6 +10,8 @@ export interface PlainRecords {
   readonly oldestDelta: number;
   readonly newestDelta: number;
   readonly haveKeys: boolean;
+  /** Whether the offset deltas are 0, 1, 2 and so on. */
+  readonly areConsecutive: boolean;
 }
 
 /**
@@ -21,6 +23,7 @@ export function plainRecords(records: Uint8Array, count: number): PlainRecords |
   let oldestDelta = 1 << SHORT_BITS;
   let newestDelta = -(1 << SHORT_BITS);
   let haveKeys = true;
+  let areConsecutive = true;
   for (let i = 0; i < count; i++) {
     const size = shortVarint(records, at);
     if (size === 0) return undefined;
@@ -31,6 +34,7 @@ export function plainRecords(records: Uint8Array, count: number): PlainRecords |
     at = start + 1 + (timestamp >>> SHORT_BITS);
     const offset = shortVarint(records, at);
     if (offset === 0) return undefined;
+    if (signed(offset) !== i) areConsecutive = false;
     at += offset >>> SHORT_BITS;
     const key = shortVarint(records, at);
     if (key === 0) return undefined;
@@ -52,5 +56,5 @@ export function plainRecords(records: Uint8Array, count: number): PlainRecords |
     at = end;
   }
   const isWhole = count > 0 && at === records.length;
-  return isWhole ? { oldestDelta, newestDelta, haveKeys } : undefined;
+  return isWhole ? { oldestDelta, newestDelta, haveKeys, areConsecutive } : undefined;
 }

@@ -127,18 +127,21 @@ function surveyed(bytes: Uint8Array, count: number): unknown {
   const cursor = new RecordCursor(bytes);
   const deltas: number[] = [];
   let haveKeys = true;
+  let areConsecutive = true;
   try {
     for (let i = 0; i < count; i++) {
       cursor.next();
       deltas.push(cursor.timestampDelta);
       haveKeys &&= cursor.hasKey;
+      areConsecutive &&= cursor.offsetDelta === i;
     }
   } catch (error) {
     if (error instanceof Malformed) return undefined;
     throw error;
   }
   if (!cursor.isAtEnd) return undefined;
-  return { oldestDelta: Math.min(...deltas), newestDelta: Math.max(...deltas), haveKeys };
+  const [oldestDelta, newestDelta] = [Math.min(...deltas), Math.max(...deltas)];
+  return { oldestDelta, newestDelta, haveKeys, areConsecutive };
 }
 
 const SHORT_MAX = 2 ** 20 - 1;

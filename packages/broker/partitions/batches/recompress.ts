@@ -10,6 +10,7 @@ import { recordBytes } from "@odradek/protocol/records/record";
 import { Packer } from "@odradek/protocol/records/unpacking";
 import { Refusal } from "@odradek/protocol/refusal";
 import { RecordChecks } from "./record_checks.ts";
+import { renumbered } from "./renumber.ts";
 import {
   checkBatch,
   checkFromClient,
@@ -19,8 +20,8 @@ import {
 } from "./validate.ts";
 
 /**
- * Nothing but offset and epoch is missing. Undefined: it unpacks to more than a thread looks at in
- * one go, and `largeAsStored` takes its time. Refuses with what protocol §6 lists.
+ * The batch to append, apart from its offset and epoch. Undefined if it needs `largeAsStored`: see
+ * `checkRecords`. Throws Refusal for an invalid batch.
  */
 export function asStored(batch: Batch, config: TopicConfig, now: number): Batch | undefined {
   checkBatch(batch, config);
@@ -50,8 +51,9 @@ export async function largeAsStored(
   const bytesMax = config.messageBytesMax - BATCH_HEADER_BYTES;
   const packer = codec === batch.codec ? undefined : new Packer(codec, { ...level, bytesMax });
   const decompress = (): AsyncIterable<Uint8Array> => pacedPieces(batch, pause);
+  const bodyBytesMax = batch.codec > 0 ? config.decompressedBytesMax : Infinity;
   try {
-    for await (const some of readLargeBatch(batch, config.decompressedBytesMax, decompress)) {
+    for await (const some of readLargeBatch(batch, bodyBytesMax, decompress)) {
       if (packer !== undefined) await pack(packer, some);
       else if (!(some instanceof Uint8Array)) await some.finish();
       for (const head of headsOf(some)) checks.see(head);
@@ -60,7 +62,13 @@ export async function largeAsStored(
     throw recordsRefused(error);
   }
   const maxTimestamp = checks.finish();
-  const stored = packer === undefined ? batch : withPayload(batch, codec, await packer.finish());
+  let stored = packer === undefined ? batch : withPayload(batch, codec, await packer.finish());
+  if (!checks.areConsecutive) {
+    const output = new Packer(codec, { ...level, bytesMax });
+    const records = readLargeBatch(batch, Infinity, decompress);
+    for await (const piece of renumbered(records)) await output.write(piece);
+    stored = withPayload(batch, codec, await output.finish());
+  }
   return finished(stored, config, config.timestampType === "CreateTime" ? maxTimestamp : now);
 }
 

@@ -29,6 +29,8 @@ export function usualTimestamp(
 }
 
 export class RecordChecks {
+  /** Whether the offset deltas so far are 0, 1, 2 and so on. */
+  areConsecutive = true;
   /** The producer says so, and must not. */
   readonly #isAppendTime: boolean;
   readonly #config: TopicConfig;
@@ -56,8 +58,9 @@ export class RecordChecks {
   }
 
   /** The next one. */
-  see({ hasKey, timestampDelta, hasInvalidLength }: RecordHead): void {
+  see({ hasKey, offsetDelta, timestampDelta, hasInvalidLength }: RecordHead): void {
     const index = this.#index++;
+    if (offsetDelta !== index) this.areConsecutive = false;
     if (hasInvalidLength) {
       const message = `Record ${index} has a negative length other than -1, which marks null`;
       throw new RecordsRefusal("INVALID_RECORD", message, [{ index, message }]);

@@ -139,9 +139,9 @@ export function checkFromClient(batch: Batch): void {
 }
 
 /**
- * Looks at every record. Undefined: they unpack to more than is looked at in one go, and
- * `storeLarge` does that. Refuses with INVALID_RECORD or INVALID_TIMESTAMP, and names the records;
- * with UNKNOWN_SERVER_ERROR, as Kafka does, if they do not decompress.
+ * Validates every record. Returns undefined if the batch needs `largeAsStored`: it decompresses to
+ * too much for one turn, or its records must be renumbered. Throws Refusal with INVALID_RECORD or
+ * INVALID_TIMESTAMP; with UNKNOWN_SERVER_ERROR, as Kafka does, if the records do not decompress.
  */
 export function checkRecords(
   batch: Batch,
@@ -154,6 +154,7 @@ export function checkRecords(
   const { recordCount } = batch;
   const isAppendTime = batch.timestampType === "LogAppendTime";
   const plain = isAppendTime ? undefined : plainRecords(records, recordCount);
+  if (plain?.areConsecutive === false) return undefined;
   const usual = plain && usualTimestamp(batch, plain, { config, now });
   if (usual !== undefined) return { records, maxTimestamp: usual };
   const checks = new RecordChecks(batch, config, now);
@@ -165,7 +166,8 @@ export function checkRecords(
   if (!cursor.isAtEnd) {
     throw new Refusal("INVALID_RECORD", "Unexpected bytes after the last record");
   }
-  return { records, maxTimestamp: checks.finish() };
+  const maxTimestamp = checks.finish();
+  return checks.areConsecutive ? { records, maxTimestamp } : undefined;
 }
 
 function decompressed(batch: Batch): Uint8Array | undefined {

@@ -270,7 +270,7 @@ test("checkRecords refuses bytes behind the last record", () => {
   assert.is(refused, "INVALID_RECORD");
 });
 
-test("checkRecords does not look at the offsets within a batch", () => {
+test("checkRecords does not reject wrong offset deltas", () => {
   const { bytes } = batchOf(["a"]);
   // Length, attributes, timestamp delta, then the offset delta: 5, in zigzag.
   bytes[64] = 10;
