@@ -62,6 +62,8 @@ export interface ConfigSynonym {
 const DEFAULT_SOURCE = 5;
 /** The first version of the request with documentation. */
 const DOCUMENTATION_SINCE = 3;
+/** Brokers limit the keys of a request and the size of its results. */
+const RESOURCES_PER_REQUEST = 1000;
 
 export function describeConfigs(
   cluster: Connections,
@@ -71,10 +73,13 @@ export function describeConfigs(
   checkOptions(options, DESCRIBE_CONFIGS_NAMES, cluster);
   const ask = async (items: readonly ConfigResource[]) => {
     const outcomes = new Map<ConfigResource, Outcome<ConfigEntry[]>>();
-    for (const [target, some] of Map.groupBy(items, targetKey)) {
-      const draft = draftOf(some, options);
-      const answer = await cluster.ask(targetOf(cluster, target), DescribeConfigs, draft);
-      for (const item of some) outcomes.set(item, outcomeOf(answer, item));
+    for (const [target, all] of Map.groupBy(items, targetKey)) {
+      for (let at = 0; at < all.length; at += RESOURCES_PER_REQUEST) {
+        const some = all.slice(at, at + RESOURCES_PER_REQUEST);
+        const draft = draftOf(some, options);
+        const response = await cluster.ask(targetOf(cluster, target), DescribeConfigs, draft);
+        for (const item of some) outcomes.set(item, outcomeOf(response, item));
+      }
     }
     return outcomes;
   };

@@ -435,4 +435,11 @@ test("Admin speaks the versions of older brokers", async () => {
   assert.equal(errors(await b.run(b.admin.createPartitions(larger))), ["done"]);
 });
 
+test("Admin.describeConfigs splits many resources, to stay within a broker's limits", async () => {
+  const b = bench();
+  const groups = Array.from({ length: 2001 }, (_, i) => ({ type: "group", name: `${i}` }) as const);
+  assert.equal(errors(await b.run(b.admin.describeConfigs(groups))), Array(2001).fill("done"));
+  assert.is(b.nodes("DescribeConfigs").length, 3);
+});
+
 test.run();
