@@ -233,4 +233,13 @@ test("Without a limit a login is not repeated", async () => {
   assert.equal(served, ["alice"]);
 });
 
+test("A large request before authentication closes the connection without a response", async () => {
+  for (const count of [1000, 250_001]) {
+    const client = connect();
+    await client.ask(SaslHandshake, 1, { mechanism: "PLAIN" });
+    await closes(client.ask(Metadata, 9, { topics: new Array(count).fill({ name: "" }) }));
+    assert.equal(served, []);
+  }
+});
+
 test.run();

@@ -235,4 +235,14 @@ test("MarkerDriver stops when the coordinator's term ends", async () => {
   assert.equal([before > 1, asked.length, ended], [true, before, []]);
 });
 
+test("MarkerDriver splits a backlog into requests of limited size", async () => {
+  const partitions = Array.from({ length: 1000 }, (_, i) => i);
+  const { asked, ended, endAll, pass } = bench(partitions.map(() => LED(1)));
+  for (let producerId = 0; producerId < 21; producerId++) endAll(producerId, partitions);
+  await pass(10);
+  const sizes = asked.map(({ markers }) => markers.flat().length - markers.length);
+  assert.equal(sizes, [20_000, 1000]);
+  assert.is(ended.length, 21);
+});
+
 test.run();
