@@ -5,6 +5,7 @@ import { Adopted, type CloseOptions, closeTimeoutMs, endsWithin } from "./cluste
 import { Connections } from "./cluster/connections.ts";
 import { Consumer, type ReadOptions } from "./consumer/consumer.ts";
 import type { BatchOf } from "./consumer/records/record_batch.ts";
+import { abandonHandlers } from "./dispatch/drain.ts";
 import { GroupConsumer } from "./groups/group_consumer.ts";
 import type { GroupConsumerOptions } from "./groups/options.ts";
 import type { ProcessorOptions } from "./processor/options.ts";
@@ -14,11 +15,14 @@ import type { QueueOptions } from "./queue/options.ts";
 import { Queue } from "./queue/queue.ts";
 import type { Topic } from "./serdes/topic.ts";
 import type { TopicSource } from "./serdes/topic_pattern.ts";
+import { DURATION_MS_MAX } from "./settings.ts";
 import type { TableOptions } from "./table/options.ts";
 import { TopicTable } from "./table/table.ts";
 
 /** Less than the 30 s that Kubernetes grants a terminating pod by default. */
 const CLOSE_TIMEOUT_MS = 25_000;
+/** The part of the timeout that is reserved for committing and leaving: a fifth, up to this. */
+const LEAVE_MS_MAX = 2000;
 
 /**
  * The connections to a cluster, shared by its producers, consumers and admin client. Most
@@ -81,9 +85,9 @@ export class Cluster extends Connections {
 
   /**
    * Closes this object's consumers, processors and queues, then its producers and tables, then the
-   * connections.
-   * After `timeoutMs` (default: 25 s) it warns and closes the connections anyway. Every call
-   * returns the same promise.
+   * connections. Shortly before `timeoutMs` (default: 25 s) it aborts the signals of the handlers
+   * that are still running; at the timeout it closes the connections anyway. Either causes a
+   * warning. Every call returns the same promise.
    */
   override close(options: CloseOptions = {}): Promise<void> {
     const timeoutMs = closeTimeoutMs(options, CLOSE_TIMEOUT_MS, this);
@@ -92,21 +96,31 @@ export class Cluster extends Connections {
   }
 
   /**
-   * Closes the connections immediately. Nothing is flushed or committed, and calls in progress
-   * reject with Fault "network".
+   * Closes the connections immediately. Nothing is flushed or committed, the signals of handlers
+   * abort, and calls in progress reject with Fault "network".
    */
   destroy(): void {
     this.#closing ??= Promise.resolve();
     super.close();
+    abandonHandlers(this);
   }
 
   async #close(timeoutMs: number): Promise<void> {
-    const adopted = this.#adopted;
-    const isInTime = adopted.isEmpty || (await endsWithin(adopted.close(), timeoutMs, this.clock));
+    const isInTime = this.#adopted.isEmpty || (await this.#closeAdopted(timeoutMs));
     super.close();
+    abandonHandlers(this);
     if (isInTime) return;
     const what = `Consumers or producers did not close within ${timeoutMs} ms`;
     const message = `${what}: pending records fail, and uncommitted records will be redelivered`;
     this.settings.onWarning({ code: "ODRADEK_CLOSE_TIMEOUT", message });
+  }
+
+  /** Resolves with false if any work was abandoned. */
+  async #closeAdopted(timeoutMs: number): Promise<boolean> {
+    const closing = this.#adopted.close();
+    const leaveMs = timeoutMs < DURATION_MS_MAX ? Math.min(LEAVE_MS_MAX, timeoutMs / 5) : 0;
+    if (await endsWithin(closing, timeoutMs - leaveMs, this.clock)) return true;
+    const hadHandlers = abandonHandlers(this);
+    return (await endsWithin(closing, leaveMs, this.clock)) && !hadHandlers;
   }
 }

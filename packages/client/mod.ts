@@ -140,8 +140,8 @@ export type { GroupProtocol } from "./groups/protocols/member_protocol.ts";
 export type { Rebalance } from "./groups/rebalancing.ts";
 export { DEAD_LETTER_HEADERS } from "./groups/running/dead_letters.ts";
 export type { RecordOrder } from "./groups/running/partition_work.ts";
-export type { HandlerContext } from "./groups/running/record_task.ts";
-export { Rejected } from "./groups/running/rejected.ts";
+export type { HandlerContext } from "./dispatch/record_task.ts";
+export { Rejected } from "./dispatch/rejected.ts";
 export type { RetryOptions, RunOptions } from "./groups/running/run_options.ts";
 export type { ClientCredentials, OAuthClientCredentials } from "./options/credentials.ts";
 export type { ProcessorContext } from "./processor/attempt.ts";
@@ -158,7 +158,7 @@ export type {
 } from "./producer/record.ts";
 export type { RecordSender } from "./producer/sending/record_sender.ts";
 export { SendAllError } from "./producer/sending/send_all_error.ts";
-export type { QueueContext } from "./queue/handlers.ts";
+export type { QueueContext } from "./queue/worker/queue_task.ts";
 export type {
   Acknowledgement,
   QueueCloseOptions,

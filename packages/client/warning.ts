@@ -25,13 +25,17 @@ export type WarningCode =
   | "ODRADEK_DEAD_LETTER"
   /** A queue has rejected a record, which is not delivered again. */
   | "ODRADEK_REJECTED"
+  /** A queue has received a record for the last time: a crash would now discard it. */
+  | "ODRADEK_LAST_DELIVERY"
+  /** The last delivery of a queue's record has failed, so the broker archives the record. */
+  | "ODRADEK_DISCARDED"
   /** A queue has lost a record's lock, so the record may be delivered again. */
   | "ODRADEK_LOCK_LOST"
   /** A record that cannot be deserialized was skipped. */
   | "ODRADEK_SKIPPED"
   /** The log does not contain the consumer's position, so `reset` was applied. */
   | "ODRADEK_OFFSET_RESET"
-  /** A handler has exceeded its timeout, or a dead letter cannot be written yet. */
+  /** A handler has timed out, all handlers fail, or a dead letter cannot be written yet. */
   | "ODRADEK_STUCK"
   /** The group has dropped the member, or its session has expired. */
   | "ODRADEK_PARTITIONS_LOST"

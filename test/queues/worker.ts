@@ -5,6 +5,7 @@ import { tracingChannel } from "node:diagnostics_channel";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { connect, Rejected, type RequestEvent } from "@odradek/client";
+import type { QueueTask } from "../../packages/client/queue/worker/queue_task.ts";
 import { GROUP, HistoryFile, JOBS, kindOf, LOCK_MS, now } from "./workload.ts";
 
 const CONCURRENCY = 20;
@@ -16,8 +17,6 @@ const history = new HistoryFile(join(folder, `${name}.jsonl`));
 const common = { process: name, group: GROUP, topic: JOBS.name };
 let completed = 0;
 
-// A handler starts in the same turn of the event loop as its fetch completes.
-let fetchedSince = Number.POSITIVE_INFINITY;
 const sentAt = new WeakMap<object, number>();
 const requests = tracingChannel("odradek.client.request");
 requests.start.subscribe((event) => sentAt.set(event as object, now()));
@@ -25,8 +24,6 @@ requests.asyncStart.subscribe((event) => {
   const { api, error } = event as RequestEvent & { readonly error?: unknown };
   const since = sentAt.get(event as object) ?? 0;
   if (api !== "ShareFetch" && api !== "ShareAcknowledge") return;
-  fetchedSince = Math.min(fetchedSince, since);
-  setImmediate(() => (fetchedSince = Number.POSITIVE_INFINITY));
   // A worker that gives up on a response closes its connection, which releases its locks.
   if ((error as Error | undefined)?.constructor.name !== "RequestTimeout") return;
   history.add({ type: "ok", op: "unlock", process: name, holder: name, since });
@@ -49,9 +46,12 @@ const reporting = setInterval(() => {
 
 await queue.run(
   JOBS,
-  async ({ partition, offset, value }, { deliveryCount, signal }) => {
+  async ({ partition, offset, value }, context) => {
+    const { deliveryCount, signal, work } = context as QueueTask;
     const records = [[offset, value ?? "", deliveryCount] as const];
-    const lock = { since: Math.min(fetchedSince, now()), lockMs: LOCK_MS };
+    // A handler can start long after the request that acquired or renewed its lock.
+    const since = now() - (kafka.clock.monotonic() - work.lock.times.renewedMs);
+    const lock = { since, lockMs: LOCK_MS };
     history.add({ ...common, type: "ok", op: "acquire", partition, records, ...lock });
     const kind = kindOf(Number(value));
     await sleep(kind === "slow" ? 1500 : 5);
@@ -64,7 +64,8 @@ await queue.run(
     if (result === "reject") throw new Rejected("The record is invalid on purpose");
     if (result === "release") throw new Error("The handler failed on purpose");
   },
-  { concurrency: CONCURRENCY },
+  // The history records each failed attempt as a release.
+  { concurrency: CONCURRENCY, retry: { initialMs: 0 } },
 );
 clearInterval(reporting);
 await kafka.close();

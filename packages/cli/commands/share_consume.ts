@@ -65,7 +65,7 @@ async function run(flags: ShareConsumeFlags, terminal: Terminal): Promise<void> 
   const name = checkedTopic(flags);
   const isLenient = flags.rejectMessageOnError === true;
   const printer = new Printer(flags, { formatter: await formatterOf(flags), isLenient, terminal });
-  const ignoredWarnings = ["ODRADEK_RETRY", "ODRADEK_REJECTED"] as const;
+  const ignoredWarnings = ["ODRADEK_RETRY", "ODRADEK_REJECTED", "ODRADEK_LAST_DELIVERY"] as const;
   const defaults = { terminal, clientId: NAME, ignoredWarnings };
   const { cluster, properties } = await connection({ ...flags }, defaults);
   await using _ = cluster;
@@ -86,7 +86,7 @@ async function run(flags: ShareConsumeFlags, terminal: Terminal): Promise<void> 
         silence.break();
         return printer.handle({ ...record, deliveryCount });
       },
-      { concurrency: printer.concurrency, signal },
+      { concurrency: printer.concurrency, retry: { initialMs: 0 }, signal },
     );
     printer.throwIfFailed();
     if (idle.signal.aborted) terminal.remark(idle.message, "warning");

@@ -61,7 +61,7 @@ export type ConsumerHealth =
   | "reading"
   /** Processing is taking too long. Other members own the partitions until it finishes. */
   | "late"
-  /** A handler ignores its timeout, or a serde or a dead letter write keeps failing. */
+  /** A handler ignores its timeout, or all handlers, a serde or a dead letter keep failing. */
   | "stuck"
   /** No broker is responding. The consumer keeps retrying. */
   | "unreachable"

@@ -48,7 +48,7 @@ import {
 } from "./options.ts";
 import { LEAVE_MS_MAX, Rebalancing } from "./rebalancing.ts";
 import { RecordRun } from "./running/record_run.ts";
-import type { HandlerContext } from "./running/record_task.ts";
+import type { HandlerContext } from "../dispatch/record_task.ts";
 import { type RunOptions, runSettings } from "./running/run_options.ts";
 import { within } from "./running/within.ts";
 
@@ -120,7 +120,15 @@ export class GroupConsumer implements AsyncDisposable {
     const reader = new MemberReader(parts);
     this.#reader = reader;
     const traced = new TracedLoop({ cluster, groupId: all.groupId });
-    this.#loop = { cluster, reader, fetcher, held, handling, traced };
+    this.#loop = {
+      cluster,
+      reader,
+      fetcher,
+      held,
+      handling,
+      traced,
+      commitStart: this.#commitStart,
+    };
     this.#fetcher = fetcher;
     this.#held = held;
     this.#membership = membership;
@@ -313,11 +321,16 @@ export class GroupConsumer implements AsyncDisposable {
     if (run === undefined) return;
     // The process may be killed before all handlers have returned.
     if (commit) this.#commitInBackground();
-    const timer = this.#loop.cluster.clock.schedule(timeoutMs, () => run.abandon());
+    run.limitDrain(timeoutMs);
     // The caller of `run` gets its error.
     await this.#running?.catch(() => undefined);
-    timer.cancel();
   }
+
+  readonly #commitStart: LoopParts["commitStart"] = (which, sink) => {
+    const isCommitted = this.#held.get(which)?.committed !== undefined;
+    if (isCommitted || this.#settings.reset !== "latest") return undefined;
+    return (sink?.commit(which) ?? this.#commits.inPassing()).catch(() => undefined);
+  };
 
   #commitInBackground(): void {
     // An error that is not transient also fails the next commit, which is awaited.

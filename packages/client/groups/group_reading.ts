@@ -1,6 +1,7 @@
 // What transactions need of a group consumer whose offsets they commit. It goes by a symbol, since
 // programs have no use for it.
 
+import type { TopicPartition } from "@odradek/base";
 import type { Coordinator } from "../cluster/coordinator.ts";
 import type { ConsumerRecord } from "../consumer/record.ts";
 import type { Committer, GroupOffset } from "./offsets.ts";
@@ -51,10 +52,12 @@ export interface GroupReader {
 export const SINK: unique symbol = Symbol("sink");
 
 /**
- * Both methods are called synchronously, in the tick in which the record becomes processed, and
- * never after `onRebalance` has reported the partition as revoked or lost. An error fails the run.
+ * `done` and `deadLetter` are called in the tick in which the record becomes processed, and never
+ * after `onRebalance` has reported the partition as revoked or lost. An error fails the run.
  */
 export interface RecordSink {
+  /** Attempts to commit the position of a partition. */
+  commit(which: TopicPartition): Promise<void>;
   /** `result` is what the handler has returned or resolved with. */
   done(record: ConsumerRecord, result: unknown): void;
   /** Replaces the write to the topic `deadLetters`. */

@@ -5,6 +5,7 @@
 // Its last record is, as with Kafka's Java client: programs that take a few records and end would
 // else get the last one again and again.
 
+import type { TopicPartition } from "@odradek/base";
 import type { ConsumerRecord } from "../consumer/record.ts";
 import { type BatchReadOptions, checkBatchOptions } from "../consumer/records/batch_options.ts";
 import { ChunkTurns } from "../consumer/records/chunk_turns.ts";
@@ -16,6 +17,7 @@ import { TopicSet } from "../consumer/topic_set.ts";
 import { checkOptions } from "../options/check_options.ts";
 import type { TopicSource } from "../serdes/topic_pattern.ts";
 import type { TracedLoop } from "../telemetry/traced_loop.ts";
+import type { RecordSink } from "./group_reading.ts";
 import type { HeldPartitions } from "./held_partitions.ts";
 import type { MemberReader, MemberReaderOptions } from "./member_reader.ts";
 import { BATCHES_NAMES } from "./options.ts";
@@ -24,6 +26,11 @@ export interface LoopParts extends Pick<MemberReaderOptions, "cluster" | "fetche
   readonly reader: MemberReader;
   readonly held: HeldPartitions;
   readonly traced: TracedLoop;
+  /**
+   * Commits a position that `reset: "latest"` has chosen, before its first record is processed.
+   * After a crash, the next owner would otherwise skip that record. Never rejects.
+   */
+  readonly commitStart: (which: TopicPartition, sink?: RecordSink) => Promise<void> | undefined;
 }
 
 export interface LoopOptions {
@@ -78,7 +85,7 @@ export async function* eachRecord(
 }
 
 export async function* eachBatch(
-  { cluster: { clock }, reader, fetcher, held: all, handling, traced }: LoopParts,
+  { cluster: { clock }, reader, fetcher, held: all, handling, traced, commitStart }: LoopParts,
   { topic: topics, signal, maxRecords }: BatchLoopOptions,
 ): AsyncGenerator<RawRecords, void, undefined> {
   reader.begin(topics);
@@ -89,7 +96,9 @@ export async function* eachBatch(
       const open = turns.current(clock.monotonic());
       if (open === undefined) {
         const chunk = await reader.next(signal);
-        if (chunk !== undefined) turns.add(chunk);
+        if (chunk === undefined) continue;
+        turns.add(chunk);
+        await commitStart(chunk);
         continue;
       }
       const { chunk } = open;

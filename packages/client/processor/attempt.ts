@@ -3,14 +3,18 @@
 
 import { Fault } from "@odradek/base";
 import type { Connections } from "../cluster/connections.ts";
-import type { HandlerContext } from "../groups/running/record_task.ts";
+import type { HandlerContext } from "../dispatch/record_task.ts";
+import { asRejected } from "../dispatch/rejected.ts";
 import type { HeaderContent, ProducerRecord, TypedRecord } from "../producer/record.ts";
 import { type AnyRecord, OutgoingRecord, topicOf } from "../producer/sending/outgoing_record.ts";
 import { RecordWarnings } from "../producer/sending/record_warnings.ts";
 import type { Content } from "../serdes/content.ts";
 import { isPromise } from "../serdes/is_promise.ts";
 import { type AnyTopic, isTopic, type Topic } from "../serdes/topic.ts";
+import { wrongArgument } from "../settings.ts";
 import { type TraceHeaders, withTrace } from "../telemetry/trace_headers.ts";
+
+const TOPIC_NAME = /^(?!\.\.?$)[\w.-]{1,249}$/;
 
 /** The second argument of a processor's handler. */
 export interface ProcessorContext extends HandlerContext {
@@ -101,15 +105,19 @@ export class HandlerAttempt implements ProcessorContext {
     const trace: TraceHeaders | undefined = propagator && {};
     if (trace !== undefined) propagator?.inject(trace);
     const source = trace === undefined ? record : withTrace(record, trace);
+    const warnings = this.#warnings.get(topic.name) ?? this.#addTopic(topic.name);
     const outgoing = new OutgoingRecord();
     const serializing = outgoing.take(source, topic, clock.now());
-    const warnings = this.#warnings.get(topic.name);
-    (warnings ?? this.#newWarnings(topic.name)).check(outgoing);
+    warnings.check(outgoing);
     if (serializing === undefined) return outputOf(topic.name, outgoing, trace);
     return serializing.then(() => outputOf(topic.name, outgoing, trace));
   }
 
-  #newWarnings(topic: string): RecordWarnings {
+  #addTopic(topic: string): RecordWarnings {
+    if (!TOPIC_NAME.test(topic)) {
+      const expected = 'at most 249 ASCII letters, digits, ".", "_" and "-"';
+      throw asRejected(wrongArgument("topic", topic, expected));
+    }
     const warnings = new RecordWarnings(this.#cluster, topic);
     this.#warnings.set(topic, warnings);
     return warnings;

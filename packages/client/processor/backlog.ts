@@ -31,6 +31,8 @@ export interface Commit {
 }
 
 export class Backlog {
+  /** An entry whose output the brokers may reject. It gets a transaction of its own. */
+  suspect: Processed | undefined;
   readonly #maxRecords: number;
   #entries: Processed[] = [];
   #sizeBytes = 0;
@@ -59,8 +61,10 @@ export class Backlog {
     this.#sizeBytes += sizeBytes;
   }
 
-  has(partitions: readonly TopicPartition[]): boolean {
+  /** Whether the partitions have a record or one of the uncommitted `positions` to commit. */
+  has(partitions: readonly TopicPartition[], positions: readonly GroupOffset[]): boolean {
     const keys = new Set(partitions.map(keyOf));
+    if (positions.map(keyOf).some((key) => keys.has(key) && !this.#released.has(key))) return true;
     return this.#entries.some(({ record }) => keys.has(keyOf(record)));
   }
 
@@ -88,6 +92,7 @@ export class Backlog {
     let sizeBytes = 0;
     for (const entry of this.#entries) {
       if (entries.length >= limit || sizeBytes >= TRANSACTION_BYTES_MAX) break;
+      if (entries.length > 0 && (entry === this.suspect || entries[0] === this.suspect)) break;
       entries.push(entry);
       sizeBytes += entry.sizeBytes;
     }
@@ -105,6 +110,7 @@ export class Backlog {
   /** Removes the records of a transaction that has committed. */
   committed({ entries }: Commit): void {
     const committed = new Set(entries);
+    if (entries[0] === this.suspect) this.suspect = undefined;
     this.#remove((entry) => committed.has(entry));
   }
 
@@ -128,7 +134,7 @@ function offsetsAfter(entries: readonly Processed[]): Map<string, GroupOffset> {
   return offsets;
 }
 
-function sizeOf({ key, value, headers }: ConsumerRecord | StagedOutput): number {
+export function sizeOf({ key, value, headers }: ConsumerRecord | StagedOutput): number {
   let bytes = RECORD_OVERHEAD_BYTES + (key?.length ?? 0) + (value?.length ?? 0);
   for (const header of headers) bytes += header.key.length + (header.value?.length ?? 0);
   return bytes;

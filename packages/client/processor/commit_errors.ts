@@ -7,6 +7,8 @@ export type CommitFailure =
   /** The broker rejects one of the records, and would accept the others. */
   | "too large"
   | "invalid"
+  /** A topic or partition does not exist, but may be created. */
+  | "unroutable"
   /** No retry can succeed without a change to the application or the cluster. */
   | "fatal"
   | "retriable";
@@ -16,12 +18,13 @@ const FAILURES: Partial<Record<ErrorName, CommitFailure>> = {
   RECORD_LIST_TOO_LARGE: "too large",
   INVALID_RECORD: "invalid",
   INVALID_TIMESTAMP: "invalid",
+  INVALID_TOPIC_EXCEPTION: "invalid",
+  UNKNOWN_TOPIC_OR_PARTITION: "unroutable",
   CLUSTER_AUTHORIZATION_FAILED: "fatal",
   GROUP_AUTHORIZATION_FAILED: "fatal",
   TOPIC_AUTHORIZATION_FAILED: "fatal",
   TRANSACTIONAL_ID_AUTHORIZATION_FAILED: "fatal",
   FENCED_INSTANCE_ID: "fatal",
-  INVALID_TOPIC_EXCEPTION: "fatal",
   INVALID_TRANSACTION_TIMEOUT: "fatal",
   POLICY_VIOLATION: "fatal",
   UNSUPPORTED_VERSION: "fatal",

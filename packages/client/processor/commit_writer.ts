@@ -14,6 +14,7 @@ import type { TransactionScope } from "../transactions/transaction.ts";
 import { TransactionError } from "../transactions/transaction_error.ts";
 import type { StagedOutput } from "./attempt.ts";
 import type { Commit } from "./backlog.ts";
+import { outputsOf } from "./rejected_outputs.ts";
 
 /** How long a shutdown waits for the abort of a transaction, which otherwise times out. */
 const ABORT_MS_MAX = 5000;
@@ -52,7 +53,7 @@ export class CommitWriter {
       await createDeadLetterTopic(cluster, topic);
       this.#hasDeadLetterTopic = true;
     }
-    const outputs = commit.entries.flatMap((entry) => (entry.letter ? [] : entry.outputs));
+    const outputs = commit.entries.flatMap(outputsOf);
     await this.#transaction((transaction) => {
       transaction.commit(this.#readerOf(commit), commit.offsets);
       this.#send(transaction, outputs);

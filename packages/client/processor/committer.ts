@@ -1,7 +1,7 @@
 // Commits a processor's backlog in transactions, one at a time, while the handlers continue.
 //
 // A failed transaction is retried from the backlog, without calling handlers again. If the brokers
-// reject a record, transactions are halved until the input that caused it is alone.
+// reject a record, transactions are split until the input that caused it is alone.
 
 import { reason, sleep, type Timer, type TopicPartition } from "@odradek/base";
 import { backoffMs } from "../cluster/backoff.ts";
@@ -16,11 +16,14 @@ import { Backlog, type Commit, type Processed } from "./backlog.ts";
 import { commitFailureOf } from "./commit_errors.ts";
 import type { CommitWriter } from "./commit_writer.ts";
 import type { CommitSettings } from "./options.ts";
+import { largestEntry, outputsOf, unroutableEntries } from "./rejected_outputs.ts";
 
 /** The interval for positions that advance without a handler, such as over transaction markers. */
 const IDLE_COMMIT_MS = 5000;
 /** Handlers pause at this many transactions: one in flight, and the next. */
 const BACKLOG_LOAD_MAX = 2;
+/** Handlers pause at this share of the transaction timeout: synchronous ones delay each request. */
+const OLD_TRANSACTION_SHARE = 0.1;
 
 export interface CommitterOptions extends CommitSettings {
   readonly cluster: Connections;
@@ -33,6 +36,8 @@ export interface CommitterOptions extends CommitSettings {
 }
 
 export class BacklogCommitter {
+  /** The error of the last transaction, if it has failed. */
+  lastError: unknown;
   readonly #options: CommitterOptions;
   readonly #backlog: Backlog;
   readonly #stopping = new AbortController();
@@ -43,6 +48,9 @@ export class BacklogCommitter {
   /** The last transaction, if it has failed and may have committed. */
   #uncertain: Commit | undefined;
   #failures = 0;
+  #isOld = false;
+  /** The last committed output of one input. */
+  #writtenOutputs: Processed["outputs"] | undefined;
   /** Monotonic ms at which the first attempt since the last success began. */
   #attemptingSinceMs: number | undefined;
   /** Monotonic ms at which the next transaction is due. */
@@ -96,12 +104,13 @@ export class BacklogCommitter {
     this.#backlog.assign(partitions);
   }
 
-  /** Commits the records of these partitions, for at most one transaction timeout. */
+  /** Commits the records and positions of partitions, for at most one transaction timeout. */
   async flush(partitions: readonly TopicPartition[]): Promise<void> {
-    const { cluster, transactionTimeoutMs } = this.#options;
+    const { cluster, reading, transactionTimeoutMs } = this.#options;
     const { promise, resolve } = Promise.withResolvers<void>();
     const check = (): void => {
-      if (this.#stopping.signal.aborted || !this.#backlog.has(partitions)) resolve();
+      const isStopped = this.#stopping.signal.aborted;
+      if (isStopped || !this.#backlog.has(partitions, reading.positions())) resolve();
       else this.#commitWithin(0);
     };
     this.#flushes.add(check);
@@ -110,13 +119,14 @@ export class BacklogCommitter {
     this.#flushes.delete(check);
   }
 
-  /** Discards the uncommitted output of partitions. Their next owner processes the input again. */
-  release(partitions: readonly TopicPartition[]): void {
+  /** Discards the uncommitted output of partitions, and returns the number of its inputs. */
+  release(partitions: readonly TopicPartition[]): number {
     const count = this.#backlog.release(partitions);
-    if (count === 0) return;
+    if (count === 0) return 0;
     const what = `Gave up partitions with ${count} processed records that may not be committed`;
     this.#options.events.warn("ODRADEK_COMMIT_FAILED", `${what}: the next owner continues`);
     this.#changed();
+    return count;
   }
 
   get #attemptingMs(): number {
@@ -162,9 +172,11 @@ export class BacklogCommitter {
       await action();
       this.#attemptingSinceMs = undefined;
       this.#failures = 0;
+      this.lastError = undefined;
       return true;
     } catch (error) {
       signal.throwIfAborted();
+      this.lastError = error;
       cluster.meter.transactionEnded(groupId, "failed");
       if (error instanceof RecordError || commitFailureOf(error) === "fatal") throw error;
       if (this.#attemptingMs >= commitTimeoutMs) {
@@ -190,38 +202,71 @@ export class BacklogCommitter {
     const isAll = entries.length === this.#backlog.length;
     const waitMs = entries.length > 0 ? commitIntervalMs : IDLE_COMMIT_MS;
     this.#dueMs = isAll ? cluster.clock.monotonic() + waitMs : 0;
-    if (offsets.length === 0) return;
+    if (offsets.length === 0) return this.#resume();
     try {
-      await writer.write(commit);
+      await this.#write(commit);
       this.#committed(commit);
     } catch (error) {
       this.#uncertain = commit;
       this.#dueMs = 0;
-      if (entries.length > 1) this.#limit = Math.ceil(entries.length / 2);
-      if (!this.#isolateRejected(entries, error)) throw error;
+      this.#recover(entries, error);
+      cluster.meter.transactionEnded(this.#options.groupId, "failed");
     }
   }
 
-  /** Returns false unless the brokers have rejected a record. Throws RecordError. */
-  #isolateRejected(entries: readonly Processed[], error: unknown): boolean {
-    const { cluster, groupId, writer } = this.#options;
+  async #write(commit: Commit): Promise<void> {
+    const { cluster, writer, transactionTimeoutMs, pause } = this.#options;
+    const timer = cluster.clock.schedule(transactionTimeoutMs * OLD_TRANSACTION_SHARE, () => {
+      this.#isOld = true;
+      this.#pause ??= pause();
+    });
+    await writer.write(commit).finally(() => timer.cancel());
+  }
+
+  /** Prepares the next transaction. Throws unless the failure is due to particular records. */
+  #recover(entries: readonly Processed[], error: unknown): void {
     const failure = commitFailureOf(error);
-    const [entry] = entries;
-    if (entry === undefined || (failure !== "too large" && failure !== "invalid")) return false;
-    cluster.meter.transactionEnded(groupId, "failed");
-    if (entries.length > 1) return true;
-    const { record, letter, attempts: deliveryCount } = entry;
+    if (failure === "unroutable") return this.#recoverUnroutable(entries, error);
+    const [first] = entries;
+    if (entries.length > 1) this.#limit = Math.ceil(entries.length / 2);
+    if (first === undefined || (failure !== "too large" && failure !== "invalid")) throw error;
     const cause = error instanceof TransactionError ? error.cause : error;
+    if (entries.length === 1) this.#reject(first, cause);
+    else if (failure === "too large") this.#backlog.suspect = largestEntry(entries);
+  }
+
+  /** If no input has a routable output, the cause is a typo or a missing topic, not a record. */
+  #recoverUnroutable(entries: readonly Processed[], error: unknown): void {
+    const { cluster, writer } = this.#options;
+    const unroutable = unroutableEntries(entries, cluster.view);
+    const [first] = unroutable;
+    if (first === undefined) throw error;
+    const areOthersRoutable =
+      this.#writtenOutputs?.every(({ topic }) => cluster.view.topics.has(topic)) === true ||
+      entries.some((entry) => outputsOf(entry).length > 0 && !unroutable.has(entry));
+    if (areOthersRoutable && writer.deadLetters !== undefined) {
+      for (const [entry, cause] of unroutable) this.#reject(entry, cause);
+      return;
+    }
+    const [entry, cause] = first;
+    this.#limit = entries.indexOf(entry) || this.#options.maxRecords;
+    const { message } = new RecordError("Cannot write the output of", entry.record, cause);
+    throw new TransactionError("aborted", message, { cause });
+  }
+
+  /** Replaces an output with a dead letter, or that with a smaller one. Throws RecordError. */
+  #reject(entry: Processed, cause: unknown): void {
+    const { writer } = this.#options;
+    const { record, letter, attempts: deliveryCount } = entry;
     if (letter !== undefined) {
-      entry.letter = (failure === "too large" && smallerLetter(letter)) || letter;
+      entry.letter = (commitFailureOf(cause) === "too large" && smallerLetter(letter)) || letter;
       if (entry.letter === letter)
         throw new RecordError("Cannot write a dead letter for", record, cause);
-      return true;
+      return;
     }
     const rejected = new RecordError("Cannot write the output of", record, cause);
     if (writer.deadLetters === undefined) throw rejected;
     entry.letter = { record, failure: { error: rejected, deliveryCount } };
-    return true;
   }
 
   #committed(commit: Commit): void {
@@ -229,15 +274,21 @@ export class BacklogCommitter {
     this.#backlog.committed(commit);
     this.#limit = Math.min(maxRecords, 2 * this.#limit);
     cluster.meter.transactionEnded(groupId, "committed");
-    for (const { record, letter } of commit.entries) {
+    for (const { record, letter, outputs } of commit.entries) {
       if (letter) events.deadLettered(record, writer.deadLetters ?? "", letter.failure.error);
+      else if (outputs.length > 0) this.#writtenOutputs = outputs;
     }
+    this.#resume();
+  }
+
+  #resume(): void {
+    this.#isOld = false;
     this.#changed();
   }
 
   #changed(): void {
     for (const check of this.#flushes) check();
-    if (this.#backlog.load >= BACKLOG_LOAD_MAX) return;
+    if (this.#isOld || this.#backlog.load >= BACKLOG_LOAD_MAX) return;
     // Handlers start synchronously, and may fill the backlog again.
     const pause = this.#pause;
     this.#pause = undefined;

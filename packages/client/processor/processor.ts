@@ -6,7 +6,7 @@
 // Invariant: a record's output enters the backlog at the moment its position advances, and leaves
 // it only when it is committed or the member gives up the partition.
 
-import { Fault } from "@odradek/base";
+import { Fault, reason } from "@odradek/base";
 import type { Connections } from "../cluster/connections.ts";
 import type { RecordOf } from "../consumer/records/record_batch.ts";
 import { RecordEvents } from "../consumer/records/record_events.ts";
@@ -17,10 +17,9 @@ import { READING, type RecordSink, SINK } from "../groups/group_reading.ts";
 import type { Rebalance } from "../groups/rebalancing.ts";
 import { deadLetterTopicOf, type RunOptions } from "../groups/running/run_options.ts";
 import type { RecordWarnings } from "../producer/sending/record_warnings.ts";
-import { RecordError } from "../record_error.ts";
-import { RetriableSerdeError } from "../serdes/retriable_serde_error.ts";
 import type { TopicSource } from "../serdes/topic_pattern.ts";
 import { wrongArgument } from "../settings.ts";
+import { TransactionError } from "../transactions/transaction_error.ts";
 import { HandlerAttempt, type StagedOutput, type ProcessorContext } from "./attempt.ts";
 import { CommitWriter } from "./commit_writer.ts";
 import { BacklogCommitter } from "./committer.ts";
@@ -99,7 +98,7 @@ export class Processor implements AsyncDisposable {
    * Resolves when the signal aborts or `close` is called, after the last commit. The processor has
    * then left its group, and cannot run again. Throws like `GroupConsumer.run`, RecordError if a
    * record's output is rejected without `deadLetters`, and TransactionError or BrokerRefused if
-   * transactions fail permanently.
+   * transactions fail permanently or the last one fails.
    */
   async run<T extends TopicSource>(
     topics: T | readonly T[],
@@ -157,16 +156,13 @@ export class Processor implements AsyncDisposable {
   #sink(): RecordSink {
     const committer = this.#committer;
     return {
+      commit: (which) => committer.flush([which]),
       done: (record, result) => {
         const { outputs, attempts } = result as HandlerResult;
         committer.add({ record, outputs, attempts, letter: undefined });
       },
       deadLetter: (letter) => {
         const { record, failure } = letter;
-        const { cause } = (failure.error ?? {}) as Partial<Error>;
-        if (cause instanceof RetriableSerdeError) {
-          throw new RecordError("The serde of an output stayed unavailable for", record, cause);
-        }
         committer.add({ record, outputs: [], attempts: failure.deliveryCount, letter });
       },
     };
@@ -181,7 +177,10 @@ export class Processor implements AsyncDisposable {
     };
     committer.run().catch(failed);
     await consuming.catch(failed);
-    await this.#rebalanced({ type: "revoked", partitions: this.#consumer.assigned });
+    const { assigned } = this.#consumer;
+    await committer.flush(assigned);
+    const count = committer.release(assigned);
+    if (count > 0) errors.push(uncommittedError(count, committer.lastError));
     committer.stop();
     await this.#leave();
     if (errors.length > 0) throw errors[0];
@@ -196,4 +195,10 @@ export class Processor implements AsyncDisposable {
     if (type === "revoked") await this.#committer.flush(partitions);
     this.#committer.release(partitions);
   }
+}
+
+function uncommittedError(count: number, cause: unknown): TransactionError {
+  const what = `Stopped with ${count} processed records that may not be committed`;
+  const why = cause === undefined ? "no response within transactionTimeoutMs" : reason(cause);
+  return new TransactionError("fatal", `${what}: ${why}`, { cause });
 }

@@ -138,7 +138,7 @@ test("a record is not dead-lettered because the serde of its output is unavailab
   const encode = () => Promise.reject(new RetriableSerdeError("The registry is down"));
   const output = topic(OUTPUT.name, { value: { ...text, encode } });
   const options = { retry: { maxAttempts: 2 }, deadLetters: DEAD };
-  const processor = bench.connect().processor("g");
+  const processor = bench.connect().processor("g", { rebalanceTimeoutMs: 20_000 });
   const running = processor.run(INPUT, ({ value }, { send }) => send(output, { value }), options);
   assert.match((await bench.failureOf(running)).message, "The registry is down");
   assert.equal([...bench.fake.group("g").offsets.values()].filter(Boolean), []);

@@ -34,11 +34,13 @@ export interface QueueOptions {
 }
 
 export interface QueueRunOptions extends Omit<RunOptions, "order"> {
-  /** Maximum number of concurrent handlers, and of records that the worker takes. Default: 1. */
+  /** Maximum number of concurrent handlers. The worker fetches only for free ones. Default: 1. */
   readonly concurrency?: number;
   /**
    * An attempt is a delivery, to any worker. During a backoff the worker holds the record, and
-   * releases it afterwards. Default: no backoff, and the group's `share.delivery.count.limit`.
+   * releases it afterwards. Default: a backoff of 1 s, 2 s … 30 s, up to the group's
+   * `share.delivery.count.limit`. Without `maxAttempts` and `initialMs`, a worker whose handlers
+   * all fail retries its records without releasing them.
    */
   readonly retry?: RetryOptions;
   /**
@@ -61,6 +63,13 @@ export interface QueueCloseOptions {
    * Default: 5 minutes, or the run's `timeoutMs` if that is longer.
    */
   readonly drainTimeoutMs?: number;
+}
+
+export interface WorkerSettings extends RunSettings {
+  /** Whether the application leaves the number and timing of attempts to the worker. */
+  readonly detectsOutages: boolean;
+  /** Whether a record in its backoff counts towards `concurrency`. */
+  readonly backoffOccupiesSlot: boolean;
 }
 
 export const DEFAULT_TIMEOUT_MS = 300_000;
@@ -118,7 +127,7 @@ export function queueSettings(
 export function queueRunSettings(
   given: QueueRunOptions,
   { cluster, topics }: Omit<RunContext, "usualTimeoutMs">,
-): RunSettings {
+): WorkerSettings {
   // A warning is not enough: the handler would rely on an order that it does not get.
   if ((given as RunOptions | null)?.order !== undefined) {
     const remedy = "Set the group config odradek.share.key.order.enable, or use a consumer";
@@ -126,9 +135,13 @@ export function queueRunSettings(
   }
   const all = Object.entries(checkOptions(given, QUEUE_RUN_NAMES, cluster));
   const options = Object.fromEntries(all.filter(([name]) => Object.hasOwn(RUN_OPTIONS, name)));
-  const retryDefaults = { maxAttempts: Number.POSITIVE_INFINITY, initialMs: 0 };
+  const retryDefaults = { maxAttempts: Number.POSITIVE_INFINITY, initialMs: 1000 };
   const context = { cluster, topics, usualTimeoutMs: DEFAULT_TIMEOUT_MS, retryDefaults };
-  return runSettings(options, context);
+  const settings = runSettings(options, context);
+  const { initialMs, firstMs, maxAttempts, tries } = (options as RunOptions).retry ?? {};
+  const hasBackoff = (initialMs ?? firstMs) !== undefined;
+  const detectsOutages = !hasBackoff && (maxAttempts ?? tries) === undefined;
+  return { ...settings, detectsOutages, backoffOccupiesSlot: hasBackoff };
 }
 
 /** Undefined for the default. Throws Fault "configuration" for an invalid option. */

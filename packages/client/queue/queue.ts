@@ -11,7 +11,7 @@ import type { ConsumerHealth } from "../groups/consumer_state.ts";
 import type { TopicSource } from "../serdes/topic_pattern.ts";
 import { wrongArgument } from "../settings.ts";
 import { tracedHandler } from "../telemetry/traced_handler.ts";
-import type { QueueContext } from "./handlers.ts";
+import type { QueueContext } from "./worker/queue_task.ts";
 import {
   drainTimeoutOf,
   type QueueCloseOptions,
@@ -54,7 +54,7 @@ export class Queue implements AsyncDisposable {
    *
    * Throws BrokerRefused if the cluster has no share groups or rejects the client, Fault "corrupt"
    * for corrupt records, Fault "configuration" for invalid arguments, and RecordError if a dead
-   * letter cannot be written or a serde stays unavailable. Network failures are retried.
+   * letter cannot be written. Network failures and unavailable serdes are retried.
    */
   async run<T extends TopicSource>(
     topics: T | readonly T[],

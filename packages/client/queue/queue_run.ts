@@ -1,13 +1,12 @@
 // One run of a queue: a member of the share group, from joining to leaving.
 
-import { type Timer, uuidFromBytes } from "@odradek/base";
+import { uuidFromBytes } from "@odradek/base";
 import type { TopicSelection } from "../consumer/subscribed_topics.ts";
 import type { ConsumerHealth } from "../groups/consumer_state.ts";
 import { within } from "../groups/running/within.ts";
 import { ClusterClosed } from "../refused.ts";
-import { QueueHandlers, type QueueHandlersOptions } from "./handlers.ts";
+import { QueueHandlers, type QueueHandlersOptions } from "./worker/handlers.ts";
 import { ShareMembership } from "./membership.ts";
-import { DEFAULT_TIMEOUT_MS } from "./options.ts";
 import { QueueSessions } from "./queue_sessions.ts";
 import { explained } from "./unsupported.ts";
 
@@ -28,9 +27,6 @@ export class QueueRun {
   readonly #handlers: QueueHandlers;
   readonly #sessions: QueueSessions;
   readonly #membership: ShareMembership;
-  /** Abandons the handlers of a run that is stopping. */
-  #drainTimer: Timer | undefined;
-  #isDrained = false;
   #failure: { readonly error: unknown } | undefined;
 
   constructor(settings: QueueRunSettings) {
@@ -53,7 +49,10 @@ export class QueueRun {
       ...member,
       rack: settings.rack,
       selection: settings.selection,
-      assigned: (assignment) => this.#sessions.assign(assignment),
+      assigned: (assignment) => {
+        this.#handlers.joined();
+        this.#sessions.assign(assignment);
+      },
     });
   }
 
@@ -65,17 +64,13 @@ export class QueueRun {
 
   /** Replaces the time after which handlers are no longer awaited. The run must be stopping. */
   limitDrain(timeoutMs: number): void {
-    if (this.#isDrained) return;
-    const { clock } = this.#settings.cluster;
-    this.#drainTimer?.cancel();
-    this.#drainTimer = clock.schedule(timeoutMs, () => this.#handlers.abandon());
+    this.#handlers.limitDrain(timeoutMs);
   }
 
   /** Resolves when the signal has aborted, or throws what ends the run, after all handlers. */
   async run(): Promise<void> {
     const { signal } = this.#settings;
-    this.#isDrained = signal.aborted;
-    if (signal.aborted) return;
+    if (signal.aborted) return this.#handlers.close();
     const stopping = this.#stopping.signal;
     const stopped = new Promise((resolve) => stopping.addEventListener("abort", resolve));
     const stop = (): void => this.#stop();
@@ -117,16 +112,10 @@ export class QueueRun {
   }
 
   async #drain(): Promise<void> {
-    const { cluster, timeoutMs } = this.#settings;
-    const handlers = this.#handlers;
-    if (this.#drainTimer === undefined) this.limitDrain(Math.max(timeoutMs, DEFAULT_TIMEOUT_MS));
-    await handlers.idle();
-    this.#isDrained = true;
-    this.#drainTimer?.cancel();
-    const closing = handlers.close().catch(() => undefined);
-    await Promise.all([
-      this.#sessions.close(CLOSE_STEP_MS_MAX),
-      within(cluster.clock, CLOSE_STEP_MS_MAX, closing),
-    ]);
+    await this.#handlers.drain();
+    // A fetch in flight can still bring a last delivery, whose handler runs during this step.
+    await this.#sessions.close(CLOSE_STEP_MS_MAX);
+    const closing = this.#handlers.close().catch(() => undefined);
+    await within(this.#settings.cluster.clock, CLOSE_STEP_MS_MAX, closing);
   }
 }

@@ -47,6 +47,8 @@ const CONSUMER_COUNTERS = {
   skipped: ["skipped_records", "Records skipped because they could not be deserialized"],
   reset: ["offset_resets", "Positions reset because the log no longer contained them"],
   rejected: ["rejected_records", "Records that a queue has rejected"],
+  lastDelivery: ["last_deliveries", "Records that a queue has received for the last time"],
+  discarded: ["discarded_records", "Records whose last delivery to a queue has failed"],
   lockLost: ["lost_locks", "Records whose lock a queue lost before their acknowledgement"],
 } as const;
 

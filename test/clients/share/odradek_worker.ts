@@ -32,5 +32,5 @@ await queue.run(
     if (task === "release" && deliveryCount <= number) throw new Error("Planned failure");
     if (task === "reject") throw new Rejected("Planned rejection");
   },
-  { concurrency: 20, signal: closing.signal },
+  { concurrency: 20, retry: { initialMs: 0 }, signal: closing.signal },
 );

@@ -65,10 +65,14 @@ test("returning accepts, throwing releases, and Rejected rejects", async ({ kafk
   const jobs = await newJobs(kafka, ["good", "flaky", "invalid", "good"]);
   const { confirmed, onAcknowledgement } = collector();
   const queue = kafka.queue(await newGroup(kafka), { onAcknowledgement });
-  const running = queue.run(jobs, ({ value }, { failures }) => {
-    if (value === "invalid") throw new Rejected("no address");
-    if (value === "flaky" && failures < 2) throw new Error("try again");
-  });
+  const running = queue.run(
+    jobs,
+    ({ value }, { failures }) => {
+      if (value === "invalid") throw new Rejected("no address");
+      if (value === "flaky" && failures < 2) throw new Error("try again");
+    },
+    { retry: { maxMs: 1 } },
+  );
   await until(() => confirmed.length === 6);
   await queue.close();
   await running;
@@ -139,7 +143,7 @@ test("deadLetters gets rejected, undecodable and exhausted records", async ({ ka
       if (value === "invalid") throw new Rejected("no address");
       if (value === "failing") throw new Error("the server is down");
     },
-    { deadLetters, concurrency: 2 },
+    { deadLetters, concurrency: 2, retry: { maxMs: 1 } },
   );
   await until(() => confirmed.filter((one) => one.includes("accept")).length === 4);
   await queue.close();

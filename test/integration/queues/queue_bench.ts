@@ -91,7 +91,7 @@ export class QueueBench {
       JOBS,
       ({ offset }, context) =>
         new Promise<void>((resolve, reject) => calls.push({ offset, context, resolve, reject })),
-      options,
+      { ...options, retry: { maxMs: 1, ...options.retry } },
     );
     // A test that expects an error awaits `running`.
     running.catch(() => undefined);

@@ -29,7 +29,7 @@ test("maxAttempts counts deliveries, and shouldRetry rejects at once", async () 
 
 test("a backoff holds the record and its slot, until the worker stops", async () => {
   await using b = await QueueBench.start({ records: 2 });
-  const worker = b.worker({ retry: { initialMs: 3_600_000 } });
+  const worker = b.worker({ retry: { initialMs: 3_600_000, maxMs: 3_600_000 } });
   (await worker.call(0)).reject(new Error("on purpose"));
   await until(() => b.counted("requests", "ShareAcknowledge") > 0);
   assert.equal([worker.calls.length, worker.acknowledged], [1, []]);

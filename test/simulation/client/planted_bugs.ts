@@ -3,7 +3,7 @@
 
 import type { PlantedBug } from "../planted/planted_bug.ts";
 
-const DISPATCHER = "packages/client/groups/running/dispatcher.ts";
+const DISPATCHER = "packages/client/dispatch/dispatcher.ts";
 const MEMBERSHIP = "packages/client/groups/membership.ts";
 const CONSUMER_PROTOCOL = "packages/client/groups/protocols/consumer/consumer_group_protocol.ts";
 
@@ -32,8 +32,8 @@ export const CLIENT_BUGS: readonly PlantedBug[] = [
   {
     name: "aborted_handler_counts_as_done",
     file: DISPATCHER,
-    text: "task.work.isLost || task.isInterrupted",
-    instead: "task.work.isLost",
+    text: "task.isInterrupted || ",
+    instead: "",
     caughtBy: ["loss"],
   },
   {
@@ -80,7 +80,7 @@ export const CLIENT_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "retry_ignores_pause",
-    file: DISPATCHER,
+    file: "packages/client/groups/running/partition_tasks.ts",
     text: "!this.#options.isPaused(work)",
     instead: "(work.ready.length > 0 || !this.#options.isPaused(work))",
     caughtBy: ["control"],

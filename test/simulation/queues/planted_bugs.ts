@@ -113,9 +113,9 @@ const OTHER_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "client_accepts_failed_record",
-    file: "packages/client/queue/handlers.ts",
-    text: 'if (waitMs > 0) await this.#wait(task, waitMs);\n    return "release";',
-    instead: 'return "accept";',
+    file: "packages/client/queue/worker/handlers.ts",
+    text: 'this.#finish(task, "release");',
+    instead: 'this.#finish(task, "accept");',
     caughtBy: ["handlers"],
   },
 ];

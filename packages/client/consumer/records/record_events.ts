@@ -52,17 +52,23 @@ export class RecordEvents {
     this.warn("ODRADEK_RETRY", `${what}: ${reason(error)}`);
   }
 
-  /** A queue's handler has failed, and the broker decides whether to deliver the record again. */
-  released(record: RecordPlace, deliveryCount: number, error: unknown): void {
-    this.#cluster.meter.consumerEvent("retried", record.topic);
-    const what = `Releasing ${placeText(record)} after delivery ${deliveryCount}`;
+  /** A worker that crashes cannot report the record that it loses, so this precedes the handler. */
+  lastDelivery(record: RecordPlace, deliveryCount: number): void {
+    this.#cluster.meter.consumerEvent("lastDelivery", record.topic);
+    const what = `Delivery ${deliveryCount} of ${placeText(record)} is its last`;
+    this.#warnAlways("ODRADEK_LAST_DELIVERY", `${what}: if the worker crashes, it is discarded`);
+  }
+
+  discarded(record: RecordPlace, deliveryCount: number, error: unknown): void {
+    this.#cluster.meter.consumerEvent("discarded", record.topic);
+    const what = `Giving up ${placeText(record)} after ${deliveryCount} deliveries`;
     const note = "the broker archives it at share.delivery.count.limit";
-    this.warn("ODRADEK_RETRY", `${what} (${note}): ${reason(error)}`);
+    this.#warnAlways("ODRADEK_DISCARDED", `${what} (${note}): ${reason(error)}`);
   }
 
   rejected(record: RecordPlace, error: unknown): void {
     this.#cluster.meter.consumerEvent("rejected", record.topic);
-    this.warn("ODRADEK_REJECTED", `Rejecting ${placeText(record)}: ${reason(error)}`);
+    this.#warnAlways("ODRADEK_REJECTED", `Rejecting ${placeText(record)}: ${reason(error)}`);
   }
 
   lockLost(record: RecordPlace, error: unknown): void {
@@ -93,5 +99,10 @@ export class RecordEvents {
 
   warn(code: WarningCode, message: string): void {
     warnLimited(this.#cluster, { code, message: this.#prefix + message });
+  }
+
+  /** Has no rate limit, because the warning may be the only trace of a record. */
+  #warnAlways(code: WarningCode, message: string): void {
+    this.#cluster.settings.onWarning({ code, message: this.#prefix + message });
   }
 }

@@ -6,7 +6,7 @@ import type { RawRecords } from "../../consumer/records/raw_records.ts";
 import { murmur2 } from "../../producer/murmur2.ts";
 import type { Held, Progressed } from "../held_partitions.ts";
 import { type DoneAhead, decodeDoneAhead, encodeDoneAhead } from "./done_ahead.ts";
-import { RecordTask } from "./record_task.ts";
+import { RecordTask } from "../../dispatch/record_task.ts";
 
 /** Which records are processed sequentially: those of a partition, or of a key within it. */
 export type RecordOrder = "partition" | "key";
@@ -25,8 +25,6 @@ export class PartitionWork {
   readonly waiting = new Set<PartitionTask>();
   /** Tasks that occupy their lane and can start. */
   readonly ready: PartitionTask[] = [];
-  /** Tasks that wait for a serde or a dead letter write, with the monotonic ms since when. */
-  readonly blocked = new Map<PartitionTask, number>();
   /** Whether it is in the dispatcher's queue. */
   isListed = false;
   /** Monotonic ms at which its turn in that queue ends; undefined: the turn has not started. */
@@ -168,12 +166,6 @@ export class PartitionWork {
     const offset = open[0] ?? end;
     const leaderEpoch = this.#open.get(offset) ?? this.#leaderEpoch;
     return { offset, leaderEpoch, note: encodeDoneAhead({ open, end }) };
-  }
-
-  /** Starts no more handlers, and cancels the pending retries. */
-  stop(): void {
-    this.isStopped = true;
-    for (const { timer } of this.waiting) timer?.cancel();
   }
 
   /** Resolves when nothing is running on the stopped partition. */

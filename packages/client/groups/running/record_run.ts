@@ -14,21 +14,20 @@ import type { Commits } from "../commits.ts";
 import type { GroupReader, RecordSink } from "../group_reading.ts";
 import type { ConcurrentHandlers, Handling, StopCause } from "../handling.ts";
 import type { HeldPartitions } from "../held_partitions.ts";
+import type { LoopParts } from "../member_loops.ts";
 import type { MemberReader } from "../member_reader.ts";
 import type { GroupOffset } from "../offsets.ts";
 import { writeDeadLetter } from "./dead_letter_retries.ts";
 import { DeadLetterWriter } from "./dead_letter_writer.ts";
 import type { HandlerFailure } from "./dead_letters.ts";
-import { Dispatcher } from "./dispatcher.ts";
+import type { Dispatcher } from "../../dispatch/dispatcher.ts";
+import { PartitionTasks } from "./partition_tasks.ts";
 import { type PartitionTask, PartitionWork } from "./partition_work.ts";
-import type { HandlerContext } from "./record_task.ts";
+import type { HandlerContext } from "../../dispatch/record_task.ts";
 import type { RunSettings } from "./run_options.ts";
-import { within } from "./within.ts";
 
 /** How long a run that is stopping waits for the dead letters in progress. */
 const DEAD_LETTER_GRACE_MS = 5000;
-/** The time after which a record that waits for a serde or its dead letter counts as stuck. */
-const STUCK_MS = 5000;
 
 const ABORT_MESSAGES: Partial<Record<StopCause, string>> = {
   revoked: "The partition was revoked",
@@ -51,6 +50,7 @@ export interface RecordRunOptions extends RunSettings {
   readonly held: HeldPartitions;
   readonly handling: Handling;
   readonly commits: Commits;
+  readonly commitStart: LoopParts["commitStart"];
   /** The member; undefined: only the program commits. */
   readonly member: GroupReader | undefined;
 }
@@ -63,14 +63,13 @@ interface Source {
 
 export class RecordRun implements ConcurrentHandlers {
   readonly #options: RecordRunOptions;
-  readonly #dispatcher: Dispatcher;
+  readonly #tasks: PartitionTasks;
+  readonly #dispatcher: Dispatcher<PartitionTask>;
   readonly #deadLetters: DeadLetterWriter | undefined;
   /** What is worked on, by partition. */
   readonly #sources = new Map<string, Source>();
   readonly #works = new Map<string, PartitionWork>();
   readonly #failing = new AbortController();
-  /** Aborts when the run stops waiting for its handlers. */
-  readonly #abandoning = new AbortController();
   /** Aborts when the run stops waiting for its dead letters. */
   readonly #closingDeadLetters = new AbortController();
   /** Stopped partitions whose handlers are no longer awaited, but still running. */
@@ -80,7 +79,7 @@ export class RecordRun implements ConcurrentHandlers {
     const { deadLetters: topic } = options;
     this.#options = options;
     // Each dead letter in progress listens to it.
-    setMaxListeners(0, this.#closingDeadLetters.signal, this.#abandoning.signal);
+    setMaxListeners(0, this.#closingDeadLetters.signal);
     this.#deadLetters =
       topic === undefined || options.sink !== undefined
         ? undefined
@@ -95,7 +94,7 @@ export class RecordRun implements ConcurrentHandlers {
               for (const { held } of this.#worksOf(partitions)) held.isInDoubt = isInDoubt;
             },
           });
-    this.#dispatcher = new Dispatcher({
+    this.#tasks = new PartitionTasks({
       ...options,
       isPaused: ({ held }) => options.fetcher.isPaused(held),
       exhausted: (work) => void this.#goOn(work),
@@ -103,25 +102,21 @@ export class RecordRun implements ConcurrentHandlers {
       deadLetter: (task, failure) => this.#deadLetter(task, failure),
       failed: (error) => this.#failing.abort(error),
     });
+    this.#dispatcher = this.#tasks.dispatcher;
   }
 
-  /** Whether a handler ignores its timeout, or a serde or a dead letter blocks a record. */
   get isStuck(): boolean {
-    if (this.#abandonedCount > 0 || this.#dispatcher.hasOverdue) return true;
-    const beforeMs = this.#options.cluster.clock.monotonic() - STUCK_MS;
-    return [...this.#works.values()].some(({ blocked }) =>
-      [...blocked.values()].some((sinceMs) => sinceMs <= beforeMs),
-    );
+    return this.#abandonedCount > 0 || this.#dispatcher.isStuck;
   }
 
-  /** Aborts the signals of the running handlers, and stops waiting for them. */
-  abandon(): void {
-    this.#abandoning.abort();
+  /** Abandons the handlers that are still running after this time. */
+  limitDrain(timeoutMs: number): void {
+    this.#dispatcher.drain.limit(timeoutMs);
   }
 
   /** A pause has ended: records that were fetched before can be handed out. */
   resumed(): void {
-    for (const work of this.#works.values()) this.#dispatcher.list(work);
+    for (const work of this.#works.values()) this.#tasks.list(work);
   }
 
   /** Resolves when the signal has aborted, or throws what ends the run, after all handlers. */
@@ -138,6 +133,7 @@ export class RecordRun implements ConcurrentHandlers {
     };
     // Synchronous handlers would otherwise process everything that is fetched.
     signal.addEventListener("abort", end, { once: true });
+    this.#dispatcher.open();
     handling.handlers = this;
     held.settling = () => this.#settle();
     try {
@@ -173,7 +169,9 @@ export class RecordRun implements ConcurrentHandlers {
     this.#sources.set(key, { work, chunk, records: chunk.records() });
     // The next chunk comes when this one is handed out.
     fetcher.hold(chunk);
-    void this.#goOn(work);
+    const committing = this.#options.commitStart(chunk, this.#options.sink);
+    if (committing === undefined) void this.#goOn(work);
+    else void committing.then(() => this.#goOn(work));
   }
 
   /** Hands out the next records of a chunk, or lets the next chunk come. */
@@ -187,7 +185,7 @@ export class RecordRun implements ConcurrentHandlers {
       if (work.isStopped) return;
       if (next.done !== true) {
         work.begin(next.value);
-        return this.#dispatcher.list(work);
+        return this.#tasks.list(work);
       }
       this.#sources.delete(key);
       fetcher.letGo(source.chunk);
@@ -200,24 +198,25 @@ export class RecordRun implements ConcurrentHandlers {
     for (const which of partitions) this.#options.fetcher.hold(which);
     const works = this.#worksOf(partitions);
     for (const work of works) {
-      work.stop();
+      work.isStopped = true;
       work.isLost ||= cause === "lost";
       work.isSuperseded ||= cause === "seek";
     }
+    this.#dispatcher.cancelRetries(({ work }) => work.isStopped);
     const message = ABORT_MESSAGES[cause];
     if (message === undefined) return;
-    this.#dispatcher.abort(new Set(works), new DOMException(message, "AbortError"));
+    const halted = new Set(works);
+    this.#dispatcher.abort(({ work }) => halted.has(work), new DOMException(message, "AbortError"));
   }
 
   async stop(partitions: readonly TopicPartition[], cause: StopCause): Promise<void> {
-    const { cluster, rebalanceTimeoutMs, timeoutMs } = this.#options;
+    const { rebalanceTimeoutMs, timeoutMs } = this.#options;
     this.halt(partitions, cause);
     const works = this.#worksOf(partitions);
     // A handler whose signal has not aborted is entitled to its whole timeout.
     const waitMs = Math.max(rebalanceTimeoutMs, cause in ABORT_MESSAGES ? 0 : timeoutMs);
     const idle = Promise.all(works.map((work) => work.idle()));
-    const waiting = unlessAborted(idle, this.#abandoning.signal).catch(() => undefined);
-    await within(cluster.clock, waitMs, waiting);
+    await this.#dispatcher.drain.wait(idle, waitMs);
     this.#settle();
     for (const work of works) {
       this.#works.delete(keyOf(work.held));
@@ -238,7 +237,7 @@ export class RecordRun implements ConcurrentHandlers {
     work.isLost = true;
     this.#abandonedCount++;
     const reason = new DOMException("The consumer has stopped waiting", "AbortError");
-    this.#dispatcher.abort(new Set([work]), reason);
+    this.#dispatcher.abort((task) => task.work === work, reason);
     const what = `No longer waiting for the handlers of ${topic}-${partition}`;
     events.warn("ODRADEK_STUCK", `${what}: their records will be processed again`);
     await work.idle();

@@ -13,7 +13,7 @@ import { json, text } from "../../serdes/serde.ts";
 import { topic } from "../../serdes/topic.ts";
 import { FakeCluster } from "../../testing/fake_cluster.ts";
 import type { GroupConsumer } from "../group_consumer.ts";
-import type { HandlerContext } from "./record_task.ts";
+import type { HandlerContext } from "../../dispatch/record_task.ts";
 import type { RunOptions } from "./run_options.ts";
 
 const test = suite("groups/running/run");

@@ -3,14 +3,13 @@
 
 import { reason } from "@odradek/base";
 import { Metadata } from "@odradek/protocol/messages/metadata";
-import { describeConfigs } from "../admin/configs.ts";
-import type { Connections } from "../cluster/connections.ts";
-import type { RecordEvents } from "../consumer/records/record_events.ts";
-import { writeDeadLetter } from "../groups/running/dead_letter_retries.ts";
-import { createDeadLetterTopic } from "../groups/running/dead_letter_writer.ts";
-import { type DeadLetter, sendLetter } from "../groups/running/dead_letters.ts";
-import { Producer } from "../producer/producer.ts";
-import { BrokerRefused, mayRetry, refusalOf } from "../refused.ts";
+import type { Connections } from "../../cluster/connections.ts";
+import type { RecordEvents } from "../../consumer/records/record_events.ts";
+import { writeDeadLetter } from "../../groups/running/dead_letter_retries.ts";
+import { createDeadLetterTopic } from "../../groups/running/dead_letter_writer.ts";
+import { type DeadLetter, sendLetter } from "../../groups/running/dead_letters.ts";
+import { Producer } from "../../producer/producer.ts";
+import { BrokerRefused, refusalOf } from "../../refused.ts";
 
 export interface QueueDeadLettersOptions {
   readonly cluster: Connections;
@@ -18,16 +17,11 @@ export interface QueueDeadLettersOptions {
   readonly groupId: string;
   readonly topic: string;
   readonly deadLetterTimeoutMs: number;
-  readonly maxAttempts: number;
   /** Ends the wait for a write in progress. */
   readonly signal: AbortSignal;
 }
 
 const DENIED = "TOPIC_AUTHORIZATION_FAILED";
-const LIMIT_KEY = "share.delivery.count.limit";
-const LIMIT_AGE_MS_MAX = 60_000;
-/** The default of `share.delivery.count.limit`. */
-const DEFAULT_LIMIT = 5;
 /** The bit of WRITE in a topic's authorized operations. */
 const WRITE = 1 << 4;
 /** The authorized operations of a broker that does not report them. */
@@ -36,9 +30,6 @@ const UNKNOWN_OPERATIONS = -0x8000_0000;
 export class QueueDeadLetters {
   readonly #options: QueueDeadLettersOptions;
   #producer: Producer | undefined;
-  #limit: Promise<number> | undefined;
-  /** Monotonic ms. */
-  #limitDueMs = 0;
 
   constructor(options: QueueDeadLettersOptions) {
     this.#options = options;
@@ -66,21 +57,6 @@ export class QueueDeadLetters {
     await cluster.persist(attempt, { signal, timeoutMs: Number.POSITIVE_INFINITY });
   }
 
-  /** The delivery on which a failure is permanent: at the latest, the group's last one. */
-  async lastDelivery(): Promise<number> {
-    const { cluster, maxAttempts } = this.#options;
-    const nowMs = cluster.clock.monotonic();
-    if (this.#limit === undefined || nowMs >= this.#limitDueMs) {
-      const last = this.#limit;
-      this.#limitDueMs = nowMs + LIMIT_AGE_MS_MAX;
-      this.#limit = this.#fetchLimit().catch((error: unknown) => {
-        if (mayRetry(error)) this.#limitDueMs = 0;
-        return last ?? this.#assumedLimit(error);
-      });
-    }
-    return Math.min(await this.#limit, maxAttempts);
-  }
-
   /** Throws RecordError if the dead letter is not written. */
   async write(letter: DeadLetter): Promise<void> {
     const { events, topic } = this.#options;
@@ -97,24 +73,5 @@ export class QueueDeadLetters {
     signal.throwIfAborted();
     const producer = (this.#producer ??= new Producer(cluster));
     await sendLetter(letter, this.#options, (record) => producer.send(record));
-  }
-
-  async #fetchLimit(): Promise<number> {
-    const { cluster, groupId } = this.#options;
-    const group = { type: "group", name: groupId } as const;
-    const entries = (await describeConfigs(cluster, [group], { keys: [LIMIT_KEY] })).get(group);
-    if (!Array.isArray(entries)) throw entries;
-    const limit = Number(entries.find(({ name }) => name === LIMIT_KEY)?.value);
-    if (limit > 0) return limit;
-    throw new Error("The broker does not report it");
-  }
-
-  #assumedLimit(error: unknown): number {
-    const { events, maxAttempts } = this.#options;
-    const limit = Number.isFinite(maxAttempts) ? maxAttempts : DEFAULT_LIMIT;
-    const what = `Cannot read ${LIMIT_KEY}; that needs Kafka 4.3 and DESCRIBE_CONFIGS`;
-    const effect = `If it is below ${limit}, set retry.maxAttempts, or no dead letter is written`;
-    events.warn("ODRADEK_REFUSED", `${what} (${reason(error)}). ${effect}`);
-    return limit;
   }
 }

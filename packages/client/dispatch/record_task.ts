@@ -1,7 +1,6 @@
-// A record in the hands of a handler, or on its way there again.
+// The state of one record across its attempts. It is also the context that its handler receives.
 
-import type { Timer } from "@odradek/base";
-import type { ConsumerRecord } from "../../consumer/record.ts";
+import type { ConsumerRecord } from "../consumer/record.ts";
 
 /** The second argument of a handler. */
 export interface HandlerContext {
@@ -14,7 +13,7 @@ export interface HandlerContext {
   readonly failures: number;
 }
 
-/** `Work`: what the record is a part of. */
+/** `Work` is the partition or the delivery that the record belongs to. */
 export class RecordTask<Work> implements HandlerContext {
   readonly work: Work;
   /** Tasks of the same lane are handled one after the other; undefined: it is in none. */
@@ -22,17 +21,19 @@ export class RecordTask<Work> implements HandlerContext {
   /** As it was fetched. */
   record: ConsumerRecord;
   failures = 0;
-  /** The number of times that a serde has thrown RetriableSerdeError. */
-  decodingFailures = 0;
+  /** The number of attempts that have found a serde unavailable. */
+  serdeFailures = 0;
+  /** Whether the last attempt has found the serde of a `send` unavailable. */
+  awaitsOutputSerde = false;
   /** Identifies the current attempt, so that the result of an abandoned one is ignored. */
   attempt = 0;
   /** Whether the current attempt has exceeded its timeout. */
   isOverdue = false;
   /** Monotonic ms at which the current attempt started. */
   sinceMs = 0;
-  /** The timer for the next attempt. */
-  timer: Timer | undefined;
-  /** Made when the handler asks for it, which few do. */
+  /** Whether an asynchronous attempt is in progress. */
+  isActive = false;
+  /** Created on first use, because few handlers read their signal. */
   #aborting: AbortController | undefined;
   #aborted: { readonly reason: unknown } | undefined;
 
@@ -69,16 +70,13 @@ export class RecordTask<Work> implements HandlerContext {
     this.#aborted = undefined;
   }
 
-  /** How much memory it takes while it waits, about. */
+  /** The approximate memory of a waiting task. */
   get sizeBytes(): number {
     const { key, value } = this.record;
     return OVERHEAD_BYTES + (key?.length ?? 0) + (value?.length ?? 0);
   }
 
-  /**
-   * Copies the record out of the answer that it came in. An answer may have megabytes, and would be
-   * kept for one record that waits.
-   */
+  /** Copies the record, so that it does not keep its whole fetch response in memory. */
   detach(): void {
     const { key, value, headers } = this.record;
     this.record = {
@@ -92,7 +90,7 @@ export class RecordTask<Work> implements HandlerContext {
 
 const OVERHEAD_BYTES = 200;
 
-/** Not by `slice`, which copies nothing of a Buffer. */
+/** `slice` would not copy a Buffer. */
 function copyOf(bytes: Uint8Array | null): Uint8Array | null {
   return bytes === null ? null : new Uint8Array(bytes);
 }

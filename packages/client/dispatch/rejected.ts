@@ -1,7 +1,7 @@
 // Distinguishes a permanent failure of a handler from one that another attempt may fix.
 
-import type { RecordEvents } from "../../consumer/records/record_events.ts";
-import { isPromise } from "../../serdes/is_promise.ts";
+import type { RecordEvents } from "../consumer/records/record_events.ts";
+import { isPromise } from "../serdes/is_promise.ts";
 
 /** Also matches another copy of this package, but no application's class of the same name. */
 const BRAND = Symbol.for("odradek.Rejected");
@@ -18,6 +18,15 @@ export class Rejected extends Error {
   }
 }
 
+/** Makes an error of another class as final as `Rejected`. */
+export function asRejected(error: Error): Error {
+  return Object.defineProperty(error, BRAND, { value: true });
+}
+
+export function isRejected(error: unknown): boolean {
+  return typeof error === "object" && error !== null && BRAND in error;
+}
+
 export interface RetryPolicy {
   readonly shouldRetry: (error: unknown) => boolean;
   readonly events: RecordEvents;
@@ -27,7 +36,7 @@ export interface RetryPolicy {
 
 /** Whether a handler's error allows another attempt. */
 export function allowsRetry(error: unknown, { shouldRetry, events, failed }: RetryPolicy): boolean {
-  if (typeof error === "object" && error !== null && BRAND in error) return false;
+  if (isRejected(error)) return false;
   try {
     const result = shouldRetry(error);
     if (!isPromise<unknown>(result)) return result;

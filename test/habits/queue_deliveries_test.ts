@@ -1,0 +1,127 @@
+// A queue with default options spends a record's five deliveries only on that record's own faults.
+
+import type { Queue, QueueContext, QueueRunOptions } from "@odradek/client";
+import { suite } from "uvu";
+import * as assert from "uvu/assert";
+import type { Application } from "./application.ts";
+import { GROUP, INPUT, Stage } from "./stage.ts";
+
+const test = suite("habits/queue_deliveries");
+
+type Work = (value: number, app: Application, context: QueueContext) => unknown;
+
+function worker(
+  stage: Stage,
+  work: Work,
+  options: QueueRunOptions = {},
+): Application & { queue: Queue } {
+  const app = stage.launch();
+  const queue = app.kafka.queue(GROUP);
+  void queue.run(
+    INPUT,
+    async ({ offset }, context) => {
+      await work(offset, app, context);
+      if (app.isAlive) stage.done.push(offset);
+    },
+    options,
+  );
+  return Object.assign(app, { queue });
+}
+
+function failIf(isFailing: boolean): void {
+  if (isFailing) throw new Error("on purpose");
+}
+
+for (const concurrency of [1, 50]) {
+  test(`concurrency ${concurrency}: a long outage with three kills loses nothing`, () =>
+    Stage.run(async (stage) => {
+      let isDown = true;
+      const start = () => worker(stage, (value) => failIf(isDown && value > 4), { concurrency });
+      await stage.write(170);
+      let app = start();
+      for (let kills = 0; kills < 3; kills++) {
+        await stage.scenario.sleep(20_000);
+        assert.is(app.queue.health, "stuck");
+        assert.match(app.warned("ODRADEK_STUCK").join(), "All handlers are failing");
+        void app.kill();
+        app = start();
+      }
+      await stage.scenario.sleep(5000);
+      isDown = false;
+      await stage.untilDone();
+      assert.equal([app.queue.health, app.warned("ODRADEK_LAST_DELIVERY")], ["reading", []]);
+    }));
+}
+
+for (const crashMs of [0, 2000]) {
+  test(`a record that kills its worker after ${crashMs} ms is the only one lost`, () =>
+    Stage.run(async (stage) => {
+      const work: Work = (value, app) =>
+        value === 4 ? app.sleep(crashMs).then(() => app.kill()) : app.sleep(1.5 * crashMs + 5);
+      await stage.write(10);
+      for (let crashes = 0; crashes < 5; crashes++) {
+        const app = worker(stage, work, { concurrency: 50 });
+        await stage.scenario.until(() => !app.isAlive);
+      }
+      const warnings = stage.applications.flatMap((app) => app.warned("ODRADEK_LAST_DELIVERY"));
+      assert.match(warnings.at(-1) ?? "", "input-0 at offset 4");
+      if (crashMs === 0) assert.is(warnings.length, 1);
+      worker(stage, work);
+      await stage.untilDone(1);
+      assert.equal(stage.missing, [4]);
+    }));
+}
+
+test("bad records delay no others, and each is reported and counted", () =>
+  Stage.run(async (stage) => {
+    await stage.write(24);
+    let calls = 0;
+    const app = worker(stage, (value) => failIf(value % 2 === 0 && ++calls > 0));
+    await stage.untilDone(12);
+    assert.ok(calls <= 24, `${calls} calls`);
+    await stage.scenario.until(() => app.warned("ODRADEK_DISCARDED").length === 12);
+    const metric = app.kafka.metrics().find(({ name }) => name.includes("discarded_records"));
+    assert.equal([calls, metric?.values[0]?.value], [60, 12]);
+  }));
+
+test("with deadLetters, records that all fail become dead letters within a minute", () =>
+  Stage.run(async (stage) => {
+    await stage.write(3);
+    const app = worker(stage, () => failIf(true), { deadLetters: "dead" });
+    assert.ok(
+      (await stage.scenario.until(() => app.warned("ODRADEK_DEAD_LETTER").length === 3)) < 60_000,
+    );
+  }));
+
+test("deliveryCount also advances during an outage", () =>
+  Stage.run(async (stage) => {
+    await stage.write(5);
+    worker(stage, (_, __, { deliveryCount }) => failIf(deliveryCount < 3));
+    assert.ok((await stage.scenario.until(() => stage.missing.length === 0)) < 10_000);
+  }));
+
+test("a stop runs the last deliveries that have arrived", () =>
+  Stage.run(async (stage) => {
+    const set = { "share.delivery.count.limit": "2" };
+    await stage.scenario.operator.admin.alterConfigs([{ type: "group", name: GROUP, set }]);
+    await stage.write(3);
+    const first = worker(stage, (_, app) => app.kill(), { concurrency: 3 });
+    await stage.scenario.until(() => !first.isAlive);
+    const stop = new AbortController();
+    worker(stage, () => stop.abort(), { concurrency: 3, signal: stop.signal });
+    await stage.untilDone();
+  }));
+
+test("handlers that compute after an await get a lower concurrency", () =>
+  Stage.run(async (stage) => {
+    await stage.write(40);
+    const work: Work = (_, app) => Promise.resolve().then(() => app.block(500));
+    const app = worker(stage, work, { concurrency: 20 });
+    await stage.untilDone(20);
+    app.longestTurnMs = 0;
+    await stage.untilDone();
+    assert.ok(app.longestTurnMs <= 4000, `${app.longestTurnMs} ms`);
+    assert.is(stage.done.length, 40);
+  }));
+
+test.run();
