@@ -40,6 +40,6 @@ export function quoted(text: string): string {
 
 /** A position in a schema's text, as "line 3, column 7". */
 export function positionIn(text: string, offset: number): string {
-  const lines = text.slice(0, offset).split("\n");
+  const lines = text.slice(0, offset).split(/\r\n?|\n/);
   return `line ${lines.length}, column ${(lines.at(-1) ?? "").length + 1}`;
 }

@@ -4,6 +4,7 @@
 import { Fault } from "@odradek/base";
 import type { SerdeContext } from "@odradek/client";
 import type { ParsedSchema, SchemaType } from "@odradek/schemas";
+import { MAP_ENTRY_NUMBERINGS } from "@odradek/schemas/protobuf/message_indexes";
 import {
   SUBJECT_NAME_STRATEGIES,
   type SubjectNameStrategy,
@@ -20,31 +21,50 @@ import {
 } from "@odradek/schemas/wire";
 import { InvalidRecord, SchemaRegistryError, RegistryUnavailable } from "./errors.ts";
 import { andThen, type Eventually, LookupCache } from "./lookups.ts";
+import type { LossOptions } from "./losses.ts";
 import { checkOptionNames } from "./registry/options.ts";
 import {
   type LoadedSchema,
   SCHEMA_NOT_FOUND,
   type SchemaRegistryClient,
 } from "./registry/schema_registry.ts";
-import type { RegistrySchema, SchemaRegistration } from "./registry/types.ts";
+import type { SchemaRegistration } from "./registry/types.ts";
 
-export interface SerdeOptions {
+export interface SerdeOptions extends LossOptions {
   /** The subject. Default: TopicNameStrategy, which gives `TOPIC-key` or `TOPIC-value`. */
   readonly subject?: SubjectNameStrategy | ((parts: SubjectParts) => string);
   /** Where producers put the schema id. Consumers read both forms. Default: "prefix". */
   readonly schemaId?: "prefix" | "header";
 }
 
+const CHOICES: Readonly<Record<string, readonly unknown[]>> = {
+  schemaId: ["prefix", "header"],
+  lossyValues: ["error", "warn"],
+  unknownProperties: ["warn", "error", "ignore"],
+  longs: ["number", "bigint"],
+  logicalTypes: [true, false],
+  largeIntegers: ["auto", "bigint", "number"],
+  mapEntries: MAP_ENTRY_NUMBERINGS,
+};
+
+/** Throws Fault "configuration" for an unknown option, or a value that is none of its choices. */
+export function checkChoices(options: object, names: readonly string[], call: string): void {
+  checkOptionNames(options, names, call);
+  for (const [name, value] of Object.entries(options)) {
+    const choices = CHOICES[name];
+    if (value === undefined || choices === undefined || choices.includes(value)) continue;
+    const expected = choices.join(" or ");
+    throw new Fault("configuration", `Invalid ${name} "${value}": expected ${expected}`);
+  }
+}
+
 /** Throws Fault "configuration". `extra`: the names of the format's own options. */
 export function checkSerdeOptions(options: SerdeOptions, call: string, extra: string[] = []): void {
-  checkOptionNames(options, ["subject", "schemaId", ...extra], call);
-  const { subject = "TopicNameStrategy", schemaId = "prefix" } = options;
+  checkChoices(options, ["subject", "schemaId", "lossyValues", ...extra], call);
+  const { subject = "TopicNameStrategy" } = options;
   if (typeof subject !== "function" && !SUBJECT_NAME_STRATEGIES.includes(subject)) {
     const expected = `${SUBJECT_NAME_STRATEGIES.join(", ")} or a function`;
     throw new Fault("configuration", `Invalid subject "${subject}": expected ${expected}`);
-  }
-  if (schemaId !== "prefix" && schemaId !== "header") {
-    throw new Fault("configuration", `Invalid schemaId "${schemaId}": expected prefix or header`);
   }
 }
 
@@ -91,26 +111,23 @@ export class Framer {
   }
 }
 
-export interface OutgoingSchema {
-  readonly recordName: string | undefined;
-  readonly indexes?: readonly number[];
-  definition(): Eventually<RegistrySchema>;
-}
-
-/** Frames payloads of a serde's own schema, which is registered once for each subject. */
+/** Frames payloads of a serde's own schema. `register` is called once for each subject. */
 export function ownSchemaFramer(
-  registry: SchemaRegistryClient,
   options: SerdeOptions,
-  { recordName, indexes, definition }: OutgoingSchema,
+  recordName: string | undefined,
+  register: (subject: string) => Promise<Framer>,
 ): (payload: Uint8Array, about: SerdeContext) => Eventually<Uint8Array> {
   const framers = new LookupCache<string, Framer>();
+  // Most serdes write to one topic. This saves building and hashing its subject for every record.
+  let last: { topic: string; isKey: boolean; framer: Framer } | undefined;
   return (payload, about) => {
-    const subject = subjectOf(options, { topic: about.topic, isKey: about.isKey, recordName });
-    const framer = framers.get(
-      subject,
-      async () => new Framer(await registry.ensure(subject, await definition()), options, indexes),
-    );
-    return andThen(framer, (known) => known.frame(payload, about));
+    const { topic, isKey } = about;
+    if (last?.isKey === isKey && last?.topic === topic) return last.framer.frame(payload, about);
+    const subject = subjectOf(options, { topic, isKey, recordName });
+    const framer = framers.get(subject, () => register(subject));
+    if (framer instanceof Promise) return framer.then((known) => known.frame(payload, about));
+    if (typeof options.subject !== "function") last = { topic, isKey, framer };
+    return framer.frame(payload, about);
   };
 }
 

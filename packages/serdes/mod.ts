@@ -13,7 +13,8 @@ export type { SerdeOptions } from "./framing.ts";
 export { indentSchema } from "./indent_schema.ts";
 export { jsonSchema, type StandardJsonSchema } from "./json_schema/serde.ts";
 export type { ReferenceOptions } from "./own_schema.ts";
-export { protobuf } from "./protobuf/serde.ts";
+export type { MapEntryOptions } from "./protobuf/locator.ts";
+export { type ProtobufOptions, protobuf } from "./protobuf/serde.ts";
 export { type DecodedJson, type JsonDecoder, recordDecoder } from "./record_decoder.ts";
 export { type JsonEncoder, recordEncoder } from "./record_encoder.ts";
 export type { RegistryAuth, SchemaRegistryOptions, RegistryTls } from "./registry/options.ts";
@@ -25,3 +26,4 @@ export type {
   SchemaRegistration,
   SchemaVersion,
 } from "./registry/types.ts";
+export type { SerdeWarning } from "./warning.ts";

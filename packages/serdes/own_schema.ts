@@ -54,8 +54,9 @@ export class OwnSchema {
       const { parsed } = schema;
       const isUnion = parsed.type === "AVRO" && parsed.root.kind === "union";
       const recordName = isUnion ? undefined : parsed.recordNames[0];
-      const definition = () => this.#definition();
-      const frame = ownSchemaFramer(registry, options, { recordName, definition });
+      const register = async (subject: string): Promise<Framer> =>
+        new Framer(await registry.ensure(subject, this.#definition()), options);
+      const frame = ownSchemaFramer(options, recordName, register);
       return (value, about) => andThen(encode(value), (payload) => frame(payload, about));
     });
     return (value, about) => {

@@ -10,8 +10,9 @@ import { type FoundSchemaId, readSchemaId, type SchemaId } from "@odradek/schema
 import { avroPayloadDecoder } from "./avro/payload.ts";
 import { stringifyExactly } from "./exact_json.ts";
 import { InvalidRecord, SchemaRegistryError } from "./errors.ts";
-import { payloadOf, perSchema, writerSchema } from "./framing.ts";
+import { checkChoices, payloadOf, perSchema, writerSchema } from "./framing.ts";
 import { andThen, type Eventually } from "./lookups.ts";
+import { type MapEntryOptions, MessageLocator } from "./protobuf/locator.ts";
 import { messageAsJson } from "./protobuf/messages.ts";
 import type { LoadedSchema, SchemaRegistryClient } from "./registry/schema_registry.ts";
 
@@ -34,11 +35,14 @@ export interface JsonDecoder {
 type Convert = (
   found: FoundSchemaId,
   bytes: Uint8Array,
+  locator: MessageLocator,
 ) => Pick<DecodedJson, "recordName" | "json">;
 
 const utf8 = new TextDecoder();
 
-export function recordDecoder(registry: SchemaRegistryClient): JsonDecoder {
+export function recordDecoder(registry: SchemaRegistryClient, options: MapEntryOptions = {}): JsonDecoder {
+  checkChoices(options, ["mapEntries"], "recordDecoder");
+  const locator = new MessageLocator(options, registry.onWarning);
   const unknownIds = new UnknownIds();
   return {
     decode(bytes, about) {
@@ -47,7 +51,7 @@ export function recordDecoder(registry: SchemaRegistryClient): JsonDecoder {
       return andThen(unknownIds.load(registry, found.schemaId), (schema) => ({
         schemaId: found.schemaId,
         schemaType: schema.parsed.type,
-        ...converterOf(schema)(found, bytes),
+        ...converterOf(schema)(found, bytes, locator),
       }));
     },
   };
@@ -75,7 +79,9 @@ class UnknownIds {
 }
 
 const converterOf = perSchema(({ parsed }: LoadedSchema): Convert => {
-  if (parsed.type === "PROTOBUF") return (found, bytes) => messageAsJson(parsed, { found, bytes });
+  if (parsed.type === "PROTOBUF") {
+return (found, bytes, locator) => messageAsJson(parsed, locator.locate(parsed.file, found, bytes));
+}
   const recordName = parsed.recordNames.length === 1 ? parsed.recordNames[0] : undefined;
   if (parsed.type === "JSON") {
     return (found, bytes) => ({ recordName, json: compacted(payloadOf(found, bytes)) });

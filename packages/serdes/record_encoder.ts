@@ -4,9 +4,11 @@ import { reason } from "@odradek/base";
 import { SchemaMismatch } from "@odradek/client";
 import { avroPayloadEncoder } from "./avro/payload.ts";
 import { parseExactly } from "./exact_json.ts";
-import { Framer } from "./framing.ts";
+import { checkChoices, Framer } from "./framing.ts";
 import { jsonValidator } from "./json_schema/validator.ts";
+import type { MapEntryOptions } from "./protobuf/locator.ts";
 import { jsonMessageEncoder } from "./protobuf/messages.ts";
+import { indexesToWrite } from "./protobuf/registrar.ts";
 import type { LoadedSchema, SchemaRegistryClient } from "./registry/schema_registry.ts";
 import type { RegistrySchema, SchemaRegistration } from "./registry/types.ts";
 
@@ -22,9 +24,11 @@ export interface JsonEncoder {
 export async function recordEncoder(
   registry: SchemaRegistryClient,
   version: RegistrySchema & SchemaRegistration,
-  { message }: { readonly message?: string | undefined } = {},
+  { message, mapEntries }: MapEntryOptions & { readonly message?: string | undefined } = {},
 ): Promise<JsonEncoder> {
-  const { encode, indexes } = payloadEncoder(await registry.load(version), message);
+  checkChoices({ mapEntries }, ["mapEntries"], "recordEncoder");
+  const { encode, type } = payloadEncoder(await registry.load(version), message);
+  const indexes = type && indexesToWrite(type, mapEntries, registry.onWarning);
   const framer = new Framer(version, {}, indexes);
   return { encode: (text) => framer.frame(encode(text)) };
 }
@@ -32,7 +36,7 @@ export async function recordEncoder(
 function payloadEncoder(
   schema: LoadedSchema,
   message: string | undefined,
-): JsonEncoder & { readonly indexes?: readonly number[] } {
+): JsonEncoder & Partial<ReturnType<typeof jsonMessageEncoder>> {
   const { parsed } = schema;
   if (parsed.type === "PROTOBUF") return jsonMessageEncoder(parsed, message);
   if (parsed.type === "AVRO") {

@@ -12,6 +12,7 @@ import {
 } from "@bufbuild/protobuf/wkt";
 import { type ParsedSchema, parseSchema } from "@odradek/schemas";
 import { BUILT_IN_TEXTS } from "@odradek/schemas/protobuf/built_in";
+import type { ProtobufSchema } from "@odradek/schemas/protobuf/protobuf_schema";
 import { OPTIONS_FILE, protobufSchema } from "@odradek/schemas/testing/protobuf_generator";
 import * as assert from "uvu/assert";
 import { runCommand } from "../clients/run_command.ts";
@@ -20,8 +21,8 @@ import { installPython, pythonIn } from "./python.ts";
 
 export const PROTOC_PACKAGES = ["grpcio-tools==1.86.0", "googleapis-common-protos==1.76.0"];
 
-const parse = (text: string): ParsedSchema =>
-  parseSchema({ type: "PROTOBUF", text, dependencies: [OPTIONS_FILE] });
+const parse = (text: string): ProtobufSchema =>
+  parseSchema({ type: "PROTOBUF", text, dependencies: [OPTIONS_FILE] }) as ProtobufSchema;
 
 export const protoc: SchemaPeer = {
   name: "protoc",
@@ -32,7 +33,7 @@ export const protoc: SchemaPeer = {
     const googleTypes = [...BUILT_IN_TEXTS].filter(([name]) => name.startsWith("google/"));
     const files = await compile(folder, [
       ...texts.map((text, i) => [`given_${i}.proto`, text] as const),
-      ...schemas.map(({ text }, i) => [`printed_${i}.proto`, text] as const),
+      ...schemas.map((one, i) => [`printed_${i}.proto`, one.withMaps()] as const),
       ...googleTypes.map(([name]) => [name, undefined] as const),
     ]);
     for (const [i, schema] of schemas.entries()) {

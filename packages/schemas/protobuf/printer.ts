@@ -3,6 +3,8 @@
 //
 // Records name their message by its index among its siblings, so messages are never reordered. The
 // hidden message of a map or group has an index too, which follows from the position of its field.
+// Confluent's Java deserializer counts only the messages in the text, so a map's entry message is
+// spelled out if a nested message follows it.
 
 import type { DescMessage, Message } from "@bufbuild/protobuf";
 import * as pb from "@bufbuild/protobuf/wkt";
@@ -19,7 +21,9 @@ import {
   messageScope,
   type ProtoScope,
   scalarName,
+  scopesWithin,
 } from "./descriptors.ts";
+import { leadingEntries } from "./message_indexes.ts";
 import { type OptionEnvironment, printOptions } from "./options.ts";
 import { stringLiteral } from "./syntax/literals.ts";
 
@@ -32,24 +36,35 @@ interface Member {
   readonly lines: Lines;
 }
 
-/** `isSorted` orders imports, fields and reservations, which does not affect the encoding. */
+export interface ProtoStyle {
+  /** Orders imports, fields and reservations, which does not affect the encoding. */
+  readonly isSorted?: boolean;
+  /** Prints every map as `map<>`. */
+  readonly hidesEntries?: boolean;
+}
+
 export function printProto(
   file: pb.FileDescriptorProto,
   context: OptionEnvironment,
-  isSorted: boolean,
+  style: ProtoStyle,
 ): string {
-  return `${new ProtoPrinter(file, context, isSorted).file().join("\n")}\n`;
+  return `${new ProtoPrinter(file, context, style).file().join("\n")}\n`;
 }
 
 class ProtoPrinter {
   readonly #file: pb.FileDescriptorProto;
   readonly #context: OptionEnvironment;
   readonly #isSorted: boolean;
+  readonly #declaredEntries: ReadonlySet<pb.DescriptorProto>;
 
-  constructor(file: pb.FileDescriptorProto, context: OptionEnvironment, isSorted: boolean) {
+  constructor(file: pb.FileDescriptorProto, context: OptionEnvironment, style: ProtoStyle) {
     this.#file = file;
     this.#context = context;
-    this.#isSorted = isSorted;
+    this.#isSorted = style.isSorted ?? false;
+    const scopes = style.hidesEntries ? [] : [...scopesWithin(fileScope(file))];
+    this.#declaredEntries = new Set(
+      scopes.flatMap(({ message }) => (message === undefined ? [] : leadingEntries(message))),
+    );
   }
 
   file(): Lines {
@@ -109,7 +124,7 @@ class ProtoPrinter {
   /** The message that a map or group defines. */
   #hidden({ type, typeName }: Field): pb.DescriptorProto | undefined {
     const symbol = this.#context.symbols.get(typeName);
-    if (symbol?.kind !== "message") return undefined;
+    if (symbol?.kind !== "message" || this.#declaredEntries.has(symbol.proto)) return undefined;
     const isHidden = type === pb.FieldDescriptorProto_Type.GROUP || symbol.proto.options?.mapEntry;
     return isHidden ? symbol.proto : undefined;
   }
@@ -138,8 +153,19 @@ class ProtoPrinter {
   }
 
   #message(message: pb.DescriptorProto, parent: ProtoScope): Lines {
+    if (this.#declaredEntries.has(message)) return this.#entry(message);
     const head = `${visibility(message)}message ${message.name}`;
     return block(head, this.#messageBody(message, parent));
+  }
+
+  /** protoc copies a map's features to its entry. They are omitted, as they are from `map<>`. */
+  #entry({ name, field: fields }: pb.DescriptorProto): Lines {
+    const label = isProto2(this.#file) ? "optional " : "";
+    const lines = fields.map((field, index) => {
+      const type = this.#context.budget.spendOn(typeOf(field));
+      return `${label}${type} ${index === 0 ? "key" : "value"} = ${field.number};`;
+    });
+    return block(`message ${name}`, [["option map_entry = true;"], lines]);
   }
 
   #messageBody(message: pb.DescriptorProto, parent: ProtoScope): Lines[] {

@@ -110,8 +110,36 @@ test("normalized sorts imports and fields, and keeps the index of every message"
       assert.is(messageAt(file, path)?.typeName, name);
     }
   }
-  assert.is(messageAt(schema.file, [0, 1], "Z.X")?.typeName, "Z.X", "a path without map entries");
+  assert.is(messageAt(schema.file, [0, 1], "skipped")?.typeName, "Z.X");
   assert.is(messageAt(schema.file, [2]), undefined);
+});
+
+test("a map's entry is spelled out if a nested message follows it", () => {
+  const schema = parsed("message A { map<int32, A> a = 1; message B {} map<int32, A> c = 2; }");
+  assert.ok(schema.hasAmbiguousIndexes);
+  assert.equal(schema.text.match(/message \w+|map</g), [
+    "message A",
+    "message AEntry",
+    "message B",
+    "map<",
+  ]);
+  const printed = parseSchema(source(schema.text)) as ProtobufSchema;
+  assert.not(printed.hasAmbiguousIndexes);
+  assert.is(printed.serialized(), schema.serialized());
+  assert.is(messageAt(printed.file, [0, 1], "declared")?.name, "B");
+  assert.is(messageAt(schema.file, [0, 0], "declared")?.name, "B");
+  for (const text of [printed.withMaps(), printed.normalized()]) assert.not.match(text, "Entry");
+});
+
+test("lines may end with LF, CRLF or CR", () => {
+  const lines = ["// head", 'syntax = "proto3";', "message A {} // first", "message B {}"];
+  const { text } = parsed("message A {} message B {}");
+  for (const end of ["\n", "\r\n", "\r"]) {
+    for (const last of ["", "\n"]) assert.is(parseSchema(source(lines.join(end) + last)).text, text);
+    const unclosed = [...lines, 'import "a', '";'].join(end);
+    assert.match(rejection(source(unclosed)), "line 5, column 8: the string is not closed");
+  }
+  assert.is(parsed("message A {} // a stray\r CR\nmessage B {}").text, text);
 });
 
 test("references resolve transitively, but only public imports are passed on", () => {

@@ -45,8 +45,9 @@ export function checkInvariants(source: SchemaSource): boolean {
   assert.is(again(schema.text).text, schema.text, `printing is not stable: ${source.text}`);
   assert.is(again(schema.serialized()).text, schema.text, `serializing changes ${source.text}`);
   const normalized = again(schema.normalized());
-  assert.is(normalized.text, schema.normalized(), `printing changes the normalized ${source.text}`);
-  assert.is(normalized.normalized(), normalized.text, `normalizing is not stable: ${source.text}`);
+  const reprinted = normalized.type === "PROTOBUF" ? normalized.withMaps() : normalized.text;
+  assert.is(reprinted, schema.normalized(), `printing changes the normalized ${source.text}`);
+  assert.is(normalized.normalized(), reprinted, `normalizing is not stable: ${source.text}`);
   const messages = checkCompatibility(normalized, [{ version: 1, schema }], { level: "FULL" });
   assert.equal(messages, [], `incompatible with itself: ${source.text}`);
   return true;

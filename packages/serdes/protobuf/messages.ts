@@ -1,4 +1,4 @@
-// Finds the message type of a Protobuf record, and converts messages from and to JSON.
+// Decodes Protobuf messages, and converts them from and to JSON.
 
 import {
   type DescMessage,
@@ -7,44 +7,15 @@ import {
   type JsonValue,
   type Message,
   toBinary,
-  toJsonString,
+  toJson,
 } from "@bufbuild/protobuf";
 import { Fault, reason } from "@odradek/base";
 import { SchemaMismatch } from "@odradek/client";
-import { indexesOf, messageAt } from "@odradek/schemas/protobuf/message_indexes";
 import type { ProtobufSchema } from "@odradek/schemas/protobuf/protobuf_schema";
-import { type FoundSchemaId, readMessageIndexes } from "@odradek/schemas/wire";
 import { InvalidRecord } from "../errors.ts";
-import { parseExactly } from "../exact_json.ts";
-
-export interface ProtobufPart {
-  readonly found: FoundSchemaId;
-  /** The whole key or value. */
-  readonly bytes: Uint8Array;
-  /** The full name of the message that the reader expects, if it is only one. */
-  readonly expected?: string | undefined;
-}
-
-/** The first byte of a message is a field's tag, and so is at least this. */
-const TAG_MIN = 8;
-
-/**
- * @kafkajs/confluent-schema-registry writes no message indexes. Its records are recognized because
- * a tag would stand for a path that is at least four levels deep. Throws InvalidRecord.
- */
-export function locateMessage(
-  { file }: ProtobufSchema,
-  { found: { rest, isInHeader }, bytes, expected }: ProtobufPart,
-): { readonly type: DescMessage; readonly payload: Uint8Array } {
-  const path = readMessageIndexes(rest);
-  const indexed = path && messageAt(file, path.indexes, expected);
-  const hasNoPath = (rest[0] ?? TAG_MIN) >= TAG_MIN;
-  const type = indexed ?? (hasNoPath ? file.messages[0] : undefined);
-  if (type === undefined) {
-    throw new InvalidRecord(`Its schema has no message with the indexes [${path?.indexes ?? ""}]`);
-  }
-  return { type, payload: isInHeader ? bytes : indexed && path ? path.rest : rest };
-}
+import { parseExactly, stringifyExactly } from "../exact_json.ts";
+import type { LocatedMessage } from "./locator.ts";
+import { unwrapUnknownAny, withUnknownTypes, wrapUnknownAny } from "./unknown_any.ts";
 
 /** Throws InvalidRecord. */
 export function decodeMessage(type: DescMessage, payload: Uint8Array): Message {
@@ -53,12 +24,15 @@ export function decodeMessage(type: DescMessage, payload: Uint8Array): Message {
 
 /** Protobuf's standard JSON mapping, including fields that have their zero value. */
 export function messageAsJson(
-  schema: ProtobufSchema,
-  part: ProtobufPart,
+  { registry }: ProtobufSchema,
+  { type, payload }: LocatedMessage,
 ): { readonly recordName: string; readonly json: string } {
-  const { type, payload } = locateMessage(schema, part);
-  const options = { registry: schema.registry, alwaysEmitImplicit: true };
-  const json = asInvalidRecord(type, () => toJsonString(type, fromBinary(type, payload), options));
+  const options = { registry: withUnknownTypes(registry), alwaysEmitImplicit: true };
+  const json = asInvalidRecord(type, () => {
+    const message = fromBinary(type, payload);
+    wrapUnknownAny(message, registry);
+    return stringifyExactly(toJson(type, message, options));
+  });
   return { recordName: type.typeName, json };
 }
 
@@ -74,7 +48,7 @@ function asInvalidRecord<T>(type: DescMessage, decode: () => T): T {
 export function jsonMessageEncoder(
   { file, registry, recordNames }: ProtobufSchema,
   name: string | undefined,
-): { readonly indexes: readonly number[]; encode(json: string): Uint8Array } {
+): { readonly type: DescMessage; encode(json: string): Uint8Array } {
   const matches = (full: string): boolean => name === undefined || `.${full}`.endsWith(`.${name}`);
   const type = registry.getMessage(
     recordNames.find((full) => full === name) ?? recordNames.find(matches) ?? "",
@@ -83,14 +57,14 @@ export function jsonMessageEncoder(
     const known = recordNames.length === 0 ? "none" : recordNames.join(", ");
     throw new Fault("configuration", `The schema has no message ${name ?? ""}: it has ${known}`);
   }
-  return {
-    indexes: indexesOf(type),
+  const encode = (text: string): Uint8Array => {
     // The library reads a 64-bit integer exactly only from a string.
-    encode: (json) =>
-      asMismatch(() =>
-        toBinary(type, fromJson(type, parseExactly(json, String) as JsonValue, { registry })),
-      ),
+    const json = parseExactly(text, String) as JsonValue;
+    const message = fromJson(type, json, { registry: withUnknownTypes(registry) });
+    unwrapUnknownAny(message, registry);
+    return toBinary(type, message);
   };
+  return { type, encode: (text) => asMismatch(() => encode(text)) };
 }
 
 /** The library's errors name the offending field. */

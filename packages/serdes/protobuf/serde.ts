@@ -2,21 +2,17 @@
 
 import {
   create,
-  type DescFile,
   type DescMessage,
   type MessageInitShape,
   type MessageShape,
   toBinary,
 } from "@bufbuild/protobuf";
-import { FileDescriptorProtoSchema } from "@bufbuild/protobuf/wkt";
 import { Fault } from "@odradek/base";
 import { SchemaMismatch, type Serde } from "@odradek/client";
-import { type Dependency, parseSchema } from "@odradek/schemas";
-import { isBuiltInImport } from "@odradek/schemas/protobuf/built_in";
-import { indexesOf } from "@odradek/schemas/protobuf/message_indexes";
 import { InvalidRecord } from "../errors.ts";
 import {
   checkSerdeOptions,
+  Framer,
   ofType,
   ownSchemaFramer,
   type SerdeOptions,
@@ -24,9 +20,14 @@ import {
   writerSchema,
 } from "../framing.ts";
 import { andThen } from "../lookups.ts";
+import { Losses, type UnknownPropertyOptions } from "../losses.ts";
 import type { SchemaRegistryClient } from "../registry/schema_registry.ts";
-import type { ReferenceToSchema, RegistrySchema } from "../registry/types.ts";
-import { asMismatch, decodeMessage, locateMessage } from "./messages.ts";
+import { type MapEntryOptions, MessageLocator } from "./locator.ts";
+import { asMismatch, decodeMessage } from "./messages.ts";
+import { Registrar } from "./registrar.ts";
+import { ValueChecker } from "./value_checker.ts";
+
+export interface ProtobufOptions extends SerdeOptions, UnknownPropertyOptions, MapEntryOptions {}
 
 /**
  * A serde for one message type, such as `OrderSchema` of generated code. Each file that the type's
@@ -35,20 +36,20 @@ import { asMismatch, decodeMessage, locateMessage } from "./messages.ts";
 export function protobuf<Type extends DescMessage>(
   registry: SchemaRegistryClient,
   type: Type,
-  options?: SerdeOptions,
+  options?: ProtobufOptions,
 ): Serde<MessageShape<Type>, MessageInitShape<Type>>;
 /** A serde for several message types, which `$typeName` tells apart. */
 export function protobuf<Type extends DescMessage>(
   registry: SchemaRegistryClient,
   types: readonly Type[],
-  options?: SerdeOptions,
+  options?: ProtobufOptions,
 ): Serde<MessageShape<Type>>;
 export function protobuf(
   registry: SchemaRegistryClient,
   types: DescMessage | readonly DescMessage[],
-  options: SerdeOptions = {},
+  options: ProtobufOptions = {},
 ): Serde<MessageShape<DescMessage>, MessageInitShape<DescMessage>> {
-  checkSerdeOptions(options, "protobuf");
+  checkSerdeOptions(options, "protobuf", ["unknownProperties", "mapEntries"]);
   const list = [types].flat();
   if (list.length === 0 || list.some((type) => type?.kind !== "message")) {
     const expected = "a message schema that protoc-gen-es has generated, such as OrderSchema";
@@ -56,14 +57,18 @@ export function protobuf(
   }
   const byName = new Map(
     list.map((type) => {
-      const definition = (): Promise<RegistrySchema> =>
-        new Registrar(registry).definition(type.file);
-      const schema = { recordName: type.typeName, indexes: indexesOf(type), definition };
-      return [type.typeName, { type, frame: ownSchemaFramer(registry, options, schema) }];
+      const frame = ownSchemaFramer(options, type.typeName, async (subject) => {
+        const registrar = new Registrar(registry);
+        const { version, indexes } = await registrar.register(subject, type, options.mapEntries);
+        return new Framer(version, options, indexes);
+      });
+      return [type.typeName, { type, frame }];
     }),
   );
   const expected = list.length === 1 ? list[0]?.typeName : undefined;
   const names = [...byName.keys()].join(" or ");
+  const checker = new ValueChecker(new Losses(options, registry.onWarning));
+  const locator = new MessageLocator(options, registry.onWarning);
   return {
     encode(value, about) {
       const known = byName.get((value.$typeName as string | undefined) ?? expected ?? "");
@@ -74,57 +79,20 @@ export function protobuf(
         ]);
       }
       const { type, frame } = known;
-      return frame(
-        asMismatch(() => toBinary(type, create(type, value))),
-        about,
-      );
+      const payload = asMismatch(() => {
+        checker.check(type, value);
+        return toBinary(type, create(type, value));
+      });
+      return frame(payload, about);
     },
     decode(bytes, about) {
       const found = schemaIdOf(bytes, about);
       return andThen(writerSchema(registry, found.schemaId), ({ parsed }) => {
-        const { type, payload } = locateMessage(ofType("PROTOBUF", parsed), {
-          found,
-          bytes,
-          expected,
-        });
+        const { type, payload } = locator.locate(ofType("PROTOBUF", parsed).file, found, bytes);
         const known = byName.get(type.typeName);
         if (known !== undefined) return decodeMessage(known.type, payload);
         throw new InvalidRecord(`It is a ${type.typeName}, but the serde is for ${names}`);
       });
     },
   };
-}
-
-/** Registers the imports of a file, each once. */
-class Registrar {
-  readonly #registry: SchemaRegistryClient;
-  readonly #references = new Map<DescFile, ReferenceToSchema>();
-  readonly #dependencies: Dependency[] = [];
-
-  constructor(registry: SchemaRegistryClient) {
-    this.#registry = registry;
-  }
-
-  /** The schema is sent as text, because not every registry accepts a descriptor. */
-  async definition(file: DescFile): Promise<RegistrySchema> {
-    const references: ReferenceToSchema[] = [];
-    for (const imported of file.dependencies) {
-      if (!isBuiltInImport(imported.proto.name)) references.push(await this.#reference(imported));
-    }
-    const text = Buffer.from(toBinary(FileDescriptorProtoSchema, file.proto)).toString("base64");
-    const source = { type: "PROTOBUF", text, dependencies: this.#dependencies } as const;
-    return { schemaType: "PROTOBUF", schema: parseSchema(source).text, references };
-  }
-
-  async #reference(file: DescFile): Promise<ReferenceToSchema> {
-    const known = this.#references.get(file);
-    if (known !== undefined) return known;
-    const { name } = file.proto;
-    const definition = await this.definition(file);
-    const { version } = await this.#registry.ensure(name, definition);
-    const reference = { name, subject: name, version };
-    this.#references.set(file, reference);
-    this.#dependencies.push({ name, text: definition.schema });
-    return reference;
-  }
 }

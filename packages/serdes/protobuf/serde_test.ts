@@ -83,4 +83,79 @@ test("a mismatch names the field", async () => {
   assert.match(error.message, "shop.Refund.Line.count");
 });
 
+const EVENTS = `syntax = "proto3"; message Events { map<string, string> labels = 1;
+  message Charged { string order_id = 1; } message Refunded { string refund_id = 1; } }`;
+const firstOf = (text: string): DescMessage =>
+  (parseSchema({ type: "PROTOBUF", text }) as ProtobufSchema).file.messages[0] as DescMessage;
+const [Charged, Refunded] = firstOf(EVENTS).nestedMessages as [DescMessage, DescMessage];
+
+test("a message after a map has the index that the registered text shows", async () => {
+  const server = new MemoryRegistry();
+  const registry = server.client({ normalize: true });
+  const bytes = (await protobuf(registry, Charged).encode({ orderId: "7" }, ORDERS)) as Buffer;
+  const nested = server.versions[0]?.schema.match(/(?<= message )\w+/g);
+  assert.is(nested?.[bytes.readUint8(7) / 2], "Charged");
+  assert.not.match(server.requests.join(), "normalize");
+  const error = await failureOf(() => protobuf(registry, Refunded).decode(bytes, ORDERS));
+  assert.is(error.message, "It is a Events.Charged, but the serde is for Events.Refunded");
+  assert.equal(server.warnings, []);
+});
+
+test("a stored text with map<> gets a warning, unless mapEntries says how to count", async () => {
+  const server = new MemoryRegistry();
+  const registry = server.client({ register: false });
+  const schema = (parseSchema({ type: "PROTOBUF", text: EVENTS }) as ProtobufSchema).withMaps();
+  await registry.register("orders-value", { schemaType: "PROTOBUF", schema });
+  for (const [options, index, warnings] of [
+    [{}, 1, 3],
+    [{ mapEntries: "counted" }, 1, 0],
+    [{ mapEntries: "declared" }, 0, 0],
+    [{ mapEntries: "skipped" }, 0, 0],
+  ] as const) {
+    const serde = protobuf(registry, [Charged, Refunded], options);
+    const decoder = recordDecoder(registry, options);
+    for (const type of [Charged, Refunded, Charged]) {
+      const bytes = (await serde.encode(create(type), ORDERS)) as Buffer;
+      assert.is(bytes.readUint8(7) / 2, type === Charged ? index : index + 1);
+      assert.is((await serde.decode(bytes, ORDERS)).$typeName, type.typeName);
+      assert.is((await decoder.decode(bytes, ORDERS))?.recordName, type.typeName);
+    }
+    const ofCharged = server.warnings.splice(0).filter(({ message }) => /Charged/.test(message));
+    assert.is(ofCharged.length, warnings);
+  }
+});
+
+const Known = firstOf(`syntax = "proto3";
+  import "google/protobuf/any.proto"; import "google/protobuf/struct.proto";
+  import "google/protobuf/timestamp.proto"; import "google/protobuf/wrappers.proto";
+  message Known { google.protobuf.Any any = 1; google.protobuf.Struct json = 2; Known next = 3;
+    google.protobuf.Timestamp at = 4; google.protobuf.BoolValue flag = 5; }`);
+
+test("in JSON, an Any of a type that the schema does not import is base64", async () => {
+  const registry = new MemoryRegistry().client();
+  const serde = protobuf(registry, Known);
+  const encoded = async (name: string, value: Uint8Array): Promise<Buffer> => {
+    const any = { typeUrl: `type.googleapis.com/${name}`, value };
+    return (await serde.encode({ any }, ORDERS)) as Buffer;
+  };
+  const bytes = await encoded("Known", (await encoded("a.Other", Buffer.of(8, 1))).subarray(6));
+  const { json = "" } = (await recordDecoder(registry).decode(bytes, ORDERS)) ?? {};
+  assert.equal(JSON.parse(json).any.any, { "@type": "type.googleapis.com/a.Other", value: "CAE=" });
+  const encoder = await recordEncoder(registry, await registry.version("orders-value"));
+  assert.equal(encoder.encode(json), bytes);
+  assert.throws(() => encoder.encode('{"any":{"@type":"a/Typo","id":1}}'));
+});
+
+test("well-known types are checked, and nothing is written too deep to read", async () => {
+  const serde = protobuf(new MemoryRegistry().client(), Known);
+  assert.throws(() => serde.encode({ at: new Date() }, ORDERS), /timestampFromDate/);
+  assert.throws(() => serde.encode({ flag: "false" }, ORDERS), /Known.flag: expected a boolean/);
+  assert.throws(() => serde.encode({ json: { a: [1n] } }, ORDERS), /only JSON values/);
+  let value: Record<string, unknown> = { flag: false, json: { a: [null] } };
+  for (let depth = 5; depth < 100; depth++) value = { next: value };
+  const bytes = (await serde.encode(value, ORDERS)) as Buffer;
+  assert.equal(await serde.decode(bytes, ORDERS), create(Known, value));
+  assert.throws(() => serde.encode({ next: value }, ORDERS), /more than 100 levels/);
+});
+
 test.run();

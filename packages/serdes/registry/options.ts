@@ -1,6 +1,7 @@
 // The options of a registry client.
 
 import { Fault } from "@odradek/base";
+import type { SerdeWarningListener } from "../warning.ts";
 
 /** HTTP Basic authentication, or a bearer token. A function is called for every request. */
 export type RegistryAuth =
@@ -31,6 +32,8 @@ export interface SchemaRegistryOptions {
   readonly register?: boolean | undefined;
   /** Whether the registry normalizes schemas that are registered or looked up. Default: false. */
   readonly normalize?: boolean | undefined;
+  /** Receives the warnings of all serdes of this registry. Default: `process.emitWarning`. */
+  readonly onWarning?: SerdeWarningListener | undefined;
   /** Replaces the global `fetch`, for example to use a proxy. It takes precedence over `tls`. */
   readonly fetch?: ((url: string, init: RequestInit) => Promise<Response>) | undefined;
 }
@@ -53,6 +56,7 @@ export function checkRegistryOptions(options: SchemaRegistryOptions): void {
     "register",
     "normalize",
     "fetch",
+    "onWarning",
   ];
   checkOptionNames(options, names, "schemaRegistry");
   const { auth, timeoutMs = 1, retries = 0 } = options;
@@ -62,6 +66,8 @@ export function checkRegistryOptions(options: SchemaRegistryOptions): void {
     isAuth || "auth: expected { username, password } or { token }",
     (Number.isInteger(timeoutMs) && timeoutMs > 0) || `timeoutMs ${timeoutMs}: expected 1 or more`,
     (Number.isInteger(retries) && retries >= 0) || `retries ${retries}: expected 0 or more`,
+    ["undefined", "function"].includes(typeof options.onWarning) ||
+      "onWarning: expected a function",
   ].find((check) => check !== true);
   if (problem !== undefined) throw new Fault("configuration", `Invalid ${problem}`);
 }

@@ -11,6 +11,7 @@ import {
 import type { SchemaId } from "@odradek/schemas/wire";
 import { SchemaRegistryError } from "../errors.ts";
 import { type Eventually, LookupCache } from "../lookups.ts";
+import { emitSerdeWarning, type SerdeWarningListener } from "../warning.ts";
 import { checkRegistryOptions, type SchemaRegistryOptions } from "./options.ts";
 import { type RestCall, RestClient } from "./rest_client.ts";
 import type {
@@ -51,12 +52,16 @@ export function schemaRegistry(
 
 /** All methods reject with SchemaRegistryError or RegistryUnavailable. */
 export class SchemaRegistryClient {
+  /** @internal */
+  readonly onWarning: SerdeWarningListener;
   readonly #rest: RestClient;
   readonly #registers: boolean;
   readonly #normalize: boolean;
   readonly #loaded = new LookupCache<number | string, LoadedSchema>();
 
-  constructor(rest: RestClient, { register = true, normalize = false }: SchemaRegistryOptions) {
+  constructor(rest: RestClient, options: SchemaRegistryOptions) {
+    const { register = true, normalize = false, onWarning = emitSerdeWarning } = options;
+    this.onWarning = onWarning;
     this.#rest = rest;
     this.#registers = register;
     this.#normalize = normalize;
@@ -145,11 +150,20 @@ export class SchemaRegistryClient {
     return this.#rest.call({ method: "DELETE", path, query: { permanent } });
   }
 
+  /** @internal A client of the same registry that sends schemas as they are. */
+  withoutNormalization(): SchemaRegistryClient {
+    return new SchemaRegistryClient(this.#rest, { register: this.#registers });
+  }
+
   /** @internal Registers a serde's schema if the options allow it, and returns its version. */
-  async ensure(subject: string, schema: RegistrySchema): Promise<SchemaVersion> {
+  async ensure(
+    subject: string,
+    schema: RegistrySchema,
+    isUsable: (existing: SchemaVersion) => boolean = () => true,
+  ): Promise<SchemaVersion> {
     // Looking first lets a client without write permission use an existing schema.
     const existing = await this.lookup(subject, schema);
-    if (existing !== undefined) return existing;
+    if (existing !== undefined && isUsable(existing)) return existing;
     if (this.#registers) {
       await this.register(subject, schema);
       return await this.#schemaAt(this.#post(["subjects", subject], schema));

@@ -3,11 +3,13 @@
 import type { SchemaRegistryOptions } from "../registry/options.ts";
 import { type SchemaRegistryClient, schemaRegistry } from "../registry/schema_registry.ts";
 import type { RegistrySchema, SchemaVersion } from "../registry/types.ts";
+import type { SerdeWarning } from "../warning.ts";
 
 export class MemoryRegistry {
   readonly versions: SchemaVersion[] = [];
   /** Each as "METHOD URL". */
   readonly requests: string[] = [];
+  readonly warnings: SerdeWarning[] = [];
   /** Replaces the registry's response while it is set. */
   override: ((url: URL, init: RequestInit) => Response | undefined) | undefined;
 
@@ -16,7 +18,8 @@ export class MemoryRegistry {
       this.requests.push(`${init.method} ${url}`);
       return this.override?.(new URL(url), init) ?? this.#respond(new URL(url), init);
     };
-    return schemaRegistry(urls, { retries: 0, fetch: respond, ...options });
+    const onWarning = (warning: SerdeWarning): void => void this.warnings.push(warning);
+    return schemaRegistry(urls, { retries: 0, fetch: respond, onWarning, ...options });
   }
 
   #respond({ pathname }: URL, { body }: RequestInit): Response {

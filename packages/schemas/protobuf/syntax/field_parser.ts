@@ -34,6 +34,13 @@ const LABELS = new Map([
   ["repeated", Label.REPEATED],
 ]);
 
+const impliedEntries = new WeakSet<DescriptorProto>();
+
+/** Whether a message stands for a `map<>` in the text, which a descriptor does not record. */
+export function isImpliedEntry(message: DescriptorProto): boolean {
+  return impliedEntries.has(message);
+}
+
 export function parseField(tokens: ProtoTokens, context: FieldContext): FieldDescriptorProto {
   const field = create(FieldDescriptorProtoSchema, context.placement);
   if (tokens.peek().text === "map" && tokens.peek(1).text === "<") {
@@ -101,7 +108,9 @@ function parseMap(tokens: ProtoTokens, field: FieldDescriptorProto, context: Fie
   field.label = Label.REPEATED;
   field.typeName = `${defaultJsonName(`_${field.name}`)}Entry`;
   const entry = { name: field.typeName, field: [key, value], options: { mapEntry: true } };
-  context.messages.push(create(DescriptorProtoSchema, entry));
+  const message = create(DescriptorProtoSchema, entry);
+  impliedEntries.add(message);
+  context.messages.push(message);
 }
 
 /** `default` and `json_name` look like options, but are properties of the field. */

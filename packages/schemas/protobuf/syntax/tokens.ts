@@ -13,21 +13,33 @@ export interface ProtoToken {
 
 /** The limit of protoc, which therefore could not read a deeper schema. */
 const NESTING_MAX = 32;
-const BLANK = /\s+|\/\/[^\n]*/y;
+const BLANK = /\s+/y;
+const COMMENT = { "\n": /\/\/[^\n]*/y, "\r": /\/\/[^\r\n]*/y };
 const WORD = /[A-Za-z_]\w*/y;
 const NUMBER = /0[xX]\w*|\.?\d[\d.]*(?:[eE][+-]?)?\w*/y;
+
+/**
+ * CR ends lines in a file where it outnumbers LF. In any other file, a stray CR within a comment or
+ * a string is an ordinary character, as it is for protoc.
+ */
+function lineEndOf(source: string): "\n" | "\r" {
+  const count = (pattern: RegExp): number => source.length - source.replace(pattern, "").length;
+  return count(/\r(?!\n)/g) > count(/\n(?!$)/g) ? "\r" : "\n";
+}
 
 export class ProtoTokens {
   readonly #source: string;
   readonly #budget: Budget;
   readonly #tokens: ProtoToken[] = [];
   readonly #end: ProtoToken;
+  readonly #lineEnd: "\n" | "\r";
   #index = 0;
   #depth = 0;
 
   constructor(source: string, budget: Budget) {
     this.#source = source;
     this.#budget = budget;
+    this.#lineEnd = lineEndOf(source);
     this.#end = { kind: "end", text: "", offset: source.length };
     for (let offset = 0; offset < source.length; ) offset = this.#scan(offset);
   }
@@ -51,6 +63,7 @@ export class ProtoTokens {
     }
     return (
       match(BLANK) ??
+      match(COMMENT[this.#lineEnd]) ??
       add("word", match(WORD)) ??
       add("number", match(NUMBER)) ??
       add("string", this.#stringEnd(offset)) ??
@@ -63,6 +76,7 @@ export class ProtoTokens {
     const quote = source[start];
     if (quote !== '"' && quote !== "'") return undefined;
     for (let i = start + 1; i < source.length && source[i] !== "\n"; i++) {
+      if (source[i] === this.#lineEnd) break;
       if (source[i] === quote) return i + 1;
       if (source[i] === "\\") i++;
     }
