@@ -1,7 +1,9 @@
 // npm run bench: microbenchmarks of a node, alone or beside another broker. With --workloads: whole
 // workloads beside the Kafka in KAFKA_HOME. With --clients: the cost of client libraries.
+// With --serdes: the Avro serde beside avsc.
 const flags = process.argv.slice(2);
 const hasKafka = Boolean(process.env["KAFKA_HOME"]);
 const isWorkloads = flags.includes("--workloads") || (flags.length === 0 && hasKafka);
-const folder = flags.includes("--clients") ? "clients/" : isWorkloads ? "workloads/" : "";
+const named = ["clients", "serdes"].find((name) => flags.includes(`--${name}`));
+const folder = named ? `${named}/` : isWorkloads ? "workloads/" : "";
 void import("./launch/run.mjs").then(({ run }) => run(`scripts/bench/${folder}main.ts`));

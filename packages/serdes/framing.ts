@@ -3,7 +3,7 @@
 
 import { Fault } from "@odradek/base";
 import type { SerdeContext } from "@odradek/client";
-import type { ParsedSchema, SchemaType } from "@odradek/schemas";
+import { InvalidSchema, type ParsedSchema, type SchemaType } from "@odradek/schemas";
 import { MAP_ENTRY_NUMBERINGS } from "@odradek/schemas/protobuf/message_indexes";
 import {
   SUBJECT_NAME_STRATEGIES,
@@ -20,7 +20,7 @@ import {
   writeSchemaId,
 } from "@odradek/schemas/wire";
 import { InvalidRecord, SchemaRegistryError, RegistryUnavailable } from "./errors.ts";
-import { andThen, type Eventually, LookupCache } from "./lookups.ts";
+import { type Eventually, LookupCache } from "./lookups.ts";
 import type { LossOptions } from "./losses.ts";
 import { checkOptionNames } from "./registry/options.ts";
 import {
@@ -154,6 +154,7 @@ export function writerSchema(
   const loaded = registry.loadById(schemaId);
   if (!(loaded instanceof Promise)) return loaded;
   return loaded.catch((cause: unknown) => {
+    if (cause instanceof InvalidSchema) throw Object.assign(cause, { retriable: false });
     if (!(cause instanceof SchemaRegistryError)) throw cause;
     const message = `Cannot load schema ${shownId(schemaId)}: ${cause.message}`;
     // An older registry has no route for guids, and any bytes that start with 1 look like one.

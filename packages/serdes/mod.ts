@@ -7,11 +7,16 @@ export {
 } from "@odradek/schemas";
 export type { SubjectNameStrategy, SubjectParts } from "@odradek/schemas/subjects";
 export type { SchemaId } from "@odradek/schemas/wire";
+export type { PreciseDate } from "./avro/logical_types.ts";
 export { type AvroOptions, avro } from "./avro/serde.ts";
 export { InvalidRecord, SchemaRegistryError, RegistryUnavailable } from "./errors.ts";
 export type { SerdeOptions } from "./framing.ts";
 export { indentSchema } from "./indent_schema.ts";
-export { jsonSchema, type StandardJsonSchema } from "./json_schema/serde.ts";
+export {
+  type JsonSchemaOptions,
+  jsonSchema,
+  type StandardJsonSchema,
+} from "./json_schema/serde.ts";
 export type { ReferenceOptions } from "./own_schema.ts";
 export type { MapEntryOptions } from "./protobuf/locator.ts";
 export { type ProtobufOptions, protobuf } from "./protobuf/serde.ts";

@@ -40,7 +40,10 @@ type Convert = (
 
 const utf8 = new TextDecoder();
 
-export function recordDecoder(registry: SchemaRegistryClient, options: MapEntryOptions = {}): JsonDecoder {
+export function recordDecoder(
+  registry: SchemaRegistryClient,
+  options: MapEntryOptions = {},
+): JsonDecoder {
   checkChoices(options, ["mapEntries"], "recordDecoder");
   const locator = new MessageLocator(options, registry.onWarning);
   const unknownIds = new UnknownIds();
@@ -80,8 +83,9 @@ class UnknownIds {
 
 const converterOf = perSchema(({ parsed }: LoadedSchema): Convert => {
   if (parsed.type === "PROTOBUF") {
-return (found, bytes, locator) => messageAsJson(parsed, locator.locate(parsed.file, found, bytes));
-}
+    return (found, bytes, locator) =>
+      messageAsJson(parsed, locator.locate(parsed.file, found, bytes));
+  }
   const recordName = parsed.recordNames.length === 1 ? parsed.recordNames[0] : undefined;
   if (parsed.type === "JSON") {
     return (found, bytes) => ({ recordName, json: compacted(payloadOf(found, bytes)) });

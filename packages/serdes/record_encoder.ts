@@ -5,7 +5,9 @@ import { SchemaMismatch } from "@odradek/client";
 import { avroPayloadEncoder } from "./avro/payload.ts";
 import { parseExactly } from "./exact_json.ts";
 import { checkChoices, Framer } from "./framing.ts";
-import { jsonValidator } from "./json_schema/validator.ts";
+import { parseDocument } from "./json_schema/json_text.ts";
+import { exactValidator } from "./json_schema/validator.ts";
+import { Losses } from "./losses.ts";
 import type { MapEntryOptions } from "./protobuf/locator.ts";
 import { jsonMessageEncoder } from "./protobuf/messages.ts";
 import { indexesToWrite } from "./protobuf/registrar.ts";
@@ -27,7 +29,8 @@ export async function recordEncoder(
   { message, mapEntries }: MapEntryOptions & { readonly message?: string | undefined } = {},
 ): Promise<JsonEncoder> {
   checkChoices({ mapEntries }, ["mapEntries"], "recordEncoder");
-  const { encode, type } = payloadEncoder(await registry.load(version), message);
+  const losses = new Losses({ unknownProperties: "error" }, registry.onWarning);
+  const { encode, type } = payloadEncoder(await registry.load(version), message, losses);
   const indexes = type && indexesToWrite(type, mapEntries, registry.onWarning);
   const framer = new Framer(version, {}, indexes);
   return { encode: (text) => framer.frame(encode(text)) };
@@ -36,25 +39,25 @@ export async function recordEncoder(
 function payloadEncoder(
   schema: LoadedSchema,
   message: string | undefined,
+  losses: Losses,
 ): JsonEncoder & Partial<ReturnType<typeof jsonMessageEncoder>> {
   const { parsed } = schema;
   if (parsed.type === "PROTOBUF") return jsonMessageEncoder(parsed, message);
   if (parsed.type === "AVRO") {
-    const encode = avroPayloadEncoder(parsed.root, { isJson: true });
+    const encode = avroPayloadEncoder(parsed.root, { isJson: true, losses });
     return { encode: (text) => encode(parseWith(parseExactly, text)) };
   }
-  const { validate } = jsonValidator(schema)["~standard"];
+  const validate = exactValidator(schema);
   return {
     encode(text) {
-      const result = validate(parseWith(JSON.parse, text));
-      if ("issues" in result && result.issues !== undefined)
-        throw new SchemaMismatch(result.issues);
+      const issues = validate(parseWith((json) => parseDocument(json, "auto"), text));
+      if (issues.length > 0) throw new SchemaMismatch(issues);
       return Buffer.from(text);
     },
   };
 }
 
-function parseWith(parse: (text: string) => unknown, text: string): unknown {
+function parseWith<T>(parse: (text: string) => T, text: string): T {
   try {
     return parse(text);
   } catch (error) {

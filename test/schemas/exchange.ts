@@ -96,7 +96,8 @@ function serdeOf(
   const subject = file.replace("order", "address");
   const isAvro = file === "order.avsc";
   const references = [{ name: isAvro ? "shop.Address" : subject, subject, version: 1 }];
-  return (isAvro ? avro : jsonSchema)(registry, fixture(file), { ...options, references });
+  const args = [registry, fixture(file), { ...options, references }] as const;
+  return isAvro ? avro(...args) : jsonSchema(...args);
 }
 
 async function checkRead(

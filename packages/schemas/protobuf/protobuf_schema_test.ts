@@ -135,7 +135,8 @@ test("lines may end with LF, CRLF or CR", () => {
   const lines = ["// head", 'syntax = "proto3";', "message A {} // first", "message B {}"];
   const { text } = parsed("message A {} message B {}");
   for (const end of ["\n", "\r\n", "\r"]) {
-    for (const last of ["", "\n"]) assert.is(parseSchema(source(lines.join(end) + last)).text, text);
+    for (const last of ["", "\n"])
+      assert.is(parseSchema(source(lines.join(end) + last)).text, text);
     const unclosed = [...lines, 'import "a', '";'].join(end);
     assert.match(rejection(source(unclosed)), "line 5, column 8: the string is not closed");
   }

@@ -1,10 +1,8 @@
-// The logical type `decimal` in JSON, where it is a string such as "12.50". As a string of bytes,
-// that text would be accepted too, and stand for a different amount.
+// The logical type `decimal` as a string, such as "12.50".
 
 import type { AvroType } from "@odradek/schemas/avro/types";
 import { JsonNumber } from "@odradek/schemas/json";
 import { InvalidRecord } from "../errors.ts";
-import type { ValueForm } from "./values.ts";
 
 export interface AvroDecimal {
   readonly precision: number;
@@ -17,8 +15,7 @@ export interface AvroDecimal {
 const DIGITS_MAX = 1000;
 
 /** As the specification requires, an invalid logical type is ignored. */
-export function decimalOf(type: AvroType, form: ValueForm): AvroDecimal | undefined {
-  if (!form.isJson || form.isDefault) return undefined;
+export function decimalOf(type: AvroType): AvroDecimal | undefined {
   if (type.kind !== "bytes" && type.kind !== "fixed") return undefined;
   if (type.properties.get("logicalType") !== "decimal") return undefined;
   const [precision = 0, scale = 0] = ["precision", "scale"].map((name) => {

@@ -12,10 +12,9 @@ import {
 } from "@odradek/schemas/avro/types";
 import { shortestFloat } from "@odradek/schemas/protobuf/syntax/literals";
 import { InvalidRecord } from "../errors.ts";
-import { AvroInput } from "./binary.ts";
-import { decimalOf, decimalText } from "./decimal.ts";
 import { encodedDefault } from "./encoder.ts";
-import { isWrapped, setMember, type ValueForm } from "./values.ts";
+import { AvroInput, workOf, workOfRecord } from "./input.ts";
+import { conversionOf, isWrapped, propertyKey, setMember, type ValueForm } from "./values.ts";
 
 type Read = (input: AvroInput) => unknown;
 
@@ -58,8 +57,17 @@ class ReaderCompiler {
     if (!isCounterpart(reader, writer) && !isPromotable(reader, writer)) {
       return unreadable(`${where} was written as ${typeName(writer)}, but is ${typeName(reader)}`);
     }
-    const decimal = decimalOf(writer, this.#form);
-    if (decimal !== undefined) return (input) => decimalText(input.bytes(decimal.size), decimal);
+    const wanted = conversionOf(reader, this.#form);
+    if (wanted === undefined) return this.#underlying(reader, writer, where);
+    // The writer's scale or unit says what the number means.
+    const written = conversionOf(writer, this.#form);
+    const { fromUnderlying } = written?.family === wanted.family ? written : wanted;
+    const read = this.#underlying(reader, writer, where);
+    return (input) => fromUnderlying(read(input));
+  }
+
+  #underlying(reader: AvroType, writer: AvroType, where: string): Read {
+    if (reader.kind === "bytes") return this.#bytes(reader);
     if (reader.kind === "record" && writer.kind === "record") return this.#record(reader, writer);
     if (reader.kind === "enum" && writer.kind === "enum") return enumReader(reader, writer, where);
     if (reader.kind === "array" && writer.kind === "array") {
@@ -69,7 +77,7 @@ class ReaderCompiler {
       return mapReader(this.compile(reader.values, writer.values, where));
     }
     if (reader.kind === "fixed" && writer.kind === "fixed") {
-      if (reader.size === writer.size) return this.#bytes(writer.size);
+      if (reader.size === writer.size) return this.#bytes(reader);
       return unreadable(`${where} was written with ${writer.size} bytes, but has ${reader.size}`);
     }
     return this.#primitive(reader.kind, writer.kind);
@@ -88,8 +96,6 @@ class ReaderCompiler {
         return this.#floatingPoint(writer);
       case "string":
         return (input) => input.string();
-      case "bytes":
-        return this.#bytes(undefined);
       default:
         return () => null;
     }
@@ -107,8 +113,10 @@ class ReaderCompiler {
     };
   }
 
-  #bytes(size: number | undefined): Read {
-    if (this.#form.isJson) return (input) => input.bytes(size).toString("latin1");
+  #bytes(type: AvroType): Read {
+    const size = type.kind === "fixed" ? type.size : undefined;
+    const isText = this.#form.isJson && conversionOf(type, this.#form) === undefined;
+    if (isText) return (input) => input.bytes(size).toString("latin1");
     return (input) => input.bytes(size);
   }
 
@@ -137,7 +145,7 @@ class ReaderCompiler {
     const known = byWriter.get(writer);
     if (known !== undefined) return known;
     let steps: readonly FieldStep[] | undefined;
-    const work = [...writer.fields.keys()].reduce((sum, name) => sum + workOf(name), 1);
+    const work = workOfRecord(writer);
     const read: Read = (input) => {
       steps ??= this.#fieldSteps(reader, writer);
       input.spend(work);
@@ -162,12 +170,16 @@ class ReaderCompiler {
     for (const field of reader.fields.values()) {
       const source = sourceFields(field, writer).find((one) => !targets.has(one));
       if (source !== undefined) targets.set(source, field);
-      else defaults.push({ name: field.name, read: this.#default(field, whereOf(field)) });
+      else
+        defaults.push({
+          name: propertyKey(field.name),
+          read: this.#default(field, whereOf(field)),
+        });
     }
     const written = [...writer.fields.values()].map((source) => {
       const field = targets.get(source) ?? source;
       const read = this.compile(field.type, source.type, whereOf(field));
-      return { name: targets.has(source) ? field.name : undefined, read };
+      return { name: targets.has(source) ? propertyKey(field.name) : undefined, read };
     });
     return [...written, ...defaults];
   }
@@ -185,11 +197,6 @@ interface FieldStep {
   /** Undefined for a field that the reader skips. */
   readonly name: string | undefined;
   readonly read: Read;
-}
-
-/** A long name makes the value's JSON larger, although it takes no bytes in the record. */
-function workOf(name: string): number {
-  return 1 + (name.length >> 5);
 }
 
 function enumReader(reader: AvroEnum, writer: AvroEnum, where: string): Read {

@@ -6,26 +6,31 @@ import type { AvroEnum, AvroField, AvroRecord, AvroType } from "@odradek/schemas
 import { excerpt, InvalidSchema } from "@odradek/schemas/invalid_schema";
 import { printJson } from "@odradek/schemas/json";
 import { parseExactly } from "../exact_json.ts";
-import { AvroOutput } from "./binary.ts";
-import { type AvroDecimal, decimalBytes, decimalOf, describeDecimal } from "./decimal.ts";
-import { Mismatch, mismatch, type WriteAvro, within } from "./mismatch.ts";
+import { FLOAT_PRECISION, isDistortedAsFloat, Losses, WELL_FORMED } from "../losses.ts";
+import { arrayWriter, type FieldWriter, mapWriter, recordWriter } from "./container_writers.ts";
+import { workOf } from "./input.ts";
+import { lossReporter, Mismatch, mismatch, type WriteAvro } from "./mismatch.ts";
+import { writeValue } from "./output.ts";
 import { unionWriter } from "./union_writer.ts";
-import { appearanceOf, isSpelledNumber, type ValueForm } from "./values.ts";
-
-type Members = Readonly<Record<string, unknown>>;
+import {
+  appearanceOf,
+  conversionHint,
+  conversionOf,
+  isSpelledNumber,
+  propertyKey,
+  type ValueForm,
+} from "./values.ts";
 
 /** The function throws SchemaMismatch with the path of the offending field. */
 export function avroEncoder(type: AvroType, form: ValueForm): (value: unknown) => Uint8Array {
   const write = new WriterCompiler(form).compile(type);
   return (value) => {
-    const output = new AvroOutput();
     try {
-      write(output, value);
+      return writeValue(write, value);
     } catch (error) {
       if (!(error instanceof Mismatch)) throw error;
       throw new SchemaMismatch([{ message: error.message, path: error.path }]);
     }
-    return output.finish();
   };
 }
 
@@ -35,9 +40,13 @@ const encodedDefaults = new WeakMap<AvroField, Uint8Array>();
 export function encodedDefault(field: AvroField): Uint8Array {
   let bytes = encodedDefaults.get(field);
   if (bytes === undefined) {
-    bytes = avroEncoder(field.type, { isJson: true, isDefault: true })(
-      parseExactly(printJson(field.default ?? null)),
+    const losses = new Losses(
+      { unknownProperties: "ignore", lossyValues: "warn" },
+      () => undefined,
     );
+    const encode = avroEncoder(field.type, { isJson: true, isDefault: true, losses });
+    // The copy does not keep the output's buffer in memory.
+    bytes = Uint8Array.from(encode(parseExactly(printJson(field.default ?? null))));
     encodedDefaults.set(field, bytes);
   }
   return bytes;
@@ -65,15 +74,25 @@ export function checkDefaults(root: AvroType): void {
 
 class WriterCompiler {
   readonly #form: ValueForm;
+  readonly #losses: Losses;
   readonly #records = new Map<AvroRecord, WriteAvro>();
 
   constructor(form: ValueForm) {
+    const unknownProperties = form.isJson ? "error" : "ignore";
     this.#form = form;
+    this.#losses = form.losses ?? new Losses({ unknownProperties }, () => undefined);
   }
 
   compile(type: AvroType): WriteAvro {
-    const decimal = decimalOf(type, this.#form);
-    if (decimal !== undefined) return decimalWriter(decimal);
+    const write = this.#underlying(type);
+    const logical = conversionOf(type, this.#form);
+    if (logical === undefined) return write;
+    return (output, value) =>
+      write(output, logical.toUnderlying(value) ?? mismatch(logical.expected, value));
+  }
+
+  #underlying(type: AvroType): WriteAvro {
+    const hint = conversionHint(type, this.#form);
     switch (type.kind) {
       case "null":
         return (_, value) =>
@@ -82,25 +101,29 @@ class WriterCompiler {
         return (output, value) =>
           output.byte(typeof value === "boolean" ? Number(value) : mismatch("a boolean", value));
       case "int":
-        return (output, value) => output.long(asInt(value));
+        return (output, value) => output.int(asInt(value, hint));
       case "long":
-        return (output, value) => output.long(asLong(value));
+        return (output, value) => output.long(asLong(value, hint));
       case "float":
-        return (output, value) => output.float(this.#asDouble(value));
+        return this.#float();
       case "double":
-        return (output, value) => output.double(this.#asDouble(value));
-      case "string":
-        return (output, value) =>
-          output.string(typeof value === "string" ? value : mismatch("a string", value));
+        return this.#double();
+      case "string": {
+        const report = lossReporter(WELL_FORMED, this.#losses);
+        return (output, value) => {
+          if (typeof value !== "string") mismatch("a string", value);
+          if (!output.string(value)) report(output, value);
+        };
+      }
       case "bytes":
       case "fixed":
-        return this.#bytes(type.kind === "fixed" ? type.size : undefined);
+        return this.#bytes(type.kind === "fixed" ? type.size : undefined, hint);
       case "enum":
         return enumWriter(type);
       case "array":
         return arrayWriter(this.compile(type.items));
       case "map":
-        return mapWriter(this.compile(type.values));
+        return mapWriter(this.compile(type.values), this.#losses);
       case "union":
         return unionWriter(type, (branch) => this.compile(branch), this.#form);
       case "record":
@@ -108,14 +131,38 @@ class WriterCompiler {
     }
   }
 
+  #float(): WriteAvro {
+    const reportOverflow = lossReporter("a float, at most 3.4e38", this.#losses);
+    const warn = (): void => this.#losses.warnOfChange(FLOAT_PRECISION);
+    return (output, value) => {
+      const number = this.#asDouble(value);
+      if (isDistortedAsFloat(number) || isRounded(value)) {
+        if (Number.isFinite(Math.fround(number))) output.warnIfKept(warn);
+        else reportOverflow(output, value);
+      }
+      output.float(number);
+    };
+  }
+
+  #double(): WriteAvro {
+    const report = lossReporter("a number that a double holds", this.#losses);
+    const { isJson } = this.#form;
+    return (output, value) => {
+      // JSON prints the double 2^60 as 1152921504606847000.
+      if (isRounded(value) && !(isJson && `${Number(value)}` === `${value}`)) report(output, value);
+      output.double(this.#asDouble(value));
+    };
+  }
+
   #asDouble(value: unknown): number {
+    if (typeof value === "number") return value;
     const isSpelled = isSpelledNumber(value, this.#form);
     return isSpelled || appearanceOf(value) === "number"
       ? Number(value)
       : mismatch("a number", value);
   }
 
-  #bytes(size: number | undefined): WriteAvro {
+  #bytes(size: number | undefined, hint: string): WriteAvro {
     const { isJson, isDefault } = this.#form;
     const kind = isJson ? "a string of characters up to \\u00ff" : "a Uint8Array";
     const expected = size === undefined ? kind : `${kind} of length ${size}`;
@@ -124,99 +171,48 @@ class WriterCompiler {
       const given = (isSpelled ? Buffer.from(value, "latin1") : value) as Uint8Array;
       const bytes = isDefault && isSpelled ? Buffer.concat([given], size) : given;
       if (appearanceOf(bytes) !== "bytes" || bytes.length !== (size ?? bytes.length))
-        mismatch(expected, value);
+        mismatch(expected + hint, value);
       if (size === undefined) output.long(bytes.length);
       output.raw(bytes);
     };
   }
 
-  /** Fields are compiled at first use, since they may lead back to the record. */
   #record(type: AvroRecord): WriteAvro {
-    let fields: (readonly [AvroField, WriteAvro])[] | undefined;
-    const write: WriteAvro = (output, value) => {
-      if (appearanceOf(value) !== "object") mismatch(`an object for ${type.name.full}`, value);
-      fields ??= [...type.fields.values()].map((field) => [field, this.compile(field.type)]);
-      let name = "";
-      try {
-        for (const [field, writeField] of fields) {
-          name = field.name;
-          const member = memberOf(value as Members, name);
-          if (member === undefined && field.default !== undefined)
-            output.raw(encodedDefault(field));
-          else writeField(output, member);
-        }
-        // In JSON that a person typed, an unknown field is probably a misspelled one.
-        for (name of this.#form.isJson && !this.#form.isDefault
-          ? Object.keys(value as Members)
-          : []) {
-          if (!type.fields.has(name)) throw new Mismatch(`${type.name.full} has no such field`);
-        }
-      } catch (error) {
-        throw within(name, error);
-      }
-    };
+    const write = recordWriter(type, (field) => this.#field(field), this.#losses);
     this.#records.set(type, write);
     return write;
   }
-}
 
-/** Getters of classes count, but what every object inherits, such as `toString`, does not. */
-function memberOf(object: Members, name: string): unknown {
-  return name in Object.prototype && !Object.hasOwn(object, name) ? undefined : object[name];
-}
-
-function decimalWriter(decimal: AvroDecimal): WriteAvro {
-  return (output, value) => {
-    const bytes = decimalBytes(value, decimal) ?? mismatch(describeDecimal(decimal), value);
-    if (decimal.size === undefined) output.long(bytes.length);
-    output.raw(bytes);
-  };
+  #field(field: AvroField): FieldWriter {
+    const write = this.compile(field.type);
+    const writeAbsent: WriteAvro =
+      field.default === undefined ? write : (output) => output.raw(encodedDefault(field));
+    return { name: propertyKey(field.name), write, writeAbsent };
+  }
 }
 
 function enumWriter({ symbols }: AvroEnum): WriteAvro {
   const indexes = new Map<unknown, number>([...symbols].map((symbol, index) => [symbol, index]));
   const expected = `one of ${excerpt([...symbols].join(", "))}`;
-  return (output, value) => output.long(indexes.get(value) ?? mismatch(expected, value));
-}
-
-function arrayWriter(write: WriteAvro): WriteAvro {
   return (output, value) => {
-    if (!Array.isArray(value)) mismatch("an array", value);
-    if (value.length > 0) output.long(value.length);
-    let index = 0;
-    try {
-      for (; index < value.length; index++) write(output, value[index]);
-    } catch (error) {
-      throw within(index, error);
-    }
-    output.long(0);
+    output.int(indexes.get(value) ?? mismatch(expected, value));
+    output.spend(workOf(value as string));
   };
 }
 
-function mapWriter(write: WriteAvro): WriteAvro {
-  return (output, value) => {
-    if (appearanceOf(value) !== "object") mismatch("an object or a Map", value);
-    const entries: [unknown, unknown][] =
-      value instanceof Map ? [...value] : Object.entries(value as Members);
-    if (entries.length > 0) output.long(entries.length);
-    for (const [key, member] of entries) {
-      output.string(String(key));
-      try {
-        write(output, member);
-      } catch (error) {
-        throw within(String(key), error);
-      }
-    }
-    output.long(0);
-  };
+function isRounded(value: unknown): boolean {
+  if (typeof value !== "bigint") return false;
+  return !Number.isFinite(Number(value)) || BigInt(Number(value)) !== value;
 }
 
-function asInt(value: unknown): number {
-  return typeof value === "number" && (value | 0) === value ? value : mismatch("an int", value);
+function asInt(value: unknown, hint: string): number {
+  return typeof value === "number" && (value | 0) === value
+    ? value
+    : mismatch(`an int${hint}`, value);
 }
 
-function asLong(value: unknown): number | bigint {
+function asLong(value: unknown, hint: string): number | bigint {
   const isLong =
     typeof value === "bigint" ? BigInt.asIntN(64, value) === value : Number.isSafeInteger(value);
-  return isLong ? (value as number | bigint) : mismatch("a long", value);
+  return isLong ? (value as number | bigint) : mismatch(`a long${hint}`, value);
 }

@@ -1,7 +1,7 @@
 // How the encoder reports a value that does not match its type.
 
-import type { AvroOutput } from "./binary.ts";
-import { appearanceOf } from "./values.ts";
+import { describeValue, type Losses } from "../losses.ts";
+import type { AvroOutput } from "./output.ts";
 
 /** Throws Mismatch. */
 export type WriteAvro = (output: AvroOutput, value: unknown) => void;
@@ -16,12 +16,14 @@ export class Mismatch {
   }
 }
 
-/** Strings and objects are not shown, because error messages end up in logs. */
 export function mismatch(expected: string, value: unknown): never {
-  const appearance = appearanceOf(value) ?? typeof value;
-  const isShown = ["null", "boolean", "number"].includes(appearance);
-  const found = value === undefined ? "nothing" : isShown ? String(value) : appearance;
-  throw new Mismatch(`expected ${expected}, found ${found}`);
+  throw new Mismatch(`expected ${expected}, found ${describeValue(value)}`);
+}
+
+/** The function rejects a value that would be changed, or warns of it. */
+export function lossReporter(expected: string, losses: Losses): WriteAvro {
+  if (losses.rejectsChanges) return (_, value) => mismatch(expected, value);
+  return (output) => output.warnIfKept(() => losses.warnOfChange(expected));
 }
 
 export function within(key: string | number, error: unknown): unknown {

@@ -2,9 +2,10 @@
 // encoding: if the whole schema is "bytes", the payload is those bytes, without their length.
 
 import type { AvroType } from "@odradek/schemas/avro/types";
-import { AvroInput, AvroOutput } from "./binary.ts";
 import { avroDecoder } from "./decoder.ts";
 import { avroEncoder } from "./encoder.ts";
+import { AvroInput } from "./input.ts";
+import { type AvroOutput, writeValue } from "./output.ts";
 import type { ValueForm } from "./values.ts";
 
 export function avroPayloadEncoder(
@@ -22,10 +23,10 @@ export function avroPayloadDecoder(
 ): (payload: Uint8Array) => unknown {
   const decode = avroDecoder(reader, writer, form);
   if (writer.kind !== "bytes") return decode;
-  return (payload) => {
-    const output = new AvroOutput();
-    output.long(payload.length);
-    output.raw(payload);
-    return decode(output.finish());
-  };
+  return (payload) => decode(writeValue(writeWithLength, payload));
+}
+
+function writeWithLength(output: AvroOutput, payload: Uint8Array): void {
+  output.int(payload.length);
+  output.raw(payload);
 }

@@ -1,6 +1,5 @@
 // The Avro serde.
 
-import { Fault } from "@odradek/base";
 import type { Serde } from "@odradek/client";
 import type { AvroType } from "@odradek/schemas/avro/types";
 import {
@@ -12,17 +11,20 @@ import {
   writerSchema,
 } from "../framing.ts";
 import { andThen } from "../lookups.ts";
+import { Losses, type UnknownPropertyOptions } from "../losses.ts";
 import { latestVersionEncoder, OwnSchema, type ReferenceOptions } from "../own_schema.ts";
 import type { LoadedSchema, SchemaRegistryClient } from "../registry/schema_registry.ts";
 import { checkDefaults } from "./encoder.ts";
 import { avroPayloadDecoder, avroPayloadEncoder } from "./payload.ts";
 
-export interface AvroOptions extends ReferenceOptions {
+export interface AvroOptions extends ReferenceOptions, UnknownPropertyOptions {
   /**
    * How a long is decoded. "number" gives a bigint only where a number would be inexact, and is the
    * default. Producers may always pass either.
    */
   readonly longs?: "number" | "bigint";
+  /** Whether dates and timestamps are Dates, and decimals and UUIDs are strings. Default: false. */
+  readonly logicalTypes?: boolean;
 }
 
 /**
@@ -35,12 +37,12 @@ export function avro<T = unknown>(
   schema?: string | object,
   options: AvroOptions = {},
 ): Serde<T> {
-  checkSerdeOptions(options, "avro", ["references", "longs"]);
-  const { longs = "number" } = options;
-  if (longs !== "number" && longs !== "bigint") {
-    throw new Fault("configuration", `Invalid longs "${longs}": expected number or bigint`);
-  }
-  const form = { isLongBigint: longs === "bigint" };
+  checkSerdeOptions(options, "avro", ["references", "longs", "logicalTypes", "unknownProperties"]);
+  const form = {
+    isLongBigint: options.longs === "bigint",
+    hasLogicalTypes: options.logicalTypes === true,
+    losses: new Losses(options, registry.onWarning),
+  };
   const setup = { registry, schemaType: "AVRO", options } as const;
   const isTypeName = typeof schema === "string" && /^[\w.]+$/.test(schema);
   const own =

@@ -1,13 +1,16 @@
 // Chooses the branch of a union for a value. A choice that would lose data is an error.
 
-import { type AvroType, type AvroUnion, typeName } from "@odradek/schemas/avro/types";
+import { type AvroType, type AvroUnion, isNamed, typeName } from "@odradek/schemas/avro/types";
 import { excerpt } from "@odradek/schemas/invalid_schema";
-import type { AvroOutput } from "./binary.ts";
-import { decimalOf, describeDecimal } from "./decimal.ts";
+import { classOf, isOpaque } from "../losses.ts";
+import { workOf } from "./input.ts";
 import { Mismatch, mismatch, type WriteAvro } from "./mismatch.ts";
+import type { AvroOutput } from "./output.ts";
 import {
   appearanceOf,
   appearanceOfType,
+  conversionHint,
+  conversionOf,
   isSpelledNumber,
   isWrapped,
   type ValueForm,
@@ -25,24 +28,26 @@ export function unionWriter(
   compile: (type: AvroType) => WriteAvro,
   form: ValueForm,
 ): WriteAvro {
+  const prefersWrapped = isWrapped(union, form);
   const branches = union.branches.map((type, index): Branch => {
     const writeValue = compile(type);
+    const work = prefersWrapped && type.kind !== "null" ? workOf(typeName(type)) : 0;
     const write: WriteAvro = (output, value) => {
-      output.long(index);
+      output.int(index);
+      output.spend(work);
       writeValue(output, value);
     };
     return { type, write };
   });
-  const byName = new Map(branches.map((branch) => [typeName(branch.type), branch]));
+  const byName = branchesByName(branches);
   const byAppearance = Map.groupBy(branches, ({ type }) => appearanceOfType(type, form));
-  const names = union.branches.map((type) => {
-    const decimal = decimalOf(type, form);
-    return decimal === undefined ? typeName(type) : describeDecimal(decimal);
-  });
+  const names = union.branches.map(
+    (type) => conversionOf(type, form)?.expected ?? typeName(type) + conversionHint(type, form),
+  );
   const expected = excerpt(names.join(" or "));
-  const prefersWrapped = isWrapped(union, form);
+  const takesDates = union.branches.some((type) => conversionOf(type, form)?.family === "instant");
   return (output, value) => {
-    const appearance = appearanceOf(value);
+    const appearance = takesDates && classOf(value) === "Date" ? "number" : appearanceOf(value);
     const bare =
       (appearance && byAppearance.get(appearance)) ??
       (isSpelledNumber(value, form) ? byAppearance.get("number") : undefined) ??
@@ -64,6 +69,20 @@ export function unionWriter(
   };
 }
 
+/** A name without its namespace counts if it cannot be another branch, a field or a map's key. */
+function branchesByName(branches: readonly Branch[]): ReadonlyMap<string, Branch> {
+  const byName = new Map(branches.map((branch) => [typeName(branch.type), branch]));
+  if (byName.has("map")) return byName;
+  const fields = new Set(
+    branches.flatMap(({ type }) => (type.kind === "record" ? [...type.fields.keys()] : [])),
+  );
+  const simpleName = ({ type }: Branch): string => (isNamed(type) ? type.name.simple : type.kind);
+  for (const [name, [only, other]] of Map.groupBy(branches, simpleName)) {
+    if (only !== undefined && other === undefined && !fields.has(name)) byName.set(name, only);
+  }
+  return byName;
+}
+
 function unwrapping(value: object, byName: ReadonlyMap<string, Branch>): Branch | undefined {
   const [name = "", other] = Object.keys(value);
   const branch = other === undefined ? byName.get(name) : undefined;
@@ -73,6 +92,7 @@ function unwrapping(value: object, byName: ReadonlyMap<string, Branch>): Branch 
 /** False if the type would drop a property or round a number. */
 function holdsExactly(type: AvroType, value: unknown): boolean {
   if (type.kind === "record") {
+    if (isOpaque(value as object, type.fields.keys())) return false;
     return Object.entries(value as object).every(
       ([name, member]) => member === undefined || type.fields.has(name),
     );
@@ -90,7 +110,7 @@ function writeFirstThatFits(
   output: AvroOutput,
   value: unknown,
 ): Branch {
-  const start = output.length;
+  const start = output.checkpoint();
   let furthest = {
     length: -1,
     error: new Mismatch("no branch of the union has all its properties"),
@@ -102,7 +122,7 @@ function writeFirstThatFits(
     } catch (error) {
       if (!(error instanceof Mismatch)) throw error;
       if (output.length > furthest.length) furthest = { length: output.length, error };
-      output.length = start;
+      output.restore(start);
     }
   }
   throw furthest.error;
@@ -110,13 +130,11 @@ function writeFirstThatFits(
 
 function writeOnlyThatFits(branches: readonly Branch[], output: AvroOutput, value: unknown): void {
   const first = writeFirstThatFits(branches, output, value);
-  const end = output.length;
   let second: Branch;
   try {
     second = writeFirstThatFits(branches.slice(branches.indexOf(first) + 1), output, value);
   } catch (error) {
     if (!(error instanceof Mismatch)) throw error;
-    output.length = end;
     return;
   }
   const [one, other] = [first, second].map(({ type }) => typeName(type));

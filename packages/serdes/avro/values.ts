@@ -2,6 +2,8 @@
 // would look alike: then it is wrapped, as `{ "shop.Refund": value }`.
 
 import type { AvroType, AvroUnion } from "@odradek/schemas/avro/types";
+import type { Losses } from "../losses.ts";
+import { type LogicalType, logicalTypeOf } from "./logical_types.ts";
 
 export interface ValueForm {
   /** For values that are JSON: bytes are strings of code points 0 to 255, as is NaN or Infinity. */
@@ -13,6 +15,25 @@ export interface ValueForm {
   readonly isDefault?: boolean;
   /** Decodes every long as a bigint, instead of only those that a number cannot hold. */
   readonly isLongBigint?: boolean;
+  readonly hasLogicalTypes?: boolean;
+  /** Default: a change is an error, as is an unknown property in JSON. */
+  readonly losses?: Losses;
+}
+
+/** In JSON, decimals are always converted: as bytes, "12.50" would stand for another amount. */
+export function conversionOf(type: AvroType, form: ValueForm): LogicalType | undefined {
+  const logical = form.isDefault ? undefined : logicalTypeOf(type);
+  const applies = form.hasLogicalTypes || (form.isJson && logical?.family === "decimal");
+  return applies ? logical : undefined;
+}
+
+/** For an error message: what the option `logicalTypes` would accept for this type. */
+export function conversionHint(type: AvroType, form: ValueForm): string {
+  const isOffered = !form.isJson && !form.hasLogicalTypes && type.kind !== "string";
+  const logical = isOffered ? logicalTypeOf(type) : undefined;
+  if (logical === undefined) return "";
+  const meaning = logical.family === "decimal" ? " with the unscaled integer" : "";
+  return `${meaning} (or, with the option logicalTypes, ${logical.expected})`;
 }
 
 export type Appearance = "null" | "boolean" | "number" | "string" | "bytes" | "array" | "object";
@@ -34,20 +55,23 @@ const APPEARANCES: Readonly<Record<AvroType["kind"], Appearance>> = {
   union: "object",
 };
 
-export function appearanceOfType({ kind }: AvroType, { isJson }: ValueForm): Appearance {
-  return isJson && APPEARANCES[kind] === "bytes" ? "string" : APPEARANCES[kind];
+export function appearanceOfType(type: AvroType, form: ValueForm): Appearance {
+  const appearance = APPEARANCES[type.kind];
+  return appearance === "bytes" && (form.isJson || conversionOf(type, form))
+    ? "string"
+    : appearance;
 }
 
 export function appearanceOf(value: unknown): Appearance | undefined {
-  const type = typeof value;
   if (value === null || value === undefined) return "null";
-  if (type === "boolean" || type === "number" || type === "string") return type;
-  if (type === "bigint") return "number";
+  if (typeof value === "string") return "string";
+  if (typeof value === "number" || typeof value === "bigint") return "number";
+  if (typeof value === "boolean") return "boolean";
   if (Array.isArray(value)) return "array";
   // Not `instanceof`: test runners have a Uint8Array of their own.
   if (ArrayBuffer.isView(value))
     return (value as Uint8Array).BYTES_PER_ELEMENT === 1 ? "bytes" : undefined;
-  return type === "object" ? "object" : undefined;
+  return typeof value === "object" ? "object" : undefined;
 }
 
 export function isSpelledNumber(value: unknown, { isJson }: ValueForm): boolean {
@@ -56,6 +80,11 @@ export function isSpelledNumber(value: unknown, { isJson }: ValueForm): boolean 
 
 export function isWrapped({ branches }: AvroUnion, form: ValueForm): boolean {
   return new Set(branches.map((branch) => appearanceOfType(branch, form))).size < branches.length;
+}
+
+/** The same string as V8 stores it for property names, which it compares by address. */
+export function propertyKey(name: string): string {
+  return Object.keys({ [name]: 0 })[0] as string;
 }
 
 /** A plain assignment to `__proto__` would replace the object's prototype. */

@@ -1,9 +1,10 @@
 // The JSON Schema serde.
 
 import { Fault } from "@odradek/base";
-import { json, type Serde, type SerdeContext, type StandardSchema } from "@odradek/client";
+import { SchemaMismatch, type Serde, type StandardSchema } from "@odradek/client";
 import { checkSerdeOptions, payloadOf, schemaIdOf } from "../framing.ts";
-import { andThen } from "../lookups.ts";
+import { andThen, type Eventually } from "../lookups.ts";
+import { Losses } from "../losses.ts";
 import {
   latestVersionEncoder,
   OwnSchema,
@@ -11,7 +12,9 @@ import {
   type ReferenceOptions,
 } from "../own_schema.ts";
 import type { LoadedSchema, SchemaRegistryClient } from "../registry/schema_registry.ts";
-import { jsonValidator } from "./validator.ts";
+import { exactValue, type LargeIntegers, parseDocument, printDocument } from "./json_text.ts";
+import { jsonReader } from "./reader.ts";
+import { exactValidator } from "./validator.ts";
 
 /** A Standard Schema that can describe itself as a JSON Schema, such as one of Zod 4.2. */
 export interface StandardJsonSchema<Output, Input = Output> {
@@ -21,14 +24,21 @@ export interface StandardJsonSchema<Output, Input = Output> {
   };
 }
 
-/** The `json` serde does not use its context. */
-const NO_CONTEXT: SerdeContext = { topic: "", isKey: false, headers: [] };
+export interface JsonSchemaOptions extends ReferenceOptions {
+  /**
+   * How an integer above 2^53 is decoded. "auto", the default, gives a bigint if it was written as
+   * one, or if a number would have other digits. "number" rounds it, as `JSON.parse` does.
+   */
+  readonly largeIntegers?: LargeIntegers;
+}
+
+const utf8 = new TextDecoder("utf-8", { ignoreBOM: true });
 
 /** A serde that validates with a library's schema, and registers the JSON Schema of its input. */
 export function jsonSchema<Output, Input>(
   registry: SchemaRegistryClient,
   schema: StandardJsonSchema<Output, Input>,
-  options?: ReferenceOptions,
+  options?: JsonSchemaOptions,
 ): Serde<Output, unknown extends Input ? Output : Input | Output>;
 /**
  * A serde for a JSON Schema, given as text or as an object. Producers and consumers validate with
@@ -38,35 +48,54 @@ export function jsonSchema<Output, Input>(
 export function jsonSchema<T = unknown>(
   registry: SchemaRegistryClient,
   schema?: string | object,
-  options?: ReferenceOptions,
+  options?: JsonSchemaOptions,
 ): Serde<T>;
 export function jsonSchema<T>(
   registry: SchemaRegistryClient,
   schema?: string | object,
-  options: ReferenceOptions = {},
+  options: JsonSchemaOptions = {},
 ): Serde<T> {
-  checkSerdeOptions(options, "jsonSchema", ["references"]);
+  checkSerdeOptions(options, "jsonSchema", ["references", "largeIntegers"]);
+  const { largeIntegers: mode = "auto" } = options;
+  const losses = new Losses(options, registry.onWarning);
   const setup = { registry, schemaType: "JSON", options } as const;
   const standard = isStandard<T>(schema) ? schema : undefined;
   const source = standard === undefined ? schema : describe(standard);
   const own = source === undefined ? undefined : new OwnSchema(setup, source);
+  const parse = (text: string): unknown => exactValue(parseDocument(text, mode));
+  const readStandard = standard && ((text: string) => outputOf(standard, parse(text)));
   const compile = (loaded: LoadedSchema): PayloadEncoder<T> => {
-    const { encode } = json<T>(standard ?? jsonValidator(loaded));
-    return (value) => andThen(encode(value, NO_CONTEXT), (text) => Buffer.from(text as string));
+    const check: (text: string) => unknown = readStandard ?? textChecker(loaded, mode);
+    return (value) => {
+      const text = printDocument(value, mode, losses);
+      return andThen(check(text), () => Buffer.from(text));
+    };
   };
-  // A new version may require a property that has a default, which older records lack.
-  const reader = own?.reader((loaded) =>
-    json<T>(standard ?? jsonValidator(loaded, { useDefaults: true })),
-  );
-  const unvalidated = json<T>();
+  const reader = own?.reader((loaded) => readStandard ?? jsonReader(loaded, mode));
   return {
     encode: own?.encoder(compile) ?? latestVersionEncoder(setup, compile),
     // JSON describes itself, so the writer's schema is not needed.
     decode(bytes, about) {
       const payload = payloadOf(schemaIdOf(bytes, about), bytes);
-      return andThen(reader?.() ?? unvalidated, (serde) => serde.decode(payload, about));
+      return andThen(reader?.() ?? parse, (read) => read(utf8.decode(payload)) as T);
     },
   };
+}
+
+function textChecker(schema: LoadedSchema, mode: LargeIntegers): (text: string) => void {
+  const validate = exactValidator(schema);
+  return (text) => {
+    const issues = validate(parseDocument(text, mode));
+    if (issues.length > 0) throw new SchemaMismatch(issues);
+  };
+}
+
+function outputOf<T>(schema: StandardSchema<T>, value: unknown): Eventually<T> {
+  const outcome = schema["~standard"].validate(value);
+  return andThen("then" in outcome ? Promise.resolve(outcome) : outcome, (result) => {
+    if (result.issues !== undefined) throw new SchemaMismatch(result.issues);
+    return result.value;
+  });
 }
 
 function isStandard<T>(schema: unknown): schema is StandardJsonSchema<T> {

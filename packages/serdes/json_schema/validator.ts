@@ -2,57 +2,101 @@
 // applications and the command line, and never for a node.
 
 import { reason } from "@odradek/base";
-import type { StandardSchema } from "@odradek/client";
 import { InvalidSchema } from "@odradek/schemas";
 import { newAjv } from "@odradek/schemas/json_schema/drafts";
 import { ofType } from "../framing.ts";
 import type { LoadedSchema } from "../registry/schema_registry.ts";
+import { useExactComparisons, useExactMultipleOf } from "./exact_keywords.ts";
+import { type JsonDocument, parseDocument } from "./json_text.ts";
 
-/** Throws InvalidSchema. */
-export function jsonValidator<T>(
-  schema: LoadedSchema,
-  { useDefaults = false } = {},
-): StandardSchema<T> {
-  const isValid = compile(schema, useDefaults);
-  const validate = (value: unknown) => {
-    if (isValid(value)) return { value: value as T };
-    const issues = (isValid.errors ?? []).map(
-      ({ message = "is invalid", instancePath, params }) => ({
-        message,
-        path: [...instancePath.split("/").slice(1), ...[params["additionalProperty"] ?? []].flat()],
-      }),
-    );
-    return { issues };
-  };
-  return { "~standard": { version: 1, vendor: "ajv", validate } };
+export interface JsonIssue {
+  readonly message: string;
+  readonly path: readonly string[];
 }
 
-/** Unicode mode rejects needless escapes such as `\-`, which other languages accept. */
-function regExp(pattern: string, flags: string): RegExp {
+/** Returns no issues if the document is valid. */
+export type Validate = (document: JsonDocument) => readonly JsonIssue[];
+
+type Ajv = ReturnType<typeof newAjv>;
+
+/** Throws InvalidSchema. */
+export function exactValidator(schema: LoadedSchema): Validate {
+  const ofNumbers = compileValidator(schema, {}, [useExactMultipleOf]);
+  let ofBigints: Validate | undefined;
+  return (document) => {
+    if (!document.hasLargeNumbers) return ofNumbers(document);
+    ofBigints ??= compileValidator(schema, {}, [useExactMultipleOf, useExactComparisons]);
+    return ofBigints(document);
+  };
+}
+
+/** Throws InvalidSchema. */
+export function compileValidator(
+  schema: LoadedSchema,
+  options: Parameters<typeof newAjv>[1],
+  plugins: readonly ((ajv: Ajv) => void)[] = [],
+): Validate {
+  const { draft } = ofType("JSON", schema.parsed);
+  const code = { regExp: Object.assign(regExp, { code: "regExp" }) };
+  const ajv = newAjv(draft, { ownProperties: true, code, ...options });
+  // After draft 4, `id` is an unknown keyword like any other, but Ajv rejects it.
+  if (draft !== 4) ajv.removeKeyword("id");
+  for (const plugin of plugins) plugin(ajv);
+  const isValid = compile(ajv, schema);
+  return (document) => {
+    const context = { parentData: document, parentDataProperty: "value" };
+    if (isValid(document.value, context as never)) return [];
+    return (isValid.errors ?? []).map(({ message = "is invalid", instancePath, params }) => {
+      const keys = instancePath.split("/").slice(1);
+      const path = keys.map((key) => key.replaceAll("~1", "/").replaceAll("~0", "~"));
+      return { message, path: path.concat(params["additionalProperty"] ?? []) };
+    });
+  };
+}
+
+/** Accepts what other languages do: leading flags such as `(?i)`, and needless escapes. */
+function regExp(pattern: string, unicode: string): RegExp {
+  const [prefix = "", flags = ""] = /^\(\?([ims]+)\)/.exec(pattern.replace(/^\^/, "")) ?? [];
+  const source = pattern.replace(prefix, "");
   try {
-    return new RegExp(pattern, flags);
+    return new RegExp(source, flags + unicode);
   } catch {
-    return new RegExp(pattern);
+    return new RegExp(source, flags);
   }
 }
 
-function compile({ parsed, dependencies }: LoadedSchema, useDefaults: boolean) {
-  const { draft, text } = ofType("JSON", parsed);
-  const ajv = newAjv(draft, {
-    ownProperties: true,
-    useDefaults,
-    // In binary, 19.99 is not an exact multiple of 0.01.
-    multipleOfPrecision: 4,
-    code: { regExp: Object.assign(regExp, { code: "regExp" }) },
-  });
-  // `$async` is Ajv's own keyword. It would make every value look valid.
-  const root: unknown = JSON.parse(text, (key, value) =>
-    key === "$async" && value === true ? false : value,
-  );
+const DATA_KEYWORDS = /^(const|enum|default|examples|dependentRequired)$/;
+const SCHEMAS_BY_NAME = /^((p|patternP)roperties|definitions|\$defs|dependen(cies|tSchemas))$/;
+
+/**
+ * Removes Ajv's own keywords where they do harm: `$async` makes every value look valid, and
+ * `nullable` does not compile without `type`.
+ */
+function removeExtensions(node: unknown): void {
+  if (typeof node !== "object" || node === null) return;
+  const schema = node as Record<string, unknown>;
+  if (typeof schema["$async"] !== "object") delete schema["$async"];
+  const isNullable = schema["nullable"] === true && "type" in schema;
+  if (!isNullable && typeof schema["nullable"] !== "object") delete schema["nullable"];
+  for (const [key, member] of Object.entries(schema)) {
+    if (DATA_KEYWORDS.test(key)) continue;
+    removeExtensions(SCHEMAS_BY_NAME.test(key) ? Object.values(member ?? {}) : member);
+  }
+}
+
+function schemaOf(text: string): object {
+  // A limit such as 1e999 is valid in a schema, although not in a record.
+  const { value } = parseDocument(text, "bigint", { allowsInfinity: true });
+  removeExtensions(value);
+  return value as object;
+}
+
+function compile(ajv: Ajv, { parsed, dependencies }: LoadedSchema) {
+  const root = schemaOf(parsed.text);
   const unused = new Set(dependencies);
   for (;;) {
     try {
-      return ajv.compile(root as object);
+      return ajv.compile(root);
     } catch (cause) {
       // A reference is named like its `$ref`, which Ajv has resolved against the base URI.
       const { missingSchema: uri = "" } = cause as { missingSchema?: string };
@@ -62,7 +106,7 @@ function compile({ parsed, dependencies }: LoadedSchema, useDefaults: boolean) {
         throw new InvalidSchema(`Cannot compile the JSON Schema: ${reason(cause)}`, { cause });
       }
       unused.delete(found);
-      ajv.addSchema(JSON.parse(found.text) as object, named.length > 0 ? uri : found.name);
+      ajv.addSchema(schemaOf(found.text), named.length > 0 ? uri : found.name);
     }
   }
 }

@@ -38,7 +38,8 @@ export class Registrar {
       `${indexesOf(type)}` === `${indexesOf(type, "skipped")}` || numbering === "skipped"
         ? await this.#registry.ensure(subject, spellings.withMaps)
         : await this.#ensureEntries(subject, spellings);
-    const registered = type.parent && this.#parse(version.schema).registry.getMessage(type.typeName);
+    const registered =
+      type.parent && this.#parse(version.schema).registry.getMessage(type.typeName);
     const indexes = indexesToWrite(registered ?? type, numbering, this.#registry.onWarning);
     return { version, indexes };
   }

@@ -1,12 +1,28 @@
-// The primitives of Avro's binary encoding. Integers are zigzag varints; floats are little-endian.
+// Reads the primitives of Avro's binary encoding: zigzag varints and little-endian floats.
 
+import type { AvroRecord } from "@odradek/schemas/avro/types";
 import { InvalidRecord } from "../errors.ts";
 
-/** Up to seven bytes of a varint, and twice any value below this, are exact as a number. */
-const SMALL_LONG = 2 ** 48;
-const DEPTH_MAX = 1000;
+/** Twice any value below this is exact as a number. */
+export const SMALL_LONG = 2 ** 52;
+export const DEPTH_MAX = 1000;
+
+/** A reusable list for each length at which a loop decodes a string faster than Node.js does. */
+const CODE_LISTS = Array.from({ length: 25 }, (_, length) => Array.from({ length }, () => 0));
+
 /** Nulls and empty records take no bytes, so the length alone does not limit the work. */
-const WORK = { base: 1_000_000, perByte: 16 };
+export function workAllowed(length: number): number {
+  return 1_000_000 + 16 * length;
+}
+
+/** A long name makes the value's JSON larger, although it takes no bytes in the record. */
+export function workOf(name: string): number {
+  return 1 + (name.length >> 5);
+}
+
+export function workOfRecord({ fields }: AvroRecord): number {
+  return [...fields.keys()].reduce((sum, name) => sum + workOf(name), 1);
+}
 
 /** All methods throw InvalidRecord. */
 export class AvroInput {
@@ -16,8 +32,10 @@ export class AvroInput {
   #workLeft: number;
 
   constructor(bytes: Uint8Array) {
-    this.#bytes = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
-    this.#workLeft = WORK.base + WORK.perByte * bytes.length;
+    this.#bytes = Buffer.isBuffer(bytes)
+      ? bytes
+      : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+    this.#workLeft = workAllowed(bytes.length);
   }
 
   /** A number if that is exact, else a bigint. */
@@ -26,7 +44,8 @@ export class AvroInput {
     for (let zigzag = 0, scale = 1; scale <= SMALL_LONG; scale *= 128) {
       const byte = this.byte();
       zigzag += (byte & 0x7f) * scale;
-      if (byte < 0x80) return zigzag % 2 === 0 ? zigzag / 2 : -(zigzag + 1) / 2;
+      if (zigzag > Number.MAX_SAFE_INTEGER) break;
+      if (byte < 0x80) return (zigzag & 1) === 0 ? zigzag / 2 : -(zigzag + 1) / 2;
     }
     this.#position = start;
     for (let zigzag = 0n, shift = 0n; shift < 70n; shift += 7n) {
@@ -41,6 +60,13 @@ export class AvroInput {
   }
 
   int(): number {
+    const byte = this.#bytes[this.#position] ?? 0x80;
+    if (byte >= 0x80) return this.#largeInt();
+    this.#position++;
+    return (byte >> 1) ^ -(byte & 1);
+  }
+
+  #largeInt(): number {
     const value = this.long();
     return typeof value === "number" && (value | 0) === value
       ? value
@@ -65,7 +91,10 @@ export class AvroInput {
   }
 
   string(): string {
-    return this.#bytes.toString("utf8", this.#advance(this.int()), this.#position);
+    const start = this.#advance(this.int());
+    const end = this.#position;
+    const short = end - start < CODE_LISTS.length ? asciiText(this.#bytes, start, end) : undefined;
+    return short ?? this.#bytes.toString(undefined, start, end);
   }
 
   /** The number of items in the next block of an array or map; 0 at its end. */
@@ -109,63 +138,13 @@ export class AvroInput {
   }
 }
 
-export class AvroOutput {
-  #bytes = Buffer.allocUnsafe(256);
-  /** Setting it back discards what was written since. */
-  length = 0;
-
-  long(value: number | bigint): void {
-    if (typeof value === "number" && Math.abs(value) < SMALL_LONG) {
-      let zigzag = value < 0 ? -2 * value - 1 : 2 * value;
-      for (; zigzag >= 0x80; zigzag = Math.floor(zigzag / 128)) this.byte((zigzag % 128) | 0x80);
-      this.byte(zigzag);
-    } else {
-      let zigzag = (BigInt(value) << 1n) ^ (BigInt(value) >> 63n);
-      for (; zigzag >= 0x80n; zigzag >>= 7n) this.byte(Number(zigzag & 0x7fn) | 0x80);
-      this.byte(Number(zigzag));
-    }
+/** Undefined if a byte is not ASCII. */
+function asciiText(bytes: Buffer, start: number, end: number): string | undefined {
+  const codes = CODE_LISTS[end - start] as number[];
+  for (let i = start; i < end; i++) {
+    const code = bytes[i] as number;
+    if (code >= 0x80) return undefined;
+    codes[i - start] = code;
   }
-
-  byte(value: number): void {
-    const position = this.#reserve(1);
-    this.#bytes[position] = value;
-  }
-
-  float(value: number): void {
-    const position = this.#reserve(4);
-    this.#bytes.writeFloatLE(value, position);
-  }
-
-  double(value: number): void {
-    const position = this.#reserve(8);
-    this.#bytes.writeDoubleLE(value, position);
-  }
-
-  raw(value: Uint8Array): void {
-    const position = this.#reserve(value.length);
-    this.#bytes.set(value, position);
-  }
-
-  string(value: string): void {
-    const length = Buffer.byteLength(value);
-    this.long(length);
-    const position = this.#reserve(length);
-    this.#bytes.write(value, position);
-  }
-
-  finish(): Uint8Array {
-    return this.#bytes.subarray(0, this.length);
-  }
-
-  /** Returns where to write. It may replace the buffer. */
-  #reserve(length: number): number {
-    const start = this.length;
-    this.length += length;
-    if (this.length > this.#bytes.length) {
-      const larger = Buffer.allocUnsafe(2 * this.length);
-      this.#bytes.copy(larger, 0, 0, start);
-      this.#bytes = larger;
-    }
-    return start;
-  }
+  return String.fromCharCode(...codes);
 }
