@@ -14,9 +14,11 @@ const PARSERS = { AVRO: parseAvro, PROTOBUF: parseProtobuf, JSON: parseJsonSchem
 export interface ParseOptions {
   /**
    * Pass false for a stored schema, which another registry may have accepted: Avro's names and
-   * defaults, Protobuf's options and JSON Schema's metaschema are then not checked. Default: true.
+   * defaults, protoc's rules and JSON Schema's metaschema are then not checked. Default: true.
    */
   readonly strict?: boolean;
+  /** Omits Protobuf options and imports that no reference defines from the text. Default: false. */
+  readonly dropUnresolved?: boolean;
   readonly limits?: Partial<Limits>;
 }
 
@@ -26,6 +28,10 @@ export function parseSchema(source: SchemaSource, options: ParseOptions = {}): P
   budget.admit(source.text);
   for (const { name, text } of source.dependencies ?? [])
     inReference(name, () => budget.admit(text));
-  const context = { isStrict: options.strict ?? true, budget };
+  const context = {
+    isStrict: options.strict ?? true,
+    dropsUnresolved: options.dropUnresolved ?? false,
+    budget,
+  };
   return PARSERS[source.type](source, context);
 }

@@ -9,6 +9,11 @@ export function isSchemaType(value: unknown): value is SchemaType {
   return SCHEMA_TYPES.includes(value as SchemaType);
 }
 
+/** Whether a Protobuf schema is a descriptor in base64 rather than a .proto file. */
+export function isSerialized(text: string): boolean {
+  return /^[A-Za-z0-9+/]+={0,2}$/.test(text.trim());
+}
+
 /** A schema that another one refers to. */
 export interface Dependency {
   /** The name of the reference: Avro's full name, the import path, or the `$ref`. */
@@ -27,6 +32,8 @@ export interface SchemaSource {
 export interface ParseContext {
   /** Whether to apply the checks that only new schemas must pass. */
   readonly isStrict: boolean;
+  /** See `ParseOptions.dropUnresolved`. */
+  readonly dropsUnresolved?: boolean;
   readonly budget: Budget;
 }
 

@@ -11,6 +11,8 @@ import { type AvroType, isNamed, typeName } from "./types.ts";
 export interface AvroSchema extends PrintedSchema {
   readonly type: "AVRO";
   readonly root: AvroType;
+  /** Like `text`, but it also defines the types that come from references. */
+  inlined(options?: { readonly isSorted: boolean }): string;
 }
 
 export function parseAvro(source: SchemaSource, context: ParseContext): AvroSchema {
@@ -30,6 +32,8 @@ export function parseAvro(source: SchemaSource, context: ParseContext): AvroSche
     recordNames: (root.kind === "union" ? root.branches : [root]).filter(isNamed).map(typeName),
     normalized: () =>
       printAvro(root, { isReferenced, isSorted: true, budget: new Budget(budget.limits) }),
+    inlined: (options) =>
+      printAvro(root, { ...options, isReferenced: () => false, budget: new Budget(budget.limits) }),
     serialized: () => text,
   };
 }

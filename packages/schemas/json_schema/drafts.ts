@@ -6,7 +6,7 @@ import { Ajv2019 } from "ajv/dist/2019.js";
 import { Ajv2020 } from "ajv/dist/2020.js";
 import draft04 from "ajv-draft-04";
 import { excerpt, InvalidSchema } from "../invalid_schema.ts";
-import { isJsonObject, type JsonNode, printJson } from "../json.ts";
+import { isJsonArray, isJsonObject, type JsonNode, printJson } from "../json.ts";
 
 /** Draft 7 only adds keywords to draft 6, so it stands for both. */
 export type JsonDraft = 4 | 7 | 2019 | 2020;
@@ -42,9 +42,10 @@ const metaschemaValidators = new Map<JsonDraft, Ajv>();
 
 /** Throws InvalidSchema with the path of the offending keyword. */
 export function checkMetaschema(document: JsonNode, draft: JsonDraft): void {
-  const ajv = metaschemaValidators.get(draft) ?? metaschemaValidator(draft);
+  // Confluent accepts repeated entries in `enum` and `required`.
+  const ajv = metaschemaValidators.get(draft) ?? newAjv(draft).removeKeyword("uniqueItems");
   metaschemaValidators.set(draft, ajv);
-  if (ajv.validate(METASCHEMAS[draft], JSON.parse(printJson(document)))) return;
+  if (ajv.validate(METASCHEMAS[draft], JSON.parse(printJson(withoutHarmless(document))))) return;
   const errors = ajv.errors ?? [];
   const deepest = errors.reduce((a, b) => (b.instancePath.length > a.instancePath.length ? b : a));
   throw new InvalidSchema(
@@ -52,18 +53,27 @@ export function checkMetaschema(document: JsonNode, draft: JsonDraft): void {
   );
 }
 
-/** Ajv's own `uniqueItems` takes quadratic time, and the metaschemas apply it to every `enum`. */
-function metaschemaValidator(draft: JsonDraft): Ajv {
-  return newAjv(draft)
-    .removeKeyword("uniqueItems")
-    .addKeyword({
-      keyword: "uniqueItems",
-      type: "array",
-      errors: false,
-      error: { message: "must not have duplicate items" },
-      validate: (_: unknown, items: readonly unknown[]) =>
-        new Set(items.map((item) => JSON.stringify(item))).size === items.length,
-    });
+/** Keywords whose members have arbitrary names. */
+const SCHEMA_MAPS = [
+  "properties",
+  "patternProperties",
+  "definitions",
+  "$defs",
+  "dependencies",
+  "dependentSchemas",
+];
+
+/** Removes keywords that constrain nothing, and that Confluent accepts despite the metaschema. */
+function withoutHarmless(node: JsonNode, isMap = false): JsonNode {
+  if (isJsonArray(node)) return node.map((item) => withoutHarmless(item));
+  if (!isJsonObject(node)) return node;
+  const kept = new Map<string, JsonNode>();
+  for (const [key, value] of node) {
+    const isEmpty = isJsonArray(value) && value.length === 0;
+    if (!isMap && (key === "examples" || (key === "required" && isEmpty))) continue;
+    kept.set(key, withoutHarmless(value, !isMap && SCHEMA_MAPS.includes(key)));
+  }
+  return kept;
 }
 
 function problemOf({ message, params }: ErrorObject): string {

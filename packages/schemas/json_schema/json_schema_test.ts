@@ -32,7 +32,8 @@ test("each draft has its own metaschema, and draft 7 is the default", () => {
 test("errors name the keyword, and only new schemas are checked", () => {
   for (const [schema, expected] of [
     [{ properties: { a: { type: "text" } } }, "at #/properties/a/type: it must be one of array,"],
-    [{ required: ["a", "a"] }, "at #/required: it must not have duplicate items"],
+    [{ required: "a" }, "at #/required: it must be array"],
+    [{ properties: { examples: "a" } }, "at #/properties/examples"],
     [{ items: { $ref: "#/definitions/a" } }, 'at #/items: $ref "#/definitions/a" does not resolve'],
     [
       { $ref: "https://example.invalid/a.json" },
@@ -44,6 +45,13 @@ test("errors name the keyword, and only new schemas are checked", () => {
   }
   assert.match(rejection(json([])), "it must be an object, true or false");
   assert.match(rejection(json({ properties: { $ref: {} }, default: { $ref: "x" } })), "accepted");
+});
+
+test("harmless violations of the metaschema are accepted, as in Confluent", () => {
+  const properties = { a: { enum: [1, 1], examples: "1" }, b: { required: [] } };
+  for (const $schema of [DRAFT_4, undefined, DRAFT_2020]) {
+    assert.match(rejection(json({ $schema, properties, required: ["a", "a"] })), "accepted");
+  }
 });
 
 test("a $ref resolves by reference name, by $id, by pointer and by anchor", () => {

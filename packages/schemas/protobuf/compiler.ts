@@ -2,7 +2,13 @@
 // decode it, compile its imports, declare and link its names, apply standard options, validate.
 // Custom options come last, because their definitions must be complete.
 
-import { create, createFileRegistry, type FileRegistry, fromBinary } from "@bufbuild/protobuf";
+import {
+  create,
+  createFileRegistry,
+  type FileRegistry,
+  fromBinary,
+  type Message,
+} from "@bufbuild/protobuf";
 import { base64Decode } from "@bufbuild/protobuf/wire";
 import {
   type FileDescriptorProto,
@@ -10,8 +16,15 @@ import {
   FileDescriptorSetSchema,
 } from "@bufbuild/protobuf/wkt";
 import { reason } from "@odradek/base";
-import { excerpt, InvalidSchema, inReference, positionIn, quoted } from "../invalid_schema.ts";
-import type { Dependency, ParseContext } from "../schema.ts";
+import {
+  excerpt,
+  InvalidSchema,
+  inReference,
+  positionIn,
+  quoted,
+  SchemaTooComplex,
+} from "../invalid_schema.ts";
+import { type Dependency, isSerialized, type ParseContext } from "../schema.ts";
 import { BUILT_IN_TEXTS, WELL_KNOWN_FILES } from "./built_in.ts";
 import { applyOption, isCustom, type OptionEnvironment } from "./options.ts";
 import { link, ProtoSymbols } from "./symbols.ts";
@@ -21,14 +34,15 @@ import { validate } from "./validation.ts";
 
 /** A schema has no file name of its own. Clients expect this one. */
 export const ROOT_FILE_NAME = "default";
+const META_FILE_NAME = "confluent/meta.proto";
 
 export interface CompiledProto extends OptionEnvironment {
   readonly file: FileDescriptorProto;
+  /** Like `file`, but it also lists the imports that have no reference. */
+  readonly declared: FileDescriptorProto;
+  /** Whether the file has an unknown option or import, or relies on the implicit import. */
+  readonly hasUnresolved: boolean;
   readonly registry: FileRegistry;
-}
-
-export function isSerialized(text: string): boolean {
-  return /^[A-Za-z0-9+/]+={0,2}$/.test(text.trim());
 }
 
 export function compileProto(
@@ -56,6 +70,12 @@ class ProtoCompiler {
   /** By name, each after its imports. */
   readonly #files = new Map<string, FileDescriptorProto>();
   readonly #inProgress = new Set<string>();
+  readonly #unresolvedOptions = new Map<Message, string[]>();
+  /** The root file's imports, if some have no reference. */
+  #declaredImports:
+    | Pick<FileDescriptorProto, "dependency" | "publicDependency" | "weakDependency">
+    | undefined;
+  #hasUnresolved = false;
   #registry = createFileRegistry();
 
   constructor(dependencies: readonly Dependency[], context: ParseContext) {
@@ -69,7 +89,16 @@ class ProtoCompiler {
     const set = create(FileDescriptorSetSchema, { file: [...this.#files.values()] });
     this.#registry = asInvalidSchema("Protobuf schema", () => createFileRegistry(set));
     for (const option of options.filter(isCustom)) this.#apply(option, file, text);
-    return { file, registry: this.#registry, symbols: this.#symbols, budget: this.#context.budget };
+    return {
+      file,
+      // A deep copy would not have the elements that the symbols and options refer to.
+      declared: Object.assign(create(FileDescriptorProtoSchema), file, this.#declaredImports),
+      hasUnresolved: this.#hasUnresolved,
+      unresolvedOptions: this.#unresolvedOptions,
+      registry: this.#registry,
+      symbols: this.#symbols,
+      budget: this.#context.budget,
+    };
   }
 
   #file(name: string, text: string): ParsedProto {
@@ -78,13 +107,15 @@ class ProtoCompiler {
     const { file, options } = parsed;
     file.name = name;
     this.#inProgress.add(name);
-    this.#imports(file);
+    const missing = this.#imports(file);
     this.#inProgress.delete(name);
-    this.#symbols.declare(file);
-    const visible = this.#isStrict(file) ? this.#visibleFiles(file) : undefined;
-    link(file, this.#symbols, (other) => visible?.has(other) ?? true);
+    const isStrict = this.#isStrict(file);
+    this.#symbols.declare(file, { isStrict });
+    if (this.#keepsUnresolved(file)) this.#keepImports(parsed, missing);
+    if (missing.size > 0) removeImports(file, missing);
+    this.#link(file, missing);
     for (const option of options) if (!isCustom(option)) this.#apply(option, file, text);
-    validate(file, this.#symbols, budget);
+    validate(file, this.#symbols, { budget, isStrict });
     this.#files.set(name, file);
     return parsed;
   }
@@ -102,18 +133,47 @@ class ProtoCompiler {
     return this.#context.isStrict && file.name === ROOT_FILE_NAME;
   }
 
-  #imports(file: FileDescriptorProto): void {
+  /** Only the root file is printed. */
+  #keepsUnresolved(file: FileDescriptorProto): boolean {
+    return !this.#context.dropsUnresolved && file.name === ROOT_FILE_NAME;
+  }
+
+  /** Also adds the import of Confluent's options, which Confluent omits when it prints tags. */
+  #keepImports({ file, options }: ParsedProto, missing: ReadonlySet<string>): void {
+    const usesMeta = options.some(({ path }) => /^\(\.?confluent\.\w+_meta\)$/.test(path[0] ?? ""));
+    if (usesMeta && !this.#files.has(META_FILE_NAME) && !this.#symbols.get(".confluent.Meta")) {
+      this.#import(META_FILE_NAME);
+      file.dependency.push(META_FILE_NAME);
+      this.#hasUnresolved = true;
+    }
+    if (missing.size === 0) return;
+    const { dependency, publicDependency, weakDependency } = file;
+    this.#declaredImports = { dependency, publicDependency, weakDependency };
+    this.#hasUnresolved = true;
+  }
+
+  #link(file: FileDescriptorProto, [missing]: ReadonlySet<string>): void {
+    const visible = this.#isStrict(file) ? this.#visibleFiles(file) : undefined;
+    try {
+      link(file, this.#symbols, (other) => visible?.has(other) ?? true);
+    } catch (error) {
+      if (missing === undefined || error instanceof SchemaTooComplex) throw error;
+      const what = `Invalid import ${quoted(missing)}: add a reference with this name`;
+      throw new InvalidSchema(`${what}. ${reason(error)}`);
+    }
+  }
+
+  /** Returns the imports that have no reference. */
+  #imports(file: FileDescriptorProto): ReadonlySet<string> {
     const missing = new Set<string>();
     const seen = new Set<string>();
     for (const name of [...file.dependency, ...file.optionDependency]) {
       const what = `Invalid import ${quoted(name)}`;
       if (this.#inProgress.has(name)) throw new InvalidSchema(`${what}: the imports form a cycle`);
       if (seen.size === seen.add(name).size) throw new InvalidSchema(`${what}: it is listed twice`);
-      if (this.#import(name)) continue;
-      if (this.#isStrict(file)) throw new InvalidSchema(`${what}: add a reference with this name`);
-      missing.add(name);
+      if (!this.#import(name)) missing.add(name);
     }
-    if (missing.size > 0) removeImports(file, missing);
+    return missing;
   }
 
   /** Returns whether the file exists. A reference takes precedence over a built-in file. */
@@ -142,25 +202,30 @@ class ProtoCompiler {
     return visible;
   }
 
-  /** Other registries do not check options, so an invalid one in a stored schema is ignored. */
+  /** An unknown option stays in the text, as in Confluent. So does an invalid stored one. */
   #apply(option: PendingOption, file: FileDescriptorProto, text: string): void {
     const { budget } = this.#context;
+    const { element, schema, path, value, offset } = option;
     try {
-      applyOption(option, file.package, {
-        symbols: this.#symbols,
-        registry: this.#registry,
-        budget,
-      });
+      const environment = { symbols: this.#symbols, registry: this.#registry, budget };
+      if (applyOption(option, file.package, environment)) return;
     } catch (error) {
       if (error instanceof InvalidSchema) throw error;
-      if (!this.#isStrict(file)) return;
-      const where = `${excerpt(option.path.join("."))} at ${positionIn(text, option.offset)}`;
-      throw new InvalidSchema(`Invalid option ${where}: ${excerpt(reason(error))}`);
+      if (this.#isStrict(file)) {
+        const where = `${excerpt(path.join("."))} at ${positionIn(text, offset)}`;
+        throw new InvalidSchema(`Invalid option ${where}: ${excerpt(reason(error))}`);
+      }
     }
+    if (!this.#keepsUnresolved(file)) return;
+    element.options ??= create(schema);
+    const kept = this.#unresolvedOptions.get(element.options) ?? [];
+    kept.push(`${path.join(".")} = ${value}`);
+    this.#unresolvedOptions.set(element.options, kept);
+    this.#hasUnresolved = true;
   }
 }
 
-/** Other registries accept an import without a reference if no field needs it. */
+/** Clients cannot load a descriptor that has an import without a reference. */
 function removeImports(file: FileDescriptorProto, missing: ReadonlySet<string>): void {
   const names = file.dependency;
   file.dependency = names.filter((name) => !missing.has(name));

@@ -22,6 +22,8 @@ export interface OptionEnvironment {
   /** Has the extensions that define custom options. */
   readonly registry: Registry;
   readonly budget: Budget;
+  /** Options that could not be applied, as `name = value`, by the options of their element. */
+  readonly unresolvedOptions?: ReadonlyMap<Message, readonly string[]>;
 }
 
 /** The library takes this many steps' time to read or write even a small option. */
@@ -32,25 +34,27 @@ export function isCustom({ path, value }: PendingOption): boolean {
   return path.some((part) => part.startsWith("(")) || (value[0] === "{" && value.includes("["));
 }
 
-/** Sets the option on its element. Throws an Error if the name or the value is invalid. */
+/** Sets the option on its element. Returns false if it is unknown; throws if it is invalid. */
 export function applyOption(
   { element, schema, scope, path, value }: PendingOption,
   packageName: string,
   { symbols, registry, budget }: OptionEnvironment,
-): void {
+): boolean {
   const fullScope = scope === "" ? packageName : qualified(packageName, scope);
   const names = path.map((part) => {
     if (!part.startsWith("(")) return part;
     const symbol = symbols.resolve(part.slice(1, -1), fullScope, (one) => one.kind === "extension");
-    if (symbol === undefined) throw new Error("unknown option: import the file that defines it");
-    return `[${symbol.fullName}]`;
+    return symbol && `[${symbol.fullName}]`;
   });
+  const isKnown = path[0]?.startsWith("(") || schema.fields.some(({ name }) => name === path[0]);
+  if (!isKnown || names.includes(undefined)) return false;
   element.options ??= create(schema);
   // Each merge decodes and encodes the extension's earlier values again.
   const earlierBytes = element.options.$unknown?.reduce((sum, { data }) => sum + data.length, 0);
   budget.spend(STEPS_PER_OPTION + (earlierBytes ?? 0));
   const text = budget.spendOn(`${names.join(" { ")}: ${value}${" }".repeat(names.length - 1)}`);
   mergeFromText(schema, element.options, text, { registry });
+  return true;
 }
 
 /** A field in the text format. */
@@ -64,12 +68,12 @@ interface Entry {
 export function printOptions(
   schema: DescMessage,
   options: Message | undefined,
-  { symbols, registry, budget }: OptionEnvironment,
+  { symbols, registry, budget, unresolvedOptions }: OptionEnvironment,
 ): string[] {
   if (options === undefined) return [];
   budget.spend(STEPS_PER_OPTION);
   const lines = budget.spendOn(toText(schema, options, { registry })).split("\n");
-  return readEntries(lines.values(), schema, registry).flatMap(({ name, value }) => {
+  const known = readEntries(lines.values(), schema, registry).flatMap(({ name, value }) => {
     if (name === "uninterpreted_option") return [];
     if (name === "features" && typeof value !== "string" && value.every(isScalar)) {
       return value.map((feature) => `features.${feature.name} = ${printValue(feature.value)}`);
@@ -77,6 +81,7 @@ export function printOptions(
     const option = name.startsWith("[") ? `(${symbols.unambiguous(name.slice(1, -1))})` : name;
     return [`${option} = ${printValue(value)}`];
   });
+  return [...known, ...(unresolvedOptions?.get(options) ?? [])];
 }
 
 /**

@@ -5,14 +5,13 @@ import { nestedTypes } from "@bufbuild/protobuf/reflect";
 import { base64Encode } from "@bufbuild/protobuf/wire";
 import { FileDescriptorProtoSchema } from "@bufbuild/protobuf/wkt";
 import { Budget } from "../limits.ts";
-import type { ParseContext, PrintedSchema, SchemaSource } from "../schema.ts";
 import {
-  asInvalidSchema,
-  type CompiledProto,
-  compileProto,
   isSerialized,
-  ROOT_FILE_NAME,
-} from "./compiler.ts";
+  type ParseContext,
+  type PrintedSchema,
+  type SchemaSource,
+} from "../schema.ts";
+import { asInvalidSchema, type CompiledProto, compileProto, ROOT_FILE_NAME } from "./compiler.ts";
 import { hasAmbiguousIndexes } from "./message_indexes.ts";
 import { type ProtoStyle, printProto } from "./printer.ts";
 
@@ -25,6 +24,8 @@ export interface ProtobufSchema extends PrintedSchema {
   readonly hasAmbiguousIndexes: boolean;
   /** Like `text`, but with every map as `map<>`, which protoc requires. */
   withMaps(): string;
+  /** Whether the option `dropUnresolved` would change the text. */
+  readonly hasUnresolved: boolean;
 }
 
 export function parseProtobuf(source: SchemaSource, context: ParseContext): ProtobufSchema {
@@ -42,6 +43,7 @@ export function parseProtobuf(source: SchemaSource, context: ParseContext): Prot
     type: "PROTOBUF",
     file,
     registry,
+    hasUnresolved: compiled.hasUnresolved,
     text,
     recordNames: messages.map(({ typeName }) => typeName),
     hasAmbiguousIndexes: hasAmbiguousIndexes(file),
@@ -54,5 +56,5 @@ export function parseProtobuf(source: SchemaSource, context: ParseContext): Prot
 
 /** The custom options of a descriptor are first decoded here, and may be corrupt. */
 function print(compiled: CompiledProto, style: ProtoStyle): string {
-  return asInvalidSchema("option", () => printProto(compiled.file, compiled, style));
+  return asInvalidSchema("option", () => printProto(compiled.declared, compiled, style));
 }

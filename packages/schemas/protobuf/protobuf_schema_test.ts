@@ -155,10 +155,26 @@ test("references resolve transitively, but only public imports are passed on", (
   assert.match(rejection({ ...using(""), dependencies: cycle }), "the imports form a cycle");
 });
 
-test("a stored schema may have options and imports that are not defined", () => {
-  const loose = proto3('import "validate.proto"; message A { int32 a = 1 [(validate.min) = 1]; }');
-  assert.match(rejection(loose), 'Invalid import "validate.proto": add a reference');
-  assert.is(parseSchema(loose, { strict: false }).text, parsed("message A { int32 a = 1; }").text);
+test("undefined options and unused imports stay in the text, but not in the descriptor", () => {
+  const loose = parsed('import "v.proto"; message A { int32 a = 1 [(v.r) = {min: -1}, b = 2]; }');
+  assert.match(loose.text, /import "v.proto";.*\[b = 2, \(v.r\) = { min : -1 }\]/s);
+  assert.ok(checkInvariants(source(loose.text)));
+  assert.is(
+    parseSchema(source(loose.serialized())).text,
+    parsed("message A { int32 a = 1; }").text,
+  );
+  assert.match(
+    rejection(proto3('import "v.proto"; message A { v.B b = 1; }')),
+    'Invalid import "v.proto": add a reference',
+  );
+});
+
+test("Confluent's options need no import", () => {
+  const tagged = 'message A { string a = 1 [(confluent.field_meta) = { tags: ["PII"] }]; }';
+  assert.is(
+    parsed(tagged).serialized(),
+    parsed(`import "confluent/meta.proto"; ${tagged}`).serialized(),
+  );
 });
 
 test("errors name the field or the line", () => {
@@ -176,8 +192,7 @@ test("errors name the field or the line", () => {
     ["oneof o {}", "oneof A.o: it is empty"],
     ["enum E { ONE = 1; }", "enum A.E: in proto3, the first value must be 0"],
     ["enum E { X = 0; Y = 0; }", "enum A.E: Y reuses number 0"],
-    ["int32 a = 1 [(mine) = 1];", "Invalid option (mine) at line 2, column 26: unknown option"],
-    ['int32 a = 1 [deprecated = "yes"];', "Invalid option deprecated at line 2"],
+    ['int32 a = 1 [deprecated = "yes"];', "Invalid option deprecated at line 2, column 26"],
     ["int32 a = 1", 'Invalid Protobuf at line 2, column 25: expected ";", found "}"'],
     ["message B { ".repeat(40), "nested more than 32 levels"],
   ] as const) {

@@ -40,7 +40,7 @@ export class ProtoSymbols {
   }
 
   /** Adds the definitions of a file. Throws InvalidSchema for an invalid or duplicate name. */
-  declare(file: FileDescriptorProto): void {
+  declare(file: FileDescriptorProto, { isStrict = true } = {}): void {
     for (const [i, part] of (file.package === "" ? [] : file.package.split(".")).entries()) {
       if (!IDENTIFIER.test(part)) invalidElement(`package ${file.package}`, "not a valid name");
       if (i > 0) this.#innerNames.add(part);
@@ -50,6 +50,8 @@ export class ProtoSymbols {
       const element = `${definition.kind} ${fullName}`;
       if (!IDENTIFIER.test(name)) invalidElement(element, `${quoted(name)} is not a valid name`);
       const other = this.#symbols.get(fullName);
+      // Older registries accepted two enums of one scope that share the name of a value.
+      if (!isStrict && other !== undefined && definition.kind === "enum value") return;
       if (other !== undefined) {
         const where = other.file === file.name ? "" : ` in ${quoted(other.file)}`;
         invalidElement(element, `the name is already defined${where} (${other.kind})`);

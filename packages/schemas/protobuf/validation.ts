@@ -1,4 +1,5 @@
-// Rejects a linked file that protoc would reject, because clients could not load it.
+// Rejects a linked file that protoc would reject, because clients could not load it. A stored
+// file only has to be decodable, because other registries check less.
 
 import {
   type DescriptorProto,
@@ -10,6 +11,7 @@ import {
 } from "@bufbuild/protobuf/wkt";
 import { excerpt, quoted } from "../invalid_schema.ts";
 import type { Budget } from "../limits.ts";
+import type { ParseContext } from "../schema.ts";
 import { canonicalDefault } from "./defaults.ts";
 import {
   FIELD_NUMBER_MAX,
@@ -35,8 +37,12 @@ interface NumberRange {
 }
 
 /** Also gives default values their canonical spelling. Throws InvalidSchema. */
-export function validate(file: FileDescriptorProto, symbols: ProtoSymbols, budget: Budget): void {
-  const validator = new Validator(file, symbols, budget);
+export function validate(
+  file: FileDescriptorProto,
+  symbols: ProtoSymbols,
+  context: ParseContext,
+): void {
+  const validator = new Validator(file, symbols, context);
   for (const scope of scopesWithin(fileScope(file))) validator.scope(scope);
 }
 
@@ -44,10 +50,16 @@ class Validator {
   readonly #file: FileDescriptorProto;
   readonly #symbols: ProtoSymbols;
   readonly #budget: Budget;
+  readonly #isStrict: boolean;
   /** The extended message and the number of each extension. */
   readonly #extensions = new Set<string>();
 
-  constructor(file: FileDescriptorProto, symbols: ProtoSymbols, budget: Budget) {
+  constructor(
+    file: FileDescriptorProto,
+    symbols: ProtoSymbols,
+    { budget, isStrict }: ParseContext,
+  ) {
+    this.#isStrict = isStrict;
     this.#file = file;
     this.#symbols = symbols;
     this.#budget = budget;
@@ -82,13 +94,13 @@ class Validator {
   }
 
   #label({ label }: FieldDescriptorProto): string | undefined {
-    const isAllowed = label !== Label.REQUIRED || isProto2(this.#file);
+    const isAllowed = label !== Label.REQUIRED || isProto2(this.#file) || !this.#isStrict;
     return isAllowed ? undefined : "only proto2 has required fields";
   }
 
   #default(field: FieldDescriptorProto): string | undefined {
     if (!has(field, "defaultValue")) return undefined;
-    if (this.#file.syntax === "proto3") return "proto3 has no default values";
+    if (this.#isStrict && this.#file.syntax === "proto3") return "proto3 has no default values";
     if (field.label === Label.REPEATED) return "a repeated field cannot have a default";
     const canonical = canonicalDefault(field, this.#symbols);
     if (canonical === undefined) {
@@ -135,7 +147,7 @@ class Validator {
   }
 
   #message(message: DescriptorProto, fullName: string): void {
-    const ranges = [...message.reservedRange, ...message.extensionRange];
+    const ranges = this.#isStrict ? [...message.reservedRange, ...message.extensionRange] : [];
     checkRanges(ranges, 1, `message ${fullName}`);
     const reservedNames = new Set(message.reservedName);
     const byNumber = new Map<number, string>();
@@ -146,11 +158,11 @@ class Validator {
       const fail = (problem: string): never => invalidElement(`field ${fullName}.${name}`, problem);
       const [twin, jsonTwin] = [byNumber.get(number), byJsonName.get(jsonName)];
       if (twin !== undefined) fail(`field ${excerpt(twin)} already has number ${number}`);
-      if (jsonTwin !== undefined && !isProto2(this.#file)) {
+      if (this.#isStrict && jsonTwin !== undefined && !isProto2(this.#file)) {
         fail(`field ${excerpt(jsonTwin)} already has the JSON name ${quoted(jsonName)}`);
       }
       if (this.#isIn(ranges, number)) fail(`number ${number} is reserved or left to extensions`);
-      if (reservedNames.has(name)) fail("the name is reserved");
+      if (this.#isStrict && reservedNames.has(name)) fail("the name is reserved");
       if (has(field, "oneofIndex")) {
         emptyOneofs.delete(message.oneofDecl[field.oneofIndex] ?? fail("its oneof does not exist"));
       }
@@ -163,6 +175,7 @@ class Validator {
   #enum(type: EnumDescriptorProto, fullName: string): void {
     const element = `enum ${fullName}`;
     const first = type.value[0] ?? invalidElement(element, "it has no values");
+    if (!this.#isStrict) return;
     if (this.#file.syntax === "proto3" && first.number !== 0) {
       invalidElement(element, "in proto3, the first value must be 0");
     }

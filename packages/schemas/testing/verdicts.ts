@@ -43,7 +43,10 @@ export function checkInvariants(source: SchemaSource): boolean {
   if (schema instanceof InvalidSchema) return false;
   const again = (text: string): ParsedSchema => parseSchema({ ...source, text });
   assert.is(again(schema.text).text, schema.text, `printing is not stable: ${source.text}`);
-  assert.is(again(schema.serialized()).text, schema.text, `serializing changes ${source.text}`);
+  // A descriptor cannot hold unresolved options and imports.
+  const form = (one: ParsedSchema): string =>
+    schema.type === "PROTOBUF" && schema.hasUnresolved ? again(one.serialized()).text : one.text;
+  assert.is(form(again(schema.serialized())), form(schema), `serializing changes ${source.text}`);
   const normalized = again(schema.normalized());
   const reprinted = normalized.type === "PROTOBUF" ? normalized.withMaps() : normalized.text;
   assert.is(reprinted, schema.normalized(), `printing changes the normalized ${source.text}`);
