@@ -148,7 +148,8 @@ export class Serving {
 
   get registryLink(): RegistryLink {
     const { metadata, ...parts } = this.#options;
-    const log = routedSchemaLog({ ...parts, image: () => metadata.image });
+    const { logger } = parts.reactor.diagnostics;
+    const log = routedSchemaLog({ ...parts, logger, image: () => metadata.image });
     return { log, validation: this.#schemas };
   }
 

@@ -6,6 +6,7 @@ import { Fault, type NodeId, ZERO_UUID } from "@odradek/base";
 import { type ClusterImage, CONFIG_RESOURCE, configKey, topicNamed } from "@odradek/metadata";
 import { brokersWithoutExtensions } from "@odradek/metadata/compatibility";
 import { type ResolvedConfig, topicSetting } from "@odradek/metadata/configs/mod";
+import type { Logger } from "@odradek/network";
 import {
   AppendSchemas,
   FetchSchemas,
@@ -16,6 +17,7 @@ import { Refusal } from "@odradek/protocol/refusal";
 import type { Response } from "@odradek/protocol/schema/mod";
 import type { BrokerLinks } from "../broker_links.ts";
 import type { TopicCreation } from "../topic_creation.ts";
+import { unsafeSettings } from "./unsafe_settings.ts";
 
 /** How long the leader waits for the in-sync replicas. */
 export const APPEND_TIMEOUT_MS = 5000;
@@ -25,14 +27,17 @@ export interface RoutedLogOptions {
   readonly config: () => ResolvedConfig;
   readonly links: Pick<BrokerLinks, "ask">;
   readonly creation: Pick<TopicCreation, "ensure">;
+  readonly logger: Pick<Logger, "warn">;
 }
 
 /** Failures are error codes in the responses, so that they can cross threads. */
 export function routedSchemaLog(options: RoutedLogOptions): SchemaLog {
   const { links } = options;
+  const checkSettings = settingsCheck(options);
   return {
     fetch: (body) =>
       findLeader(options)
+        .finally(checkSettings)
         .then((leader) => links.ask(leader, FetchSchemas, { version: 0, body, timeoutMs: 0 }))
         .catch((error: unknown) => failedFetch(asRefusal(error))),
     append: (body) =>
@@ -41,6 +46,21 @@ export function routedSchemaLog(options: RoutedLogOptions): SchemaLog {
           links.ask(leader, AppendSchemas, { version: 0, body, timeoutMs: APPEND_TIMEOUT_MS }),
         )
         .catch((error: unknown) => failedAppend(asRefusal(error))),
+  };
+}
+
+/** Returns a function that warns whenever the topic's unsafe settings have changed. */
+function settingsCheck({ image, config, logger }: RoutedLogOptions): () => void {
+  let checked: ClusterImage | undefined;
+  let logged = "";
+  return () => {
+    if (checked === image()) return;
+    checked = image();
+    const problems = unsafeSettings(checked, config()).join("; ");
+    if (problems !== "" && problems !== logged) {
+      logger.warn(`${SCHEMAS_TOPIC} can lose schemas, whose ids would be reused: ${problems}`);
+    }
+    logged = problems;
   };
 }
 
