@@ -22,6 +22,7 @@ const CODES = {
   STILL_REFERENCED: 42206,
   INVALID_SUBJECT: 42208,
   TOO_LARGE: 42209,
+  CONTEXT_NOT_EMPTY: 42211,
   STORE_FAILED: 50001,
   TIMED_OUT: 50002,
   NO_LEADER: 50004,
@@ -31,10 +32,12 @@ export type RegistryErrorName = keyof typeof CODES;
 
 export class RegistryError extends HttpError {
   override readonly name: string = "RegistryError";
+  readonly kind: RegistryErrorName;
   readonly code: number;
 
   constructor(error: RegistryErrorName, message: string) {
     super(Math.floor(CODES[error] / 100), message);
+    this.kind = error;
     this.code = CODES[error];
   }
 }

@@ -15,6 +15,7 @@ import type { RegistryState } from "./state/state.ts";
 import { SchemaStore } from "./store/store.ts";
 
 export interface RegistryOptions {
+  readonly clusterId: string;
   readonly log: SchemaLog;
   readonly access: RegistryAccess;
   readonly runJob: RunJob;
@@ -32,7 +33,7 @@ export class SchemaRegistry implements HttpApp {
 
   /** Starts to load `_schemas`. Requests wait for that. */
   constructor(options: RegistryOptions) {
-    const analyzer = new Analyzer(options.runJob);
+    const analyzer = new Analyzer(options.runJob, options.logger);
     let seen: { readonly state: RegistryState; readonly removals: number } | undefined;
     const changed = (state: RegistryState): void => {
       if (seen?.state !== state || seen.removals !== state.removals) options.invalidate?.();
@@ -82,6 +83,11 @@ export class SchemaRegistry implements HttpApp {
       metric("versions", "Schema versions, including soft-deleted ones.", state?.versionCount),
       metric("size_bytes", "Estimated memory that all versions use.", state?.sizeBytes),
       metric("malformed_records", "Skipped records in _schemas.", state?.malformedRecords),
+      metric(
+        "unparsable_versions",
+        "Versions from another registry that cannot be parsed.",
+        state && this.#api.analyzer.unparsableCount(state),
+      ),
       metric(
         "write_conflicts_total",
         "Writes retried because another node's came first.",

@@ -6,7 +6,8 @@ import { RegistryError } from "../errors.ts";
 import type { SchemaContent, SubjectVersion } from "../model/schema.ts";
 import { contextOf } from "../model/subject.ts";
 import type { RegistryState } from "../state/state.ts";
-import type { Analyzer, Fingerprint } from "./analyzer.ts";
+import type { Analyzer } from "./analyzer.ts";
+import type { Fingerprint } from "./fingerprint.ts";
 import type { PrintedCandidate, RunJob, SchemaProblem } from "./jobs.ts";
 import { Pending } from "./pending.ts";
 import {
@@ -90,13 +91,13 @@ export class Analysis {
     return this.#analyzer.reprintedAs(state, schema, contextOf(subject))[0];
   }
 
-  /** A stored Protobuf schema as a FileDescriptorProto in base64. Throws RegistryError. */
-  serialized(state: RegistryState, entry: SubjectVersion): string {
-    const { serialized } = this.#analyzer;
-    const known = serialized.get(entry.schema);
+  /** Avro with its references inlined, or Protobuf as a descriptor. Throws RegistryError. */
+  reformatted(state: RegistryState, entry: SubjectVersion): string {
+    const { reformatted } = this.#analyzer;
+    const known = reformatted.get(entry.schema);
     if (known !== undefined) return known;
-    const job = this.#run("serialize", resolveSource(state, entry).source);
-    throw new Pending(job.then((one) => serialized.set(entry.schema, unlessProblem(one).text)));
+    const job = this.#run("reformat", resolveSource(state, entry).source);
+    throw new Pending(job.then((one) => reformatted.set(entry.schema, unlessProblem(one).text)));
   }
 
   #resultsFor(state: RegistryState, candidate: PlacedSchema): CandidateResults {

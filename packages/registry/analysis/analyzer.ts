@@ -3,37 +3,35 @@
 
 import { reason } from "@odradek/base";
 import { Turns } from "@odradek/base/turns";
+import type { Logger } from "@odradek/network";
 import { RegistryError } from "../errors.ts";
-import { identityOf, type SchemaContent, type SubjectVersion } from "../model/schema.ts";
+import { isSameContract } from "../model/contract.ts";
+import { digestOf, type SchemaContent, type SubjectVersion } from "../model/schema.ts";
 import { contextOf } from "../model/subject.ts";
 import type { RegistryState } from "../state/state.ts";
+import { type Fingerprint, fingerprintOf } from "./fingerprint.ts";
 import type { RunJob } from "./jobs.ts";
 import { resolveStored } from "./sources.ts";
 
-/** A stored schema as this registry would print it. */
-export interface Fingerprint {
-  /** The `identityOf` its printed form, and of its normalized form. */
-  readonly printed: string;
-  readonly normalized: string;
-  readonly recordNames: readonly string[];
-}
-
-/** It equals no other schema. */
-const UNPARSEABLE: Fingerprint = { printed: "", normalized: "", recordNames: [] };
+/** Further unparsable schemas are only counted. */
+const WARNINGS_MAX = 100;
 /** A job prints this many stored schemas at most, and stops adding more at this length. */
 const BATCH = { countMax: 200, lengthMax: 256 * 1024 };
 
 export class Analyzer {
-  /** Protobuf descriptors of stored schemas, in base64. */
-  readonly serialized = new WeakMap<SchemaContent, string>();
+  /** The results of the job `reformat`. */
+  readonly reformatted = new WeakMap<SchemaContent, string>();
   readonly #runJob: RunJob;
   readonly #turns = new Turns();
   readonly #fingerprints = new WeakMap<SchemaContent, Fingerprint>();
   /** By state: the guids of schemas that we would print differently, by `Fingerprint.printed`. */
   readonly #reprinted = new WeakMap<RegistryState, Map<string, string[]>>();
+  readonly #unparsable = new WeakMap<RegistryState, SubjectVersion[]>();
+  readonly #logger: Pick<Logger, "warn">;
   #indexing: Promise<void> | undefined;
 
-  constructor(runJob: RunJob) {
+  constructor(runJob: RunJob, logger: Pick<Logger, "warn">) {
+    this.#logger = logger;
     this.#runJob = runJob;
   }
 
@@ -67,7 +65,10 @@ export class Analyzer {
         if (this.#fingerprints.has(entry.schema)) continue;
         const resolved = resolveStored(state, entry);
         if (resolved instanceof RegistryError) {
-          this.#fingerprints.set(entry.schema, UNPARSEABLE);
+          this.#fingerprints.set(
+            entry.schema,
+            fingerprintOf(entry.schema, { problem: resolved.message }),
+          );
         } else {
           batch.push({ schema: entry.schema, source: resolved.source });
           length += resolved.length;
@@ -82,16 +83,7 @@ export class Analyzer {
             );
       for (const [at, result] of results.entries()) {
         const { schema } = batch[at] as (typeof batch)[number];
-        this.#fingerprints.set(
-          schema,
-          "problem" in result
-            ? UNPARSEABLE
-            : {
-                printed: identityOf({ ...schema, text: result.text }),
-                normalized: identityOf({ ...schema, text: result.normalized }),
-                recordNames: result.recordNames,
-              },
-        );
+        this.#fingerprints.set(schema, fingerprintOf(schema, result));
       }
     }
   }
@@ -109,25 +101,51 @@ export class Analyzer {
 
   /** The versions in a context whose text differs from `schema`, but would be printed like it. */
   reprintedAs(state: RegistryState, schema: SchemaContent, context: string): SubjectVersion[] {
-    const identity = identityOf(schema);
-    return (this.#reprinted.get(state)?.get(identity) ?? [])
+    const digest = digestOf(schema);
+    return (this.#reprinted.get(state)?.get(digest) ?? [])
       .flatMap((guid) => [...state.guids.get(guid)])
-      .filter((entry) => contextOf(entry.subject) === context)
-      .filter((entry) => this.fingerprint(entry)?.printed === identity);
+      .filter(
+        (entry) => contextOf(entry.subject) === context && isSameContract(entry.schema, schema),
+      )
+      .filter((entry) => this.fingerprint(entry)?.printed === digest);
+  }
+
+  /** The number of versions from another registry that cannot be parsed. */
+  unparsableCount(state: RegistryState): number {
+    return this.#unparsable.get(state)?.filter((entry) => isCurrent(state, entry)).length ?? 0;
+  }
+
+  #reportUnparsable(state: RegistryState, entry: SubjectVersion, problem: string): void {
+    const all = this.#unparsable.get(state) ?? [];
+    this.#unparsable.set(state, all);
+    if (all.push(entry) > WARNINGS_MAX) return;
+    const { subject, version, id } = entry;
+    const what = `version ${version} of subject ${JSON.stringify(subject)} (id ${id})`;
+    this.#logger.warn(
+      `Cannot parse ${what}: ${problem}. ` +
+        "It is still served, but compatibility checks against it fail; " +
+        "soft delete it, or set the subject's compatibility to NONE",
+    );
   }
 
   async #index(state: RegistryState): Promise<void> {
     const reprinted = this.#reprinted.get(state) ?? new Map<string, string[]>();
     this.#reprinted.set(state, reprinted);
     while (state.foreign.length > 0) {
-      const some = state.foreign.splice(-BATCH.countMax);
+      const some = state.foreign.splice(-BATCH.countMax).filter((one) => isCurrent(state, one));
       // A schema that stays out of the index only gets a second id if it is registered again.
       await this.learn(state, some, this.runnerFor("")).catch(() => undefined);
       for (const entry of some) {
-        const printed = this.fingerprint(entry)?.printed;
-        if (!printed || printed === identityOf(entry.schema)) continue;
+        const { printed, problem } = this.fingerprint(entry) ?? {};
+        if (problem !== undefined) this.#reportUnparsable(state, entry, problem);
+        if (!printed || printed === digestOf(entry.schema)) continue;
         reprinted.set(printed, [...new Set(reprinted.get(printed)).add(entry.guid)]);
       }
     }
   }
+}
+
+/** False if a later record has replaced or removed the version. */
+function isCurrent(state: RegistryState, { subject, version, schema }: SubjectVersion): boolean {
+  return state.version(subject, version)?.schema === schema;
 }

@@ -10,6 +10,7 @@ import {
   type SchemaSource,
   SchemaTooComplex,
 } from "@odradek/schemas";
+import type { RegistrySource } from "./sources.ts";
 
 export interface SchemaProblem {
   readonly problem: string;
@@ -20,6 +21,10 @@ export interface PrintedTexts {
   readonly text: string;
   readonly normalized: string;
   readonly recordNames: readonly string[];
+  /** For Avro with references: the normalized text with the referenced types inlined. */
+  readonly inlined?: string;
+  /** For Protobuf with unresolved options or imports: the texts without them. */
+  readonly stripped?: Pick<PrintedTexts, "text" | "normalized">;
 }
 
 export interface PrintedCandidate extends PrintedTexts {
@@ -28,26 +33,30 @@ export interface PrintedCandidate extends PrintedTexts {
 }
 
 export interface ComparisonJob extends CompatibilityOptions {
-  readonly candidate: SchemaSource;
+  readonly candidate: RegistrySource;
   readonly version: number;
-  readonly previous: SchemaSource;
+  readonly previous: RegistrySource;
 }
 
 const JOBS = {
-  printCandidate(source: SchemaSource): PrintedCandidate | SchemaProblem {
-    const strict = attempt(() => printed(parseSchema(source)));
+  printCandidate(source: RegistrySource): PrintedCandidate | SchemaProblem {
+    const strict = attempt(() => printed(parseSchema(source), source));
     if (!("problem" in strict) || strict.isTooLarge) return strict;
-    const lenient = attempt(() => printed(parseStored(source)));
+    const lenient = attempt(() => printed(parseStored(source), source));
     return "problem" in lenient
       ? withTypeHint(strict, source)
       : { ...lenient, strictProblem: strict.problem };
   },
 
-  printStored: (sources: readonly SchemaSource[]): (PrintedTexts | SchemaProblem)[] =>
-    sources.map((source) => attempt(() => printed(parseStored(source)))),
+  printStored: (sources: readonly RegistrySource[]): (PrintedTexts | SchemaProblem)[] =>
+    sources.map((source) => attempt(() => printed(parseStored(source), source))),
 
-  serialize: (source: SchemaSource): { readonly text: string } | SchemaProblem =>
-    attempt(() => ({ text: parseStored(source).serialized() })),
+  /** Avro with its references inlined, or Protobuf as a descriptor. */
+  reformat: (source: RegistrySource): { readonly text: string } | SchemaProblem =>
+    attempt(() => {
+      const schema = parseStored(source);
+      return { text: schema.type === "AVRO" ? schema.inlined() : schema.serialized() };
+    }),
 
   /** Returns the incompatibilities. A comparison that is impossible counts as one. */
   compare({ candidate, version, previous, ...options }: ComparisonJob): readonly string[] {
@@ -79,12 +88,30 @@ function withTypeHint(found: SchemaProblem, { type, text }: SchemaSource): Schem
   return { ...found, problem: `${found.problem} (${hint})` };
 }
 
-function parseStored(source: SchemaSource): ParsedSchema {
-  return parseSchema(source, { strict: false });
+function parseStored(source: RegistrySource, { dropUnresolved = false } = {}): ParsedSchema {
+  const options = { strict: false, dropUnresolved };
+  try {
+    return parseSchema(source, options);
+  } catch (error) {
+    if (source.allDependencies === undefined) throw error;
+    return parseSchema({ ...source, dependencies: source.allDependencies }, options);
+  }
 }
 
-function printed(schema: ParsedSchema): PrintedTexts {
-  return { text: schema.text, normalized: schema.normalized(), recordNames: schema.recordNames };
+function printed(schema: ParsedSchema, source: RegistrySource): PrintedTexts {
+  const texts = {
+    text: schema.text,
+    normalized: schema.normalized(),
+    recordNames: schema.recordNames,
+  };
+  if (schema.type === "AVRO" && source.dependencies?.length) {
+    // No client could send an inlined text that exceeds the limits.
+    const result = attempt(() => ({ ...texts, inlined: schema.inlined({ isSorted: true }) }));
+    return "problem" in result ? texts : result;
+  }
+  if (schema.type !== "PROTOBUF" || !schema.hasUnresolved) return texts;
+  const stripped = parseStored(source, { dropUnresolved: true });
+  return { ...texts, stripped: { text: stripped.text, normalized: stripped.normalized() } };
 }
 
 function attempt<T extends object>(work: () => T): T | SchemaProblem {

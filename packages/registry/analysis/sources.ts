@@ -9,8 +9,16 @@ import type { RegistryState } from "../state/state.ts";
 /** A schema, with the subject whose context its references are relative to. */
 export type PlacedSchema = Pick<SubjectVersion, "subject" | "schema">;
 
+export interface RegistrySource extends SchemaSource {
+  /**
+   * Set if references of one name lead to different schemas. `dependencies` has only the first, as
+   * in clients. Earlier releases loaded all, and a schema that they accepted may need that.
+   */
+  readonly allDependencies?: readonly Dependency[];
+}
+
 export interface ResolvedSource {
-  readonly source: SchemaSource;
+  readonly source: RegistrySource;
   /** The stored schemas that it includes. It stays valid while they are the same objects. */
   readonly included: readonly SchemaContent[];
   /** The number of characters in all texts. */
@@ -26,10 +34,23 @@ const LENGTH_MAX = 8 * 1024 * 1024;
 export function resolveSource(state: RegistryState, root: PlacedSchema): ResolvedSource {
   const { type, text } = root.schema;
   if (!isSchemaType(type)) throw invalidSchema(`Unknown schemaType ${JSON.stringify(type)}`);
+  const { dependencies: all, ...loaded } = collect(state, root, { isByName: false });
+  if (new Set(all.map(({ name }) => name)).size === all.length) {
+    return { source: { type, text, dependencies: all }, ...loaded };
+  }
+  const { dependencies } = collect(state, root, { isByName: true });
+  return { source: { type, text, dependencies, allDependencies: all }, ...loaded };
+}
+
+function collect(
+  state: RegistryState,
+  root: PlacedSchema,
+  { isByName }: { readonly isByName: boolean },
+): Omit<ResolvedSource, "source"> & { readonly dependencies: readonly Dependency[] } {
   const dependencies: Dependency[] = [];
   const included: SchemaContent[] = [];
-  const seen = new Map<SchemaContent, Set<string>>();
-  let [length, steps, count] = [text.length, 0, 0];
+  const seen = new Map<string, Set<SchemaContent>>();
+  let [length, steps, count] = [root.schema.text.length, 0, 0];
   const visit = ({ subject, schema }: PlacedSchema): void => {
     for (const { name, ...reference } of schema.references) {
       const target = referredVersion(
@@ -37,10 +58,10 @@ export function resolveSource(state: RegistryState, root: PlacedSchema): Resolve
         qualify(reference.subject, contextOf(subject)),
         reference,
       );
-      const names = seen.get(target.schema) ?? new Set();
+      const schemas = seen.get(name) ?? new Set();
       if (++steps > STEPS_MAX) throw tooLarge(`more than ${STEPS_MAX} references`);
-      if (names.has(name)) continue;
-      seen.set(target.schema, names.add(name));
+      if (isByName ? schemas.size > 0 : schemas.has(target.schema)) continue;
+      seen.set(name, schemas.add(target.schema));
       length += target.schema.text.length + name.length;
       if (++count > DEPENDENCIES_MAX) throw tooLarge(`more than ${DEPENDENCIES_MAX} schemas`);
       if (length > LENGTH_MAX) throw tooLarge(`more than ${LENGTH_MAX} characters`);
@@ -50,7 +71,7 @@ export function resolveSource(state: RegistryState, root: PlacedSchema): Resolve
     }
   };
   visit(root);
-  return { source: { type, text, dependencies }, included, length };
+  return { dependencies, included, length };
 }
 
 /** Like `resolveSource`, but returns the error. Another registry may have stored such a schema. */

@@ -1,19 +1,22 @@
 // Confluent's REST API: authenticates a request, routes it, and renders its result or error.
 
 import type { Clock } from "@odradek/base";
+import { VERSION } from "@odradek/base/version";
 import { type HttpError, type HttpRequest, type HttpResponse, Router } from "@odradek/http";
 import { Analysis } from "../analysis/analysis.ts";
 import type { Analyzer } from "../analysis/analyzer.ts";
 import { RegistryError } from "../errors.ts";
-import { contextOf, DEFAULT_CONTEXT } from "../model/subject.ts";
+import { contextNamed, DEFAULT_CONTEXT } from "../model/subject.ts";
 import type { SchemaStore } from "../store/store.ts";
-import { type ApiHandler, BareSchema, LazyList } from "./call.ts";
+import { type ApiCall, type RegistryRoute, BareSchema, LazyList } from "./call.ts";
+import { readQuery } from "./inputs.ts";
 import { Permissions, type RegistryAccess } from "./permissions.ts";
 import { SCHEMA_ROUTES } from "./schemas.ts";
 import { SETTINGS_ROUTES } from "./settings.ts";
 import { SUBJECT_ROUTES } from "./subjects.ts";
 
 export interface ApiOptions {
+  readonly clusterId: string;
   readonly access: RegistryAccess;
   readonly store: SchemaStore;
   readonly analyzer: Analyzer;
@@ -21,11 +24,13 @@ export interface ApiOptions {
   readonly sizeBytesMax: number;
 }
 
-export const ROUTER: Router<ApiHandler> = new Router({
+export const ROUTER: Router<RegistryRoute> = new Router<RegistryRoute>({
   ...SCHEMA_ROUTES,
   ...SUBJECT_ROUTES,
   ...SETTINGS_ROUTES,
-  "GET /": () => ({}),
+  "GET /": [() => ({})],
+  "GET /v1/metadata/id": [describeCluster],
+  "GET /v1/metadata/version": [() => ({ version: VERSION, commitId: "unknown" })],
 });
 
 const HEADERS = {
@@ -37,24 +42,29 @@ const STREAMED = { entriesMin: 1000, chunkLength: 64 * 1024 };
 
 export async function handleRequest(
   request: HttpRequest,
-  { access, store, analyzer, clock, sizeBytesMax }: ApiOptions,
+  { clusterId, access, store, analyzer, clock, sizeBytesMax }: ApiOptions,
 ): Promise<HttpResponse> {
   const principal = await access.authenticate(request);
   const { context, segments } = splitContext(request.segments);
   const { route, handler, params } = ROUTER.match({ method: request.method, segments });
+  const [handle, ...parameters] = handler;
+  const query = readQuery(request, parameters);
   const { clientAddress } = request;
   const permissions = new Permissions(access, { principal, clientAddress, api: route });
   const run = analyzer.runnerFor(`${principal.name} ${clientAddress}`, () => request.signal);
   const analysis = new Analysis(analyzer, run);
-  const result = await handler({
+  const result = await handle({
+    clusterId,
     request,
     params,
+    query,
     context,
     permissions,
     store,
     analysis,
     sizeBytesMax,
   });
+  if (result === undefined) return { status: 204, headers: {} };
   return { status: 200, headers: HEADERS, body: bodyOf(result, clock) };
 }
 
@@ -65,13 +75,19 @@ export function renderError(error: HttpError): HttpResponse {
   return { status, headers: HEADERS, body: JSON.stringify({ error_code: code, message }) };
 }
 
-/** Removes the prefix `/contexts/NAME`, where the name may be `.ctx`, `ctx` or `:.ctx:`. */
+/** Removes the prefix `/contexts/NAME`. */
 function splitContext(segments: readonly string[]) {
   const [first, name, ...rest] = segments;
   if (first !== "contexts" || name === undefined || rest.length === 0) {
     return { context: DEFAULT_CONTEXT, segments };
   }
-  return { context: contextOf(`:.${name.replace(/^:?\.?/, "")}`), segments: rest };
+  return { context: contextNamed(name), segments: rest };
+}
+
+/** "schema-registry" is the default group id of Confluent's registry, which names its cluster. */
+function describeCluster({ clusterId }: ApiCall): object {
+  const clusters = { "kafka-cluster": clusterId, "schema-registry-cluster": "schema-registry" };
+  return { scope: { path: [], clusters } };
 }
 
 function bodyOf(result: unknown, clock: Clock): NonNullable<HttpResponse["body"]> {

@@ -8,11 +8,15 @@ import { DEFAULT_CONTEXT, isContextScope, qualify } from "../model/subject.ts";
 import { LATEST, resolveAlias } from "../state/queries.ts";
 import type { RegistryState } from "../state/state.ts";
 import type { SchemaStore } from "../store/store.ts";
+import { type BodyFields, checkBody, type QueryParameter } from "./inputs.ts";
 import type { Permissions } from "./permissions.ts";
 
 export interface ApiCall {
+  readonly clusterId: string;
   readonly request: HttpRequest;
   readonly params: Readonly<Record<string, string>>;
+  /** Checked by `readQuery`. */
+  readonly query: URLSearchParams;
   /** From the path prefix `/contexts/.ctx`, or the default context. */
   readonly context: string;
   readonly permissions: Permissions;
@@ -22,9 +26,11 @@ export interface ApiCall {
   readonly sizeBytesMax: number;
 }
 
-/** Returns the response's body: BareSchema, LazyList, or a value that is sent as JSON. */
+/** Returns the response's body: BareSchema, LazyList, a value to send as JSON, or undefined. */
 export type ApiHandler = (call: ApiCall) => unknown;
-export type ApiRoutes = Readonly<Record<string, ApiHandler>>;
+/** A handler, and the query parameters that it implements. */
+export type RegistryRoute = readonly [ApiHandler, ...QueryParameter[]];
+export type ApiRoutes = Readonly<Record<string, RegistryRoute>>;
 
 /** A schema's text as the whole body. */
 export class BareSchema {
@@ -52,12 +58,12 @@ const SUBJECT_LENGTH_MAX = 1000;
 /** Browsers send none of these across origins without the server's consent. */
 const BODY_TYPES = /^application\/(json|octet-stream|vnd\.schemaregistry(\.v1)?\+json)\s*(;|$)/i;
 
-export function flag({ request }: ApiCall, name: string): boolean {
-  return request.query.get(name)?.toLowerCase() === "true";
+export function flag({ query }: ApiCall, name: QueryParameter): boolean {
+  return query.get(name)?.toLowerCase() === "true";
 }
 
 /** Applies `offset` and `limit`; a negative limit is none. */
-export function page<T>({ request: { query } }: ApiCall, all: readonly T[]): readonly T[] {
+export function page<T>({ query }: ApiCall, all: readonly T[]): readonly T[] {
   const [offset, limit] = ["offset", "limit"].map((name) => {
     const text = query.get(name) || "-1";
     if (/^-?\d+$/.test(text)) return Number(text);
@@ -67,7 +73,7 @@ export function page<T>({ request: { query } }: ApiCall, all: readonly T[]): rea
   return all.slice(start, limit < 0 ? undefined : start + limit);
 }
 
-export async function readBody({ request }: ApiCall): Promise<JsonFields> {
+export async function readBody({ request }: ApiCall, fields: BodyFields): Promise<JsonFields> {
   const type = request.header("content-type");
   if (type === undefined ? request.header("origin") !== undefined : !BODY_TYPES.test(type)) {
     const expected = "application/vnd.schemaregistry.v1+json or application/json";
@@ -77,8 +83,9 @@ export async function readBody({ request }: ApiCall): Promise<JsonFields> {
     const isTooLarge = error instanceof HttpError && error.status === 413;
     throw isTooLarge ? new RegistryError("TOO_LARGE", error.message) : error;
   });
-  if (isObject(body)) return body;
-  throw new HttpError(400, "The request body must be a JSON object");
+  if (!isObject(body)) throw new HttpError(400, "The request body must be a JSON object");
+  checkBody(body, fields);
+  return body;
 }
 
 /** The scope of a config or mode: the subject in the path, or else the context. */

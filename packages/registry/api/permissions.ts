@@ -5,7 +5,9 @@
 import type { AppAccess, Caller } from "@odradek/http";
 import { CLUSTER, type Operation, type Resource } from "@odradek/network";
 import { RegistryError } from "../errors.ts";
+import type { SubjectVersion } from "../model/schema.ts";
 import { isContextScope } from "../model/subject.ts";
+import type { RegistryState } from "../state/state.ts";
 
 export type RegistryAccess = Pick<AppAccess, "authenticate" | "authorize" | "allows">;
 
@@ -34,6 +36,19 @@ export class Permissions {
     const { type, name } = this.#caller.principal;
     const what = resource === CLUSTER ? "the cluster" : `topic '${resource.name}'`;
     throw new RegistryError("FORBIDDEN", `${type}:${name} needs ${operation} on ${what}`);
+  }
+
+  /**
+   * Whether the caller may read a version, or one that refers to it. A client cannot use a topic's
+   * schema without the references, and their subjects are named after files or types, not topics.
+   */
+  allowsVersion(state: RegistryState, entry: SubjectVersion | undefined): boolean {
+    const reached = new Set(entry === undefined ? [] : [entry]);
+    for (const one of reached) {
+      if (this.allows("Read", one.subject)) return true;
+      for (const referrer of state.referrers(one)) reached.add(referrer);
+    }
+    return false;
   }
 
   /** The first of some versions that the caller may read. The error does not name a subject. */

@@ -1,8 +1,9 @@
-// The routes under /config and /mode, and the list of contexts.
+// The routes under /config, /mode and /contexts.
 
 import { COMPATIBILITY_LEVELS } from "@odradek/schemas/levels";
 import {
   decideDeleteConfig,
+  decideDeleteContext,
   decideDeleteMode,
   decideSetConfig,
   decideSetMode,
@@ -11,29 +12,32 @@ import {
 } from "../decide/settings.ts";
 import { RegistryError } from "../errors.ts";
 import type { JsonFields } from "../model/json.ts";
-import { contextOf, DEFAULT_CONTEXT, DEFAULT_SCOPE, joinSubject } from "../model/subject.ts";
+import {
+  contextNamed,
+  contextOf,
+  DEFAULT_CONTEXT,
+  DEFAULT_SCOPE,
+  isContextScope,
+  joinSubject,
+} from "../model/subject.ts";
 import { effectiveConfig, effectiveMode, MODES, UNSUPPORTED_SETTINGS } from "../state/queries.ts";
 import { type ApiCall, type ApiRoutes, checkName, flag, page, readBody, scopeOf } from "./call.ts";
+import { type BodyFields, PAGING } from "./inputs.ts";
 
 const HANDLERS: ApiRoutes = {
-  "GET /config": getConfig,
-  "PUT /config": setConfig,
-  "DELETE /config": (call) => {
-    const scope = alterableScope(call);
-    return call.store.write((state) => decideDeleteConfig(state, scope), call.request.signal);
-  },
-  "GET /mode": getMode,
-  "PUT /mode": setMode,
-  "DELETE /mode": async (call) => {
-    const [scope, { signal }] = [alterableScope(call), call.request];
-    return { mode: await call.store.write((state) => decideDeleteMode(state, scope), signal) };
-  },
+  "GET /config": [getConfig, "defaultToGlobal"],
+  "PUT /config": [setConfig],
+  "DELETE /config": [deleteConfig],
+  "GET /mode": [getMode, "defaultToGlobal"],
+  "PUT /mode": [setMode, "force"],
+  "DELETE /mode": [deleteMode, "recursive"],
 };
 
 export const SETTINGS_ROUTES: ApiRoutes = {
   ...HANDLERS,
   ...Object.fromEntries(Object.entries(HANDLERS).map(([route, one]) => [`${route}/:subject`, one])),
-  "GET /contexts": listContexts,
+  "GET /contexts": [listContexts, "contextPrefix", ...PAGING],
+  "DELETE /contexts/:context": [deleteContext],
 };
 
 const NAME_LENGTH_MAX = 1000;
@@ -45,6 +49,23 @@ const SETTINGS: Readonly<Record<string, readonly string[] | "boolean" | "string"
   compatibilityGroup: "string",
   normalize: "boolean",
   alias: "string",
+  validateNewSchemas: "boolean",
+};
+
+/** Checks that Confluent offers. They can only be turned off, as a takeover may require. */
+const UNSUPPORTED_CHECKS = ["validateFields", "validateRules"];
+
+const CONFIG_FIELDS: BodyFields = {
+  implemented: [...Object.keys(SETTINGS), "compatibilityLevel"],
+  unsupported: [...UNSUPPORTED_SETTINGS, ...UNSUPPORTED_CHECKS, "aliasForDeks"],
+  example: '{"compatibility":"FULL"}',
+  error: "INVALID_CONFIG",
+};
+
+const MODE_FIELDS: BodyFields = {
+  implemented: ["mode"],
+  example: '{"mode":"READONLY"}',
+  error: "INVALID_MODE",
 };
 
 function alterableScope(call: ApiCall): string {
@@ -55,29 +76,50 @@ function alterableScope(call: ApiCall): string {
 
 function getConfig(call: ApiCall): Promise<JsonFields> {
   const scope = scopeOf(call);
-  call.permissions.require("DescribeConfigs", scope);
+  // KafkaJS's client reads the subject's config before each registration.
+  if (isContextScope(scope) || !call.permissions.allows("Read", scope)) {
+    call.permissions.require("DescribeConfigs", scope);
+  }
   const read = flag(call, "defaultToGlobal") ? effectiveConfig : requireConfig;
   return call.store.read((state) => read(state, scope));
 }
 
 async function setConfig(call: ApiCall): Promise<JsonFields> {
-  const scope = alterableScope(call);
+  const { permissions, store } = call;
+  const scope = scopeOf(call);
+  const isProducer =
+    !isContextScope(scope) &&
+    permissions.allows("Write", scope) &&
+    !permissions.allows("AlterConfigs", scope);
+  if (!isProducer) permissions.require("AlterConfigs", scope);
   checkName(scope);
-  const settings = settingsIn(await readBody(call));
+  const settings = settingsIn(await readBody(call, CONFIG_FIELDS));
   const { compatibility, ...others } = settings;
+  if (isProducer) {
+    // KafkaJS's client sets the level after a registration. A producer may confirm the level that
+    // applies. Storing it would exempt the subject from later changes of the global level.
+    const { compatibilityLevel } = await store.read((state) => effectiveConfig(state, scope));
+    if (compatibility === compatibilityLevel && Object.keys(others).length === 0) return settings;
+    permissions.require("AlterConfigs", scope);
+  }
   const changes = compatibility ? { compatibilityLevel: compatibility, ...others } : others;
-  await call.store.write((state) => decideSetConfig(state, scope, changes), call.request.signal);
+  await store.write((state) => decideSetConfig(state, scope, changes), call.request.signal);
   return settings;
 }
 
+function deleteConfig(call: ApiCall): Promise<JsonFields> {
+  const scope = alterableScope(call);
+  return call.store.write((state) => decideDeleteConfig(state, scope), call.request.signal);
+}
+
 /** Clients send null for a setting that they leave unchanged. Throws RegistryError. */
-function settingsIn(body: JsonFields): JsonFields {
+function settingsIn(sent: JsonFields): JsonFields {
+  // A client that sends back a config it has read names the level as the response did.
+  const body: JsonFields = {
+    ...sent,
+    compatibility: sent["compatibility"] ?? sent["compatibilityLevel"],
+  };
   const isSet = (name: string): boolean => (body[name] ?? undefined) !== undefined;
-  const unsupported = UNSUPPORTED_SETTINGS.find(isSet);
-  if (unsupported !== undefined) {
-    const remedy = "send metadata and rules with each schema";
-    throw new RegistryError("INVALID_CONFIG", `${unsupported} is not supported; ${remedy}`);
-  }
   const given = Object.entries(SETTINGS).filter(([name]) => isSet(name));
   const entries = given.map(([name, valid]) => {
     const value = body[name];
@@ -89,6 +131,7 @@ function settingsIn(body: JsonFields): JsonFields {
     const expected = isList ? `one of ${valid.join(", ")}` : `a ${valid}`;
     throw new RegistryError("INVALID_CONFIG", `Invalid ${name}: expected ${expected}`);
   });
+  entries.push(...UNSUPPORTED_CHECKS.filter(isSet).map((name) => [name, false]));
   if (entries.length > 0) return Object.fromEntries(entries);
   const names = Object.keys(SETTINGS).join(", ");
   throw new RegistryError("INVALID_CONFIG", `The request sets nothing: expected one of ${names}`);
@@ -104,7 +147,7 @@ async function getMode(call: ApiCall): Promise<JsonFields> {
 async function setMode(call: ApiCall): Promise<JsonFields> {
   const scope = alterableScope(call);
   checkName(scope);
-  const { mode: given } = await readBody(call);
+  const { mode: given } = await readBody(call, MODE_FIELDS);
   const mode = MODES.find((one) => typeof given === "string" && one === given.toUpperCase());
   if (mode === undefined) {
     throw new RegistryError("INVALID_MODE", `Invalid mode: expected one of ${MODES.join(", ")}`);
@@ -116,6 +159,24 @@ async function setMode(call: ApiCall): Promise<JsonFields> {
   return { mode };
 }
 
+async function deleteMode(call: ApiCall): Promise<JsonFields> {
+  const scope = alterableScope(call);
+  const isRecursive = flag(call, "recursive") && isContextScope(scope);
+  const isInside = (one: string): boolean => one !== scope && contextOf(one) === contextOf(scope);
+  const mode = await call.store.write((state) => {
+    const subjects = isRecursive ? [...state.modes.keys()].filter(isInside) : [];
+    for (const subject of subjects) call.permissions.require("AlterConfigs", subject);
+    return decideDeleteMode(state, scope, subjects);
+  }, call.request.signal);
+  return { mode };
+}
+
+function deleteContext({ params, permissions, store, request }: ApiCall): Promise<undefined> {
+  const scope = joinSubject({ context: contextNamed(params["context"] ?? ""), name: "" });
+  permissions.require("AlterConfigs", scope);
+  return store.write((state) => decideDeleteContext(state, scope), request.signal);
+}
+
 function listContexts(call: ApiCall): Promise<readonly string[]> {
   const { permissions } = call;
   return call.store.read((state) => {
@@ -125,6 +186,7 @@ function listContexts(call: ApiCall): Promise<readonly string[]> {
       .map(([context]) => joinSubject({ context, name: "" }))
       .filter((scope) => permissions.allows("Describe", scope));
     const names = new Set([DEFAULT_CONTEXT, ...[...visible, ...declared].map(contextOf)]);
-    return page(call, [...names].sort());
+    const prefix = call.query.get("contextPrefix") ?? "";
+    return page(call, [...names].filter((name) => name.startsWith(prefix)).sort());
   });
 }

@@ -10,14 +10,21 @@ import {
   resolveCandidate,
 } from "../decide/lookup.ts";
 import { decideRegister, findRegistered, type Registration } from "../decide/register.ts";
-import { schemaNotFound, subjectNotFound, versionNotFound } from "../errors.ts";
+import { RegistryError, schemaNotFound, subjectNotFound, versionNotFound } from "../errors.ts";
 import { metadataProperty } from "../model/contract.ts";
 import { isId, type JsonFields } from "../model/json.ts";
 import type { SubjectVersion } from "../model/schema.ts";
 import { DEFAULT_CONTEXT, qualify, splitSubject } from "../model/subject.ts";
 import { LATEST, requireVersion, requireVersions } from "../state/queries.ts";
 import type { RegistryState } from "../state/state.ts";
-import { candidateOf, formattedText, schemaIn, versionBody } from "./bodies.ts";
+import {
+  candidateOf,
+  formatted,
+  SCHEMA_FIELDS,
+  type SentSchema,
+  schemaIn,
+  versionBody,
+} from "./bodies.ts";
 import {
   type ApiCall,
   type ApiRoutes,
@@ -29,22 +36,42 @@ import {
   subjectOf,
   versionOf,
 } from "./call.ts";
+import { PAGING } from "./inputs.ts";
 
 export const SUBJECT_ROUTES: ApiRoutes = {
-  "GET /subjects": listSubjects,
-  "POST /subjects/:subject": lookUp,
-  "DELETE /subjects/:subject": deleteSubject,
-  "GET /subjects/:subject/metadata": latestWithMetadata,
-  "GET /subjects/:subject/versions": listVersions,
-  "POST /subjects/:subject/versions": register,
-  "GET /subjects/:subject/versions/:version": (call) =>
-    readVersion(call, (state, entry) => versionBody(entry, formattedText(call, state, entry))),
-  "DELETE /subjects/:subject/versions/:version": deleteVersion,
-  "GET /subjects/:subject/versions/:version/schema": (call) =>
-    readVersion(call, (state, entry) => new BareSchema(formattedText(call, state, entry))),
-  "GET /subjects/:subject/versions/:version/referencedby": listReferrers,
-  "POST /compatibility/subjects/:subject/versions": testCompatibility,
-  "POST /compatibility/subjects/:subject/versions/:version": testCompatibility,
+  "GET /subjects": [listSubjects, "subjectPrefix", "deleted", "deletedOnly", ...PAGING],
+  "POST /subjects/:subject": [lookUp, "normalize", "deleted", "format"],
+  "DELETE /subjects/:subject": [deleteSubject, "permanent"],
+  "GET /subjects/:subject/metadata": [latestWithMetadata, "key", "value", "deleted", "format"],
+  "GET /subjects/:subject/versions": [
+    listVersions,
+    "deleted",
+    "deletedOnly",
+    "deletedAsNegative",
+    ...PAGING,
+  ],
+  "POST /subjects/:subject/versions": [register, "normalize", "format"],
+  // franz-go repeats `subject` from a lookup by id when it gets the versions that it has found.
+  "GET /subjects/:subject/versions/:version": [
+    async (call) => versionBody(await readVersion(call)),
+    "deleted",
+    "format",
+    "referenceFormat",
+    "subject",
+  ],
+  "DELETE /subjects/:subject/versions/:version": [deleteVersion, "permanent"],
+  "GET /subjects/:subject/versions/:version/schema": [
+    async (call) => new BareSchema((await readVersion(call)).schema.text),
+    "deleted",
+    "format",
+  ],
+  "GET /subjects/:subject/versions/:version/referencedby": [listReferrers, "deleted", ...PAGING],
+  "POST /compatibility/subjects/:subject/versions": [testCompatibility, "normalize", "verbose"],
+  "POST /compatibility/subjects/:subject/versions/:version": [
+    testCompatibility,
+    "normalize",
+    "verbose",
+  ],
 };
 
 /** Authorizes each attempt anew, because an alias may change the subject in between. */
@@ -57,13 +84,16 @@ function authorizedSubject(call: ApiCall, state: RegistryState, operation: Opera
 /** Bodies share a memory budget, so one is read only for a caller that may send it. */
 async function authorizedBody(call: ApiCall, operation: Operation): Promise<JsonFields> {
   await call.store.readImmutable((state) => authorizedSubject(call, state, operation));
-  return await readBody(call);
+  return await readBody(call, SCHEMA_FIELDS);
 }
 
-/** The subjects that `subjectPrefix` selects; by default those of the path's context, or all. */
-export function subjectsWithPrefix(call: ApiCall, state: RegistryState): readonly string[] {
-  const fallback = call.context === DEFAULT_CONTEXT ? ":*:" : "";
-  const given = call.request.query.get("subjectPrefix") ?? fallback;
+/** The subjects that `subjectPrefix` selects, or `fallback` without it. `:*:` is any context. */
+export function subjectsWithPrefix(
+  call: ApiCall,
+  state: RegistryState,
+  fallback: string,
+): readonly string[] {
+  const given = call.query.get("subjectPrefix") ?? fallback;
   const isAnyContext = given.startsWith(":*:");
   const wanted = splitSubject(isAnyContext ? given.slice(3) : qualify(given, call.context));
   return state.subjects.filter((subject) => {
@@ -75,7 +105,8 @@ export function subjectsWithPrefix(call: ApiCall, state: RegistryState): readonl
 function listSubjects(call: ApiCall): Promise<readonly string[]> {
   const [deleted, deletedOnly] = [flag(call, "deleted"), flag(call, "deletedOnly")];
   return call.store.read((state) => {
-    const listed = subjectsWithPrefix(call, state).filter((subject) => {
+    const fallback = call.context === DEFAULT_CONTEXT ? ":*:" : "";
+    const listed = subjectsWithPrefix(call, state, fallback).filter((subject) => {
       const isLive = state.versions(subject, { deleted: true }).some((one) => !one.isDeleted);
       const isWanted = deletedOnly ? !isLive : deleted || isLive;
       return isWanted && call.permissions.allows("Describe", subject);
@@ -87,43 +118,24 @@ function listSubjects(call: ApiCall): Promise<readonly string[]> {
 function listVersions(call: ApiCall): Promise<readonly number[]> {
   const deletedOnly = flag(call, "deletedOnly");
   const deleted = deletedOnly || flag(call, "deleted");
+  const negates = flag(call, "deletedAsNegative");
   return call.store.read((state) => {
     const numbers = requireVersions(state, authorizedSubject(call, state, "Describe"), { deleted })
       .filter(({ isDeleted }) => isDeleted || !deletedOnly)
-      .map(({ version }) => version);
+      .map(({ version, isDeleted }) => (isDeleted && negates ? -version : version));
     return page(call, numbers);
   });
 }
 
-function readVersion<T>(
-  call: ApiCall,
-  render: (state: RegistryState, entry: SubjectVersion) => T,
-): Promise<T> {
+function readVersion(call: ApiCall): Promise<SubjectVersion> {
   const [version, deleted] = [versionOf(call), flag(call, "deleted")];
   return call.store.read((state) => {
     const subject = subjectOf(call, state);
-    if (!isReadableThrough(call, state, state.version(subject, version))) {
+    if (!call.permissions.allowsVersion(state, state.version(subject, version))) {
       call.permissions.require("Read", subject);
     }
-    return render(state, requireVersion(state, { subject, version }, { deleted }));
+    return formatted(call, state, requireVersion(state, { subject, version }, { deleted }));
   });
-}
-
-/**
- * Whether the caller may read a version, or one that refers to it. A consumer cannot use a topic's
- * schema without the references, and their subjects are named after files or types, not topics.
- */
-function isReadableThrough(
-  { permissions }: ApiCall,
-  state: RegistryState,
-  entry: SubjectVersion | undefined,
-): boolean {
-  const reached = new Set(entry === undefined ? [] : [entry]);
-  for (const one of reached) {
-    if (permissions.allows("Read", one.subject)) return true;
-    for (const referrer of state.referrers(one)) reached.add(referrer);
-  }
-  return false;
 }
 
 function listReferrers(call: ApiCall): Promise<readonly number[]> {
@@ -133,7 +145,8 @@ function listReferrers(call: ApiCall): Promise<readonly number[]> {
     const entry = requireVersion(state, { subject, version }, { deleted: version !== LATEST });
     const ids = state
       .referrers(entry)
-      .filter((one) => !one.isDeleted && call.permissions.allows("Describe", one.subject))
+      .filter((one) => !one.isDeleted || flag(call, "deleted"))
+      .filter((one) => call.permissions.allows("Describe", one.subject))
       .map(({ id }) => id);
     return page(
       call,
@@ -143,7 +156,7 @@ function listReferrers(call: ApiCall): Promise<readonly number[]> {
 }
 
 function latestWithMetadata(call: ApiCall): Promise<object> {
-  const { query } = call.request;
+  const { query } = call;
   const values = query.getAll("value");
   const matches = ({ schema }: SubjectVersion): boolean =>
     query.getAll("key").every((key, at) => metadataProperty(schema, key) === values[at]);
@@ -152,30 +165,57 @@ function latestWithMetadata(call: ApiCall): Promise<object> {
     const deleted = flag(call, "deleted");
     const entry = requireVersions(state, subject, { deleted }).findLast(matches);
     if (entry === undefined) throw schemaNotFound();
-    return versionBody(entry, formattedText(call, state, entry));
+    return versionBody(formatted(call, state, entry));
   });
 }
 
 async function lookUp(call: ApiCall): Promise<object> {
-  const schema = schemaIn(await authorizedBody(call, "Read"));
+  await call.store.readImmutable((state) => referencedVersions(call, state));
+  const sent = schemaIn(await readBody(call, SCHEMA_FIELDS));
   return await call.store.read((state) => {
-    const subject = authorizedSubject(call, state, "Read");
-    const versions = requireVersions(state, subject, { deleted: flag(call, "deleted") });
-    const candidate = resolveCandidate(state, candidateOf(call, subject, schema));
-    const entry = findVersion(state, candidate, versions);
-    if (entry === undefined) throw schemaNotFound();
-    return versionBody(entry, formattedText(call, state, entry));
+    const subject = subjectOf(call, state);
+    const versions =
+      referencedVersions(call, state) ??
+      requireVersions(state, subject, { deleted: flag(call, "deleted") });
+    const candidate = resolveCandidate(state, candidateOf(call, state, { ...sent, subject }));
+    const entry = findVersion(state, candidate, {
+      versions,
+      kinds: ["same", "inlined", "stripped"],
+    });
+    if (entry !== undefined) return versionBody(formatted(call, state, entry));
+    call.permissions.require("Read", subject);
+    throw schemaNotFound();
   });
+}
+
+/**
+ * The versions that the caller may read only through references: Protobuf serializers look up each
+ * import. Undefined if it may read the whole subject. Throws RegistryError if it may read nothing.
+ */
+function referencedVersions(call: ApiCall, state: RegistryState): SubjectVersion[] | undefined {
+  const { permissions } = call;
+  const subject = subjectOf(call, state);
+  const live = permissions.allows("Read", subject)
+    ? []
+    : state.versions(subject, { deleted: false });
+  const readable = live.filter((entry) => permissions.allowsVersion(state, entry));
+  if (readable.length > 0) return readable;
+  permissions.require("Read", subject);
+  return undefined;
 }
 
 async function register(call: ApiCall): Promise<object> {
   const body = await authorizedBody(call, "Write");
-  const schema = schemaIn(body);
+  const isContractOnly =
+    (body["schema"] ?? "") === "" && Boolean(body["metadata"] ?? body["ruleSet"]);
+  const sent = schemaIn(isContractOnly ? { ...body, schema: "" } : body);
   const [id, version] = [numberIn(body, "id"), numberIn(body, "version") || undefined];
   const registration = (state: RegistryState): Registration => {
     const subject = authorizedSubject(call, state, "Write");
     checkName(subject);
-    return { ...candidateOf(call, subject, schema), id, version, sizeBytesMax: call.sizeBytesMax };
+    const complete = isContractOnly ? withLatestText(state, subject, sent) : sent;
+    const candidate = candidateOf(call, state, { ...complete, subject });
+    return { ...candidate, id, version, sizeBytesMax: call.sizeBytesMax };
   };
   // Every producer registers its schema when it starts. That must not wait for other writes, nor
   // fail while the topic has no leader.
@@ -183,7 +223,16 @@ async function register(call: ApiCall): Promise<object> {
   const entry =
     (await store.read((state) => findRegistered(state, registration(state)))) ??
     (await store.write((state) => decideRegister(state, registration(state)), request.signal));
-  return versionBody(entry);
+  return versionBody(await store.readImmutable((state) => formatted(call, state, entry)));
+}
+
+/** Completes a registration that changes only the metadata or the rule set. */
+function withLatestText(state: RegistryState, subject: string, sent: SentSchema): SentSchema {
+  const latest = state.versions(subject, { deleted: false }).at(-1);
+  if (latest === undefined) throw invalidSchema("schema is required for a subject's first version");
+  const { metadata, ruleSet, references } = sent.schema;
+  if (references.length > 0) throw invalidSchema("schema is required with references");
+  return { ...sent, schema: { ...latest.schema, metadata, ruleSet } };
 }
 
 /** Clients send null or -1 for no value. */
@@ -211,17 +260,24 @@ function deleteVersion(call: ApiCall): Promise<number> {
 
 async function testCompatibility(call: ApiCall): Promise<object> {
   const version = "version" in call.params ? versionOf(call) : undefined;
-  const schema = schemaIn(await authorizedBody(call, "Read"));
-  const messages = await call.store.read((state) => {
+  const sent = schemaIn(await authorizedBody(call, "Read"));
+  const verbose = flag(call, "verbose");
+  const testing = call.store.read((state) => {
     const subject = authorizedSubject(call, state, "Read");
     const live = state.versions(subject, { deleted: false });
     const versions = version === undefined ? live : selectVersion(subject, live, version);
-    const candidate = resolveCandidate(state, candidateOf(call, subject, schema));
+    const candidate = resolveCandidate(state, candidateOf(call, state, { ...sent, subject }));
     checkNewSchema(state, candidate);
     return findIncompatibilities(state, candidate, versions);
   });
+  const messages = await testing.catch((error: unknown) => {
+    // As in Confluent, an invalid schema is a verdict only if the response can give the reason.
+    if (verbose && error instanceof RegistryError && error.kind === "INVALID_SCHEMA")
+      return [error.message];
+    throw error;
+  });
   const verdict = { is_compatible: messages.length === 0 };
-  return flag(call, "verbose") ? { ...verdict, messages } : verdict;
+  return verbose ? { ...verdict, messages } : verdict;
 }
 
 /** Any schema is compatible with the latest version of a subject that has none. */

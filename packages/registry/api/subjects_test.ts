@@ -18,17 +18,19 @@ test("a schema has one id under all subjects, however it is spelled", async () =
   await using node = new TestNode();
   const entry = { subject: "a", version: 1, id: 1, guid: md5(A), schemaType: "AVRO", schema: A };
   const spaced = JSON.stringify(JSON.parse(A), null, 2);
-  assert.equal(await node.ok("POST /subjects/a/versions", { schema: spaced, unknown: 1 }), entry);
+  assert.equal(await node.ok("POST /subjects/a/versions", { schema: spaced }), entry);
   assert.equal([await node.register("a", A), await node.register("x/y", spaced)], [1, 1]);
   assert.is(await node.register("a", AB), 2);
   assert.equal(await node.ok("POST /subjects/a", { schema: spaced }), entry);
-  assert.equal(await node.ok("GET /subjects/a/versions/1/?unknown=1"), entry);
+  assert.equal(await node.ok("GET /subjects/a/versions/1/?deleted=False"), entry);
   assert.equal(await node.ok("GET /subjects"), ["a", "x/y"]);
   assert.equal(await node.ok("GET /subjects/x%2Fy/versions"), [1]);
   for (const latest of ["latest", "-1"]) {
     assert.is((await node.send(`GET /subjects/a/versions/${latest}/schema`)).text, AB);
   }
-  const body = { guid: md5(A), schemaType: "AVRO", schema: A };
+  const { ts } = await node.ok("GET /schemas/ids/1");
+  assert.type(ts, "number");
+  const body = { subject: "a", version: 1, ts, guid: md5(A), schemaType: "AVRO", schema: A };
   assert.equal(await node.ok("GET /schemas/ids/1"), body);
   assert.equal(await node.ok(`GET /schemas/guids/${md5(A)}`), body);
   assert.is((await node.send("GET /schemas/ids/1/schema")).text, A);
@@ -45,7 +47,7 @@ test("references, metadata and rules are part of the identity and of the guid", 
   const ruleSet = { domainRules: [{ name: "n", type: "CEL", expr: "e", tags: [], doc: null }] };
   const governed = await node.ok("POST /subjects/a/versions", { schema: A, metadata, ruleSet });
   assert.equal([governed.id, governed.version], [3, 2]);
-  assert.is(governed.guid, md5(A, "txy", "k2z1", "s", "nTRANSFORMWRITEREADCELe"));
+  assert.is(governed.guid, md5(A, "\x01txy", "k2z1", "s", "\x01nTRANSFORMWRITEREADCELe"));
   const { metadata: stored, ruleSet: rules } = await node.ok("GET /schemas/ids/3");
   assert.is(await node.register("b", A, { metadata: stored, ruleSet: rules }), 3);
   assert.is(await node.register("a", A, { metadata: {}, ruleSet: null, references: [] }), 1);

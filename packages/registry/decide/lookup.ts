@@ -1,9 +1,23 @@
 // Finds the version of a subject that has a given schema, and checks a schema's compatibility.
 
 import type { Analysis } from "../analysis/analysis.ts";
+import { type Fingerprint, fingerprintOf } from "../analysis/fingerprint.ts";
 import { invalidSchema, missingReference, type PlacedSchema } from "../analysis/sources.ts";
-import { metadataProperty } from "../model/contract.ts";
-import { identityOf, isSameSchema, type SubjectVersion } from "../model/schema.ts";
+import {
+  type ContractParts,
+  type DataContract,
+  isSameContract,
+  metadataProperty,
+  VERSION_PROPERTY,
+  withVersionProperty,
+} from "../model/contract.ts";
+import {
+  isDescriptor,
+  isSameDefinition,
+  type SchemaContent,
+  type SubjectVersion,
+  withSortedReferences,
+} from "../model/schema.ts";
 import { contextOf, qualify } from "../model/subject.ts";
 import { effectiveConfig, LATEST } from "../state/queries.ts";
 import type { RegistryState } from "../state/state.ts";
@@ -12,15 +26,26 @@ import type { RegistryState } from "../state/state.ts";
 export interface CandidateSchema extends PlacedSchema {
   /** The query parameter. The subject's config can also turn normalization on. */
   readonly normalize: boolean;
+  readonly parts: ContractParts;
   readonly analysis: Analysis;
 }
 
-/** Pins references to the latest version, and applies the subject's `normalize` setting. */
+/** Its `schema` is the one that a new version would have, before printing. */
+export interface ResolvedCandidate extends CandidateSchema {
+  /** The schema before anything was inherited or sorted. */
+  readonly sent: SchemaContent;
+}
+
+/**
+ * Pins references to the latest version, applies the subject's `normalize` setting, and inherits
+ * absent metadata and rules from the latest version. An import takes nothing from the subject.
+ */
 export function resolveCandidate(
   state: RegistryState,
   candidate: CandidateSchema,
-): CandidateSchema {
-  const { subject, schema } = candidate;
+  { isImport = false } = {},
+): ResolvedCandidate {
+  const { subject, schema, parts } = candidate;
   const references = schema.references.map((reference) => {
     if (reference.version !== LATEST) return reference;
     const referred = qualify(reference.subject, contextOf(subject));
@@ -28,8 +53,16 @@ export function resolveCandidate(
     if (latest === undefined) throw missingReference(referred, LATEST);
     return { ...reference, version: latest.version };
   });
-  const normalize = candidate.normalize || effectiveConfig(state, subject)["normalize"] === true;
-  return { ...candidate, normalize, schema: { ...schema, references } };
+  const sent = { ...schema, references };
+  const normalize =
+    candidate.normalize || (!isImport && effectiveConfig(state, subject)["normalize"] === true);
+  const latest = isImport ? undefined : state.versions(subject, { deleted: false }).at(-1)?.schema;
+  const resolved = {
+    ...(normalize ? withSortedReferences(sent) : sent),
+    metadata: (parts.hasMetadata ? sent : latest)?.metadata,
+    ruleSet: (parts.hasRuleSet ? sent : latest)?.ruleSet,
+  };
+  return { ...candidate, normalize, sent, schema: resolved };
 }
 
 /** The candidate as it would be stored. Throws RegistryError if it cannot be parsed. */
@@ -39,26 +72,76 @@ export function printCandidate(state: RegistryState, candidate: CandidateSchema)
   return { subject, schema: { ...schema, text: normalize ? normalized : text } };
 }
 
-/** The newest of `versions` that has the schema, however each was printed. */
+/**
+ * `same`: the definitions are equal, however each was printed.
+ * `inlined`: the candidate inlines the version's Avro references, as generated classes do.
+ * `stripped`: they are equal without unresolved Protobuf options and imports. Descriptors lack
+ * those, and so do texts that earlier releases imported.
+ */
+export type MatchKind = "same" | "inlined" | "stripped";
+
+/**
+ * The newest of `versions` that has the schema. Closer matches come first, so that a looser one
+ * never changes the id that a producer gets.
+ */
 export function findVersion(
   state: RegistryState,
-  candidate: CandidateSchema,
-  versions: readonly SubjectVersion[],
+  candidate: ResolvedCandidate,
+  {
+    versions,
+    kinds,
+  }: { readonly versions: readonly SubjectVersion[]; readonly kinds: readonly MatchKind[] },
 ): SubjectVersion | undefined {
-  const { normalize, analysis } = candidate;
-  const withText = ({ schema }: PlacedSchema): SubjectVersion | undefined =>
-    versions.findLast((entry) => isSameSchema(entry.schema, schema));
+  const { sent, schema, parts } = candidate;
+  const inherited = parts.hasMetadata ? schema : withVersionProperty(schema);
+  const contracts: ((entry: SubjectVersion) => boolean)[] = [
+    (entry) => isSameContract(entry.schema, sent),
+    (entry) => hasContract(entry, sent),
+    (entry) => hasContract(entry, inherited),
+  ];
+  for (const kind of kinds) {
+    for (const matches of contracts) {
+      const found = findDefinition(state, candidate, { versions: versions.filter(matches), kind });
+      if (found !== undefined) return found;
+    }
+  }
+  // An invalid schema is an error rather than a miss.
+  if (versions.length > 0) candidate.analysis.print(state, candidate);
+  return undefined;
+}
+
+/** Either side may lack VERSION_PROPERTY. */
+function hasContract({ schema, version }: SubjectVersion, wanted: DataContract): boolean {
+  const isNumbered = metadataProperty(wanted, VERSION_PROPERTY) !== undefined;
+  return isSameContract(withVersionProperty(schema, isNumbered ? version : undefined), wanted);
+}
+
+/** Like `findVersion`, but disregards metadata and rule sets. */
+export function findDefinition(
+  state: RegistryState,
+  candidate: ResolvedCandidate,
+  { versions, kind }: { readonly versions: readonly SubjectVersion[]; readonly kind: MatchKind },
+): SubjectVersion | undefined {
+  const { sent, normalize, analysis } = candidate;
+  const withText = (text: string): SubjectVersion | undefined =>
+    versions.findLast((entry) => isSameDefinition(entry.schema, { ...sent, text }));
   // Most serializers send the stored text, which needs no parser.
-  const verbatim = normalize ? undefined : withText(candidate);
+  const verbatim = normalize ? undefined : withText(sent.text);
   if (verbatim !== undefined || versions.length === 0) return verbatim;
-  const printed = printCandidate(state, candidate);
-  const exact = withText(printed);
+  const texts = analysis.print(state, candidate);
+  const exact = withText(normalize ? texts.normalized : texts.text);
   if (exact !== undefined) return exact;
-  const identity = identityOf(printed.schema);
-  const at = analysis
-    .fingerprints(state, versions)
-    .findLastIndex((one) => (normalize ? one.normalized : one.printed) === identity);
-  return versions[at];
+  const wanted = fingerprintOf(sent, texts);
+  const hasUnresolved = wanted.stripped !== undefined && !isDescriptor(sent);
+  const form = normalize ? "normalized" : "printed";
+  const matches = (stored: Fingerprint, at: number): boolean => {
+    if (kind === "same") return stored[form] === wanted[form];
+    if (kind === "inlined") return stored.inlined === wanted.normalized;
+    // Both texts have kept their options, so the difference is real.
+    if (stored.stripped && hasUnresolved && !versions[at]?.isForeign) return false;
+    return (stored.stripped ?? stored)[form] === (wanted.stripped ?? wanted)[form];
+  };
+  return versions[analysis.fingerprints(state, versions).findLastIndex(matches)];
 }
 
 /** Throws RegistryError unless the candidate is valid as a new schema. */
@@ -70,7 +153,9 @@ export function checkNewSchema(state: RegistryState, candidate: CandidateSchema)
     }
   }
   const { strictProblem } = candidate.analysis.print(state, candidate);
-  if (strictProblem !== undefined) throw invalidSchema(strictProblem);
+  const isValidated = effectiveConfig(state, candidate.subject)["validateNewSchemas"] !== false;
+  if (strictProblem === undefined || !isValidated) return;
+  throw invalidSchema(`${strictProblem} (the config validateNewSchemas=false allows this)`);
 }
 
 /** Why the subject's compatibility level forbids the candidate after `versions`; empty if not. */

@@ -2,11 +2,18 @@
 
 import { invalidSchema } from "../analysis/sources.ts";
 import { RegistryError } from "../errors.ts";
+import {
+  isSameContract,
+  metadataProperty,
+  VERSION_PROPERTY,
+  withVersionProperty,
+} from "../model/contract.ts";
 import { INT32_MAX } from "../model/json.ts";
 import {
+  digestOf,
   guidOf,
-  identityOf,
-  isSameSchema,
+  isDescriptor,
+  isSameDefinition,
   memoryBytes,
   type SubjectVersion,
 } from "../model/schema.ts";
@@ -17,9 +24,11 @@ import type { RegistryState } from "../state/state.ts";
 import {
   type CandidateSchema,
   checkNewSchema,
+  findDefinition,
   findIncompatibilities,
   findVersion,
   printCandidate,
+  type ResolvedCandidate,
   resolveCandidate,
 } from "./lookup.ts";
 import type { RegistryDecision } from "./repairs.ts";
@@ -32,6 +41,8 @@ export interface Registration extends CandidateSchema {
   /** The limit of `RegistryState.sizeBytes`. */
   readonly sizeBytesMax: number;
 }
+
+type ResolvedRegistration = Registration & ResolvedCandidate;
 
 /** A larger record could not be copied to a topic with the default `max.message.bytes`. */
 const RECORD_BYTES_MAX = 1_000_000;
@@ -46,7 +57,17 @@ export function findRegistered(
   const versions = state
     .versions(subject, { deleted: false })
     .filter((one) => one.id === (id ?? one.id) && one.version === (version ?? one.version));
-  return findVersion(state, resolveCandidate(state, registration), versions);
+  // In a text, adding or removing an unresolved option is a change. A descriptor cannot have one,
+  // and a repeated import must find the text that an earlier release stored without it.
+  const isLoose = id !== undefined || isDescriptor(registration.schema);
+  const kinds = ["same", isLoose ? "stripped" : "inlined"] as const;
+  return findVersion(state, resolve(state, registration), { versions, kinds });
+}
+
+function resolve(state: RegistryState, registration: Registration): ResolvedRegistration {
+  const { subject, id } = registration;
+  const isImport = id !== undefined && effectiveMode(state, subject) === "IMPORT";
+  return { ...registration, ...resolveCandidate(state, registration, { isImport }) };
 }
 
 /** Throws RegistryError. */
@@ -58,7 +79,7 @@ export function decideRegister(
   if (registered !== undefined) return { records: [], reply: registered };
   const { subject } = registration;
   checkWritable(state, subject);
-  const resolved = { ...registration, ...resolveCandidate(state, registration) };
+  const resolved = resolve(state, registration);
   const isImport = effectiveMode(state, subject) === "IMPORT";
   const entry = isImport ? importedVersion(state, resolved) : newVersion(state, resolved);
   const record = versionRecord(entry);
@@ -82,8 +103,8 @@ function requestedId(state: RegistryState, { subject, id }: Registration): numbe
   return id === 0 && effectiveMode(state, subject) !== "IMPORT" ? undefined : id;
 }
 
-function newVersion(state: RegistryState, registration: Registration): SubjectVersion {
-  const { subject, analysis } = registration;
+function newVersion(state: RegistryState, registration: ResolvedRegistration): SubjectVersion {
+  const { subject } = registration;
   if (requestedId(state, registration) !== undefined) {
     throw notPermitted(`Subject '${subject}' is not in IMPORT mode, so the id cannot be chosen`);
   }
@@ -106,15 +127,27 @@ function newVersion(state: RegistryState, registration: Registration): SubjectVe
     const what = `The schema is incompatible with an earlier version of subject '${subject}'`;
     throw new RegistryError("INCOMPATIBLE", `${what}: ${messages.join("; ")}`);
   }
-  const printed = printCandidate(state, registration);
-  const { schema } = printed;
+  return assignId(state, registration, version);
+}
+
+/** Reuses the id of an equal schema in the context, if there is one. */
+function assignId(
+  state: RegistryState,
+  registration: ResolvedRegistration,
+  version: number,
+): SubjectVersion {
+  const { subject, analysis } = registration;
+  const printed = printCandidate(state, registration).schema;
+  const isNumbered = metadataProperty(printed, VERSION_PROPERTY) !== undefined;
+  const schema = isNumbered ? withVersionProperty(printed, version) : printed;
   const [context, guid] = [contextOf(subject), guidOf(schema)];
+  const isPeer = (one: SubjectVersion): boolean =>
+    contextOf(one.subject) === context && isSameContract(one.schema, schema);
+  const versions = state.versions(subject, { deleted: true }).filter(isPeer);
   const same =
-    findIn(state.guids.get(guid), (one) => {
-      return contextOf(one.subject) === context && isSameSchema(one.schema, schema);
-    }) ??
-    findVersion(state, registration, state.versions(subject, { deleted: true })) ??
-    analysis.reprinted(state, printed);
+    findIn(state.guids.get(guid), (one) => isPeer(one) && isSameDefinition(one.schema, schema)) ??
+    findDefinition(state, registration, { versions, kind: "same" }) ??
+    analysis.reprinted(state, { subject, schema });
   // An id has one text. If a damaged log has given it two, only the first may spread.
   const [owner] = same === undefined ? [] : state.withId(context, same.id);
   if (
@@ -132,13 +165,14 @@ function isEquivalent(
   { analysis }: Registration,
   [one, other]: readonly [SubjectVersion, SubjectVersion],
 ): boolean {
-  if (isSameSchema(one.schema, other.schema)) return true;
+  if (!isSameContract(one.schema, other.schema)) return false;
+  if (isSameDefinition(one.schema, other.schema)) return true;
   const [first, second] = analysis.fingerprints(state, [one, other]);
   return first?.printed === second?.printed;
 }
 
 function importedVersion(state: RegistryState, registration: Registration): SubjectVersion {
-  const { subject, id, analysis } = registration;
+  const { subject, id, normalize, parts, analysis } = registration;
   if (id === undefined) throw notPermitted(`Subject '${subject}' is in IMPORT mode; send an id`);
   const { schema } = printCandidate(state, registration);
   const version = registration.version ?? nextVersion(state, subject);
@@ -148,10 +182,13 @@ function importedVersion(state: RegistryState, registration: Registration): Subj
   }
   const [owner] = state.withId(contextOf(subject), id);
   if (owner === undefined) {
-    return { subject, version, id, guid: guidOf(schema), schema, isDeleted: false };
+    // The guid is a hash of the text, so printing it again would orphan records that carry it.
+    const stored = normalize || isDescriptor(registration.schema) ? schema : registration.schema;
+    const [guid, isForeign] = [guidOf(stored, parts), stored.text !== schema.text];
+    return { subject, version, id, guid, schema: stored, isDeleted: false, isForeign };
   }
   const [{ printed, normalized } = {}] = analysis.fingerprints(state, [owner]);
-  if (![printed, normalized].includes(identityOf(schema))) {
+  if (![printed, normalized].includes(digestOf(schema)) || !isSameContract(owner.schema, schema)) {
     throw notPermitted(`Id ${id} already belongs to another schema`);
   }
   return { ...owner, subject, version, isDeleted: false };

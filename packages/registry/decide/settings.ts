@@ -2,7 +2,7 @@
 
 import { RegistryError } from "../errors.ts";
 import type { JsonFields } from "../model/json.ts";
-import { isContextScope } from "../model/subject.ts";
+import { contextOf, isContextScope } from "../model/subject.ts";
 import { effectiveConfig, effectiveMode, ownConfig, type RegistryMode } from "../state/queries.ts";
 import { newRecord } from "../state/records.ts";
 import type { RegistryState } from "../state/state.ts";
@@ -43,16 +43,37 @@ export function decideSetMode(
   return { records: [newRecord({ type: "MODE", subject: scope }, { mode })], reply: undefined };
 }
 
-/** Replies with the mode before the deletion. */
-export function decideDeleteMode(state: RegistryState, scope: string): RegistryDecision<string> {
-  const records = state.spellings.tombstones({ type: "MODE", subject: scope });
+/** Also deletes the modes of `subjects`. Replies with the scope's mode before the deletion. */
+export function decideDeleteMode(
+  state: RegistryState,
+  scope: string,
+  subjects: readonly string[],
+): RegistryDecision<string> {
+  const records = [scope, ...subjects].flatMap((subject) =>
+    state.spellings.tombstones({ type: "MODE", subject }),
+  );
   return { records, reply: requireMode(state, scope) };
+}
+
+/** The context keeps its config, its mode and its highest id. */
+export function decideDeleteContext(
+  state: RegistryState,
+  scope: string,
+): RegistryDecision<undefined> {
+  if (state.subjectsIn(scope).length > 0) {
+    const message = `${describe(scope)} is not empty; delete its subjects permanently first`;
+    throw new RegistryError("CONTEXT_NOT_EMPTY", message);
+  }
+  const records = state.spellings.tombstones({ type: "CONTEXT", context: contextOf(scope) });
+  return { records, reply: undefined };
 }
 
 /** A subject's own config, or a context's effective one. Throws RegistryError if there is none. */
 export function requireConfig(state: RegistryState, scope: string): JsonFields {
-  const config = isContextScope(scope) ? effectiveConfig(state, scope) : ownConfig(state, scope);
-  if (config !== undefined) return config;
+  const effective = effectiveConfig(state, scope);
+  const config = isContextScope(scope) ? effective : ownConfig(state, scope);
+  // Clients expect a level in every config.
+  if (config !== undefined) return { compatibilityLevel: effective.compatibilityLevel, ...config };
   throw new RegistryError("CONFIG_NOT_FOUND", `Subject '${scope}' has no config of its own`);
 }
 
@@ -65,7 +86,7 @@ export function requireMode(state: RegistryState, scope: string): string {
 }
 
 export function checkWritable(state: RegistryState, scope: string): void {
-  if (effectiveMode(state, scope) !== "READONLY") return;
+  if (!effectiveMode(state, scope).startsWith("READONLY")) return;
   throw notPermitted(`${describe(scope)} is in read-only mode`);
 }
 

@@ -43,13 +43,32 @@ function canonical(value: unknown): unknown {
   return entries.length === 0 ? undefined : Object.fromEntries(entries);
 }
 
+/** Which parts a request or record has. An empty part is present, although it is not stored. */
+export interface ContractParts {
+  readonly hasMetadata: boolean;
+  readonly hasRuleSet: boolean;
+}
+
+export function partsOf(given: {
+  readonly metadata?: unknown;
+  readonly ruleSet?: unknown;
+}): ContractParts {
+  return { hasMetadata: isObject(given.metadata), hasRuleSet: isObject(given.ruleSet) };
+}
+
 /** The strings that a canonical contract adds to the guid, in order. */
-export function* contractStrings({ metadata, ruleSet }: DataContract): Generator<string> {
+export function* contractStrings(
+  { metadata, ruleSet }: DataContract,
+  { hasMetadata, hasRuleSet }: ContractParts,
+): Generator<string> {
+  if (hasMetadata) yield "\x01";
   for (const field of METADATA_FIELDS) yield* stringsIn(metadata?.[field]);
-  for (const rule of RULE_LISTS.flatMap((name) => ruleSet?.[name] ?? []).filter(isObject)) {
+  if (hasRuleSet) yield "\x01";
+  for (const rule of rulesOf({ ruleSet })) {
     for (const field of RULE_FIELDS) yield* stringsIn(rule[field]);
     if (rule["disabled"] === true) yield "\x01";
   }
+  if (hasRuleSet) yield* stringsIn(ruleSet?.["enableAt"]);
 }
 
 function stringsIn(value: unknown): string[] {
@@ -65,4 +84,24 @@ function stringsIn(value: unknown): string[] {
 export function metadataProperty({ metadata }: DataContract, name: string): unknown {
   const properties = metadata?.["properties"];
   return isObject(properties) && Object.hasOwn(properties, name) ? properties[name] : undefined;
+}
+
+export function isSameContract(one: DataContract, other: DataContract): boolean {
+  return (
+    JSON.stringify([one.metadata, one.ruleSet]) === JSON.stringify([other.metadata, other.ruleSet])
+  );
+}
+
+/** The metadata property in which Confluent's registry repeats the version number. */
+export const VERSION_PROPERTY = "confluent:version";
+
+/** Sets VERSION_PROPERTY, or removes it if `version` is undefined. */
+export function withVersionProperty<T extends DataContract>(contract: T, version?: number): T {
+  const others = contract.metadata?.["properties"] as JsonFields | undefined;
+  const properties = { ...others, [VERSION_PROPERTY]: version?.toString() };
+  return { ...contract, metadata: canonical({ ...contract.metadata, properties }) };
+}
+
+export function rulesOf({ ruleSet }: DataContract): JsonFields[] {
+  return RULE_LISTS.flatMap((name) => ruleSet?.[name] ?? []).filter(isObject);
 }

@@ -1,8 +1,14 @@
 // A schema as the registry stores it, and its registration as a version of a subject.
 
 import { createHash } from "node:crypto";
-import type { SchemaType } from "@odradek/schemas/schema";
-import { canonicalContract, contractStrings, type DataContract } from "./contract.ts";
+import { isSerialized, type SchemaType } from "@odradek/schemas/schema";
+import {
+  type ContractParts,
+  canonicalContract,
+  contractStrings,
+  type DataContract,
+  partsOf,
+} from "./contract.ts";
 import { isObject, isShallow, type JsonFields } from "./json.ts";
 
 export interface SchemaReference {
@@ -27,10 +33,15 @@ export interface SubjectVersion {
   readonly subject: string;
   readonly version: number;
   readonly id: number;
+  /** The guid in responses. All of `guidsOf` resolve. */
   readonly guid: string;
   readonly schema: SchemaContent;
   /** Whether it is soft-deleted. */
   readonly isDeleted: boolean;
+  /** Whether another registry printed the text: it was taken over or imported. */
+  readonly isForeign?: boolean;
+  /** The timestamp of its record; undefined until that is read from the log. */
+  readonly timestampMs?: number;
 }
 
 const VERSION_BYTES = 700;
@@ -77,15 +88,29 @@ export function schemaFields({ type, text, references, metadata, ruleSet }: Sche
 }
 
 /** The MD5 by which record headers name a schema. Different schemas can be made to share one. */
-export function guidOf(schema: SchemaContent): string {
+export function guidOf(schema: SchemaContent, parts: ContractParts = partsOf(schema)): string {
   const hash = createHash("md5").update(schema.text);
   for (const { name, subject, version } of schema.references) {
     const int32 = Buffer.alloc(4);
     int32.writeInt32BE(version);
     hash.update(name).update(subject).update(int32);
   }
-  for (const text of contractStrings(schema)) hash.update(text);
-  const hex = hash.digest("hex");
+  for (const text of contractStrings(schema, parts)) hash.update(text);
+  return formatGuid(hash.digest("hex"));
+}
+
+/** The guid that earlier releases computed. It differs only with metadata or a rule set. */
+export function legacyGuidOf(schema: SchemaContent): string {
+  return guidOf(schema, { hasMetadata: false, hasRuleSet: false });
+}
+
+/** Every guid by which stored records may name a version. */
+export function guidsOf({ guid, schema }: SubjectVersion): ReadonlySet<string> {
+  const hasContract = (schema.metadata ?? schema.ruleSet) !== undefined;
+  return new Set([guid, legacyGuidOf(schema), ...(hasContract ? [guidOf(schema)] : [])]);
+}
+
+export function formatGuid(hex: string): string {
   const parts = [0, 8, 12, 16, 20].map((start, i, all) => hex.slice(start, all[i + 1]));
   return parts.join("-");
 }
@@ -97,13 +122,27 @@ export function memoryBytes({ text, references, metadata, ruleSet }: SchemaConte
   return text.length * (/[^\0-\xff]/.test(text) ? 2 : 1) + 4 * others + VERSION_BYTES;
 }
 
-/** A collision-resistant digest of a schema's identity. */
-export function identityOf(schema: SchemaContent): string {
+/** A collision-resistant digest of a schema without its metadata and rule set. */
+export function digestOf({ type, text, references }: SchemaContent): string {
   return createHash("sha256")
-    .update(JSON.stringify(schemaFields(schema)))
+    .update(JSON.stringify([type, text, references]))
     .digest("base64");
 }
 
-export function isSameSchema(one: SchemaContent, other: SchemaContent): boolean {
-  return one.text === other.text && identityOf(one) === identityOf(other);
+/** Whether two schemas are equal apart from their metadata and rule sets. */
+export function isSameDefinition(one: SchemaContent, other: SchemaContent): boolean {
+  return one.text === other.text && digestOf(one) === digestOf(other);
+}
+
+/** Normalizes the references: by subject and version, without duplicates. */
+export function withSortedReferences(schema: SchemaContent): SchemaContent {
+  const distinct = new Map(schema.references.map((one) => [JSON.stringify(one), one]));
+  const references = [...distinct.values()].sort((a, b) =>
+    a.subject === b.subject ? a.version - b.version : a.subject < b.subject ? -1 : 1,
+  );
+  return { ...schema, references };
+}
+
+export function isDescriptor({ type, text }: SchemaContent): boolean {
+  return type === "PROTOBUF" && isSerialized(text);
 }

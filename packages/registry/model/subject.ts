@@ -34,3 +34,8 @@ export function qualify(subject: string, context: string): string {
 export function isContextScope(scope: string): boolean {
   return splitSubject(scope).name === "";
 }
+
+/** The context that a path names as `.ctx`, `ctx` or `:.ctx:`. */
+export function contextNamed(name: string): string {
+  return contextOf(`:.${name.replace(/^:?\.?/, "")}`);
+}

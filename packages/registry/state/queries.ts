@@ -9,7 +9,7 @@ import type { RegistryState } from "./state.ts";
 
 /** The version number that stands for the latest. */
 export const LATEST = -1;
-export const MODES = ["READWRITE", "READONLY", "IMPORT"] as const;
+export const MODES = ["READWRITE", "READONLY", "READONLY_OVERRIDE", "IMPORT"] as const;
 export type RegistryMode = (typeof MODES)[number];
 
 export type EffectiveConfig = JsonFields & { readonly compatibilityLevel: CompatibilityLevel };
@@ -53,7 +53,7 @@ export function resolveAlias(state: RegistryState, subject: string): string {
   return typeof alias === "string" && alias ? qualify(alias, contextOf(subject)) : subject;
 }
 
-/** A stored mode that this release does not know, such as READONLY_OVERRIDE, forbids writes. */
+/** A stored mode that this release does not know, such as FORWARD, forbids writes. */
 export function effectiveMode(state: RegistryState, scope: string): RegistryMode {
   const [stored = "READWRITE"] = scopesOf(scope).flatMap((one) => state.modes.get(one) ?? []);
   return MODES.find((mode) => mode === stored) ?? "READONLY";

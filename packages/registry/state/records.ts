@@ -2,8 +2,16 @@
 // deletes its key. Other registries spell the same key differently, so keys are decoded, and
 // `encodeKey` gives the one spelling that this registry writes.
 
+import { partsOf } from "../model/contract.ts";
 import { isId, isShallow, type JsonFields, parseObject } from "../model/json.ts";
-import { guidOf, readSchemaContent, type SubjectVersion, schemaFields } from "../model/schema.ts";
+import {
+  formatGuid,
+  guidOf,
+  legacyGuidOf,
+  readSchemaContent,
+  type SubjectVersion,
+  schemaFields,
+} from "../model/schema.ts";
 import {
   contextOf,
   DEFAULT_CONTEXT,
@@ -26,6 +34,16 @@ export type RecordKey =
 export interface SchemasRecord {
   readonly key: string;
   readonly value: string | null;
+  /** Whether it holds a schema that another registry printed. */
+  readonly isForeign?: boolean;
+}
+
+/** What a record's headers and timestamp say. */
+export interface RecordOrigin {
+  /** Whether Odradek wrote the record. */
+  readonly isOwn: boolean;
+  readonly isForeign: boolean;
+  readonly timestampMs: number;
 }
 
 export const TENANT = "default";
@@ -76,22 +94,41 @@ export function newRecord(key: RecordKey, value: object): SchemasRecord {
 }
 
 export function versionRecord(entry: SubjectVersion): SchemasRecord {
-  const { subject, version, id, schema, isDeleted: deleted } = entry;
+  const { subject, version, id, guid, schema, isDeleted: deleted, isForeign = false } = entry;
   const fields = schemaFields(schema);
   const schemaType = schema.type === "AVRO" ? undefined : schema.type;
-  const value = { subject, version, id, ...fields, schemaType, deleted };
-  return newRecord({ type: "SCHEMA", subject, version }, value);
+  const md5 =
+    guid === legacyGuidOf(schema)
+      ? undefined
+      : Buffer.from(guid.replaceAll("-", ""), "hex").toString("base64");
+  const value = { subject, version, id, md5, ...fields, schemaType, deleted };
+  return { ...newRecord({ type: "SCHEMA", subject, version }, value), isForeign };
 }
 
 /** Does not parse the schema, whose references may come later in the log. */
 export function decodeVersion(
   { subject, version }: Extract<RecordKey, { type: "SCHEMA" }>,
   value: JsonFields,
+  { isOwn, isForeign, timestampMs }: RecordOrigin,
 ): SubjectVersion | undefined {
-  const { id, deleted } = value;
+  const { id, md5, deleted } = value;
   const schema = readSchemaContent(value);
   if (!isId(id) || typeof schema === "string") return undefined;
-  return { subject, version, id, guid: guidOf(schema), schema, isDeleted: deleted === true };
+  // Confluent stores `md5` if it has encrypted sensitive metadata. Our own records without it keep
+  // the legacy guid, which brokers of an earlier release can resolve during a rolling upgrade.
+  const stored = typeof md5 === "string" ? Buffer.from(md5, "base64").toString("hex") : "";
+  const computed = isOwn ? legacyGuidOf(schema) : guidOf(schema, partsOf(value));
+  const guid = stored.length === 32 ? formatGuid(stored) : computed;
+  return {
+    subject,
+    version,
+    id,
+    guid,
+    schema,
+    isDeleted: deleted === true,
+    isForeign,
+    timestampMs,
+  };
 }
 
 /** Undefined unless the text is a JSON object that can safely be printed again. */

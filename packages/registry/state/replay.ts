@@ -3,16 +3,21 @@
 
 import { isId, type JsonFields, parseObject } from "../model/json.ts";
 import { contextOf } from "../model/subject.ts";
-import { decodeKey, decodeValue, decodeVersion, encodeKey, type RecordKey } from "./records.ts";
+import {
+  decodeKey,
+  decodeValue,
+  decodeVersion,
+  encodeKey,
+  type RecordKey,
+  type RecordOrigin,
+} from "./records.ts";
 import { WriteSequence } from "./sequence.ts";
 import { RegistryState } from "./state.ts";
 
-export interface ReplayedRecord {
+export interface ReplayedRecord extends RecordOrigin {
   readonly offset: number;
   readonly key: string;
   readonly value: string | null;
-  /** Whether this registry wrote it, so that a schema in it is printed as we print it. */
-  readonly isOwn: boolean;
 }
 
 export class Replay {
@@ -26,7 +31,7 @@ export class Replay {
     return isApplied;
   }
 
-  #apply({ offset, key: spelling, value: text, isOwn }: ReplayedRecord): boolean {
+  #apply({ offset, key: spelling, value: text, ...origin }: ReplayedRecord): boolean {
     const { state, sequence } = this;
     const json = parseObject(spelling) ?? {};
     const key = decodeKey(json);
@@ -48,7 +53,7 @@ export class Replay {
       if (state.spellings.has(canonical, spelling)) sequence.restart();
       return true;
     }
-    if (!applyValue(state, key, { value, isOwn })) return false;
+    if (!applyValue(state, key, { value, origin })) return false;
     state.spellings.add(canonical, spelling);
     return true;
   }
@@ -64,14 +69,14 @@ function reserveId(state: RegistryState, key: RecordKey, { id }: JsonFields): vo
 function applyValue(
   state: RegistryState,
   key: RecordKey,
-  { value, isOwn }: { readonly value: JsonFields; readonly isOwn: boolean },
+  { value, origin }: { readonly value: JsonFields; readonly origin: RecordOrigin },
 ): boolean {
   const { id, mode, version } = value;
   switch (key.type) {
     case "SCHEMA": {
-      const entry = decodeVersion(key, value);
+      const entry = decodeVersion(key, value, origin);
       if (entry !== undefined) state.put(entry);
-      if (entry !== undefined && !isOwn) state.foreign.push(entry);
+      if (entry?.isForeign) state.foreign.push(entry);
       return entry !== undefined;
     }
     case "CONFIG":

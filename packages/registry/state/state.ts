@@ -1,7 +1,7 @@
 // Everything that `_schemas` holds, indexed for the API. Only `replay.ts` changes it.
 
 import type { JsonFields } from "../model/json.ts";
-import { memoryBytes, type SubjectVersion } from "../model/schema.ts";
+import { guidsOf, memoryBytes, type SubjectVersion } from "../model/schema.ts";
 import { contextOf, DEFAULT_CONTEXT, isContextScope, qualify } from "../model/subject.ts";
 import { KeySpellings } from "./spellings.ts";
 
@@ -141,7 +141,7 @@ export class RegistryState {
     const context = this.context(contextOf(subject));
     context.highestId = Math.max(context.highestId, id);
     context.ids.add(id, entry);
-    this.guids.add(entry.guid, entry);
+    for (const guid of guidsOf(entry)) this.guids.add(guid, entry);
     for (const key of referenceKeys(entry)) this.#referrers.add(key, entry);
     this.versionCount++;
     this.sizeBytes += memoryBytes(entry.schema);
@@ -158,7 +158,7 @@ export class RegistryState {
 
   #unindex(entry: SubjectVersion): void {
     this.context(contextOf(entry.subject)).ids.delete(entry.id, entry);
-    this.guids.delete(entry.guid, entry);
+    for (const guid of guidsOf(entry)) this.guids.delete(guid, entry);
     for (const key of referenceKeys(entry)) this.#referrers.delete(key, entry);
     this.versionCount--;
     this.sizeBytes -= memoryBytes(entry.schema);

@@ -12,6 +12,8 @@ import type { RegistryState } from "../state/state.ts";
 
 /** The header that identifies the write of each record that this registry has written. */
 export const WRITE_HEADER = "odradek.write";
+/** Marks a record of this registry whose schema text another registry printed. */
+export const FOREIGN_HEADER = "odradek.foreign";
 
 /** After this long without reading, tombstones may have been compacted away unseen. */
 const ABSENCE_MS_MAX = 3_600_000;
@@ -129,11 +131,14 @@ export class LogFollower {
       throw new Refusal("CORRUPT_MESSAGE", `The batch at offset ${batch.baseOffset} is corrupt`);
     }
     if (batch.isControl) replay.sequence.restart();
-    for (const { offset, key, value, headers } of batch.isControl ? [] : [...readRecords(batch)]) {
+    for (const record of batch.isControl ? [] : [...readRecords(batch)]) {
+      const { offset, key, value, headers, timestamp: timestampMs } = record;
       if (offset < replica.offset) continue;
       const writeId = headers.find((header) => header.key === WRITE_HEADER)?.value;
       const text = { key: key ? utf8.decode(key) : "", value: value && utf8.decode(value) };
-      const isApplied = replay.apply({ offset, ...text, isOwn: Boolean(writeId) });
+      const isOwn = Boolean(writeId);
+      const isForeign = !isOwn || headers.some((header) => header.key === FOREIGN_HEADER);
+      const isApplied = replay.apply({ offset, ...text, isOwn, isForeign, timestampMs });
       if (writeId) written(utf8.decode(writeId));
       if (!isApplied && replay.state.malformedRecords === 1) {
         logger.warn(

@@ -13,7 +13,7 @@ import { type RegistryDecision, decideRepairs } from "../decide/repairs.ts";
 import { RegistryError } from "../errors.ts";
 import type { SchemasRecord } from "../state/records.ts";
 import type { RegistryState } from "../state/state.ts";
-import { LogFollower, throwIfFailed, WRITE_HEADER } from "./follower.ts";
+import { FOREIGN_HEADER, LogFollower, throwIfFailed, WRITE_HEADER } from "./follower.ts";
 
 export interface SchemaStoreOptions {
   readonly log: SchemaLog;
@@ -167,10 +167,10 @@ export class SchemaStore {
     const { log, clock } = this.#options;
     const { topicId, offset } = this.#follower.position;
     const headers = [{ key: WRITE_HEADER, value: encode(writeId) }];
-    const encoded = records.map(({ key, value }) => ({
+    const encoded = records.map(({ key, value, isForeign }) => ({
       key: encode(key),
       value: value === null ? null : encode(value),
-      headers,
+      headers: isForeign ? [...headers, { key: FOREIGN_HEADER, value: encode("") }] : headers,
     }));
     const beganMs = clock.monotonic();
     try {

@@ -35,7 +35,11 @@ export class MemoryLog implements SchemaLog {
   }
 
   /** Appends a record as another registry would. Objects are written as JSON. */
-  produce(key: object | string | null, value: object | string | null): void {
+  produce(
+    key: object | string | null,
+    value: object | string | null,
+    headers: NonNullable<RecordDraft["headers"]> = [],
+  ): void {
     const [keyBytes, valueBytes] = [key, value].map((one) =>
       one === null ? null : Buffer.from(typeof one === "string" ? one : JSON.stringify(one)),
     );
@@ -43,6 +47,7 @@ export class MemoryLog implements SchemaLog {
       offset: this.#endOffset++,
       key: keyBytes ?? null,
       value: valueBytes ?? null,
+      headers,
     });
   }
 

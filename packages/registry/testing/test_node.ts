@@ -34,6 +34,7 @@ export class TestNode implements AsyncDisposable {
     this.log = log;
     const write = (line: unknown): void => void this.logged.push(String(line));
     this.registry = new SchemaRegistry({
+      clusterId: "test-cluster",
       log,
       access: { authenticate: async () => ANONYMOUS, authorize: () => true, allows: () => true },
       runJob: runJobInline,

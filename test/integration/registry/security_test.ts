@@ -3,6 +3,7 @@
 import type { Acl } from "@odradek/client";
 import { randomSalt, saltedPassword } from "@odradek/network";
 import { systemRandom } from "@odradek/base";
+import { VERSION } from "@odradek/base/version";
 import { ROUTER } from "@odradek/registry/api/api";
 import { record } from "@odradek/registry/testing/test_node";
 import { startBroker, type TestBroker } from "@odradek/testing";
@@ -95,9 +96,12 @@ test("every route needs authentication, and none gives anything without an ACL",
   const admin = new RegistryClient(broker.registryUrl, { auth: "admin:a:b" });
   const { guid } = await admin.ok("POST /subjects/hidden-value/versions", { schema: A });
   await admin.register(":.hidden:a", A);
-  const values = { subject: "hidden-value", version: "1", id: "1", guid };
+  const values = { subject: "hidden-value", version: "1", id: "1", guid, context: ".hidden" };
   const open: Record<string, unknown> = {
     "GET /": {},
+    "GET /v1/metadata/id": await admin.ok("GET /v1/metadata/id"),
+    "GET /v1/metadata/version": { version: VERSION, commitId: "unknown" },
+    "GET /schemas/guids/:guid/ids": [],
     "GET /schemas/types": ["AVRO", "PROTOBUF", "JSON"],
     "GET /contexts": ["."],
     "GET /subjects": [],
@@ -154,6 +158,12 @@ test("the ACLs of a topic apply to its subjects", async () => {
     [200, "GET /subjects/out-key/versions/latest"],
     [403, "DELETE /subjects/out-key"],
     [403, "PUT /config/out-key", { compatibility: "NONE" }],
+    [403, "PUT /config/out-key", { compatibility: "BACKWARD", normalize: true }],
+    [403, "PUT /config/in-value", { compatibility: "BACKWARD" }],
+    [200, "PUT /config/out-key", { compatibility: "BACKWARD" }],
+    [404, "GET /config/out-key"],
+    [200, "GET /config/in-value?defaultToGlobal=true"],
+    [403, "GET /config/listed"],
     [200, "GET /subjects/listed/versions"],
     [403, "GET /subjects/listed/versions/1"],
     [403, "POST /subjects/out-value/versions", referring("secret-value")],
@@ -170,6 +180,10 @@ test("the ACLs of a topic apply to its subjects", async () => {
   const references = [{ name: "C", subject: "common.avsc", version: 1 }];
   await admin.register("in-key", '["C"]', { references });
   assert.is(await alice.status(common), 200, "a readable schema refers to it");
+  await admin.register("common.avsc", record("C", "a"));
+  await alice.ok("POST /subjects/common.avsc", { schema: record("C") });
+  await alice.ok("POST /subjects/in-key", { schema: '["C"]', references });
+  assert.is(await alice.status("POST /subjects/common.avsc", { schema: record("C", "a") }), 403);
   await admin.ok("DELETE /subjects/in-key");
   assert.equal(await alice.ok("GET /subjects"), ["in-value", "listed", "out-key", "out-value"]);
   assert.equal(await alice.ok("GET /schemas/ids/1/subjects"), ["in-value", "listed", "out-key"]);

@@ -22,7 +22,7 @@ test("ParserThread fails only the job that exceeds a limit", async () => {
   };
   const entry = new URL(`data:text/javascript,${encodeURIComponent(PARSER)}`);
   const { run } = new ParserThread({ entry, clock: { ...systemClock, schedule } });
-  const job = (text: string) => run("serialize", { type: "PROTOBUF", text }).catch(String);
+  const job = (text: string) => run("reformat", { type: "PROTOBUF", text }).catch(String);
   const [spinning, ...later] = ["spin", "a", "allocate", "b"].map(job);
   await new Promise(setImmediate);
   expire();
