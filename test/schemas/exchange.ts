@@ -2,13 +2,14 @@
 //
 // The client's program is run as `PROGRAM write|read URL FIXTURES`, and converts one JSON line of
 // its input to one of its output: a case with a `value` to the `bytes` and `header` of a record, in
-// hex, or the reverse. It registers `address.*` as a reference of each schema.
+// hex, or the reverse. It registers `address.*` as a reference of each schema. The URL has the
+// credentials of a user with only a producer's ACLs, or only a consumer's.
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { DescMessage } from "@bufbuild/protobuf";
-import type { Serde, SerdeContext } from "@odradek/client";
+import type { Acl, Serde, SerdeContext } from "@odradek/client";
 import { parseSchema } from "@odradek/schemas";
 import type { ProtobufSchema } from "@odradek/schemas/protobuf/protobuf_schema";
 import { SCHEMA_ID_HEADERS } from "@odradek/schemas/wire";
@@ -20,12 +21,17 @@ import {
   type SchemaRegistryClient,
   schemaRegistry,
 } from "@odradek/serdes";
-import { startBroker } from "@odradek/testing";
+import { startBroker, type TestBroker } from "@odradek/testing";
 import { deepStrictEqual } from "node:assert";
 import { runCommand } from "../clients/run_command.ts";
 
 export const FIXTURES = fileURLToPath(new URL("fixtures", import.meta.url));
 const VALUE = { id: "o-1", total: -120, tags: ["a", "żółć"], address: { city: "Prague" } };
+const USERS = { admin: "a", producer: "p", consumer: "c" };
+const AUTHORIZER = {
+  "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+  "super.users": "User:admin;User:ANONYMOUS",
+};
 
 export interface ExchangeCase {
   /** The fixture with the schema. */
@@ -43,11 +49,18 @@ export async function exchangeRecords(
   [command = "", ...args]: readonly string[],
   given: readonly ExchangeCase[],
 ): Promise<string> {
-  await using broker = await startBroker({ registry: true });
-  const url = broker.registryUrl;
-  const registry = schemaRegistry(url);
+  await using broker = await startBroker({
+    registry: true,
+    sasl: { users: USERS },
+    config: AUTHORIZER,
+  });
+  await createAcls(broker);
+  const urlOf = (user: keyof typeof USERS): string =>
+    broker.registryUrl.replace("://", `://${user}:${USERS[user]}@`);
+  const registry = schemaRegistry(urlOf("producer"));
   const run = async <T>(verb: string, lines: readonly object[]): Promise<T[]> => {
     const input = lines.map((line) => `${JSON.stringify(line)}\n`).join("");
+    const url = urlOf(verb === "write" ? "producer" : "consumer");
     const output = await runCommand(command, [...args, verb, url, FIXTURES], { input });
     return output
       .trim()
@@ -74,7 +87,25 @@ export async function exchangeRecords(
     await run("read", ours),
     cases.map(() => VALUE),
   );
-  return `both directions, with references and equal ids: ${cases.map(nameOf).join(", ")}`;
+  return `both directions, with ACLs, references and equal ids: ${cases.map(nameOf).join(", ")}`;
+}
+
+/** The producer also registers the references. The consumer has no ACL for them. */
+async function createAcls(broker: TestBroker): Promise<void> {
+  await using cluster = broker.connect();
+  const allow = (user: string, operation: Acl["operation"], resourceName: string): Acl => ({
+    resourceType: "topic",
+    resourceName,
+    patternType: "prefixed",
+    principal: `User:${user}`,
+    host: "*",
+    operation,
+    permission: "allow",
+  });
+  await cluster.admin.createAcls([
+    ...["theirs-", "ours-", "address."].map((prefix) => allow("producer", "write", prefix)),
+    allow("consumer", "read", "ours-"),
+  ]);
 }
 
 function nameOf({ file, message, isInHeader }: ExchangeCase): string {

@@ -3,7 +3,8 @@
 import { SchemaRegistry } from "@kafkajs/confluent-schema-registry";
 import { convertLines, schemaOf, url } from "./lines.mjs";
 
-const registry = new SchemaRegistry({ host: url });
+const { origin, username, password } = new URL(url);
+const registry = new SchemaRegistry({ host: origin, auth: { username, password } });
 const register = (subject, { schemaType: type, ...schema }) =>
   registry.register({ type, ...schema }, { subject });
 
