@@ -2,7 +2,7 @@
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { until } from "../client/client_suite.ts";
+import { until } from "../group_tools/bench.ts";
 import { freePorts, removeFolder, startProcess, temporaryFolder } from "../processes.ts";
 
 const test = suite("clock steps");
@@ -21,7 +21,7 @@ test("a node stays live and ready while its wall clock steps forward", async () 
   });
   try {
     // The node listens before it is ready.
-    await until(() =>
+    await until("the node is ready", () =>
       fetch(`http://127.0.0.1:${port + 1}/readyz`).then(
         ({ ok }) => ok,
         () => false,
