@@ -13,7 +13,7 @@ export * from "./opening/open.ts";
 export type { FirstBatch, TransactionGuard } from "./producers/guards.ts";
 export * from "./producers/producer_state.ts";
 export * from "./producers/producers.ts";
-export type { BatchList } from "./reading/batch_list.ts";
+export type { BatchList, ListedBatch } from "./reading/batch_list.ts";
 export type { LogSlice, ReadRequest } from "./reads.ts";
 export type { ClosedSegment } from "./scrub/closed_segment.ts";
 export type { SegmentPatch } from "./scrub/patch.ts";

@@ -20,6 +20,11 @@ export interface BatchSpan {
   readonly lastOffset: number;
 }
 
+export interface ListedBatch extends BatchSpan {
+  readonly position: number;
+  readonly sizeBytes: number;
+}
+
 interface TransactionalBatch extends BatchSpan {
   readonly producerId: number;
 }
@@ -81,6 +86,27 @@ export class BatchList {
     const position = this.#positions[Math.max(0, this.#floorIndex(firstOffset))] as number;
     const end = this.#positions[Math.max(0, this.#floorIndex(lastOffset)) + 1] as number;
     return leaseOf(this.#segment, { position, length: end - position }, this.#request);
+  }
+
+  /** The batches whose bytes `lease` returns. */
+  between(firstOffset: number, lastOffset: number): ListedBatch[] {
+    const batches: ListedBatch[] = [];
+    const last = Math.max(0, this.#floorIndex(lastOffset));
+    for (let i = Math.max(0, this.#floorIndex(firstOffset)); i <= last; i++) {
+      const position = this.#positions[i] as number;
+      batches.push({
+        firstOffset: this.#baseOffsets[i] as number,
+        lastOffset: this.#lastOffsets[i] as number,
+        position,
+        sizeBytes: (this.#positions[i + 1] as number) - position,
+      });
+    }
+    return batches;
+  }
+
+  /** A copy of a batch, which may be read, unlike leased bytes. This is a lookup too. */
+  copy({ position, sizeBytes }: ListedBatch): Uint8Array {
+    return this.#segment.copy(position, sizeBytes);
   }
 
   /** The index of the last batch that begins at or before an offset; -1 if there is none. */

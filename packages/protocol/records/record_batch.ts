@@ -140,6 +140,23 @@ export class Batch {
     return this.bytes.subarray(BATCH_HEADER_BYTES);
   }
 
+  /** A batch with this header and other records, which are encoded but not compressed. */
+  withUncompressed(records: readonly Uint8Array[], recordCount: number): Batch {
+    const bytes = new Uint8Array(records.reduce((sum, one) => sum + one.length, BATCH_HEADER_BYTES));
+    bytes.set(this.bytes.subarray(0, BATCH_HEADER_BYTES));
+    let at = BATCH_HEADER_BYTES;
+    for (const some of records) {
+      bytes.set(some, at);
+      at += some.length;
+    }
+    setInt32At(bytes, 8, bytes.length - LOG_OVERHEAD_BYTES);
+    bytes[22] = this.attributes & ~ATTRIBUTES.codec;
+    setInt32At(bytes, 57, recordCount);
+    const batch = new Batch(bytes);
+    batch.updateCrc();
+    return batch;
+  }
+
   computeCrc(): number {
     return crc32c(this.bytes.subarray(CRC_FROM));
   }

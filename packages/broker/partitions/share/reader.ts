@@ -26,6 +26,7 @@ import {
   WINDOW_FULL,
 } from "./state/window.ts";
 import type { StateDriver } from "./state_driver.ts";
+import type { BatchTrimmer } from "./trimming.ts";
 
 /** A member's attempt to acquire. */
 export interface Demand {
@@ -34,6 +35,11 @@ export interface Demand {
   /** The number of members that consume the partition, and of other fetches that wait for it. */
   readonly members: number;
   readonly waiting: number;
+}
+
+interface ReaderOptions {
+  readonly clock: Clock;
+  readonly trimmer: BatchTrimmer;
 }
 
 interface Choice {
@@ -52,12 +58,16 @@ export class ShareReader {
   readonly #partition: Partition;
   readonly #driver: StateDriver;
   readonly #clock: Clock;
+  readonly #trimmer: BatchTrimmer;
+  readonly #scope: number;
   #readingKeys: Promise<void> | undefined;
 
-  constructor(partition: Partition, driver: StateDriver, clock: Clock) {
+  constructor(partition: Partition, driver: StateDriver, { clock, trimmer }: ReaderOptions) {
     this.#partition = partition;
     this.#driver = driver;
     this.#clock = clock;
+    this.#trimmer = trimmer;
+    this.#scope = trimmer.newScope();
   }
 
   /**
@@ -197,8 +207,7 @@ export class ShareReader {
         return true;
       });
     }
-    const [first] = grants;
-    const lease = first && batches.lease(first.firstOffset, (grants.at(-1) as Grant).lastOffset);
+    const lease = grants.length > 0 ? this.#trimmer.lease(this.#scope, batches, grants) : undefined;
     return { grants, skipped, lease };
   }
 

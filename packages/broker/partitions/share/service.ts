@@ -41,7 +41,7 @@ export type AcquireStatus = "read" | "loading" | "blocked" | "deleted";
 export interface Acquisition {
   readonly status: AcquireStatus;
   readonly acquired: readonly AcquiredRange[];
-  /** Whole batches from the first acquired offset to the last. The caller must release it. */
+  /** Batches with at least the acquired records. The caller must release it. */
   readonly lease: Lease | undefined;
   /** With `recordsMax` 0: about how many bytes there are to acquire. */
   readonly availableBytes: number;

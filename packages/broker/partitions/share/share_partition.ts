@@ -23,11 +23,13 @@ import {
 import type { Acknowledgements } from "./state/acknowledgement.ts";
 import { type InFlightHandover, InFlightRecords } from "./state/in_flight.ts";
 import { DONE, StateDriver } from "./state_driver.ts";
+import type { BatchTrimmer } from "./trimming.ts";
 
 export interface SharePartitionOptions {
   readonly partition: Partition;
   readonly groupId: string;
   readonly context: ShareContext;
+  readonly trimmer: BatchTrimmer;
   /** Called once, when it is dropped. */
   readonly closed: () => void;
   readonly diskFailed: (fault: Fault) => void;
@@ -213,7 +215,7 @@ export class SharePartition implements Watcher, Waitable {
   }
 
   #start(loaded: LoadedShareState): void {
-    const { context, partition } = this.#options;
+    const { context, partition, trimmer } = this.#options;
     this.#driver = new StateDriver(loaded, {
       ref: this.#ref,
       context,
@@ -221,7 +223,7 @@ export class SharePartition implements Watcher, Waitable {
       changed: () => this.#changed(),
       fenced: () => this.close(),
     });
-    this.#reader = new ShareReader(partition, this.#driver, context.clock);
+    this.#reader = new ShareReader(partition, this.#driver, { clock: context.clock, trimmer });
   }
 
   /** An unused partition is dropped at once, because its group's offsets can be reset now. */

@@ -24,6 +24,7 @@ import {
 } from "./service.ts";
 import { type ShareHandover, SharePartition } from "./share_partition.ts";
 import { ACCEPT, eachRun, REJECT, RELEASE, RENEW } from "./state/acknowledgement.ts";
+import { BatchTrimmer } from "./trimming.ts";
 import { DONE } from "./state_driver.ts";
 
 export interface ShareTotals extends ShareCounts {
@@ -40,6 +41,7 @@ export class SharePartitions implements ShareService {
   readonly #context: ShareContext;
   /** By partition and group id. */
   readonly #table = new Map<Partition, Map<string, SharePartition>>();
+  readonly #trimmer = new BatchTrimmer();
   #sweep: Timer | undefined;
   #waiting = 0;
   #isClosed = false;
@@ -228,11 +230,14 @@ export class SharePartitions implements ShareService {
       partition,
       groupId,
       context: this.#context,
+      trimmer: this.#trimmer,
       diskFailed: (fault) => this.#partitions.failed(partition, fault),
       closed: () => {
         groups.delete(groupId);
         if (groups.size === 0) this.#table.delete(partition);
-        if (this.#table.size === 0) this.#sweep?.cancel();
+        if (this.#table.size > 0) return;
+        this.#sweep?.cancel();
+        this.#trimmer.clear();
       },
     });
     if (this.#table.size === 0) this.#sweepLater();
@@ -243,6 +248,7 @@ export class SharePartitions implements ShareService {
   #sweepLater(): void {
     this.#sweep = this.#context.clock.schedule(SWEEP_INTERVAL_MS, () => {
       this.#sweepLater();
+      this.#trimmer.clear();
       for (const share of this.#all()) share.sweep();
     });
   }
