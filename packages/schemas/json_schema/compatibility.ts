@@ -9,11 +9,13 @@ import {
   VisitedPairs,
 } from "../comparison.ts";
 import { isJsonArray, type JsonNode, type JsonMembers } from "../json.ts";
+import { compareConditions, compareContains } from "./conditionals.ts";
 import { type Constraint, Constraints, UNCONSTRAINED } from "./constraints.ts";
 import { compareArrays, compareObjects } from "./containers.ts";
 import type { JsonSchema } from "./json_schema.ts";
 import { below, changed, compareScalarKeywords, typesOf } from "./keywords.ts";
 import { PropertyPatterns } from "./patterns.ts";
+import { compareUnevaluated } from "./unevaluated.ts";
 
 type Choice = Extract<Constraint, { readonly branches: unknown }>;
 
@@ -121,6 +123,9 @@ class JsonSchemaComparer {
       problems,
       types.includes("object") ? compareObjects(pair) : [],
       types.includes("array") ? compareArrays(pair) : [],
+      types.includes("array") ? compareContains(pair) : [],
+      compareConditions(pair),
+      compareUnevaluated(pair),
     ]);
   }
 
@@ -145,10 +150,11 @@ class JsonSchemaComparer {
     const pathOf = (index: number): string => below(path, written.kind, index);
     /** The index of the writer's branch that each branch of the reader is matched with. */
     const owners = new Map<number, number>();
+    let next = 0;
     const assign = (index: number, tried: Set<number>): boolean =>
       read.branches.some((_, offset) => {
-        // Branches usually keep their position, so the search starts there.
-        const candidate = (index + offset) % read.branches.length;
+        // Branches usually keep their order, so the search starts after the last match.
+        const candidate = (next + offset) % read.branches.length;
         const [reader, writer] = [read.branches[candidate], written.branches[index]] as [
           JsonNode,
           JsonNode,
@@ -159,6 +165,7 @@ class JsonSchemaComparer {
         const owner = owners.get(candidate);
         if (owner !== undefined && !budget.descend(() => assign(owner, tried))) return false;
         owners.set(candidate, index);
+        next = candidate + 1;
         return true;
       });
     return merged(

@@ -17,6 +17,24 @@ const tuple = (items: object[], additionalItems = true): object => ({ items, add
 const tree = (value: object): object => closed({ value, children: { items: { $ref: "#" } } });
 const DRAFT_4 = { $schema: "http://json-schema.org/draft-04/schema#" };
 const DRAFT_2020 = { $schema: "https://json-schema.org/draft/2020-12/schema" };
+const sealed = (schema: object): object => ({
+  ...DRAFT_2020,
+  ...schema,
+  unevaluatedProperties: false,
+});
+const sealedTuple = (...prefixItems: object[]): object => ({
+  ...DRAFT_2020,
+  prefixItems,
+  unevaluatedItems: false,
+});
+const when = (condition: object, branch: object): object =>
+  Object.fromEntries([
+    ["if", condition],
+    ["then", branch],
+  ]);
+const referring = (a: object): object => ({ ...when(number, { $ref: "#/$defs/a" }), $defs: { a } });
+const variant = (kind: string, more = {}): object => open({ kind: { const: kind }, ...more });
+const REMOVED = "PROPERTY_REMOVED_FROM_CLOSED_CONTENT_MODEL";
 
 /** A looser schema, a tighter one, and why the tighter one cannot read the looser. */
 const TIGHTENINGS: readonly (readonly [unknown, unknown, string])[] = [
@@ -74,6 +92,24 @@ const TIGHTENINGS: readonly (readonly [unknown, unknown, string])[] = [
   [{ allOf: [string] }, { allOf: [{ maxLength: 1 }, string] }, "MAX_LENGTH_ADDED"],
   [{ not: integer }, { not: number }, "NOT_CHANGED"],
   [{}, { contains: string }, "CONTAINS_ADDED"],
+  [{ contains: number }, { contains: integer }, "CONTAINS_CHANGED"],
+  [{ contains: string }, { contains: string, minContains: 2 }, "MIN_CONTAINS_ADDED"],
+  [sealed(open({ a: string, b: string })), sealed(open({ a: string })), REMOVED],
+  [sealed(open({ a: string, b: string })), closed({ a: string }), REMOVED],
+  [
+    sealed({ allOf: [open({ a: string, b: string }, { required: ["a"] })] }),
+    sealed({ allOf: [open({ a: string }, { required: ["a"] })] }),
+    REMOVED,
+  ],
+  [sealedTuple(string, string), sealedTuple(string), "ITEM_REMOVED_FROM_CLOSED_CONTENT_MODEL"],
+  [{}, when(number, integer), "IF_ADDED"],
+  [when(integer, { minimum: 1, title: "a" }), when(number, { minimum: 1 }), "IF_CHANGED"],
+  [referring(number), referring(integer), "TYPE_NARROWED"],
+  [
+    sealed({ oneOf: [variant("x", { a: true }), variant("y", { a: true })] }),
+    sealed({ oneOf: [variant("x", { a: true }), variant("y")] }),
+    REMOVED,
+  ],
   [tree(number), tree(integer), "TYPE_NARROWED"],
 ];
 
@@ -172,6 +208,11 @@ test("a compatible reader accepts every sample that the writer accepts", () => {
     }
   }
   assert.ok(compatible > 100, `${compatible} compatible pairs`);
+});
+
+test("moving the first of 600 branches to the end stays within the step limit", () => {
+  const oneOf = Array.from({ length: 600 }, (_, i) => ({ const: i }));
+  assert.equal(problems(json({ oneOf: [...oneOf.slice(1), oneOf[0]] }), json({ oneOf })), []);
 });
 
 test.run();

@@ -5,6 +5,7 @@ import { isJsonArray, isJsonObject, type JsonNode, type JsonMembers } from "../j
 import type { Budget } from "../limits.ts";
 import type { JsonSchema } from "./json_schema.ts";
 import { isAssertion } from "./keywords.ts";
+import { hasUnevaluated, rewriteUnevaluated } from "./unevaluated.ts";
 
 export type Constraint = { readonly schema: JsonMembers } & (
   | { readonly kind: "keywords" | "false" }
@@ -71,6 +72,9 @@ export class Constraints {
     }
     if (reference?.ignoresSiblings) return constraints;
     const keywords = new Map([...node].filter(([keyword, value]) => isAssertion(keyword, value)));
+    if (hasUnevaluated(keywords)) {
+      rewriteUnevaluated(node, keywords, { references: this.#references, budget: this.#budget });
+    }
     if (keywords.size > 0) constraints.push({ kind: "keywords", schema: keywords });
     for (const kind of ["anyOf", "oneOf"] as const) {
       const branches = node.get(kind);

@@ -155,7 +155,7 @@ export function compareArrays(pair: ContainerPair): Incompatibilities {
 }
 
 /** Since draft 2020-12, a tuple is `prefixItems`, and `items` replaces `additionalItems`. */
-function tupleOf(schema: JsonMembers): readonly JsonNode[] {
+export function tupleOf(schema: JsonMembers): readonly JsonNode[] {
   return [schema.get("prefixItems"), schema.get("items")].find(isJsonArray) ?? [];
 }
 

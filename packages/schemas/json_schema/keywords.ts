@@ -30,15 +30,8 @@ const SIZE_KEYWORDS = {
   object: ["minProperties", "maxProperties"],
 } as const;
 
-/** Their effect is not analyzed, so each group may only stay as it is or go. */
-const OPAQUE_GROUPS = [
-  ["if", "then", "else"],
-  ["contains", "minContains", "maxContains"],
-  ["unevaluatedProperties"],
-  ["unevaluatedItems"],
-  ["$dynamicRef"],
-  ["$recursiveRef"],
-] as const;
+/** Their targets depend on the evaluation path, so they may only be kept or dropped. */
+const DYNAMIC_REFERENCES = ["$dynamicRef", "$recursiveRef"];
 
 const ASSERTIONS = new Set<string>([
   ...["type", "enum", "const", "pattern", "uniqueItems", "multipleOf"],
@@ -47,7 +40,8 @@ const ASSERTIONS = new Set<string>([
   ...["properties", "patternProperties", "additionalProperties", "propertyNames", "required"],
   ...["dependencies", "dependentRequired", "dependentSchemas"],
   ...Object.values(SIZE_KEYWORDS).flat(),
-  ...OPAQUE_GROUPS.flat(),
+  ...["if", "then", "else", "contains", "minContains", "maxContains"],
+  ...["unevaluatedProperties", "unevaluatedItems", ...DYNAMIC_REFERENCES],
 ]);
 
 /** Whether a keyword can reject a value. `format` counts as an annotation. */
@@ -91,11 +85,11 @@ export function compareScalarKeywords(pair: KeywordPair): Incompatibilities {
     ...Object.entries(SIZE_KEYWORDS).flatMap(([type, keywords]) =>
       types.includes(type) ? compareSizes(pair, keywords) : [],
     ),
-    ...(types.includes("string") ? unchanged(pair, ["pattern"]) : []),
+    ...(types.includes("string") ? unchanged(pair, "pattern") : []),
     ...(types.includes("array") && pair.reader.get("uniqueItems") === true
-      ? unchanged(pair, ["uniqueItems"])
+      ? unchanged(pair, "uniqueItems")
       : []),
-    ...OPAQUE_GROUPS.flatMap((group) => unchanged(pair, group)),
+    ...DYNAMIC_REFERENCES.flatMap((keyword) => unchanged(pair, keyword)),
   ];
 }
 
@@ -174,15 +168,13 @@ function compareSizes(pair: KeywordPair, [min, max]: readonly [string, string]):
   ];
 }
 
-/** The reader must have all of the keywords as the writer does, or none of them. */
-function unchanged(pair: KeywordPair, keywords: readonly string[]): Incompatibilities {
-  if (!keywords.some((keyword) => pair.reader.has(keyword))) return [];
-  const printed = (value: JsonNode | undefined): string =>
-    value === undefined ? "" : pair.comparison.budget.spendOn(printJson(withSortedKeys(value)));
-  const other = keywords.find(
-    (one) => printed(pair.reader.get(one)) !== printed(pair.writer.get(one)),
+/** The reader must have the writer's value of a scalar keyword, or none. */
+function unchanged(pair: KeywordPair, keyword: string): Incompatibilities {
+  if (!pair.reader.has(keyword)) return [];
+  const [read, written] = [pair.reader, pair.writer].map((schema) =>
+    pair.comparison.budget.spendOn(printJson(schema.get(keyword) ?? null)),
   );
-  return other === undefined ? [] : changed(pair, other);
+  return read === written ? [] : changed(pair, keyword);
 }
 
 /** The default reason is made from the keyword, such as MAX_LENGTH_ADDED. */
@@ -202,7 +194,7 @@ export function changed(pair: KeywordPair, keyword: string, reason?: string): In
   ];
 }
 
-function numberAt(schema: JsonMembers, keyword: string): number | undefined {
+export function numberAt(schema: JsonMembers, keyword: string): number | undefined {
   const value = schema.get(keyword);
   return value instanceof JsonNumber ? value.value : undefined;
 }
