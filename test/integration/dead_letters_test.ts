@@ -212,4 +212,39 @@ test("dead-letters says what is wrong", async (house) => {
   assert.match(listed.remarks, /1 records of old.dead that are not dead letters/);
 });
 
+test("a broker's dead letter gets its headers back, or a warning", async (house) => {
+  const { kafka } = house;
+  await kafka.admin.createTopics([{ name: "jobs" }, { name: "dlq.jobs" }]);
+  await using producer = kafka.producer();
+  const job = { key: "k", value: "v" };
+  await producer.send({
+    topic: "jobs",
+    ...job,
+    headers: [{ key: "tenant", value: "a" }],
+    timestamp: TIME,
+  });
+  // The original, another record at its offset, the end of the log, and an offset beyond it.
+  for (const [offset, value] of [
+    [0, "v"],
+    [0, "other"],
+    [1, "v"],
+    [9, "v"],
+  ]) {
+    const fields = Object.entries({ topic: "jobs", partition: 0, offset, deliveryCount: 5 });
+    const headers = fields.map(([name, one]) => ({
+      key: DEAD_LETTER_HEADERS[name],
+      value: `${one}`,
+    }));
+    await producer.send({ topic: "dlq.jobs", ...job, value, headers });
+  }
+  const { remarks } = await said(house, "resend", "--topic", "dlq.jobs", "--execute");
+  assert.match(remarks, "jobs-0 at offset 0 and 2 more without headers");
+  const [original, restored, ...others] = await recordsOf(house, "jobs", 5);
+  assert.equal([restored.headers, restored.timestamp], [original.headers, TIME]);
+  assert.equal(
+    others.map(({ headers }) => headers.length),
+    [0, 0, 0],
+  );
+});
+
 test.run();

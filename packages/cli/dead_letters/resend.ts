@@ -124,7 +124,9 @@ async function carryOut(
   let done = 0;
   try {
     const letters = storedLetters(cluster, stretches);
-    for await (const count of resendChosen(letters, { ...way, signal: interruption })) {
+    const warn = (message: string): void => terminal.remark(message, "warning");
+    const options = { ...way, cluster, warn, signal: interruption };
+    for await (const count of resendChosen(letters, options)) {
       done += count;
       progress.reach(done);
     }

@@ -18,6 +18,8 @@ export interface Letter {
   readonly reason: string;
   /** What is left of the record is not enough to write it again. */
   readonly isIncomplete: boolean;
+  /** Whether a broker wrote the letter, which omits the record's headers and timestamp. */
+  readonly lacksHeaders: boolean;
 }
 
 const PREFIX = "__dlq.";
@@ -43,6 +45,8 @@ export function letterOf(record: ConsumerRecord): Letter | undefined {
     reason,
     // Share groups may keep only the headers (KIP-1191).
     isIncomplete: record.value === null && (record.key === null || isWithoutValue(reason)),
+    lacksHeaders:
+      texts.has(DEAD_LETTER_HEADERS.deliveryCount) && !texts.has(DEAD_LETTER_HEADERS.timestamp),
   };
 }
 

@@ -96,7 +96,8 @@ const planResend = route({
     const run = async ({ cluster, signal, report }: OperationContext): Promise<void> => {
       await using resending = await Resending.begin(cluster, topic);
       const batches = new ResendBatches(topic, resending.offsets);
-      const options = { isChosen: chooser(input), batches, resending, signal };
+      const warn = (message: string): void => report({ type: "warning", message });
+      const options = { cluster, warn, isChosen: chooser(input), batches, resending, signal };
       let done = 0;
       for await (const count of resendChosen(storedLetters(cluster, ranges, { signal }), options)) {
         report({ type: "step", message: `Resent ${(done += count)} of ${records(total)}` });
