@@ -29,6 +29,8 @@ export interface Acknowledgement extends RecordPlace {
 export interface QueueOptions {
   /** The worker's rack (`client.rack`), for an assignor that uses it. */
   readonly rack?: string | undefined;
+  /** Whether the worker also fetches partitions that are assigned to others. Default: "all". */
+  readonly partitions?: "all" | "assigned" | undefined;
   /** Called when an acknowledgement is confirmed or has failed. If it throws, `run` does. */
   readonly onAcknowledgement?: ((acknowledgement: Acknowledgement) => void) | undefined;
 }
@@ -85,7 +87,7 @@ const GROUP_CONFIGS = {
 
 const QUEUE_NAMES: OptionNames<QueueOptions> = {
   of: "queue()",
-  known: { rack: true, onAcknowledgement: true },
+  known: { rack: true, partitions: true, onAcknowledgement: true },
   foreign: {
     ...GROUP_CONFIGS,
     clientRack: "rack",
@@ -118,9 +120,10 @@ export function queueSettings(
   if (typeof name !== "string" || name.trim() === "") {
     throw wrongArgument("queue name", name, "a non-empty string");
   }
-  const { rack, onAcknowledgement } = checkOptions(given, QUEUE_NAMES, cluster);
+  const { rack, partitions, onAcknowledgement } = checkOptions(given, QUEUE_NAMES, cluster);
   withDefaults({ rack: "", onAcknowledgement: (): void => undefined }, { rack, onAcknowledgement });
-  return { rack, onAcknowledgement };
+  withDefaults({ partitions: "all" }, { partitions }, { partitions: ["all", "assigned"] });
+  return { rack, partitions, onAcknowledgement };
 }
 
 /** Throws Fault "configuration" for an invalid option. */

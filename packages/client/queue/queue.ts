@@ -74,6 +74,7 @@ export class Queue implements AsyncDisposable {
       ...settings,
       ...{ cluster, groupId, events: new RecordEvents(cluster, groupId) },
       rack: this.#options.rack,
+      fetchesUnassigned: this.#options.partitions !== "assigned",
       onAcknowledgement: this.#options.onAcknowledgement,
       selection: sources.selection(settings.deadLetters),
       signal: options.signal ? AbortSignal.any([options.signal, closing]) : closing,

@@ -13,6 +13,7 @@ import { explained } from "./unsupported.ts";
 export interface QueueRunSettings
   extends Omit<QueueHandlersOptions, "stopping" | "freed" | "failed"> {
   readonly rack: string | undefined;
+  readonly fetchesUnassigned: boolean;
   readonly selection: TopicSelection;
   /** Stops the run, without an error. */
   readonly signal: AbortSignal;
@@ -41,6 +42,7 @@ export class QueueRun {
     });
     this.#sessions = new QueueSessions({
       ...member,
+      fetchesUnassigned: settings.fetchesUnassigned,
       capacity: () => this.#handlers.capacity,
       deliver: (delivery) => this.#handlers.take(delivery),
       failed: (error) => this.#fail(explained(error, groupId)),

@@ -1,17 +1,20 @@
 // Routes a member's assignment to sessions with the partitions' leaders, and sends their requests.
 
 import type { Lane } from "../cluster/links.ts";
-import type { ClusterView } from "../cluster/view.ts";
+import type { ClusterView, TopicView } from "../cluster/view.ts";
 import { within } from "../groups/running/within.ts";
 import { mayRetry } from "../refused.ts";
 import { planFetches } from "./fetch_plan.ts";
-import type { QueuePartition } from "./locks.ts";
 import type { ShareAssignment } from "./membership.ts";
 import { QueueSession, type QueueSessionOptions } from "./queue_session.ts";
+import type { RoutedPartition } from "./session_partitions.ts";
 import { Timers } from "./timers.ts";
+import { unassignedPartitions } from "./unassigned.ts";
 
 export interface QueueSessionsOptions
   extends Omit<QueueSessionOptions, "node" | "lane" | "timers" | "wake"> {
+  /** Whether the worker also fetches partitions that are assigned to other members. */
+  readonly fetchesUnassigned: boolean;
   /** The number of records that the worker could start now. */
   readonly capacity: () => number;
 }
@@ -92,19 +95,22 @@ export class QueueSessions {
     const { topics, partitions: assigned } = this.#assignment;
     const known = topics.flatMap((name) => view.topics.get(name) ?? []);
     const byId = new Map(known.map((topic) => [topic.topicId, topic]));
-    const byLeader = new Map<number, QueuePartition[]>();
+    const { fetchesUnassigned, memberId } = this.#options;
+    const byLeader = new Map<number, RoutedPartition[]>();
+    const add = (topic: TopicView | undefined, partition: number, isOwn: boolean): boolean => {
+      const leader = topic?.partitions[partition]?.leader;
+      if (topic === undefined || leader === undefined) return false;
+      const led = byLeader.get(leader) ?? [];
+      byLeader.set(leader, led);
+      led.push({ topic: topic.name, topicId: topic.topicId, partition, isOwn });
+      return true;
+    };
     let isComplete = true;
     for (const { topicId, partitions } of assigned) {
-      const topic = byId.get(topicId);
-      for (const partition of partitions) {
-        const leader = topic?.partitions[partition]?.leader;
-        isComplete &&= leader !== undefined;
-        if (topic === undefined || leader === undefined) continue;
-        const led = byLeader.get(leader) ?? [];
-        byLeader.set(leader, led);
-        led.push({ topic: topic.name, topicId, partition });
-      }
+      for (const one of partitions) isComplete = add(byId.get(topicId), one, true) && isComplete;
     }
+    const others = fetchesUnassigned ? unassignedPartitions(known, assigned, memberId) : [];
+    for (const one of others) isComplete = add(one.topic, one.partition, false) && isComplete;
     for (const node of byLeader.keys()) this.#ensureSession(node);
     for (const [node, { partitions }] of this.#sessions)
       partitions.assign(byLeader.get(node) ?? []);

@@ -39,10 +39,10 @@ export class FailureBackoff {
   }
 
   /** Starts a backoff. `what` names the operation in a warning, if the failures continue. */
-  add(what: string, error: unknown): void {
+  add(what: string | undefined, error: unknown): void {
     const { cluster, events, timers, wake } = this.#context;
     cluster.noteFailure(error);
-    if (++this.#count === QUIET_FAILURES) {
+    if (++this.#count === QUIET_FAILURES && what !== undefined) {
       events.warn("ODRADEK_FETCH_FAILED", `Cannot ${what}, still retrying: ${reason(error)}`);
     }
     this.#isBackingOff = true;
@@ -60,11 +60,17 @@ export class FailureBackoff {
 /** With the default backoff, these take longer than most elections. */
 const QUIET_FAILURES = 6;
 
+export interface RoutedPartition extends QueuePartition {
+  /** False if the coordinator has not assigned it to this member. */
+  readonly isOwn: boolean;
+}
+
 export interface TrackedPartition {
+  isOwn: boolean;
   readonly locks: PartitionLocks;
   readonly fetches: FailureBackoff;
   readonly acknowledgements: FailureBackoff;
-  /** Whether the member is assigned the partition, and this broker leads it. */
+  /** Whether the member fetches the partition, and this broker leads it. */
   isAssigned: boolean;
   /** Whether the broker has it in the session. */
   isInSession: boolean;
@@ -118,20 +124,23 @@ export class SessionPartitions {
   }
 
   /** Replaces the assigned partitions. Locks in the others remain valid. */
-  assign(partitions: readonly QueuePartition[]): void {
+  assign(partitions: readonly RoutedPartition[]): void {
     for (const [key, one] of this.#partitions) {
       if (!one.isAssigned && !one.isInSession && one.locks.isEmpty) this.#partitions.delete(key);
       one.isAssigned = false;
     }
-    for (const partition of partitions) {
+    for (const { isOwn, ...partition } of partitions) {
       const key = shareKey(partition.topicId, partition.partition);
       const one = this.#partitions.get(key) ?? {
         locks: new PartitionLocks(partition),
         fetches: new FailureBackoff(this.#context),
         acknowledgements: new FailureBackoff(this.#context),
+        isOwn,
         isAssigned: true,
         isInSession: false,
       };
+      if (isOwn && !one.isOwn) one.fetches.reset();
+      one.isOwn = isOwn;
       one.isAssigned = true;
       this.#partitions.set(key, one);
     }
@@ -165,11 +174,12 @@ export class SessionPartitions {
 
   /** Applies the error of a partition's fetch. */
   fetchFailed(one: TrackedPartition, error: BrokerRefused): void {
-    if (error.error === "CORRUPT_MESSAGE") {
+    // The assigned member reports errors. For the others, the share state may not exist yet.
+    if (one.isOwn && error.error === "CORRUPT_MESSAGE") {
       this.#context.failed(new Fault("corrupt", `Cannot read ${nameOf(one)}: ${error.message}`));
     }
     this.#endsLocks(one, error);
-    one.fetches.add(`fetch from ${nameOf(one)}`, error);
+    one.fetches.add(one.isOwn ? `fetch from ${nameOf(one)}` : undefined, error);
   }
 
   /** Ends the partition's locks if the error rules out acknowledging them. */
