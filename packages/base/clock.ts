@@ -41,8 +41,8 @@ export function scheduleBy<Handle>(timers: SystemTimers<Handle>): Clock["schedul
   return schedule;
 }
 
-/** In Node.js the global is a getter, which each use would call. */
-const { performance } = globalThis;
+/** Read once: `performance` is a getter in Node.js, and fake timers replace both. */
+const { performance, setImmediate } = globalThis;
 
 /** The machine's clock. */
 export const systemClock: Clock = {

@@ -99,7 +99,8 @@ export class Sender {
   wake(): void {
     if (this.#isWoken || this.#isClosed) return;
     this.#isWoken = true;
-    queueMicrotask(() => {
+    // Jest's fake timers stop `queueMicrotask`, but not promises.
+    void Promise.resolve().then(() => {
       this.#isWoken = false;
       if (!this.#isClosed) this.#pump(this.#cluster.clock.monotonic());
     });

@@ -55,7 +55,7 @@ function connectBy(factory: ISocketFactory, { address, ssl, signal }: Connecting
     const socket = factory({
       ...address,
       ssl: options as tls.ConnectionOptions,
-      onConnect: () => queueMicrotask(connected),
+      onConnect: () => void Promise.resolve().then(connected),
     });
     socket.once("error", failed);
     signal?.addEventListener("abort", stop, { once: true });

@@ -62,6 +62,10 @@ export function adoptAccepted(
   buffer: Uint8Array,
   calls?: SocketCalls,
 ): TcpSocket {
+  if (!HAS_HANDLES) {
+    const remote = { host: accepted.remoteAddress ?? "", port: accepted.remotePort ?? 0 };
+    return new TcpSocket(undefined).attach(accepted, remote);
+  }
   return adopt({ handle: letGo(accepted) }, buffer, calls);
 }
 
@@ -333,7 +337,7 @@ export class TcpSocket implements Socket {
 
   #markClosing(): void {
     this.#isClosing = true;
-    if (this.#hasEnded) queueMicrotask(() => this.#reportEnd());
+    if (this.#hasEnded) void Promise.resolve().then(() => this.#reportEnd());
   }
 
   #reportEnd(): void {
