@@ -289,6 +289,11 @@ export class Connections implements AsyncDisposable {
     this.#links.close();
   }
 
+  /** Aborts when the connections are closed. */
+  get closedSignal(): AbortSignal {
+    return this.#links.closedSignal;
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.resolve(this.close());
   }

@@ -60,6 +60,10 @@ export class Links {
     this.#outages = new Outages(options);
   }
 
+  get closedSignal(): AbortSignal {
+    return this.#closing.signal;
+  }
+
   /** The open and verified connection to a destination, if there is one. */
   current(address: Destination, lane: Lane = "requests"): Link | undefined {
     const link = this.#slots.get(keyOf(address, lane))?.link;

@@ -66,6 +66,8 @@ export interface FetcherHooks {
   readonly resetOf?: (topic: string) => FetcherOptions["reset"];
   /** The id under which a topic was assigned. A topic of that name with another id is not read. */
   readonly topicIdOf?: (topic: string) => Uuid | undefined;
+  /** Whether `endOf` stays current for partitions that are not fetched. */
+  readonly refreshesEnds?: boolean;
   /** Called when a fetch from this node starts. Returns a callback for its completion. */
   readonly fetching?: (node: number) => () => void;
 }

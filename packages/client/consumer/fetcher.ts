@@ -29,6 +29,7 @@ import {
 } from "./fetch_request.ts";
 import { checkPositions, epochIn, isRecreated, isUnchecked } from "./positions/position_check.ts";
 import { type PartitionCursor, isOld, newFetched, nextRetryAtMs, settingsFor } from "./fetched.ts";
+import { EndRefresh } from "./positions/end_refresh.ts";
 import { findLeaders } from "./positions/leader_search.ts";
 import { type PauseRule, ReadyChunks } from "./ready_chunks.ts";
 import type { StartOffset } from "./record.ts";
@@ -54,6 +55,7 @@ export class Fetcher {
   #isChecking = false;
   #isSeeking = false;
   readonly #warnings: FetchWarnings;
+  readonly #ends: EndRefresh;
   #wake: () => void = () => undefined;
   readonly #fail = (one: PartitionCursor, error: unknown): void => this.#failed(one, error);
 
@@ -64,11 +66,13 @@ export class Fetcher {
     this.#hooks = hooks;
     this.#ways = new FetchWays(cluster);
     this.#warnings = new FetchWarnings(cluster);
+    this.#ends = new EndRefresh(cluster, this.#partitions, options);
   }
 
   /** Drops all partitions, and closes the fetcher's connections. */
   close(): void {
     this.#partitions.clear();
+    this.#ends.stop();
     this.#ways.close();
   }
 
@@ -91,6 +95,7 @@ export class Fetcher {
   #begin(one: PartitionCursor): void {
     one.assignedTopicId = this.#hooks.topicIdOf?.(one.topic);
     this.#partitions.set(one.key, one);
+    if (this.#hooks.refreshesEnds === true) this.#ends.start();
     this.#fewReady = this.#ready.length;
     this.#wake();
   }
@@ -100,9 +105,14 @@ export class Fetcher {
     return this.#partitions.get(keyOf(which))?.start;
   }
 
-  /** The offset after the last readable record as of the last fetch, if known. */
+  /** The offset after the last readable record, if known. */
   endOf(which: TopicPartition): number | undefined {
     return this.#partitions.get(keyOf(which))?.end;
+  }
+
+  /** The highest number of consecutive failures of any partition. */
+  get failureCount(): number {
+    return this.#partitions.values().reduce((most, { failures }) => Math.max(most, failures), 0);
   }
 
   /** The offset of the next fetch, if known. A ready chunk lies before it. */
@@ -331,6 +341,7 @@ export class Fetcher {
       const part = told(one);
       // In a session, a partition that has nothing new is not in the answer.
       if (part === undefined && isPartial) {
+        one.failures = 0;
         one.fetchCount++;
         continue;
       }

@@ -96,7 +96,7 @@ export class GroupConsumer implements AsyncDisposable {
     const { autoCommitMs, instanceId = null, rebalanceTimeoutMs } = all;
     const assignors = all.assignors.map(assignorOf);
     const topicIdOf = (topic: string) => this.#membership.committer.topicIds?.get(topic);
-    const fetcher = new Fetcher(cluster, all, { topicIdOf });
+    const fetcher = new Fetcher(cluster, all, { topicIdOf, refreshesEnds: true });
     const handling = this.#handling;
     const held = new HeldPartitions({ startOf: (which) => fetcher.startOf(which) });
     const membership = new Membership(

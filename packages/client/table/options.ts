@@ -21,21 +21,31 @@ export interface TableOptions<K, V> {
   readonly onUndecodable?: BatchReadOptions["onUndecodable"];
   /** How long loading or `sync` may make no progress before it fails. Default: 2 minutes. */
   readonly stallTimeoutMs?: number;
+  /** How long the first load may take. Default: no limit while it makes progress. */
+  readonly loadTimeoutMs?: number;
   /** Default: "read_committed". */
   readonly isolationLevel?: FetcherOptions["isolationLevel"];
   /** The client's rack, to fetch from a replica in the same one (KIP-392). */
   readonly rack?: FetcherOptions["rack"];
-  /** Closes the table. While it is loading, `kafka.table` rejects with the signal's reason. */
+  /**
+   * Closes the table. While it is loading, `kafka.table` rejects with the signal's reason.
+   * `AbortSignal.timeout` limits only the load.
+   */
   readonly signal?: AbortSignal | undefined;
 }
 
 export interface TableSettings<K, V> extends TableOptions<K, V> {
   readonly stallTimeoutMs: number;
+  readonly loadTimeoutMs: number;
   readonly fetch: FetcherOptions;
 }
 
 /** The stall timeout outlasts an open transaction with the default timeout. */
-const DEFAULTS = { stallTimeoutMs: 120_000, isolationLevel: "read_committed" as const };
+const DEFAULTS = {
+  stallTimeoutMs: 120_000,
+  loadTimeoutMs: Number.POSITIVE_INFINITY,
+  isolationLevel: "read_committed" as const,
+};
 
 const NAMES: OptionNames<TableOptions<unknown, unknown>> = {
   of: "table()",
@@ -43,11 +53,12 @@ const NAMES: OptionNames<TableOptions<unknown, unknown>> = {
     onChange: true,
     onUndecodable: true,
     stallTimeoutMs: true,
+    loadTimeoutMs: true,
     isolationLevel: true,
     rack: true,
     signal: true,
   },
-  foreign: { timeoutMs: "stallTimeoutMs, or signal: AbortSignal.timeout(ms)" },
+  foreign: { timeoutMs: "loadTimeoutMs or stallTimeoutMs" },
 };
 
 /** Throws Fault "configuration" for an invalid option. */

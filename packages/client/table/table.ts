@@ -17,6 +17,10 @@ export type TableHealth =
   /** The table is reading its topic from the start. After a reset it serves its old entries. */
   | "loading"
   | "reading"
+  /** A partition cannot be fetched: its leader is unavailable, or the topic was deleted. */
+  | "unreachable"
+  /** A serde keeps failing, as when its registry is unreachable. */
+  | "stuck"
   /** The table is closed, or an error has stopped it. */
   | "ended";
 
@@ -27,7 +31,15 @@ export type TableHealth =
 export class TopicTable<K = string, V = Uint8Array> implements Iterable<[K, V]>, AsyncDisposable {
   readonly #options: TableReaderOptions<K, V>;
   readonly #ending = new AbortController();
-  readonly #close = (): void => this.#end(this.#options.signal?.reason);
+  readonly #metered: Disposable;
+  readonly #close = (): void => {
+    const why: unknown = this.#options.signal?.reason;
+    // A timeout is meant for the load. Closing the table then would freeze its entries.
+    if (this.#hasLoaded && (why as Partial<Error> | undefined)?.name === "TimeoutError") return;
+    this.#end(why);
+    this.#warnsOfRead = true;
+  };
+  #warnsOfRead = false;
   #reader: TableReader<K, V>;
   #state = new TableState<K, V>();
   /** Resolves when the current reader has caught up for the first time. */
@@ -43,18 +55,25 @@ export class TopicTable<K = string, V = Uint8Array> implements Iterable<[K, V]>,
     options.signal?.throwIfAborted();
     options.signal?.addEventListener("abort", this.#close, { once: true });
     this.#reader = new TableReader(this.#options);
+    this.#metered = cluster.meter.watchTable(() => this.#reader.partitions);
     this.#follow().catch((error: unknown) => this.#fail(error));
   }
 
   /** Resolves when a new table has caught up with its topic. */
   static async loaded<K, V>(table: TopicTable<K, V>): Promise<TopicTable<K, V>> {
-    await unlessAborted(table.#loading.promise, table.#ending.signal);
+    const { cluster, topic, loadTimeoutMs } = table.#options;
+    const timer = cluster.clock.schedule(loadTimeoutMs, () => {
+      const limit = `loadTimeoutMs (${loadTimeoutMs} ms)`;
+      table.#fail(new Fault("network", `Table "${topic.name}" did not load within ${limit}`));
+    });
+    await unlessAborted(table.#loading.promise, table.#ending.signal).finally(() => timer.cancel());
     return table;
   }
 
   get health(): TableHealth {
     if (this.#ending.signal.aborted) return "ended";
-    return this.#state === this.#reader.state ? "reading" : "loading";
+    if (this.#state !== this.#reader.state) return "loading";
+    return this.#reader.problem ?? "reading";
   }
 
   get size(): number {
@@ -116,6 +135,12 @@ export class TopicTable<K = string, V = Uint8Array> implements Iterable<[K, V]>,
 
   get #current(): TableState<K, V> {
     if (this.#failure !== undefined) throw this.#failure.error;
+    if (this.#warnsOfRead) {
+      this.#warnsOfRead = false;
+      const { cluster, topic } = this.#options;
+      const message = `Table "${topic.name}" was closed by its signal, so its entries may be stale`;
+      cluster.settings.onWarning({ code: "ODRADEK_TABLE_FAILED", message });
+    }
     return this.#state;
   }
 
@@ -173,7 +198,7 @@ export class TopicTable<K = string, V = Uint8Array> implements Iterable<[K, V]>,
     cluster.meter.consumerEvent("reset", topic.name);
     const message = `Reloading table "${topic.name}": ${reason(error)}`;
     new RecordEvents(cluster).warn("ODRADEK_OFFSET_RESET", message);
-    if (this.health === "reading") this.#loading = Promise.withResolvers();
+    if (this.health !== "loading") this.#loading = Promise.withResolvers();
     this.#reader = new TableReader(this.#options);
   }
 
@@ -191,6 +216,7 @@ export class TopicTable<K = string, V = Uint8Array> implements Iterable<[K, V]>,
 
   #end(error: unknown): void {
     this.#options.signal?.removeEventListener("abort", this.#close);
+    this.#metered[Symbol.dispose]();
     this.#ending.abort(error);
     this.#reader.end(error);
   }

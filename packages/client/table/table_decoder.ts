@@ -26,6 +26,8 @@ type Decoded<K, V> = TableEntry<K, V> | undefined;
 
 export class TableDecoder<K, V> {
   readonly #options: TableDecoderOptions<K, V>;
+  /** Consecutive failures to deserialize the current record. */
+  failureCount = 0;
 
   constructor(options: TableDecoderOptions<K, V>) {
     this.#options = options;
@@ -34,6 +36,7 @@ export class TableDecoder<K, V> {
   /** Returns a promise only for an asynchronous serde or an error. Throws RecordError. */
   decode(record: ConsumerRecord, failures = 0): Decoded<K, V> | Promise<Decoded<K, V>> {
     const { topic } = this.#options;
+    this.failureCount = failures;
     const key = (topic.key as unknown) === text ? record.key : copyOf(record.key);
     const value = (topic.value as unknown) === text ? record.value : copyOf(record.value);
     try {
@@ -50,6 +53,7 @@ export class TableDecoder<K, V> {
 
   #entryOf(record: ConsumerRecord<K, V>): Decoded<K, V> {
     const { key, value, partition, offset, timestamp } = record;
+    this.failureCount = 0;
     if (key !== null) return { key, value: value ?? null, partition, offset, timestamp };
     this.#options.events.skipped(new RecordError("A table cannot store", record, "it has no key"));
     return undefined;
@@ -64,6 +68,7 @@ export class TableDecoder<K, V> {
       await sleep(clock, backoffMs(failures, settings.retryBackoff, random), signal);
       return await this.decode(record, failures);
     }
+    this.failureCount = 0;
     if (onUndecodable === undefined) throw error;
     await onUndecodable(error, record);
     events.skipped(error);

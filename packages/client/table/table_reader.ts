@@ -10,6 +10,7 @@ import { RecordEvents } from "../consumer/records/record_events.ts";
 import { BrokerRefused, mayRetry } from "../refused.ts";
 import { isPromise } from "../serdes/is_promise.ts";
 import type { Topic } from "../serdes/topic.ts";
+import type { ReadPartition } from "../telemetry/meter.ts";
 import type { TableSettings } from "./options.ts";
 import { TableDecoder } from "./table_decoder.ts";
 import { type TableChange, TableState } from "./table_state.ts";
@@ -18,6 +19,9 @@ export interface TableReaderOptions<K, V> extends TableSettings<K, V> {
   readonly cluster: Connections;
   readonly topic: Topic<K, V>;
 }
+
+/** A single failure is normal after a leader change. */
+const UNHEALTHY_FAILURES = 3;
 
 export class TableReader<K, V> {
   readonly state = new TableState<K, V>();
@@ -37,7 +41,7 @@ export class TableReader<K, V> {
     const { cluster, fetch } = options;
     const { signal } = this.#ending;
     this.#options = options;
-    this.#fetcher = new Fetcher(cluster, fetch);
+    this.#fetcher = new Fetcher(cluster, fetch, { refreshesEnds: true });
     this.#decoder = new TableDecoder({ ...options, signal, events: new RecordEvents(cluster) });
     this.#read().catch((error: unknown) => this.end(error));
     this.#followPartitions().catch((error: unknown) => this.end(error));
@@ -46,6 +50,20 @@ export class TableReader<K, V> {
   /** Aborts with the error that has ended the reader. */
   get signal(): AbortSignal {
     return this.#ending.signal;
+  }
+
+  /** Why the reader makes no progress, if it does not. */
+  get problem(): "stuck" | "unreachable" | undefined {
+    if (this.#fetcher.failureCount >= UNHEALTHY_FAILURES) return "unreachable";
+    return this.#decoder.failureCount >= UNHEALTHY_FAILURES ? "stuck" : undefined;
+  }
+
+  get partitions(): ReadPartition[] {
+    const topic = this.#options.topic.name;
+    return this.#positions.map((position, partition) => {
+      const end = this.#fetcher.endOf({ topic, partition });
+      return { topic, partition, lag: end === undefined ? end : Math.max(0, end - position) };
+    });
   }
 
   end(error: unknown): void {

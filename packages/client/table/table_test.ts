@@ -201,4 +201,44 @@ test("a rejection of onChange or onUndecodable fails the table", async () => {
   assert.is(bench.warned("ODRADEK_TABLE_FAILED").length, 2);
 });
 
+test("a timeout signal limits only the load, and another signal warns of stale reads", async () => {
+  const bench = new ProcessingBench();
+  const [timeout, other] = [new AbortController(), new AbortController()];
+  const following = await bench.settle(bench.connect().table(INPUT, { signal: timeout.signal }));
+  const closed = await bench.settle(bench.connect().table(INPUT, { signal: other.signal }));
+  timeout.abort(new DOMException("late", "TimeoutError"));
+  other.abort();
+  await bench.write(records("a=1"));
+  await bench.pass(1000);
+  assert.equal([following.get("a"), bench.warnings], ["1", []]);
+  assert.equal([closed.get("a"), closed.size, closed.health], [undefined, 0, "ended"]);
+  assert.is(bench.warned("ODRADEK_TABLE_FAILED").length, 1);
+});
+
+test("loadTimeoutMs fails a slow load, and leaves a loaded table alone", async () => {
+  const bench = new ProcessingBench();
+  await bench.write(records("a=1"));
+  const options = { loadTimeoutMs: 2000 };
+  const table = await bench.settle(bench.connect().table(INPUT, options));
+  bench.fake.plan("ListOffsets", "NOT_LEADER_OR_FOLLOWER", 1000);
+  const error = await bench.failureOf(bench.connect().table(INPUT, options));
+  assert.match(error.message, "did not load within loadTimeoutMs (2000 ms)");
+  assert.is(table.health, "reading");
+});
+
+test("a table reports a failing leader and a deleted topic", async () => {
+  const bench = new ProcessingBench();
+  const table = await bench.settle(bench.connect().table(INPUT));
+  const steps = [
+    [() => bench.fake.plan("Fetch", "lose", 1000), "unreachable"],
+    [() => bench.fake.unplan(), "reading"],
+    [() => bench.fake.topics.delete(INPUT.name), "unreachable"],
+  ] as const;
+  for (const [change, health] of steps) {
+    change();
+    await bench.pass(10_000);
+    assert.is(table.health, health);
+  }
+});
+
 test.run();

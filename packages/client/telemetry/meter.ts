@@ -15,8 +15,8 @@ export interface MeteredValue {
   readonly labels: Readonly<Record<string, string>>;
 }
 
-/** A partition that a group consumer reads. */
-interface ReadPartition {
+/** A partition that a group consumer or a table reads. */
+export interface ReadPartition {
   readonly topic: string;
   readonly partition: number;
   readonly lag: number | undefined;
@@ -67,6 +67,7 @@ export class Meter {
   readonly #consumerEvents = new Map<string, Count>();
   readonly #transactions = { committed: new Count(), failed: new Count() };
   readonly #members = new Set<MeteredMember>();
+  readonly #tables = new Set<MeteredMember["assigned"]>();
 
   /** Counts a request to a broker that has ended. */
   asked(api: string, ms: number, hasFailed: boolean): void {
@@ -109,6 +110,12 @@ export class Meter {
     return { [Symbol.dispose]: () => void this.#members.delete(member) };
   }
 
+  /** Shows the partitions of a table until the result is disposed. */
+  watchTable(partitions: MeteredMember["assigned"]): Disposable {
+    this.#tables.add(partitions);
+    return { [Symbol.dispose]: () => void this.#tables.delete(partitions) };
+  }
+
   /** `connections`: those that are open. */
   read(connections: number): ClientMetric[] {
     this.isOn = true;
@@ -130,6 +137,7 @@ export class Meter {
       ),
       counter("fetched_bytes", "Bytes in fetched batches", this.#fetchedBytes.values("topic")),
       gauge("lag_records", "Consumer lag in offsets", this.#lags()),
+      gauge("table_lag_records", "Offsets that a table has not applied", this.#tableLags()),
       ...Object.entries(CONSUMER_COUNTERS).map(([event, [name, help]]) =>
         counter(name, help, this.#consumerEvents.get(event)?.values("topic") ?? []),
       ),
@@ -141,6 +149,17 @@ export class Meter {
     return Object.entries(this.#transactions).flatMap(([result, count]) =>
       count.values("group").map(({ value, labels }) => ({ value, labels: { ...labels, result } })),
     );
+  }
+
+  /** Tables of the same topic share a series, which has the highest lag. */
+  #tableLags(): MeteredValue[] {
+    const lags = new Map<string, MeteredValue>();
+    for (const { topic, partition, lag } of [...this.#tables].flatMap((table) => table())) {
+      const key = `${topic}-${partition}`;
+      if (lag === undefined || lag < (lags.get(key)?.value ?? 0)) continue;
+      lags.set(key, { value: lag, labels: { topic, partition: `${partition}` } });
+    }
+    return [...lags.values()];
   }
 
   #lags(): MeteredValue[] {
