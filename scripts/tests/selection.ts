@@ -5,6 +5,7 @@
 export const SLOW_SUITES: readonly RegExp[] = [
   /^test\/packaging\//,
   /^test\/migration\//,
+  /^test\/queues\//,
   /^test\/requests\/long_arrays_test/,
   /^test\/console\/browser_test/,
   /^test\/clients\/(clients|transactions)_test/,
