@@ -149,7 +149,7 @@ export class Dispatch {
     if (elements <= FEW_ELEMENTS || limiter === undefined) {
       return this.#handle(opened, request, context);
     }
-    const large = { api: endpoint.api.name, elements, isUrgent: isUrgent(endpoint) };
+    const large = { api: endpoint.api.name, elements, isUrgent: isUrgent(endpoint, elements) };
     const release = limiter.tryAdmit(large);
     if (release !== undefined) {
       return charged(release, () => this.#handle(opened, request, context));
@@ -228,8 +228,13 @@ export class Dispatch {
   }
 }
 
+/** A delay of these requests stalls replication, or costs a member its session. */
+const TIME_CRITICAL = /^(AlterPartition|OffsetForLeaderEpoch|OffsetCommit|SyncGroup|\w*Heartbeat)$/;
+const TIME_CRITICAL_ELEMENTS_MAX = 50_000;
+
 /** Overlapping requests must start in order, and a fetch is idle for most of its time. */
-function isUrgent({ overlaps, readsInPlace, api }: Endpoint): boolean {
+function isUrgent({ overlaps, readsInPlace, api }: Endpoint, elements: number): boolean {
+  if (elements <= TIME_CRITICAL_ELEMENTS_MAX && TIME_CRITICAL.test(api.name)) return true;
   return overlaps || readsInPlace || api.name === "Fetch" || api.name === "ShareFetch";
 }
 

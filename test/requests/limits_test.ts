@@ -8,6 +8,7 @@ import { envelopeEndpoint } from "@odradek/controller/requests/envelope";
 import { allowAll, Dispatch, type Endpoint, endpoint, ThreadBounds } from "@odradek/network";
 import { CHARGE_MS_MAX, LargeRequests } from "@odradek/network/bounds/large_requests";
 import { errorName } from "@odradek/protocol/errors";
+import { AlterPartition } from "@odradek/protocol/messages/alter_partition";
 import { ApiVersions } from "@odradek/protocol/messages/api_versions";
 import { DescribeGroups } from "@odradek/protocol/messages/describe_groups";
 import { DescribeProducers } from "@odradek/protocol/messages/describe_producers";
@@ -115,6 +116,17 @@ test("large requests of all threads wait for capacity, and small ones do not", a
   assert.is(started.length, 3);
   await clock.runUntil(200 + CHARGE_MS_MAX);
   assert.is(started.length, 4);
+});
+
+test("ISR changes do not wait behind large requests", () => {
+  const clock = new SimulatedClock();
+  const bounds = new ThreadBounds(clock, logger);
+  let started = 0;
+  const handle = (): Promise<void> => new Promise(() => started++);
+  bounds.node.takeElements(300_000, Infinity);
+  const thread = dispatchOf(AlterPartition, handle, new LargeRequests(bounds, clock));
+  run(thread, frameOf(arraysOf(AlterPartition)[0], 3000));
+  assert.is(started, 1);
 });
 
 test.run();

@@ -41,6 +41,8 @@ type Topics = RequestDraft<typeof AlterPartition>["topics"];
 
 const VERSION = 3;
 const RETRY_MS = 50;
+/** Keeps a request far below the limit on its elements. */
+const PARTITIONS_MAX = 2000;
 
 /** How a change has ended, by error. After any other error it is asked for again. */
 const ENDS = new Map<ErrorName, ChangeEnd>([
@@ -95,8 +97,8 @@ export class InSyncChanges {
   }
 
   #wishes(): Wish[] {
-    const named = [...this.#waiting.values()];
-    this.#waiting.clear();
+    const named = [...this.#waiting.values().take(PARTITIONS_MAX)];
+    for (const ref of named) this.#waiting.delete(idKeyOf(ref));
     return named.flatMap((ref) => {
       const partition = this.#options.partition(ref);
       const change = partition?.wantedInSync();

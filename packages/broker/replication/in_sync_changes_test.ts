@@ -53,7 +53,7 @@ async function bench(answers: Answer[]) {
     partition.fetchedBy(nodeId(2), { offset: 0, startOffset: 0, brokerEpoch: 72, leaderEpoch: 4 });
   fetch();
   await world.clock.runUntil(world.clock.monotonic() + 1000);
-  return { asked, warnings, partition, fetch, world };
+  return { asked, warnings, partition, fetch, world, changes };
 }
 
 test("InSyncChanges asks for who has caught up, and takes the answer", async () => {
@@ -99,6 +99,17 @@ test("InSyncChanges falls back where a replica is not eligible, and may ask agai
   fetch();
   await world.clock.runUntil(world.clock.monotonic() + 1000);
   assert.is(asked.length, 2);
+});
+
+test("InSyncChanges splits many changes over several requests", async () => {
+  const { asked, partition, changes, world } = await bench(["INVALID_REQUEST"]);
+  const image = partitionImage({ replicas: [1, 2], isr: [1], leaderEpoch: 4 });
+  partition.follow({ ...image, partitionEpoch: 1 });
+  const change = partition.wantedInSync();
+  partition.wantedInSync = () => change;
+  for (let i = 0; i < 2500; i++) changes.add({ topicId: partition.topicId, partition: i });
+  await world.clock.runUntil(world.clock.monotonic() + 1000);
+  assert.equal(asked.map(({ topics }) => topics[0]?.partitions.length), [1, 2000, 500]);
 });
 
 test.run();
