@@ -229,10 +229,10 @@ test("a broker's dead letter gets its headers back, or a warning", async (house)
     [0, "other"],
     [1, "v"],
     [9, "v"],
-  ]) {
+  ] as const) {
     const fields = Object.entries({ topic: "jobs", partition: 0, offset, deliveryCount: 5 });
     const headers = fields.map(([name, one]) => ({
-      key: DEAD_LETTER_HEADERS[name],
+      key: DEAD_LETTER_HEADERS[name as "topic"],
       value: `${one}`,
     }));
     await producer.send({ topic: "dlq.jobs", ...job, value, headers });
@@ -240,7 +240,7 @@ test("a broker's dead letter gets its headers back, or a warning", async (house)
   const { remarks } = await said(house, "resend", "--topic", "dlq.jobs", "--execute");
   assert.match(remarks, "jobs-0 at offset 0 and 2 more without headers");
   const [original, restored, ...others] = await recordsOf(house, "jobs", 5);
-  assert.equal([restored.headers, restored.timestamp], [original.headers, TIME]);
+  assert.equal([restored?.headers, restored?.timestamp], [original?.headers, TIME]);
   assert.equal(
     others.map(({ headers }) => headers.length),
     [0, 0, 0],

@@ -1,5 +1,6 @@
 // Jobs in one partition spread over all workers, and each job is transferred about once.
 
+import { unwrap } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { GROUP, JOBS, QueueBench, until } from "./queue_bench.ts";
@@ -16,7 +17,8 @@ test("a burst in one of four partitions occupies all four workers", async () => 
     config,
     group: { "share.assignment.interval.ms": "0" },
   });
-  await bench.kafka.admin.createPartitions([{ name: JOBS.name, count: 4 }]);
+  const grown = await bench.kafka.admin.createPartitions([{ name: JOBS.name, partitions: 4 }]);
+  for (const outcome of grown.values()) unwrap(outcome);
   const workers = Array.from({ length: 4 }, () => bench.worker());
   await until(() => workers.every(({ queue }) => queue.health === "reading"));
   const heartbeats = () => bench.counted("requests", "ShareGroupHeartbeat");
@@ -26,7 +28,10 @@ test("a burst in one of four partitions occupies all four workers", async () => 
   const calls = await Promise.all(workers.map((worker) => worker.call(0)));
   assert.equal(calls.map(({ offset }) => offset).sort(), [0, 1, 2, 3]);
   assert.ok(bench.counted("fetched_bytes") < 400);
-  assert.throws(() => bench.kafka.queue(GROUP, { partitions: "some" }), /"all", "assigned"/);
+  assert.throws(
+    () => bench.kafka.queue(GROUP, { partitions: "some" as never }),
+    /"all", "assigned"/,
+  );
 });
 
 test.run();

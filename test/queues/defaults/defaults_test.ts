@@ -4,10 +4,10 @@
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { connect, json, topic, unwrap } from "@odradek/client";
+import { type Cluster, connect, json, topic, unwrap } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { startNodes } from "../../exactly_once/nodes.ts";
+import { type KillableNodes, startNodes } from "../../exactly_once/nodes.ts";
 import { RestartedProgram } from "../../exactly_once/restarted_program.ts";
 import { TEST_REACTORS } from "../../integration/processes.ts";
 import { until } from "../jobs.ts";
@@ -21,22 +21,28 @@ const OUTAGE_MS = 10_000;
 const JOBS_PER_KILL = 1500;
 
 /** Returns the size of the topic. */
-async function produce(kafka, poison) {
+async function produce(kafka: Cluster, poison: string) {
   const created = await kafka.admin.createTopics([
     { name: JOBS.name, partitions: PARTITIONS, replicationFactor: 3 },
   ]);
-  unwrap(created.get(JOBS.name));
-  const change = { type: "group", name: "workers", set: { "share.auto.offset.reset": "earliest" } };
+  for (const outcome of created.values()) unwrap(outcome);
+  const change = {
+    type: "group",
+    name: "workers",
+    set: { "share.auto.offset.reset": "earliest" },
+  } as const;
   unwrap((await kafka.admin.alterConfigs([change])).get(change));
   const jobs = Array.from({ length: JOB_COUNT }, (_, id) => ({
     value: { id, to: `customer-${id}@example.org`, poison: id === POISON_ID ? poison : undefined },
   }));
   kafka.metrics();
   await kafka.producer().sendAll(JOBS, jobs);
-  return kafka.metrics().find(({ name }) => name.endsWith("_sent_bytes_total")).values[0].value;
+  return (
+    kafka.metrics().find(({ name }) => name.endsWith("_sent_bytes_total"))?.values[0]?.value ?? 0
+  );
 }
 
-function startWorkers(nodes, concurrency) {
+function startWorkers(nodes: KillableNodes, concurrency: number) {
   const outageFile = join(nodes.folder, "outage");
   const command = [
     process.execPath,
@@ -47,13 +53,13 @@ function startWorkers(nodes, concurrency) {
     outageFile,
   ];
   const seen = { done: new Set(), counts: [0, 0, 0, 0], bytes: 0, kills: 0, failures: 0 };
-  const kill = () => workers[seen.kills++ % workers.length].kill();
-  const take = (index, line) => {
+  const kill = (): void => workers[seen.kills++ % workers.length]?.kill();
+  const take = (index: number, line: string): void => {
     const [id, result, bytes] = line.split(" ");
     seen.bytes += Number(bytes);
     if (result !== "done") seen.failures++;
     if (result !== "done" || seen.done.has(id)) return;
-    seen.counts[index]++;
+    seen.counts[index] = (seen.counts[index] ?? 0) + 1;
     if (seen.done.add(id).size % JOBS_PER_KILL === 0) kill();
     if (seen.done.size !== JOB_COUNT / 2) return;
     writeFileSync(outageFile, "");
@@ -63,14 +69,15 @@ function startWorkers(nodes, concurrency) {
   const workers = seen.counts.map(
     (_, i) => new RestartedProgram({ name: `worker ${i}`, command, take: (line) => take(i, line) }),
   );
-  const stop = () => Promise.all(workers.map((worker) => worker.stop("SIGKILL")));
+  const stop = async () =>
+    void (await Promise.all(workers.map((worker) => worker.stop("SIGKILL"))));
   return { seen, workers, [Symbol.asyncDispose]: stop };
 }
 
 for (const [concurrency, poison] of [
   [1, "throw"],
   [50, "crash"],
-]) {
+] as const) {
   test(`every healthy job completes: concurrency ${concurrency}, a job that can only ${poison}`, async () => {
     await using nodes = await startNodes({
       peer: "",

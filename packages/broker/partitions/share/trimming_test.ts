@@ -2,30 +2,31 @@
 
 import { readBatches } from "@odradek/protocol/records/batch";
 import { buildBatch } from "@odradek/protocol/records/builder";
-import { readRecords } from "@odradek/protocol/records/record";
+import { type LogRecord, readRecords } from "@odradek/protocol/records/record";
 import { seededRandom } from "@odradek/base";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { ShareBench } from "../../testing/share/share_bench.ts";
+import { type BenchMember, type FetchDraft, ShareBench } from "../../testing/share/share_bench.ts";
 import { text } from "../../testing/world.ts";
 import { IndexedBatch } from "./indexed_batch.ts";
 
 const test = suite("partitions/share/trimming");
 
-function job(offset) {
+function job(offset: number) {
   const headers = [{ key: "n", value: text(`${offset}`) }];
   const value = text(`${Math.sin(offset)}`.padEnd(100));
   return { key: text(`k${offset}`), value, headers, timestamp: 5000 - offset };
 }
 
-const jobs = (first, length) => Array.from({ length }, (_, i) => job(first + i));
-const printed = (record) =>
-  `${record.key} ${record.value} ${record.timestamp} ${record.headers[0].value}`;
+const jobs = (first: number, length: number) => Array.from({ length }, (_, i) => job(first + i));
+const printed = (record: Omit<LogRecord, "offset">) =>
+  `${record.key} ${record.value} ${record.timestamp} ${record.headers[0]?.value}`;
 
 /** Checks that each acquired record is in the response as it was produced. */
-async function fetchJobs(bench, member, draft) {
+async function fetchJobs(bench: ShareBench, member: BenchMember, draft: FetchDraft) {
   const { responses } = await bench.settle(member.send({ shareAcquireMode: 1, ...draft }));
-  const { records, acquiredRecords } = responses[0].partitions[0];
+  const { records, acquiredRecords = [] } = responses[0]?.partitions[0] ?? {};
+  assert.ok(records);
   const received = new Map();
   for (const batch of readBatches(records)) {
     assert.ok(batch.isCrcValid());
@@ -84,7 +85,7 @@ test("any mix of batches, limits and releases delivers every record intact", asy
 test("a corrupt batch never gets a new CRC", () => {
   const bytes = buildBatch(jobs(0, 10), {});
   assert.ok(IndexedBatch.of(bytes));
-  bytes[100] ^= 1;
+  bytes[100] = 0xff;
   assert.is(IndexedBatch.of(bytes), undefined);
 });
 

@@ -2,6 +2,7 @@
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import type { Cluster } from "../../cluster.ts";
 import { RetriableSerdeError } from "../../serdes/retriable_serde_error.ts";
 import { text } from "../../serdes/serde.ts";
 import { topic } from "../../serdes/topic.ts";
@@ -13,7 +14,7 @@ const never = () => new Promise(() => undefined);
 const decode = () => {
   throw new RetriableSerdeError("the registry is unreachable");
 };
-const BLOCKED = {
+const BLOCKED: Record<string, (kafka: Cluster) => unknown> = {
   run: (kafka) => kafka.consumer("g").run(INPUT, never),
   processor: (kafka) => kafka.processor("g").run(INPUT, never),
   batches: (kafka) => kafka.consumer("g").batches(INPUT).next(),
@@ -25,7 +26,7 @@ for (const [api, start] of Object.entries(BLOCKED)) {
     const bench = new ProcessingBench();
     const kafka = bench.connect();
     const metric = `odradek_client_${api === "table" ? "table_" : ""}lag_records`;
-    const lag = () => kafka.metrics().find(({ name }) => name === metric).values[0].value;
+    const lag = () => kafka.metrics().find(({ name }) => name === metric)?.values[0]?.value ?? 0;
     void start(kafka);
     for (let i = 0; i < 3; i++) {
       await bench.write([{ key: "k", value: "v" }]);
