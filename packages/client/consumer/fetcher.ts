@@ -28,9 +28,10 @@ import {
   sessionDraft,
 } from "./fetch_request.ts";
 import { checkPositions, epochIn, isRecreated, isUnchecked } from "./positions/position_check.ts";
-import { type PartitionCursor, isOld, newFetched, nextRetryAtMs, settingsFor } from "./fetched.ts";
+import { type PartitionCursor, newFetched, nextRetryAtMs, settingsFor } from "./fetched.ts";
+import { beginFetch } from "./positions/fetch_start.ts";
 import { EndRefresh } from "./positions/end_refresh.ts";
-import { findLeaders } from "./positions/leader_search.ts";
+import { findLeaders, leaderOf } from "./positions/leader_search.ts";
 import { type PauseRule, ReadyChunks } from "./ready_chunks.ts";
 import type { StartOffset } from "./record.ts";
 import { findStarts } from "./positions/start_search.ts";
@@ -239,19 +240,13 @@ export class Fetcher {
       unchecked.length === 0 ? all : all.filter((one) => !isUnchecked(one, epochIn(view, one)));
     // A recreated topic may already be longer than the position, so a fetch would skip records.
     const byNode = Map.groupBy(placed, (one) =>
-      isRecreated(view, one) ? undefined : (one.near.at(now) ?? this.#leaderOf(one)),
+      isRecreated(view, one) ? undefined : (one.near.at(now) ?? leaderOf(this.#cluster, one)),
     );
     for (const [node, some] of byNode) {
       const way = node === undefined ? undefined : this.#ways.free(node, this.#ready.length === 0);
       if (node === undefined) void this.#seek(some);
       else if (way !== undefined) void this.#fetch(way, some);
     }
-  }
-
-  #leaderOf(one: PartitionCursor): number | undefined {
-    if (!this.#cluster.isFresh) return undefined;
-    const known = this.#cluster.view.topics.get(one.topic)?.partitions[one.partition];
-    return known === undefined || isOld(known, one) ? undefined : known.leader;
   }
 
   async #seek(some: readonly PartitionCursor[]): Promise<void> {
@@ -283,13 +278,7 @@ export class Fetcher {
   async #fetch(way: FetchWay, some: readonly PartitionCursor[]): Promise<void> {
     const { node, lane, session } = way;
     const { view, settings } = this.#cluster;
-    const positions = some.map((one) => {
-      const { topic, partition, key, position } = one;
-      one.checkedEpoch = epochIn(view, one);
-      one.topicId = view.topics.get(topic)?.topicId;
-      one.clusterId = view.clusterId;
-      return { topic, partition, key, offset: position as number, one };
-    });
+    const positions = some.map((one) => beginFetch(one, view));
     const wish = settingsFor(some, this.#options, {
       nowMs: this.#cluster.clock.monotonic(),
       hasReadyChunks: this.#ready.length > 0,

@@ -142,7 +142,8 @@ export class Batch {
 
   /** A batch with this header and other records, which are encoded but not compressed. */
   withUncompressed(records: readonly Uint8Array[], recordCount: number): Batch {
-    const bytes = new Uint8Array(records.reduce((sum, one) => sum + one.length, BATCH_HEADER_BYTES));
+    const sizeBytes = records.reduce((sum, one) => sum + one.length, BATCH_HEADER_BYTES);
+    const bytes = new Uint8Array(sizeBytes);
     bytes.set(this.bytes.subarray(0, BATCH_HEADER_BYTES));
     let at = BATCH_HEADER_BYTES;
     for (const some of records) {

@@ -78,7 +78,7 @@ for (const [concurrency, poison] of [
   [1, "throw"],
   [50, "crash"],
 ] as const) {
-  test(`every healthy job completes: concurrency ${concurrency}, a job that can only ${poison}`, async () => {
+  test(`every healthy job completes: concurrency ${concurrency}, poison: ${poison}`, async () => {
     await using nodes = await startNodes({
       peer: "",
       isKafka: false,

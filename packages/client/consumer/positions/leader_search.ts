@@ -5,6 +5,13 @@ import { BrokerRefused } from "../../refused.ts";
 import { isOld, type PartitionCursor } from "../fetched.ts";
 import { isOfOldTopic, isRecreated } from "./position_check.ts";
 
+/** Undefined if the metadata has no leader, or is too old to use. */
+export function leaderOf(cluster: Connections, one: PartitionCursor): number | undefined {
+  if (!cluster.isFresh) return undefined;
+  const known = cluster.view.topics.get(one.topic)?.partitions[one.partition];
+  return known === undefined || isOld(known, one) ? undefined : known.leader;
+}
+
 /** `failed`: told of each partition whose leader is not found. */
 export async function findLeaders(
   cluster: Connections,
