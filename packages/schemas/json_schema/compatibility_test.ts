@@ -27,11 +27,8 @@ const sealedTuple = (...prefixItems: object[]): object => ({
   prefixItems,
   unevaluatedItems: false,
 });
-const when = (condition: object, branch: object): object =>
-  Object.fromEntries([
-    ["if", condition],
-    ["then", branch],
-  ]);
+// biome-ignore lint/suspicious/noThenProperty: a keyword of JSON Schema
+const when = (condition: object, branch: object): object => ({ if: condition, then: branch });
 const referring = (a: object): object => ({ ...when(number, { $ref: "#/$defs/a" }), $defs: { a } });
 const variant = (kind: string, more = {}): object => open({ kind: { const: kind }, ...more });
 const REMOVED = "PROPERTY_REMOVED_FROM_CLOSED_CONTENT_MODEL";
