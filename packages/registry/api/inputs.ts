@@ -8,7 +8,7 @@ import type { JsonFields } from "../model/json.ts";
 const FLAG = ["true", "false"];
 const ANY = undefined;
 
-/** Confluent's parameters, with their valid values in lower case. No route lists the last five. */
+/** Known parameters, with their valid values in lower case. No route lists the last five. */
 const PARAMETERS = {
   contextPrefix: ANY,
   defaultToGlobal: FLAG,
@@ -21,6 +21,7 @@ const PARAMETERS = {
   key: ANY,
   latestOnly: FLAG,
   limit: ANY,
+  name: ANY,
   normalize: FLAG,
   offset: ANY,
   permanent: FLAG,

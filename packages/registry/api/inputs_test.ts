@@ -28,6 +28,7 @@ test("explicit defaults and the fields of a response are accepted", async () => 
   await node.register("a", A, { schemaTagsToAdd: [], propagateSchemaTags: false, other: null });
   await node.ok("POST /subjects/b/versions?normalize=False", await node.ok("GET /schemas/ids/1"));
   await node.ok("GET /schemas?aliases=false&resourceType=");
+  await node.ok("GET /subjects/a/versions/1?name=R");
   await node.ok("GET /schemas/ids/1/versions?normalize=true");
   assert.equal(await node.ok("GET /subjects?deleted_only=true"), []);
   await node.ok("PUT /config/a", { normalize: true, validateFields: false });

@@ -51,13 +51,15 @@ export const SUBJECT_ROUTES: ApiRoutes = {
     ...PAGING,
   ],
   "POST /subjects/:subject/versions": [register, "normalize", "format"],
-  // franz-go repeats `subject` from a lookup by id when it gets the versions that it has found.
+  // The path makes two parameters redundant: franz-go repeats `subject` from a lookup by id, and
+  // KafkaJS's client adds the `name` of the reference that it follows.
   "GET /subjects/:subject/versions/:version": [
     async (call) => versionBody(await readVersion(call)),
     "deleted",
     "format",
     "referenceFormat",
     "subject",
+    "name",
   ],
   "DELETE /subjects/:subject/versions/:version": [deleteVersion, "permanent"],
   "GET /subjects/:subject/versions/:version/schema": [
