@@ -38,6 +38,8 @@ export interface ExchangeCase {
   readonly file: "order.avsc" | "order.json" | "order.proto" | "refund.proto";
   readonly message?: "shop.Order" | "shop.Refund.Line" | "shop.Refund.Note";
   readonly isInHeader?: boolean;
+  /** The peer compiles the registry's text, which therefore must have `map<>`. */
+  readonly needsMaps?: boolean;
 }
 
 interface Written {
@@ -78,10 +80,12 @@ export async function exchangeRecords(
     await checkRead(registry, serde, { ...one, ...(theirs[i] as Written) });
     const topic = `ours-${i}`;
     ours.push({ ...one, topic, ...(await write(serde, topic)) });
-    const [their, our] = await Promise.all(
-      [one.topic, topic].map((name) => registry.version(`${name}-value`)),
-    );
-    deepStrictEqual([our?.id, our?.references.length], [their?.id, 1], `ids of ${nameOf(one)}`);
+    const their = await registry.version(`${one.topic}-value`);
+    const our = await registry.version(`${topic}-value`);
+    // The serde declares map entries only for a type that follows them; a descriptor always does.
+    const isRespelled = one.message === "shop.Refund.Line" && their.schema.includes("map_entry");
+    const found = isRespelled ? await registry.lookup(their.subject, our) : our;
+    deepStrictEqual([found?.id, our.references.length], [their.id, 1], `ids of ${nameOf(one)}`);
   }
   deepStrictEqual(
     await run("read", ours),
@@ -114,7 +118,7 @@ function nameOf({ file, message, isInHeader }: ExchangeCase): string {
 
 function serdeOf(
   registry: SchemaRegistryClient,
-  { file, message, isInHeader }: ExchangeCase,
+  { file, message, isInHeader, needsMaps }: ExchangeCase,
 ): Serde<unknown> {
   const fixture = (name: string): string => readFileSync(join(FIXTURES, name), "utf8");
   const options = { schemaId: isInHeader ? "header" : "prefix" } as const;
@@ -122,7 +126,8 @@ function serdeOf(
     const dependencies = [{ name: "address.proto", text: fixture("address.proto") }];
     const schema = parseSchema({ type: "PROTOBUF", text: fixture(file), dependencies });
     const type = (schema as ProtobufSchema).registry.getMessage(message) as DescMessage;
-    return protobuf(registry, type, options) as Serde<unknown>;
+    const numbering = needsMaps ? ({ mapEntries: "counted" } as const) : {};
+    return protobuf(registry, type, { ...options, ...numbering }) as Serde<unknown>;
   }
   const subject = file.replace("order", "address");
   const isAvro = file === "order.avsc";

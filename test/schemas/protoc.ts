@@ -1,5 +1,5 @@
 // Compiles generated .proto files with protoc. The text of a schema, protoc's descriptor of it, and
-// protoc's descriptor of its printed form must all print alike, which gives them one id. Our own
+// protoc's descriptor of its printed form must all print alike, so that lookups match. Our own
 // descriptors, also those of the built-in files, must equal protoc's.
 
 import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
@@ -33,7 +33,7 @@ export const protoc: SchemaPeer = {
     const googleTypes = [...BUILT_IN_TEXTS].filter(([name]) => name.startsWith("google/"));
     const files = await compile(folder, [
       ...texts.map((text, i) => [`given_${i}.proto`, text] as const),
-      ...schemas.map((one, i) => [`printed_${i}.proto`, one.withMaps()] as const),
+      ...schemas.map(({ text }, i) => [`printed_${i}.proto`, text] as const),
       ...googleTypes.map(([name]) => [name, undefined] as const),
     ]);
     for (const [i, schema] of schemas.entries()) {
@@ -42,8 +42,12 @@ export const protoc: SchemaPeer = {
         FileDescriptorProto,
       ];
       const what = `seed ${seed + i}`;
-      same(parse(base64Of(given)).text, schema.text, `${what}, descriptor of the text`);
-      same(parse(base64Of(printed)).text, schema.text, `${what}, descriptor of the printed text`);
+      same(parse(base64Of(given)).withMaps(), schema.text, `${what}, descriptor of the text`);
+      same(
+        parse(base64Of(printed)).withMaps(),
+        schema.text,
+        `${what}, descriptor of the printed text`,
+      );
       same(structureOf(descriptorOf(schema)), structureOf(given), `${what}, our descriptor`);
       same(structureOf(printed), structureOf(given), `${what}, structure after printing`);
     }

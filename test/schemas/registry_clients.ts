@@ -96,7 +96,8 @@ export const registryClients: readonly SchemaPeer[] = [
       await runCommand("go", ["get", ...modules], options);
       await runCommand("go", ["build", "-o", "client", "main.go"], options);
     },
-    check: ({ folder }) => exchangeRecords([join(folder, "client")], [...FORMATS, LINE, NOTE]),
+    check: ({ folder }) =>
+      exchangeRecords([join(folder, "client")], [...FORMATS, LINE, { ...NOTE, needsMaps: true }]),
   },
   {
     // Our own serdes, with what applications pass them: generated code and Zod schemas.

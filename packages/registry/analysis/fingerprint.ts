@@ -12,6 +12,7 @@ interface Digests {
 /** Has a digest for each of the `PrintedTexts`. */
 export interface Fingerprint extends Digests {
   readonly inlined?: string | undefined;
+  readonly withMaps?: string | undefined;
   readonly stripped?: Digests | undefined;
   readonly recordNames: readonly string[];
   /** Why the schema cannot be parsed. Its digests are then empty. */
@@ -24,7 +25,7 @@ export function fingerprintOf(
 ): Fingerprint {
   if ("problem" in texts)
     return { printed: "", normalized: "", recordNames: [], problem: texts.problem };
-  const { inlined, stripped, recordNames } = texts;
+  const { inlined, withMaps, stripped, recordNames } = texts;
   const digests = ({ text, normalized }: Pick<PrintedTexts, "text" | "normalized">): Digests => ({
     printed: digestOf({ ...schema, text }),
     normalized: digestOf({ ...withSortedReferences(schema), text: normalized }),
@@ -32,6 +33,7 @@ export function fingerprintOf(
   return {
     ...digests(texts),
     inlined: inlined && digestOf({ ...schema, text: inlined, references: [] }),
+    withMaps: withMaps && digestOf({ ...schema, text: withMaps }),
     stripped: stripped && digests(stripped),
     recordNames,
   };

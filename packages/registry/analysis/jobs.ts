@@ -23,6 +23,8 @@ export interface PrintedTexts {
   readonly recordNames: readonly string[];
   /** For Avro with references: the normalized text with the referenced types inlined. */
   readonly inlined?: string;
+  /** For Protobuf that declares map entries: the text with `map<>` instead. */
+  readonly withMaps?: string | undefined;
   /** For Protobuf with unresolved options or imports: the texts without them. */
   readonly stripped?: Pick<PrintedTexts, "text" | "normalized">;
 }
@@ -103,6 +105,7 @@ function printed(schema: ParsedSchema, source: RegistrySource): PrintedTexts {
     text: schema.text,
     normalized: schema.normalized(),
     recordNames: schema.recordNames,
+    withMaps: withMaps(schema),
   };
   if (schema.type === "AVRO" && source.dependencies?.length) {
     // No client could send an inlined text that exceeds the limits.
@@ -111,7 +114,16 @@ function printed(schema: ParsedSchema, source: RegistrySource): PrintedTexts {
   }
   if (schema.type !== "PROTOBUF" || !schema.hasUnresolved) return texts;
   const stripped = parseStored(source, { dropUnresolved: true });
-  return { ...texts, stripped: { text: stripped.text, normalized: stripped.normalized() } };
+  return {
+    ...texts,
+    stripped: { text: withMaps(stripped) ?? stripped.text, normalized: stripped.normalized() },
+  };
+}
+
+function withMaps(schema: ParsedSchema): string | undefined {
+  if (schema.type !== "PROTOBUF" || !schema.text.includes("map_entry")) return undefined;
+  const text = schema.withMaps();
+  return text === schema.text ? undefined : text;
 }
 
 function attempt<T extends object>(work: () => T): T | SchemaProblem {

@@ -23,6 +23,36 @@ test("a Protobuf schema has one id as text and as descriptor (Confluent 3477)", 
   assert.is(latest.schema, descriptor);
 });
 
+test("map entries before a nested message stay as sent, and lookups match either", async () => {
+  await using node = new TestNode();
+  const withMap = 'syntax = "proto3"; message A { map<string, string> b = 1; message C {} }';
+  for (const subject of ["latest", "older", "frozen"])
+    await node.register(subject, withMap, PROTOBUF);
+  await node.register("older", `${withMap} message D {}`, PROTOBUF);
+  await node.ok("PUT /mode/frozen", { mode: "READONLY" });
+  const { schema: descriptor } = await node.ok("GET /schemas/ids/1?format=serialized");
+  const lookUp = async (subject: string, schema: string): Promise<unknown> =>
+    (await node.ok(`POST /subjects/${subject}`, { schema, ...PROTOBUF })).id;
+  assert.is(await lookUp("latest", descriptor), 1);
+  assert.is(await node.register("latest", descriptor, PROTOBUF), 3);
+  const { schema: withEntry } = await node.ok("GET /schemas/ids/3");
+  assert.match(withEntry, /message BEntry.*message C/s);
+  assert.match((await node.ok("GET /schemas/ids/1")).schema, "map<string, string>");
+  for (const [subject, schema, id] of [
+    ["latest", descriptor, 3],
+    ["latest", withMap, 1],
+    ["older", withEntry, 1],
+    ["frozen", withEntry, 1],
+    ["new", withEntry, 3],
+    ["new", withMap, 3],
+  ] as const) {
+    assert.equal(
+      [await node.register(subject, schema, PROTOBUF), await lookUp(subject, schema)],
+      [id, id],
+    );
+  }
+});
+
 test("the type survives a reload, and cannot change (Redpanda 3633)", async () => {
   await using node = new TestNode();
   await node.register("a", ITEM, PROTOBUF);

@@ -182,7 +182,7 @@ async function lookUp(call: ApiCall): Promise<object> {
     const candidate = resolveCandidate(state, candidateOf(call, state, { ...sent, subject }));
     const entry = findVersion(state, candidate, {
       versions,
-      kinds: ["same", "inlined", "stripped"],
+      kinds: ["same", "inlined", "respelled", "stripped"],
     });
     if (entry !== undefined) return versionBody(formatted(call, state, entry));
     call.permissions.require("Read", subject);

@@ -75,10 +75,11 @@ export function printCandidate(state: RegistryState, candidate: CandidateSchema)
 /**
  * `same`: the definitions are equal, however each was printed.
  * `inlined`: the candidate inlines the version's Avro references, as generated classes do.
+ * `respelled`: one declares the entries of Protobuf maps where the other has `map<>`.
  * `stripped`: they are equal without unresolved Protobuf options and imports. Descriptors lack
  * those, and so do texts that earlier releases imported.
  */
-export type MatchKind = "same" | "inlined" | "stripped";
+export type MatchKind = "same" | "inlined" | "respelled" | "stripped";
 
 /**
  * The newest of `versions` that has the schema. Closer matches come first, so that a looser one
@@ -134,12 +135,16 @@ export function findDefinition(
   const wanted = fingerprintOf(sent, texts);
   const hasUnresolved = wanted.stripped !== undefined && !isDescriptor(sent);
   const form = normalize ? "normalized" : "printed";
+  const respelled = (one: Fingerprint): string =>
+    normalize ? one.normalized : (one.withMaps ?? one.printed);
+  const stripped = (one: Fingerprint): string => one.stripped?.[form] ?? respelled(one);
   const matches = (stored: Fingerprint, at: number): boolean => {
     if (kind === "same") return stored[form] === wanted[form];
     if (kind === "inlined") return stored.inlined === wanted.normalized;
+    if (kind === "respelled") return respelled(stored) === respelled(wanted);
     // Both texts have kept their options, so the difference is real.
     if (stored.stripped && hasUnresolved && !versions[at]?.isForeign) return false;
-    return (stored.stripped ?? stored)[form] === (wanted.stripped ?? wanted)[form];
+    return stripped(stored) === stripped(wanted);
   };
   return versions[analysis.fingerprints(state, versions).findLastIndex(matches)];
 }

@@ -60,8 +60,33 @@ export function findRegistered(
   // In a text, adding or removing an unresolved option is a change. A descriptor cannot have one,
   // and a repeated import must find the text that an earlier release stored without it.
   const isLoose = id !== undefined || isDescriptor(registration.schema);
-  const kinds = ["same", isLoose ? "stripped" : "inlined"] as const;
-  return findVersion(state, resolve(state, registration), { versions, kinds });
+  const kinds = ["same", "respelled", isLoose ? "stripped" : "inlined"] as const;
+  const resolved = resolve(state, registration);
+  const found = findVersion(state, resolved, { versions, kinds });
+  const isPinned = id !== undefined || version !== undefined;
+  return found && !isPinned && needsMapEntries(state, resolved, found) ? undefined : found;
+}
+
+/**
+ * A client that declares map entries counts them in message indexes, which Java misreads if the
+ * text has `map<>`. It gets a version of its own, unless that would fail or revive an old schema.
+ */
+function needsMapEntries(
+  state: RegistryState,
+  registration: ResolvedRegistration,
+  found: SubjectVersion,
+): boolean {
+  const { subject, sent, normalize, analysis } = registration;
+  if (sent.type !== "PROTOBUF" || normalize || sent.text === found.schema.text) return false;
+  const { withMaps: text, strictProblem } = analysis.print(state, registration);
+  if (text === undefined || strictProblem !== undefined) return false;
+  const config = effectiveConfig(state, subject);
+  return (
+    effectiveMode(state, subject) === "READWRITE" &&
+    UNSUPPORTED_SETTINGS.every((name) => config[name] === undefined) &&
+    state.versions(subject, { deleted: false }).at(-1)?.version === found.version &&
+    analysis.fingerprints(state, [found])[0]?.printed === digestOf({ ...sent, text })
+  );
 }
 
 function resolve(state: RegistryState, registration: Registration): ResolvedRegistration {

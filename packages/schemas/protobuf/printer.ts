@@ -3,8 +3,8 @@
 //
 // Records name their message by its index among its siblings, so messages are never reordered. The
 // hidden message of a map or group has an index too, which follows from the position of its field.
-// Confluent's Java deserializer counts only the messages in the text, so a map's entry message is
-// spelled out if a nested message follows it.
+// Confluent's Java deserializer counts only the messages in the text, so an entry message that the
+// source declares stays if a nested message follows it. A `map<>` stays too: protoc requires it.
 
 import type { DescMessage, Message } from "@bufbuild/protobuf";
 import * as pb from "@bufbuild/protobuf/wkt";
@@ -25,6 +25,7 @@ import {
 } from "./descriptors.ts";
 import { leadingEntries } from "./message_indexes.ts";
 import { type OptionEnvironment, printOptions } from "./options.ts";
+import { isImpliedEntry } from "./syntax/field_parser.ts";
 import { stringLiteral } from "./syntax/literals.ts";
 
 type Lines = readonly string[];
@@ -62,9 +63,8 @@ class ProtoPrinter {
     this.#context = context;
     this.#isSorted = style.isSorted ?? false;
     const scopes = style.hidesEntries ? [] : [...scopesWithin(fileScope(file))];
-    this.#declaredEntries = new Set(
-      scopes.flatMap(({ message }) => (message === undefined ? [] : leadingEntries(message))),
-    );
+    const leading = scopes.flatMap(({ message }) => (message ? leadingEntries(message) : []));
+    this.#declaredEntries = new Set(leading.filter((entry) => !isImpliedEntry(entry)));
   }
 
   file(): Lines {

@@ -20,7 +20,7 @@ export interface ProtobufSchema extends PrintedSchema {
   readonly file: DescFile;
   /** The types of the file and of all its imports. */
   readonly registry: FileRegistry;
-  /** Whether clients disagree on a message's indexes in the source. They never do in `text`. */
+  /** Whether clients disagree on a message's indexes, because it follows a `map<>`. */
   readonly hasAmbiguousIndexes: boolean;
   /** Like `text`, but with every map as `map<>`, which protoc requires. */
   withMaps(): string;

@@ -114,16 +114,18 @@ test("normalized sorts imports and fields, and keeps the index of every message"
   assert.is(messageAt(schema.file, [2]), undefined);
 });
 
-test("a map's entry is spelled out if a nested message follows it", () => {
+test("a declared map entry stays if a nested message follows it", () => {
   const schema = parsed("message A { map<int32, A> a = 1; message B {} map<int32, A> c = 2; }");
   assert.ok(schema.hasAmbiguousIndexes);
-  assert.equal(schema.text.match(/message \w+|map</g), [
+  const { text: withEntries } = parseSchema(source(schema.serialized()));
+  assert.equal(withEntries.match(/message \w+|map</g), [
     "message A",
     "message AEntry",
     "message B",
     "map<",
   ]);
-  const printed = parseSchema(source(schema.text)) as ProtobufSchema;
+  const printed = parseSchema(source(withEntries)) as ProtobufSchema;
+  assert.equal([printed.text, printed.withMaps()], [withEntries, schema.text]);
   assert.not(printed.hasAmbiguousIndexes);
   assert.is(printed.serialized(), schema.serialized());
   assert.is(messageAt(printed.file, [0, 1], "declared")?.name, "B");

@@ -43,14 +43,15 @@ export function checkInvariants(source: SchemaSource): boolean {
   if (schema instanceof InvalidSchema) return false;
   const again = (text: string): ParsedSchema => parseSchema({ ...source, text });
   assert.is(again(schema.text).text, schema.text, `printing is not stable: ${source.text}`);
-  // A descriptor cannot hold unresolved options and imports.
-  const form = (one: ParsedSchema): string =>
-    schema.type === "PROTOBUF" && schema.hasUnresolved ? again(one.serialized()).text : one.text;
+  // A descriptor cannot hold unresolved options and imports, and always declares its map entries.
+  const form = (one: ParsedSchema): string => {
+    if (schema.type !== "PROTOBUF" || one.type !== "PROTOBUF") return one.text;
+    return schema.hasUnresolved ? again(one.serialized()).text : one.withMaps();
+  };
   assert.is(form(again(schema.serialized())), form(schema), `serializing changes ${source.text}`);
   const normalized = again(schema.normalized());
-  const reprinted = normalized.type === "PROTOBUF" ? normalized.withMaps() : normalized.text;
-  assert.is(reprinted, schema.normalized(), `printing changes the normalized ${source.text}`);
-  assert.is(normalized.normalized(), reprinted, `normalizing is not stable: ${source.text}`);
+  assert.is(normalized.text, schema.normalized(), `printing changes the normalized ${source.text}`);
+  assert.is(normalized.normalized(), normalized.text, `normalizing is not stable: ${source.text}`);
   const messages = checkCompatibility(normalized, [{ version: 1, schema }], { level: "FULL" });
   assert.equal(messages, [], `incompatible with itself: ${source.text}`);
   return true;

@@ -35,7 +35,7 @@ export class Registrar {
   ): Promise<{ readonly version: SchemaVersion; readonly indexes: readonly number[] }> {
     const spellings = await this.#spellings(type.file);
     const version =
-      `${indexesOf(type)}` === `${indexesOf(type, "skipped")}` || numbering === "skipped"
+      `${indexesOf(type)}` === `${indexesOf(type, "skipped")}` || numbering !== undefined
         ? await this.#registry.ensure(subject, spellings.withMaps)
         : await this.#ensureEntries(subject, spellings);
     const registered =
