@@ -45,6 +45,8 @@ export type WarningCode =
   | "ODRADEK_COMMIT_FAILED"
   /** An error has stopped a table. */
   | "ODRADEK_TABLE_FAILED"
+  /** A reader with the default isolation level has met a transaction, which may be aborted. */
+  | "ODRADEK_READ_UNCOMMITTED"
   /** A broker cannot read a partition. */
   | "ODRADEK_FETCH_FAILED"
   /**

@@ -4,6 +4,7 @@
 /** Suites that build packages, install other programs, or restart real clusters repeatedly. */
 export const SLOW_SUITES: readonly RegExp[] = [
   /^test\/packaging\//,
+  /^test\/habits\/queue_deliveries_test/,
   /^test\/migration\//,
   /^test\/queues\//,
   /^test\/requests\/long_arrays_test/,

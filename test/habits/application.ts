@@ -3,6 +3,7 @@
 import { type Clock, sleep, type Timer } from "@odradek/base";
 import { Cluster, type ClusterPorts, type Warning } from "@odradek/client";
 import type { Scenario } from "../simulation/client/consumer_protocol/scenario.ts";
+import { FaultySocket } from "../simulation/client/faulty_socket.ts";
 
 export class Application {
   readonly name: string;
@@ -28,8 +29,10 @@ export class Application {
       soon: (task) => void this.#schedule(0, task),
       schedule: (ms, task) => this.#schedule(ms, task),
     };
-    const connect: typeof network.connect = (...args) =>
-      this.isAlive ? network.connect(...args) : new Promise(() => undefined);
+    // A request is sent only when the event loop is free again.
+    const delays = { clock: world.clock, faultOf: () => this.#busyMs };
+    const connect: typeof network.connect = async (...args) =>
+      this.isAlive ? new FaultySocket(await network.connect(...args), delays) : await this.kill();
     this.name = name;
     this.#world = world;
     this.brokers = brokers.addresses.map(({ host, port }) => `${host}:${port}`);
@@ -62,15 +65,18 @@ export class Application {
     return this.warnings.filter((one) => one.code === code).map(({ message }) => message);
   }
 
+  get #busyMs(): number {
+    return Math.max(0, this.#busyUntilMs - this.#world.clock.monotonic());
+  }
+
   #schedule(ms: number, task: () => void): Timer {
     const { clock } = this.#world;
-    const busyMs = (): number => Math.max(0, this.#busyUntilMs - clock.monotonic());
     const fire = (): void => {
-      if (busyMs() > 0) return void (timer = clock.schedule(busyMs(), fire));
+      if (this.#busyMs > 0) return void (timer = clock.schedule(this.#busyMs, fire));
       this.timers.delete(fire);
       if (this.isAlive) task();
     };
-    let timer = clock.schedule(busyMs() + ms, fire);
+    let timer = clock.schedule(this.#busyMs + ms, fire);
     this.timers.add(fire);
     return { cancel: () => void (this.timers.delete(fire) && timer.cancel()) };
   }

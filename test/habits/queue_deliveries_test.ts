@@ -72,6 +72,22 @@ for (const crashMs of [0, 2000]) {
     }));
 }
 
+test("an idle worker that inherits records during an outage keeps them", () =>
+  Stage.run(async (stage) => {
+    let isDown = false;
+    const held = worker(stage, () => new Promise(() => undefined), { concurrency: 3 });
+    await stage.write(4);
+    await stage.scenario.sleep(3000);
+    worker(stage, () => failIf(isDown));
+    await stage.untilDone(3);
+    isDown = true;
+    await stage.scenario.sleep(20_000);
+    void held.kill();
+    await stage.scenario.sleep(30_000);
+    isDown = false;
+    await stage.untilDone();
+  }));
+
 test("bad records delay no others, and each is reported and counted", () =>
   Stage.run(async (stage) => {
     await stage.write(24);

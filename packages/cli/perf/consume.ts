@@ -85,12 +85,10 @@ async function run(flags: PerfConsumeFlags, terminal: Terminal): Promise<void> {
     groupId,
     // As in Kafka's tool. The rebalance time below assumes that all partitions are revoked.
     assignors: ["range", "cooperative-sticky"],
+    isolationLevel: "read_uncommitted",
     partitionBytesMax: flags.fetchSize,
     reset: flags.fromLatest === true ? "latest" : "earliest",
-    onRebalance: ({ type }) => {
-      if (type === "assigned") received.joined();
-      else received.left();
-    },
+    onRebalance: ({ type }) => (type === "assigned" ? received.joined() : received.left()),
   });
   const idle = untilIdle(flags.timeout);
   const signal = AbortSignal.any([terminal.interruption(), idle.signal]);

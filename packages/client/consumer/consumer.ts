@@ -1,9 +1,11 @@
 // The consumer without a group: the caller chooses partitions and offsets. Nothing is committed.
 
-import type { TopicPartition } from "@odradek/base";
+import { onAbort, type TopicPartition } from "@odradek/base";
 import type { Connections } from "../cluster/connections.ts";
+import { LoopPacer } from "../dispatch/loop_pacer.ts";
 import { checkOptions, type OptionNames } from "../options/check_options.ts";
 import { ownedOptions, ownedValue } from "../options/owning.ts";
+import { ClusterClosed } from "../refused.ts";
 import type { TopicSource } from "../serdes/topic_pattern.ts";
 import { TracedLoop } from "../telemetry/traced_loop.ts";
 import { checkTopics, type Choices, withDefaults, wrongArgument } from "../settings.ts";
@@ -91,10 +93,12 @@ const READ_NAMES: OptionNames<ReadOptions> = {
 export class Consumer {
   readonly #cluster: Connections;
   readonly #defaults: FetcherOptions;
+  readonly #hasIsolationLevel: boolean;
 
   constructor(cluster: Connections, defaults: Partial<FetcherOptions> = {}) {
     this.#cluster = cluster;
     const given = checkOptions<Partial<FetcherOptions>>(defaults, CONSUMER_NAMES, cluster);
+    this.#hasIsolationLevel = given.isolationLevel !== undefined;
     this.#defaults = withDefaults(FETCH_DEFAULTS, given, FETCH_CHOICES);
   }
 
@@ -147,13 +151,15 @@ export class Consumer {
     const { from = "earliest", maxRecords, onUndecodable, ...options } = checked;
     const { signal } = options;
     const events = new RecordEvents(cluster);
-    const context = { cluster, events, onUndecodable, signal, skips: [] };
+    const pacer = new LoopPacer(cluster.clock);
+    const context = { cluster, events, onUndecodable, signal, skips: [], pacer };
     const all = { ...options, topic: sources.selection(), offset: from };
     const traced = new TracedLoop({ cluster, groupId: undefined });
     try {
       for await (const whole of this.#fetched(all)) {
         const limited = maxRecords === undefined ? [whole] : limitedRecords(whole, maxRecords);
         for (const records of limited) {
+          if (pacer.mustYield()) await pacer.nextSlice();
           if (signal?.aborted === true) return;
           if (records.isEmpty) continue;
           traced.beginBatch(records);
@@ -173,10 +179,17 @@ export class Consumer {
     checkPlaces(options);
     const cluster = this.#cluster;
     const all = withDefaults(this.#defaults, settings, FETCH_CHOICES);
-    const fetcher = new Fetcher(cluster, all);
+    const warnsOfIsolation = !this.#hasIsolationLevel && settings.isolationLevel === undefined;
+    const fetcher = new Fetcher(cluster, all, { warnsOfIsolation });
     const topics = new SubscribedTopics(cluster, topic);
     const ending = new AbortController();
-    const signal = AbortSignal.any([ending.signal, ...(stop === undefined ? [] : [stop])]);
+    const { signal } = ending;
+    if (stop?.aborted === true) ending.abort(stop.reason);
+    const unlinks = [
+      stop && onAbort(stop, () => ending.abort(stop.reason)),
+      // The timers of a loop whose body never returns must not keep the process alive.
+      onAbort(cluster.closedSignal, () => ending.abort(new ClusterClosed())),
+    ];
     try {
       let partitions: TopicPartition[];
       if (partition === undefined) {
@@ -202,6 +215,7 @@ export class Consumer {
     } catch (error) {
       if (stop?.aborted !== true) throw error;
     } finally {
+      for (const unlink of unlinks) unlink?.();
       ending.abort();
       fetcher.close();
     }

@@ -68,6 +68,8 @@ export interface FetcherHooks {
   readonly topicIdOf?: (topic: string) => Uuid | undefined;
   /** Whether `endOf` stays current for partitions that are not fetched. */
   readonly refreshesEnds?: boolean;
+  /** Whether the application has left `isolationLevel` at its default. */
+  readonly warnsOfIsolation?: boolean;
   /** Called when a fetch from this node starts. Returns a callback for its completion. */
   readonly fetching?: (node: number) => () => void;
 }

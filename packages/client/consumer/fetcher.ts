@@ -34,6 +34,7 @@ import { EndRefresh } from "./positions/end_refresh.ts";
 import { findLeaders, leaderOf } from "./positions/leader_search.ts";
 import { type PauseRule, ReadyChunks } from "./ready_chunks.ts";
 import type { StartOffset } from "./record.ts";
+import { warnOfIsolation } from "./records/isolation_warning.ts";
 import { findStarts } from "./positions/start_search.ts";
 import { type FetchWay, FetchWays } from "./sessions/fetch_ways.ts";
 import { SESSIONS_SINCE } from "./sessions/reading_session.ts";
@@ -362,6 +363,9 @@ export class Fetcher {
     one.position = chunk.nextOffset;
     one.leaderEpoch = chunk.leaderEpoch;
     one.isBusy = true;
+    if (this.#hooks.warnsOfIsolation && chunk.isTransactional) {
+      warnOfIsolation(this.#cluster, one.topic);
+    }
     this.#ready.push(chunk);
     this.#partitions.delete(one.key);
     this.#partitions.set(one.key, one);

@@ -96,7 +96,8 @@ export class GroupConsumer implements AsyncDisposable {
     const { autoCommitMs, instanceId = null, rebalanceTimeoutMs } = all;
     const assignors = all.assignors.map(assignorOf);
     const topicIdOf = (topic: string) => this.#membership.committer.topicIds?.get(topic);
-    const fetcher = new Fetcher(cluster, all, { topicIdOf, refreshesEnds: true });
+    const warnsOfIsolation = options.isolationLevel === undefined;
+    const fetcher = new Fetcher(cluster, all, { topicIdOf, refreshesEnds: true, warnsOfIsolation });
     const handling = this.#handling;
     const held = new HeldPartitions({ startOf: (which) => fetcher.startOf(which) });
     const membership = new Membership(
@@ -155,7 +156,7 @@ export class GroupConsumer implements AsyncDisposable {
     if (!this.#reader.isReading) return "idle";
     if (this.#rebalancing.isGivingWay) return "late";
     if (membership.isCutOff) return "unreachable";
-    if (this.#run?.isStuck === true) return "stuck";
+    if (this.#run?.isStuck ?? this.#handling.isStuck(this.#loop.cluster.clock)) return "stuck";
     return membership.mustJoin ? "joining" : "reading";
   }
 

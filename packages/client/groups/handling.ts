@@ -1,8 +1,9 @@
 // Tracks the record, batch or rebalance listener that the application is processing. A loop cannot
 // join or commit until the application requests the next record; `run` can.
 
-import type { TopicPartition } from "@odradek/base";
+import type { Clock, TopicPartition } from "@odradek/base";
 import type { Chunk } from "../consumer/chunk.ts";
+import { STUCK_MS } from "../dispatch/dispatcher.ts";
 import type { RecordPlace } from "../record_error.ts";
 
 /** Why the handlers of a partition stop. */
@@ -36,6 +37,8 @@ export class Handling {
   /** Whether `place` counts as processed if the loop exits. */
   isDoneAtEnd = false;
 
+  /** Monotonic ms since which a loop has waited for its serde. */
+  blockedSinceMs: number | undefined;
   /** The number of records or batches that loops have yielded. */
   deliveries = 0;
   /** Whether the body of a loop holds a record or batch. A seek does not change it. */
@@ -44,6 +47,10 @@ export class Handling {
   /** The first record that must be redelivered if the loop exits. */
   get unfinished(): RecordPlace | undefined {
     return this.isDoneAtEnd ? undefined : this.place;
+  }
+
+  isStuck(clock: Clock): boolean {
+    return this.blockedSinceMs !== undefined && clock.monotonic() - this.blockedSinceMs >= STUCK_MS;
   }
 
   begin(nowMs: number, place?: RecordPlace): void {

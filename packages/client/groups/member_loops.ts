@@ -14,6 +14,7 @@ import { awaitSkips, type BatchOf, batchOf } from "../consumer/records/record_ba
 import type { RecordEvents } from "../consumer/records/record_events.ts";
 import type { TopicSelection } from "../consumer/subscribed_topics.ts";
 import { TopicSet } from "../consumer/topic_set.ts";
+import { LoopPacer } from "../dispatch/loop_pacer.ts";
 import { checkOptions } from "../options/check_options.ts";
 import type { TopicSource } from "../serdes/topic_pattern.ts";
 import type { TracedLoop } from "../telemetry/traced_loop.ts";
@@ -41,6 +42,7 @@ export interface LoopOptions {
 
 export interface BatchLoopOptions extends LoopOptions {
   readonly maxRecords: number;
+  readonly pacer: LoopPacer;
 }
 
 export async function* eachRecord(
@@ -86,7 +88,7 @@ export async function* eachRecord(
 
 export async function* eachBatch(
   { cluster: { clock }, reader, fetcher, held: all, handling, traced, commitStart }: LoopParts,
-  { topic: topics, signal, maxRecords }: BatchLoopOptions,
+  { topic: topics, signal, maxRecords, pacer }: BatchLoopOptions,
 ): AsyncGenerator<RawRecords, void, undefined> {
   reader.begin(topics);
   handling.isDoneAtEnd = false;
@@ -102,6 +104,7 @@ export async function* eachBatch(
         continue;
       }
       const { chunk } = open;
+      if (pacer.mustYield()) await pacer.nextSlice();
       const next = await open.batches.next();
       if (reader.isSomethingDue(clock.monotonic(), signal)) await reader.attend(signal);
       const held = fetcher.isStale(chunk) ? undefined : all.get(chunk);
@@ -154,9 +157,11 @@ export async function* decodedBatches<T extends TopicSource>(
   checkBatchOptions(checkOptions(options, BATCHES_NAMES, cluster));
   const { maxRecords = BATCH_RECORDS_MAX, onUndecodable, signal: until } = options;
   const signal = until === undefined ? closing : AbortSignal.any([until, closing]);
-  const context = { cluster, events, onUndecodable, signal, skips: [] };
+  const pacer = new LoopPacer(cluster.clock);
+  const blocked = (sinceMs?: number): void => void (loop.handling.blockedSinceMs = sinceMs);
+  const context = { cluster, events, onUndecodable, signal, skips: [], pacer, blocked };
   const topic = sources.selection();
-  for await (const records of eachBatch(loop, { topic, signal, maxRecords })) {
+  for await (const records of eachBatch(loop, { topic, signal, maxRecords, pacer })) {
     try {
       yield batchOf<T>(records, sources, context);
     } finally {

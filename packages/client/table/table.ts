@@ -3,6 +3,7 @@
 import { Fault, reason, sleep, unlessAborted } from "@odradek/base";
 import type { Connections } from "../cluster/connections.ts";
 import { RecordEvents } from "../consumer/records/record_events.ts";
+import { withLinkedSignal } from "../dispatch/linked_signal.ts";
 import { BrokerRefused, ClusterClosed, mayRetry } from "../refused.ts";
 import { isPromise } from "../serdes/is_promise.ts";
 import { isTopic, type Topic } from "../serdes/topic.ts";
@@ -109,12 +110,14 @@ export class TopicTable<K = string, V = Uint8Array> implements Iterable<[K, V]>,
    * after `stallTimeoutMs` without progress; the table then continues to read.
    */
   async sync({ signal }: { readonly signal?: AbortSignal | undefined } = {}): Promise<void> {
-    const ending = this.#ending.signal;
-    const until = signal === undefined ? ending : AbortSignal.any([ending, signal]);
+    await withLinkedSignal([this.#ending.signal, signal], (until) => this.#sync(until));
+  }
+
+  async #sync(until: AbortSignal): Promise<void> {
     for (;;) {
       const reader = this.#reader;
       try {
-        await reader.catchUp(signal);
+        await reader.catchUp(until);
         return await unlessAborted(this.#loading.promise, until);
       } catch (error) {
         until.throwIfAborted();
@@ -159,7 +162,7 @@ export class TopicTable<K = string, V = Uint8Array> implements Iterable<[K, V]>,
       const reader = this.#reader;
       try {
         await this.#load(reader);
-        this.#publish(reader);
+        await this.#publish(reader);
         await unlessAborted(new Promise(() => undefined), reader.signal);
       } catch (error) {
         if (!isReset(error) || this.#ending.signal.aborted) throw error;
@@ -182,13 +185,13 @@ export class TopicTable<K = string, V = Uint8Array> implements Iterable<[K, V]>,
     }
   }
 
-  #publish(reader: TableReader<K, V>): void {
+  async #publish(reader: TableReader<K, V>): Promise<void> {
     const { onChange } = this.#options;
     const earlier = this.#state;
     reader.state.endLoad();
     reader.onChange = onChange;
     this.#state = reader.state;
-    if (onChange) for (const change of reader.state.changesSince(earlier)) onChange(change);
+    if (onChange) await reader.announce(reader.state.changesSince(earlier), this.#ending.signal);
     this.#hasLoaded = true;
     this.#loading.resolve();
   }

@@ -7,6 +7,8 @@ import type { Chunk } from "../consumer/chunk.ts";
 import { Fetcher } from "../consumer/fetcher.ts";
 import { askOffsets, OFFSET_TIMES } from "../consumer/offsets.ts";
 import { RecordEvents } from "../consumer/records/record_events.ts";
+import { withLinkedSignal } from "../dispatch/linked_signal.ts";
+import { LoopPacer } from "../dispatch/loop_pacer.ts";
 import { BrokerRefused, mayRetry } from "../refused.ts";
 import { isPromise } from "../serdes/is_promise.ts";
 import type { Topic } from "../serdes/topic.ts";
@@ -36,11 +38,14 @@ export class TableReader<K, V> {
   /** Called when a position has advanced. */
   readonly #waiters = new Set<() => void>();
   #topicId: Uuid | undefined;
+  readonly #pacer: LoopPacer;
+  #announcing: Promise<void> | undefined;
 
   constructor(options: TableReaderOptions<K, V>) {
     const { cluster, fetch } = options;
     const { signal } = this.#ending;
     this.#options = options;
+    this.#pacer = new LoopPacer(cluster.clock);
     this.#fetcher = new Fetcher(cluster, fetch, { refreshesEnds: true });
     this.#decoder = new TableDecoder({ ...options, signal, events: new RecordEvents(cluster) });
     this.#read().catch((error: unknown) => this.end(error));
@@ -72,9 +77,28 @@ export class TableReader<K, V> {
   }
 
   /** Resolves when the state contains every record that was acknowledged before the call. */
-  async catchUp(until?: AbortSignal): Promise<void> {
+  catchUp(until?: AbortSignal): Promise<void> {
+    return withLinkedSignal([this.signal, until], (signal) => this.#catchUp(signal));
+  }
+
+  /** Passes the changes of a load to `onChange`. No record is applied meanwhile. */
+  async announce(changes: Iterable<TableChange<K, V>>, signal: AbortSignal): Promise<void> {
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const pacer = new LoopPacer(this.#options.cluster.clock);
+    this.#announcing = promise;
+    try {
+      for (const change of changes) {
+        if (pacer.mustYieldAfterRecord()) await unlessAborted(pacer.nextSlice(), signal);
+        this.onChange?.(change);
+      }
+    } finally {
+      this.#announcing = undefined;
+      resolve();
+    }
+  }
+
+  async #catchUp(signal: AbortSignal): Promise<void> {
     const { cluster, stallTimeoutMs: timeoutMs } = this.#options;
-    const signal = until === undefined ? this.signal : AbortSignal.any([this.signal, until]);
     const findEnds = async (): Promise<number[]> =>
       await this.#offsets(await this.#assignPartitions(), OFFSET_TIMES.latest);
     const ends = await unlessAborted(cluster.persist(findEnds, { timeoutMs, signal }), signal);
@@ -174,13 +198,17 @@ export class TableReader<K, V> {
     const { signal } = this;
     this.#checkTopicId();
     for await (const records of chunk.records()) {
+      if (this.#pacer.mustYield()) await this.#pacer.nextSlice();
       for (const record of records) {
         const decoding = this.#decoder.decode(record);
         const entry = isPromise(decoding) ? await decoding : decoding;
+        if (this.#announcing !== undefined) await this.#announcing;
         signal.throwIfAborted();
         const change = entry && this.state.apply(entry);
         if (change !== undefined) this.onChange?.(change);
-        if (isPromise(decoding)) this.#advance(chunk.partition, record.offset + 1);
+        const mustYield = this.#pacer.mustYieldAfterRecord();
+        if (mustYield || isPromise(decoding)) this.#advance(chunk.partition, record.offset + 1);
+        if (mustYield) await this.#pacer.nextSlice();
       }
     }
     this.#advance(chunk.partition, chunk.nextOffset);

@@ -3,6 +3,7 @@
 import { sleep } from "@odradek/base";
 import { backoffMs } from "../../cluster/backoff.ts";
 import type { Connections } from "../../cluster/connections.ts";
+import type { LoopPacer } from "../../dispatch/loop_pacer.ts";
 import { RecordError } from "../../record_error.ts";
 import { isPromise } from "../../serdes/is_promise.ts";
 import { isRetriableSerdeFailure } from "../../serdes/retriable_serde_error.ts";
@@ -52,6 +53,9 @@ export type RecordOf<T extends TopicSource> =
 export interface DecodingContext extends Pick<BatchReadOptions, "onUndecodable" | "signal"> {
   readonly cluster: Connections;
   readonly events: RecordEvents;
+  readonly pacer: LoopPacer;
+  /** Called with the monotonic ms at which a serde has failed, and without when the wait ends. */
+  readonly blocked?: (sinceMs?: number) => void;
   /** The promises of `onUndecodable` that have not been awaited yet. */
   readonly skips: Promise<unknown>[];
 }
@@ -105,14 +109,17 @@ export class TypedBatch<K, V> implements RecordBatch<K, V> {
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<ConsumerRecord<K, V>, void, undefined> {
+    const { cluster, pacer, blocked } = this.#context ?? {};
     for (const record of this.#records) {
       let decoded: ConsumerRecord<K, V> | undefined;
       try {
         decoded = await decodedRecord(record, this.#serdes);
       } catch (error) {
-        decoded = await this.#recover(record, error);
+        blocked?.(cluster?.clock.monotonic());
+        decoded = await this.#recover(record, error).finally(blocked);
       }
       if (decoded !== undefined) yield decoded;
+      if (pacer?.mustYieldAfterRecord() === true) await pacer.nextSlice();
     }
   }
 

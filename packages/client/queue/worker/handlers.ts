@@ -40,7 +40,7 @@ export class QueueHandlers implements TaskSource<QueueTask> {
   readonly #options: QueueHandlersOptions;
   readonly #dispatcher: Dispatcher<QueueTask>;
   readonly #deadLetters: QueueDeadLetters | undefined;
-  readonly #configs: GroupConfigs;
+  readonly configs: GroupConfigs;
   readonly #order: StartOrder;
   readonly #outage = new OutageDetector();
   readonly #tasks = new Set<QueueTask>();
@@ -60,7 +60,7 @@ export class QueueHandlers implements TaskSource<QueueTask> {
       serdeTimeoutMs,
       tickRecordsMax: 1,
     });
-    this.#configs = new GroupConfigs(options);
+    this.configs = new GroupConfigs(options);
     this.#order = new StartOrder(cluster.clock, () => this.#proceed());
     const signal = this.#dispatcher.drain.abandoned;
     this.#deadLetters =
@@ -72,7 +72,7 @@ export class QueueHandlers implements TaskSource<QueueTask> {
   /** The number of records to fetch. */
   get capacity(): number {
     const { concurrency, backoffOccupiesSlot } = this.#options;
-    if (!this.#configs.isLoaded || !this.#order.allowsFetch) return 0;
+    if (!this.configs.isLoaded || !this.#order.allowsFetch) return 0;
     const aside = backoffOccupiesSlot ? 0 : Math.min(this.#retrying.size, OUTAGE_RECORDS_MAX);
     return Math.max(0, Math.floor(concurrency) - this.#tasks.size + aside);
   }
@@ -89,8 +89,8 @@ export class QueueHandlers implements TaskSource<QueueTask> {
 
   /** The worker has reached its coordinator. It has no capacity before that. */
   joined(): void {
-    if (this.#configs.isRequested) return;
-    void this.#configs.load().then(this.#options.freed);
+    if (this.configs.isRequested) return;
+    void this.configs.load().then(this.#options.freed);
   }
 
   take(delivery: QueueDelivery): void {
@@ -170,7 +170,7 @@ export class QueueHandlers implements TaskSource<QueueTask> {
 
   retry(task: QueueTask, error: unknown): void {
     const { cluster, events, detectsOutages } = this.#options;
-    const isLast = task.work.lock.deliveryCount >= this.#configs.deliveryLimit();
+    const isLast = task.work.lock.deliveryCount >= this.configs.deliveryLimit();
     if (detectsOutages) this.#outage.failed(task, cluster.clock.monotonic());
     this.#order.delete(task);
     if (!isLast) events.retried(task.record, task.failures, error);
@@ -205,14 +205,14 @@ export class QueueHandlers implements TaskSource<QueueTask> {
   }
 
   get #isOutage(): boolean {
-    const hasDeadLetters = this.#deadLetters !== undefined || this.#configs.hasDeadLetters;
+    const hasDeadLetters = this.#deadLetters !== undefined || this.configs.hasDeadLetters;
     return this.#outage.isOutage(this.#options.cluster.clock.monotonic(), hasDeadLetters);
   }
 
   /** A first delivery is never the last or a suspect, because the lowest limit is 2. */
   #deliveriesLeft({ work: { lock } }: QueueTask): number {
     if (lock.deliveryCount <= 1) return Number.POSITIVE_INFINITY;
-    return Math.max(0, this.#configs.deliveryLimit() - lock.deliveryCount);
+    return Math.max(0, this.configs.deliveryLimit() - lock.deliveryCount);
   }
 
   #isLast(task: QueueTask): boolean {

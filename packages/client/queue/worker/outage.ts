@@ -12,6 +12,8 @@ const OUTAGE_RECORDS_MIN = 2;
 const WAIT_MS_PER_RECORD = 30_000;
 /** Shorter series of failures occur by chance. */
 const OUTAGE_MS_MIN = 500;
+/** A bad record uses up its deliveries within this time, with the default backoff and limit. */
+const REDELIVERIES_MS = 20_000;
 
 export class OutageDetector {
   readonly #failed = new Set<string>();
@@ -19,14 +21,15 @@ export class OutageDetector {
   #firstMs = 0;
   #latestMs = 0;
   #firstSequence = 0;
-  /** The sequence of the latest attempt that has succeeded; 0: none has. */
+  /** The sequence of the latest attempt that has succeeded. */
   #succeededSequence = 0;
+  #succeededMs = Number.NEGATIVE_INFINITY;
 
   failed({ record, sequence, failures }: QueueTask, nowMs: number): void {
     // A slow failure proves nothing if a later attempt has succeeded.
     if (sequence < this.#succeededSequence || this.#failed.size >= OUTAGE_RECORDS_MAX) return;
-    // Nor does a record that has failed before, but a worker started in an outage gets no other.
-    if (failures > 1 && this.#succeededSequence > 0) return;
+    // Nor does a redelivery soon after a success: bad records remain when the good ones are done.
+    if (failures > 1 && nowMs - this.#succeededMs < REDELIVERIES_MS) return;
     const key = placeText(record);
     if (this.#failed.has(key)) return;
     if (this.#failed.size === 0) [this.#firstMs, this.#firstSequence] = [nowMs, sequence];
@@ -36,6 +39,7 @@ export class OutageDetector {
 
   /** Returns whether this success ends an outage. */
   succeeded({ sequence }: QueueTask, nowMs: number): boolean {
+    this.#succeededMs = nowMs;
     this.#succeededSequence = Math.max(this.#succeededSequence, sequence);
     if (this.#failed.size === 0 || sequence < this.#firstSequence) return false;
     const wasOutage = this.isOutage(nowMs, false);

@@ -1,0 +1,21 @@
+// Replaces `AbortSignal.any` for frequent operations. On Node.js 22, each call of that leaks memory
+// for as long as one of its sources lives.
+
+import { onAbort } from "@odradek/base";
+
+/** Runs an operation with a signal that aborts when one of the sources does. */
+export async function withLinkedSignal<T>(
+  sources: readonly (AbortSignal | undefined)[],
+  operation: (signal: AbortSignal) => Promise<T>,
+): Promise<T> {
+  const linked = new AbortController();
+  const unlinks = sources.map((source) => {
+    if (source?.aborted === true) linked.abort(source.reason);
+    return source && onAbort(source, () => linked.abort(source.reason));
+  });
+  try {
+    return await operation(linked.signal);
+  } finally {
+    for (const unlink of unlinks) unlink?.();
+  }
+}
