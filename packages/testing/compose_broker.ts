@@ -8,6 +8,7 @@ import { Reactor } from "@odradek/broker/reactors/reactor";
 import { memoryFiles } from "@odradek/log/memory/memory_files";
 import { readHttpListener } from "@odradek/metadata/configs/mod";
 import { type Endpoint, localSockets } from "@odradek/network";
+import { HAS_HANDLES } from "@odradek/network/sockets/tcp_socket";
 import { type ComposedNode, composeNode } from "@odradek/node/compose";
 import { OneThread } from "@odradek/node/one_thread";
 import { prepare } from "@odradek/node/prepare";
@@ -36,6 +37,9 @@ export async function startBrokerWith(
   const config = { ...(options.registry && REGISTRY_CONFIG), ...options.config };
   checkNames(options, NAMES, "startBroker()");
   checkTopics(topics);
+  if (options.tls && !HAS_HANDLES) {
+    throw new Fault("configuration", "startBroker({ tls }) needs Node.js: omit tls in Bun or Deno");
+  }
   const security = listenerSecurity(options);
   const failure = new BrokerFailure(() => transport.close());
   const transport = await TestTransport.open(port, failure);
