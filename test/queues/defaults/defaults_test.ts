@@ -89,8 +89,11 @@ for (const [concurrency, poison] of [
     const topicBytes = await produce(kafka, poison);
     await using running = startWorkers(nodes, concurrency);
     const { seen, workers } = running;
+    for (let count = JOB_COUNT / 10; count < JOB_COUNT; count += JOB_COUNT / 10) {
+      await until(`${count} jobs are done`, () => seen.done.size >= count);
+      console.log(`${count} jobs after ${Math.round(process.uptime())} s`);
+    }
     await until("the group's lag is 0", async () => {
-      if (seen.done.size < 0.9 * JOB_COUNT) return false;
       const offsets = await kafka.admin.listShareGroupOffsets("workers");
       return offsets.length === PARTITIONS && offsets.every(({ lag }) => lag === 0);
     });
