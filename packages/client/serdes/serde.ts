@@ -5,6 +5,7 @@ import { wrongArgument } from "../settings.ts";
 import { builtInDecoder } from "./built_in.ts";
 import type { Content } from "./content.ts";
 import { isPromise } from "./is_promise.ts";
+import { JsonCodec } from "./json_codec.ts";
 import { checked, type SchemaWithInput, type StandardSchema } from "./standard_schema.ts";
 
 /** Context for a serde: which key or value it is converting. */
@@ -60,10 +61,11 @@ export function json<T, Input>(
 ): Serde<T, unknown extends Input ? T : T | Input>;
 export function json<T>(schema: StandardSchema<T>): Serde<T>;
 export function json<T>(schema?: StandardSchema<T>): Serde<T> {
+  const codec = new JsonCodec();
   if (schema === undefined) {
     return {
-      encode: textOf,
-      decode: builtInDecoder((value) => JSON.parse(utf8.decode(value)) as T),
+      encode: codec.stringify,
+      decode: builtInDecoder((value) => codec.parse(utf8.decode(value)) as T),
     };
   }
   if (typeof schema?.["~standard"]?.validate !== "function") {
@@ -71,16 +73,10 @@ export function json<T>(schema?: StandardSchema<T>): Serde<T> {
   }
   return {
     encode: (value) => {
-      const content = textOf(value);
+      const content = codec.stringify(value);
       const read = checked(JSON.parse(content), schema);
       return isPromise(read) ? read.then(() => content) : content;
     },
-    decode: builtInDecoder((value) => checked(JSON.parse(utf8.decode(value)), schema)),
+    decode: builtInDecoder((value) => checked(codec.parse(utf8.decode(value)), schema)),
   };
-}
-
-function textOf(value: unknown): string {
-  const content = JSON.stringify(value) as string | undefined;
-  if (content === undefined) throw new TypeError(`Cannot serialize type ${typeof value} as JSON`);
-  return content;
 }
