@@ -91,13 +91,15 @@ export function rejectDuplicates(
   const [first, ...others] = duplicatesOf(directories, image, nodeId).filter(isAmbiguous);
   if (first === undefined) return;
   const { name, current, usedLast } = first;
-  const paths = current.map(
-    ({ path, id }) => `"${path}/${name}"${id === usedLast?.id ? " (used last)" : ""}`,
-  );
+  const paths = current.map(({ path, id, duplicates }) => {
+    const end = `end offset ${duplicates?.get(name)?.endOffset}`;
+    return `"${path}/${name}"${id === usedLast?.id ? " (used last)" : ""} with ${end}`;
+  });
   const more = others.length > 0 ? `, and ${others.length} more partitions are duplicated` : "";
   throw new Fault(
     "configuration",
     `Cannot start broker ${nodeId}: partition ${name} is in ${paths.join(" and in ")}${more}; ` +
-      "keep the one that has the records, and move the other out of the log directories",
+      "each may have acknowledged records that the other lacks. Move one out of the log " +
+      "directories without deleting it: `odradek dump-log` prints its records",
   );
 }
