@@ -3,6 +3,7 @@
 // voted, and the only controller of a cluster all topics.
 
 import { Fault, type Files, METADATA_TOPIC } from "@odradek/base";
+import { isCopiedDirectory, renewCopyMark } from "@odradek/log/directories/mod";
 import type { NodeConfig } from "@odradek/metadata/configs/mod";
 import { Malformed } from "@odradek/protocol/wire/malformed";
 import { directoriesOf, hasMetadata } from "./identities.ts";
@@ -59,6 +60,8 @@ export async function moveMetadata(files: Files, from: string, to: string): Prom
   for (const { name, kind, size } of (await files.list(old)) ?? []) {
     if (kind === "file") await copy(files, { from: `${old}/${name}`, to: `${part}/${name}`, size });
   }
+  // The voter would otherwise take its own copy for a restored backup, and withhold its vote.
+  if (!(await isCopiedDirectory(files, old))) await renewCopyMark(files, part);
   await files.syncDirectory(part);
   await files.remove(target);
   await files.rename(part, target);

@@ -67,7 +67,7 @@ test("moveMetadata takes all files along, whatever was there", async () => {
     ((await log.settle(log.files.list(path))) ?? []).map(({ name }) => name);
   assert.equal(await names("/a"), ["t-0"]);
   assert.equal(await names("/b"), [METADATA]);
-  assert.equal(await names(`/b/${METADATA}`), ["0.log", "quorum-state"]);
+  assert.equal(await names(`/b/${METADATA}`), [".odradek_copy_mark", "0.log", "quorum-state"]);
   const bytes = await log.settle(log.files.readWhole(`/b/${METADATA}/0.log`));
   assert.is(new TextDecoder().decode(bytes), text);
 });

@@ -112,4 +112,15 @@ for (const controllers of [[1], [1, 2, 3]]) {
   });
 }
 
+test("a voter that has moved its metadata log votes while another voter is dead", async () => {
+  const cluster = await ControlPlane.started(SHAPE);
+  await cluster.createTopics("orders");
+  cluster.kill(1, 2, 3);
+  cluster.overrides.set(2, { "log.dirs": "/a,/data" });
+  await cluster.start(1, 2);
+  await cluster.pass(10_000);
+  await cluster.createTopics("later");
+  assert.equal(cluster.topicsOf(2).toSorted(), ["later", "orders"]);
+});
+
 test.run();
