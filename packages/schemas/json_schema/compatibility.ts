@@ -38,12 +38,17 @@ class JsonSchemaComparer {
   readonly #comparison: SchemaComparison;
   readonly #constraints: Constraints;
   readonly #patterns: PropertyPatterns;
+  readonly #strict: JsonSchemaComparer;
   readonly #visited = new VisitedPairs<JsonMembers>();
 
   constructor(schemas: readonly JsonSchema[], comparison: SchemaComparison) {
     this.#comparison = comparison;
     this.#constraints = new Constraints(schemas, comparison.budget);
     this.#patterns = new PropertyPatterns(comparison.budget);
+    this.#strict =
+      comparison.policy === "LENIENT"
+        ? new JsonSchemaComparer(schemas, { ...comparison, policy: "STRICT" })
+        : this;
   }
 
   accepts(reader: JsonNode, writer: JsonNode, path: string): Incompatibilities {
@@ -119,14 +124,14 @@ class JsonSchemaComparer {
     // The other keywords of a different type would only add noise.
     if (problems[0]?.reason === "TYPE_CHANGED") return problems.slice(0, 1);
     const types = typesOf(writer);
-    return merged([
+    const found = merged([
       problems,
       types.includes("object") ? compareObjects(pair) : [],
       types.includes("array") ? compareArrays(pair) : [],
       types.includes("array") ? compareContains(pair) : [],
-      compareConditions(pair),
-      compareUnevaluated(pair),
+      compareConditions(pair, this.#strict.accepts.bind(this.#strict)),
     ]);
+    return found.length > 0 ? found : compareUnevaluated(pair);
   }
 
   #isAccepted(reader: JsonNode, writer: JsonNode, path: string): boolean {

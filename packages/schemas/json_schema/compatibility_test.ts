@@ -117,6 +117,14 @@ for (const [loose, tight, reason] of TIGHTENINGS) {
   });
 }
 
+test("a new pattern must accept the listed properties that it matches", () => {
+  const writer = closed({ a: number });
+  const reader = (schema: object) => json({ ...writer, patternProperties: { "^a": schema } });
+  assert.is(reasons(problems(reader(integer), json(writer))), "TYPE_NARROWED");
+  assert.equal(problems(reader(number), json(writer)), []);
+  assert.equal(problems(reader(integer), reader(integer)), []);
+});
+
 test("a changed pattern fails in both directions", () => {
   assert.is(reasons(problems(json({ pattern: "a*" }), json({ pattern: "a" }))), "PATTERN_CHANGED");
 });
@@ -137,6 +145,13 @@ test("LENIENT allows optional properties to come and go, but no other change", (
     "REQUIRED_ATTRIBUTE_ADDED",
   );
   assert.is(lenient(open({ a: string }), open({ a: number })), "TYPE_CHANGED");
+});
+
+test("LENIENT does not let a condition select more values", () => {
+  const requiring = (properties: object) => json(when({ properties }, { required: ["zip"] }));
+  const [wide, narrow] = [requiring({ a: string }), requiring({ a: string, b: string })];
+  assert.is(reasons(problems(wide, narrow, "LENIENT")), "IF_CHANGED");
+  assert.equal(problems(narrow, wide, "LENIENT"), []);
 });
 
 test("branches are paired by maximum matching, not greedily", () => {
@@ -205,6 +220,43 @@ test("a compatible reader accepts every sample that the writer accepts", () => {
     }
   }
   assert.ok(compatible > 100, `${compatible} compatible pairs`);
+});
+
+test("a compatible reader evaluates every member that a branch of the writer does", () => {
+  const [a, ab] = [{ properties: { a: true } }, { properties: { a: true, b: true } }];
+  const hasC = { required: ["c"] };
+  const objects = [a, ab, { additionalProperties: number }].flatMap((branch) =>
+    [
+      branch,
+      { anyOf: [branch, hasC] },
+      { anyOf: [{ ...branch, ...hasC }, {}] },
+      { dependentSchemas: { c: branch } },
+      when(hasC, branch),
+      when({ required: ["a"] }, branch),
+      { else: branch },
+    ].map((one) => sealed({ ...one, allOf: [{ properties: { c: true } }] })),
+  );
+  const arrays = [[true], [true, true]].map((prefixItems) => ({
+    ...DRAFT_2020,
+    anyOf: [{ prefixItems }],
+    unevaluatedItems: false,
+  }));
+  const samples = [[1], [1, 1], { a: 1 }, { b: 1 }, { a: 1, b: 1 }, { a: 1, c: 1 }, { b: 1, c: 1 }];
+  const ajv = newAjv(2020);
+  for (const group of [objects, arrays]) {
+    for (const [reader, writer] of group.flatMap((one) =>
+      group.map((other) => [one, other] as const),
+    )) {
+      const [read, written] = [json(reader), json(writer)];
+      if (problems(read, written).length > 0) {
+        assert.is.not(reader, writer);
+        continue;
+      }
+      const lost = samples.filter((one) => ajv.validate(writer, one) && !ajv.validate(reader, one));
+      assert.equal(lost, [], `${read.text} cannot read ${written.text}`);
+    }
+  }
+  assert.equal(problems(json(arrays[1]), json(arrays[0])), []);
 });
 
 test("moving the first of 600 branches to the end stays within the step limit", () => {

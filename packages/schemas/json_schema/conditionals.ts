@@ -5,8 +5,14 @@ import type { JsonMembers } from "../json.ts";
 import type { ContainerPair } from "./containers.ts";
 import { below, changed, numberAt } from "./keywords.ts";
 
-/** A branch of the reader may apply only to values to which the writer's applies. */
-export function compareConditions(pair: ContainerPair): Incompatibilities {
+/**
+ * A branch of the reader may apply only to values to which the writer's applies. Conditions are
+ * compared strictly under every policy, because each property changes which values they select.
+ */
+export function compareConditions(
+  pair: ContainerPair,
+  acceptsStrictly: ContainerPair["accepts"],
+): Incompatibilities {
   const { reader, writer, path, accepts } = pair;
   const [read, written] = [reader.get("if"), writer.get("if")];
   if (read === undefined) return [];
@@ -17,7 +23,7 @@ export function compareConditions(pair: ContainerPair): Incompatibilities {
     }
     if (accepts(branch, true, path).length === 0) return [];
     const [wider, narrower] = keyword === "then" ? [written, read] : [read, written];
-    if (accepts(wider, narrower, path).length > 0) return changed(pair, "if");
+    if (acceptsStrictly(wider, narrower, path).length > 0) return changed(pair, "if");
     return accepts(branch, writer.get(keyword) ?? true, below(path, keyword));
   };
   return merged([compareBranch("then"), compareBranch("else")]);

@@ -41,7 +41,9 @@ export function compareObjects(pair: ContainerPair): Incompatibilities {
   return merged([
     compareRequired(pair),
     ...properties,
-    ...(comparison.policy === "LENIENT" ? [] : compareUnlisted(pair)),
+    ...(comparison.policy === "LENIENT"
+      ? []
+      : [...compareUnlisted(pair), ...compareOverlaps(pair)]),
     ...compareDependencies(pair),
     pair.accepts(names(reader), names(writer), below(path, "propertyNames")),
   ]);
@@ -91,6 +93,22 @@ function compareUnlisted(pair: ContainerPair): Incompatibilities[] {
   const rest = pair.accepts(additional(reader), additional(writer), path);
   const reason = "ADDITIONAL_PROPERTIES_NARROWED";
   return [...byPattern, rest.length === 0 ? [] : changed(pair, "additionalProperties", reason)];
+}
+
+/** A pattern also constrains the listed properties whose names it matches. */
+function compareOverlaps({
+  reader,
+  writer,
+  path,
+  patterns,
+  accepts,
+}: ContainerPair): Incompatibilities[] {
+  return [...objectAt(writer, "properties")].flatMap(([name, listed]) =>
+    [...patterns.matching(reader, name)].map((read) => {
+      const written = new Map([["allOf", [listed, ...patterns.matching(writer, name)]]]);
+      return accepts(read, written, below(path, "properties", name));
+    }),
+  );
 }
 
 function compareRequired({ reader, writer, path, comparison }: KeywordPair): Incompatibilities {

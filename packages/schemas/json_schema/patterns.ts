@@ -21,10 +21,14 @@ export class PropertyPatterns {
 
   /** The schema of the first pattern that occurs in `name`. */
   find(schema: JsonMembers, name: string): JsonNode | undefined {
+    return this.matching(schema, name).next().value;
+  }
+
+  /** The schemas of all patterns that occur in `name`. */
+  *matching(schema: JsonMembers, name: string): Generator<JsonNode, undefined> {
     for (const [pattern, subschema] of objectAt(schema, "patternProperties")) {
-      if (this.#matches(pattern, name)) return subschema;
+      if (this.#matches(pattern, name)) yield subschema;
     }
-    return undefined;
   }
 
   #matches(source: string, name: string): boolean {
