@@ -30,6 +30,17 @@ test("absent metadata and rules are inherited, and empty ones remove them", asyn
   );
 });
 
+test("a registration without a text takes effect although an older version equals it", async () => {
+  await using node = new TestNode();
+  await node.register("s", A);
+  const versions: number[] = [];
+  for (const rules of [ruleSet, {}, {}, ruleSet, ruleSet]) {
+    versions.push((await node.ok(REGISTER, { ruleSet: rules })).version);
+    assert.is("ruleSet" in (await node.ok("GET /subjects/s/versions/latest")), rules === ruleSet);
+  }
+  assert.equal(versions, [2, 3, 3, 4, 4]);
+});
+
 test("confluent:version is optional in a lookup, and follows the version number", async () => {
   await using node = new TestNode();
   const numbered = (version: string) => ({ properties: { "confluent:version": version } });

@@ -217,7 +217,7 @@ async function register(call: ApiCall): Promise<object> {
     checkName(subject);
     const complete = isContractOnly ? withLatestText(state, subject, sent) : sent;
     const candidate = candidateOf(call, state, { ...complete, subject });
-    return { ...candidate, id, version, sizeBytesMax: call.sizeBytesMax };
+    return { ...candidate, id, version, isContractOnly, sizeBytesMax: call.sizeBytesMax };
   };
   // Every producer registers its schema when it starts. That must not wait for other writes, nor
   // fail while the topic has no leader.

@@ -38,6 +38,8 @@ export interface Registration extends CandidateSchema {
   /** Undefined: the registry chooses. */
   readonly id: number | undefined;
   readonly version: number | undefined;
+  /** Whether it only edits the latest version's metadata or rules, so no older one matches. */
+  readonly isContractOnly: boolean;
   /** The limit of `RegistryState.sizeBytes`. */
   readonly sizeBytesMax: number;
 }
@@ -56,6 +58,7 @@ export function findRegistered(
   const id = requestedId(state, registration);
   const versions = state
     .versions(subject, { deleted: false })
+    .slice(registration.isContractOnly ? -1 : 0)
     .filter((one) => one.id === (id ?? one.id) && one.version === (version ?? one.version));
   // In a text, adding or removing an unresolved option is a change. A descriptor cannot have one,
   // and a repeated import must find the text that an earlier release stored without it.
