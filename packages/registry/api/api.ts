@@ -9,6 +9,7 @@ import { RegistryError } from "../errors.ts";
 import { contextNamed, DEFAULT_CONTEXT } from "../model/subject.ts";
 import type { SchemaStore } from "../store/store.ts";
 import { type ApiCall, type RegistryRoute, BareSchema, LazyList } from "./call.ts";
+import type { InputPolicy } from "./input_policy.ts";
 import { readQuery } from "./inputs.ts";
 import { Permissions, type RegistryAccess } from "./permissions.ts";
 import { SCHEMA_ROUTES } from "./schemas.ts";
@@ -20,6 +21,7 @@ export interface ApiOptions {
   readonly access: RegistryAccess;
   readonly store: SchemaStore;
   readonly analyzer: Analyzer;
+  readonly inputPolicy: InputPolicy;
   readonly clock: Clock;
   readonly sizeBytesMax: number;
 }
@@ -42,13 +44,14 @@ const STREAMED = { entriesMin: 1000, chunkLength: 64 * 1024 };
 
 export async function handleRequest(
   request: HttpRequest,
-  { clusterId, access, store, analyzer, clock, sizeBytesMax }: ApiOptions,
+  { clusterId, access, store, analyzer, inputPolicy, clock, sizeBytesMax }: ApiOptions,
 ): Promise<HttpResponse> {
   const principal = await access.authenticate(request);
   const { context, segments } = splitContext(request.segments);
   const { route, handler, params } = ROUTER.match({ method: request.method, segments });
   const [handle, ...parameters] = handler;
-  const query = readQuery(request, parameters);
+  const reportUnsupported = inputPolicy.reporterFor(route);
+  const query = readQuery(request, parameters, reportUnsupported);
   const { clientAddress } = request;
   const permissions = new Permissions(access, { principal, clientAddress, api: route });
   const run = analyzer.runnerFor(`${principal.name} ${clientAddress}`, () => request.signal);
@@ -58,6 +61,7 @@ export async function handleRequest(
     request,
     params,
     query,
+    reportUnsupported,
     context,
     permissions,
     store,

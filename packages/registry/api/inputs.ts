@@ -1,9 +1,10 @@
-// Rejects the query parameters and body fields that a route does not implement. Ignoring one would
-// report success for something that was not done.
+// Finds the query parameters and body fields that a route does not implement. Ignoring one silently
+// would report success for something that was not done.
 
 import { HttpError, type HttpRequest } from "@odradek/http";
 import { RegistryError, type RegistryErrorName } from "../errors.ts";
 import type { JsonFields } from "../model/json.ts";
+import type { InputReporter } from "./input_policy.ts";
 
 const FLAG = ["true", "false"];
 const ANY = undefined;
@@ -57,34 +58,40 @@ const SYNONYMS = new Map([
 /** Clients also send the flags that the application has not set. */
 const UNSET = ["false", "undefined", "none"];
 
-/** Returns the parameters under their standard names. Throws HttpError 400. */
+/** Returns the supported parameters under their standard names. Throws HttpError 400. */
 export function readQuery(
   request: HttpRequest,
   implemented: readonly QueryParameter[],
+  report: InputReporter,
 ): URLSearchParams {
   const query = new URLSearchParams();
   for (const [given, text] of request.query) {
     const [name, value] = [(SYNONYMS.get(given) ?? given) as QueryParameter, text.toLowerCase()];
-    query.append(name, text);
     const isUnset = value === "" || (PARAMETERS[name] === FLAG && UNSET.includes(value));
-    if (isUnset && Object.hasOwn(PARAMETERS, name)) continue;
-    if (!implemented.includes(name) && !EVERYWHERE.includes(name)) {
-      throw new HttpError(400, unsupported("parameter", name, implemented));
-    }
-    if (PARAMETERS[name]?.includes(value) === false) {
-      throw new HttpError(
-        400,
-        `Invalid ${name} ${quote(text)}: expected one of ${PARAMETERS[name].join(", ")}`,
-      );
+    if (isUnset && Object.hasOwn(PARAMETERS, name)) {
+      query.append(name, text);
+    } else if (!implemented.includes(name) && !EVERYWHERE.includes(name)) {
+      report(unsupported("parameter", name, implemented), badRequest);
+    } else if (PARAMETERS[name]?.includes(value) === false) {
+      const valid = PARAMETERS[name].join(", ");
+      report(`Invalid ${name} ${quote(text)}: expected one of ${valid}`, badRequest);
+    } else {
+      query.append(name, text);
     }
   }
   return query;
+}
+
+export function badRequest(message: string): HttpError {
+  return new HttpError(400, message);
 }
 
 export interface BodyFields {
   readonly implemented: readonly string[];
   /** Confluent's other fields. They may be false or empty, which requests nothing. */
   readonly unsupported?: readonly string[];
+  /** Unsupported fields that are never ignored, with the remedy. */
+  readonly critical?: { readonly names: readonly string[]; readonly remedy: string };
   /** Read-only fields of a response, which tools send back when they copy a schema. */
   readonly echoed?: readonly string[];
   /** A minimal body, for the error message. */
@@ -92,15 +99,20 @@ export interface BodyFields {
   readonly error: RegistryErrorName;
 }
 
-/** Throws RegistryError. A null field counts as absent. */
-export function checkBody(body: JsonFields, fields: BodyFields): void {
-  const { implemented, echoed, example, error } = fields;
-  for (const [name, value] of Object.entries(body)) {
-    if (value === null || implemented.includes(name) || echoed?.includes(name)) continue;
+/** Returns the supported fields. A null field counts as absent. Throws RegistryError. */
+export function checkBody(body: JsonFields, fields: BodyFields, report: InputReporter): JsonFields {
+  const { implemented, critical, echoed, example, error } = fields;
+  const toError = (message: string): Error => new RegistryError(error, message);
+  const supported = Object.entries(body).filter(([name, value]) => {
+    if (value === null || implemented.includes(name) || echoed?.includes(name)) return true;
     const isOff = value === false || value === "" || (Array.isArray(value) && value.length === 0);
-    if (isOff && fields.unsupported?.includes(name)) continue;
-    throw new RegistryError(error, `${unsupported("field", name, implemented)}, as in ${example}`);
-  }
+    if (isOff && fields.unsupported?.includes(name)) return true;
+    if (critical?.names.includes(name))
+      throw toError(`${name} is not supported; ${critical.remedy}`);
+    report(`${unsupported("field", name, implemented)}, as in ${example}`, toError);
+    return false;
+  });
+  return Object.fromEntries(supported);
 }
 
 function unsupported(kind: string, name: string, implemented: readonly string[]): string {

@@ -1,6 +1,5 @@
 // The routes under /schemas: lookups by id and guid, and the list of all schemas.
 
-import { HttpError } from "@odradek/http";
 import { SCHEMA_TYPES } from "@odradek/schemas/schema";
 import { schemaNotFound } from "../errors.ts";
 import { rulesOf } from "../model/contract.ts";
@@ -15,7 +14,7 @@ import {
 import type { RegistryState } from "../state/state.ts";
 import { formatted, versionBody } from "./bodies.ts";
 import { type ApiCall, type ApiRoutes, BareSchema, flag, LazyList, page } from "./call.ts";
-import { PAGING } from "./inputs.ts";
+import { badRequest, PAGING } from "./inputs.ts";
 import { subjectsWithPrefix } from "./subjects.ts";
 
 export const SCHEMA_ROUTES: ApiRoutes = {
@@ -109,9 +108,9 @@ async function listSchemas(call: ApiCall): Promise<LazyList<SubjectVersion>> {
   const [deleted, latestOnly] = [flag(call, "deleted"), flag(call, "latestOnly")];
   const { query } = call;
   if (query.get("format")) {
-    throw new HttpError(
-      400,
+    call.reportUnsupported(
       'The parameter "format" is not supported in a list; get each schema by id',
+      badRequest,
     );
   }
   const ruleType = query.get("ruleType");

@@ -99,6 +99,9 @@ export const OWN = table({
   "odradek.schema.registry.max.bytes": long(134_217_728, { min: 1 },
     "Estimated memory of all schema versions above which new ones are rejected. Every broker " +
       "with a registry holds them all, so keep it below a sixth of a broker's memory."),
+  "odradek.schema.registry.ignore.unsupported": boolean(false, {},
+    "Whether the schema registry logs and ignores unsupported query parameters and body fields, " +
+      "instead of rejecting the request."),
   "odradek.schema.registry.topic.replication.factor": int(3, { min: 1, max: 32_767 },
     "Replication factor of `_schemas`. If it is unset, a smaller cluster starts with fewer " +
       "replicas and adds more as brokers join."),

@@ -31,6 +31,7 @@ export async function createRegistry(
     },
     runJob: parser.run,
     sizeBytesMax: config.value("odradek.schema.registry.max.bytes"),
+    ignoresUnsupported: config.value("odradek.schema.registry.ignore.unsupported"),
     invalidate: () => void Promise.allSettled(reactors.map((one) => one.ask("invalidate"))),
   });
   return registry;
