@@ -116,8 +116,7 @@ const HANDLER_HABITS: readonly Habit[] = [
   },
   {
     name: "the first handler of a group that starts at the latest offset kills the process",
-    // Like kafkajs, the drop-in commits nothing before its first handler.
-    needs: ["commits", "native"],
+    needs: ["commits"],
     async run(stage, api) {
       const { app } = new Service(stage, api, { reset: "latest", work: (_, own) => own.kill() });
       await stage.scenario.sleep(2000);

@@ -186,21 +186,12 @@ export class PartitionReader {
   }
 
   async #handleAll(chunk: Chunk, progress: PartitionProgress, handle: Handle): Promise<void> {
-    const { clock, fetcher, member, progress: all, commits, isEnding } = this.#options;
-    const { highWatermark } = chunk;
+    const { fetcher, progress: all, commits } = this.#options;
     if (progress.next === undefined) all.beginAt(progress, chunk.firstOffset);
     try {
-      for await (const records of chunk.records(unpackOwn)) {
-        await handle({ records, progress, highWatermark });
-        const isDone = progress.next === records.nextOffset && progress.sought === undefined;
-        if (isDone) {
-          progress.epoch = records.leaderEpoch;
-          progress.epochEnd = records.nextOffset;
-        }
-        // Also for handlers that take each batch in parts: others wait for a member that is silent.
-        if (member.isHeartbeatDue(clock.monotonic())) await member.heartbeatInPassing();
-        if (!isDone || isEnding()) break;
-      }
+      // The chunk is then offered again, because a pause, seek or stop may precede the response.
+      if (commits.needsStart(progress)) await commits.starts();
+      else await this.#handleBatches(chunk, progress, handle);
     } catch (error) {
       this.fail(error, keyOf(progress), progress.next);
     }
@@ -212,6 +203,22 @@ export class PartitionReader {
     else if (next === undefined || next === chunk.nextOffset) fetcher.letGo(chunk);
     else this.#leave(chunk, progress, next);
     this.interrupt();
+  }
+
+  async #handleBatches(chunk: Chunk, progress: PartitionProgress, handle: Handle): Promise<void> {
+    const { clock, member, isEnding } = this.#options;
+    const { highWatermark } = chunk;
+    for await (const records of chunk.records(unpackOwn)) {
+      await handle({ records, progress, highWatermark });
+      const isDone = progress.next === records.nextOffset && progress.sought === undefined;
+      if (isDone) {
+        progress.epoch = records.leaderEpoch;
+        progress.epochEnd = records.nextOffset;
+      }
+      // Also for handlers that take each batch in parts: others wait for a member that is silent.
+      if (member.isHeartbeatDue(clock.monotonic())) await member.heartbeatInPassing();
+      if (!isDone || isEnding()) break;
+    }
   }
 
   /** Keeps the rest of a chunk, for the next handler. */

@@ -5,7 +5,7 @@ import type { Clock } from "@odradek/base";
 import type { GroupOffset } from "@odradek/client/internal";
 import type { ConsumerMember } from "../membership/consumer_member.ts";
 import { mustJoinAfter } from "../membership/rejoining.ts";
-import type { AssignedProgress } from "./partition_progress.ts";
+import type { AssignedProgress, PartitionProgress } from "./partition_progress.ts";
 
 export interface CommitRules {
   readonly autoCommit: boolean;
@@ -82,8 +82,18 @@ export class OffsetCommits {
 
   /** As `all`, for partitions that other members may get. */
   async beforeLeaving(): Promise<void> {
-    const { autoCommit, progress } = this.#options;
     await this.all();
+    await this.starts();
+  }
+
+  /** Whether a crash in the partition's first handler would make the next member skip messages. */
+  needsStart({ isNew }: PartitionProgress): boolean {
+    return isNew && this.#options.autoCommit;
+  }
+
+  /** Commits the positions of the partitions that started at their latest offset. */
+  async starts(): Promise<void> {
+    const { autoCommit, progress } = this.#options;
     if (autoCommit) await this.#exclusively(() => this.#commit(progress.begins(), AUTO_MS_MAX));
   }
 

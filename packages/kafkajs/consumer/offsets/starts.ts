@@ -48,7 +48,8 @@ export async function startsOf(
     const key = keyOf({ topic, partition });
     const { offset, leaderEpoch = -1 } = known.get(key) ?? {};
     const start = offset ?? ends.get(key) ?? resetOf({ topic, partition });
-    return { topic, partition, start, leaderEpoch, isNew: offset === undefined && ends.has(key) };
+    const isNew = offset === undefined && start !== "earliest";
+    return { topic, partition, start, leaderEpoch, isNew };
   });
 }
 
