@@ -3,6 +3,7 @@
 import type { Queue, QueueContext, QueueRunOptions } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { LETTERS } from "../simulation/client/consumer_protocol/scenario.ts";
 import type { Application } from "./application.ts";
 import { GROUP, INPUT, Stage } from "./stage.ts";
 
@@ -87,6 +88,57 @@ test("an idle worker that inherits records during an outage keeps them", () =>
     isDown = false;
     await stage.untilDone();
   }));
+
+test("a worker whose handlers all fail does not block the healthy workers", () =>
+  Stage.run(async (stage) => {
+    const set = { "share.partition.max.record.locks": "120" };
+    await stage.scenario.operator.admin.alterConfigs([{ type: "group", name: GROUP, set }]);
+    await stage.write(150);
+    const broken = worker(stage, () => failIf(true), { concurrency: 10 });
+    await stage.scenario.sleep(3000);
+    worker(stage, () => undefined, { concurrency: 50 });
+    await stage.untilDone();
+    assert.is(broken.queue.health, "stuck");
+  }));
+
+test("a long series of bad records does not block the records behind it", () =>
+  Stage.run(async (stage) => {
+    await stage.write(155);
+    worker(stage, (value) => failIf(value < 150), { concurrency: 20 });
+    await stage.untilDone(150);
+  }));
+
+test("a record that has crashed in all of maxAttempts becomes a dead letter", () =>
+  Stage.run(async (stage) => {
+    const options = { deadLetters: "dead", retry: { maxAttempts: 4 } };
+    const start = () => worker(stage, (value, own) => value === 0 && own.kill(), options);
+    await stage.write(2);
+    for (let crashes = 0; crashes < 4; crashes++) {
+      const app = start();
+      await stage.scenario.until(() => !app.isAlive);
+    }
+    const app = start();
+    await stage.untilDone(1);
+    assert.match(app.warned("ODRADEK_DEAD_LETTER").join(), /offset 0 .* crash/);
+  }));
+
+test("a frozen broker does not keep the only handler from the other brokers' records", () =>
+  Stage.run(async (stage) => {
+    const { scenario } = stage;
+    const { kafka, name } = stage.launch();
+    void kafka.queue(GROUP).run([INPUT, LETTERS], ({ offset }) => stage.done.push(offset));
+    await stage.write(1);
+    await stage.untilDone();
+    await scenario.sleep(1000);
+    const leader = kafka.view.topics.get(INPUT.name)?.partitions[0]?.leader;
+    const frozen = kafka.view.topics.get(LETTERS.name)?.partitions.find((p) => p.leader !== leader);
+    const hosts = [name, `node-${frozen?.leader}`];
+    scenario.world.network.sever((...ends) => hosts.every((host) => ends.join().includes(host)));
+    await scenario.sleep(1000);
+    await stage.write(3);
+    const tookMs = await scenario.until(() => stage.missing.length === 0);
+    assert.ok(tookMs < 5000, `${tookMs} ms`);
+  }, 3));
 
 test("bad records delay no others, and each is reported and counted", () =>
   Stage.run(async (stage) => {

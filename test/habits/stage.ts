@@ -31,11 +31,15 @@ export class Stage {
     this.scenario = scenario;
   }
 
-  static run(script: (stage: Stage) => Promise<void>): Promise<void> {
-    return Scenario.run(async (scenario) => {
-      await createInput(scenario.operator);
-      await script(new Stage(scenario));
-    }, CONFIG);
+  static run(script: (stage: Stage) => Promise<void>, nodes: 1 | 3 = 1): Promise<void> {
+    return Scenario.run(
+      async (scenario) => {
+        await createInput(scenario.operator);
+        await script(new Stage(scenario));
+      },
+      CONFIG,
+      nodes,
+    );
   }
 
   /** The values that are written but not completed. */

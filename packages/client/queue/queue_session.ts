@@ -51,6 +51,8 @@ const MAX_BYTES = 50 * 1024 * 1024;
 /** Far more often than a lock needs: a renewal is also how the member learns of a lost lock. */
 const RENEW_MS = 1000;
 const WAIT_MS_MIN = 2;
+/** A fetch of this age frees its handlers for other brokers. Its records then wait for one. */
+const LATE_MS = 2000;
 
 export class QueueSession implements FetchSource {
   readonly partitions: SessionPartitions;
@@ -65,6 +67,7 @@ export class QueueSession implements FetchSource {
   #isInFlight = false;
   #hasEnded = false;
   #isWatching = false;
+  #isWatchingFetch = false;
   /** The group's lock duration, from the last response. */
   #lockMs = 0;
   /** Monotonic ms at which records were last acquired. */
@@ -220,6 +223,7 @@ export class QueueSession implements FetchSource {
       })),
     };
     const timeoutMs = cluster.settings.requestTimeoutMs + maxWaitMs;
+    this.#watchFetch(LATE_MS);
     const response = await (this.#link as Link).ask(ShareFetch, draft, { timeoutMs });
     this.#accept(response);
     await this.#receive(response, pending);
@@ -285,6 +289,21 @@ export class QueueSession implements FetchSource {
       if (typeof range.content === "string") finish(range.content);
       else deliver({ record: range.content, lock, finish });
     }
+  }
+
+  /** One timer serves consecutive fetches. */
+  #watchFetch(waitMs: number): void {
+    const { cluster, timers, wake } = this.#options;
+    if (this.#isWatchingFetch || this.reserved === 0) return;
+    this.#isWatchingFetch = true;
+    timers.schedule(waitMs, () => {
+      this.#isWatchingFetch = false;
+      const leftMs = this.fetchedMs + LATE_MS - cluster.clock.monotonic();
+      if (leftMs >= 1 || this.reserved === 0) return this.#watchFetch(leftMs);
+      this.reserved = 0;
+      this.isBusy = false;
+      wake();
+    });
   }
 
   #delayProbe(): void {

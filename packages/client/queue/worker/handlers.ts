@@ -3,7 +3,7 @@
 // Invariants: a delivery is in `#tasks` from its fetch until its outcome is decided and its handler
 // has returned or is abandoned; a last delivery that is not accepted is always reported.
 
-import { onAbort, reason } from "@odradek/base";
+import { onAbort, reason, type Timer } from "@odradek/base";
 import { backoffMs } from "../../cluster/backoff.ts";
 import { Dispatcher, type HandlerOptions } from "../../dispatch/dispatcher.ts";
 import type { TaskSource } from "../../dispatch/task_source.ts";
@@ -17,8 +17,9 @@ import {
 } from "../options.ts";
 import type { QueueDelivery } from "../queue_session.ts";
 import { QueueDeadLetters } from "./dead_letters.ts";
+import { FailedRecords, HANDOVER_MS } from "./failed_records.ts";
 import { GroupConfigs } from "./group_configs.ts";
-import { OUTAGE_RECORDS_MAX, OutageDetector } from "./outage.ts";
+import { OutageDetector } from "./outage.ts";
 import { type QueueContext, QueueTask } from "./queue_task.ts";
 import { StartOrder } from "./start_order.ts";
 
@@ -44,8 +45,9 @@ export class QueueHandlers implements TaskSource<QueueTask> {
   readonly #order: StartOrder;
   readonly #outage = new OutageDetector();
   readonly #tasks = new Set<QueueTask>();
-  /** The tasks in the backoff after a failed attempt. */
-  readonly #retrying = new Set<QueueTask>();
+  readonly #retrying = new FailedRecords();
+  /** Set while the worker leaves the records that it has handed over to other workers. */
+  #handover: Timer | undefined;
   #sequence = 0;
   #hasReportedOutage = false;
   #onIdle: (() => void) | undefined;
@@ -72,13 +74,14 @@ export class QueueHandlers implements TaskSource<QueueTask> {
   /** The number of records to fetch. */
   get capacity(): number {
     const { concurrency, backoffOccupiesSlot } = this.#options;
-    if (!this.configs.isLoaded || !this.#order.allowsFetch) return 0;
-    const aside = backoffOccupiesSlot ? 0 : Math.min(this.#retrying.size, OUTAGE_RECORDS_MAX);
+    if (!this.configs.isLoaded || !this.#order.allowsFetch || this.#handover) return 0;
+    const aside = backoffOccupiesSlot ? 0 : this.#retrying.exemptCount;
     return Math.max(0, Math.floor(concurrency) - this.#tasks.size + aside);
   }
 
   get isStuck(): boolean {
-    return this.#dispatcher.isStuck || (this.#retrying.size > 0 && this.#isOutage);
+    const hasFailed = this.#retrying.size > 0 || this.#handover !== undefined;
+    return this.#dispatcher.isStuck || (hasFailed && this.#isOutage);
   }
 
   /** Resolves when the worker may join its group. Throws BrokerRefused. */
@@ -98,6 +101,12 @@ export class QueueHandlers implements TaskSource<QueueTask> {
     delivery.lock.onEnd = (error) => this.#lockEnded(task, error);
     this.#tasks.add(task);
     if (this.#isLast(task)) this.#options.events.lastDelivery(task.record, task.deliveryCount);
+    if (this.#isOnlyForDeadLetter(task)) {
+      const error = new Error(
+        "No attempt is left: the last one ended in a crash, stop or lost lock",
+      );
+      return this.giveUp(task, { error, deliveryCount: task.failures });
+    }
     this.putBack(task);
     this.#dispatcher.fill();
   }
@@ -162,7 +171,8 @@ export class QueueHandlers implements TaskSource<QueueTask> {
     this.#finish(task, "accept");
     if (!this.#outage.succeeded(task, this.#dispatcher.nowMs)) return;
     this.#hasReportedOutage = false;
-    for (const waiting of [...this.#retrying]) {
+    this.#endHandover();
+    for (const waiting of this.#retrying.all) {
       this.#dispatcher.forget(waiting);
       this.putBack(waiting);
     }
@@ -219,6 +229,12 @@ export class QueueHandlers implements TaskSource<QueueTask> {
     return this.#deliveriesLeft(task) === 0;
   }
 
+  /** Another crash would archive the record without a letter. */
+  #isOnlyForDeadLetter(task: QueueTask): boolean {
+    const hasAttempts = task.failures < this.#options.maxAttempts;
+    return !hasAttempts && this.#deadLetters !== undefined && this.#isLast(task);
+  }
+
   #proceed(): void {
     this.#dispatcher.fill();
     this.#options.freed();
@@ -239,10 +255,29 @@ export class QueueHandlers implements TaskSource<QueueTask> {
     this.#dispatcher.backOff(task, waitMs, () => {
       if (!this.#isOutage) return this.#endDelivery(task, error);
       this.#reportOutage(error);
+      if (this.#handOver(task)) return this.#endDelivery(task, error);
       // Retries that queued for a slot would keep out the new records that can end the outage.
       if (this.#dispatcher.hasFreeSlot) this.#restart(task);
       else this.#backOff(task, step, error);
     });
+  }
+
+  #handOver(task: QueueTask): boolean {
+    const { cluster, stopping } = this.#options;
+    const outageMs = this.#outage.endlessSinceMs;
+    if (outageMs === undefined || stopping.aborted) return false;
+    const nowMs = cluster.clock.monotonic();
+    const deliveriesLeft = this.configs.deliveryLimit() - task.work.lock.deliveryCount;
+    if (!this.#retrying.handOver(task, { nowMs, outageMs, deliveriesLeft })) return false;
+    this.#handover?.cancel();
+    this.#handover = cluster.clock.schedule(HANDOVER_MS, () => this.#endHandover());
+    return true;
+  }
+
+  #endHandover(): void {
+    this.#handover?.cancel();
+    this.#handover = undefined;
+    this.#options.freed();
   }
 
   #reportOutage(error: unknown): void {
@@ -302,6 +337,7 @@ export class QueueHandlers implements TaskSource<QueueTask> {
   }
 
   #stop(): void {
+    this.#handover?.cancel();
     for (const task of this.#order.waiting) {
       this.#order.delete(task);
       this.putBack(task);

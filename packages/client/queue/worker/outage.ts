@@ -25,6 +25,11 @@ export class OutageDetector {
   #succeededSequence = 0;
   #succeededMs = Number.NEGATIVE_INFINITY;
 
+  /** Monotonic ms at which the outage began, if only a success can end it. */
+  get endlessSinceMs(): number | undefined {
+    return this.#failed.size >= OUTAGE_RECORDS_MAX ? this.#firstMs : undefined;
+  }
+
   failed({ record, sequence, failures }: QueueTask, nowMs: number): void {
     // A slow failure proves nothing if a later attempt has succeeded.
     if (sequence < this.#succeededSequence || this.#failed.size >= OUTAGE_RECORDS_MAX) return;

@@ -19,6 +19,8 @@ export interface QueueContext extends HandlerContext {
 
 export class QueueTask extends RecordTask<QueueDelivery> implements QueueContext {
   deliveryCount: number;
+  /** Monotonic ms. */
+  readonly acquiredMs: number;
   /** The position of its latest attempt among all that the worker has started. */
   sequence = 0;
   /** Whether the worker can no longer acknowledge the record. */
@@ -29,6 +31,7 @@ export class QueueTask extends RecordTask<QueueDelivery> implements QueueContext
   constructor(delivery: QueueDelivery) {
     super(delivery, delivery.record, undefined);
     this.deliveryCount = delivery.lock.deliveryCount;
+    this.acquiredMs = delivery.lock.times.renewedMs;
     this.failures = this.deliveryCount - 1;
   }
 

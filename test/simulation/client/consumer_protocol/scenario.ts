@@ -68,8 +68,8 @@ export class Scenario {
   readonly brokers: Brokers;
   readonly operator: Cluster;
 
-  private constructor(config: BrokerOptions["config"]) {
-    const options = { nodes: 1, sessionTimeoutMs: SESSION_TIMEOUT_MS, config };
+  private constructor(config: BrokerOptions["config"], nodes: BrokerOptions["nodes"]) {
+    const options = { nodes, sessionTimeoutMs: SESSION_TIMEOUT_MS, config };
     this.brokers = new Brokers(this.world, options);
     this.operator = this.client("operator").kafka;
   }
@@ -78,8 +78,9 @@ export class Scenario {
   static async run(
     script: (scenario: Scenario) => Promise<void>,
     config?: BrokerOptions["config"],
+    nodes: BrokerOptions["nodes"] = 1,
   ): Promise<void> {
-    const scenario = new Scenario(config);
+    const scenario = new Scenario(config, nodes);
     const { world, brokers } = scenario;
     const run = async (): Promise<void> => {
       for (const machine of brokers.machines) machine.powerOn();
