@@ -55,6 +55,12 @@ export class Losses {
     this.#warnOnce(message, { code: "ODRADEK_VALUE_CHANGED", message });
   }
 
+  /** `problem` must not depend on the value. */
+  warnOfReading(problem: string): void {
+    const message = `The reader's schema changes a value: ${problem}`;
+    this.#warnOnce(message, { code: "ODRADEK_VALUE_CHANGED", message });
+  }
+
   #warnOnce(key: string, warning: SerdeWarning): void {
     if (this.#warned.size < this.#warned.add(key).size) this.#onWarning(warning);
   }

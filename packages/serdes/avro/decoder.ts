@@ -14,6 +14,7 @@ import { shortestFloat } from "@odradek/schemas/protobuf/syntax/literals";
 import { InvalidRecord } from "../errors.ts";
 import { encodedDefault } from "./encoder.ts";
 import { AvroInput, workOf, workOfRecord } from "./input.ts";
+import { unitOf } from "./logical_types.ts";
 import { conversionOf, isWrapped, propertyKey, setMember, type ValueForm } from "./values.ts";
 
 type Read = (input: AvroInput) => unknown;
@@ -58,7 +59,14 @@ class ReaderCompiler {
       return unreadable(`${where} was written as ${typeName(writer)}, but is ${typeName(reader)}`);
     }
     const wanted = conversionOf(reader, this.#form);
-    if (wanted === undefined) return this.#underlying(reader, writer, where);
+    if (wanted === undefined) {
+      const [expected, found] = [unitOf(reader), unitOf(writer)];
+      if (expected !== undefined && found !== undefined && expected !== found) {
+        const problem = `${where} was written as ${found}, and is read unconverted as ${expected}`;
+        this.#form.losses?.warnOfReading(`${problem}: set logicalTypes, or use the writer's type`);
+      }
+      return this.#underlying(reader, writer, where);
+    }
     // The writer's scale or unit says what the number means.
     const written = conversionOf(writer, this.#form);
     const { fromUnderlying } = written?.family === wanted.family ? written : wanted;
@@ -102,7 +110,15 @@ class ReaderCompiler {
   }
 
   #floatingPoint(writer: AvroType["kind"]): Read {
-    if (writer === "int" || writer === "long") return (input) => Number(input.long());
+    if (writer === "int" || writer === "long") {
+      return (input) => {
+        const value = input.long();
+        if (typeof value === "bigint" && BigInt(Number(value)) !== value) {
+          this.#form.losses?.warnOfReading("a long above 2^53 was rounded: read it as a long");
+        }
+        return Number(value);
+      };
+    }
     const read = (input: AvroInput): number =>
       writer === "float" ? input.float() : input.double();
     if (!this.#form.isJson) return read;

@@ -63,6 +63,16 @@ export function logicalTypeOf(type: AvroType): LogicalType | undefined {
   };
 }
 
+/** What the underlying number of a decimal, date or time counts. */
+export function unitOf(type: AvroType): string | undefined {
+  const decimal = decimalOf(type);
+  if (decimal !== undefined) return `a decimal of scale ${decimal.scale}`;
+  const name = type.kind === "union" ? undefined : type.properties.get("logicalType");
+  return typeof name === "string" && /^(date|(local-)?time(stamp)?-\w{5,6})$/.test(name)
+    ? name
+    : undefined;
+}
+
 /** A value beyond the range of a Date, such as the largest long for "never", stays a number. */
 function instant(unitNanos: bigint, expected: string): LogicalType {
   return {

@@ -40,7 +40,9 @@ export function unionWriter(
     return { type, write };
   });
   const byName = branchesByName(branches);
-  const byAppearance = Map.groupBy(branches, ({ type }) => appearanceOfType(type, form));
+  const byAppearance = Map.groupBy(unconvertedFirst(branches, form), ({ type }) =>
+    appearanceOfType(type, form),
+  );
   const names = union.branches.map(
     (type) => conversionOf(type, form)?.expected ?? typeName(type) + conversionHint(type, form),
   );
@@ -67,6 +69,13 @@ export function unionWriter(
       writeFirstThatFits([...exact, ...bare], output, value);
     }
   };
+}
+
+/** A bare "007" is read back unchanged from a string branch, but not from a decimal. */
+function unconvertedFirst(branches: readonly Branch[], form: ValueForm): readonly Branch[] {
+  if (!form.hasLogicalTypes) return branches;
+  const rank = ({ type }: Branch): number => Number(conversionOf(type, form) !== undefined);
+  return branches.toSorted((a, b) => rank(a) - rank(b));
 }
 
 /** A name without its namespace counts if it cannot be another branch, a field or a map's key. */
