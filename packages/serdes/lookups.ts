@@ -17,6 +17,11 @@ const ENTRIES_MAX = 1000;
 export class LookupCache<K, V extends object> {
   readonly #entries = new Map<K, Eventually<V>>();
 
+  /** Whether any lookup has succeeded. */
+  get hasValues(): boolean {
+    return [...this.#entries.values()].some((entry) => !(entry instanceof Promise));
+  }
+
   get(key: K, load: () => Promise<V>): Eventually<V> {
     return this.#entries.get(key) ?? this.#load(key, load);
   }

@@ -31,13 +31,17 @@ export class Stage {
     this.scenario = scenario;
   }
 
-  static run(script: (stage: Stage) => Promise<void>, nodes: 1 | 3 = 1): Promise<void> {
+  static run(
+    script: (stage: Stage) => Promise<void>,
+    nodes: 1 | 3 = 1,
+    config: Readonly<Record<string, string>> = {},
+  ): Promise<void> {
     return Scenario.run(
       async (scenario) => {
         await createInput(scenario.operator);
         await script(new Stage(scenario));
       },
-      CONFIG,
+      { ...CONFIG, ...config },
       nodes,
     );
   }

@@ -24,6 +24,12 @@ export class TopicSet {
     this.#resolved = new Map(this.named);
   }
 
+  /** The distinct serdes of all keys and values. */
+  get serdes(): TopicSource["value"][] {
+    const sources = [...this.named.values(), ...this.#patterns];
+    return [...new Set(sources.flatMap(({ key, value }) => [key, value]))];
+  }
+
   /** The subscription. Patterns do not match `excluded`. */
   selection(excluded?: string): TopicSelection {
     if (this.#patterns.length === 0) return [...this.named.keys()];

@@ -20,6 +20,7 @@ import {
   unavailableSerdeOf,
 } from "../serdes/retriable_serde_error.ts";
 import { Drain } from "./drain.ts";
+import { PendingDecodes } from "./pending_decodes.ts";
 import type { RecordTask } from "./record_task.ts";
 import { allowsRetry, isRejected } from "./rejected.ts";
 import { RunningAttempts } from "./running_attempts.ts";
@@ -45,7 +46,7 @@ export interface DispatcherOptions<Task> extends HandlerOptions<Task> {
 
 /** The time after which a lack of progress counts as stuck. */
 export const STUCK_MS = 5000;
-const SERDE_BACKOFF: Backoff = { firstMs: 100, mostMs: 5000 };
+export const SERDE_BACKOFF: Backoff = { firstMs: 100, mostMs: 5000 };
 
 export class Dispatcher<Task extends RecordTask<unknown>> {
   readonly drain: Drain;
@@ -53,6 +54,7 @@ export class Dispatcher<Task extends RecordTask<unknown>> {
   readonly #source: TaskSource<Task>;
   readonly #slice: TimeSlice;
   readonly #running: RunningAttempts<Task>;
+  readonly #decoding: PendingDecodes<Task>;
   /** Results of asynchronous serdes, whose handlers start before any other. */
   readonly #decoded: { readonly task: Task; readonly value: unknown }[] = [];
   readonly #backoffs = new Map<Task, { readonly timer: Timer; readonly resume: () => void }>();
@@ -69,6 +71,10 @@ export class Dispatcher<Task extends RecordTask<unknown>> {
     this.#source = source;
     this.#slice = new TimeSlice(cluster.clock, concurrency, () => this.fill());
     this.#running = new RunningAttempts(cluster.clock, timeoutMs, (task) => this.#timeOut(task));
+    this.#decoding = new PendingDecodes(cluster.clock, STUCK_MS, ({ record }) => {
+      const what = `The serde has been decoding ${placeText(record)} for over ${STUCK_MS} ms`;
+      options.events.warn("ODRADEK_STUCK", `${what}: check its schema registry, if it has one`);
+    });
     this.drain = new Drain(cluster);
   }
 
@@ -81,9 +87,9 @@ export class Dispatcher<Task extends RecordTask<unknown>> {
     return this.#running.size < this.#slice.concurrency;
   }
 
-  /** Whether a handler is overdue, or all handlers, a serde or a dead letter keep failing. */
+  /** Whether a handler or serde is overdue, or all handlers, a serde or a letter keep failing. */
   get isStuck(): boolean {
-    if (this.#running.all.some((task) => task.isOverdue)) return true;
+    if (this.#decoding.isStuck || this.#running.all.some((task) => task.isOverdue)) return true;
     const beforeMs = this.#options.cluster.clock.monotonic() - STUCK_MS;
     return [...this.#blocked.values(), ...this.#failing.values()].some((ms) => ms <= beforeMs);
   }
@@ -108,6 +114,7 @@ export class Dispatcher<Task extends RecordTask<unknown>> {
     this.end();
     this.cancelRetries(() => true);
     this.#running.close();
+    this.#decoding.close();
     this.#slice.close();
     this.drain.close();
   }
@@ -135,6 +142,15 @@ export class Dispatcher<Task extends RecordTask<unknown>> {
   /** Aborts the signals of the matching handlers. */
   abort(matches: (task: Task) => boolean, reason: unknown): void {
     for (const task of this.#running.all) if (matches(task)) task.abort(reason);
+  }
+
+  /** Stops waiting for the serdes of cancelled tasks, whose handlers would not start anyway. */
+  cancelDecoding(matches: (task: Task) => boolean): void {
+    for (const task of [...this.#decoding.tasks].filter(matches)) {
+      this.#decoding.tasks.delete(task);
+      task.attempt++;
+      this.#putBack(task);
+    }
   }
 
   /** Calls `resume` after a backoff, during which the task has no slot. */
@@ -203,11 +219,13 @@ export class Dispatcher<Task extends RecordTask<unknown>> {
 
   #awaitDecoding(task: Task, decoding: Promise<unknown>): void {
     const attempt = this.#activate(task);
+    this.#decoding.add(task);
     decoding.then(
       (value) => {
         if (task.attempt !== attempt) return;
         if (task.isOverdue) return this.#fail(task, task.abortReason);
         this.#running.delete(task);
+        this.#decoding.tasks.delete(task);
         this.#decoded.push({ task, value });
         this.fill();
       },
@@ -217,6 +235,7 @@ export class Dispatcher<Task extends RecordTask<unknown>> {
   }
 
   #undecodable(task: Task, error: unknown, isInvalid: boolean): void {
+    this.#decoding.tasks.delete(task);
     if (isRetriableSerdeFailure(error)) this.#postpone(task, (error as RecordError).cause);
     else if (!isInvalid) this.#fail(task, error);
     else if (this.#source.isCancelled(task)) this.#putBack(task);
@@ -266,6 +285,7 @@ export class Dispatcher<Task extends RecordTask<unknown>> {
   #fail(task: Task, error: unknown): void {
     const { cluster, maxAttempts } = this.#options;
     task.failures++;
+    this.#decoding.tasks.delete(task);
     this.#blocked.delete(task);
     if (this.#source.isCancelled(task)) return this.#putBack(task);
     if (task.failures >= maxAttempts || !allowsRetry(error, this.#options)) {

@@ -6,7 +6,7 @@ import type { Connections } from "../cluster/connections.ts";
 import { notOurs } from "../groups/commits.ts";
 import { type GroupReader, type GroupReading, READING } from "../groups/group_reading.ts";
 import { fetchOffsets } from "../groups/offsets.ts";
-import { createDeadLetterTopic } from "../groups/running/dead_letter_writer.ts";
+import { DeadLetterTopic } from "../groups/running/dead_letter_topic.ts";
 import { sendLetter } from "../groups/running/dead_letters.ts";
 import { Producer, type ProducerSettings } from "../producer/producer.ts";
 import { topicOf } from "../producer/sending/outgoing_record.ts";
@@ -31,7 +31,7 @@ export class CommitWriter {
   deadLetters: string | undefined;
   readonly #options: CommitWriterOptions;
   #producer: Producer;
-  #hasDeadLetterTopic = false;
+  #deadLetterTopic: DeadLetterTopic | undefined;
   #isClosed = false;
 
   constructor(options: CommitWriterOptions) {
@@ -49,18 +49,18 @@ export class CommitWriter {
     const { cluster, groupId } = this.#options;
     const topic = this.deadLetters ?? "";
     const letters = commit.entries.flatMap(({ letter }) => letter ?? []);
-    if (letters.length > 0 && !this.#hasDeadLetterTopic) {
-      await createDeadLetterTopic(cluster, topic);
-      this.#hasDeadLetterTopic = true;
-    }
     const outputs = commit.entries.flatMap(outputsOf);
-    await this.#transaction((transaction) => {
+    const work = (transaction: TransactionScope): void => {
       transaction.commit(this.#readerOf(commit), commit.offsets);
       this.#send(transaction, outputs);
       for (const letter of letters) {
         void sendLetter(letter, { cluster, groupId, topic }, transaction.send);
       }
-    });
+    };
+    if (letters.length === 0) return await this.#transaction(work);
+    if (this.#deadLetterTopic?.name !== topic)
+      this.#deadLetterTopic = new DeadLetterTopic(cluster, topic);
+    await this.#deadLetterTopic.use(() => this.#transaction(work));
   }
 
   /**

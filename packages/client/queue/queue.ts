@@ -76,6 +76,7 @@ export class Queue implements AsyncDisposable {
       rack: this.#options.rack,
       fetchesUnassigned: this.#options.partitions !== "assigned",
       onAcknowledgement: this.#options.onAcknowledgement,
+      serdes: sources.serdes,
       selection: sources.selection(settings.deadLetters),
       signal: options.signal ? AbortSignal.any([options.signal, closing]) : closing,
       decode: (record) => decodedRecord(record, sources.get(record.topic) as TopicSource),

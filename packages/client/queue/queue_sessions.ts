@@ -25,6 +25,8 @@ export class QueueSessions {
   readonly #timers: Timers;
   /** By node id. */
   readonly #sessions = new Map<number, QueueSession>();
+  /** The last known id of each subscribed topic, by name. */
+  readonly #topicIds = new Map<string, TopicView["topicId"]>();
   #assignment: ShareAssignment = { topics: [], partitions: [] };
   /** The metadata by which the assignment is routed; undefined: it has changed since. */
   #routedBy: ClusterView | undefined;
@@ -94,6 +96,7 @@ export class QueueSessions {
   #route(view: ClusterView): void {
     const { topics, partitions: assigned } = this.#assignment;
     const known = topics.flatMap((name) => view.topics.get(name) ?? []);
+    for (const topic of known) this.#checkTopicId(topic);
     const byId = new Map(known.map((topic) => [topic.topicId, topic]));
     const { fetchesUnassigned, memberId } = this.#options;
     const byLeader = new Map<number, RoutedPartition[]>();
@@ -118,6 +121,14 @@ export class QueueSessions {
     if (isComplete) return;
     this.#options.cluster.invalidate();
     this.wake();
+  }
+
+  #checkTopicId({ name, topicId }: TopicView): void {
+    const previous = this.#topicIds.get(name) ?? topicId;
+    this.#topicIds.set(name, topicId);
+    if (previous === topicId) return;
+    const effect = "Its first records are skipped unless share.auto.offset.reset is earliest";
+    this.#options.events.warn("ODRADEK_OFFSET_RESET", `Topic "${name}" was recreated. ${effect}`);
   }
 
   #ensureSession(node: number): void {

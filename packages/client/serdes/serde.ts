@@ -33,6 +33,11 @@ export interface Serde<T, Input = T> {
    * the record may be valid but cannot be deserialized now.
    */
   decode(bytes: Uint8Array, about: SerdeContext): T | Promise<T>;
+  /**
+   * Rejects while a dependency of `decode` is unavailable. A queue retries it before its first
+   * fetch, so that a restart during an outage uses no deliveries.
+   */
+  ready?(): Promise<void>;
 }
 
 const utf8 = new TextDecoder("utf-8", { ignoreBOM: true });

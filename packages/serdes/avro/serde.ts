@@ -58,6 +58,10 @@ export function avro<T = unknown>(
     }) ?? (() => asWritten);
   return {
     encode: own?.encoder(compile) ?? latestVersionEncoder(setup, compile),
+    async ready() {
+      await registry.ready();
+      await decoders();
+    },
     decode(bytes, about) {
       const found = schemaIdOf(bytes, about);
       return andThen(writerSchema(registry, found.schemaId), (writer) =>

@@ -74,6 +74,9 @@ export function jsonSchema<T>(
   const reader = own?.reader((loaded) => readStandard ?? jsonReader(loaded, mode));
   return {
     encode: own?.encoder(compile) ?? latestVersionEncoder(setup, compile),
+    async ready() {
+      await reader?.();
+    },
     // JSON describes itself, so the writer's schema is not needed.
     decode(bytes, about) {
       const payload = payloadOf(schemaIdOf(bytes, about), bytes);

@@ -85,6 +85,7 @@ export function protobuf(
       });
       return frame(payload, about);
     },
+    ready: () => registry.ready(),
     decode(bytes, about) {
       const found = schemaIdOf(bytes, about);
       return andThen(writerSchema(registry, found.schemaId), ({ parsed }) => {

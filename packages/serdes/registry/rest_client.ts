@@ -13,6 +13,8 @@ export interface RestCall {
   /** False and undefined values are omitted. */
   readonly query?: Readonly<Record<string, string | boolean | undefined>>;
   readonly body?: object;
+  /** Overrides the option of the client. */
+  readonly retries?: number;
 }
 
 interface Endpoint {
@@ -45,7 +47,7 @@ export class RestClient {
   async call<T>(call: RestCall): Promise<T> {
     // A deletion may have succeeded without a response. Repeated, it could delete another version.
     const isDeletion = call.method === "DELETE";
-    const retries = isDeletion ? 0 : (this.#options.retries ?? DEFAULTS.retries);
+    const retries = isDeletion ? 0 : (call.retries ?? this.#options.retries ?? DEFAULTS.retries);
     const target = targetOf(call);
     for (let round = 0; ; round++) {
       const failures: string[] = [];

@@ -172,6 +172,18 @@ export class SchemaRegistryClient {
     throw new SchemaRegistryError(message, { status: 404, code: SCHEMA_NOT_FOUND });
   }
 
+  /** @internal Rejects if `loadById` would fail for every id. */
+  async ready(): Promise<void> {
+    if (this.#loaded.hasValues) return;
+    try {
+      // A gateway may expose only the route that decoding uses. The id need not exist.
+      await this.#rest.call({ path: ["schemas", "ids", 0], retries: 0 });
+    } catch (error) {
+      const isFromRegistry = error instanceof SchemaRegistryError && error.code !== 0;
+      if (!isFromRegistry || error.status === 401) throw error;
+    }
+  }
+
   /** @internal The schema with this id. Returns no promise once it is cached. */
   loadById(schemaId: SchemaId): Eventually<LoadedSchema> {
     const key = "id" in schemaId ? schemaId.id : schemaId.guid;

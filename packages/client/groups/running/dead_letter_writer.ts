@@ -1,7 +1,5 @@
 // Writes dead letters. Those that arrive during a write are batched into the next one.
 
-import { createTopics } from "../../admin/topics.ts";
-import type { Connections } from "../../cluster/connections.ts";
 import type { RecordEvents } from "../../consumer/records/record_events.ts";
 import { Producer } from "../../producer/producer.ts";
 import type { ProducerRecord } from "../../producer/record.ts";
@@ -9,6 +7,7 @@ import { BrokerRefused, ClusterClosed } from "../../refused.ts";
 import type { Commits } from "../commits.ts";
 import type { GroupReader } from "../group_reading.ts";
 import { isRetriable } from "./dead_letter_retries.ts";
+import { DeadLetterTopic } from "./dead_letter_topic.ts";
 import { type DeadLetter, sendLetter } from "./dead_letters.ts";
 import { LetterTransactions, type LetterTransactionsOptions } from "./letter_transactions.ts";
 
@@ -33,7 +32,7 @@ export class DeadLetterWriter {
   readonly #options: DeadLetterWriterOptions;
   #waiting: WaitingLetter[] = [];
   #isWriting = false;
-  #isCreated = false;
+  readonly #topic: DeadLetterTopic;
   #isClosed = false;
   /** Undefined: auto-commit is disabled. */
   readonly #transactions: LetterTransactions | undefined;
@@ -43,6 +42,7 @@ export class DeadLetterWriter {
 
   constructor({ member, ...options }: DeadLetterWriterOptions) {
     this.#options = { member, ...options };
+    this.#topic = new DeadLetterTopic(options.cluster, options.topic);
     if (member !== undefined) this.#transactions = new LetterTransactions({ ...options, member });
   }
 
@@ -83,23 +83,22 @@ export class DeadLetterWriter {
 
   /** Writes the letters, and returns the error that they share, if any. */
   async #failureOf(letters: readonly WaitingLetter[]): Promise<unknown> {
-    const { cluster, topic } = this.#options;
     try {
-      if (!this.#isCreated) await createDeadLetterTopic(cluster, topic);
-      this.#isCreated = true;
-      const transactions = await this.#availableTransactions();
-      if (transactions === undefined) await this.#writePlain(letters);
-      else {
-        // A concurrent commit could move the group's offsets back.
-        await this.#options.commits.exclusively(() => {
-          this.#checkWanted(letters);
-          return transactions.write(letters);
-        });
-      }
+      await this.#topic.use(() => this.#writeBatch(letters));
       return undefined;
     } catch (error) {
       return error;
     }
+  }
+
+  async #writeBatch(letters: readonly WaitingLetter[]): Promise<void> {
+    const transactions = await this.#availableTransactions();
+    if (transactions === undefined) return await this.#writePlain(letters);
+    // A concurrent commit could move the group's offsets back.
+    await this.#options.commits.exclusively(() => {
+      this.#checkWanted(letters);
+      return transactions.write(letters);
+    });
   }
 
   /** Fails the batch retriably if a record was given up. The retry contains only the others. */
@@ -138,15 +137,6 @@ export class DeadLetterWriter {
       letters.map((one) => sendLetter(one, this.#options, send).then(one.resolve, one.reject)),
     );
   }
-}
-
-/** Creates the topic unless it exists. Throws BrokerRefused and Fault "network". */
-export async function createDeadLetterTopic(cluster: Connections, name: string): Promise<void> {
-  const topic = { name };
-  const outcome = (await createTopics(cluster, [topic])).get(topic);
-  if (!(outcome instanceof BrokerRefused) || outcome.error === "TOPIC_ALREADY_EXISTS") return;
-  // A client that may write to the topic need not have the permission to create it.
-  if (!outcome.error.endsWith("AUTHORIZATION_FAILED")) throw outcome;
 }
 
 const NO_TRANSACTIONS: ReadonlySet<string> = new Set([

@@ -212,6 +212,7 @@ export class RecordRun implements ConcurrentHandlers {
   async stop(partitions: readonly TopicPartition[], cause: StopCause): Promise<void> {
     const { rebalanceTimeoutMs, timeoutMs } = this.#options;
     this.halt(partitions, cause);
+    this.#dispatcher.cancelDecoding(({ work }) => work.isStopped);
     const works = this.#worksOf(partitions);
     // A handler whose signal has not aborted is entitled to its whole timeout.
     const waitMs = Math.max(rebalanceTimeoutMs, cause in ABORT_MESSAGES ? 0 : timeoutMs);

@@ -6,7 +6,7 @@ import { Metadata } from "@odradek/protocol/messages/metadata";
 import type { Connections } from "../../cluster/connections.ts";
 import type { RecordEvents } from "../../consumer/records/record_events.ts";
 import { writeDeadLetter } from "../../groups/running/dead_letter_retries.ts";
-import { createDeadLetterTopic } from "../../groups/running/dead_letter_writer.ts";
+import { DeadLetterTopic, NEEDS_CREATE } from "../../groups/running/dead_letter_topic.ts";
 import { type DeadLetter, sendLetter } from "../../groups/running/dead_letters.ts";
 import { Producer } from "../../producer/producer.ts";
 import { BrokerRefused, refusalOf } from "../../refused.ts";
@@ -29,10 +29,12 @@ const UNKNOWN_OPERATIONS = -0x8000_0000;
 
 export class QueueDeadLetters {
   readonly #options: QueueDeadLettersOptions;
+  readonly #topic: DeadLetterTopic;
   #producer: Producer | undefined;
 
   constructor(options: QueueDeadLettersOptions) {
     this.#options = options;
+    this.#topic = new DeadLetterTopic(options.cluster, options.topic);
   }
 
   /**
@@ -42,7 +44,7 @@ export class QueueDeadLetters {
   async prepare(signal: AbortSignal): Promise<void> {
     const { cluster, topic: name } = this.#options;
     const attempt = async (): Promise<void> => {
-      await createDeadLetterTopic(cluster, name);
+      const mayCreate = await this.#topic.create();
       const draft = { topics: [{ name }], allowAutoTopicCreation: false };
       const response = await cluster.ask("any", Metadata, (version) =>
         version < 8 ? draft : { ...draft, includeTopicAuthorizedOperations: true },
@@ -51,7 +53,8 @@ export class QueueDeadLetters {
       const isDenied = allowed !== UNKNOWN_OPERATIONS && (allowed & WRITE) === 0;
       const error = refusalOf(errorCode)?.error ?? (isDenied ? DENIED : undefined);
       if (error === undefined) return;
-      const why = error === DENIED ? "the user needs WRITE on it" : reason(refusalOf(errorCode));
+      let why = error === DENIED ? "the user needs WRITE on it" : reason(refusalOf(errorCode));
+      if (error === "UNKNOWN_TOPIC_OR_PARTITION" && !mayCreate) why = NEEDS_CREATE;
       throw new BrokerRefused(error, `Cannot use the dead letter topic "${name}": ${why}`);
     };
     await cluster.persist(attempt, { signal, timeoutMs: Number.POSITIVE_INFINITY });
@@ -60,7 +63,9 @@ export class QueueDeadLetters {
   /** Throws RecordError if the dead letter is not written. */
   async write(letter: DeadLetter): Promise<void> {
     const { events, topic } = this.#options;
-    await writeDeadLetter(letter, { ...this.#options, write: (one) => this.#send(one) });
+    await this.#topic.use(() =>
+      writeDeadLetter(letter, { ...this.#options, write: (one) => this.#send(one) }),
+    );
     events.deadLettered(letter.record, topic, letter.failure.error);
   }
 

@@ -21,10 +21,12 @@ import { FailedRecords, HANDOVER_MS } from "./failed_records.ts";
 import { GroupConfigs } from "./group_configs.ts";
 import { OutageDetector } from "./outage.ts";
 import { type QueueContext, QueueTask } from "./queue_task.ts";
+import { SerdeReadiness, type SerdeReadinessOptions } from "./serde_readiness.ts";
 import { StartOrder } from "./start_order.ts";
 
 export interface QueueHandlersOptions
   extends WorkerSettings,
+    SerdeReadinessOptions,
     HandlerOptions<QueueContext>,
     Pick<QueueOptions, "onAcknowledgement"> {
   readonly groupId: string;
@@ -42,6 +44,7 @@ export class QueueHandlers implements TaskSource<QueueTask> {
   readonly #dispatcher: Dispatcher<QueueTask>;
   readonly #deadLetters: QueueDeadLetters | undefined;
   readonly configs: GroupConfigs;
+  readonly #serdes: SerdeReadiness;
   readonly #order: StartOrder;
   readonly #outage = new OutageDetector();
   readonly #tasks = new Set<QueueTask>();
@@ -63,6 +66,7 @@ export class QueueHandlers implements TaskSource<QueueTask> {
       tickRecordsMax: 1,
     });
     this.configs = new GroupConfigs(options);
+    this.#serdes = new SerdeReadiness(options);
     this.#order = new StartOrder(cluster.clock, () => this.#proceed());
     const signal = this.#dispatcher.drain.abandoned;
     this.#deadLetters =
@@ -81,13 +85,14 @@ export class QueueHandlers implements TaskSource<QueueTask> {
 
   get isStuck(): boolean {
     const hasFailed = this.#retrying.size > 0 || this.#handover !== undefined;
-    return this.#dispatcher.isStuck || (hasFailed && this.#isOutage);
+    return this.#serdes.isStuck || this.#dispatcher.isStuck || (hasFailed && this.#isOutage);
   }
 
   /** Resolves when the worker may join its group. Throws BrokerRefused. */
   async prepare(): Promise<void> {
     this.#dispatcher.open();
     await this.#deadLetters?.prepare(this.#options.stopping);
+    await this.#serdes.wait(this.#options.stopping);
   }
 
   /** The worker has reached its coordinator. It has no capacity before that. */
@@ -343,6 +348,7 @@ export class QueueHandlers implements TaskSource<QueueTask> {
       this.putBack(task);
     }
     for (const task of [...this.#tasks]) this.#dispatcher.endBackoff(task);
+    this.#dispatcher.cancelDecoding((task) => !this.mayStart(task));
   }
 
   /** Aborts the signals of the running handlers, and releases their records. */
