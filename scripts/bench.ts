@@ -6,4 +6,4 @@ const hasKafka = Boolean(process.env["KAFKA_HOME"]);
 const isWorkloads = flags.includes("--workloads") || (flags.length === 0 && hasKafka);
 const named = ["clients", "serdes"].find((name) => flags.includes(`--${name}`));
 const folder = named ? `${named}/` : isWorkloads ? "workloads/" : "";
-void import("./launch/run.mjs").then(({ run }) => run(`scripts/bench/${folder}main.ts`));
+void import("./launch/run.mjs").then(({ run }) => run(`test/measure/bench/${folder}main.ts`));

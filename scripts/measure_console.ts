@@ -1,3 +1,3 @@
 // measure_console [--only lists,size,tail,start,tabs] [--scale F]: measures the web console
 // against its targets. It needs Chromium.
-void import("./launch/run.mjs").then(({ run }) => run("test/console/measure/main.ts"));
+void import("./launch/run.mjs").then(({ run }) => run("test/measure/console/main.ts"));

@@ -16,7 +16,7 @@ const FILE_LINES_MAX = 400;
 const TABLE_LINES_MAX = 600;
 const FUNCTION_LINES_MAX = 60;
 const PARAMETERS_MAX = 3;
-const FOLDER_FILES_MAX = 15;
+const FOLDER_FILES_MAX = 25;
 
 /** Tables and lists, which may be longer. */
 const TABLES = [

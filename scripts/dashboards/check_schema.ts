@@ -4,7 +4,7 @@ import { spawnSync } from "node:child_process";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { runCommand } from "../../test/clients/run_command.ts";
+import { runCommand } from "../../test/harness/run_command.ts";
 import { root } from "../checks/sources.ts";
 import { DASHBOARDS, FOLDER } from "./main.ts";
 

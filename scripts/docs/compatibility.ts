@@ -13,7 +13,7 @@ import {
   removeFolder,
   startProcess,
   temporaryFolder,
-} from "../../test/integration/processes.ts";
+} from "../../test/harness/processes.ts";
 import { root } from "../checks/sources.ts";
 
 export const PAGE: string = join(root, "docs/compatibility.md");

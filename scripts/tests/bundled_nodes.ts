@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { root } from "../checks/sources.ts";
 import { bundle } from "../packaging/bundle.ts";
 
-/** By this variable `test/integration/processes.ts` finds the folder. */
+/** By this variable `test/harness/processes.ts` finds the folder. */
 const VARIABLE = "ODRADEK_TEST_BUNDLE";
 
 /** For all processes that are started from now on. Resolves with what removes it. */

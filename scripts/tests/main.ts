@@ -18,8 +18,8 @@ const BESIDE = 1;
 /** The others start nodes or programs, or simulate so much that they take long. */
 const SHORT = [
   /^packages\//,
-  /^scripts\/(bench|dashboards|docs)\//,
-  /^test\/(chaos|history|kafkajs\/answers|simulation\/run|vectors)\//,
+  /^scripts\/(dashboards|docs)\//,
+  /^test\/(chaos|history|kafkajs\/answers|measure|simulation\/run|vectors)\//,
 ];
 /** They measure their own process. */
 const ALONE = /^packages\/(client\/groups\/cost|log\/disk\/descriptors)_test/;

@@ -1,8 +1,8 @@
 // Three nodes in three racks, every one on a host of its own, and how each fault befalls them.
 
 import { ThreeNodes } from "../integration/three_nodes.ts";
-import { addressOf } from "./hosts.ts";
-import type { Links } from "./links.ts";
+import { addressOf } from "../harness/hosts.ts";
+import type { Links } from "../harness/links.ts";
 import type { PlannedFault } from "./plan.ts";
 
 const PORT = 9092;

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Client, GroupsOnlyClient } from "./client.ts";
 import { GROUP_FEATURES } from "./groups/scenarios.ts";
-import { runCommand } from "./run_command.ts";
+import { runCommand } from "../harness/run_command.ts";
 import { BY_TOKEN } from "./security.ts";
 
 export interface NodeClient extends Client {

@@ -8,7 +8,7 @@ import { QUICK_JAVA } from "../exactly_once/committed_reader.ts";
 import { missingKafka } from "../kafka/launcher.ts";
 import type { Client } from "./client.ts";
 import type { ClientGroups } from "./groups/scenarios.ts";
-import { runCommand } from "./run_command.ts";
+import { runCommand } from "../harness/run_command.ts";
 import { BY_CERTIFICATE, type ClientSecurity } from "./security.ts";
 
 const ALL = ["none", "gzip", "snappy", "lz4", "zstd"];

@@ -10,7 +10,7 @@ import {
   removeFolder,
   startProcess,
   temporaryFolder,
-} from "../integration/processes.ts";
+} from "../harness/processes.ts";
 import { missingKafka } from "../kafka/launcher.ts";
 import type { Client } from "./client.ts";
 import { differenceOf, problemOf, runTransactions } from "./transactions.ts";

@@ -11,7 +11,7 @@ import {
   removeFolder,
   startProcess,
   temporaryFolder,
-} from "../integration/processes.ts";
+} from "../harness/processes.ts";
 import { nodeClients } from "./node_clients.ts";
 import { problemOf, runTransactions } from "./transactions.ts";
 

@@ -7,7 +7,7 @@ import { createServer } from "node:net";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
-import { removeFolder, startProcess, temporaryFolder } from "../integration/processes.ts";
+import { removeFolder, startProcess, temporaryFolder } from "../harness/processes.ts";
 import { differencesOf, problemsOf } from "./texts/compare.ts";
 import { DIFFERENCES, namesOf } from "./texts/differences.ts";
 import { laterFiles } from "./texts/later.ts";

@@ -6,7 +6,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { reason } from "@odradek/base";
-import { freePort, removeFolder, startProcess, temporaryFolder } from "../integration/processes.ts";
+import { freePort, removeFolder, startProcess, temporaryFolder } from "../harness/processes.ts";
 import { KAFKA_SCRIPTS, missingKafka } from "../kafka/launcher.ts";
 import type { Bench } from "./tools/check.ts";
 import { CLIENT_CHECKS } from "./tools/client_checks.ts";

@@ -14,7 +14,7 @@ import {
   startProcess,
   temporaryFolder,
   TEST_REACTORS,
-} from "../integration/processes.ts";
+} from "../harness/processes.ts";
 import { PEER_SCRIPTS, scriptsFor } from "../kafka/launcher.ts";
 import { compareControllers } from "./controllers.ts";
 import { controllerOf, startKafka } from "./kafka_beside.ts";

@@ -3,7 +3,7 @@
 
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
-import { freePorts, removeFolder, temporaryFolder } from "../integration/processes.ts";
+import { freePorts, removeFolder, temporaryFolder } from "../harness/processes.ts";
 
 export interface KafkaBeside extends AsyncDisposable {
   /** Of the first node; the others follow it port by port. */

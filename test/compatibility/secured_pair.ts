@@ -5,7 +5,7 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { spawnSync } from "node:child_process";
 import { Admin, connect } from "@odradek/client";
-import { freePort, removeFolder, startProcess, temporaryFolder } from "../integration/processes.ts";
+import { freePort, removeFolder, startProcess, temporaryFolder } from "../harness/processes.ts";
 import { scriptsFor } from "../kafka/launcher.ts";
 import { startKafka } from "./kafka_beside.ts";
 

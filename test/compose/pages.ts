@@ -3,9 +3,9 @@
 import { join } from "node:path";
 import * as assert from "uvu/assert";
 import { root } from "../../scripts/checks/sources.ts";
-import { removeFolder, temporaryFolder } from "../integration/processes.ts";
+import { removeFolder, temporaryFolder } from "../harness/processes.ts";
 import { quote } from "../kubernetes/dockerfile.ts";
-import { blocksOf, prepareFolder, runBlocks } from "../pages/page_session.ts";
+import { blocksOf, prepareFolder, runBlocks } from "../harness/page_session.ts";
 import { docker, Project } from "./project.ts";
 
 const NAME = "odradek-pages";

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import * as assert from "uvu/assert";
 import { root } from "../../scripts/checks/sources.ts";
-import { freePorts, removeFolder, temporaryFolder } from "../integration/processes.ts";
+import { freePorts, removeFolder, temporaryFolder } from "../harness/processes.ts";
 import {
   type ComposeService,
   mountVolumes,

@@ -2,7 +2,7 @@
 
 import type { Cluster } from "@odradek/client";
 import type { SchemaRegistryClient } from "@odradek/serdes";
-import { freePorts, type NodeProcess, startProcess } from "../integration/processes.ts";
+import { freePorts, type NodeProcess, startProcess } from "../harness/processes.ts";
 import { ThreeNodes } from "../integration/three_nodes.ts";
 import { connectAsAdmin, consoleUrlOf, registryAsAdmin, securedSettings } from "./secured.ts";
 

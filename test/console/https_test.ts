@@ -10,7 +10,7 @@ import {
   removeFolder,
   startProcess,
   temporaryFolder,
-} from "../integration/processes.ts";
+} from "../harness/processes.ts";
 import { ConsoleClient, consoleUrlOf, PASSWORDS, securedSettings } from "./secured.ts";
 
 const test = suite("the console over HTTPS");

@@ -12,7 +12,7 @@ import {
   removeFolder,
   startProcess,
   temporaryFolder,
-} from "../integration/processes.ts";
+} from "../harness/processes.ts";
 import {
   ConsoleClient,
   connectAsAdmin,

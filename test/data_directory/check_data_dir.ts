@@ -11,7 +11,7 @@ import {
   removeFolder,
   startProcess,
   temporaryFolder,
-} from "../integration/processes.ts";
+} from "../harness/processes.ts";
 import { checkCluster } from "./cluster_facts.ts";
 import { type Expected, type ExpectedPartition, nameOf, type PartitionName } from "./expected.ts";
 import { Facts } from "./facts.ts";

@@ -15,7 +15,7 @@ import {
   removeFolder,
   startProcess,
   temporaryFolder,
-} from "../integration/processes.ts";
+} from "../harness/processes.ts";
 import { KAFKA_SCRIPTS, missingKafka } from "../kafka/launcher.ts";
 import { Facts } from "./facts.ts";
 import { see, type Seen } from "./seen.ts";

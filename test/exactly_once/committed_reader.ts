@@ -1,6 +1,6 @@
 // Kafka's console consumer, which reads a topic from its beginning, and only what is committed.
 
-import { RestartedProgram } from "./restarted_program.ts";
+import { RestartedProgram } from "../harness/restarted_program.ts";
 
 /** Virtual machines that start quickly. */
 export const QUICK_JAVA = ["-Xmx192M", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"] as const;

@@ -4,11 +4,11 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { pause } from "../chaos/settled.ts";
-import { runCommand } from "../clients/run_command.ts";
-import { freePort } from "../integration/processes.ts";
+import { runCommand } from "../harness/run_command.ts";
+import { freePort } from "../harness/processes.ts";
 import { QUICK_JAVA } from "./committed_reader.ts";
-import { kafkaVersion, mavenClasses } from "./maven.ts";
-import { RestartedProgram } from "./restarted_program.ts";
+import { kafkaVersion, mavenClasses } from "../harness/maven.ts";
+import { RestartedProgram } from "../harness/restarted_program.ts";
 
 export interface Worker {
   /** As Connect tells it: `127.0.0.1:port`. */

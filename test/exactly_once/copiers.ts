@@ -8,7 +8,7 @@ import { NODES } from "../integration/three_nodes.ts";
 import { QUICK_JAVA, readCommitted } from "./committed_reader.ts";
 import type { KillableNodes } from "./nodes.ts";
 import { Numbers } from "./numbers.ts";
-import { RestartedProgram } from "./restarted_program.ts";
+import { RestartedProgram } from "../harness/restarted_program.ts";
 
 export interface CopierChainOptions {
   readonly nodes: KillableNodes;

@@ -4,7 +4,7 @@
 import { createHash } from "node:crypto";
 import type { Producer } from "@odradek/client";
 import { pause } from "../chaos/settled.ts";
-import type { RestartedProgram } from "./restarted_program.ts";
+import type { RestartedProgram } from "../harness/restarted_program.ts";
 
 const WORDS = "ash birch cedar elm fir hazel holly juniper larch lime maple oak".split(" ");
 const WORDS_IN_LINE = 3;

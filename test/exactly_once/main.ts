@@ -4,7 +4,7 @@
 import { existsSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { reason } from "@odradek/base";
-import { TEST_REACTORS } from "../integration/processes.ts";
+import { TEST_REACTORS } from "../harness/processes.ts";
 import { KAFKA_LAUNCHER, missingKafka } from "../kafka/launcher.ts";
 import { runConnect } from "./connect.ts";
 import { runCopierChain } from "./copiers.ts";

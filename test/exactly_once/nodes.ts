@@ -1,6 +1,6 @@
 // Three nodes that can be killed one by one: ours, or Apache Kafka's.
 
-import { KafkaNodes } from "../chaos/rolling/kafka_nodes.ts";
+import { KafkaNodes } from "../measure/rolling/kafka_nodes.ts";
 import { ThreeNodes } from "../integration/three_nodes.ts";
 
 export interface KillableNodes extends AsyncDisposable {

@@ -7,7 +7,7 @@ import { pause, untilInSync } from "../chaos/settled.ts";
 import { NODES } from "../integration/three_nodes.ts";
 import type { KillableNodes } from "./nodes.ts";
 import { DEAD_LETTERS, GROUP, INPUT, isPoison, OUTPUTS } from "./processor_topics.ts";
-import { RestartedProgram } from "./restarted_program.ts";
+import { RestartedProgram } from "../harness/restarted_program.ts";
 
 export interface ProcessorKillOptions {
   readonly nodes: KillableNodes;

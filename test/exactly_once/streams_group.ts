@@ -18,11 +18,11 @@ import {
 } from "@odradek/client";
 import { FindCoordinator } from "@odradek/protocol/messages/find_coordinator";
 import { pause } from "../chaos/settled.ts";
-import { runCommand } from "../clients/run_command.ts";
+import { runCommand } from "../harness/run_command.ts";
 import { QUICK_JAVA } from "./committed_reader.ts";
 import { CountedWords } from "./counted_words.ts";
-import { kafkaVersion, mavenClasses } from "./maven.ts";
-import { RestartedProgram } from "./restarted_program.ts";
+import { kafkaVersion, mavenClasses } from "../harness/maven.ts";
+import { RestartedProgram } from "../harness/restarted_program.ts";
 
 export interface StreamsApplicationOptions {
   readonly cluster: Cluster;

@@ -4,7 +4,7 @@
 
 import { Fault, reason } from "@odradek/base";
 import { parseArgs } from "node:util";
-import { unusable, wholeNumber } from "../command_line.ts";
+import { unusable, wholeNumber } from "../harness/command_line.ts";
 import { ANOMALIES, type AnomalyKind } from "./anomalies.ts";
 import { checkFiles } from "./files.ts";
 import type { HistoryReport } from "./history.ts";

@@ -8,14 +8,14 @@ import { MemoryTerminal } from "@odradek/cli/testing/memory_terminal";
 import { Admin, BrokerRefused, type Cluster, connect, Producer } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { textOf } from "./commands.ts";
+import { textOf } from "../harness/commands.ts";
 import {
   freePort,
   type NodeProcess,
   removeFolder,
   startProcess,
   temporaryFolder,
-} from "./processes.ts";
+} from "../harness/processes.ts";
 
 interface House {
   folder: string;

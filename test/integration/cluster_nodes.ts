@@ -1,7 +1,7 @@
 // The nodes of one cluster as processes, in folders of their own within one: started, stopped,
 // killed and paused one by one. Where each of them is decides its roles.
 
-import { type NodeProcess, removeFolder, startProcess } from "./processes.ts";
+import { type NodeProcess, removeFolder, startProcess } from "../harness/processes.ts";
 
 export interface NodePlace {
   /** Absent: this machine. */

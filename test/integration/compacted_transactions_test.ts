@@ -7,7 +7,7 @@ import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { fetchLog, recordsOf } from "../data_directory/partition_log.ts";
 import { waitForEnds } from "../data_directory/transactions/transaction_facts.ts";
-import { freePort, removeFolder, startProcess, temporaryFolder } from "./processes.ts";
+import { freePort, removeFolder, startProcess, temporaryFolder } from "../harness/processes.ts";
 
 const test = suite("a compacted topic with transactions");
 

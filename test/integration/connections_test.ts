@@ -12,7 +12,7 @@ import {
   removeFolder,
   startProcess,
   temporaryFolder,
-} from "./processes.ts";
+} from "../harness/processes.ts";
 
 /** Machines that do much else are slow. */
 const WAIT_MS_MAX = 120_000;

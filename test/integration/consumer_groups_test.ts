@@ -9,7 +9,7 @@ import { ConsumerGroupHeartbeat } from "@odradek/protocol/messages/consumer_grou
 import { FindCoordinator } from "@odradek/protocol/messages/find_coordinator";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { freePort, removeFolder, startProcess, temporaryFolder } from "./processes.ts";
+import { freePort, removeFolder, startProcess, temporaryFolder } from "../harness/processes.ts";
 
 const test = suite("consumer groups");
 

@@ -4,14 +4,14 @@ import { once } from "node:events";
 import net from "node:net";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { textOf } from "./commands.ts";
+import { textOf } from "../harness/commands.ts";
 import {
   freePort,
   type NodeProcess,
   removeFolder,
   startProcess,
   temporaryFolder,
-} from "./processes.ts";
+} from "../harness/processes.ts";
 
 interface House {
   folder: string;

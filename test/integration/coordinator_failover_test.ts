@@ -4,7 +4,7 @@
 import { Admin, connect, unwrap } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { textOf } from "./commands.ts";
+import { textOf } from "../harness/commands.ts";
 import { OffsetCommitter, PLACE } from "./offset_committer.ts";
 import { NODES, ThreeNodes } from "./three_nodes.ts";
 

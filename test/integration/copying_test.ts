@@ -16,7 +16,7 @@ import {
 } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { freePort, removeFolder, startProcess, temporaryFolder } from "./processes.ts";
+import { freePort, removeFolder, startProcess, temporaryFolder } from "../harness/processes.ts";
 
 const COUNT = 400;
 const PARTITIONS = 4;

@@ -7,7 +7,7 @@ import { MemoryTerminal } from "@odradek/cli/testing/memory_terminal";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { ClusterNodes } from "./cluster_nodes.ts";
-import { freePorts, startProcess, temporaryFolder } from "./processes.ts";
+import { freePorts, startProcess, temporaryFolder } from "../harness/processes.ts";
 
 const [CONTROLLER, GOOD, BAD] = [1, 2, 3] as const;
 const DEADLINE_MS = 60_000;

@@ -13,7 +13,7 @@ import {
   removeFolder,
   startProcess,
   temporaryFolder,
-} from "./processes.ts";
+} from "../harness/processes.ts";
 
 const SLOTS = 3;
 /** Fetches by name: the last version. */

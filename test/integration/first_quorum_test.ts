@@ -11,7 +11,7 @@ import {
   removeFolder,
   startProcess,
   temporaryFolder,
-} from "./processes.ts";
+} from "../harness/processes.ts";
 
 const test = suite("first quorum");
 const UNTIL_MS_MAX = 60_000;

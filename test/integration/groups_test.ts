@@ -19,7 +19,7 @@ import {
   removeFolder,
   startProcess,
   temporaryFolder,
-} from "./processes.ts";
+} from "../harness/processes.ts";
 
 /** A node that starts again may take its time on a machine that does much else. */
 const DEADLINE_MS = 180_000;

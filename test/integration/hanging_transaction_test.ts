@@ -6,8 +6,8 @@ import { Produce } from "@odradek/protocol/messages/produce";
 import { buildBatch } from "@odradek/protocol/records/builder";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { textOf } from "./commands.ts";
-import { freePort, removeFolder, startProcess, temporaryFolder } from "./processes.ts";
+import { textOf } from "../harness/commands.ts";
+import { freePort, removeFolder, startProcess, temporaryFolder } from "../harness/processes.ts";
 
 const test = suite("hanging transaction");
 

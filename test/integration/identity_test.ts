@@ -9,8 +9,8 @@ import { buildBatch } from "@odradek/protocol/records/builder";
 import { encodeMetadataRecord } from "@odradek/protocol/schemas/metadata/mod";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { textOf } from "./commands.ts";
-import { failedStart, freePort, removeFolder, startProcess, temporaryFolder } from "./processes.ts";
+import { textOf } from "../harness/commands.ts";
+import { failedStart, freePort, removeFolder, startProcess, temporaryFolder } from "../harness/processes.ts";
 import { NODES, ThreeNodes } from "./three_nodes.ts";
 
 const test = suite("directory identity");

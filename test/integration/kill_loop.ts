@@ -6,7 +6,7 @@ import { parseArgs } from "node:util";
 import { seededRandom } from "@odradek/base";
 import { Admin, connect, Consumer, Producer, unwrap } from "@odradek/client";
 import { HistoryRecorder } from "../history/recorder.ts";
-import { Load, problemsOf, readAll } from "./numbered_records.ts";
+import { Load, problemsOf, readAll } from "../history/read_back.ts";
 import {
   freePort,
   type NodeProcess,
@@ -14,7 +14,7 @@ import {
   startProcess,
   temporaryFolder,
   TEST_REACTORS,
-} from "./processes.ts";
+} from "../harness/processes.ts";
 
 export interface KillLoopOptions {
   readonly rounds: number;

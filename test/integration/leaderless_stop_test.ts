@@ -4,7 +4,7 @@
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { NODES, ThreeNodes } from "./three_nodes.ts";
-import { textOf } from "./commands.ts";
+import { textOf } from "../harness/commands.ts";
 
 const test = suite("a node without a quorum");
 const UNTIL_MS_MAX = 60_000;

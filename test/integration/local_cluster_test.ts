@@ -15,7 +15,7 @@ import {
   removeFolder,
   temporaryFolder,
   TEST_REACTORS,
-} from "./processes.ts";
+} from "../harness/processes.ts";
 
 const test = suite("odradek start --cluster");
 

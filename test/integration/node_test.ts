@@ -17,14 +17,14 @@ import {
 } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { recordsIn, segmentsIn } from "./log_files.ts";
+import { recordsIn, segmentsIn } from "../harness/log_files.ts";
 import {
   freePort,
   type NodeProcess,
   removeFolder,
   startProcess,
   temporaryFolder,
-} from "./processes.ts";
+} from "../harness/processes.ts";
 
 const PARTITIONS = 9;
 const SEGMENT_BYTES = 1_048_576;

@@ -12,7 +12,7 @@ import { buildBatch } from "@odradek/protocol/records/builder";
 import { encodeMetadataRecord } from "@odradek/protocol/schemas/metadata/mod";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { scanLog } from "./log_files.ts";
+import { scanLog } from "../harness/log_files.ts";
 import {
   failedStart,
   freePort,
@@ -20,7 +20,7 @@ import {
   removeFolder,
   startProcess,
   temporaryFolder,
-} from "./processes.ts";
+} from "../harness/processes.ts";
 
 interface House {
   folder: string;

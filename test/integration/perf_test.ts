@@ -4,7 +4,7 @@ import { run } from "@odradek/cli/program";
 import { MemoryTerminal } from "@odradek/cli/testing/memory_terminal";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { freePort, removeFolder, startProcess, temporaryFolder } from "./processes.ts";
+import { freePort, removeFolder, startProcess, temporaryFolder } from "../harness/processes.ts";
 
 const test = suite("odradek perf");
 

@@ -6,7 +6,7 @@ import { MemoryTerminal } from "@odradek/cli/testing/memory_terminal";
 import { startBroker, type TestBroker } from "@odradek/testing";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { textOf } from "./commands.ts";
+import { textOf } from "../harness/commands.ts";
 
 interface Context {
   broker: TestBroker;

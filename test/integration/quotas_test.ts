@@ -23,7 +23,7 @@ import {
   removeFolder,
   startProcess,
   temporaryFolder,
-} from "./processes.ts";
+} from "../harness/processes.ts";
 import { ThreeNodes } from "./three_nodes.ts";
 
 interface House {

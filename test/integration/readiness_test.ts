@@ -4,7 +4,7 @@
 import { Admin, type Cluster, type ConfigChange, connect, Producer, unwrap } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { freePorts, removeFolder } from "./processes.ts";
+import { freePorts, removeFolder } from "../harness/processes.ts";
 import { NODES, ThreeNodes } from "./three_nodes.ts";
 
 const test = suite("readiness");

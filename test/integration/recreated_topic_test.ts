@@ -6,8 +6,8 @@ import { join } from "node:path";
 import { Admin, BrokerRefused, type Cluster, connect, Producer, unwrap } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { recordsIn } from "./log_files.ts";
-import { freePort, removeFolder, startProcess, temporaryFolder } from "./processes.ts";
+import { recordsIn } from "../harness/log_files.ts";
+import { freePort, removeFolder, startProcess, temporaryFolder } from "../harness/processes.ts";
 
 const test = suite("a topic made again");
 

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { Admin, connect, Producer, unwrap } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { textOf } from "./commands.ts";
+import { textOf } from "../harness/commands.ts";
 import { ThreeNodes } from "./three_nodes.ts";
 
 const test = suite("replicas of three nodes");

@@ -13,9 +13,9 @@ import {
   unwrap,
 } from "@odradek/client";
 import { HistoryRecorder } from "../history/recorder.ts";
-import { differencesOf } from "./log_files.ts";
-import { Load, problemsOf, readAll } from "./numbered_records.ts";
-import { TEST_REACTORS } from "./processes.ts";
+import { differencesOf } from "../harness/log_files.ts";
+import { Load, problemsOf, readAll } from "../history/read_back.ts";
+import { TEST_REACTORS } from "../harness/processes.ts";
 import { NODES, ThreeNodes } from "./three_nodes.ts";
 
 /** What happens in a round: to the leader of one partition, or to all nodes at once. */

@@ -18,7 +18,7 @@ import {
   removeFolder,
   startProcess,
   temporaryFolder,
-} from "./processes.ts";
+} from "../harness/processes.ts";
 
 const test = suite("odradek start");
 

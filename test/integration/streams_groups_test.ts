@@ -14,7 +14,7 @@ import { StreamsGroupDescribe } from "@odradek/protocol/messages/streams_group_d
 import { StreamsGroupHeartbeat } from "@odradek/protocol/messages/streams_group_heartbeat";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { freePort, removeFolder, startProcess, temporaryFolder } from "./processes.ts";
+import { freePort, removeFolder, startProcess, temporaryFolder } from "../harness/processes.ts";
 
 const test = suite("streams groups");
 

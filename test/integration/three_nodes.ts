@@ -1,7 +1,7 @@
 // Three nodes, each controller and broker: on this machine, or where a test has them.
 
 import { ClusterNodes, type ClusterNodesOptions, type NodePlace } from "./cluster_nodes.ts";
-import { freePort, temporaryFolder } from "./processes.ts";
+import { freePort, temporaryFolder } from "../harness/processes.ts";
 
 export const NODES = [1, 2, 3] as const;
 

@@ -6,8 +6,8 @@ import { join } from "node:path";
 import { Admin, connect, Consumer, Producer, unwrap } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { textOf } from "./commands.ts";
-import { freePort, removeFolder, startProcess, temporaryFolder } from "./processes.ts";
+import { textOf } from "../harness/commands.ts";
+import { freePort, removeFolder, startProcess, temporaryFolder } from "../harness/processes.ts";
 
 const test = suite("transaction.version");
 

@@ -11,7 +11,7 @@ import {
   removeFolder,
   startProcess,
   temporaryFolder,
-} from "./processes.ts";
+} from "../harness/processes.ts";
 
 const DEADLINE_MS = 180_000;
 

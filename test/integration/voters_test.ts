@@ -6,14 +6,14 @@ import { join } from "node:path";
 import { Admin, type Cluster, connect } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { textOf } from "./commands.ts";
+import { textOf } from "../harness/commands.ts";
 import {
   freePort,
   type NodeProcess,
   removeFolder,
   startProcess,
   temporaryFolder,
-} from "./processes.ts";
+} from "../harness/processes.ts";
 
 const test = suite("voters");
 const CLUSTER = "AAAAAAAAQACAAAAAAAAAAQ";

@@ -7,7 +7,7 @@ import { fileURLToPath } from "node:url";
 import { Admin, connect } from "@odradek/client";
 import { startKafka } from "../compatibility/kafka_beside.ts";
 import { ClusterNodes } from "../integration/cluster_nodes.ts";
-import { freePorts, temporaryFolder } from "../integration/processes.ts";
+import { freePorts, temporaryFolder } from "../harness/processes.ts";
 import { PLAIN_USERS, type Places, SCRAM_PASSWORDS, SCRAM_USER } from "./stand_ins/places.ts";
 
 export interface Brokers extends AsyncDisposable {

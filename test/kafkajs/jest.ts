@@ -8,7 +8,7 @@ import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { homedir } from "node:os";
 import { join, relative } from "node:path";
 import { createInterface } from "node:readline";
-import { runCommand } from "../clients/run_command.ts";
+import { runCommand } from "../harness/run_command.ts";
 import { type Client, writeBundles } from "./bundles.ts";
 import { type Outcomes, outcomesOf } from "./outcomes.ts";
 import { type Places, VARIABLE as PLACES } from "./stand_ins/places.ts";

@@ -6,7 +6,7 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { reason } from "@odradek/base";
-import { removeFolder, temporaryFolder } from "../integration/processes.ts";
+import { removeFolder, temporaryFolder } from "../harness/processes.ts";
 import { type Brokers, createUser, startOwn, startReference } from "./brokers.ts";
 import { CLIENTS } from "./bundles.ts";
 import { cache, type JestRun, runSpecs } from "./jest.ts";

@@ -5,7 +5,7 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { reason } from "@odradek/base";
 import { root } from "../../scripts/checks/sources.ts";
-import { runCommand } from "../clients/run_command.ts";
+import { runCommand } from "../harness/run_command.ts";
 
 const EXPORTED = /^export (?:type|interface|class|enum|const|var) (\w+)/gm;
 

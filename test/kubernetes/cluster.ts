@@ -6,8 +6,8 @@ import { constants, rmSync } from "node:fs";
 import { access, readFile } from "node:fs/promises";
 import { delimiter, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { runCommand } from "../clients/run_command.ts";
-import { freePorts, removeFolder, temporaryFolder } from "../integration/processes.ts";
+import { runCommand } from "../harness/run_command.ts";
+import { freePorts, removeFolder, temporaryFolder } from "../harness/processes.ts";
 import { makeImage } from "./image.ts";
 
 const TOOL = fileURLToPath(new URL("../../../shared/tools/kubernetes", import.meta.url));

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { root } from "../../scripts/checks/sources.ts";
-import { removeFolder, temporaryFolder } from "../integration/processes.ts";
+import { removeFolder, temporaryFolder } from "../harness/processes.ts";
 import { readLastStage } from "./dockerfile.ts";
 
 const test = suite("kubernetes/dockerfile");

@@ -6,8 +6,8 @@ import { chmod, cp, mkdir, readFile, rm, symlink, writeFile } from "node:fs/prom
 import { dirname, join } from "node:path";
 import { root } from "../../scripts/checks/sources.ts";
 import { build } from "../../scripts/packaging/build.ts";
-import { runCommand } from "../clients/run_command.ts";
-import { removeFolder, temporaryFolder } from "../integration/processes.ts";
+import { runCommand } from "../harness/run_command.ts";
+import { removeFolder, temporaryFolder } from "../harness/processes.ts";
 import { quote, readLastStage, type Stage } from "./dockerfile.ts";
 
 const LAUNCHER = "/opt/odradek/node_modules/@odradek/cli/launcher/odradek.mjs";

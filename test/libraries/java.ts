@@ -1,7 +1,7 @@
 // Runs a program of `programs/` that prints one line for each line of input.
 
 import { join } from "node:path";
-import { runCommand } from "../clients/run_command.ts";
+import { runCommand } from "../harness/run_command.ts";
 
 /** `folder` is where `mavenClasses` has installed the program's libraries. */
 export async function javaVerdicts(

@@ -4,7 +4,7 @@
 import { type Random, seededRandom } from "@odradek/base";
 import { LinearPattern } from "@odradek/base/patterns/linear_pattern";
 import { PatternError } from "@odradek/base/patterns/pattern_error";
-import { mavenClasses } from "../exactly_once/maven.ts";
+import { mavenClasses } from "../harness/maven.ts";
 import { pick } from "../fuzz/target.ts";
 import { javaVerdicts } from "./java.ts";
 import type { LibraryPeer } from "./run_peers.ts";

@@ -6,8 +6,8 @@ import { mkdir, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { reason } from "@odradek/base";
-import { unusable, wholeNumber } from "../command_line.ts";
-import { removeFolder, temporaryFolder } from "../integration/processes.ts";
+import { unusable, wholeNumber } from "../harness/command_line.ts";
+import { removeFolder, temporaryFolder } from "../harness/processes.ts";
 
 export interface PeerRun {
   /** Where the peer is installed. */

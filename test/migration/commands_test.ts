@@ -6,14 +6,14 @@ import { join } from "node:path";
 import { connect, unwrap } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { textOf } from "../integration/commands.ts";
+import { textOf } from "../harness/commands.ts";
 import {
   freePorts,
   type NodeProcess,
   removeFolder,
   startProcess,
   temporaryFolder,
-} from "../integration/processes.ts";
+} from "../harness/processes.ts";
 import { migrateCheck, migrateStatus } from "./commands.ts";
 import { waitFor } from "./wait.ts";
 

@@ -4,7 +4,7 @@
 import { appendFileSync } from "node:fs";
 import { appendFile, mkdir } from "node:fs/promises";
 import { join } from "node:path";
-import { freePorts, type NodeProcess, startConfigured } from "../integration/processes.ts";
+import { freePorts, type NodeProcess, startConfigured } from "../harness/processes.ts";
 import type { Origin } from "./origin.ts";
 
 /** What a node runs: "current" is this checkout. */

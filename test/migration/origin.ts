@@ -4,10 +4,10 @@ import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Software } from "@odradek/operations/migrate/nodes";
-import { runCommand } from "../clients/run_command.ts";
-import { unusable } from "../command_line.ts";
+import { runCommand } from "../harness/run_command.ts";
+import { unusable } from "../harness/command_line.ts";
 import { QUICK_JAVA } from "../exactly_once/committed_reader.ts";
-import { type NodeProcess, startCommand } from "../integration/processes.ts";
+import { type NodeProcess, startCommand } from "../harness/processes.ts";
 import { KAFKA_LAUNCHER, missingKafka } from "../kafka/launcher.ts";
 
 export interface Origin {
@@ -21,14 +21,14 @@ export interface Origin {
   start(file: string, port: number): Promise<NodeProcess>;
 }
 
-const LOG4J2 = fileURLToPath(new URL("../kafka/log4j2.properties", import.meta.url));
+const LOG4J2 = fileURLToPath(new URL("../harness/log4j2.properties", import.meta.url));
 const JAVA = [
   ...QUICK_JAVA,
   "-Xmx384M",
   "-Dlevel=info",
   `-Dlog4j2.configurationFile=${LOG4J2}`,
   // Kafka 3 uses log4j 1.
-  `-Dlog4j.configuration=${new URL("../kafka/log4j.properties", import.meta.url)}`,
+  `-Dlog4j.configuration=${new URL("../harness/log4j.properties", import.meta.url)}`,
 ];
 
 /** The class path of the Kafka in `KAFKA_HOME`. */

@@ -1,7 +1,7 @@
 // The broker plugins in `programs/`, with which Kafka enables tiered storage and a topic policy.
 
 import { fileURLToPath } from "node:url";
-import { runCommand } from "../clients/run_command.ts";
+import { runCommand } from "../harness/run_command.ts";
 
 const SOURCE = fileURLToPath(new URL("programs/Plugins.java", import.meta.url));
 

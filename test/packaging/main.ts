@@ -6,13 +6,13 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { reason } from "@odradek/base";
 import { root } from "../../scripts/checks/sources.ts";
-import { runCommand } from "../clients/run_command.ts";
+import { runCommand } from "../harness/run_command.ts";
 import {
   freePort,
   removeFolder,
   startProcess,
   temporaryFolder,
-} from "../integration/processes.ts";
+} from "../harness/processes.ts";
 
 const PROGRAM = `
   import { connect, Producer } from "odradek/client";

@@ -11,7 +11,7 @@ import { build, packageNames } from "../../scripts/packaging/build.ts";
 import { CLIENT_PACKAGES, installProject } from "./packed.ts";
 import { consoleUrlOf } from "../console/secured.ts";
 import { checkConsole } from "../console/smoke.ts";
-import { freePort, removeFolder, temporaryFolder } from "../integration/processes.ts";
+import { freePort, removeFolder, temporaryFolder } from "../harness/processes.ts";
 
 interface House {
   /** Of the tarballs. */

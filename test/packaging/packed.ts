@@ -3,7 +3,7 @@
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { root } from "../../scripts/checks/sources.ts";
-import { runCommand } from "../clients/run_command.ts";
+import { runCommand } from "../harness/run_command.ts";
 
 const QUIET = ["--loglevel=error", "--no-audit", "--no-fund"];
 /** The client, and what it stands on. */

@@ -3,9 +3,9 @@
 import { setTimeout } from "node:timers/promises";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { textOf } from "../integration/commands.ts";
+import { textOf } from "../harness/commands.ts";
 import { ThreeNodes } from "../integration/three_nodes.ts";
-import { blocksOf } from "./page_session.ts";
+import { blocksOf } from "../harness/page_session.ts";
 
 const PAGE = "docs/durability.md";
 

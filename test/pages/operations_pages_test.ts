@@ -11,8 +11,8 @@ import {
   removeFolder,
   startConfigured,
   temporaryFolder,
-} from "../integration/processes.ts";
-import { prepareFolder, runBlocks } from "./page_session.ts";
+} from "../harness/processes.ts";
+import { prepareFolder, runBlocks } from "../harness/page_session.ts";
 
 interface Context {
   folder: string;

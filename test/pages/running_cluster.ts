@@ -6,7 +6,7 @@ import { once } from "node:events";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { odradekIn } from "./page_session.ts";
+import { odradekIn } from "../harness/page_session.ts";
 
 const run = promisify(execFile);
 

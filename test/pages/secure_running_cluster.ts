@@ -6,9 +6,9 @@ import { appendFile, mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { parseArgs, promisify } from "node:util";
 import * as assert from "uvu/assert";
-import { freePorts, removeFolder, temporaryFolder } from "../integration/processes.ts";
+import { freePorts, removeFolder, temporaryFolder } from "../harness/processes.ts";
 import { NumberedWriter } from "./numbered_writer.ts";
-import { type Block, blocksOf, odradekIn, prepareFolder, runBlocks } from "./page_session.ts";
+import { type Block, blocksOf, odradekIn, prepareFolder, runBlocks } from "../harness/page_session.ts";
 import { NODES, PORTS, RunningCluster } from "./running_cluster.ts";
 
 const PAGE = "docs/security.md";

@@ -2,8 +2,8 @@
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { freePorts, removeFolder, temporaryFolder } from "../integration/processes.ts";
-import { type Block, blocksOf, prepareFolder, runBlocks } from "./page_session.ts";
+import { freePorts, removeFolder, temporaryFolder } from "../harness/processes.ts";
+import { type Block, blocksOf, prepareFolder, runBlocks } from "../harness/page_session.ts";
 
 const test = suite("security page");
 

@@ -1,7 +1,7 @@
 // The worker processes of a run, which restart when they are killed.
 
 import { fileURLToPath } from "node:url";
-import { RestartedProgram } from "../exactly_once/restarted_program.ts";
+import { RestartedProgram } from "../harness/restarted_program.ts";
 import { type HistoryFile, now } from "./workload.ts";
 
 export interface WorkersOptions {

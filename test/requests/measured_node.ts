@@ -19,7 +19,7 @@ import {
   removeFolder,
   startProcess,
   temporaryFolder,
-} from "../integration/processes.ts";
+} from "../harness/processes.ts";
 import { arraysOf, EXISTING, type RequestArray } from "./arrays.ts";
 
 const HOST = "127.0.0.1";

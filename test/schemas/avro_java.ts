@@ -5,9 +5,9 @@ import { join } from "node:path";
 import { checkCompatibility, InvalidSchema, type ParsedSchema } from "@odradek/schemas";
 import { avroPair } from "@odradek/schemas/testing/avro_generator";
 import { parsedOrError } from "@odradek/schemas/testing/verdicts";
-import { runCommand } from "../clients/run_command.ts";
+import { runCommand } from "../harness/run_command.ts";
 import { QUICK_JAVA } from "../exactly_once/committed_reader.ts";
-import { mavenClasses } from "../exactly_once/maven.ts";
+import { mavenClasses } from "../harness/maven.ts";
 import { programPath, type SchemaPeer } from "./peer.ts";
 
 const VERSION = "1.12.1";

@@ -23,7 +23,7 @@ import {
 } from "@odradek/serdes";
 import { startBroker, type TestBroker } from "@odradek/testing";
 import { deepStrictEqual } from "node:assert";
-import { runCommand } from "../clients/run_command.ts";
+import { runCommand } from "../harness/run_command.ts";
 
 export const FIXTURES = fileURLToPath(new URL("fixtures", import.meta.url));
 const VALUE = { id: "o-1", total: -120, tags: ["a", "żółć"], address: { city: "Prague" } };

@@ -15,7 +15,7 @@ import { BUILT_IN_TEXTS } from "@odradek/schemas/protobuf/built_in";
 import type { ProtobufSchema } from "@odradek/schemas/protobuf/protobuf_schema";
 import { OPTIONS_FILE, protobufSchema } from "@odradek/schemas/testing/protobuf_generator";
 import * as assert from "uvu/assert";
-import { runCommand } from "../clients/run_command.ts";
+import { runCommand } from "../harness/run_command.ts";
 import { programPath, type SchemaPeer } from "./peer.ts";
 import { installPython, pythonIn } from "./python.ts";
 

@@ -1,7 +1,7 @@
 // Installs Python packages into a virtual environment.
 
 import { join } from "node:path";
-import { runCommand } from "../clients/run_command.ts";
+import { runCommand } from "../harness/run_command.ts";
 
 /** The interpreter that has the packages of `folder`. */
 export function pythonIn(folder: string): string {

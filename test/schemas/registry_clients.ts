@@ -2,7 +2,7 @@
 
 import { copyFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { runCommand } from "../clients/run_command.ts";
+import { runCommand } from "../harness/run_command.ts";
 import { type ExchangeCase, exchangeRecords, FIXTURES } from "./exchange.ts";
 import { programPath, type SchemaPeer } from "./peer.ts";
 import { PROTOC_PACKAGES } from "./protoc.ts";

@@ -16,7 +16,7 @@ import {
   removeFolder,
   startProcess,
   temporaryFolder,
-} from "../integration/processes.ts";
+} from "../harness/processes.ts";
 
 const STORES = fileURLToPath(
   new URL("../../packages/network/testdata/tls/rotation/", import.meta.url),

@@ -5,8 +5,8 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { textOf } from "../integration/commands.ts";
-import { removeFolder, temporaryFolder } from "../integration/processes.ts";
+import { textOf } from "../harness/commands.ts";
+import { removeFolder, temporaryFolder } from "../harness/processes.ts";
 import { ThreeNodes } from "../integration/three_nodes.ts";
 
 const test = suite("controllers that log in by SCRAM");

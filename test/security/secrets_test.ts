@@ -16,7 +16,7 @@ import {
   removeFolder,
   startConfigured,
   temporaryFolder,
-} from "../integration/processes.ts";
+} from "../harness/processes.ts";
 
 const test = suite("security/secrets");
 

@@ -20,7 +20,7 @@ import {
   removeFolder,
   startProcess,
   temporaryFolder,
-} from "../integration/processes.ts";
+} from "../harness/processes.ts";
 
 const STORES = fileURLToPath(new URL("../../packages/network/testdata/tls/", import.meta.url));
 

@@ -6,7 +6,7 @@ import { fileURLToPath } from "node:url";
 import { sleep, systemClock } from "@odradek/base";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { removeFolder, temporaryFolder } from "../integration/processes.ts";
+import { removeFolder, temporaryFolder } from "../harness/processes.ts";
 import { ThreeNodes } from "../integration/three_nodes.ts";
 
 const test = suite("a node that is turned away");

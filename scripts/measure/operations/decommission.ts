@@ -3,5 +3,5 @@
 // Exits with 1 if a record is lost or duplicated, or if the producer's p99 is more than three times
 // what it was before. --timeline prints the p99 of every second.
 void import("../../launch/run.mjs").then(({ run }) =>
-  run("test/integration/operations/decommission_run.ts"),
+  run("test/measure/decommission.ts"),
 );

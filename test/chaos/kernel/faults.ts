@@ -3,7 +3,7 @@
 import { open } from "node:fs/promises";
 import { join } from "node:path";
 import { type Admin, type Cluster, Producer, unwrap } from "@odradek/client";
-import { segmentsIn } from "../../integration/log_files.ts";
+import { segmentsIn } from "../../harness/log_files.ts";
 import { NODES, type ThreeNodes } from "../../integration/three_nodes.ts";
 import { pause, untilInSync } from "../settled.ts";
 import { ledPartitions } from "../single/fault.ts";

@@ -2,7 +2,7 @@
 
 import { reason } from "@odradek/base";
 import { parseArgs } from "node:util";
-import { unusable, wholeNumber } from "../../command_line.ts";
+import { unusable, wholeNumber } from "../../harness/command_line.ts";
 import { FAULTS } from "./faults/mod.ts";
 import type { Options } from "./stages.ts";
 

@@ -4,9 +4,9 @@
 import { seededRandom } from "@odradek/base";
 import { Admin, BrokerRefused, Consumer, unwrap } from "@odradek/client";
 import { HistoryRecorder } from "../../history/recorder.ts";
-import { textOf } from "../../integration/commands.ts";
-import { problemsOf, readAll } from "../../integration/numbered_records.ts";
-import { removeFolder, temporaryFolder } from "../../integration/processes.ts";
+import { textOf } from "../../harness/commands.ts";
+import { problemsOf, readAll } from "../../history/read_back.ts";
+import { removeFolder, temporaryFolder } from "../../harness/processes.ts";
 import { pause, untilInSync, untilRead } from "../settled.ts";
 import { Timeline } from "../timeline.ts";
 import { patiently } from "../connection.ts";

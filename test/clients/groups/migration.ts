@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { reason } from "@odradek/base";
 import { connect } from "@odradek/client";
-import { TEST_REACTORS } from "../../integration/processes.ts";
+import { TEST_REACTORS } from "../../harness/processes.ts";
 import { KAFKA_LAUNCHER } from "../../kafka/launcher.ts";
 import { CLASSIC_ASSIGNORS, startJavaMembers } from "./java_members.ts";
 import { Journal } from "./journal.ts";

@@ -10,10 +10,10 @@ import {
   startConfigured,
   startProcess,
   temporaryFolder,
-} from "../../integration/processes.ts";
+} from "../../harness/processes.ts";
 import { missingKafka } from "../../kafka/launcher.ts";
-import { unusable } from "../../command_line.ts";
-import { runCommand } from "../run_command.ts";
+import { unusable } from "../../harness/command_line.ts";
+import { runCommand } from "../../harness/run_command.ts";
 
 export type Broker = "Odradek" | "Kafka";
 

@@ -10,7 +10,7 @@ import {
   removeFolder,
   startProcess,
   temporaryFolder,
-} from "../../integration/processes.ts";
+} from "../../harness/processes.ts";
 import { BY_SCRAM, createUser, secureListener } from "../security.ts";
 
 export interface Broker extends TestedBrokers, AsyncDisposable {}

@@ -5,7 +5,7 @@ import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { RUNTIMES as NODE_PACKAGES } from "../../../packages/cli/launcher/runtime.mjs";
 import { root } from "../../../scripts/checks/sources.ts";
-import { runCommand } from "../run_command.ts";
+import { runCommand } from "../../harness/run_command.ts";
 
 export interface Runtime {
   readonly name: string;

@@ -3,7 +3,7 @@
 
 import { join } from "node:path";
 import * as assert from "uvu/assert";
-import { recordsIn } from "../../integration/log_files.ts";
+import { recordsIn } from "../../harness/log_files.ts";
 import { type Bench, type Check, lines } from "./check.ts";
 import { watched } from "./log_watch.ts";
 import type { Ended } from "./tools.ts";

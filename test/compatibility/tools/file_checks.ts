@@ -4,7 +4,7 @@
 import { readdir, readFile, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import * as assert from "uvu/assert";
-import { recordsIn } from "../../integration/log_files.ts";
+import { recordsIn } from "../../harness/log_files.ts";
 import { type Bench, type Check, lines, WRITTEN } from "./check.ts";
 import { checkServed } from "./served.ts";
 

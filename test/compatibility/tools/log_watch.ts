@@ -2,7 +2,7 @@
 // the middle of a write; what it saw cut must be whole at the next one.
 
 import { reason } from "@odradek/base";
-import { scanLog, segmentsIn } from "../../integration/log_files.ts";
+import { scanLog, segmentsIn } from "../../harness/log_files.ts";
 
 export interface Watched {
   /** Different sizes that the log was seen with. */

@@ -12,7 +12,7 @@ import { Journal } from "../../clients/groups/journal.ts";
 import { expectEqual } from "../../clients/groups/observed_group.ts";
 import { brokerOf, SingleNode } from "../../clients/groups/single_node.ts";
 import { StreamsApplication } from "../../exactly_once/streams_group.ts";
-import { TEST_REACTORS } from "../../integration/processes.ts";
+import { TEST_REACTORS } from "../../harness/processes.ts";
 import { KAFKA_LAUNCHER } from "../../kafka/launcher.ts";
 import { compact, type Tombstones, waitUntilIdle } from "./offsets_log.ts";
 import { consumerGroups, type RunningGroup, streamsGroup } from "./running_groups.ts";

@@ -3,7 +3,7 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { runCommand } from "../../clients/run_command.ts";
+import { runCommand } from "../../harness/run_command.ts";
 import type { ScriptedState } from "./scripted_group.ts";
 
 export interface ShareFixture {

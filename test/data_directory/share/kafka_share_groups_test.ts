@@ -8,7 +8,7 @@ import {
   removeFolder,
   startProcess,
   temporaryFolder,
-} from "../../integration/processes.ts";
+} from "../../harness/processes.ts";
 import { unpack } from "../files.ts";
 import { KEEP_ALL } from "../keep_all.ts";
 import { FIXTURE_ARCHIVE, readFixture } from "./fixture.ts";

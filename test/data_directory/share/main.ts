@@ -6,7 +6,7 @@ import { parseArgs } from "node:util";
 import { reason } from "@odradek/base";
 import { type Cluster, connect } from "@odradek/client";
 import { brokerOf, SingleNode } from "../../clients/groups/single_node.ts";
-import { TEST_REACTORS } from "../../integration/processes.ts";
+import { TEST_REACTORS } from "../../harness/processes.ts";
 import { KAFKA_LAUNCHER } from "../../kafka/launcher.ts";
 import { saveFixture } from "./fixture.ts";
 import { JAVA_GROUP, JavaGroup } from "./java_group.ts";

@@ -11,7 +11,7 @@ import {
   removeFolder,
   startProcess,
   temporaryFolder,
-} from "../../integration/processes.ts";
+} from "../../harness/processes.ts";
 import { nameOf } from "../expected.ts";
 import { unpack } from "../files.ts";
 import { KEEP_ALL } from "../keep_all.ts";

@@ -7,8 +7,8 @@ import { readSnapshot } from "@odradek/operations/snapshot/read";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { ClusterNodes } from "../cluster_nodes.ts";
-import { textOf } from "../commands.ts";
-import { freePort, temporaryFolder } from "../processes.ts";
+import { textOf } from "../../harness/commands.ts";
+import { freePort, temporaryFolder } from "../../harness/processes.ts";
 import { SteadyLoad } from "../steady_load.ts";
 
 const test = suite("balance");

@@ -4,7 +4,7 @@ import { readdir, writeFile } from "node:fs/promises";
 import { connect, Producer, unwrap } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { textOf } from "../commands.ts";
+import { textOf } from "../../harness/commands.ts";
 import { SteadyLoad } from "../steady_load.ts";
 import { ThreeNodes } from "../three_nodes.ts";
 

@@ -11,8 +11,8 @@ import { diskFiles } from "@odradek/log/disk/files";
 import { CODECS } from "@odradek/protocol/records/compression";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { differencesOf, recordsIn } from "../log_files.ts";
-import { removeFolder, temporaryFolder } from "../processes.ts";
+import { differencesOf, recordsIn } from "../../harness/log_files.ts";
+import { removeFolder, temporaryFolder } from "../../harness/processes.ts";
 import { NODES, ThreeNodes } from "../three_nodes.ts";
 import { canCreateVolumes, FailingVolume } from "./failing_volume.ts";
 

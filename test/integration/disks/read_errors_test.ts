@@ -7,7 +7,7 @@ import { requiring } from "@odradek/base/testing/requirements";
 import { Admin, type Cluster, connect, Consumer, Producer, unwrap } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { freePort, removeFolder, startProcess, temporaryFolder } from "../processes.ts";
+import { freePort, removeFolder, startProcess, temporaryFolder } from "../../harness/processes.ts";
 import { canCreateVolumes, FailingVolume } from "./failing_volume.ts";
 
 const test = suite("read errors");

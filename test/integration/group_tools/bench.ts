@@ -6,7 +6,7 @@ import { encodeSubscription } from "@odradek/client/groups/consumer_protocol";
 import { JoinGroup } from "@odradek/protocol/messages/join_group";
 import { startBroker, type TestBroker } from "@odradek/testing";
 import * as assert from "uvu/assert";
-import { textOf } from "../commands.ts";
+import { textOf } from "../../harness/commands.ts";
 import { StreamsMember } from "./members.ts";
 
 const CONFIG = {

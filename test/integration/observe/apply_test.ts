@@ -6,7 +6,7 @@ import { inTemporaryDirectory } from "@odradek/log/testing/temporary";
 import { startBroker, type TestBroker } from "@odradek/testing";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { textOf } from "../commands.ts";
+import { textOf } from "../../harness/commands.ts";
 
 const test = suite("odradek apply and export");
 

@@ -6,9 +6,9 @@ import { type Cluster, connect, topic } from "@odradek/client";
 import type { TopSample } from "@odradek/operations/top/sample";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { textOf } from "../commands.ts";
+import { textOf } from "../../harness/commands.ts";
 import { until } from "../group_tools/bench.ts";
-import { freePort } from "../processes.ts";
+import { freePort } from "../../harness/processes.ts";
 import { SteadyLoad } from "../steady_load.ts";
 import { NODES, ThreeNodes } from "../three_nodes.ts";
 

@@ -3,7 +3,7 @@
 import { startBroker, type TestBroker } from "@odradek/testing";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { textOf } from "../commands.ts";
+import { textOf } from "../../harness/commands.ts";
 
 const test = suite("odradek consume: selecting records");
 

@@ -6,7 +6,7 @@ import { type TopSample, TopSampler } from "@odradek/operations/top/sample";
 import { startBroker } from "@odradek/testing";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { textOf } from "../commands.ts";
+import { textOf } from "../../harness/commands.ts";
 import { SteadyLoad } from "../steady_load.ts";
 
 const test = suite("lag in seconds");

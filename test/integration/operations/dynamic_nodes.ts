@@ -5,7 +5,7 @@ import { connect } from "@odradek/client";
 import { healthyVoters } from "@odradek/operations/health/can_stop";
 import { readSnapshot } from "@odradek/operations/snapshot/read";
 import { ClusterNodes } from "../cluster_nodes.ts";
-import { freePorts, temporaryFolder } from "../processes.ts";
+import { freePorts, temporaryFolder } from "../../harness/processes.ts";
 
 const CONTROLLER_PORT_OFFSET = 10;
 

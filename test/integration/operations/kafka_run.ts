@@ -9,8 +9,8 @@ import { striped } from "@odradek/metadata/testing/balancing";
 import { waitForSnapshot } from "@odradek/operations/snapshot/wait";
 import * as assert from "uvu/assert";
 import { KAFKA_LAUNCHER, missingKafka } from "../../kafka/launcher.ts";
-import { textOf } from "../commands.ts";
-import { freePorts, removeFolder, temporaryFolder } from "../processes.ts";
+import { textOf } from "../../harness/commands.ts";
+import { freePorts, removeFolder, temporaryFolder } from "../../harness/processes.ts";
 import { SteadyLoad } from "../steady_load.ts";
 
 const PARTITIONS = 12;

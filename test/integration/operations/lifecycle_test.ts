@@ -5,7 +5,7 @@ import { rm, writeFile } from "node:fs/promises";
 import { connect, topic } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { textOf } from "../commands.ts";
+import { textOf } from "../../harness/commands.ts";
 import { SteadyLoad } from "../steady_load.ts";
 import { DynamicNodes } from "./dynamic_nodes.ts";
 

@@ -3,7 +3,7 @@
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { until } from "../group_tools/bench.ts";
-import { freePorts, removeFolder, startProcess, temporaryFolder } from "../processes.ts";
+import { freePorts, removeFolder, startProcess, temporaryFolder } from "../../harness/processes.ts";
 
 const test = suite("clock steps");
 

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { connect, Consumer } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { freePort, removeFolder, startProcess, temporaryFolder } from "../processes.ts";
+import { freePort, removeFolder, startProcess, temporaryFolder } from "../../harness/processes.ts";
 
 const test = suite("missing system calls");
 

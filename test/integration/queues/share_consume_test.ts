@@ -2,7 +2,7 @@
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { textOf } from "../commands.ts";
+import { textOf } from "../../harness/commands.ts";
 import { GROUP, QueueBench } from "./queue_bench.ts";
 
 const test = suite("share-consume");

@@ -7,7 +7,7 @@ import { requiring } from "@odradek/base/testing/requirements";
 import { Admin, connect, Producer, topic, unwrap } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { freePort, removeFolder, startProcess, temporaryFolder } from "../processes.ts";
+import { freePort, removeFolder, startProcess, temporaryFolder } from "../../harness/processes.ts";
 
 const test = suite("a large host");
 const linuxTest = requiring(test, process.platform === "linux", "Linux");

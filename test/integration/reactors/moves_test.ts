@@ -4,8 +4,8 @@ import { setTimeout as delay } from "node:timers/promises";
 import { Admin, connect, GroupConsumer, Producer, unwrap } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { recordsIn } from "../log_files.ts";
-import { freePort, removeFolder, startProcess, temporaryFolder } from "../processes.ts";
+import { recordsIn } from "../../harness/log_files.ts";
+import { freePort, removeFolder, startProcess, temporaryFolder } from "../../harness/processes.ts";
 
 const test = suite("partitions that move between threads");
 

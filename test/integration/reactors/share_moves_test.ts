@@ -6,8 +6,8 @@ import type { Address } from "@odradek/base";
 import { Admin, connect, type NewTopic, parseAddresses, Producer, unwrap } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { ACCEPT, ShareConsumer } from "../../load/share/consumers.ts";
-import { freePort, removeFolder, startProcess, temporaryFolder } from "../processes.ts";
+import { ACCEPT, ShareConsumer } from "../../measure/share/consumers.ts";
+import { freePort, removeFolder, startProcess, temporaryFolder } from "../../harness/processes.ts";
 import { ThreeNodes } from "../three_nodes.ts";
 
 const test = suite("share consumers across threads and brokers");

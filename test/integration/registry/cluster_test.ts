@@ -5,7 +5,7 @@ import { type Cluster, connect } from "@odradek/client";
 import { record } from "@odradek/registry/testing/test_node";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { freePorts } from "../processes.ts";
+import { freePorts } from "../../harness/processes.ts";
 import { NODES, ThreeNodes } from "../three_nodes.ts";
 import { RegistryClient } from "./registry_client.ts";
 

@@ -7,8 +7,8 @@ import { MemoryTerminal } from "@odradek/cli/testing/memory_terminal";
 import { startBroker, type TestBroker } from "@odradek/testing";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { prepareFolder, runBlocks } from "../../pages/page_session.ts";
-import { freePort, removeFolder, temporaryFolder } from "../processes.ts";
+import { prepareFolder, runBlocks } from "../../harness/page_session.ts";
+import { freePort, removeFolder, temporaryFolder } from "../../harness/processes.ts";
 
 interface Setup {
   broker: TestBroker;

@@ -9,7 +9,7 @@ import { record } from "@odradek/registry/testing/test_node";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { selfSigned } from "../../../packages/testing/security/certificate.ts";
-import { blocksOf, prepareFolder, runBlocks } from "../../pages/page_session.ts";
+import { blocksOf, prepareFolder, runBlocks } from "../../harness/page_session.ts";
 import {
   failedStart,
   freePorts,
@@ -17,7 +17,7 @@ import {
   removeFolder,
   startProcess,
   temporaryFolder,
-} from "../processes.ts";
+} from "../../harness/processes.ts";
 import { RegistryClient } from "./registry_client.ts";
 
 const PAGE = "docs/schema_registry.md";

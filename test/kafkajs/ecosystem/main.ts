@@ -8,13 +8,13 @@ import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { reason } from "@odradek/base";
 import { build } from "../../../scripts/packaging/build.ts";
-import { runCommand } from "../../clients/run_command.ts";
+import { runCommand } from "../../harness/run_command.ts";
 import {
   freePort,
   removeFolder,
   startProcess,
   temporaryFolder,
-} from "../../integration/processes.ts";
+} from "../../harness/processes.ts";
 import { pack } from "../../packaging/packed.ts";
 import { type Project, PROJECTS } from "./projects.ts";
 import { type Registry, startRegistry } from "./registry.ts";

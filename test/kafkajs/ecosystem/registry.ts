@@ -5,8 +5,8 @@ import { type ChildProcess, fork } from "node:child_process";
 import { existsSync } from "node:fs";
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { runCommand } from "../../clients/run_command.ts";
-import { freePort, removeFolder } from "../../integration/processes.ts";
+import { runCommand } from "../../harness/run_command.ts";
+import { freePort, removeFolder } from "../../harness/processes.ts";
 
 const VERDACCIO = "verdaccio@6.10.4";
 const SCOPE = "@odradek";

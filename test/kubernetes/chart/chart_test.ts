@@ -14,7 +14,7 @@ import { ALLOWED_URLS } from "@odradek/metadata/configs/sources/java_properties"
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { parse } from "yaml";
-import { blocksOf } from "../../pages/page_session.ts";
+import { blocksOf } from "../../harness/page_session.ts";
 import { renderBeside } from "./looked_up.ts";
 import { CHART, hasHelm, helm, render, type Rendered } from "./rendered.ts";
 

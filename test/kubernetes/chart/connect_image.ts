@@ -4,7 +4,7 @@
 import { existsSync } from "node:fs";
 import { chmod, mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { runCommand } from "../../clients/run_command.ts";
+import { runCommand } from "../../harness/run_command.ts";
 import { KAFKA_LAUNCHER, missingKafka } from "../../kafka/launcher.ts";
 
 const MAIN = "org.apache.kafka.connect.cli.ConnectDistributed";

@@ -8,7 +8,7 @@ import { Timeline } from "../../chaos/timeline.ts";
 import { Workload } from "../../chaos/workload.ts";
 import { checkFiles } from "../../history/files.ts";
 import { HistoryRecorder } from "../../history/recorder.ts";
-import { readAll } from "../../integration/numbered_records.ts";
+import { readAll } from "../../history/read_back.ts";
 
 export const TOPIC = { name: "rolls", partitions: 30, replicationFactor: 3 } as const;
 const TARGET = { topic: TOPIC.name, partitions: TOPIC.partitions, group: "rolls" } as const;

@@ -4,7 +4,7 @@
 import { access, chmod, mkdir, readdir, readFile, rm, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { reason } from "@odradek/base";
-import { runCommand } from "../../clients/run_command.ts";
+import { runCommand } from "../../harness/run_command.ts";
 import { type Cluster, externalImage, type Namespace } from "../cluster.ts";
 
 const JAVA_VERSION_MIN = 21;

@@ -1,8 +1,8 @@
 // The session of docs/strimzi.md: from the resources to two records read, and a report.
 
 import * as assert from "uvu/assert";
-import { removeFolder, temporaryFolder } from "../../integration/processes.ts";
-import { blocksOf, prepareFolder, runBlocks } from "../../pages/page_session.ts";
+import { removeFolder, temporaryFolder } from "../../harness/processes.ts";
+import { blocksOf, prepareFolder, runBlocks } from "../../harness/page_session.ts";
 import type { Cluster, Namespace } from "../cluster.ts";
 import { removeClusters } from "./resources.ts";
 

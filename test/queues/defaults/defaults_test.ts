@@ -8,8 +8,8 @@ import { type Cluster, connect, json, topic, unwrap } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { type KillableNodes, startNodes } from "../../exactly_once/nodes.ts";
-import { RestartedProgram } from "../../exactly_once/restarted_program.ts";
-import { TEST_REACTORS } from "../../integration/processes.ts";
+import { RestartedProgram } from "../../harness/restarted_program.ts";
+import { TEST_REACTORS } from "../../harness/processes.ts";
 import { until } from "../jobs.ts";
 
 const test = suite("queues/defaults");

@@ -19,7 +19,7 @@ import {
   removeFolder,
   startConfigured,
   temporaryFolder,
-} from "../../integration/processes.ts";
+} from "../../harness/processes.ts";
 import { MARK, writeStandIns } from "./sources.ts";
 
 interface Context {

@@ -1,7 +1,7 @@
 // Decides whether a seed's process hangs. It counts CPU time, so a busy machine fails no seed.
 
 import type { Clock } from "@odradek/base";
-import { cpuMs as processCpuMs } from "../../../scripts/bench/costs.ts";
+import { cpuMs as processCpuMs } from "../../harness/costs.ts";
 
 /** A seed takes about 20 s of CPU time. */
 const CPU_MS_MAX = 300_000;

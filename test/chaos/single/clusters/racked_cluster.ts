@@ -1,7 +1,7 @@
 // A cluster that can be hurt: three racks, each of a controller and a broker. Processes of this
 // machine, or the containers of docker-compose.yml.
 
-import type { Links } from "../../links.ts";
+import type { Links } from "../../../harness/links.ts";
 import type { SlowProxy } from "./slow_proxy.ts";
 import type { SmallVolume } from "./small_volume.ts";
 

@@ -2,9 +2,9 @@
 // between their racks that can be cut.
 
 import { ClusterNodes, type NodePlace } from "../../../integration/cluster_nodes.ts";
-import { freePort, temporaryFolder } from "../../../integration/processes.ts";
-import { addressOf, loopbackUp, OwnHosts } from "../../hosts.ts";
-import { CLIENTS } from "../../links.ts";
+import { freePort, temporaryFolder } from "../../../harness/processes.ts";
+import { addressOf, loopbackUp, OwnHosts } from "../../../harness/hosts.ts";
+import { CLIENTS } from "../../../harness/links.ts";
 import {
   BROKERS,
   CONTROLLERS,

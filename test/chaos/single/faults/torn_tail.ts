@@ -3,7 +3,7 @@
 
 import { stat, truncate } from "node:fs/promises";
 import { join } from "node:path";
-import { segmentsIn } from "../../../integration/log_files.ts";
+import { segmentsIn } from "../../../harness/log_files.ts";
 import { type Fault, ledPartitions, someLed, stillLeads } from "../fault.ts";
 
 /** Less than any batch has. */

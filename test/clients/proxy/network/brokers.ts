@@ -3,7 +3,7 @@
 
 import { dirname } from "node:path";
 import { startKafka } from "../../../compatibility/kafka_beside.ts";
-import { freePorts } from "../../../integration/processes.ts";
+import { freePorts } from "../../../harness/processes.ts";
 import { NODES, ThreeNodes } from "../../../integration/three_nodes.ts";
 import { FaultyProxy } from "./faulty_proxy.ts";
 

@@ -2,7 +2,7 @@
 
 import { spawn } from "node:child_process";
 import { dirname, join } from "node:path";
-import { type NodeProcess, startProcess } from "../../../integration/processes.ts";
+import { type NodeProcess, startProcess } from "../../../harness/processes.ts";
 import type { Tools } from "../tools.ts";
 import { dataDirOf, fileOf, type Place, settingsOf } from "./place.ts";
 

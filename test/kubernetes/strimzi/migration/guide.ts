@@ -1,7 +1,7 @@
 // Runs the steps of "Migrate under Strimzi" in docs/migrate.md on the cluster `shop`.
 
 import * as assert from "uvu/assert";
-import { blocksOf, runBlocks, type ShellResult } from "../../../pages/page_session.ts";
+import { blocksOf, runBlocks, type ShellResult } from "../../../harness/page_session.ts";
 
 /** The chapter's code blocks, in order. */
 const STEPS = ["start", "functions", "check", "migrate", "rollBack", "finish"] as const;
