@@ -25,7 +25,7 @@ export function registeredFeatures(): RegisteredFeature[] {
   );
 }
 
-/** The brokers that last registered as Kafka or as Odradek 0.3.0 or older, even if stopped. */
+/** The brokers that last registered as Kafka or as Odradek 0.2.0 or older, even if stopped. */
 export function brokersWithoutExtensions({ brokers }: Pick<ClusterImage, "brokers">): NodeId[] {
   return [...brokers.values()]
     .filter(({ features }) => !features.has(EXTENSIONS_FEATURE))

@@ -36,7 +36,7 @@ export function snapshotState({ bytes, endOffset, epoch }: MetadataSnapshot): Me
  */
 export function* imageRecords(image: ClusterImage): Generator<MetadataRecordDraft> {
   yield* featureRecords(image);
-  // Release 0.3.0 registered controllers at every level; Kafka cannot load such a snapshot.
+  // Older builds registered controllers at every level; Kafka cannot load such a snapshot.
   if (hasRecordType(image, "RegisterControllerRecord")) {
     for (const controller of image.controllers.values()) yield controllerRecord(controller);
   }

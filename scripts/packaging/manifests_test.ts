@@ -78,11 +78,19 @@ test("the chart, and the image tags and file names in the manual, have the versi
   for (const key of ["version", "appVersion"]) assert.match(chart, `\n${key}: ${VERSION}\n`);
   const pages = [...(await sources("docs", [".md"])), ...(await sources("packages", [".md"]))];
   const outdated = pages.flatMap(({ path, text }) =>
-    [...text.matchAll(/odradek(?::|-|-testing-)(\d+\.\d+\.\d+)/g)]
+    [...text.matchAll(/odradek(?::|-|-testing-)(\d+\.\d+\.\d+(?:-dev)?)/g)]
       .filter(([, version]) => version !== VERSION)
       .map(([found]) => `${path}: ${found}`)
   );
   assert.equal(outdated, []);
+});
+
+test("unreleased changes have a -dev version, and no released version is reused", async () => {
+  const changelog = await readFile(join(root, "CHANGELOG.md"), "utf8");
+  assert.is(/^## (.+)/m.exec(changelog)?.[1], VERSION.endsWith("-dev") ? "Unreleased" : VERSION);
+  // A commit cannot contain its own hash, so a row with a hash belongs to an earlier commit.
+  const releases = await readFile(join(root, "RELEASING.md"), "utf8");
+  assert.not.match(releases, `\n| ${VERSION.replace("-dev", "")} | \``);
 });
 
 test.run();

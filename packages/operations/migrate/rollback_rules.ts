@@ -12,7 +12,7 @@ export function rollbackFindings(facts: MigrationFacts): MigrationFinding[] {
   return [...unreadableFindings(facts), ...balancingFindings(facts), ...ignoredFindings(facts)];
 }
 
-/** Releases up to 0.3.0 stored such values. */
+/** Releases up to 0.2.0 stored such values. */
 function unreadableFindings(facts: MigrationFacts): MigrationFinding[] {
   const resources = [
     ...[...facts.topicConfigs].map(([name, configs]) => ({ name: `Topic ${name}`, configs })),

@@ -64,7 +64,7 @@ test("--version prints the version", async () => {
   for (const line of [...lines.map((tool) => `${tool} --version`), "kafka-transactions -v"]) {
     const terminal = new MemoryTerminal();
     assert.is(await run(argumentsOf(line), terminal), 0, line);
-    assert.match(terminal.output, /^odradek \d+\.\d+\.\d+\n$/, line);
+    assert.match(terminal.output, /^odradek \d+\.\d+\.\d+(-dev)?\n$/, line);
   }
 });
 

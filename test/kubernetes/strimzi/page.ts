@@ -1,5 +1,6 @@
 // The session of docs/strimzi.md: from the resources to two records read, and a report.
 
+import { VERSION } from "@odradek/base/version";
 import * as assert from "uvu/assert";
 import { removeFolder, temporaryFolder } from "../../harness/processes.ts";
 import { blocksOf, prepareFolder, runBlocks } from "../../harness/page_session.ts";
@@ -8,7 +9,7 @@ import { removeClusters } from "./resources.ts";
 
 const PAGE = "docs/strimzi.md";
 /** Names of the page. */
-const IMAGE = "registry.example.com/odradek:0.3.0";
+const IMAGE = `registry.example.com/odradek:${VERSION}`;
 const NAMESPACES = ["-n kafka", "--namespace kafka"];
 
 export interface PageOptions {

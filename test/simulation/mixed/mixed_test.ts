@@ -240,7 +240,7 @@ test("controllers register once the metadata.version is raised to 3.7-IV0", asyn
     "all are registered",
     () => cluster.controller().image.controllers.size === 3,
   );
-  // Release 0.3.0 wrote registrations at every level.
+  // Older builds wrote registrations at every level.
   const image = { ...cluster.controller().image, features: new Map([["metadata.version", 14]]) };
   assert.equal(
     [...imageRecords(image)].map(({ type }) => type),

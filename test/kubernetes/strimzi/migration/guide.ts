@@ -1,5 +1,6 @@
 // Runs the steps of "Migrate under Strimzi" in docs/migrate.md on the cluster `shop`.
 
+import { VERSION } from "@odradek/base/version";
 import * as assert from "uvu/assert";
 import { blocksOf, runBlocks, type ShellResult } from "../../../harness/page_session.ts";
 
@@ -34,7 +35,7 @@ export class Guide {
     assert.is(all.length, STEPS.length, "the number of code blocks");
     const blocks = all.filter((_, i) => STEPS[i] === "functions" || STEPS[i] === step);
     const replaced = new Map([
-      ["registry.example.com/odradek:0.3.0", image],
+      [`registry.example.com/odradek:${VERSION}`, image],
       ["-n kafka", `-n ${namespace}`],
       [".kafka.svc", `.${namespace}.svc`],
       ["my-cluster", "shop"],
