@@ -31,6 +31,11 @@ export function keyOf({ topic, partition }: TopicPartition): string {
   return `${topic} ${partition}`;
 }
 
+/** Sorts by topic name, then by partition. */
+export function byPartition(a: TopicPartition, b: TopicPartition): number {
+  return a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1;
+}
+
 /** The key of a partition in maps by topic id. */
 export function idKeyOf({ topicId, partition }: PartitionRef): string {
   return `${topicId} ${partition}`;

@@ -2,8 +2,8 @@
 // may be mistyped.
 
 import { BrokerRefused, type Cluster, type TopicView } from "@odradek/client";
+import { checkPartition } from "@odradek/operations/groups/topics";
 import { Failure } from "../failure.ts";
-import { checkPartition } from "../flags/partition.ts";
 import { topicPattern } from "../flags/topic_pattern.ts";
 import type { ConsumeFlags } from "./consume_flags.ts";
 

@@ -2,8 +2,8 @@
 
 import { reason } from "@odradek/base";
 import { BrokerRefused, type Cluster, unwrap } from "@odradek/client";
+import { checkPartition } from "@odradek/operations/groups/topics";
 import { Failure } from "../failure.ts";
-import { checkPartition } from "../flags/partition.ts";
 import { ProgressLine } from "../progress.ts";
 import { type Choice, choiceOf } from "./choice.ts";
 import type { DeadLettersContext } from "./context.ts";

@@ -1,10 +1,12 @@
 // groups --delete-offsets: a group forgets what it has committed of topics that it does not read.
 
 import { BrokerRefused } from "@odradek/client";
-import { reason } from "@odradek/base";
+import { reason, type TopicPartition } from "@odradek/base";
+import { partitionsIn, type TopicScope } from "@odradek/operations/groups/topics";
+import { OperationFailed } from "@odradek/operations/operation";
 import { Failure } from "../failure.ts";
 import type { GroupsContext } from "./flags.ts";
-import { parseTopicScope, partitionsIn, type TopicScope, type Which } from "./scope.ts";
+import { parseTopicScope } from "./scope.ts";
 import { NONE, printTable } from "./table.ts";
 
 interface Deleted {
@@ -53,13 +55,13 @@ export async function deleteOffsets(context: GroupsContext): Promise<void> {
 }
 
 async function lookUp({ admin }: GroupsContext, scopes: readonly TopicScope[]) {
-  const found: Which[] = [];
+  const found: TopicPartition[] = [];
   const missing: Deleted[] = [];
   for (const scope of scopes) {
     try {
       found.push(...await partitionsIn(admin, [scope]));
     } catch (error) {
-      if (!(error instanceof Failure)) throw error;
+      if (!(error instanceof OperationFailed)) throw error;
       missing.push({ topic: scope.topic, partition: undefined, refusal: reason(error) });
     }
   }

@@ -1,25 +1,19 @@
 // groups --describe --offsets: of each partition how far the group has read, how much is left, and
 // who reads it.
 
-import { keyOf } from "@odradek/base";
-import {
-  BrokerRefused,
-  type CommittedOffset,
-  type DescribedGroup,
-  type DescribedMember,
-  OFFSET_TIMES,
-} from "@odradek/client";
+import { byPartition, keyOf } from "@odradek/base";
+import type { DescribedGroup, DescribedMember } from "@odradek/client";
+import { type GroupPosition, lagAt, type PartitionLag } from "@odradek/operations/groups/lag";
+import { readLogOffsets } from "@odradek/operations/groups/log_offsets";
 import type { GroupsContext } from "./flags.ts";
 import { type Cell, type Column, NONE, printTable, type TableRow } from "./table.ts";
 
-interface Progress {
-  readonly topic: string;
-  readonly partition: number;
-  readonly committed: CommittedOffset | undefined;
-  /** Undefined: not known. */
-  readonly endOffset: number | undefined;
+interface MemberPosition extends GroupPosition {
+  readonly leaderEpoch?: number;
   readonly member: DescribedMember | undefined;
 }
+
+type Progress = MemberPosition & PartitionLag;
 
 export async function describeOffsets(
   context: GroupsContext,
@@ -46,10 +40,10 @@ export async function offsetsJson(context: GroupsContext, groups: readonly Descr
     partitions: (await progressOf(context, group)).map((one) => ({
       topic: one.topic,
       partition: one.partition,
-      leaderEpoch: one.committed?.leaderEpoch ?? null,
-      currentOffset: one.committed?.offset ?? null,
-      logEndOffset: one.endOffset ?? null,
-      lag: lagOf(one) ?? null,
+      leaderEpoch: one.leaderEpoch ?? null,
+      currentOffset: one.offset,
+      logEndOffset: one.endOffset,
+      lag: one.offsetLag,
       consumerId: one.member?.memberId ?? null,
       host: one.member?.host ?? null,
       clientId: one.member?.clientId ?? null,
@@ -63,33 +57,16 @@ async function progressOf(
   { admin }: GroupsContext,
   { groupId, members }: DescribedGroup,
 ): Promise<Progress[]> {
-  const byKey = new Map<string, Omit<Progress, "endOffset">>();
+  const byKey = new Map<string, MemberPosition>();
   for (const member of members) {
-    for (const { topic, partition } of member.assignment) {
-      byKey.set(keyOf({ topic, partition }), { topic, partition, committed: undefined, member });
-    }
+    for (const one of member.assignment) byKey.set(keyOf(one), { ...one, offset: null, member });
   }
-  for (const committed of await admin.listGroupOffsets(groupId)) {
-    const { topic, partition } = committed;
-    const key = keyOf(committed);
-    byKey.set(key, { topic, partition, committed, member: byKey.get(key)?.member });
+  for (const one of await admin.listGroupOffsets(groupId)) {
+    byKey.set(keyOf(one), { ...one, member: byKey.get(keyOf(one))?.member });
   }
-  const all = [...byKey.values()].sort((a, b) =>
-    a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1
-  );
-  const queries = all.map((one) => ({ ...one, timestamp: OFFSET_TIMES.latest }));
-  const ends = await admin.listOffsets(queries);
-  return queries.map((query) => {
-    const { timestamp: _, ...one } = query;
-    const end = ends.get(query);
-    const isKnown = end !== undefined && !(end instanceof BrokerRefused);
-    return { ...one, endOffset: isKnown ? end.offset : undefined };
-  });
-}
-
-function lagOf({ committed, endOffset }: Progress): number | undefined {
-  if (committed === undefined || endOffset === undefined) return undefined;
-  return endOffset - committed.offset;
+  const all = [...byKey.values()].sort(byPartition);
+  const ends = await readLogOffsets(admin, all, "latest");
+  return all.map((one) => lagAt(one, ends));
 }
 
 function columnsOf(verbose: boolean): Column[] {
@@ -108,22 +85,21 @@ function columnsOf(verbose: boolean): Column[] {
 }
 
 function rowOf({ groupId }: DescribedGroup, one: Progress, verbose: boolean): TableRow {
-  const { topic, partition, committed, endOffset, member } = one;
-  const epoch = committed === undefined || committed.leaderEpoch < 0 ? NONE : committed.leaderEpoch;
+  const { topic, partition, offset, leaderEpoch = -1, endOffset, member } = one;
   return [
     groupId,
     topic,
     partition,
-    ...(verbose ? [epoch] : []),
-    committed?.offset ?? NONE,
+    ...(verbose ? [leaderEpoch < 0 ? NONE : leaderEpoch] : []),
+    offset ?? NONE,
     endOffset ?? NONE,
-    lagCell(lagOf(one)),
+    lagCell(one.offsetLag),
     ...memberCells(member),
   ];
 }
 
-function lagCell(lag: number | undefined): Cell {
-  if (lag === undefined) return NONE;
+export function lagCell(lag: number | null): Cell {
+  if (lag === null) return NONE;
   return lag > 0 ? { value: lag, look: "warning" } : lag;
 }
 

@@ -1,89 +1,135 @@
-// groups --reset-offsets: groups without members go on elsewhere.
+// --reset-offsets of the three group commands: from flags to a plan, and its output.
 
-import { BrokerRefused, unwrap } from "@odradek/client";
+import { type TypedGroup, writeGroupOffsets } from "@odradek/operations/groups/kinds";
+import {
+  activeStateOf,
+  type GroupReset,
+  planGroupReset,
+  type ResetTarget,
+  type ResolvedReset,
+} from "@odradek/operations/groups/reset";
+import { placeName } from "@odradek/operations/texts";
 import { Failure } from "../failure.ts";
 import { showFailure } from "../failure_text.ts";
 import type { GroupsContext } from "./flags.ts";
 import { sortedGroups } from "./list.ts";
 import { exportText, type Planned, readOffsets } from "./reset_file.ts";
-import { planReset } from "./reset_plan.ts";
-import { printTable } from "./table.ts";
+import { parseDatetime, parseDuration } from "./reset_times.ts";
+import { parseTopicScope } from "./scope.ts";
+import { printTable, type TableRow } from "./table.ts";
 
-/** Shown if nothing is executed. Failure if a group has members, or something cannot be. */
+interface ResetOutcome {
+  readonly offsets: readonly Planned[];
+  /** One for each active group. */
+  readonly errors: readonly string[];
+  readonly hasSeveral: boolean;
+  /** Only in the outcome of streams-groups. */
+  readonly internalTopics?: readonly string[];
+}
+
+interface ResetOptions {
+  readonly type: string;
+  readonly groupIds: readonly string[];
+  /** Runs after a group is planned, and returns what to do after its offsets are written. */
+  readonly prepare?: (groupId: string) => () => Promise<void>;
+}
+
 export async function resetOffsets(context: GroupsContext): Promise<void> {
+  const { admin, flags } = context;
+  const groupIds = flags.group ?? (await sortedGroups(admin)).map(({ groupId }) => groupId);
+  showReset(context, await resetGroups(context, { type: "consumer", groupIds }));
+}
+
+/** Plans all inactive groups before it changes one, so an invalid argument changes nothing. */
+export async function resetGroups(
+  context: GroupsContext,
+  { type, groupIds, prepare }: ResetOptions,
+): Promise<ResetOutcome> {
   const { admin, flags, terminal } = context;
   if (flags.execute !== true && flags.dryRun !== true) {
-    const what = "Dry run: use --execute to apply these offsets";
-    terminal.remark(what, "warning");
+    terminal.remark("Dry run: use --execute to apply these offsets", "warning");
   }
-  const { fromFile } = flags;
-  const file = fromFile === undefined
-    ? undefined
-    : await readOffsets(fromFile, flags.group, terminal);
-  const groupIds = flags.group ?? (await sortedGroups(admin)).map(({ groupId }) => groupId);
-  const active = await activeGroups(context, groupIds);
-  // What is wrong with one of them keeps all as they are.
-  const plans = new Map<string, readonly Planned[]>();
-  for (const groupId of groupIds.filter((id) => !active.has(id))) {
-    const plan = await planReset(context, groupId, file);
-    plans.set(groupId, plan);
-    if (plan.length > 0 || flags.group === undefined) continue;
+  const { fromFile: path } = flags;
+  const file = path === undefined ? undefined : await readOffsets(path, flags.group, terminal);
+  const byFlags = { to: resetTargetOf(context), topics: flags.topic?.map(parseTopicScope) };
+  const errors: string[] = [];
+  const plans = [];
+  for (const groupId of new Set(groupIds)) {
+    const group = { groupId, type };
+    const state = await activeStateOf(admin, group);
+    if (state !== undefined) {
+      const rule = `Assignments can only be reset if the group '${groupId}' is inactive`;
+      errors.push(`${rule}, but the current state is ${state}.`);
+      continue;
+    }
+    const offsets = await planReset(context, group, file ? { offsets: file(groupId) } : byFlags);
+    plans.push({ group, offsets, finish: prepare?.(groupId) });
+    if (offsets.length > 0 || flags.group === undefined) continue;
     terminal.remark(`Group ${groupId} has no committed offsets: nothing was reset`, "warning");
   }
-  for (const [groupId, plan] of flags.execute === true ? plans : []) {
-    if (plan.length > 0) await carryOut(context, groupId, plan);
+  for (const { group, offsets, finish } of flags.execute === true ? plans : []) {
+    await writeGroupOffsets(admin, group, offsets);
+    await finish?.();
   }
-  for (const [id, state] of active) {
-    const why = `the group '${id}' is inactive, but the current state is ${state}.`;
-    const line = `\nError: Assignments can only be reset if ${why}`;
-    showFailure(terminal, line, flags.json);
-  }
-  showReset(context, [...plans.values()].flat(), groupIds.length > 1);
-  if (active.size > 0) throw new Failure("");
+  return { offsets: plans.flatMap((one) => one.offsets), errors, hasSeveral: groupIds.length > 1 };
 }
 
-/** With their states. Groups that are not there may get offsets. */
-async function activeGroups(
-  { admin }: GroupsContext,
-  groupIds: readonly string[],
-): Promise<Map<string, string>> {
-  const active = new Map<string, string>();
-  for (const [id, outcome] of await admin.describeGroups(groupIds)) {
-    const isMissing = outcome instanceof BrokerRefused && outcome.error === "GROUP_ID_NOT_FOUND";
-    if (isMissing) continue;
-    const { state } = unwrap(outcome);
-    if (state !== "Empty") active.set(id, state);
+/** Only streams-application-reset may omit the flag, and defaults to the earliest offset. */
+export function resetTargetOf({ flags, now }: GroupsContext): ResetTarget {
+  if (flags.toDatetime !== undefined) return { timestamp: parseDatetime(flags.toDatetime) };
+  if (flags.byDuration !== undefined) return { timestamp: now() - parseDuration(flags.byDuration) };
+  if (flags.shiftBy !== undefined) return { shift: flags.shiftBy };
+  if (flags.toCurrent === true) return "current";
+  return flags.toOffset ?? (flags.toLatest === true ? "latest" : "earliest");
+}
+
+/** Warns of each target that is outside the log. */
+export async function planReset(
+  { admin, terminal }: GroupsContext,
+  group: TypedGroup,
+  reset: GroupReset,
+): Promise<Planned[]> {
+  const resets = await planGroupReset(admin, group, reset);
+  for (const text of resets.flatMap((one) => warningOf(one) ?? []))
+    terminal.remark(text, "warning");
+  const { groupId } = group;
+  return resets.map(({ topic, partition, offset }) => ({ groupId, topic, partition, offset }));
+}
+
+function warningOf(reset: ResolvedReset): string | undefined {
+  const { requested, offset } = reset;
+  if (requested === offset) return undefined;
+  if (requested === null) {
+    return `${placeName(reset)} has no record at or after that time: using the log end offset`;
   }
-  return active;
+  const how = requested > offset ? "higher than latest" : "lower than earliest";
+  return (
+    `New offset (${requested}) is ${how} offset for topic partition ${placeName(reset)}. ` +
+    `Value will be set to ${offset}`
+  );
 }
 
-async function carryOut(
-  { admin }: GroupsContext,
-  groupId: string,
-  plan: readonly Planned[],
-): Promise<void> {
-  for (const outcome of (await admin.alterGroupOffsets(groupId, plan)).values()) unwrap(outcome);
-}
+const COLUMNS = [
+  { title: "GROUP", width: 15 },
+  { title: "TOPIC", width: 15 },
+  { title: "PARTITION", width: 10 },
+  { title: "NEW-OFFSET", width: 0, isRagged: true },
+];
 
+/** Throws Failure, after the output, if the outcome has errors. */
 export function showReset(
   { flags, terminal }: GroupsContext,
-  planned: readonly Planned[],
-  hasSeveral: boolean,
+  { offsets: planned, errors, hasSeveral, internalTopics }: ResetOutcome,
+  print = (rows: readonly TableRow[]): void => printTable(terminal, COLUMNS, rows),
 ): void {
+  for (const error of errors) showFailure(terminal, `\nError: ${error}`, flags.json);
   if (flags.json === true) {
     const offsets = planned.map(({ groupId: group, ...rest }) => ({ group, ...rest }));
-    return terminal.print(JSON.stringify({ isExecuted: flags.execute === true, offsets }));
+    terminal.print(JSON.stringify({ isExecuted: flags.execute === true, offsets, internalTopics }));
+  } else if (flags.export === true) terminal.print(`${exportText(planned, hasSeveral)}\n`);
+  else {
+    terminal.print("");
+    print(planned.map((one) => [one.groupId, one.topic, one.partition, one.offset]));
   }
-  if (flags.export === true) return terminal.print(`${exportText(planned, hasSeveral)}\n`);
-  terminal.print("");
-  printTable(
-    terminal,
-    [
-      { title: "GROUP", width: 15 },
-      { title: "TOPIC", width: 15 },
-      { title: "PARTITION", width: 10 },
-      { title: "NEW-OFFSET", width: 0, isRagged: true },
-    ],
-    planned.map(({ groupId, topic, partition, offset }) => [groupId, topic, partition, offset]),
-  );
+  if (errors.length > 0) throw new Failure("");
 }

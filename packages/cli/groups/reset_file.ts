@@ -1,6 +1,7 @@
 // The CSV file that `--export` writes and `--from-file` reads: topic, partition and offset, with
 // the group before them if there are several groups.
 
+import type { TopicPartition } from "@odradek/base";
 import { PARTITION_FILE_BYTES_MAX } from "@odradek/base/texts/size_limits.mjs";
 import { Failure } from "../failure.ts";
 import { readText } from "../flags/text_file.ts";
@@ -8,10 +9,9 @@ import { csvCell } from "../input/csv.ts";
 import { excerpt } from "../input/excerpt.ts";
 import { type OffsetRow, parseOffsetsCsv } from "../input/offsets_csv.ts";
 import type { Terminal } from "../terminal.ts";
-import type { Which } from "./scope.ts";
 
 /** The new offset of a group in a partition. */
-export interface Planned extends Which {
+export interface Planned extends TopicPartition {
   readonly groupId: string;
   readonly offset: number;
 }

@@ -1,14 +1,15 @@
 // share-groups --describe: the offsets, the members or the state of each group.
 
+import { byPartition, type TopicPartition } from "@odradek/base";
 import {
   type DescribedShareMember,
   type ShareGroupDescription,
   type SharePartitionOffset,
   unwrap,
 } from "@odradek/client";
+import { placeName } from "@odradek/operations/texts";
 import { Failure } from "../failure.ts";
 import type { GroupsContext } from "../groups/flags.ts";
-import { textOf, type Which } from "../groups/scope.ts";
 import { type Cell, NONE, printTable } from "../groups/table.ts";
 import { selectedShareIds } from "./list.ts";
 
@@ -85,7 +86,9 @@ async function describeOffsets(
   }
   const errors = all.flatMap(({ groupId, rows }) =>
     rows.flatMap((one) =>
-      one.error ? [`Cannot describe ${textOf(one)} of group ${groupId}: ${one.error.message}`] : [],
+      one.error
+        ? [`Cannot describe ${placeName(one)} of group ${groupId}: ${one.error.message}`]
+        : [],
     ),
   );
   if (errors.length > 0) throw new Failure(errors.join("\n"));
@@ -107,17 +110,12 @@ function print<Row>(
   );
 }
 
-function byPartition(a: Which, b: Which): number {
-  if (a.topic === b.topic) return a.partition - b.partition;
-  return a.topic < b.topic ? -1 : 1;
-}
-
 function sortedMembers({ members }: ShareGroupDescription): DescribedShareMember[] {
   return members.toSorted((a, b) => (a.memberId < b.memberId ? -1 : 1));
 }
 
 /** As in `jobs:0,1;mail:0`. */
-function assignmentText(assignment: readonly Which[]): string {
+function assignmentText(assignment: readonly TopicPartition[]): string {
   return [...Map.groupBy(assignment.toSorted(byPartition), ({ topic }) => topic)]
     .map(([topic, some]) => `${topic}:${some.map(({ partition }) => partition).join(",")}`)
     .join(";");

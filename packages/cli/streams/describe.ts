@@ -1,6 +1,7 @@
 // streams-groups --describe: the lag, the members or the state of each group.
 
 import type { StreamsGroupDescription, StreamsAssignment } from "@odradek/client";
+import { lagCell } from "../groups/describe_offsets.ts";
 import { type Column, NONE, printTable, type TableRow } from "../groups/table.ts";
 import type { StreamsContext } from "./flags.ts";
 import { lagsOf, type InputLag } from "./lag.ts";
@@ -57,13 +58,7 @@ function lagTable(groupId: string, lags: readonly InputLag[], verbose: boolean):
   });
   const rows = lags.map(({ topic, partition, lag, ...one }): TableRow => {
     const offsets = verbose ? [one.currentOffset, one.leaderEpoch, one.logEndOffset] : [];
-    return [
-      groupId,
-      topic,
-      partition,
-      ...offsets.map((value) => value ?? NONE),
-      lag !== null && lag > 0 ? { value: lag, look: "warning" } : (lag ?? NONE),
-    ];
+    return [groupId, topic, partition, ...offsets.map((value) => value ?? NONE), lagCell(lag)];
   });
   return { columns, rows };
 }

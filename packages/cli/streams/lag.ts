@@ -1,14 +1,10 @@
 // The lag of a streams group in the partitions of its source and repartition topics.
 
-import { keyOf } from "@odradek/base";
-import {
-  type Admin,
-  BrokerRefused,
-  type StreamsGroupDescription,
-  OFFSET_TIMES,
-  type TopicPartition,
-} from "@odradek/client";
-import { consumedTopics } from "./topics.ts";
+import { keyOf, type TopicPartition } from "@odradek/base";
+import { type Admin, BrokerRefused, type StreamsGroupDescription } from "@odradek/client";
+import { lagAt } from "@odradek/operations/groups/lag";
+import { readLogOffsets } from "@odradek/operations/groups/log_offsets";
+import { consumedTopics } from "@odradek/operations/groups/topics";
 
 /** A null value is not committed, or was not returned by the partition's leader. */
 export interface InputLag extends TopicPartition {
@@ -26,18 +22,18 @@ export async function lagsOf(admin: Admin, group: StreamsGroupDescription): Prom
   const names = new Set([...consumedTopics(group), ...offsets.map(({ topic }) => topic)]);
   const partitions = await existingPartitions(admin, [...names].sort());
   const uncommitted = partitions.filter((one) => !committed.has(keyOf(one)));
-  const starts = await offsetsAt(admin, uncommitted, OFFSET_TIMES.earliest);
-  const ends = await offsetsAt(admin, partitions, OFFSET_TIMES.latest);
+  const starts = await readLogOffsets(admin, uncommitted, "earliest");
+  const ends = await readLogOffsets(admin, partitions, "latest");
   return partitions.map((one) => {
     const key = keyOf(one);
     const { offset = null, leaderEpoch = -1 } = committed.get(key) ?? {};
-    const [from, end] = [offset ?? starts.get(key), ends.get(key)];
+    const lag = lagAt({ ...one, offset: offset ?? starts.get(key) ?? null }, ends);
     return {
       ...one,
       currentOffset: offset,
       leaderEpoch: leaderEpoch < 0 ? null : leaderEpoch,
-      logEndOffset: end ?? null,
-      lag: from === undefined || end === undefined ? null : end - from,
+      logEndOffset: lag.endOffset,
+      lag: lag.offsetLag,
     };
   });
 }
@@ -53,17 +49,4 @@ async function existingPartitions(admin: Admin, names: string[]): Promise<TopicP
     }
     return outcome?.partitions.map(({ partition }) => ({ topic, partition })) ?? [];
   });
-}
-
-async function offsetsAt(
-  admin: Admin,
-  partitions: readonly TopicPartition[],
-  timestamp: number,
-): Promise<Map<string, number>> {
-  const found = await admin.listOffsets(partitions.map((one) => ({ ...one, timestamp })));
-  return new Map(
-    [...found].flatMap(([query, outcome]) =>
-      outcome instanceof BrokerRefused ? [] : [[keyOf(query), outcome.offset]],
-    ),
-  );
 }

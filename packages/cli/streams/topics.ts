@@ -1,13 +1,7 @@
-// The topics of a Kafka Streams application: those it reads, and the internal ones that a command
-// may delete.
+// The internal topics of a Kafka Streams application that a command may delete.
 
-import {
-  type Admin,
-  BrokerRefused,
-  type StreamsGroupDescription,
-  type DescribedSubtopology,
-} from "@odradek/client";
-import { Failure } from "../failure.ts";
+import { type Admin, BrokerRefused, type StreamsGroupDescription } from "@odradek/client";
+import { internalTopics } from "@odradek/operations/groups/topics";
 import type { Terminal } from "../terminal.ts";
 
 const INTERNAL_ENDINGS = [
@@ -21,29 +15,6 @@ export function hasInternalName(topic: string, applicationId: string): boolean {
   return topic.startsWith(`${applicationId}-`) && INTERNAL_ENDINGS.some((end) => end.test(topic));
 }
 
-/** Source and repartition topics; none if the broker does not report the topology. */
-export function consumedTopics({ subtopologies }: StreamsGroupDescription): string[] {
-  return (subtopologies ?? []).flatMap((one) => [
-    ...one.sourceTopics,
-    ...one.repartitionSourceTopics,
-  ]);
-}
-
-/** Throws Failure if the broker does not report the topology. */
-export function sourceTopics(group: StreamsGroupDescription): Set<string> {
-  return new Set(subtopologiesOf(group).flatMap((one) => one.sourceTopics));
-}
-
-/** Sorted repartition and changelog topics, except source topics that serve as changelogs. */
-export function internalTopics(group: StreamsGroupDescription): string[] {
-  const sources = sourceTopics(group);
-  const names = subtopologiesOf(group).flatMap((one) => [
-    ...one.repartitionSourceTopics,
-    ...one.changelogTopics,
-  ]);
-  return [...new Set(names)].filter((name) => !sources.has(name)).sort();
-}
-
 /** The topics for --delete-all-internal-topics. One with another name may be the user's own. */
 export function deletableTopics(group: StreamsGroupDescription, terminal: Terminal): string[] {
   const { groupId } = group;
@@ -53,14 +24,6 @@ export function deletableTopics(group: StreamsGroupDescription, terminal: Termin
     terminal.remark(`Keeping the internal topic '${topic}': ${reason}`, "warning");
     return false;
   });
-}
-
-function subtopologiesOf(group: StreamsGroupDescription): readonly DescribedSubtopology[] {
-  if (group.subtopologies !== null) return group.subtopologies;
-  throw new Failure(
-    `The broker does not report the topology of streams group '${group.groupId}': name its ` +
-      "topics with --input-topic, and delete internal ones with odradek topics --delete",
-  );
 }
 
 export interface UndeletedTopic {

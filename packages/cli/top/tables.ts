@@ -2,7 +2,7 @@
 
 import { addressText } from "@odradek/base";
 import { onOneLine } from "@odradek/base/texts/one_line";
-import type { GroupRow } from "@odradek/operations/lag/group_lag";
+import type { GroupRow } from "@odradek/operations/groups/lag_meter";
 import { durationText, percent, sizeText } from "@odradek/operations/texts";
 import type { BrokerRow, PartitionRow, TopicRow, TopSample } from "@odradek/operations/top/sample";
 import type { TrafficRates } from "@odradek/operations/traffic/rates";

@@ -11,7 +11,7 @@ import type {
 } from "@odradek/client";
 import type { ReportFinding } from "@odradek/operations/diagnosis/finding";
 import { checkAvailability, checkInDepth } from "@odradek/operations/diagnosis/live";
-import { GroupLagMeter, type GroupRow } from "@odradek/operations/lag/group_lag";
+import { GroupLagMeter, type GroupRow } from "@odradek/operations/groups/lag_meter";
 import { ifResponding, readSnapshot } from "@odradek/operations/snapshot/read";
 import type { ClusterSnapshot } from "@odradek/operations/snapshot/snapshot";
 import { type HistoryPoint, readHistory } from "@odradek/operations/traffic/history";

@@ -6,27 +6,19 @@
 import { type Clock, keyOf, reason, type TopicPartition } from "@odradek/base";
 import type { GroupFigure, GroupFigures, ToldReactor } from "@odradek/broker";
 import type { Logger } from "@odradek/network";
+import { lagAt, type PartitionLag, withRecordAges } from "@odradek/operations/groups/lag";
 import {
-  ageOf,
   type Position,
-  positionKey,
   RecordTimeCache,
   type RecordTimes,
-} from "@odradek/operations/lag/record_times";
+} from "@odradek/operations/groups/record_times";
 import { EndHistory } from "./end_history.ts";
 
-export interface PartitionLag extends TopicPartition {
-  readonly offset: number;
-  /** The offset, plus the later records that a share group has finished. */
-  readonly position: number;
-  /** The number of records that the group has not read; undefined: the end offset is unknown. */
-  readonly lag: number | undefined;
-  /** The age of the oldest of them, in ms. */
-  readonly lagMs: number;
-}
+/** Its `lagMs` is an estimate if the record could not be read. */
+export type ExportedLag = PartitionLag & { readonly offset: number; readonly lagMs: number };
 
 export interface GroupLag extends GroupFigure {
-  readonly offsets: readonly PartitionLag[];
+  readonly offsets: readonly ExportedLag[];
 }
 
 /** End offsets of partitions, by `keyOf`. */
@@ -76,17 +68,18 @@ export class GroupLags {
   }
 
   async #look(): Promise<readonly GroupLag[]> {
-    const { reactors, logger, clock } = this.#options;
+    const { reactors, recordTimes, logger, clock } = this.#options;
     try {
       const told = await Promise.all(reactors.map((reactor) => reactor.groupFigures()));
       const groups = told.flatMap(committedIn);
       const ends = await this.#ends(groups.flatMap(({ offsets }) => offsets));
       this.#history.add(ends, clock.monotonic());
-      const estimated = groups.map((group) => ({
-        ...group,
-        offsets: group.offsets.map((one) => this.#behind(one, ends)),
-      }));
-      this.#last = await this.#withRecordAges(estimated);
+      const lags = await withRecordAges(
+        groups.map(({ offsets }) => offsets.map((one) => this.#estimate(one, ends))),
+        async (positions) => recordTimes ? this.#times.lookUp(positions, recordTimes) : new Map(),
+        clock,
+      );
+      this.#last = groups.map((group, i) => ({ ...group, offsets: lags[i] ?? [] }));
     } catch (error) {
       // A reactor that is stopping does not answer.
       logger.debug(`Cannot compute consumer lag: ${reason(error)}`);
@@ -94,29 +87,12 @@ export class GroupLags {
     return this.#last ?? [];
   }
 
-  async #withRecordAges(groups: readonly GroupLag[]): Promise<readonly GroupLag[]> {
-    const { recordTimes, clock } = this.#options;
-    if (recordTimes === undefined) return groups;
-    const lagging = groups.flatMap(({ offsets }) => offsets).filter(({ lag }) => lag);
-    const nextOf = (one: PartitionLag): Position => ({ ...one, offset: one.position });
-    const oldestFirst = lagging.sort((a, b) => b.lagMs - a.lagMs).map(nextOf);
-    const times = await this.#times.lookUp(oldestFirst, recordTimes);
-    const nowMs = clock.now();
-    const aged = (one: PartitionLag): PartitionLag => {
-      const lagMs = one.lag ? ageOf(times.get(positionKey(nextOf(one))), nowMs) : undefined;
-      return lagMs === undefined ? one : { ...one, lagMs };
-    };
-    return groups.map((group) => ({ ...group, offsets: group.offsets.map(aged) }));
-  }
-
-  #behind({ doneCount, ...one }: Committed, ends: Ends): PartitionLag {
-    const key = keyOf(one);
-    const end = ends.get(key);
+  #estimate({ topic, partition, offset, doneCount }: Committed, ends: Ends): ExportedLag {
     // The stored start offset of a share group trails, so its finished records count as read.
-    const position = one.offset + doneCount;
-    const lag = end === undefined ? undefined : Math.max(0, end - position);
+    const one = lagAt({ topic, partition, offset: offset + doneCount }, ends);
     const nowMs = this.#options.clock.monotonic();
-    return { ...one, position, lag, lagMs: lag ? this.#history.ageOf(key, position, nowMs) : 0 };
+    const lagMs = one.lag ? this.#history.ageOf(keyOf(one), one.offset, nowMs) : 0;
+    return { ...one, offset, lagMs };
   }
 
   async #ends(partitions: readonly TopicPartition[]): Promise<Ends> {

@@ -3,7 +3,7 @@
 import { keyOf, systemClock } from "@odradek/base";
 import type { GroupFigures, ToldReactor } from "@odradek/broker";
 import type { Logger } from "@odradek/network";
-import { positionKey } from "@odradek/operations/lag/record_times";
+import { positionKey } from "@odradek/operations/groups/record_times";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { GroupLags } from "./group_lags.ts";

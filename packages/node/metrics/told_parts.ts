@@ -15,7 +15,11 @@ import type { Cluster } from "@odradek/client";
 import { topicNamed } from "@odradek/metadata";
 import { type NodeConfig, routeToBrokers } from "@odradek/metadata/configs/mod";
 import { type Logger, tcpTransport } from "@odradek/network";
-import { type Position, positionKey, type RecordTimes } from "@odradek/operations/lag/record_times";
+import {
+  type Position,
+  positionKey,
+  type RecordTimes,
+} from "@odradek/operations/groups/record_times";
 import type { Prepared } from "../prepare.ts";
 import type { Threads } from "../threads.ts";
 import { nodeClient } from "../security/node_client.ts";
@@ -100,12 +104,8 @@ async function endsByLeaders(
   await using cluster = await otherBrokers(telling);
   if (cluster === undefined) return new Map();
   // Most brokers have replicas of all partitions that their groups read, and never need the client.
-  const { BrokerRefused, OFFSET_TIMES } = await import("@odradek/client");
-  const queries = partitions.map((one) => ({ ...one, timestamp: OFFSET_TIMES.latest }));
-  const found = await cluster.admin.listOffsets(queries);
-  return new Map([...found].flatMap(([query, end]) =>
-    end instanceof BrokerRefused ? [] : [[keyOf(query), end.offset] as const]
-  ));
+  const { readLogOffsets } = await import("@odradek/operations/groups/log_offsets");
+  return await readLogOffsets(cluster.admin, partitions, "latest");
 }
 
 /** The record bytes that one measurement of lag fetches from other brokers. */
@@ -127,7 +127,7 @@ async function recordTimes(telling: Telling, positions: readonly Position[]): Pr
   try {
     await using cluster = remote.length === 0 ? undefined : await otherBrokers(telling);
     if (cluster === undefined) return times;
-    const { fetchRecordTimes } = await import("@odradek/operations/lag/fetch_times");
+    const { fetchRecordTimes } = await import("@odradek/operations/groups/fetch_times");
     return new Map([...times, ...await fetchRecordTimes(cluster, remote, FETCHED_BYTES_MAX)]);
   } catch (error) {
     logger.debug(`Cannot read record timestamps from other brokers: ${reason(error)}`);

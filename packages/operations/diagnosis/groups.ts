@@ -1,12 +1,14 @@
 // Rules about groups that stand still, and transactions that never end.
 
+import { keyOf } from "@odradek/base";
+import { lagAt } from "../groups/lag.ts";
 import type { ReportFacts, ToldGroup } from "./facts/facts.ts";
 import type { ReportFinding, Rule } from "./finding.ts";
 import { counted, durationText, placeName } from "../texts.ts";
 
 /** Members were looked at twice. */
 export const stuckGroups: Rule = (facts) => {
-  const ends = new Map(facts.offsets.map((one) => [placeName(one), one.highWatermark ?? 0]));
+  const ends = new Map(facts.offsets.map((one) => [keyOf(one), one.highWatermark ?? 0]));
   const looks = Map.groupBy(facts.groups, ({ groupId }) => groupId);
   return [...looks].flatMap(([groupId, both]): ReportFinding[] => {
     const [first, second] = [1, 2].map((look) => both.find((one) => one.look === look));
@@ -79,17 +81,23 @@ function unmoved(
   second: ToldGroup,
   ends: ReadonlyMap<string, number>,
 ): Trouble | undefined {
-  const before = new Map(first.offsets?.map((one) => [placeName(one), one.offset]));
-  const behind = (second.offsets ?? []).filter(
-    (one) => one.offset < (ends.get(placeName(one)) ?? 0),
-  );
-  const hasMoved = (second.offsets ?? []).some((one) => before.get(placeName(one)) !== one.offset);
-  if (behind.length === 0 || hasMoved || (second.members ?? []).length === 0) return undefined;
-  const lag = behind.reduce((sum, one) => sum + (ends.get(placeName(one)) ?? 0) - one.offset, 0);
+  const before = new Map(first.offsets?.map((one) => [keyOf(one), one]));
+  const hasMoved = second.offsets?.some((one) => {
+    const { offset, nextOffset } = before.get(keyOf(one)) ?? {};
+    // The start offset of a share group trails its acknowledgements.
+    return one.offset !== offset || (one.nextOffset ?? 0) > (nextOffset ?? 0);
+  });
+  // Records that arrived after the first sample may be too new to be committed.
+  const behind = (first.offsets ?? [])
+    .map((one) => ({ ...one, lag: one.lag ?? lagAt(one, ends).lag ?? 0 }))
+    .filter(({ lag }) => lag > 0);
+  if (behind.length === 0 || hasMoved !== false || !second.members?.length) return undefined;
+  const lag = behind.reduce((sum, one) => sum + one.lag, 0);
+  const progress = behind[0]?.shareLag === undefined ? "committed" : "finished a record";
   return {
     fault:
-      `it has members but has not committed for … or longer, despite a lag of ${lag} records in ` +
-      counted("partition", behind.map(placeName)),
+      `it has members but has not ${progress} for … or longer, despite a lag of ${lag} records ` +
+      `in ${counted("partition", behind.map(placeName))}`,
     remedy: "see the consumer logs: the consumers may be stuck on a record, or commit too rarely",
   };
 }

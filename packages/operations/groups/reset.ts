@@ -1,14 +1,26 @@
-// Resolves the targets of an offset reset to offsets that exist.
+// Plans an offset reset for a group of any type. `writeGroupOffsets` executes the plan.
 
-import type { TopicPartition } from "@odradek/base";
-import { type Admin, BrokerRefused, OFFSET_TIMES, unwrap } from "@odradek/client";
+import { byPartition, keyOf, type TopicPartition } from "@odradek/base";
+import { type Admin, BrokerRefused, type GroupOffset, OFFSET_TIMES, unwrap } from "@odradek/client";
 import { OperationFailed } from "../operation.ts";
+import { placeName } from "../texts.ts";
+import { describeAnyGroup, kindOf, readPositions, type TypedGroup } from "./kinds.ts";
+import type { GroupPosition } from "./lag.ts";
+import { consumedTopics, partitionsIn, sourceTopics, type TopicScope } from "./topics.ts";
 
 /** An offset, an end of the log, or the first record at or after a time in epoch ms. */
-export type ResetTarget = number | "earliest" | "latest" | { readonly timestamp: number };
+type AbsoluteTarget = number | "earliest" | "latest" | { readonly timestamp: number };
+/** "current" means "latest" where the group has no offset. */
+type RelativeTarget = "current" | { readonly shift: number };
+export type ResetTarget = AbsoluteTarget | RelativeTarget;
 
-export interface ResetRequest extends TopicPartition {
-  readonly to: ResetTarget;
+/** The default of `topics` is the group's partitions, in a streams group those of input topics. */
+export type GroupReset =
+  | { readonly to: ResetTarget; readonly topics?: readonly TopicScope[] | undefined }
+  | { readonly offsets: readonly GroupOffset[] };
+
+interface ResetRequest extends TopicPartition {
+  readonly to: AbsoluteTarget;
 }
 
 export interface ResolvedReset extends TopicPartition {
@@ -19,11 +31,66 @@ export interface ResolvedReset extends TopicPartition {
   readonly endOffset: number;
 }
 
-/** The result is sorted by topic and partition. Throws OperationFailed if a lookup is rejected. */
-export async function resolveResets(
-  admin: Pick<Admin, "listOffsets">,
-  requests: readonly ResetRequest[],
+/** The group's state if it prevents a reset. A missing group can be reset, which creates it. */
+export async function activeStateOf(admin: Admin, group: TypedGroup): Promise<string | undefined> {
+  const outcome = await describeAnyGroup(admin, group);
+  if (outcome instanceof BrokerRefused && outcome.error === "GROUP_ID_NOT_FOUND") return undefined;
+  const { state } = unwrap(outcome);
+  return state === "Empty" || state === "Dead" ? undefined : state;
+}
+
+/** The new offsets, sorted by topic and partition. Throws OperationFailed or BrokerRefused. */
+export async function planGroupReset(
+  admin: Admin,
+  group: TypedGroup,
+  reset: GroupReset,
 ): Promise<ResolvedReset[]> {
+  if (kindOf(group) !== "streams")
+    return await resolve(admin, await requestsOf(admin, group, reset));
+  const { groupId } = group;
+  const streams = unwrap((await admin.describeStreamsGroups([groupId])).get(groupId));
+  const consumed = new Set(consumedTopics(streams));
+  // Rewinding a repartition topic together with its input would process its records twice.
+  const inputs = "to" in reset && reset.topics === undefined ? sourceTopics(streams) : undefined;
+  const requests = (await requestsOf(admin, group, reset)).filter(
+    ({ topic }) => inputs?.has(topic) ?? true,
+  );
+  const foreign = requests.find(({ topic }) => !consumed.has(topic));
+  if (foreign === undefined || streams.subtopologies === null)
+    return await resolve(admin, requests);
+  const problem = `Streams group '${groupId}' does not read topic ${foreign.topic}`;
+  throw new OperationFailed(`${problem}: its topology reads ${[...consumed].join(", ")}`);
+}
+
+async function requestsOf(
+  admin: Admin,
+  group: TypedGroup,
+  reset: GroupReset,
+): Promise<ResetRequest[]> {
+  if ("offsets" in reset) return reset.offsets.map((one) => ({ ...one, to: one.offset }));
+  const { to, topics } = reset;
+  const isRelative = to === "current" || (typeof to === "object" && "shift" in to);
+  const positions = isRelative || topics === undefined ? await readPositions(admin, group) : [];
+  const current = new Map(positions.map((one) => [keyOf(one), one]));
+  return (topics === undefined ? positions : await partitionsIn(admin, topics)).map((one) => ({
+    ...one,
+    to: isRelative ? relativeTo(current.get(keyOf(one)) ?? { ...one, offset: null }, to) : to,
+  }));
+}
+
+function relativeTo(position: GroupPosition, to: RelativeTarget): AbsoluteTarget {
+  const { offset, error } = position;
+  // Without its start offset, the partition would be reset to the end and skip its records.
+  if (error !== undefined) {
+    throw new OperationFailed(`Cannot read the start offset of ${placeName(position)}: ${error}`);
+  }
+  if (to === "current") return offset ?? "latest";
+  if (offset !== null) return offset + to.shift;
+  const problem = `Cannot shift offset for partition ${placeName(position)}`;
+  throw new OperationFailed(`${problem} since there is no current committed offset`);
+}
+
+async function resolve(admin: Admin, requests: readonly ResetRequest[]): Promise<ResolvedReset[]> {
   const lookUp = async (timeOf: (request: ResetRequest) => number | undefined) => {
     const queries = requests.map((request) => {
       const { topic, partition } = request;
@@ -38,7 +105,10 @@ export async function resolveResets(
       throw new OperationFailed(`${message}: ${outcome.message}`, { cause: outcome });
     });
   };
-  const byTime = await lookUp(({ to }) => (typeof to === "object" ? to.timestamp : undefined));
+  // ListOffsets gives negative timestamps special meanings.
+  const byTime = await lookUp(({ to }) =>
+    typeof to === "object" ? Math.max(0, to.timestamp) : undefined,
+  );
   const starts = await lookUp(() => OFFSET_TIMES.earliest);
   const ends = await lookUp(() => OFFSET_TIMES.latest);
   return requests
@@ -50,5 +120,5 @@ export async function resolveResets(
       const offset = Math.min(Math.max(requested ?? latest, earliest), latest);
       return { topic, partition, offset, requested, endOffset: latest };
     })
-    .sort((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1));
+    .sort(byPartition);
 }

@@ -1,6 +1,6 @@
 // The order of the rows of a sample. Pure.
 
-import type { GroupRow } from "../lag/group_lag.ts";
+import type { GroupRow } from "../groups/lag_meter.ts";
 import type { TrafficRates } from "../traffic/rates.ts";
 import type { TopSample } from "./sample.ts";
 

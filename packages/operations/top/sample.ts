@@ -4,7 +4,7 @@
 import { keyOf, unlessAborted } from "@odradek/base";
 import type { Cluster } from "@odradek/client";
 import type { ClientTraffic } from "@odradek/protocol/messages/odradek/traffic_report";
-import { type GroupRow, GroupLagMeter } from "../lag/group_lag.ts";
+import { type GroupRow, GroupLagMeter } from "../groups/lag_meter.ts";
 import { type BrokerTraffic, type ClusterTraffic, TrafficMeter } from "../traffic/measure.ts";
 import { type PartitionRates, type TrafficRates, sumOfRates } from "../traffic/rates.ts";
 

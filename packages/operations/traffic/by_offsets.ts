@@ -4,7 +4,7 @@ import { keyOf, sleep, type TopicPartition } from "@odradek/base";
 import { BrokerRefused, type Cluster, type TopicView } from "@odradek/client";
 import { logDirsOf } from "@odradek/client/admin/log_dirs";
 import { DescribeLogDirs } from "@odradek/protocol/messages/describe_log_dirs";
-import { endOffsetsAt } from "../lag/end_offsets.ts";
+import { endOffsetsAt } from "../groups/log_offsets.ts";
 import type { BrokerReading, PartitionRates } from "./rates.ts";
 
 export interface ByOffsetsOptions {

@@ -1,7 +1,7 @@
 // Lag in seconds, and `top` on a broker that has only Kafka's APIs.
 
 import { randomBytes } from "node:crypto";
-import { GroupLagMeter } from "@odradek/operations/lag/group_lag";
+import { GroupLagMeter } from "@odradek/operations/groups/lag_meter";
 import { type TopSample, TopSampler } from "@odradek/operations/top/sample";
 import { startBroker } from "@odradek/testing";
 import { suite } from "uvu";

@@ -2,14 +2,15 @@
 // application or an invalid argument leaves the cluster as it was.
 
 import { BrokerRefused, type DescribedMember, type Outcome, unwrap } from "@odradek/client";
+import type { TypedGroup } from "@odradek/operations/groups/kinds";
 import { Failure } from "../../failure.ts";
-import { RESET_FORMS } from "../../groups/flags.ts";
+import { planReset, resetTargetOf } from "../../groups/reset.ts";
 import { type Planned, readOffsets } from "../../groups/reset_file.ts";
-import { planReset } from "../../groups/reset_plan.ts";
 import { hasInternalName } from "../topics.ts";
 import type { ApplicationContext } from "./flags.ts";
 
 export interface ApplicationReset {
+  readonly group: TypedGroup;
   /** The members that --force removes. */
   readonly members: readonly DescribedMember[];
   readonly inputOffsets: readonly Planned[];
@@ -25,11 +26,14 @@ export async function planApplicationReset(context: ApplicationContext): Promise
   const members = await membersToRemove(context);
   const names = new Set((await admin.listTopics()).map(({ name }) => name));
   const exists = (topic: string): boolean => names.has(topic);
-  const toEnd = { topic: intermediateTopics.filter(exists), toLatest: true };
+  const toEnd = { to: "latest", topics: scopesOf(intermediateTopics.filter(exists)) } as const;
+  // The tool resets any named topic, whatever the protocol and the topology of the group.
+  const group = { groupId: applicationId, type: "consumer" };
   return {
+    group,
     members,
-    inputOffsets: await planInput(context, inputTopics.filter(exists)),
-    intermediateOffsets: await planReset({ ...context, flags: toEnd }, applicationId, undefined),
+    inputOffsets: await planInput(context, group, inputTopics.filter(exists)),
+    intermediateOffsets: await planReset(context, group, toEnd),
     missingTopics: [...inputTopics, ...intermediateTopics].filter((topic) => !exists(topic)),
     internalTopics: await topicsToDelete(context, [...names]),
   };
@@ -69,19 +73,24 @@ export function membersText(
   return `[${members.map(({ memberId, host }) => `${memberId} at ${host}`).join(", ")}]`;
 }
 
-async function planInput(context: ApplicationContext, topic: string[]): Promise<Planned[]> {
+const scopesOf = (names: readonly string[]) => names.map((topic) => ({ topic }));
+
+async function planInput(
+  context: ApplicationContext,
+  group: TypedGroup,
+  topic: string[],
+): Promise<Planned[]> {
   const { flags, terminal } = context;
   const { applicationId: id, fromFile } = flags;
   if (topic.length === 0) return [];
   if (fromFile === undefined) {
-    const hasTarget = RESET_FORMS.some((name) => flags[name] !== undefined);
-    const target = hasTarget ? flags : { toEarliest: true };
-    return await planReset({ ...context, flags: { ...target, topic } }, id, undefined);
+    return await planReset(context, group, { to: resetTargetOf(context), topics: scopesOf(topic) });
   }
   const rows = (await readOffsets(fromFile, [id], terminal))(id);
   const absent = topic.find((name) => !rows.some((row) => row.topic === name));
   if (absent !== undefined) throw new Failure(`"${fromFile}" has no offsets for topic ${absent}`);
-  return await planReset(context, id, () => rows.filter((row) => topic.includes(row.topic)));
+  const offsets = rows.filter((row) => topic.includes(row.topic));
+  return await planReset(context, group, { offsets });
 }
 
 async function topicsToDelete(context: ApplicationContext, names: string[]): Promise<string[]> {

@@ -1,7 +1,8 @@
 // streams-application-reset: commits new offsets for the input topics, then deletes the internal
 // topics. It works for both group protocols.
 
-import { BrokerRefused, unwrap } from "@odradek/client";
+import { BrokerRefused } from "@odradek/client";
+import { writeGroupOffsets } from "@odradek/operations/groups/kinds";
 import { Failure } from "../../failure.ts";
 import { deleteTopics, undeletedText } from "../topics.ts";
 import type { ApplicationContext, ApplicationFlags } from "./flags.ts";
@@ -26,11 +27,8 @@ export async function resetApplication(context: ApplicationContext): Promise<voi
     if (isExecuted) await removeMembers(context, plan);
   }
   print(...topicLines(flags, plan), ...offsetLines(flags, plan));
-  if (offsets.length > 0) {
-    const outcomes = isExecuted ? await admin.alterGroupOffsets(flags.applicationId, offsets) : [];
-    for (const [, outcome] of outcomes) unwrap(outcome);
-    print("Done.");
-  }
+  if (isExecuted) await writeGroupOffsets(admin, plan.group, offsets);
+  if (offsets.length > 0) print("Done.");
   const how = flags.internalTopics === undefined ? "inferred" : "specified";
   print(`Deleting ${how} internal topics ${listText(internalTopics)}`);
   const undeletedTopics = isExecuted ? await deleteTopics(admin, internalTopics) : [];

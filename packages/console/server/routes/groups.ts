@@ -1,10 +1,11 @@
 // Lists, describes and deletes groups of all four types.
 
-import { keyOf, type TopicPartition } from "@odradek/base";
-import { type Admin, BrokerRefused, type ListedGroup, OFFSET_TIMES, unwrap } from "@odradek/client";
+import { type Admin, type ListedGroup, unwrap } from "@odradek/client";
 import { HttpError } from "@odradek/http";
-import { fetchRecordTimes } from "@odradek/operations/lag/fetch_times";
-import { ageOf, positionKey } from "@odradek/operations/lag/record_times";
+import { fetchRecordTimes } from "@odradek/operations/groups/fetch_times";
+import { describeAnyGroup, readPositions } from "@odradek/operations/groups/kinds";
+import { lagAt, withRecordAges } from "@odradek/operations/groups/lag";
+import { sampleEndOffsets } from "@odradek/operations/groups/log_offsets";
 import { name, object, oneOf, optional } from "../input.ts";
 import { PAGING, pageOf } from "../paging.ts";
 import type { GroupWithTrend } from "../readings.ts";
@@ -51,24 +52,6 @@ export async function groupNamed(
   throw new HttpError(404, `Group "${groupId}" does not exist`);
 }
 
-export interface GroupPartitionOffset extends TopicPartition {
-  /** The committed offset, or the start offset of a share group. */
-  readonly offset: number | null;
-  /** Only share groups report it: they can finish records out of order. */
-  readonly lag?: number | null;
-}
-
-export async function offsetsOf(admin: Admin, group: ListedGroup): Promise<GroupPartitionOffset[]> {
-  if (group.type !== "share") {
-    const committed = await admin.listGroupOffsets(group.groupId);
-    return committed.map(({ topic, partition, offset }) => ({ topic, partition, offset }));
-  }
-  const shared = await admin.listShareGroupOffsets(group.groupId);
-  return shared.map(({ topic, partition, startOffset, lag }) => {
-    return { topic, partition, offset: startOffset, lag };
-  });
-}
-
 /** `orders (0, 1), payments (2)` */
 function assignmentText(assigned: readonly (readonly [string, readonly number[]])[]): string {
   return assigned
@@ -76,27 +59,19 @@ function assignmentText(assigned: readonly (readonly [string, readonly number[]]
     .join(", ");
 }
 
-async function membersOf(admin: Admin, { groupId, type }: ListedGroup) {
-  if (type === "streams") {
-    const group = unwrap((await admin.describeStreamsGroups([groupId])).get(groupId));
-    const members = group.members.map(({ memberId, clientId, host, assignment }) => {
-      const tasks = assignment.activeTasks.map(
-        (one) => [`subtopology ${one.subtopologyId}`, one.partitions] as const,
-      );
-      return { memberId, clientId, host, assignment: assignmentText(tasks) };
-    });
-    return { coordinator: group.coordinator.id, members };
-  }
-  const group =
-    type === "share"
-      ? unwrap((await admin.describeShareGroups([groupId])).get(groupId))
-      : unwrap((await admin.describeGroups([groupId])).get(groupId));
+async function membersOf(admin: Admin, listed: ListedGroup) {
+  const group = unwrap(await describeAnyGroup(admin, listed));
   const members = group.members.map(({ memberId, clientId, host, assignment }) => {
-    const byTopic = Array.from(
-      Map.groupBy(assignment, ({ topic }) => topic),
-      ([topic, some]) => [topic, some.map(({ partition }) => partition)] as const,
-    );
-    return { memberId, clientId, host, assignment: assignmentText(byTopic) };
+    const assigned =
+      "activeTasks" in assignment
+        ? assignment.activeTasks.map(
+            (one) => [`subtopology ${one.subtopologyId}`, one.partitions] as const,
+          )
+        : Array.from(
+            Map.groupBy(assignment, ({ topic }) => topic),
+            ([topic, some]) => [topic, some.map(({ partition }) => partition)] as const,
+          );
+    return { memberId, clientId, host, assignment: assignmentText(assigned) };
   });
   return { coordinator: group.coordinator.id, members };
 }
@@ -139,46 +114,22 @@ const listOffsets = route({
   input: object({ ...PAGING, groupId: name }),
   needs: needsDescribe,
   async run({ groupId, ...paging }, context) {
-    const { cluster } = context;
-    const offsets = await offsetsOf(cluster.admin, await groupNamed(context, groupId));
-    const ends = await endOffsets(offsets, context);
-    const all = offsets.map((one) => {
-      const endOffset = ends.get(keyOf(one)) ?? null;
-      const behind = endOffset === null || one.offset === null ? null : endOffset - one.offset;
-      return { ...one, endOffset, lag: one.lag ?? (behind && Math.max(0, behind)) };
-    });
+    const { cluster, readings } = context;
+    const offsets = await readPositions(cluster.admin, await groupNamed(context, groupId));
+    const ends = await sampleEndOffsets(cluster, offsets, { topics: await readings.topics.get() });
+    const all = offsets.map((one) => lagAt(one, ends));
     const page = pageOf(all, paging, ({ topic, partition }) => [`${topic}-${partition}`]);
-    const lagging = page.rows.flatMap(({ offset, lag, ...rest }) =>
-      lag && offset !== null ? [{ ...rest, offset }] : [],
+    const aged = await withRecordAges(
+      [page.rows],
+      (some) => fetchRecordTimes(cluster, some, TIMESTAMP_BYTES_MAX),
+      cluster.clock,
     );
-    const times = await fetchRecordTimes(cluster, lagging, TIMESTAMP_BYTES_MAX);
-    const rows = page.rows.map((row) => {
-      const time =
-        row.lag === 0 ? null : times.get(positionKey({ ...row, offset: row.offset ?? -1 }));
-      const ageMs = ageOf(time, cluster.clock.now());
-      // Null means that only transaction markers follow, which are no lag.
-      const lag = time === null ? 0 : row.lag;
-      return { ...row, lag, lagSeconds: ageMs === undefined ? null : ageMs / 1000 };
+    const rows = aged.flat().map(({ topic, partition, offset, endOffset, lag, lagMs }) => {
+      return { topic, partition, offset, endOffset, lag, lagSeconds: lagMs && lagMs / 1000 };
     });
     return { ...page, rows };
   },
 });
-
-/** By `keyOf`. Partitions without a leader are left out, because the client would wait for one. */
-async function endOffsets(
-  partitions: readonly TopicPartition[],
-  { cluster, readings }: RouteContext,
-) {
-  const topics = new Map((await readings.topics.get()).map((one) => [one.name, one.partitions]));
-  const queries = partitions
-    .filter(({ topic, partition }) => topics.get(topic)?.[partition]?.leader !== undefined)
-    .map(({ topic, partition }) => ({ topic, partition, timestamp: OFFSET_TIMES.latest }));
-  const ends = new Map<string, number>();
-  for (const [query, found] of await cluster.admin.listOffsets(queries)) {
-    if (!(found instanceof BrokerRefused)) ends.set(keyOf(query), found.offset);
-  }
-  return ends;
-}
 
 const deleteGroup = route({
   input: object({ groupId: name }),

@@ -1,12 +1,14 @@
 // Previews an offset reset. The offsets in the preview are the ones that are committed.
 
 import { keyOf } from "@odradek/base";
-import { unwrap } from "@odradek/client";
-import { type ResetTarget, resolveResets } from "@odradek/operations/groups/reset";
+import { kindOf, readPositions, writeGroupOffsets } from "@odradek/operations/groups/kinds";
+import type { GroupPosition } from "@odradek/operations/groups/lag";
+import { activeStateOf, planGroupReset, type ResetTarget } from "@odradek/operations/groups/reset";
+import type { TopicScope } from "@odradek/operations/groups/topics";
 import type { OperationContext } from "@odradek/operations/operation";
 import { integer, name, object, oneOf, optional, type ParsedBy } from "../input.ts";
 import { commandLine, type RouteContext, route } from "../route.ts";
-import { type GroupPartitionOffset, groupNamed, offsetsOf } from "./groups.ts";
+import { groupNamed } from "./groups.ts";
 import { previewOf } from "./operations.ts";
 import { topicNamed } from "./topics.ts";
 
@@ -22,45 +24,30 @@ const RESET = object({
 });
 type ResetInput = ParsedBy<typeof RESET>;
 
-function targetOf({ to, value = 0 }: ResetInput, current: number | null): ResetTarget {
-  if (to === "time") return { timestamp: Math.max(0, value) };
-  if (to === "shift") return (current ?? 0) + value;
-  return to === "offset" ? value : to;
+const COMMANDS = {
+  consumer: ["groups", "--topic", "--all-topics"],
+  share: ["share-groups", "--topic", "--all-topics"],
+  streams: ["streams-groups", "--input-topic", "--all-input-topics"],
+} as const;
+
+/** The target, followed by the flags that select it. */
+function targetOf({ to, value = 0 }: ResetInput): [ResetTarget, ...(string | number)[]] {
+  if (to === "time") return [{ timestamp: value }, "--to-datetime", new Date(value).toISOString()];
+  if (to === "shift") return [{ shift: value }, `--shift-by=${value}`];
+  return to === "offset" ? [value, "--to-offset", value] : [to, `--to-${to}`];
 }
 
-function commandWords(
-  { groupId, topic, to, value = 0 }: ResetInput,
-  type: string,
-): (string | number)[] {
-  const target = {
-    earliest: ["--to-earliest"],
-    latest: ["--to-latest"],
-    time: ["--to-datetime", new Date(value).toISOString()],
-    offset: ["--to-offset", value],
-    shift: [`--shift-by=${value}`],
-  }[to];
-  const isStreams = type === "streams";
-  const tool = type === "share" || isStreams ? `${type}-groups` : "groups";
-  const prefix = isStreams ? "input-topic" : "topic";
-  const scope = topic === undefined ? [`--all-${prefix}s`] : [`--${prefix}`, topic];
-  return [tool, "--reset-offsets", "--group", groupId, ...scope, ...target, "--execute"];
-}
-
-/** As in the command, a named topic includes partitions without an offset, unless shifting. */
-async function chosenOffsets(
+/** The form cannot select partitions, so a shift applies to those that the group knows. */
+async function scopeOf(
   { topic, to }: ResetInput,
-  committed: readonly GroupPartitionOffset[],
+  positions: readonly GroupPosition[],
   context: RouteContext,
-): Promise<readonly GroupPartitionOffset[]> {
-  const own = committed.filter((one) => (topic ?? one.topic) === one.topic);
-  if (topic === undefined || to === "shift") return own;
-  const offsets = new Map(own.map(({ partition, offset }) => [partition, offset]));
-  const { partitions } = await topicNamed(context, topic);
-  return partitions.map(({ partition }) => ({
-    topic,
-    partition,
-    offset: offsets.get(partition) ?? null,
-  }));
+): Promise<TopicScope | undefined> {
+  if (topic === undefined) return undefined;
+  const { length } = (await topicNamed(context, topic)).partitions;
+  const partitions = positions.filter((one) => one.topic === topic).map((one) => one.partition);
+  const isPartial = to === "shift" && partitions.length > 0 && partitions.length < length;
+  return isPartial ? { topic, partitions } : { topic };
 }
 
 const planReset = route({
@@ -71,38 +58,30 @@ const planReset = route({
     const { admin } = context.cluster;
     context.readings.groups.invalidate();
     const group = await groupNamed(context, groupId);
-    const chosen = await chosenOffsets(input, await offsetsOf(admin, group), context);
-    const current = new Map(chosen.map((one) => [keyOf(one), one.offset]));
-    const requests = chosen.map((one) => ({ ...one, to: targetOf(input, one.offset) }));
-    const resets = (await resolveResets(admin, requests)).map((reset) => {
+    const positions = await readPositions(admin, group);
+    const current = new Map(positions.map((one) => [keyOf(one), one.offset]));
+    const [to, ...targetFlags] = targetOf(input);
+    const scope = await scopeOf(input, positions, context);
+    const planned = await planGroupReset(admin, group, { to, topics: scope && [scope] });
+    const resets = planned.map((reset) => {
       return { ...reset, current: current.get(keyOf(reset)) ?? null };
     });
     const limited = resets.filter(({ requested, offset }) => requested !== offset).length;
-    const isActive = !["Empty", "Dead"].includes(group.state);
+    const state = await activeStateOf(admin, group);
     const count = `${resets.length} ${resets.length === 1 ? "partition" : "partitions"}`;
     const plan = {
       steps: resets.length === 0 ? [] : [`Set the offsets of ${count}`],
       warnings: limited === 0 ? [] : ["A target outside the log is replaced by its nearest end"],
-      obstacles: isActive ? [`The group is ${group.state}: stop its consumers first`] : [],
+      obstacles: state === undefined ? [] : [`The group is ${state}: stop its consumers first`],
     };
-    const offsets = resets.map((one) => ({
-      topic: one.topic,
-      partition: one.partition,
-      offset: one.offset,
-    }));
-    const run = async ({ cluster }: OperationContext): Promise<void> => {
-      const outcomes =
-        group.type === "share"
-          ? await cluster.admin.alterShareGroupOffsets(groupId, offsets)
-          : await cluster.admin.alterGroupOffsets(groupId, offsets);
-      for (const outcome of outcomes.values()) unwrap(outcome);
-    };
-    const command = commandLine(context.options, commandWords(input, group.type));
-    const preview = previewOf(
-      plan,
-      { title: `Reset offsets of ${groupId}`, command, run },
-      context,
-    );
+    const run = ({ cluster }: OperationContext) => writeGroupOffsets(cluster.admin, group, planned);
+    const [tool, topicFlag, allFlag] = COMMANDS[kindOf(group)];
+    const suffix = scope?.partitions ? `:${scope.partitions.join(",")}` : "";
+    const scopeFlags = scope ? [topicFlag, scope.topic + suffix] : [allFlag];
+    const words = [tool, "--reset-offsets", "--group", groupId, ...scopeFlags, ...targetFlags];
+    const command = commandLine(context.options, [...words, "--execute"]);
+    const title = `Reset offsets of ${groupId}`;
+    const preview = previewOf(plan, { title, command, run }, context);
     return { ...preview, resets: resets.slice(0, ROWS_MAX), total: resets.length };
   },
 });

@@ -147,11 +147,12 @@ const TARGETS = [
   ["shift", "Shift by records"],
 ] as const;
 
-function resetFields(topics: readonly string[], values: FormValues | undefined): VNode {
+function resetFields({ topics, type }: Described, values: FormValues | undefined): VNode {
   const to = values?.text("to");
   const hourAgo = localIso(Math.floor(Date.now() / 3_600_000 - 1) * 3_600_000).slice(0, 19);
+  const all = type === "streams" ? "All input topics" : "All topics";
   return fieldRow(
-    selectField("topic", "Topic", [["", "All topics"], ...topics]),
+    selectField("topic", "Topic", [["", all], ...topics]),
     selectField("to", "Reset to", TARGETS),
     to === "time" &&
       textField("time", "Local time", { type: "datetime-local", required: true, value: hourAgo }),
@@ -179,11 +180,12 @@ function resetTable({ resets, total }: ResetPlan): ComponentChild {
   ];
 }
 
-function resetOffsets({ groupId, topics }: Described): void {
+function resetOffsets(group: Described): void {
+  const { groupId } = group;
   showPlan({
     title: "Reset offsets",
     description: `Choose where ${groupId} continues when its consumers start again.`,
-    fields: (values: FormValues | undefined) => resetFields(topics, values),
+    fields: (values: FormValues | undefined) => resetFields(group, values),
     executeText: "Reset offsets",
     isDangerous: true,
     details: resetTable,

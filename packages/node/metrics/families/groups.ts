@@ -1,11 +1,11 @@
 // Metrics of groups, by the broker that coordinates them.
 
 import { type Family, gauge, labelText, type Rows } from "../family.ts";
-import type { GroupLag, PartitionLag } from "../group_lags.ts";
+import type { ExportedLag, GroupLag } from "../group_lags.ts";
 
 const GROUPS = "kafka_consumergroup";
 
-type Of = readonly [group: GroupLag, one: PartitionLag];
+type Of = readonly [group: GroupLag, one: ExportedLag];
 
 /** `withLags`: of each group and partition, too. */
 export function groupFamilies(
@@ -65,21 +65,22 @@ function stateFamily(groups: readonly GroupLag[], type: keyof typeof STATES): Fa
 
 function lagFamilies(groups: readonly GroupLag[]): Family[] {
   const all = groups.flatMap((group) => group.offsets.map((one): Of => [group, one]));
-  const known = all.filter(([, { lag }]) => lag !== undefined);
+  const known = all.filter(([, { lag }]) => lag !== null);
   const labels = all.map(([{ id }, { topic, partition }]) =>
     `${labelsOf(id, topic)},${labelText("partition", partition)}`
   );
   const [byTopic, knownByTopic] = [topicsOf(all), topicsOf(known)];
-  const sum = (some: readonly Of[], of: (one: PartitionLag) => number): number =>
+  const sum = (some: readonly Of[], of: (one: ExportedLag) => number): number =>
     some.reduce((so, [, one]) => so + of(one), 0);
-  const lagOf = ({ lag = 0 }: PartitionLag): number => lag;
+  // As in kafka_exporter, trailing transaction markers count.
+  const lagOf = ({ offsetLag }: ExportedLag): number => Math.max(0, offsetLag ?? 0);
   return [
     rowsOf("current_offset", "Committed offset of a group: the next offset that it consumes.", {
       labels,
       values: all.map(([, one]) => one.offset),
     }),
     rowsOf("lag", "Consumer lag in records, including those of open transactions.", {
-      labels: labels.filter((_, i) => all[i]?.[1].lag !== undefined),
+      labels: labels.filter((_, i) => all[i]?.[1].lag !== null),
       values: known.map(([, one]) => lagOf(one)),
     }),
     rowsOf("current_offset_sum", "Committed offsets of a group, summed per topic.", {

@@ -7,6 +7,7 @@ import type { Link } from "@odradek/client/cluster/link";
 import { throwIfRefused } from "@odradek/client/refused";
 import { ListGroups } from "@odradek/protocol/messages/list_groups";
 import { ListTransactions } from "@odradek/protocol/messages/list_transactions";
+import { describeAnyGroup, readPositions } from "../../groups/kinds.ts";
 import type { ReportStep } from "./step.ts";
 import { chunks, jsonLines } from "./lines.ts";
 import { withLag } from "./lag.ts";
@@ -102,28 +103,21 @@ interface Look {
 async function* look(live: LiveCluster, { look, groups }: Look) {
   const { admin } = live;
   for (const some of chunks(groups, GROUPS_PER_REQUEST)) {
-    const described = await describeByType(admin, some);
+    const described = await Promise.all(some.map((group) => describeAnyGroup(admin, group)));
     const offsets = await Promise.all(
-      some.map(({ groupId }) => admin.listGroupOffsets(groupId).catch(() => null)),
+      some.map((group) => readPositions(admin, group).catch(() => null)),
     );
     const atMs = live.cluster.clock.now();
-    const positions = await withLag(live, offsets);
+    const positions = await withLag(
+      live,
+      offsets.map((all) => all ?? []),
+    );
     for (const [i, listed] of some.entries()) {
-      const told = described.get(listed.groupId);
+      const told = described[i];
       const group = told instanceof BrokerRefused ? { error: told.error } : told;
-      yield { look, atMs, ...listed, ...group, offsets: positions[i] };
+      yield { look, atMs, ...listed, ...group, offsets: offsets[i] && positions[i] };
     }
   }
-}
-
-async function describeByType(admin: Admin, groups: readonly ListedGroup[]) {
-  const idsOf = (types: RegExp): string[] =>
-    groups.flatMap(({ groupId, type }) => (types.test(type) ? groupId : []));
-  return new Map<string, object>([
-    ...(await admin.describeGroups(idsOf(/^(?!share$|streams$)/i))),
-    ...(await admin.describeShareGroups(idsOf(/^share$/i))),
-    ...(await admin.describeStreamsGroups(idsOf(/^streams$/i))),
-  ]);
 }
 
 async function* transactions(admin: Admin, ids: readonly string[]) {

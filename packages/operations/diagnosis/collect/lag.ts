@@ -1,52 +1,49 @@
-// How far groups are behind: the records between what they have committed and the end.
+// Measures lag for a report, which must work with nodes that hang and without Read permission.
 
-import { BrokerRefused, OFFSET_TIMES, type TopicPartition } from "@odradek/client";
-import { askOffsets } from "@odradek/client/consumer/offsets";
+import type { Cluster } from "@odradek/client";
+import { Metadata } from "@odradek/protocol/messages/metadata";
+import { fetchRecordTimes } from "../../groups/fetch_times.ts";
+import { type GroupPosition, lagAt, type PartitionLag, withRecordAges } from "../../groups/lag.ts";
+import { sampleEndOffsets } from "../../groups/log_offsets.ts";
+import type { Position, RecordTimes } from "../../groups/record_times.ts";
+import { ifResponding } from "../../snapshot/read.ts";
 import type { LiveCluster } from "./live_cluster.ts";
 
-export interface GroupPosition extends TopicPartition {
-  readonly offset: number;
+/** Records are fetched only to recognize trailing markers, and a larger lag has other causes. */
+const MARKERS_MAX = 100;
+const FETCHED_BYTES_MAX = 4 << 20;
+/** The bit of Read in a set of authorized operations. */
+const READ = 1 << 3;
+
+/** A failed request leaves the lag unknown, or leaves the markers in it. */
+export async function withLag(
+  live: LiveCluster,
+  groups: readonly (readonly GroupPosition[])[],
+): Promise<PartitionLag[][]> {
+  const { cluster, nodes } = live;
+  const skippedNodes = nodes.filter((one) => one.trouble !== undefined).map(({ id }) => id);
+  const ends = await live
+    .topics()
+    .then((topics) => sampleEndOffsets(cluster, groups.flat(), { topics, skippedNodes }))
+    .catch(() => new Map<string, number>());
+  const lags = groups.map((some) => some.map((one) => lagAt(one, ends)));
+  const aged = withRecordAges(lags, (all) => readIfAuthorized(cluster, all), cluster.clock);
+  return (await ifResponding(cluster, aged).catch(() => undefined)) ?? lags;
 }
 
-/** null: the leader does not tell. */
-export type Lagging<P extends GroupPosition> = P & { readonly lag: number | null };
-
-/** The offsets of several groups; null: they are not known. */
-export async function withLag<P extends GroupPosition>(
-  live: LiveCluster,
-  groups: readonly (readonly P[] | null)[],
-): Promise<readonly (readonly Lagging<P>[] | null)[]> {
-  const places = new Map(groups.flatMap((some) => some ?? []).map((one) => [keyOf(one), one]));
-  const ends = await endOffsets(live, [...places.values()]).catch(() => new Map<string, number>());
-  return groups.map(
-    (some) =>
-      some?.map((one) => {
-        const end = ends.get(keyOf(one));
-        return { ...one, lag: end === undefined ? null : Math.max(0, end - one.offset) };
-      }) ?? null,
-  );
-}
-
-/** Asks only leaders that have answered before: one that hangs would hold up all groups. */
-async function endOffsets(
-  live: LiveCluster,
-  places: readonly TopicPartition[],
-): Promise<Map<string, number>> {
-  const silent = new Set(live.nodes.filter((one) => one.trouble !== undefined).map(({ id }) => id));
-  const topics = new Map((await live.topics()).map((one) => [one.name, one.partitions]));
-  const queries = places.flatMap(({ topic, partition }) => {
-    const leader = topics.get(topic)?.[partition]?.leader;
-    const isTold = leader !== undefined && !silent.has(leader);
-    return isTold ? { topic, partition, timestamp: OFFSET_TIMES.latest } : [];
+/** A denied fetch would be logged, and become a finding of the report itself. */
+async function readIfAuthorized(
+  cluster: Cluster,
+  all: readonly (Position & { readonly lag: number })[],
+): Promise<RecordTimes> {
+  const positions = all.filter(({ lag }) => lag <= MARKERS_MAX);
+  if (positions.length === 0) return new Map();
+  const { topics } = await cluster.ask("any", Metadata, {
+    topics: Array.from(new Set(positions.map(({ topic }) => topic)), (name) => ({ name })),
+    allowAutoTopicCreation: false,
+    includeTopicAuthorizedOperations: true,
   });
-  const answers = await askOffsets(live.cluster, queries);
-  return new Map(
-    [...answers].flatMap(([place, told]) =>
-      told instanceof BrokerRefused ? [] : [[keyOf(place), told.offset]],
-    ),
-  );
-}
-
-function keyOf({ topic, partition }: TopicPartition): string {
-  return `${topic}-${partition}`;
+  const allowed = new Map(topics.map((one) => [one.name, one.topicAuthorizedOperations & READ]));
+  const readable = positions.filter(({ topic }) => allowed.get(topic));
+  return await fetchRecordTimes(cluster, readable, FETCHED_BYTES_MAX);
 }

@@ -2,6 +2,7 @@
 // empty here.
 
 import type { DescribedLogDir, DescribedTransaction, TopicPartition } from "@odradek/client";
+import type { GroupPosition, PartitionLag } from "../../groups/lag.ts";
 import type { Way } from "../../doctor/way.ts";
 import type { ReportContent } from "./content.ts";
 import { MANIFEST, type Manifest } from "./manifest.ts";
@@ -54,7 +55,8 @@ export interface ToldGroup {
   readonly groupId: string;
   readonly state: string;
   readonly members?: readonly { readonly clientId: string; readonly host: string }[];
-  readonly offsets: readonly (TopicPartition & { readonly offset: number })[] | null;
+  /** Reports of older releases lack fields of the lag. */
+  readonly offsets: readonly (GroupPosition & Partial<PartitionLag>)[] | null;
 }
 
 export interface ToldQuorum {

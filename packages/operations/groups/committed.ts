@@ -1,18 +1,16 @@
 // The groups of one coordinator with their committed offsets, in few requests.
 
-import { safeInteger, type TopicPartition } from "@odradek/base";
+import { safeInteger } from "@odradek/base";
 import { BrokerRefused, type Cluster, type ListedGroup } from "@odradek/client";
 import { throwIfRefused } from "@odradek/client/refused";
 import { ListGroups } from "@odradek/protocol/messages/list_groups";
 import { OffsetFetch } from "@odradek/protocol/messages/offset_fetch";
-
-/** A share group has a lag instead of a committed offset. */
-export type GroupProgress = TopicPartition &
-  ({ readonly offset: number } | { readonly lag: number });
+import { kindOf, readPositions } from "./kinds.ts";
+import type { GroupPosition } from "./lag.ts";
 
 export interface CommittedGroup extends Omit<ListedGroup, "protocolType"> {
   /** Undefined if the coordinator has rejected the request. */
-  readonly progress: readonly GroupProgress[] | undefined;
+  readonly progress: readonly GroupPosition[] | undefined;
 }
 
 /** OffsetFetch takes several groups from version 8 on, and has only topic ids from version 10. */
@@ -30,8 +28,8 @@ export async function groupsAt(cluster: Cluster, node: number): Promise<Committe
     .filter(({ protocolType }) => ["", "consumer", "share", "streams"].includes(protocolType))
     .map(({ groupId, groupState, groupType }) => ({ groupId, state: groupState, type: groupType }));
   const isBatched = (link.versionOf(OffsetFetch, VERSION_MAX) ?? 0) >= BATCHED_SINCE;
-  const progress = new Map<string, readonly GroupProgress[] | undefined>();
-  const batched = isBatched ? groups.filter(({ type }) => type !== "share") : [];
+  const progress = new Map<string, readonly GroupPosition[] | undefined>();
+  const batched = isBatched ? groups.filter((one) => kindOf(one) !== "share") : [];
   for (let at = 0; at < batched.length; at += GROUPS_PER_REQUEST) {
     const some = batched.slice(at, at + GROUPS_PER_REQUEST);
     const request = { groups: some.map(({ groupId }) => ({ groupId, topics: null })) };
@@ -51,23 +49,13 @@ export async function groupsAt(cluster: Cluster, node: number): Promise<Committe
   }
   const single = groups.filter(({ groupId }) => !progress.has(groupId));
   await Promise.all(
-    single.map(async (group) => progress.set(group.groupId, await progressOf(cluster, group))),
+    single.map(async (group) =>
+      progress.set(group.groupId, await readPositions(cluster.admin, group).catch(unlessRejected)),
+    ),
   );
   return groups.map((group) => ({ ...group, progress: progress.get(group.groupId) }));
 }
 
-async function progressOf(
-  { admin }: Cluster,
-  { groupId, type }: Pick<ListedGroup, "groupId" | "type">,
-): Promise<readonly GroupProgress[] | undefined> {
-  try {
-    if (type !== "share") return await admin.listGroupOffsets(groupId);
-    const offsets = await admin.listShareGroupOffsets(groupId);
-    return offsets.flatMap(({ topic, partition, lag }) =>
-      lag === null ? [] : [{ topic, partition, lag }],
-    );
-  } catch (error) {
-    if (error instanceof BrokerRefused) return undefined;
-    throw error;
-  }
+function unlessRejected(error: unknown): undefined {
+  if (!(error instanceof BrokerRefused)) throw error;
 }

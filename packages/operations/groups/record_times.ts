@@ -41,9 +41,3 @@ export class RecordTimeCache {
     return times;
   }
 }
-
-/** In ms; undefined if the record was not read or has no timestamp. */
-export function ageOf(time: number | null | undefined, nowMs: number): number | undefined {
-  if (time === null) return 0;
-  return time === undefined || time < 0 ? undefined : Math.max(0, nowMs - time);
-}

@@ -1,0 +1,51 @@
+// Selects the APIs for a group's type. Classic and consumer groups use the same ones.
+
+import { type Admin, BrokerRefused, type GroupOffset, type ListedGroup } from "@odradek/client";
+import { placeName } from "../texts.ts";
+import type { GroupPosition } from "./lag.ts";
+
+/** The type is in any case. It is empty if the broker does not report it. */
+export type TypedGroup = Pick<ListedGroup, "groupId" | "type">;
+
+export function kindOf({ type }: TypedGroup): "consumer" | "share" | "streams" {
+  const name = type.toLowerCase();
+  return name === "share" || name === "streams" ? name : "consumer";
+}
+
+const DESCRIBE = {
+  consumer: "describeGroups",
+  share: "describeShareGroups",
+  streams: "describeStreamsGroups",
+} as const;
+
+/** The outcome is GROUP_ID_NOT_FOUND if the group is missing or has another type. */
+export async function describeAnyGroup(admin: Admin, group: TypedGroup) {
+  return (await admin[DESCRIBE[kindOf(group)]]([group.groupId])).get(group.groupId);
+}
+
+/** Empty if the group does not exist. */
+export async function readPositions(admin: Admin, group: TypedGroup): Promise<GroupPosition[]> {
+  if (kindOf(group) !== "share") return await admin.listGroupOffsets(group.groupId);
+  const offsets = await admin.listShareGroupOffsets(group.groupId);
+  return offsets.map(({ topic, partition, startOffset, lag, error }) => {
+    return { topic, partition, offset: startOffset, shareLag: lag, error: error?.message };
+  });
+}
+
+/** Creates the group if it is missing. Throws BrokerRefused for the first rejected partition. */
+export async function writeGroupOffsets(
+  admin: Admin,
+  group: TypedGroup,
+  resets: readonly GroupOffset[],
+): Promise<void> {
+  if (resets.length === 0) return;
+  const offsets = resets.map(({ topic, partition, offset }) => ({ topic, partition, offset }));
+  const outcomes =
+    kindOf(group) === "share"
+      ? await admin.alterShareGroupOffsets(group.groupId, offsets)
+      : await admin.alterGroupOffsets(group.groupId, offsets);
+  for (const [one, outcome] of outcomes) {
+    if (outcome === true) continue;
+    throw new BrokerRefused(outcome.error, `Cannot reset ${placeName(one)}: ${outcome.message}`);
+  }
+}

@@ -1,0 +1,77 @@
+// The lag of all groups in records and in seconds, with its trend. Uses only Kafka's APIs.
+
+import type { Cluster } from "@odradek/client";
+import { ifResponding } from "../snapshot/read.ts";
+import { type CommittedGroup, groupsAt } from "./committed.ts";
+import { fetchRecordTimes } from "./fetch_times.ts";
+import { lagAt, type PartitionLag, withRecordAges } from "./lag.ts";
+import { sampleEndOffsets } from "./log_offsets.ts";
+import { type Position, RecordTimeCache } from "./record_times.ts";
+import { type LagTrend, LagTrends } from "./trends.ts";
+
+export interface GroupRow extends Omit<CommittedGroup, "progress">, LagTrend {
+  readonly topics: readonly string[];
+  /** Records behind the end. A partition in which only transaction markers follow counts as 0. */
+  readonly lag: number | null;
+  /** The age of the oldest record that the group has not committed. */
+  readonly lagSeconds: number | null;
+  /** False if some partitions could not be read, so that both lags may be higher. */
+  readonly isComplete: boolean;
+}
+
+/** The record bytes that one reading fetches, for their timestamps. */
+const FETCHED_BYTES_MAX = 32 * 1024 * 1024;
+
+export class GroupLagMeter {
+  readonly #cluster: Cluster;
+  readonly #times = new RecordTimeCache();
+  readonly #trends = new LagTrends();
+
+  constructor(cluster: Cluster) {
+    this.#cluster = cluster;
+  }
+
+  /** Rates need an earlier call. The groups of a coordinator that is down are missing. */
+  async read(): Promise<GroupRow[]> {
+    const cluster = this.#cluster;
+    const nodes = await cluster.persist(() => cluster.nodes());
+    const byNode = await Promise.all(
+      nodes.map(({ id }) => ifResponding(cluster, groupsAt(cluster, id))),
+    );
+    // While a coordinator hands over, two brokers can list a group.
+    const listed = byNode.flatMap((some) => some ?? []);
+    const groups = [...new Map(listed.map((one) => [one.groupId, one])).values()];
+    const atMs = cluster.clock.monotonic();
+    // A share group has no start offset in a partition until its first fetch.
+    const positions = groups.map(({ progress = [] }) =>
+      progress.filter(({ offset, error }) => offset !== null || error !== undefined),
+    );
+    const all = positions.flat();
+    for (const { topic } of all) cluster.use(topic);
+    await cluster.persist(() => cluster.refresh());
+    const ends = await sampleEndOffsets(cluster, all, { topics: cluster.view.topics.values() });
+    const read = (some: readonly Position[]) => fetchRecordTimes(cluster, some, FETCHED_BYTES_MAX);
+    const lags = await withRecordAges(
+      positions.map((some) => some.map((one) => lagAt(one, ends))),
+      (some) => this.#times.lookUp(some, read),
+      cluster.clock,
+    );
+    this.#trends.keep(groups.map(({ groupId }) => groupId));
+    return groups.map((group, i) => this.#rowOf(group, lags[i] ?? [], atMs));
+  }
+
+  #rowOf({ progress, ...group }: CommittedGroup, all: PartitionLag[], atMs: number): GroupRow {
+    const known = all.filter((one) => one.lag !== null && one.nextOffset !== null);
+    const lag = known.reduce((sum, one) => sum + (one.lag ?? 0), 0);
+    const position = known.reduce((sum, one) => sum + (one.nextOffset ?? 0), 0);
+    const ages = known.filter((one) => lag === 0 || one.lag).flatMap(({ lagMs }) => lagMs ?? []);
+    return {
+      ...group,
+      topics: [...new Set(all.map(({ topic }) => topic))].sort(),
+      lag: known.length > 0 ? lag : null,
+      lagSeconds: ages.length > 0 ? ages.reduce((a, b) => Math.max(a, b)) / 1000 : null,
+      isComplete: progress !== undefined && all.every(({ lagMs }) => lagMs !== null),
+      ...this.#trends.add(group.groupId, { atMs, partitions: known.length, position, lag }),
+    };
+  }
+}
