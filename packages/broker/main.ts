@@ -12,7 +12,7 @@ import { nativeDecoders } from "@odradek/log/native/codecs/decoders";
 import { duplicate } from "@odradek/log/native/duplicate";
 import { threadTimes } from "@odradek/log/native/process/thread_times";
 import { trimMemory } from "@odradek/log/native/trim";
-import * as nearbyPeers from "@odradek/log/native/tcp/nearby_peers";
+import * as nearbyPeers from "@odradek/log/native/nearby_peers";
 import { limitUnsent } from "@odradek/log/native/unsent";
 import type { WatchedDirectory } from "@odradek/log/watch/directory_operations";
 import { SYNCS_MAX } from "@odradek/log/watch/disk_watch";

@@ -33,7 +33,7 @@ import { composeNode } from "./compose.ts";
 import { type Hosts, memoryBytes, reactorCount } from "./hosts.ts";
 import type { HttpServices } from "./http/http_services.ts";
 import { configuredServices } from "./http/services.ts";
-import { reserveSharedPorts } from "./listeners/shared_ports.ts";
+import { reserveSharedPorts } from "./shared_ports.ts";
 import { followLevelsFile } from "./logging/levels_file.ts";
 import { LogWriters } from "./logging/log_writers.ts";
 import { standstills } from "./metrics/health.ts";

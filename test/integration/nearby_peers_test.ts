@@ -9,7 +9,7 @@ import {
   limitSendBuffer,
   RECEIVE_BUFFER_BYTES,
   SEND_BUFFER_BYTES,
-} from "@odradek/log/native/tcp/nearby_peers";
+} from "@odradek/log/native/nearby_peers";
 import { tcpTransport } from "@odradek/network/transport";
 import { test } from "uvu";
 import * as assert from "uvu/assert";

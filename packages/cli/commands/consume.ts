@@ -8,7 +8,7 @@ import { addFormatFlags, formatterOf, printRecord } from "../console/formatters.
 import { untilIdle } from "../console/idle.ts";
 import { readable } from "../console/readable.ts";
 import { recordSource } from "../console/record_source.ts";
-import { filterOf } from "../consume/selection.ts";
+import { filterOf } from "../console/selection.ts";
 import { addConnectionFlags, connection, reach } from "../flags/connection.ts";
 import { integer } from "../flags/values.ts";
 import { ProgressLine } from "../progress.ts";

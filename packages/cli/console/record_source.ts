@@ -12,7 +12,7 @@ import { milliseconds } from "../flags/connection.ts";
 import { topicPattern } from "../flags/topic_pattern.ts";
 import { type ConsumeFlags, positionOf } from "./consume_flags.ts";
 import { protocolSettings } from "./group_protocol.ts";
-import { existingRecords, matchingRecords, type SelectionOptions } from "../consume/selection.ts";
+import { existingRecords, matchingRecords, type SelectionOptions } from "./selection.ts";
 
 export interface RecordSource extends AsyncDisposable {
   readonly records: AsyncIterable<ConsumerRecord>;

@@ -6,7 +6,7 @@ import { type ByteRange, type DataFile, Fault } from "@odradek/base";
 import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import type { EvictionCalls } from "../native/cache/eviction.ts";
+import type { EvictionCalls } from "../native/eviction.ts";
 import { kernel } from "../native/kernel.ts";
 import { inTemporaryDirectory } from "../testing/temporary.ts";
 import { EVICTION_UNIT_BYTES as UNIT } from "./eviction.ts";

@@ -12,7 +12,7 @@
 // | `cachestat` | 6.5 |
 // | `STATX_MNT_ID_UNIQUE` of `statx` | 6.8 |
 
-import { type EvictionCalls, loadEvictionCalls } from "./cache/eviction.ts";
+import { type EvictionCalls, loadEvictionCalls } from "./eviction.ts";
 import { knowsPopulate, populate } from "./mapping.ts";
 import { hasMincore, isFileInMemory, isMappingInMemory, knowsCachestat } from "./page_cache.ts";
 

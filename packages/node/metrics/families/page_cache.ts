@@ -1,7 +1,7 @@
 // Metrics of the page cache eviction that a high produce rate starts.
 
-import { counter, type Family } from "../../family.ts";
-import type { Figures } from "../../figures.ts";
+import { counter, type Family } from "../family.ts";
+import type { Figures } from "../figures.ts";
 
 export function pageCacheFamilies(figures: Figures): Family[] {
   return [

@@ -2,8 +2,8 @@
 
 import type { ByteRange } from "@odradek/base";
 import koffi from "koffi";
-import { callAside } from "../calls.ts";
-import { rejectsBadDescriptor } from "../probes/probe.ts";
+import { callAside } from "./calls.ts";
+import { rejectsBadDescriptor } from "./probes/probe.ts";
 
 const SYNC_FILE_RANGE_WRITE_AND_WAIT = 7;
 const POSIX_FADV_DONTNEED = 4;

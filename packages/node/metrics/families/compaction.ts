@@ -1,7 +1,7 @@
 // Metrics of log compaction.
 
-import { counter, type Family } from "../../family.ts";
-import type { Figures } from "../../figures.ts";
+import { counter, type Family } from "../family.ts";
+import type { Figures } from "../figures.ts";
 
 export function compactionFamilies(figures: Figures): Family[] {
   return [

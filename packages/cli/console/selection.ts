@@ -9,8 +9,8 @@ import {
 } from "@odradek/operations/records/search";
 import { Failure } from "../failure.ts";
 import { parseDatetime } from "../groups/reset_times.ts";
-import { type ConsumeFlags, positionOf } from "../console/consume_flags.ts";
-import type { Readable } from "../console/readable.ts";
+import { type ConsumeFlags, positionOf } from "./consume_flags.ts";
+import type { Readable } from "./readable.ts";
 
 const UNIT_MS: Readonly<Record<string, number>> = {
   s: 1000,
