@@ -85,7 +85,7 @@ const LIBRARIES: Readonly<Record<string, readonly RegExp[]>> = {
   "preact/hooks": [/^packages\/console\/web\//],
   "commander": [/^packages\/cli\//],
   "@zip.js/zip.js/index-native.js": [/^packages\/cli\/report\/(archive|content)\.ts$/],
-  "yaml": [/^packages\/cli\/report\/redaction\//, /^packages\/operations\/apply\//],
+  "yaml": [/^packages\/cli\/report\/(kubernetes|redaction)\//, /^packages\/operations\/apply\//],
   ...Object.fromEntries(
     ["", "/reflect", "/txtpb", "/wire", "/wkt"].map((entry) => [
       `@bufbuild/protobuf${entry}`,

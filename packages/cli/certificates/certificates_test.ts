@@ -11,7 +11,7 @@ import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { run } from "../program.ts";
 import { MemoryTerminal } from "../testing/memory_terminal.ts";
-import { addressBytes } from "./address_bytes.ts";
+import { addressBytes } from "./issue.ts";
 
 const test = suite("certificates");
 

@@ -11,6 +11,7 @@ import {
 } from "node:crypto";
 import { isIP } from "node:net";
 import { reason } from "@odradek/base";
+import { parseIpAddress } from "@odradek/base/texts/ip_address";
 import { BitString, Integer, OctetString, Utf8String } from "asn1js";
 import {
   AltName,
@@ -25,7 +26,6 @@ import {
   Time,
 } from "pkijs";
 import { Failure } from "../failure.ts";
-import { addressBytes } from "./address_bytes.ts";
 
 /** A certificate with its key, both as PEM text. */
 export interface Issued {
@@ -232,4 +232,12 @@ const PEM_COLUMNS = /.{1,64}/g;
 function pem(label: string, der: Buffer): string {
   const lines = der.toString("base64").match(PEM_COLUMNS) ?? [];
   return [`-----BEGIN ${label}-----`, ...lines, `-----END ${label}-----`, ""].join("\n");
+}
+
+/** For an address that `isIP` accepts. TLS clients compare all 16 bytes of `::ffff:10.0.0.1`. */
+export function addressBytes(address: string): Uint8Array {
+  const bytes = parseIpAddress(address);
+  if (bytes === undefined) throw new Failure(`Invalid IP address ${address}`);
+  const isMapped = bytes.length === 4 && isIP(address) === 6;
+  return isMapped ? Uint8Array.of(...new Uint8Array(10), 0xff, 0xff, ...bytes) : bytes;
 }

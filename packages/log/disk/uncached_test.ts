@@ -1,17 +1,28 @@
 // Direct reads return the same bytes as buffered ones, at any alignment.
 
 import { randomBytes } from "node:crypto";
-import { writeFile } from "node:fs/promises";
+import { constants, open, writeFile } from "node:fs/promises";
 import { requiring } from "@odradek/base/testing/requirements";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { inTemporaryDirectory } from "../testing/temporary.ts";
+import { errorCode } from "./errors.ts";
 import { readUncached } from "./uncached.ts";
 
 const test = suite("uncached");
-const onLinux = requiring(test, process.platform === "linux", "Linux");
+// Linux before 6.6 has no direct I/O on tmpfs.
+let hasDirectIo = constants.O_DIRECT !== undefined;
+await inTemporaryDirectory(async (directory) => {
+  try {
+    await (await open(`${directory}/probe`, constants.O_CREAT | constants.O_DIRECT)).close();
+  } catch (error) {
+    if (errorCode(error) !== "EINVAL") throw error;
+    hasDirectIo = false;
+  }
+});
+const withDirectIo = requiring(test, hasDirectIo, "direct I/O in the temporary directory");
 
-onLinux("readUncached returns any range, and stops at the end of the file", () =>
+withDirectIo("readUncached returns any range, and stops at the end of the file", () =>
   inTemporaryDirectory(async (directory) => {
     const content = randomBytes(2_500_001);
     const path = `${directory}/file`;
@@ -26,8 +37,7 @@ onLinux("readUncached returns any range, and stops at the end of the file", () =
     ] as const;
     for (const [position, length] of ranges) {
       const bytes = readUncached(path, position, length);
-      // Linux before 6.6 has no direct I/O on tmpfs.
-      if (bytes === undefined) return;
+      assert.ok(bytes);
       assert.ok(content.subarray(position, position + length).equals(bytes), `at ${position}`);
     }
     assert.throws(() => readUncached(`${path}s`, 0, 1), /Cannot read .* no such file/);

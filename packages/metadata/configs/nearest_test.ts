@@ -1,14 +1,15 @@
 // Distances between names, and which name is close enough.
 
+import { editDistance } from "@odradek/base/texts/edit_distance";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { distance, nearest } from "./nearest.ts";
+import { nearest } from "./nearest.ts";
 
 const test = suite("configs/nearest");
 
-test("distance counts the characters that must change", () => {
-  const cases = [["", "", 0], ["a", "", 1], ["kitten", "sitting", 3], ["ab", "ba", 2]] as const;
-  for (const [a, b, expected] of cases) assert.is(distance(a, b), expected);
+test("editDistance counts changed characters, and a swap as one edit", () => {
+  const cases = [["", "", 0], ["a", "", 1], ["kitten", "sitting", 3], ["ab", "ba", 1]] as const;
+  for (const [a, b, expected] of cases) assert.is(editDistance(a, b), expected);
 });
 
 test("nearest finds what was probably meant, and nothing rather than nonsense", () => {

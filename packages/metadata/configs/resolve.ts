@@ -1,12 +1,13 @@
 // Merges the sources of a node's configuration and classifies each setting: refused,
 // known, ignored, or unknown. node_config.ts interprets the values.
 
+import { editDistance } from "@odradek/base/texts/edit_distance";
 import { Fault } from "@odradek/base";
 import { excessText, SENT_BYTES_MAX, SENT_KEYS } from "@odradek/base/texts/size_limits.mjs";
 import { BROKER_CONFIGS, brokerDefinition, TOPIC_CONFIGS, withoutListener } from "./catalogue.ts";
 import type { ConfigDefinition } from "./definition.ts";
 import { isIgnored, REFUSED, SUCCESSORS } from "./ignored.ts";
-import { distance, nearest } from "./nearest.ts";
+import { nearest } from "./nearest.ts";
 import { allowed, HIDDEN, parseConfig, textOf } from "./parse.ts";
 import { mayBeSecretName } from "./redaction/stray_lines.ts";
 import { ResolvedConfig } from "./resolved_config.ts";
@@ -117,7 +118,7 @@ const MISSPELT_MAX = 3;
 function refuseMisspelt(setting: Setting): void {
   const name = withoutListener(setting.name);
   const meant = CLOSING.find(
-    (key) => name.length - key.length <= MISSPELT_MAX && distance(name, key) <= MISSPELT_MAX,
+    (key) => name.length - key.length <= MISSPELT_MAX && editDistance(name, key) <= MISSPELT_MAX,
   );
   if (meant !== undefined) refuse(setting, `unknown key; use ${meant}`);
 }

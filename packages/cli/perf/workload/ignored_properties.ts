@@ -1,7 +1,7 @@
 // Warnings about client properties that a workload does not apply. Without them, a result would be
 // attributed to settings that had no effect.
 
-import { distance } from "@odradek/metadata/configs/nearest";
+import { editDistance } from "@odradek/base/texts/edit_distance";
 import { misspeltProperties } from "@odradek/metadata/configs/security/misspelt_properties";
 
 /** Read by `connection` and `producerSettings`. */
@@ -46,7 +46,7 @@ export function ignoredPropertyWarnings(properties: ReadonlyMap<string, string>)
 function isPrintable(name: string): boolean {
   if (DOTTED_NAME.test(name)) return true;
   const isNear = (known: string): boolean =>
-    Math.abs(name.length - known.length) <= 1 && distance(name.toLowerCase(), known) <= 1;
+    Math.abs(name.length - known.length) <= 1 && editDistance(name.toLowerCase(), known) <= 1;
   return [...APPLIED, ...SET_BY_WORKLOAD].some(isNear);
 }
 

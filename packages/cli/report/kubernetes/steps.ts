@@ -1,6 +1,7 @@
 // What Kubernetes knows of a cluster of Strimzi or of our chart, in the sections and files that
 // users of Strimzi's own report know: resources, events, and the logs of pods.
 
+import { stringify } from "yaml";
 import { Failure } from "../../failure.ts";
 import type { ReportStep } from "@odradek/operations/diagnosis/collect/step";
 import { KUBERNETES_FACTS } from "@odradek/operations/diagnosis/facts/kubernetes";
@@ -10,7 +11,9 @@ import { insideSteps } from "./inside.ts";
 import { type Got, Kubectl, type KubernetesObject } from "./kubectl.ts";
 import { eventsText, folderOf, type KubernetesEvent, withoutSecrets } from "./objects.ts";
 import { factsOf } from "./told_facts.ts";
-import { yaml } from "./yaml.ts";
+
+/** The layout of kubectl, whose parser reads an unquoted `yes` or `on` as a boolean. */
+const YAML = { compat: "yaml-1.1", indentSeq: false, lineWidth: 0, aliasDuplicateObjects: false };
 
 export interface KubernetesNames {
   readonly namespace: string;
@@ -139,7 +142,7 @@ function resourceStep(object: KubernetesObject, secrets: SecretsShown): ReportSt
     section: folder,
     name: `${object.kind.toLowerCase()}/${name}`,
     folder: `reports/${folder}/`,
-    collect: (save) => save(`reports/${folder}/${name}.yaml`, yaml(shown)),
+    collect: (save) => save(`reports/${folder}/${name}.yaml`, stringify(shown, YAML)),
   };
 }
 

@@ -170,7 +170,7 @@ test("it has the files that users of Strimzi know, and no secret", () =>
     for (const [name, text] of texts) {
       assert.not.ok(text.includes(SECRET) || text.includes(btoa(SECRET)), `${name}: ${text}`);
     }
-    assert.match(texts.get("reports/secrets/user.yaml") ?? "", /^data:\n {2}any: "<hidden>"$/m);
+    assert.match(texts.get("reports/secrets/user.yaml") ?? "", /^data:\n {2}any: <hidden>$/m);
     assert.match(texts.get("reports/configmaps/settings.yaml") ?? "", /^ {4}log\.dirs=\/d$/m);
     // A node would end, or ignore it.
     assert.not.ok(calls.some((call) => /kill|QUIT/i.test(call.join(" "))));

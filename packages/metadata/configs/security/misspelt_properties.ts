@@ -1,9 +1,10 @@
 // Client properties of TLS and logins that are probably misspelt. A client would ignore them, and
 // then fail for a reason that names another key.
 
+import { editDistance } from "@odradek/base/texts/edit_distance";
 import { BROKER_CONFIGS, brokerDefinition } from "../catalogue.ts";
 import { isIgnored } from "../ignored.ts";
-import { distance, nearest } from "../nearest.ts";
+import { nearest } from "../nearest.ts";
 
 const OF_SECURITY = /^(ssl|sasl|security)\./;
 /** Nodes do not have these. */
@@ -21,7 +22,7 @@ export function misspeltProperties(names: Iterable<string>): string[] {
     if (known.includes(name) || isIgnored(name) || brokerDefinition(name) !== undefined) return [];
     const meant = nearest(name, known);
     if (meant === undefined) return [];
-    if (!OF_SECURITY.test(name) && distance(name, meant) > CHANGES_MAX) return [];
+    if (!OF_SECURITY.test(name) && editDistance(name, meant) > CHANGES_MAX) return [];
     return [`Unknown property ${name} has no effect; did you mean ${meant}?`];
   });
 }
