@@ -11,6 +11,24 @@ export function checkCircles(all: readonly Source[]): string[] {
   );
 }
 
+/** The top-level folders of `test/` have no import cycle, and the harness imports none of them. */
+export function checkTestFolders(all: readonly Source[]): string[] {
+  const folderOf = (path: string): string | undefined => /^test\/[^/]+(?=\/)/.exec(path)?.[0];
+  const folders = new Map<string, string[]>();
+  for (const [path, targets] of graphOf(all)) {
+    const from = folderOf(path);
+    if (from === undefined) continue;
+    const others = targets.flatMap((target) => folderOf(target) ?? []).filter((to) => to !== from);
+    folders.set(from, [...new Set([...(folders.get(from) ?? []), ...others])]);
+  }
+  return [
+    ...(folders.get("test/harness") ?? []).map((to) => `test/harness may not import ${to}`),
+    ...circles(folders).map(
+      (cycle) => `${textOf(cycle)} import each other: move the shared code to test/harness`,
+    ),
+  ];
+}
+
 type Graph = ReadonlyMap<string, readonly string[]>;
 
 function graphOf(all: readonly Source[]): Graph {

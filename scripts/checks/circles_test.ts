@@ -2,7 +2,7 @@
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { checkCircles } from "./circles.ts";
+import { checkCircles, checkTestFolders } from "./circles.ts";
 
 const test = suite("checkCircles");
 
@@ -22,6 +22,19 @@ test("finds a circle of types, also through other packages", () => {
   const [found = "", ...others] = checkCircles(round);
   assert.ok(found.startsWith("log/b.ts → log/sub/a.ts → raft/c.ts → …"), found);
   assert.equal(others, []);
+});
+
+test("test folders may not import each other, even through different files", () => {
+  const file = (path: string, target = "") => ({
+    path: `test/${path}`,
+    text: `import "../${target}"`,
+  });
+  const oneWay = [file("a/x.ts", "b/y.ts"), file("a/y.ts"), file("b/y.ts")];
+  assert.equal(checkTestFolders(oneWay), []);
+  assert.match(`${checkTestFolders([...oneWay, file("b/x.ts", "a/y.ts")])}`, "test/a → test/b");
+  assert.equal(checkTestFolders([...oneWay, file("harness/x.ts", "a/y.ts")]), [
+    "test/harness may not import test/a",
+  ]);
 });
 
 test.run();

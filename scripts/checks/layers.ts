@@ -2,7 +2,7 @@
 // used, and that nothing but the drivers of the ports touches clocks, chance, files and threads.
 
 import { posix } from "node:path";
-import { checkCircles } from "./circles.ts";
+import { checkCircles, checkTestFolders } from "./circles.ts";
 import { importsOf, report, type Source, sources, withoutComments } from "./sources.ts";
 
 const PACKAGES: Readonly<Record<string, readonly string[]>> = {
@@ -233,5 +233,6 @@ if (import.meta.main) {
   const folders = ["packages", "scripts", "test"];
   const all = (await Promise.all(folders.map((folder) => sources(folder, [".ts", ".mjs"])))).flat();
   const ofPackages = all.filter(({ path }) => /^packages\/.*\.ts$/.test(path));
-  report("layers", [...ofPackages.flatMap(checkSource), ...checkCircles(all)]);
+  const cycles = [...checkCircles(all), ...checkTestFolders(all)];
+  report("layers", [...ofPackages.flatMap(checkSource), ...cycles]);
 }

@@ -8,12 +8,9 @@ import { KRAFT_VERSION, METADATA_VERSION, metadataVersionName } from "@odradek/m
 import { Peer, tcpTransport } from "@odradek/network";
 import { askVersions, type NodeVersions } from "@odradek/network/outgoing/node_versions";
 import { API_KEYS, type ApiKey, type ListenerKind } from "@odradek/protocol/apis";
-import {
-  freePort,
-  removeFolder,
-  startProcess,
-  temporaryFolder,
-} from "../../test/harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../../test/harness/folders.ts";
+import { freePort } from "../../test/harness/ports.ts";
+import { startProcess } from "../../test/harness/processes.ts";
 import { root } from "../checks/sources.ts";
 
 export const PAGE: string = join(root, "docs/compatibility.md");

@@ -4,7 +4,7 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { removeFolder, temporaryFolder } from "../../test/harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../../test/harness/folders.ts";
 import { root } from "../checks/sources.ts";
 import { licenceOf } from "./notices.ts";
 

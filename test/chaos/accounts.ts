@@ -2,10 +2,10 @@
 // transactions count together never changes, whatever breaks meanwhile.
 
 import { Producer, TransactionError } from "@odradek/client";
+import { pause } from "../harness/wait.ts";
 import type { HistoryRecorder } from "../history/recorder.ts";
 import { TransactionRecord } from "../history/transaction_record.ts";
 import { patiently } from "./connection.ts";
-import { pause } from "./settled.ts";
 import type { Timeline } from "./timeline.ts";
 
 export interface AccountsOptions {

@@ -2,9 +2,9 @@
 // two legs in two partitions, so that it may be seen in part for a moment, but not for long.
 
 import { Consumer, Producer } from "@odradek/client";
+import { pause } from "../harness/wait.ts";
 import type { AccountsOptions } from "./accounts.ts";
 import { patiently } from "./connection.ts";
-import { pause } from "./settled.ts";
 
 const LEGS = 2;
 const END = "end";

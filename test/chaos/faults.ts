@@ -1,33 +1,28 @@
 // Three nodes in three racks, every one on a host of its own, and how each fault befalls them.
 
-import { ThreeNodes } from "../integration/three_nodes.ts";
-import { addressOf } from "../harness/hosts.ts";
-import type { Links } from "../harness/links.ts";
+import { NODES, startCluster, type TestCluster } from "../harness/cluster.ts";
+import { addressOf } from "../harness/faults/hosts.ts";
+import type { Links } from "../harness/faults/links.ts";
 import type { PlannedFault } from "./plan.ts";
 
 const PORT = 9092;
-const CONTROLLER_PORT = 9093;
 const RACKS = ["a", "b", "c"];
 
 /** `overrides`: `key=value` each. */
-export async function startNodes(links: Links, overrides: readonly string[]): Promise<ThreeNodes> {
-  return await ThreeNodes.start({
-    placeOf: (id) => ({
-      host: addressOf(id),
-      port: PORT,
-      controllerPort: CONTROLLER_PORT,
-      through: links.prefix(id),
-    }),
-    overrides,
-    overridesOf: (id) => [`broker.rack=${RACKS[id - 1]}`],
+export async function startNodes(links: Links, overrides: readonly string[]): Promise<TestCluster> {
+  return await startCluster({
+    nodes: NODES.map((id) => ({ host: addressOf(id), through: links.prefix(id) })),
+    port: PORT,
+    config: overrides,
+    configOf: (id) => [`broker.rack=${RACKS[id - 1]}`],
   });
 }
 
 export class Faults {
-  readonly #nodes: ThreeNodes;
+  readonly #nodes: TestCluster;
   readonly #links: Links;
 
-  constructor(nodes: ThreeNodes, links: Links) {
+  constructor(nodes: TestCluster, links: Links) {
     this.#nodes = nodes;
     this.#links = links;
   }
@@ -56,7 +51,7 @@ export class Faults {
       case "restart":
       case "kill":
       case "kill all":
-        await Promise.all(nodes.map((id) => this.#nodes.restart(id)));
+        await Promise.all(nodes.map((id) => this.#nodes.start(id)));
         return;
       case "pause":
         return nodes.forEach((id) => this.#nodes.signal(id, "SIGCONT"));

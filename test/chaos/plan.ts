@@ -1,7 +1,7 @@
 // Which faults come when: pure, so that a seed names its plan.
 
 import type { Random } from "@odradek/base";
-import { CLIENTS } from "../harness/links.ts";
+import { CLIENTS } from "../harness/faults/links.ts";
 
 const KINDS = ["kill", "pause", "restart", "cut", "cut one way", "kill all"] as const;
 

@@ -1,6 +1,7 @@
 // What every run ends with: replicas that are in sync again, a group that has read all there is.
 
 import { type Admin, OFFSET_TIMES, unwrap } from "@odradek/client";
+import { pause } from "../harness/wait.ts";
 import type { Target, Workload } from "./workload.ts";
 
 const LOOK_MS = 200;
@@ -47,8 +48,4 @@ export async function untilRead(
     if (Date.now() > deadline) throw new Error(`The group does not read up to ${ends.join(", ")}`);
     await pause(LOOK_MS);
   }
-}
-
-export function pause(ms: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, Math.max(0, ms)));
 }

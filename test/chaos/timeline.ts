@@ -1,6 +1,8 @@
 // What a run felt like for its clients: when acknowledgements came, how long records waited for
 // them, and what errors clients met.
 
+import { quantile } from "../harness/statistics.ts";
+
 /** Wall ms, the latter excluded. */
 export interface Span {
   readonly from: number;
@@ -88,10 +90,4 @@ function longestGapMs(all: readonly Acknowledgement[], { from, until }: Span): n
     last = at;
   }
   return Math.max(longest, until - last);
-}
-
-/** 0 of none. */
-export function quantile(values: readonly number[], share: number): number {
-  const sorted = [...values].sort((a, b) => a - b);
-  return sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))] ?? 0;
 }

@@ -2,7 +2,8 @@
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { quantile, Timeline } from "./timeline.ts";
+import { quantile } from "../harness/statistics.ts";
+import { Timeline } from "./timeline.ts";
 
 const test = suite("timeline");
 

@@ -1,9 +1,10 @@
 // What clients do meanwhile: idempotent producers at a steady rate with acks=all, and a group that
 // reads what they write and commits. All that they are told goes into a history.
 
+import type { NumberedLoad } from "../harness/load.ts";
 import type { HistoryRecorder } from "../history/recorder.ts";
+import { startKeyedLoad } from "./connection.ts";
 import { GroupMember } from "./group_member.ts";
-import { SteadyProducer } from "./steady_producer.ts";
 import type { Timeline } from "./timeline.ts";
 
 export interface Target {
@@ -27,15 +28,13 @@ export interface WorkloadOptions extends Target {
 }
 
 export class Workload {
-  readonly #producers: readonly SteadyProducer[];
+  readonly #options: WorkloadOptions;
+  #producers: readonly NumberedLoad[] = [];
   readonly #members: readonly GroupMember[];
 
   constructor(options: WorkloadOptions) {
-    const { producers, members, name = "" } = options;
-    this.#producers = Array.from(
-      { length: producers },
-      (_, i) => new SteadyProducer({ ...options, name: `${name}producer-${i + 1}` }),
-    );
+    const { members, name = "" } = options;
+    this.#options = options;
     this.#members = Array.from(
       { length: members },
       (_, i) => new GroupMember({ ...options, name: `${name}member-${i + 1}` }),
@@ -43,7 +42,10 @@ export class Workload {
   }
 
   start(): void {
-    for (const client of [...this.#producers, ...this.#members]) client.start();
+    const { producers, name = "" } = this.#options;
+    this.#producers = Array.from({ length: producers }, (_, i) =>
+      startKeyedLoad({ ...this.#options, name: `${name}producer-${i + 1}` }));
+    for (const member of this.#members) member.start();
   }
 
   /** Resolves when nothing is under way any more. */

@@ -2,7 +2,7 @@
 
 import { fileURLToPath } from "node:url";
 import { suite } from "uvu";
-import { removeFolder, temporaryFolder } from "../harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
 import type { Client } from "./client.ts";
 import { nodeClients } from "./node_clients.ts";
 import { runScenario } from "./scenario.ts";

@@ -7,11 +7,11 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { reason } from "@odradek/base";
 import { unusable } from "../harness/command_line.ts";
-import { removeFolder, temporaryFolder, TEST_REACTORS } from "../harness/processes.ts";
-import { KAFKA_LAUNCHER } from "../kafka/launcher.ts";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { TEST_REACTORS } from "../harness/processes.ts";
+import { KAFKA, softwareOf } from "../harness/software.ts";
 import type { Client, GroupsOnlyClient } from "./client.ts";
 import { GROUP_FEATURES, type GroupsOptions, runGroups } from "./groups/scenarios.ts";
-import { brokerOf } from "./groups/single_node.ts";
 import { nodeClients, ownClient } from "./node_clients.ts";
 import { javaClient, otherClients } from "./other_clients.ts";
 import { runScenario } from "./scenario.ts";
@@ -46,21 +46,20 @@ async function main(): Promise<number> {
       features: { type: "string" },
       of: { type: "string", default: "ours" },
       /** The script that knows where Kafka's jars are. */
-      kafka: { type: "string", default: KAFKA_LAUNCHER },
     },
   });
   const { secure: isSecure, embedded: isEmbedded } = values;
   const parts = isSecure || isEmbedded ? ["records"] : values.only.split(",");
   const reactors = Number(values.reactors);
   const features = values.features?.split(",").map((name) => oneOf(GROUP_FEATURES, name));
-  const groups = { broker: brokerOf(values.of), kafka: values.kafka, reactors, features };
+  const groups = { broker: softwareOf(values.of), reactors, features };
   if (features !== undefined && parts.join() !== "groups") {
     throw unusable("--features needs --only groups");
   }
-  if (groups.broker === "Kafka" && parts.some((part) => part !== "groups" && part !== "share")) {
+  if (groups.broker === KAFKA && parts.some((part) => part !== "groups" && part !== "share")) {
     throw unusable("--of kafka needs --only with groups, share or both");
   }
-  const all = [...nodeClients, ownClient, javaClient(values.kafka), ...otherClients];
+  const all = [...nodeClients, ownClient, javaClient(), ...otherClients];
   const wanted = all.filter((client) =>
     (positionals.length === 0 || positionals.some((part) => client.name.includes(part))) &&
     parts.some((part) => hasPart(client, oneOf(PARTS, part)))
@@ -68,7 +67,7 @@ async function main(): Promise<number> {
   const hasTransactions = parts.includes("transactions") &&
     wanted.some((client) => hasPart(client, "transactions"));
   await using beside = hasTransactions
-    ? await TransactionsBesideKafka.start(values.kafka, reactors)
+    ? await TransactionsBesideKafka.start(reactors)
     : undefined;
   const records = Number(values.records);
   const options: Options = { records, reactors, parts, isSecure, isEmbedded, beside, groups };

@@ -1,11 +1,9 @@
 // Client libraries of other languages, with what it takes to install each.
 
-import { existsSync } from "node:fs";
 import { copyFile, mkdir } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { QUICK_JAVA } from "../exactly_once/committed_reader.ts";
-import { missingKafka } from "../kafka/launcher.ts";
+import { kafkaClasses, QUICK_JAVA } from "../harness/java/kafka.ts";
 import type { Client } from "./client.ts";
 import type { ClientGroups } from "./groups/scenarios.ts";
 import { runCommand } from "../harness/run_command.ts";
@@ -102,7 +100,7 @@ function go(
 }
 
 /** Kafka's own, from the classpath that `--kafka` tells. */
-export function javaClient(peer: string): Client & { readonly groups: ClientGroups } {
+export function javaClient(): Client & { readonly groups: ClientGroups } {
   let classpath = "";
   const run = (name: string) => (folder: string) =>
     ["java", ...QUICK_JAVA, "-cp", `${folder}:${classpath}`, name];
@@ -111,8 +109,7 @@ export function javaClient(peer: string): Client & { readonly groups: ClientGrou
     codecs: ALL,
     mayRepeat: false,
     async install(folder) {
-      if (!existsSync(peer)) throw new Error(missingKafka(peer));
-      classpath = (await runCommand(peer, ["classpath"])).trim();
+      classpath = await kafkaClasses();
       const flags = [...QUICK_JAVA.map((flag) => `-J${flag}`), "-cp", classpath, "-d", folder];
       const sources = ["Client", "Transactions", "Member", "Worker"]
         .map((name) => program(`Java${name}.java`));

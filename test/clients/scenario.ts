@@ -4,7 +4,8 @@
 
 import { Admin, type Cluster, connect, OFFSET_TIMES, unwrap } from "@odradek/client";
 import { startBroker } from "@odradek/testing";
-import { freePorts, startProcess } from "../harness/processes.ts";
+import { freePorts } from "../harness/ports.ts";
+import { startProcess } from "../harness/processes.ts";
 import type { Client } from "./client.ts";
 import { type ClientSecurity, createUser, secureListener } from "./security.ts";
 import { type Program, startProgram } from "./program.ts";

@@ -8,13 +8,9 @@ import { basename, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { reason } from "@odradek/base";
-import {
-  freePort,
-  removeFolder,
-  startProcess,
-  temporaryFolder,
-  TEST_REACTORS,
-} from "../harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { freePort } from "../harness/ports.ts";
+import { startProcess, TEST_REACTORS } from "../harness/processes.ts";
 import { PEER_SCRIPTS, scriptsFor } from "../kafka/launcher.ts";
 import { compareControllers } from "./controllers.ts";
 import { controllerOf, startKafka } from "./kafka_beside.ts";

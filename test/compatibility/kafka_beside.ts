@@ -3,7 +3,8 @@
 
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
-import { freePorts, removeFolder, temporaryFolder } from "../harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { freePorts } from "../harness/ports.ts";
 
 export interface KafkaBeside extends AsyncDisposable {
   /** Of the first node; the others follow it port by port. */

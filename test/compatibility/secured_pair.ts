@@ -5,7 +5,9 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { spawnSync } from "node:child_process";
 import { Admin, connect } from "@odradek/client";
-import { freePort, removeFolder, startProcess, temporaryFolder } from "../harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { freePort } from "../harness/ports.ts";
+import { startProcess } from "../harness/processes.ts";
 import { scriptsFor } from "../kafka/launcher.ts";
 import { startKafka } from "./kafka_beside.ts";
 

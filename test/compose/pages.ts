@@ -2,9 +2,8 @@
 
 import { join } from "node:path";
 import * as assert from "uvu/assert";
-import { root } from "../../scripts/checks/sources.ts";
-import { removeFolder, temporaryFolder } from "../harness/processes.ts";
-import { quote } from "../kubernetes/dockerfile.ts";
+import { removeFolder, root, temporaryFolder } from "../harness/folders.ts";
+import { quote } from "./dockerfile.ts";
 import { blocksOf, prepareFolder, runBlocks } from "../harness/page_session.ts";
 import { docker, Project } from "./project.ts";
 

@@ -3,7 +3,7 @@
 import { execFile, spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { root } from "../../scripts/checks/sources.ts";
+import { root } from "../harness/folders.ts";
 
 const run = promisify(execFile);
 

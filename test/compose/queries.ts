@@ -4,7 +4,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { root } from "../../scripts/checks/sources.ts";
+import { root } from "../harness/folders.ts";
 import { Project } from "./project.ts";
 
 /** Rates are asked for over a minute, and the load begins 15 s before the fault. */

@@ -8,8 +8,8 @@ import { readFile, symlink } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import * as assert from "uvu/assert";
-import { root } from "../../scripts/checks/sources.ts";
-import { freePorts, removeFolder, temporaryFolder } from "../harness/processes.ts";
+import { removeFolder, root, temporaryFolder } from "../harness/folders.ts";
+import { freePorts } from "../harness/ports.ts";
 import {
   type ComposeService,
   mountVolumes,

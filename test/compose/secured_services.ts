@@ -6,7 +6,7 @@ import { mkdir, readFile, symlink } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { parse } from "yaml";
-import { root } from "../../scripts/checks/sources.ts";
+import { root } from "../harness/folders.ts";
 
 export interface ComposeService {
   readonly image?: string;

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { inTemporaryDirectory } from "@odradek/log/testing/temporary";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { root } from "../../scripts/checks/sources.ts";
+import { root } from "../harness/folders.ts";
 import {
   type ComposeService,
   mountVolumes,

@@ -6,6 +6,7 @@ import { type Cluster, unwrap } from "@odradek/client";
 import type { Browser, Locator, Page } from "playwright-core";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { until } from "../harness/wait.ts";
 import {
   LAPTOP,
   launchBrowser,
@@ -17,7 +18,7 @@ import {
   visit,
 } from "./browser.ts";
 import { type DemoCluster, startDemoCluster } from "./demo_cluster.ts";
-import { eventually, sendEach } from "./secured.ts";
+import { sendEach } from "./secured.ts";
 import { openTransaction, runShop, seedShop } from "./shop.ts";
 import { VIEWS } from "./views.ts";
 
@@ -326,16 +327,13 @@ test("markup in records, group ids and client ids is shown as text", async () =>
     await visit(page, path);
     const count = async () =>
       ((await page.locator("main").textContent()) ?? "").split(MARKUP).length - 1;
-    await eventually(
-      `${path} shows the markup ${times} times`,
-      async () => (await count()) === times,
-    );
+    await until(`${path} shows the markup ${times} times`, async () => (await count()) === times);
     assert.is(await page.locator("#injected, main img").count(), 0, path);
   }
   const assignment =
     "try { document.body.innerHTML = '<b>'; 'allowed' } catch (error) { error.name }";
   assert.is(await page.evaluate(assignment), "TypeError");
-  await eventually("the browser reports the violation", () => problems.length > 0);
+  await until("the browser reports the violation", () => problems.length > 0);
   assert.ok(problems.splice(0).every((problem) => problem.includes("TrustedHTML")));
 });
 
@@ -436,7 +434,7 @@ test("a killed broker appears on the map and in the findings", async () => {
   await sees("Remedy:");
   await sees("Not fetching");
   assert.equal(await violationsOf(page), []);
-  await demo.nodes.restart(3);
+  await demo.nodes.start(3);
 });
 
 test("a fourth broker is cordoned, kept and decommissioned", async () => {

@@ -2,15 +2,16 @@
 
 import type { Cluster } from "@odradek/client";
 import type { SchemaRegistryClient } from "@odradek/serdes";
-import { freePorts, type NodeProcess, startProcess } from "../harness/processes.ts";
-import { ThreeNodes } from "../integration/three_nodes.ts";
+import { startCluster, type TestCluster } from "../harness/cluster.ts";
+import { freePorts } from "../harness/ports.ts";
+import { type NodeProcess, startProcess } from "../harness/processes.ts";
 import { connectAsAdmin, consoleUrlOf, registryAsAdmin, securedSettings } from "./secured.ts";
 
 const HOST = "127.0.0.1";
 const EXTRA_BROKER = 4;
 
 export interface DemoCluster extends AsyncDisposable {
-  readonly nodes: ThreeNodes;
+  readonly nodes: TestCluster;
   /** The console of node 1. */
   readonly url: string;
   readonly registry: SchemaRegistryClient;
@@ -21,14 +22,14 @@ export interface DemoCluster extends AsyncDisposable {
 }
 
 export async function startDemoCluster(): Promise<DemoCluster> {
-  // Node N has the ports `base + N` for brokers, `+ 4` for controllers and `+ 8` for users.
-  const base = (await freePorts(13)) - 1;
-  const registryPort = base + 13;
+  // Node N has the ports `base + N` for brokers, `+ 10` for controllers and `+ 4` for users.
+  const base = (await freePorts(9)) - 1;
+  const registryPort = base + 9;
   const settingsOf = (id: number): string[] => [
     ...securedSettings([
       `PLAINTEXT://${HOST}:${base + id}`,
-      `USERS://${HOST}:${base + 8 + id}`,
-      ...(id === EXTRA_BROKER ? [] : [`CONTROLLER://${HOST}:${base + 4 + id}`]),
+      `USERS://${HOST}:${base + 4 + id}`,
+      ...(id === EXTRA_BROKER ? [] : [`CONTROLLER://${HOST}:${base + 10 + id}`]),
     ]),
     `broker.rack=eu-west-1${"abca"[id - 1]}`,
     ...(id === 1 ? [`odradek.schema.registry.listener=${HOST}:${registryPort}`] : []),
@@ -36,9 +37,9 @@ export async function startDemoCluster(): Promise<DemoCluster> {
     "transaction.state.log.num.partitions=3",
     "share.coordinator.state.topic.num.partitions=3",
   ];
-  const nodes = await ThreeNodes.start({
-    placeOf: (id) => ({ port: base + id, controllerPort: base + 4 + id }),
-    overridesOf: settingsOf,
+  const nodes = await startCluster({
+    port: base + 1,
+    configOf: settingsOf,
   });
   const clients: Cluster[] = [];
   return {
@@ -46,7 +47,7 @@ export async function startDemoCluster(): Promise<DemoCluster> {
     registry: registryAsAdmin(registryPort),
     url: consoleUrlOf(nodes.outputOf(1)),
     connect(clientId) {
-      const client = connectAsAdmin(`${HOST}:${base + 9}`, clientId);
+      const client = connectAsAdmin(`${HOST}:${base + 5}`, clientId);
       clients.push(client);
       return client;
     },

@@ -5,12 +5,9 @@ import { join } from "node:path";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { selfSigned } from "../../packages/testing/security/certificate.ts";
-import {
-  freePorts,
-  removeFolder,
-  startProcess,
-  temporaryFolder,
-} from "../harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { freePorts } from "../harness/ports.ts";
+import { startProcess } from "../harness/processes.ts";
 import { ConsoleClient, consoleUrlOf, PASSWORDS, securedSettings } from "./secured.ts";
 
 const test = suite("the console over HTTPS");

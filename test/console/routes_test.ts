@@ -6,18 +6,14 @@ import { ROUTES } from "@odradek/console/server/routes/mod";
 import type { InputOf, RouteName } from "@odradek/console/web/lib/api";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { freePorts } from "../harness/ports.ts";
+import { type NodeProcess, startProcess } from "../harness/processes.ts";
+import { until } from "../harness/wait.ts";
 import {
-  freePorts,
-  type NodeProcess,
-  removeFolder,
-  startProcess,
-  temporaryFolder,
-} from "../harness/processes.ts";
-import {
-  ConsoleClient,
   connectAsAdmin,
+  ConsoleClient,
   consoleUrlOf,
-  eventually,
   PASSWORDS,
   registryAsAdmin,
   securedSettings,
@@ -202,7 +198,7 @@ test("a user without ACLs can read and change nothing", async ({ url, admin, clu
   );
   assert.match(grants[0], / --command-config client.properties$/);
   await cluster.admin.createAcls([acl]);
-  await eventually(
+  await until(
     "the ACL applies",
     async () => (await guest.post("records.browse", search)).status === 200,
   );
@@ -218,7 +214,7 @@ test("a session ends with its user, and a host ACL excludes the user", async ({
   const secret = { username: "dana", password: "dana-password" };
   const anonymous = new ConsoleClient(url);
   await admin.call("users.setPassword", { ...user, password: secret.password });
-  await eventually(
+  await until(
     "dana exists",
     async () => (await anonymous.post("session.open", secret)).status === 200,
   );
@@ -231,7 +227,7 @@ test("a session ends with its user, and a host ACL excludes the user", async ({
 
   const dana = await ConsoleClient.signedIn(url, secret.username, secret.password);
   const becomes = (status: number) =>
-    eventually(
+    until(
       `dana gets ${status}`,
       async () => (await dana.post("topics.list", {})).status === status,
     );
@@ -247,7 +243,7 @@ test("a session ends with its user, and a host ACL excludes the user", async ({
   await guest.post("session.close", {});
   assert.is((await guest.post("topics.list", {})).status, 401);
   const logged = /"user":"User:admin","address":"127.0.0.1","change":"delete user dana"/;
-  await eventually("the change is logged", () => logged.test(node.output()));
+  await until("the change is logged", () => logged.test(node.output()));
   assert.not.match(node.output(), /dana-password|admin-secret/);
 });
 
@@ -339,7 +335,7 @@ test("a tail reports exactly what it skipped, and marks aborted records", async 
     throw new Error("planned abort");
   });
   assert.match(await aborted.then(String, String), "planned abort");
-  await eventually("the abort is visible", async () => (await newest())?.state === "aborted");
+  await until("the abort is visible", async () => (await newest())?.state === "aborted");
   assert.equal((await newest())?.value, { encoding: "hex", text: "ff01", sizeBytes: 2 });
 });
 
@@ -376,7 +372,7 @@ test("values are encoded and decoded with the schemas that the user may read", a
   await cluster.admin.deleteAcls([acl]);
   await cluster.admin.createAcls([{ ...acl, resourceName: "encoded" }]);
   const guest = await ConsoleClient.signedIn(url, "guest", PASSWORDS.guest);
-  await eventually(
+  await until(
     "the ACL applies",
     async () => (await guest.post("records.get", place)).status === 200,
   );
@@ -459,7 +455,7 @@ test("a task runs only its own preview, and outlives its session", async ({
   await first.post("session.close", {});
   const isDone = async () =>
     (await admin.call("tasks.list", {})).tasks.some((one) => one.id === id && one.state === "done");
-  await eventually("another session sees the result", isDone);
+  await until("another session sees the result", isDone);
   assert.equal(
     (await cluster.admin.listGroupOffsets(groupId)).map(({ offset }) => offset),
     [0, 0, 0],
@@ -482,7 +478,7 @@ test("a plan runs once, and a dead letter is resent once", async ({ admin, clust
   assert.is((await admin.post("tasks.start", { id: plan.planId })).status, 409);
   assert.equal(await allKeys(admin, { topic: "jobs", order: "oldest" }), ["job"]);
   const replan = () => admin.call("deadLetters.plan", { topic: "jobs.dead" });
-  await eventually("nothing is left to resend", async () => (await replan()).planId === null);
+  await until("nothing is left to resend", async () => (await replan()).planId === null);
 });
 
 test.run();

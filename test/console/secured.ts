@@ -4,13 +4,12 @@ import { once } from "node:events";
 import { type IncomingHttpHeaders, type IncomingMessage, request } from "node:http";
 import { request as secureRequest } from "node:https";
 import { buffer } from "node:stream/consumers";
-import { setTimeout as delay } from "node:timers/promises";
 import { type Cluster, connect, type Producer, type ProducerRecord } from "@odradek/client";
 import type { InputOf, OutputOf, RouteName } from "@odradek/console/web/lib/api";
 import { type SchemaRegistryClient, schemaRegistry } from "@odradek/serdes";
+import { until } from "../harness/wait.ts";
 
 const MODULES = "org.apache.kafka.common.security";
-const DEADLINE_MS = 60_000;
 
 /** `admin` is a super user. `guest` has no ACLs. */
 export const PASSWORDS = { admin: "admin-secret", guest: "guest-secret" } as const;
@@ -53,14 +52,6 @@ export function consoleUrlOf(output: string): string {
 
 export function sendEach(producer: Producer, records: readonly ProducerRecord[]): Promise<unknown> {
   return Promise.all(records.map((record) => producer.send(record)));
-}
-
-export async function eventually(what: string, isMet: () => Promise<boolean> | boolean) {
-  const deadlineMs = Date.now() + DEADLINE_MS;
-  while (!(await isMet())) {
-    if (Date.now() > deadlineMs) throw new Error(`Timed out waiting until ${what}`);
-    await delay(50);
-  }
 }
 
 export interface RawResponse {
@@ -128,7 +119,7 @@ export class ConsoleClient {
     const { id } = await this.call("tasks.start", { id: planId ?? "" });
     const status = async () =>
       (await this.call("tasks.list", {})).tasks.find((one) => one.id === id);
-    await eventually("the task has ended", async () => (await status())?.state !== "running");
+    await until("the task has ended", async () => (await status())?.state !== "running");
     return await status();
   }
 }

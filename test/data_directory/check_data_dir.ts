@@ -6,12 +6,9 @@ import { readFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { parseArgs } from "node:util";
 import { type Cluster, connect } from "@odradek/client";
-import {
-  freePorts,
-  removeFolder,
-  startProcess,
-  temporaryFolder,
-} from "../harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { freePorts } from "../harness/ports.ts";
+import { startProcess } from "../harness/processes.ts";
 import { checkCluster } from "./cluster_facts.ts";
 import { type Expected, type ExpectedPartition, nameOf, type PartitionName } from "./expected.ts";
 import { Facts } from "./facts.ts";

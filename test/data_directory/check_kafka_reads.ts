@@ -10,12 +10,9 @@ import { parseArgs, promisify } from "node:util";
 import { sleep, systemClock } from "@odradek/base";
 import { Admin, type Cluster, connect, type NewTopic, Producer, unwrap } from "@odradek/client";
 import { CODECS } from "@odradek/protocol/records/compression";
-import {
-  freePort,
-  removeFolder,
-  startProcess,
-  temporaryFolder,
-} from "../harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { freePort } from "../harness/ports.ts";
+import { startProcess } from "../harness/processes.ts";
 import { KAFKA_SCRIPTS, missingKafka } from "../kafka/launcher.ts";
 import { Facts } from "./facts.ts";
 import { see, type Seen } from "./seen.ts";

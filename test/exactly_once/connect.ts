@@ -5,16 +5,14 @@
 import { appendFile, mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { Admin, connect, unwrap } from "@odradek/client";
-import { pause } from "../chaos/settled.ts";
+import type { TestCluster } from "../harness/cluster.ts";
+import { pause, until } from "../harness/wait.ts";
 import { readCommitted } from "./committed_reader.ts";
-import { createConnector, startWorkers, until, workerOfTask } from "./connect_workers.ts";
-import type { KillableNodes } from "./nodes.ts";
+import { createConnector, startWorkers, workerOfTask } from "./connect_workers.ts";
 import { Numbers } from "./numbers.ts";
 
 export interface ConnectOptions {
-  readonly nodes: KillableNodes;
-  /** The reference's script. */
-  readonly peer: string;
+  readonly nodes: TestCluster;
   readonly lines: number;
   readonly log: (line: string) => void;
 }
@@ -26,7 +24,7 @@ const LINES_AT_ONCE = 20;
 const LINES_EVERY_MS = 100;
 
 /** What is wrong; empty: all is well. */
-export async function runConnect({ nodes, peer, lines, log }: ConnectOptions): Promise<string[]> {
+export async function runConnect({ nodes, lines, log }: ConnectOptions): Promise<string[]> {
   const { addresses } = nodes;
   const folder = join(nodes.folder, "connect");
   await mkdir(folder);
@@ -34,15 +32,15 @@ export async function runConnect({ nodes, peer, lines, log }: ConnectOptions): P
   const third = Math.floor(lines / 3);
   await source.write(third);
   await createTopic(addresses);
-  const workers = await startWorkers({ folder, peer, addresses });
+  const workers = await startWorkers({ folder, addresses });
   const numbers = new Numbers();
   const take = (line: string): void => numbers.take(line);
-  const reader = readCommitted({ name: "reader", peer, addresses, topic: TOPIC, take });
+  const reader = readCommitted({ name: "reader", addresses, topic: TOPIC, take });
   const programs = [...workers.map(({ program }) => program), reader];
   const settle = async (): Promise<void> => {
     const said = (): string => programs.map(({ remarks }) => remarks).join("\n");
     const isThere = (): boolean => numbers.count >= source.written;
-    await until(isThere, () => `${source.written} lines, but ${numbers.count}:\n${said()}`);
+    await until(() => `${source.written} lines, but ${numbers.count}:\n${said()}`, isThere);
   };
   try {
     await createConnector(workers, { file: source.path, topic: TOPIC });
@@ -57,7 +55,7 @@ export async function runConnect({ nodes, peer, lines, log }: ConnectOptions): P
     await nodes.kill(1);
     await source.write(lines - 2 * third);
     await settle();
-    await nodes.restart(1);
+    await nodes.start(1);
     await pause(QUIET_MS);
     log(`${numbers.count} lines are there`);
     return [...programs.flatMap(({ failures }) => failures), ...numbers.problems(source.written)];

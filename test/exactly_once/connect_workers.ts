@@ -3,12 +3,11 @@
 
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { pause } from "../chaos/settled.ts";
-import { runCommand } from "../harness/run_command.ts";
-import { freePort } from "../harness/processes.ts";
-import { QUICK_JAVA } from "./committed_reader.ts";
-import { kafkaVersion, mavenClasses } from "../harness/maven.ts";
+import { kafkaClasses, kafkaVersion, QUICK_JAVA } from "../harness/java/kafka.ts";
+import { freePort } from "../harness/ports.ts";
+import { mavenClasses } from "../harness/java/maven.ts";
 import { RestartedProgram } from "../harness/restarted_program.ts";
+import { until } from "../harness/wait.ts";
 
 export interface Worker {
   /** As Connect tells it: `127.0.0.1:port`. */
@@ -19,31 +18,26 @@ export interface Worker {
 export interface WorkersPlace {
   /** For settings and libraries. */
   readonly folder: string;
-  /** The reference's script. */
-  readonly peer: string;
   /** The addresses of the nodes. */
   readonly addresses: string;
 }
 
 const CONNECTOR = "lines";
 const WORKERS = [1, 2, 3] as const;
-const PROGRESS_MS_MAX = 300_000;
-const LOOK_MS = 500;
 
-export async function startWorkers({ folder, peer, addresses }: WorkersPlace): Promise<Worker[]> {
-  const classes = await classesOf(folder, peer);
+export async function startWorkers({ folder, addresses }: WorkersPlace): Promise<Worker[]> {
+  const classes = await connectClasses();
   return await Promise.all(WORKERS.map(() => startWorker(folder, classes, addresses)));
 }
 
-/** The reference's, with the connector for files, which has a library of its own. */
-async function classesOf(folder: string, peer: string): Promise<string> {
-  const version = await kafkaVersion(peer);
-  const own = (await runCommand(peer, ["classpath"])).trim();
+/** Kafka's class path with the file connector. */
+async function connectClasses(): Promise<string> {
+  const version = await kafkaVersion();
+  const own = await kafkaClasses();
   // Not every repository has each library of the newest release.
   const [major = "4", minor = "0"] = version.split(".");
   const before = `${major}.${Number(minor) - 1}.1`;
-  const file = (one: string) =>
-    mavenClasses(join(folder, one), [`org.apache.kafka:connect-file:${one}`]);
+  const file = (one: string) => mavenClasses([`org.apache.kafka:connect-file:${one}`]);
   return `${own}:${await file(version).catch(() => file(before))}`;
 }
 
@@ -92,12 +86,12 @@ export async function createConnector(
   };
   let answer = "none";
   await until(
+    () => `the connector's creation: ${answer}\n${workers[0]?.program.remarks}`,
     async () => {
       const response = await answerOf(workers, "config", ask);
       if (response !== undefined) answer = `${response.status} ${await response.text()}`;
       return response?.ok === true;
     },
-    () => `the connector's creation: ${answer}\n${workers[0]?.program.remarks}`,
   );
 }
 
@@ -105,6 +99,7 @@ export async function createConnector(
 export async function workerOfTask(workers: readonly Worker[]): Promise<Worker> {
   let found: Worker | undefined;
   await until(
+    () => "the task's worker",
     async () => {
       const response = await answerOf(workers, "status");
       if (response?.ok !== true) return false;
@@ -112,7 +107,6 @@ export async function workerOfTask(workers: readonly Worker[]): Promise<Worker> 
       found = workers.find(({ id }) => id === tasks[0]?.worker_id);
       return found !== undefined;
     },
-    () => "the task's worker",
   );
   return found as Worker;
 }
@@ -131,16 +125,4 @@ async function answerOf(
     }
   }
   return undefined;
-}
-
-/** Throws `what` if it takes too long. */
-export async function until(
-  isSo: () => boolean | Promise<boolean>,
-  what: () => string,
-): Promise<void> {
-  const deadline = Date.now() + PROGRESS_MS_MAX;
-  while (!(await isSo())) {
-    if (Date.now() > deadline) throw new Error(`Not within ${PROGRESS_MS_MAX / 1000} s: ${what()}`);
-    await pause(LOOK_MS);
-  }
 }

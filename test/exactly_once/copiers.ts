@@ -3,17 +3,16 @@
 // number once, in order, at the end of the chain.
 
 import { Admin, type Cluster, connect, Producer, unwrap } from "@odradek/client";
-import { pause, untilInSync } from "../chaos/settled.ts";
-import { NODES } from "../integration/three_nodes.ts";
-import { QUICK_JAVA, readCommitted } from "./committed_reader.ts";
-import type { KillableNodes } from "./nodes.ts";
+import { untilInSync } from "../chaos/settled.ts";
+import { NODES, type TestCluster } from "../harness/cluster.ts";
+import { kafkaTool } from "../harness/java/kafka.ts";
+import { pause } from "../harness/wait.ts";
+import { readCommitted } from "./committed_reader.ts";
 import { Numbers } from "./numbers.ts";
 import { RestartedProgram } from "../harness/restarted_program.ts";
 
 export interface CopierChainOptions {
-  readonly nodes: KillableNodes;
-  /** The reference's script. */
-  readonly peer: string;
+  readonly nodes: TestCluster;
   readonly kills: number;
   /** How many are copied before each kill, and again before what was killed is looked after. */
   readonly records: number;
@@ -33,7 +32,6 @@ const PROGRESS_MS_MAX = 240_000;
 const LOOK_MS = 100;
 /** A reader that gets nothing for so long has read all. */
 const QUIET_MS = 20_000;
-const JAVA = { KAFKA_TOOL_OPTS: QUICK_JAVA.join(" ") };
 
 /** What is wrong; empty: all is well. */
 export async function runCopierChain(options: CopierChainOptions): Promise<string[]> {
@@ -56,7 +54,7 @@ export async function runCopierChain(options: CopierChainOptions): Promise<strin
       await chain.goesOn();
       const awayMs = Date.now() - beganMs;
       if (typeof victim === "number") {
-        await nodes.restart(victim);
+        await nodes.start(victim);
         for (const topic of TOPICS) {
           await untilInSync(admin, { topic, replicas: NODES.length, msMax: PROGRESS_MS_MAX });
         }
@@ -150,22 +148,18 @@ class Chain {
   }
 
   #copier(from: string, to: string): RestartedProgram {
-    const command = [
-      ...[this.#options.peer, "tool", "kafka-transactional-message-copier"],
+    const command = kafkaTool("kafka-transactional-message-copier", [
       ...["--broker-list", this.#options.nodes.addresses],
       ...["--input-topic", from, "--input-partition", "0", "--output-topic", to],
       ...["--transactional-id", `copier-to-${to}`, "--consumer-group", `copiers-to-${to}`],
       ...["--transaction-size", `${TRANSACTION_RECORDS}`, "--enable-random-aborts"],
       ...["--transaction-timeout", `${TRANSACTION_MS_MAX}`],
-    ];
-    return new RestartedProgram({ name: `copier to ${to}`, command, env: JAVA });
+    ]).flat();
+    return new RestartedProgram({ name: `copier to ${to}`, command });
   }
 
   #readCommitted(name: string, take: (line: string) => void): RestartedProgram {
-    const {
-      peer,
-      nodes: { addresses },
-    } = this.#options;
-    return readCommitted({ name, peer, addresses, topic: LAST, take });
+    const { addresses } = this.#options.nodes;
+    return readCommitted({ name, addresses, topic: LAST, take });
   }
 }

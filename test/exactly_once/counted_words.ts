@@ -3,8 +3,8 @@
 
 import { createHash } from "node:crypto";
 import type { Producer } from "@odradek/client";
-import { pause } from "../chaos/settled.ts";
 import type { RestartedProgram } from "../harness/restarted_program.ts";
+import { pause } from "../harness/wait.ts";
 
 const WORDS = "ash birch cedar elm fir hazel holly juniper larch lime maple oak".split(" ");
 const WORDS_IN_LINE = 3;

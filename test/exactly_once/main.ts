@@ -1,14 +1,14 @@
 // Runs exactly-once applications, ours and Kafka's, on three nodes that are killed meanwhile, and
 // checks that every record comes out once.
 
-import { existsSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { reason } from "@odradek/base";
+import { startCluster, type TestCluster } from "../harness/cluster.ts";
 import { TEST_REACTORS } from "../harness/processes.ts";
-import { KAFKA_LAUNCHER, missingKafka } from "../kafka/launcher.ts";
+import { softwareOf } from "../harness/software.ts";
 import { runConnect } from "./connect.ts";
 import { runCopierChain } from "./copiers.ts";
-import { type KillableNodes, startNodes } from "./nodes.ts";
+import { SETTINGS } from "./settings.ts";
 import { runProcessors } from "./processors.ts";
 import { runStreams } from "./streams.ts";
 
@@ -24,36 +24,31 @@ async function main(): Promise<number> {
       lines: { type: "string", default: "3000" },
       reactors: { type: "string", default: TEST_REACTORS },
       of: { type: "string", default: "ours" },
-      kafka: { type: "string", default: KAFKA_LAUNCHER },
     },
   });
-  const { kafka: peer, of, reactors } = values;
+  const { of, reactors } = values;
   const selected = positionals.length === 0 ? PARTS : positionals;
-  const needsKafka = of === "kafka" || selected.some((part) => part !== "processor");
-  if (needsKafka && !existsSync(peer)) {
-    console.error(missingKafka(peer));
-    return 1;
-  }
   const log = (line: string): void => console.log(line);
   const lines = Number(values.lines);
-  const parts: Record<string, (nodes: KillableNodes) => Promise<string[]>> = {
+  const parts: Record<string, (nodes: TestCluster) => Promise<string[]>> = {
     processor: (nodes) => runProcessors({ nodes, log, kills: Number(values.kills) }),
     copiers: (nodes) => {
       const numbers = { kills: Number(values.kills), records: Number(values.records) };
-      return runCopierChain({ nodes, peer, log, ...numbers });
+      return runCopierChain({ nodes, log, ...numbers });
     },
-    streams: (nodes) => runStreams({ nodes, peer, lines, log, protocol: "classic" }),
-    "streams-group": (nodes) => runStreams({ nodes, peer, lines, log, protocol: "streams" }),
-    connect: (nodes) => runConnect({ nodes, peer, lines, log }),
+    streams: (nodes) => runStreams({ nodes, lines, log, protocol: "classic" }),
+    "streams-group": (nodes) => runStreams({ nodes, lines, log, protocol: "streams" }),
+    connect: (nodes) => runConnect({ nodes, lines, log }),
   };
-  // Three of Apache Kafka's nodes fit beside all else then.
-  process.env["KAFKA_HEAP_OPTS"] ??= "-Xms256M -Xmx512M";
   let failed = 0;
   for (const part of selected) {
     const run = parts[part];
     if (run === undefined) throw new Error(`There is no ${part}: ${PARTS.join(", ")} are known`);
     const problems = await problemsOf(async () => {
-      await using nodes = await startNodes({ peer, isKafka: of === "kafka", reactors });
+      await using nodes = await startCluster({
+        software: softwareOf(of),
+        config: [...SETTINGS, `odradek.reactors=${reactors}`],
+      });
       return await run(nodes);
     });
     for (const problem of problems.slice(0, PROBLEMS_SHOWN)) console.log(problem);

@@ -3,14 +3,14 @@
 
 import { fileURLToPath } from "node:url";
 import { BrokerRefused, type Cluster, connect, type Topic } from "@odradek/client";
-import { pause, untilInSync } from "../chaos/settled.ts";
-import { NODES } from "../integration/three_nodes.ts";
-import type { KillableNodes } from "./nodes.ts";
+import { untilInSync } from "../chaos/settled.ts";
+import { NODES, type TestCluster } from "../harness/cluster.ts";
+import { pause } from "../harness/wait.ts";
 import { DEAD_LETTERS, GROUP, INPUT, isPoison, OUTPUTS } from "./processor_topics.ts";
 import { RestartedProgram } from "../harness/restarted_program.ts";
 
 export interface ProcessorKillOptions {
-  readonly nodes: KillableNodes;
+  readonly nodes: TestCluster;
   readonly kills: number;
   readonly log: (line: string) => void;
 }
@@ -70,7 +70,7 @@ async function killInRounds({ nodes, kills, log, kafka, load, programs }: Rounds
     await load.untilProcessed();
     const result = `recovered after ${Date.now() - startMs} ms; ${load.written} records so far`;
     log(`kill ${round + 1} of ${kills}: ${program.name} and node ${node}; ${result}`);
-    await nodes.restart(node);
+    await nodes.start(node);
     for (const topic of [INPUT.name, "__consumer_offsets", "__transaction_state"]) {
       await untilInSync(kafka.admin, { topic, replicas: NODES.length, msMax: PROGRESS_MS_MAX });
     }

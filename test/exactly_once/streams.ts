@@ -3,14 +3,12 @@
 // output is the same on Odradek and on Kafka.
 
 import { connect } from "@odradek/client";
-import { pause } from "../chaos/settled.ts";
-import type { KillableNodes } from "./nodes.ts";
+import type { TestCluster } from "../harness/cluster.ts";
+import { pause } from "../harness/wait.ts";
 import { coordinatorOf, StreamsApplication } from "./streams_group.ts";
 
 export interface StreamsOptions {
-  readonly nodes: KillableNodes;
-  /** The script that starts Kafka. */
-  readonly peer: string;
+  readonly nodes: TestCluster;
   readonly lines: number;
   readonly log: (line: string) => void;
   /** The application's `group.protocol`. */
@@ -23,10 +21,10 @@ const QUIET_MS = 10_000;
 
 /** Returns the problems found. */
 export async function runStreams(options: StreamsOptions): Promise<string[]> {
-  const { nodes, peer, lines, log, protocol } = options;
+  const { nodes, lines, log, protocol } = options;
   await using cluster = connect(nodes.addresses, { onWarning: () => undefined });
   const { addresses, folder } = nodes;
-  await using app = await StreamsApplication.create({ cluster, addresses, folder, peer, protocol });
+  await using app = await StreamsApplication.create({ cluster, addresses, folder, protocol });
   const { words } = app;
   const progress = (): string => `${words.told} of ${words.expected} counts are reported`;
   const awaitTasks = async (): Promise<void> => {
@@ -54,7 +52,7 @@ export async function runStreams(options: StreamsOptions): Promise<string[]> {
   });
   await awaitTasks();
   log(`${progress()}; node ${coordinator} and instance 1 restart`);
-  await nodes.restart(coordinator);
+  await nodes.start(coordinator);
   app.start(1);
   await phase(awaitTasks);
   await pause(QUIET_MS);

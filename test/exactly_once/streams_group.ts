@@ -17,11 +17,11 @@ import {
   unwrap,
 } from "@odradek/client";
 import { FindCoordinator } from "@odradek/protocol/messages/find_coordinator";
-import { pause } from "../chaos/settled.ts";
+import { kafkaVersion, QUICK_JAVA } from "../harness/java/kafka.ts";
 import { runCommand } from "../harness/run_command.ts";
-import { QUICK_JAVA } from "./committed_reader.ts";
+import { pause } from "../harness/wait.ts";
 import { CountedWords } from "./counted_words.ts";
-import { kafkaVersion, mavenClasses } from "../harness/maven.ts";
+import { mavenClasses } from "../harness/java/maven.ts";
 import { RestartedProgram } from "../harness/restarted_program.ts";
 
 export interface StreamsApplicationOptions {
@@ -29,8 +29,6 @@ export interface StreamsApplicationOptions {
   readonly addresses: string;
   /** For the classes and the state directories. */
   readonly folder: string;
-  /** The script that starts Kafka. */
-  readonly peer: string;
   readonly protocol: "classic" | "streams";
 }
 
@@ -63,8 +61,8 @@ export class StreamsApplication implements AsyncDisposable {
 
   /** Compiles the application, creates its topics and starts to read its output. */
   static async create(options: StreamsApplicationOptions): Promise<StreamsApplication> {
-    const { cluster, folder, peer } = options;
-    const app = new StreamsApplication(options, await compile(join(folder, "streams"), peer));
+    const { cluster, folder } = options;
+    const app = new StreamsApplication(options, await compile(join(folder, "streams")));
     const topics = ["lines", "kinds", "counts"].map((name) => ({ name, partitions: PARTITIONS }));
     for (const outcome of (await new Admin(cluster).createTopics(topics)).values()) unwrap(outcome);
     await app.words.writeKinds();
@@ -188,14 +186,14 @@ function summaryOf({ state, groupEpoch, members }: StreamsGroupDescription): str
   return `${state} at epoch ${groupEpoch}: ${tasks.sort().join("; ")}`;
 }
 
-async function compile(folder: string, peer: string): Promise<string> {
-  const version = await kafkaVersion(peer);
-  const libraries = await mavenClasses(folder, [
+async function compile(folder: string): Promise<string> {
+  const version = await kafkaVersion();
+  const libraries = await mavenClasses([
     `org.apache.kafka:kafka-streams:${version}`,
     "org.slf4j:slf4j-simple:1.7.36",
   ]);
   const classes = join(folder, "classes");
-  await mkdir(classes);
+  await mkdir(classes, { recursive: true });
   await runCommand("javac", ["-cp", libraries, "-d", classes, SOURCE]);
   return `${classes}:${libraries}`;
 }

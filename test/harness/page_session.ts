@@ -5,7 +5,7 @@ import { spawn } from "node:child_process";
 import { chmod, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { root } from "../../scripts/checks/sources.ts";
+import { root } from "./folders.ts";
 
 const launcher = fileURLToPath(new URL("../../packages/cli/launcher/odradek.mjs", import.meta.url));
 

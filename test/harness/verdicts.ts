@@ -21,8 +21,3 @@ export class Verdicts {
     return this.#missed === 0 ? 0 : 1;
   }
 }
-
-export function median(values: readonly number[]): number {
-  const sorted = [...values].sort((a, b) => a - b);
-  return sorted[Math.floor(sorted.length / 2)] ?? Number.NaN;
-}

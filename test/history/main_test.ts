@@ -6,7 +6,7 @@ import { readFile, writeFile } from "node:fs/promises";
 import { fileURLToPath } from "node:url";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { removeFolder, temporaryFolder } from "../harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
 import { readEvent } from "./events.ts";
 import { checkFiles, eventsOf } from "./files.ts";
 import { readArguments, reportLines } from "./main.ts";

@@ -6,16 +6,10 @@ import net from "node:net";
 import { Admin, connect, unwrap } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import {
-  freePort,
-  type NodeProcess,
-  removeFolder,
-  startProcess,
-  temporaryFolder,
-} from "../harness/processes.ts";
-
-/** Machines that do much else are slow. */
-const WAIT_MS_MAX = 120_000;
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { freePort } from "../harness/ports.ts";
+import { type NodeProcess, startProcess } from "../harness/processes.ts";
+import { until } from "../harness/wait.ts";
 
 const test = suite<{ folder: string; node: NodeProcess }>("connections of a node");
 
@@ -69,14 +63,6 @@ async function served(port: number, count: number): Promise<Many> {
     return many.ended() === 0;
   });
   return many as Many;
-}
-
-async function until(holds: () => boolean | Promise<boolean>): Promise<void> {
-  const deadline = Date.now() + WAIT_MS_MAX;
-  while (!await holds()) {
-    assert.ok(Date.now() < deadline, "It takes too long");
-    await new Promise((resolve) => setTimeout(resolve, 20));
-  }
 }
 
 test("a node takes so many connections from one address, on all threads", async ({ node }) => {

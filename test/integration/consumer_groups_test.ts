@@ -1,7 +1,6 @@
 // Consumer groups on a node: `group.version` is raised while it runs, a large group is assigned in
 // the background, and the group survives a restart.
 
-import { setTimeout as sleep } from "node:timers/promises";
 import { Admin, connect, unwrap } from "@odradek/client";
 import { errorName } from "@odradek/protocol/errors";
 import { ConsumerGroupDescribe } from "@odradek/protocol/messages/consumer_group_describe";
@@ -9,7 +8,10 @@ import { ConsumerGroupHeartbeat } from "@odradek/protocol/messages/consumer_grou
 import { FindCoordinator } from "@odradek/protocol/messages/find_coordinator";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { freePort, removeFolder, startProcess, temporaryFolder } from "../harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { freePort } from "../harness/ports.ts";
+import { startProcess } from "../harness/processes.ts";
+import { until } from "../harness/wait.ts";
 
 const test = suite("consumer groups");
 
@@ -18,7 +20,6 @@ type Connected = ReturnType<typeof connect>;
 const groupId = "g";
 const MEMBERS = Array.from({ length: 250 }, (_, i) => `m${i}`);
 const PARTITIONS = 6;
-const DEADLINE_MS = 60_000;
 
 /** Rejoining is a heartbeat that needs no state in the client. */
 async function join(cluster: Connected, memberId: string): Promise<string> {
@@ -31,14 +32,6 @@ async function describe(cluster: Connected) {
   await cluster.ask("any", FindCoordinator, { keyType: 0, coordinatorKeys: [groupId] });
   const request = { groupIds: [groupId], includeAuthorizedOperations: false };
   return (await cluster.ask("any", ConsumerGroupDescribe, request)).groups[0];
-}
-
-async function until(what: string, isMet: () => Promise<boolean>): Promise<void> {
-  const endMs = Date.now() + DEADLINE_MS;
-  while (!(await isMet())) {
-    assert.ok(Date.now() < endMs, `Timed out waiting until ${what}`);
-    await sleep(50);
-  }
 }
 
 test("a group forms once group.version is raised, and is loaded after a restart", async () => {

@@ -4,14 +4,14 @@
 import { Admin, connect, unwrap } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { NODES, startCluster } from "../harness/cluster.ts";
 import { textOf } from "../harness/commands.ts";
 import { OffsetCommitter, PLACE } from "./offset_committer.ts";
-import { NODES, ThreeNodes } from "./three_nodes.ts";
 
 const test = suite("coordinator failover");
 
 test("offsets of an open transaction outlive their group's coordinator", async () => {
-  await using nodes = await ThreeNodes.start();
+  await using nodes = await startCluster();
   await using cluster = connect(nodes.addresses, { callTimeoutMs: 120_000 });
   const topic = { name: PLACE.topic, replicas: [[1, 2, 3]] };
   unwrap((await new Admin(cluster).createTopics([topic])).get(topic));
@@ -25,7 +25,7 @@ test("offsets of an open transaction outlive their group's coordinator", async (
   await committer.end(true);
   assert.is(await committer.decided(), 5);
   await committer.commit(6);
-  await nodes.restart(failed);
+  await nodes.start(failed);
   await committer.end(false);
   assert.is(await committer.decided(), 5);
   // Each replica tells of transactions, leader or not.

@@ -16,26 +16,15 @@ import {
 } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { freePort, removeFolder, startProcess, temporaryFolder } from "../harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { freePort } from "../harness/ports.ts";
+import { startProcess } from "../harness/processes.ts";
+import { pause, until } from "../harness/wait.ts";
 
 const COUNT = 400;
 const PARTITIONS = 4;
 /** The percentage of attempts in which the application itself fails. */
 const FAILS_PERCENT = 2;
-const DEADLINE_MS = 240_000;
-
-const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
-
-/** Resolves with the first answer that is not undefined. */
-async function poll<T>(what: string, ask: () => Promise<T | undefined>): Promise<T> {
-  const deadline = performance.now() + DEADLINE_MS;
-  for (;;) {
-    const answer = await ask();
-    if (answer !== undefined) return answer;
-    if (performance.now() > deadline) throw new Error(`Not within ${DEADLINE_MS} ms: ${what}`);
-    await pause(50);
-  }
-}
 
 const random = seededRandom(31);
 
@@ -150,11 +139,11 @@ for (const level of [0, 2]) {
       return offsets.reduce((sum, { offset }) => sum + offset, 0);
     };
     for (const share of [0.2, 0.5]) {
-      await poll("a share", async () => ((await copied()) >= COUNT * share ? true : undefined));
+      await until("a share", async () => ((await copied()) >= COUNT * share ? true : undefined));
       await node.kill();
       node = await start();
     }
-    await poll("all", async () => ((await copied()) >= COUNT ? true : undefined));
+    await until("all", async () => ((await copied()) >= COUNT ? true : undefined));
     ending.abort();
     const failures = await Promise.all(copiers);
     const seen = await readAll(cluster);

@@ -6,46 +6,28 @@ import { run } from "@odradek/cli/program";
 import { MemoryTerminal } from "@odradek/cli/testing/memory_terminal";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { ClusterNodes } from "./cluster_nodes.ts";
-import { freePorts, startProcess, temporaryFolder } from "../harness/processes.ts";
+import { formatCluster, type TestCluster } from "../harness/cluster.ts";
+import { freePorts } from "../harness/ports.ts";
+import { startProcess } from "../harness/processes.ts";
 
 const [CONTROLLER, GOOD, BAD] = [1, 2, 3] as const;
 const DEADLINE_MS = 60_000;
 
-class OneBadBroker extends ClusterNodes {
-  /** Of the bad one, at its next start. */
-  advertised = "";
-  readonly port: number;
-
-  constructor(folder: string, port: number) {
-    super({
-      folder,
-      places: new Map([
-        [CONTROLLER, { controllerPort: port }],
-        [GOOD, { port: port + 1 }],
-        [BAD, { port: port + 2 }],
-      ]),
-      overrides: ["broker.session.timeout.ms=5000", "broker.heartbeat.interval.ms=300"],
-      overridesOf: (id) =>
-        id === BAD ? [`advertised.listeners=PLAINTEXT://${this.advertised}`] : [],
-    });
-    this.port = port;
-  }
-
-  async advertise(address: string): Promise<void> {
-    this.advertised = address;
-    await this.stop(BAD);
-    await this.restart(BAD);
-  }
+async function advertise(nodes: TestCluster, address: string): Promise<void> {
+  nodes.addConfig(BAD, [`advertised.listeners=PLAINTEXT://${address}`]);
+  await nodes.stop(BAD);
+  await nodes.start(BAD);
 }
 
-const test = suite<{ nodes: OneBadBroker }>("odradek doctor");
+const test = suite<{ nodes: TestCluster }>("odradek doctor");
 
 test.before(async (house) => {
-  const port = await freePorts(4);
-  house.nodes = new OneBadBroker(await temporaryFolder("doctor"), port);
-  await house.nodes.restart(CONTROLLER);
-  await house.nodes.restart(GOOD);
+  house.nodes = await formatCluster({
+    nodes: [{ role: "controller" }, { role: "broker" }, { role: "broker" }],
+    config: ["broker.session.timeout.ms=5000", "broker.heartbeat.interval.ms=300"],
+  });
+  await house.nodes.start(CONTROLLER);
+  await house.nodes.start(GOOD);
 });
 
 test.after(({ nodes }) => nodes[Symbol.asyncDispose]());
@@ -66,7 +48,7 @@ test("doctor finds nothing where nothing is wrong", async ({ nodes }) => {
 });
 
 test("doctor names a wrong advertised host", async ({ nodes }) => {
-  await nodes.advertise(`nowhere.invalid:${nodes.port + 2}`);
+  await advertise(nodes, `nowhere.invalid:${nodes.portOf(BAD)}`);
   const [code, text] = await examine(nodes.addressOf(GOOD));
   assert.is(code, 1);
   assert.match(text, /^node 2 at .*: ok$/m);
@@ -75,14 +57,14 @@ test("doctor names a wrong advertised host", async ({ nodes }) => {
 });
 
 test("doctor names a port that is not published", async ({ nodes }) => {
-  await nodes.advertise(`127.0.0.1:${nodes.port + 3}`);
+  await advertise(nodes, `127.0.0.1:${await freePorts(1)}`);
   const [code, text] = await examine(nodes.addressOf(GOOD));
   assert.is(code, 1);
   assert.match(text, /^node 3 at 127\.0\.0\.1:\d+: connection refused\n {2}publish this port/m);
 });
 
 test("doctor names two nodes with one address", async ({ nodes }) => {
-  await nodes.advertise(nodes.addressOf(GOOD));
+  await advertise(nodes, nodes.addressOf(GOOD));
   const [code, text] = await examine(nodes.addressOf(GOOD));
   assert.is(code, 1);
   assert.match(text, /^node 2 at .*: ok$/m);
@@ -91,7 +73,7 @@ test("doctor names two nodes with one address", async ({ nodes }) => {
 });
 
 test("doctor names a broker that is fenced", async ({ nodes }) => {
-  await nodes.advertise(nodes.addressOf(BAD));
+  await advertise(nodes, nodes.addressOf(BAD));
   await nodes.kill(BAD);
   const deadline = performance.now() + DEADLINE_MS;
   let [code, text] = await examine(nodes.addressOf(GOOD));

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { Admin, connect, Producer, unwrap } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { ThreeNodes } from "./three_nodes.ts";
+import { startCluster } from "../harness/cluster.ts";
 
 const test = suite("a directory of a broker fails");
 
@@ -19,10 +19,10 @@ const FETCH_ON_MS = 2000;
 
 test("leaders leave a log directory that has failed, and no other", async () => {
   const folders: string[] = [];
-  await using nodes = await ThreeNodes.start({
+  await using nodes = await startCluster({
     // Who is in sync by mistake stays so: then writes wait for a disk that is dead.
-    overrides: ["replica.lag.time.max.ms=3600000"],
-    overridesOf: (id, folder) => {
+    config: ["replica.lag.time.max.ms=3600000"],
+    configOf: (id, folder) => {
       if (id !== 1) return [];
       folders.push(...["a", "b"].map((name) => join(folder, name)));
       return [

@@ -7,13 +7,9 @@ import { Peer, tcpTransport } from "@odradek/network";
 import { Fetch } from "@odradek/protocol/messages/fetch";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import {
-  freePort,
-  type NodeProcess,
-  removeFolder,
-  startProcess,
-  temporaryFolder,
-} from "../harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { freePort } from "../harness/ports.ts";
+import { type NodeProcess, startProcess } from "../harness/processes.ts";
 
 const SLOTS = 3;
 /** Fetches by name: the last version. */

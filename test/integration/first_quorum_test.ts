@@ -5,24 +5,15 @@ import { join } from "node:path";
 import { Admin, connect } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import {
-  freePort,
-  type NodeProcess,
-  removeFolder,
-  startProcess,
-  temporaryFolder,
-} from "../harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { freePort } from "../harness/ports.ts";
+import { type NodeProcess, startProcess } from "../harness/processes.ts";
+import { until } from "../harness/wait.ts";
 
 const test = suite("first quorum");
-const UNTIL_MS_MAX = 60_000;
 
-async function until(isSo: () => Promise<boolean>): Promise<void> {
-  const deadline = Date.now() + UNTIL_MS_MAX;
-  while (!(await isSo().catch(() => false))) {
-    assert.ok(Date.now() < deadline, "It takes too long");
-    await new Promise((resolve) => setTimeout(resolve, 50));
-  }
-}
+/** Requests fail while the quorum changes. */
+const untilServed = (isMet: () => Promise<boolean>) => until(() => isMet().catch(() => false));
 
 test("three empty controllers make one quorum, and the first one joins it anew", async () => {
   const folder = await temporaryFolder("first-quorum");
@@ -52,12 +43,12 @@ test("three empty controllers make one quorum, and the first one joins it anew",
   };
   try {
     nodes = await Promise.all(addresses.map((_, i) => start(i)));
-    await until(async () => (await votes()).size === 3);
+    await untilServed(async () => (await votes()).size === 3);
     const before = await votes();
     await nodes[0]?.kill();
     await removeFolder(join(folder, "0"));
     nodes[0] = await start(0);
-    await until(async () => {
+    await untilServed(async () => {
       const now = await votes();
       return now.size === 3 && now.get(0) !== before.get(0);
     });

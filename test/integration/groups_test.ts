@@ -13,25 +13,13 @@ import {
 } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import {
-  freePort,
-  type NodeProcess,
-  removeFolder,
-  startProcess,
-  temporaryFolder,
-} from "../harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { freePort } from "../harness/ports.ts";
+import { type NodeProcess, startProcess } from "../harness/processes.ts";
+import { until } from "../harness/wait.ts";
 
 /** A node that starts again may take its time on a machine that does much else. */
 const DEADLINE_MS = 180_000;
-
-/** Resolves when it is so. */
-async function until(isSo: () => boolean, what: string): Promise<void> {
-  const deadline = performance.now() + DEADLINE_MS;
-  while (!isSo()) {
-    if (performance.now() > deadline) throw new Error(`Not within ${DEADLINE_MS} ms: ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, 20));
-  }
-}
 
 interface House {
   folder: string;
@@ -71,7 +59,7 @@ for (const reactors of [1, 3]) {
         onRebalance: ({ type }) => void rebalances.push(type),
       }));
     const reading = members.map((one) => read(one, "many"));
-    await until(() => rebalances.length >= 50, "all are assigned");
+    await until("all are assigned", () => rebalances.length >= 50);
     assert.equal(new Set(rebalances), new Set(["assigned"]), "nobody had to join again");
     assert.equal(members.map(({ assigned }) => assigned.length), members.map(() => 1));
     const described = await new Admin(cluster).describeGroups(["many"]);
@@ -87,7 +75,7 @@ for (const reactors of [1, 3]) {
     const committing = new Committing(cluster, 12);
     for (let round = 0; round < 2; round++) {
       const before = committing.count;
-      await until(() => committing.count >= before + 100, "commits are acknowledged");
+      await until("commits are acknowledged", () => committing.count >= before + 100);
       await new Promise((resolve) => setTimeout(resolve, random.below(200)));
       await house.node.kill();
       house.node = await house.start();
@@ -111,14 +99,14 @@ for (const reactors of [1, 3]) {
       })
     );
     const reading = members.map((one) => read(one, "read", values));
-    await until(() => rebalances.length === 2, "both are assigned");
+    await until("both are assigned", () => rebalances.length === 2);
     await using producer = new Producer(cluster, { deliveryTimeoutMs: DEADLINE_MS });
     await write(producer, 30, 0);
-    await until(() => values.length === 30, "all is read");
+    await until("all is read", () => values.length === 30);
     await house.node.kill();
     house.node = await house.start();
     await write(producer, 30, 30);
-    await until(() => values.length >= 60, "they read on");
+    await until("they read on", () => values.length >= 60);
     assert.equal(rebalances.sort(), ["a assigned", "b assigned"], "nobody had to join again");
     assert.is(new Set(values).size, 60);
     await Promise.all(members.map((one) => one.close()));

@@ -1,7 +1,6 @@
 // Directories that were copied, restored, duplicated or written by Kafka, on the real file system.
 
 import { appendFile, cp, readdir, readFile, stat, writeFile } from "node:fs/promises";
-import { setTimeout } from "node:timers/promises";
 import { Admin, connect, Producer, unwrap } from "@odradek/client";
 import { CONFIG_RESOURCE } from "@odradek/metadata";
 import { readBatches } from "@odradek/protocol/records/batch";
@@ -9,9 +8,12 @@ import { buildBatch } from "@odradek/protocol/records/builder";
 import { encodeMetadataRecord } from "@odradek/protocol/schemas/metadata/mod";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { NODES, startCluster, type TestCluster } from "../harness/cluster.ts";
 import { textOf } from "../harness/commands.ts";
-import { failedStart, freePort, removeFolder, startProcess, temporaryFolder } from "../harness/processes.ts";
-import { NODES, ThreeNodes } from "./three_nodes.ts";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { freePort } from "../harness/ports.ts";
+import { failedStart, startProcess } from "../harness/processes.ts";
+import { eventually } from "../harness/wait.ts";
 
 const test = suite("directory identity");
 
@@ -30,23 +32,17 @@ async function produce(address: string, value: string): Promise<void> {
   await producer.send({ topic: "t", value });
 }
 
-async function until(read: () => string | Promise<string>, expected: RegExp): Promise<void> {
-  const deadline = Date.now() + 60_000;
-  while (!expected.test(await read()) && Date.now() < deadline) await setTimeout(50);
-  assert.match(await read(), expected);
-}
-
-function described(nodes: ThreeNodes): () => Promise<string> {
+function described(nodes: TestCluster): () => Promise<string> {
   return () => textOf("topics", "--bootstrap-server", nodes.addresses, "--describe");
 }
 
-async function restore(nodes: ThreeNodes, id: number): Promise<void> {
+async function restore(nodes: TestCluster, id: number): Promise<void> {
   await removeFolder(nodes.folderOf(id));
   await cp(`${nodes.folder}/backup-${id}`, nodes.folderOf(id), COPY);
 }
 
 test("a restored last leader does not lead, but a restored cluster elects one", async () => {
-  await using nodes = await ThreeNodes.start();
+  await using nodes = await startCluster();
   await create(nodes.addresses, [1, 2]);
   await produce(nodes.addresses, "first");
   for (const id of NODES) await cp(nodes.folderOf(id), `${nodes.folder}/backup-${id}`, COPY);
@@ -54,19 +50,19 @@ test("a restored last leader does not lead, but a restored cluster elects one", 
   await nodes.stop(2);
   await nodes.stop(1);
   await restore(nodes, 1);
-  await nodes.restart(2);
-  await nodes.restart(1);
+  await nodes.start(2);
+  await nodes.start(1);
   assert.match(nodes.outputOf(1), "Replica t-0 is withheld");
   assert.match(await described(nodes)(), "Leader: none");
   const election = ["--election-type", "unclean", "--topic", "t", "--partition", "0"];
   await textOf("leader-election", "--bootstrap-server", nodes.addresses, ...election);
-  await until(described(nodes), /Leader: 2.*Isr: \d,\d/);
+  await eventually(async () => assert.match(await described(nodes)(), /Leader: 2.*Isr: \d,\d/));
   assert.match(await readFile(`${nodes.folderOf(1)}/t-0/${SEGMENT}`, "latin1"), "second");
 
   await nodes.killAll();
   for (const id of NODES) await restore(nodes, id);
-  await nodes.restartAll();
-  await until(described(nodes), /Leader: \d.*Isr: \d,\d/);
+  await nodes.startAll();
+  await eventually(async () => assert.match(await described(nodes)(), /Leader: \d.*Isr: \d,\d/));
 });
 
 /** A stopped node with two log directories, and one record in `a/t-0` or `b/t-0`. */

@@ -4,17 +4,13 @@
 
 import { parseArgs } from "node:util";
 import { seededRandom } from "@odradek/base";
-import { Admin, connect, Consumer, Producer, unwrap } from "@odradek/client";
+import { Admin, connect, Consumer, unwrap } from "@odradek/client";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { NumberedLoad } from "../harness/load.ts";
+import { freePort } from "../harness/ports.ts";
 import { HistoryRecorder } from "../history/recorder.ts";
-import { Load, problemsOf, readAll } from "../history/read_back.ts";
-import {
-  freePort,
-  type NodeProcess,
-  removeFolder,
-  startProcess,
-  temporaryFolder,
-  TEST_REACTORS,
-} from "../harness/processes.ts";
+import { problemsOf, readAll } from "../history/read_back.ts";
+import { type NodeProcess, startProcess, TEST_REACTORS } from "../harness/processes.ts";
 
 export interface KillLoopOptions {
   readonly rounds: number;
@@ -55,10 +51,9 @@ export async function killLoop(options: KillLoopOptions): Promise<KillLoopResult
     const configs = { "segment.bytes": String(SEGMENT_BYTES) };
     const topic = { name: TOPIC, partitions: PARTITIONS, configs };
     unwrap((await admin.createTopics([topic])).get(topic));
-    const producer = new Producer(cluster, { lingerMs: 2, deliveryTimeoutMs: DELIVERY_MS_MAX });
+    const producer = { lingerMs: 2, deliveryTimeoutMs: DELIVERY_MS_MAX };
     const target = { topic: TOPIC, partitions: PARTITIONS };
-    const load = new Load(producer, target, history);
-    load.start();
+    const load = new NumberedLoad(node.address, { ...target, producer, history, valueBytes: 500 });
     for (let round = 1; round <= rounds; round++) {
       const before = load.acknowledged;
       await load.reaches(before + ROUND_RECORDS.min + random.below(ROUND_RECORDS.more));
@@ -69,6 +64,7 @@ export async function killLoop(options: KillLoopOptions): Promise<KillLoopResult
       log(`round ${round}: ${count} acknowledged, ready in ${ready} ms`);
     }
     await load.stop();
+    load.check();
     const found = await readAll({ consumer: new Consumer(cluster), admin, history }, target);
     const problems = await problemsOf(history);
     return { acknowledged: load.acknowledged, found, problems };

@@ -3,14 +3,14 @@
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { NODES, ThreeNodes } from "./three_nodes.ts";
+import { NODES, startCluster } from "../harness/cluster.ts";
 import { textOf } from "../harness/commands.ts";
 
 const test = suite("a node without a quorum");
 const UNTIL_MS_MAX = 60_000;
 
 test("commands say that no controller leads, and the node stops in order", async () => {
-  await using nodes = await ThreeNodes.start();
+  await using nodes = await startCluster();
   const [first, ...others] = NODES;
   await Promise.all(others.map((id) => nodes.kill(id)));
   const at = ["--bootstrap-server", nodes.addressOf(first)];
@@ -26,7 +26,7 @@ test("commands say that no controller leads, and the node stops in order", async
     await textOf("topics", ...at, ...limit, "--create", "--topic", "nobody-makes-it"),
     /^Error while executing topic command : .*no active controller/,
   );
-  const { code, output } = await nodes.stopped(first);
+  const { code, output } = await nodes.stop(first);
   assert.is(code, 0);
   assert.match(output, "Skipping controlled shutdown: there is no active controller");
 });

@@ -9,30 +9,16 @@ import { Admin, connect } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { askHealth } from "../../packages/cli/launcher/health.mjs";
-import {
-  failedStart,
-  freePorts,
-  removeFolder,
-  temporaryFolder,
-  TEST_REACTORS,
-} from "../harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { freePorts } from "../harness/ports.ts";
+import { failedStart, TEST_REACTORS } from "../harness/processes.ts";
+import { until } from "../harness/wait.ts";
 
 const test = suite("odradek start --cluster");
 
 const launcher = fileURLToPath(
   new URL("../../packages/cli/launcher/odradek.mjs", import.meta.url),
 );
-/** Machines that do much else are slow. */
-const MS_MAX = 180_000;
-const LOOK_MS = 50;
-
-async function until(what: string, isSo: () => boolean | Promise<boolean>): Promise<void> {
-  const deadline = Date.now() + MS_MAX;
-  while (!await isSo()) {
-    if (Date.now() > deadline) throw new Error(`It did not come to this: ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
-  }
-}
 
 function startCluster(...args: readonly string[]) {
   // The nodes of a cluster get no keys from its environment.

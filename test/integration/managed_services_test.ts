@@ -19,7 +19,7 @@ import { tcpTransport } from "@odradek/network";
 import { startBroker, type TestBroker } from "@odradek/testing";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { root } from "../../scripts/checks/sources.ts";
+import { root } from "../harness/folders.ts";
 
 interface Mocks {
   broker: TestBroker;

@@ -10,15 +10,9 @@ import { Peer, tcpTransport } from "@odradek/network";
 import { Heartbeat } from "@odradek/protocol/messages/heartbeat";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import {
-  failedStart,
-  freePort,
-  freePorts,
-  type NodeProcess,
-  removeFolder,
-  startProcess,
-  temporaryFolder,
-} from "../harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { freePort, freePorts } from "../harness/ports.ts";
+import { failedStart, type NodeProcess, startProcess } from "../harness/processes.ts";
 
 interface House {
   folder: string;

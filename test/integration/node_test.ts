@@ -17,14 +17,11 @@ import {
 } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
 import { recordsIn, segmentsIn } from "../harness/log_files.ts";
-import {
-  freePort,
-  type NodeProcess,
-  removeFolder,
-  startProcess,
-  temporaryFolder,
-} from "../harness/processes.ts";
+import { freePort } from "../harness/ports.ts";
+import { type NodeProcess, startProcess } from "../harness/processes.ts";
+import { until } from "../harness/wait.ts";
 
 const PARTITIONS = 9;
 const SEGMENT_BYTES = 1_048_576;
@@ -150,14 +147,6 @@ async function ends(cluster: Cluster, topic: string, partition: number): Promise
     const query = { topic, partition, timestamp };
     return unwrap((await new Admin(cluster).listOffsets([query])).get(query)).offset;
   }));
-}
-
-async function until(condition: () => Promise<boolean>): Promise<void> {
-  const deadline = performance.now() + 20_000;
-  while (!await condition()) {
-    assert.ok(performance.now() < deadline, "in time");
-    await new Promise((resolve) => setTimeout(resolve, 50));
-  }
 }
 
 function text(bytes: Uint8Array | null | undefined): string | null {

@@ -12,15 +12,10 @@ import { buildBatch } from "@odradek/protocol/records/builder";
 import { encodeMetadataRecord } from "@odradek/protocol/schemas/metadata/mod";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
 import { scanLog } from "../harness/log_files.ts";
-import {
-  failedStart,
-  freePort,
-  type NodeProcess,
-  removeFolder,
-  startProcess,
-  temporaryFolder,
-} from "../harness/processes.ts";
+import { freePort } from "../harness/ports.ts";
+import { failedStart, type NodeProcess, startProcess } from "../harness/processes.ts";
 
 interface House {
   folder: string;

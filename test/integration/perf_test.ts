@@ -4,7 +4,9 @@ import { run } from "@odradek/cli/program";
 import { MemoryTerminal } from "@odradek/cli/testing/memory_terminal";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { freePort, removeFolder, startProcess, temporaryFolder } from "../harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { freePort } from "../harness/ports.ts";
+import { startProcess } from "../harness/processes.ts";
 
 const test = suite("odradek perf");
 

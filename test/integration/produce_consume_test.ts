@@ -4,13 +4,10 @@ import { run } from "@odradek/cli/program";
 import { MemoryTerminal } from "@odradek/cli/testing/memory_terminal";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import {
-  freePort,
-  type NodeProcess,
-  removeFolder,
-  startProcess,
-  temporaryFolder,
-} from "../harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { freePort } from "../harness/ports.ts";
+import { type NodeProcess, startProcess } from "../harness/processes.ts";
+import { until } from "../harness/wait.ts";
 
 interface House {
   folder: string;
@@ -153,13 +150,5 @@ test("consume --include finds topics that are made while it runs", async (house)
     assert.is(terminal.output, "made-1\nmade-2\n");
   }
 });
-
-async function until(isSo: () => boolean): Promise<void> {
-  const deadlineMs = performance.now() + 60_000;
-  while (!isSo()) {
-    assert.ok(performance.now() < deadlineMs, "in time");
-    await new Promise((resolve) => setTimeout(resolve, 20));
-  }
-}
 
 test.run();

@@ -17,14 +17,10 @@ import { ApiVersions } from "@odradek/protocol/messages/api_versions";
 import { CreateTopics } from "@odradek/protocol/messages/create_topics";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import {
-  freePort,
-  type NodeProcess,
-  removeFolder,
-  startProcess,
-  temporaryFolder,
-} from "../harness/processes.ts";
-import { ThreeNodes } from "./three_nodes.ts";
+import { startCluster } from "../harness/cluster.ts";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { freePort } from "../harness/ports.ts";
+import { type NodeProcess, startProcess } from "../harness/processes.ts";
 
 interface House {
   folder: string;
@@ -124,7 +120,7 @@ const LAG_MS_MAX = 1500;
 
 test("followers stay in sync, however little users may send and read", async () => {
   const overrides = [`replica.lag.time.max.ms=${LAG_MS_MAX}`, "min.insync.replicas=3"];
-  await using nodes = await ThreeNodes.start({ overrides });
+  await using nodes = await startCluster({ config: overrides });
   await using cluster = connect(nodes.addresses);
   const admin = new Admin(cluster);
   const topic = { name: "t", replicas: [[1, 2, 3]] };

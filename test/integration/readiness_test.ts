@@ -4,8 +4,9 @@
 import { Admin, type Cluster, type ConfigChange, connect, Producer, unwrap } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { freePorts, removeFolder } from "../harness/processes.ts";
-import { NODES, ThreeNodes } from "./three_nodes.ts";
+import { NODES, startCluster } from "../harness/cluster.ts";
+import { removeFolder } from "../harness/folders.ts";
+import { freePorts } from "../harness/ports.ts";
 
 const test = suite("readiness");
 
@@ -57,10 +58,10 @@ test("a node whose volume was lost is ready when its replicas are in sync again"
     const { reasons } = (await answer.json()) as { readonly reasons: readonly string[] };
     return [answer.status, reasons.join("; ")];
   };
-  await using nodes = await ThreeNodes.start({
+  await using nodes = await startCluster({
     // However slow the machine is: what a follower gets at once is all that it gets meanwhile.
-    overrides: ["replication.quota.window.size.seconds=60"],
-    overridesOf: (id) => [`odradek.metrics.listener=${metricsOf(id)}`],
+    config: ["replication.quota.window.size.seconds=60"],
+    configOf: (id) => [`odradek.metrics.listener=${metricsOf(id)}`],
   });
   await using cluster = connect(nodes.addresses);
   const admin = new Admin(cluster);
@@ -69,7 +70,7 @@ test("a node whose volume was lost is ready when its replicas are in sync again"
   await nodes.stop(LOST);
   await removeFolder(nodes.folderOf(LOST));
   await change(admin, SLOW, SLOWED);
-  await nodes.restart(LOST);
+  await nodes.start(LOST);
 
   const until = async (isSo: (reasons: string) => boolean): Promise<void> => {
     const deadline = Date.now() + UNTIL_MS_MAX;

@@ -5,13 +5,13 @@ import { join } from "node:path";
 import { Admin, connect, Producer, unwrap } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { startCluster } from "../harness/cluster.ts";
 import { textOf } from "../harness/commands.ts";
-import { ThreeNodes } from "./three_nodes.ts";
 
 const test = suite("reassign-partitions");
 
 test("partitions move to a broker and away from it, with what is in them", async () => {
-  await using nodes = await ThreeNodes.start();
+  await using nodes = await startCluster();
   await using cluster = connect(nodes.addresses);
   const admin = new Admin(cluster);
   const topic = { name: "letters", replicas: [[1, 2], [2, 1], [1, 2]] };

@@ -6,8 +6,10 @@ import { join } from "node:path";
 import { Admin, BrokerRefused, type Cluster, connect, Producer, unwrap } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
 import { recordsIn } from "../harness/log_files.ts";
-import { freePort, removeFolder, startProcess, temporaryFolder } from "../harness/processes.ts";
+import { freePort } from "../harness/ports.ts";
+import { startProcess } from "../harness/processes.ts";
 
 const test = suite("a topic made again");
 

@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { Admin, connect, Producer, unwrap } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { startCluster } from "../harness/cluster.ts";
 import { textOf } from "../harness/commands.ts";
-import { ThreeNodes } from "./three_nodes.ts";
 
 const test = suite("replicas of three nodes");
 
@@ -14,7 +14,7 @@ const SEGMENT = "00000000000000000000.log";
 const MARK = "what was written";
 
 test("replicas verify finds a changed byte, topics --describe what lacks something", async () => {
-  await using nodes = await ThreeNodes.start();
+  await using nodes = await startCluster();
   await using cluster = connect(nodes.addresses);
   const admin = new Admin(cluster);
   const at = ["--bootstrap-server", nodes.addresses];
@@ -68,7 +68,7 @@ test("replicas verify finds a changed byte, topics --describe what lacks somethi
   const place = bytes.indexOf(`${MARK} 1`);
   bytes[place] = "W".charCodeAt(0);
   await writeFile(path, bytes);
-  await nodes.restart(3);
+  await nodes.start(3);
   assert.match(
     await verified(),
     /^plain-0: replica 3 differs from replica 1: it has other content, at offset 1$/m,

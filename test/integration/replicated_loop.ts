@@ -9,14 +9,14 @@ import {
   Consumer,
   type DescribedTopic,
   type NewTopic,
-  Producer,
   unwrap,
 } from "@odradek/client";
+import { NODES, startCluster, type TestCluster } from "../harness/cluster.ts";
+import { NumberedLoad } from "../harness/load.ts";
 import { HistoryRecorder } from "../history/recorder.ts";
 import { differencesOf } from "../harness/log_files.ts";
-import { Load, problemsOf, readAll } from "../history/read_back.ts";
+import { problemsOf, readAll } from "../history/read_back.ts";
 import { TEST_REACTORS } from "../harness/processes.ts";
-import { NODES, ThreeNodes } from "./three_nodes.ts";
 
 /** What happens in a round: to the leader of one partition, or to all nodes at once. */
 export const FAULTS = ["kill", "stop", "pause", "kill all"] as const;
@@ -52,7 +52,7 @@ export async function replicatedLoop(
   options: ReplicatedLoopOptions,
 ): Promise<ReplicatedLoopResult> {
   const { rounds, reactors, records, faults, log } = options;
-  await using nodes = await ThreeNodes.start({ overrides: [`odradek.reactors=${reactors}`] });
+  await using nodes = await startCluster({ config: [`odradek.reactors=${reactors}`] });
   const path = options.history ?? `${nodes.folder}/history.jsonl`;
   await using history = new HistoryRecorder(path);
   await using cluster = connect(nodes.addresses, { requestTimeoutMs: REQUEST_MS_MAX });
@@ -60,13 +60,14 @@ export async function replicatedLoop(
   const configs = { "min.insync.replicas": "2", "segment.bytes": "1048576" };
   const { topic: name, partitions } = TARGET;
   await makeTopic(nodes, { name, partitions, replicationFactor: NODES.length, configs });
-  const producer = new Producer(cluster, {
+  const producer = {
     lingerMs: 2,
     deliveryTimeoutMs: DELIVERY_MS_MAX,
     replicationTimeoutMs: REQUEST_MS_MAX,
-  });
-  const load = new Load(producer, TARGET, history);
-  load.start();
+  };
+  const connection = { requestTimeoutMs: REQUEST_MS_MAX };
+  const writes = { ...TARGET, connection, producer, history, valueBytes: 500 };
+  const load = new NumberedLoad(nodes.addresses, writes);
   for (let round = 1; round <= rounds; round++) {
     await load.reaches(load.acknowledged + records);
     const { leader = -1 } = (await described(admin)).partitions[round % TARGET.partitions] ?? {};
@@ -77,6 +78,7 @@ export async function replicatedLoop(
     log(`round ${round}: ${fault}, node ${leader}; ${load.acknowledged} acknowledged by now`);
   }
   await load.stop();
+  load.check();
   await readAll({ consumer: new Consumer(cluster), admin, history }, TARGET);
   const folders = NODES.map((id) => nodes.folderOf(id));
   const problems = [...await problemsOf(history), ...await differencesOf(folders, TARGET)];
@@ -84,7 +86,7 @@ export async function replicatedLoop(
 }
 
 /** Nobody is paused yet: who gives up soon on a slow machine is told next that it is there. */
-async function makeTopic(nodes: ThreeNodes, topic: NewTopic): Promise<void> {
+async function makeTopic(nodes: TestCluster, topic: NewTopic): Promise<void> {
   await using patient = connect(nodes.addresses, { requestTimeoutMs: SETTLED_MS_MAX });
   unwrap((await new Admin(patient).createTopics([topic])).get(topic));
 }
@@ -107,7 +109,7 @@ async function allInSync(admin: Admin): Promise<void> {
 
 /** `meanwhile` is waited for before the node comes back. */
 async function suffer(
-  nodes: ThreeNodes,
+  nodes: TestCluster,
   { fault, id, meanwhile }: {
     readonly fault: NodeFault;
     readonly id: number;
@@ -118,11 +120,11 @@ async function suffer(
     case "kill":
       await nodes.kill(id);
       await meanwhile();
-      return await nodes.restart(id);
+      return await nodes.start(id);
     case "stop":
       await nodes.stop(id);
       await meanwhile();
-      return await nodes.restart(id);
+      return await nodes.start(id);
     case "pause": {
       nodes.signal(id, "SIGSTOP");
       await meanwhile();
@@ -131,7 +133,7 @@ async function suffer(
     }
     case "kill all":
       await nodes.killAll();
-      await nodes.restartAll();
+      await nodes.startAll();
       return await meanwhile();
   }
 }

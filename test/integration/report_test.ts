@@ -12,7 +12,9 @@ import { readOffline } from "@odradek/node/report/offline";
 import { NodeReport } from "@odradek/protocol/messages/odradek/node_report";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { failedStart, freePort, removeFolder, startProcess, temporaryFolder } from "../harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { freePort } from "../harness/ports.ts";
+import { failedStart, startProcess } from "../harness/processes.ts";
 
 const test = suite<{ folder: string }>("report of a node");
 

@@ -4,13 +4,9 @@ import { join } from "node:path";
 import { Admin, connect, unwrap } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import {
-  failedStart,
-  freePort,
-  removeFolder,
-  startProcess,
-  temporaryFolder,
-} from "../harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { freePort } from "../harness/ports.ts";
+import { failedStart, startProcess } from "../harness/processes.ts";
 
 const test = suite("nodes of one role");
 

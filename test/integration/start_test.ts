@@ -8,17 +8,10 @@ import { join } from "node:path";
 import { requiring } from "@odradek/base/testing/requirements";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { root } from "../../scripts/checks/sources.ts";
 import { GOLDEN_REQUIREMENT, hasGolden, unpackGolden } from "@odradek/log/testing/golden";
-import {
-  begin,
-  failedStart,
-  freePort,
-  type NodeProcess,
-  removeFolder,
-  startProcess,
-  temporaryFolder,
-} from "../harness/processes.ts";
+import { removeFolder, root, temporaryFolder } from "../harness/folders.ts";
+import { freePort } from "../harness/ports.ts";
+import { begin, failedStart, type NodeProcess, startProcess } from "../harness/processes.ts";
 
 const test = suite("odradek start");
 

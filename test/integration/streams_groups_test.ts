@@ -1,7 +1,6 @@
 // Streams groups on a node: `streams.version` is raised while it runs, internal topics are created,
 // a large group is assigned in the background, and the group survives a restart.
 
-import { setTimeout as sleep } from "node:timers/promises";
 import {
   streamsRequest,
   streamsTopic,
@@ -14,7 +13,10 @@ import { StreamsGroupDescribe } from "@odradek/protocol/messages/streams_group_d
 import { StreamsGroupHeartbeat } from "@odradek/protocol/messages/streams_group_heartbeat";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { freePort, removeFolder, startProcess, temporaryFolder } from "../harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { freePort } from "../harness/ports.ts";
+import { startProcess } from "../harness/processes.ts";
+import { until } from "../harness/wait.ts";
 
 const test = suite("streams groups");
 
@@ -23,7 +25,6 @@ type Connected = ReturnType<typeof connect>;
 const groupId = "g";
 const MEMBERS = Array.from({ length: 210 }, (_, i) => `m${i}`);
 const PARTITIONS = 3;
-const DEADLINE_MS = 60_000;
 const topology = topologyOf({
   0: { sourceTopics: ["t"], repartitionSinkTopics: ["r"] },
   1: { repartitionSourceTopics: [streamsTopic("r")], stateChangelogTopics: [streamsTopic("l")] },
@@ -39,14 +40,6 @@ async function describe(cluster: Connected) {
   await cluster.ask("any", FindCoordinator, { keyType: 0, coordinatorKeys: [groupId] });
   const request = { groupIds: [groupId], includeAuthorizedOperations: false };
   return (await cluster.ask("any", StreamsGroupDescribe, request)).groups[0];
-}
-
-async function until(what: string, isMet: () => Promise<boolean>): Promise<void> {
-  const endMs = Date.now() + DEADLINE_MS;
-  while (!(await isMet())) {
-    assert.ok(Date.now() < endMs, `Timed out waiting until ${what}`);
-    await sleep(50);
-  }
 }
 
 test("a group forms once streams.version is raised, and is loaded after a restart", async () => {

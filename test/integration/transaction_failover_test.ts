@@ -13,7 +13,7 @@ import {
 } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { NODES, ThreeNodes } from "./three_nodes.ts";
+import { NODES, startCluster } from "../harness/cluster.ts";
 
 const TOPIC = "paid";
 /** Each node leads some of them. */
@@ -105,8 +105,8 @@ async function readAll(cluster: Cluster): Promise<string[]> {
 }
 
 test("a committed transaction is whole, whichever node is killed while it is open", async () => {
-  await using nodes = await ThreeNodes.start({
-    overrides: ["transaction.state.log.num.partitions=3", "broker.session.timeout.ms=3000"],
+  await using nodes = await startCluster({
+    config: ["transaction.state.log.num.partitions=3", "broker.session.timeout.ms=3000"],
   });
   const cluster = connect(nodes.addresses, { onWarning: () => undefined });
   const topic = { name: TOPIC, partitions: PARTITIONS.length, replicationFactor: 3 };
@@ -114,7 +114,7 @@ test("a committed transaction is whole, whichever node is killed while it is ope
   const committed: string[] = [];
   for (const id of NODES) {
     committed.push(...(await commitThrough(cluster, `${id}`, () => nodes.kill(id))));
-    await nodes.restart(id);
+    await nodes.start(id);
     await abort(cluster, `${id}`);
   }
   committed.push(...(await commitThrough(cluster, "last", () => Promise.resolve())));

@@ -7,7 +7,9 @@ import { Admin, connect, Consumer, Producer, unwrap } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { textOf } from "../harness/commands.ts";
-import { freePort, removeFolder, startProcess, temporaryFolder } from "../harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { freePort } from "../harness/ports.ts";
+import { startProcess } from "../harness/processes.ts";
 
 const test = suite("transaction.version");
 

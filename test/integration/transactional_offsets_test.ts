@@ -4,14 +4,10 @@
 import { Admin, type Cluster, connect, unwrap } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { freePort } from "../harness/ports.ts";
 import { OffsetCommitter, PLACE } from "./offset_committer.ts";
-import {
-  freePort,
-  type NodeProcess,
-  removeFolder,
-  startProcess,
-  temporaryFolder,
-} from "../harness/processes.ts";
+import { type NodeProcess, startProcess } from "../harness/processes.ts";
 
 const DEADLINE_MS = 180_000;
 

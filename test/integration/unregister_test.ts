@@ -6,7 +6,8 @@ import { MemoryTerminal } from "@odradek/cli/testing/memory_terminal";
 import { inTemporaryDirectory } from "@odradek/log/testing/temporary";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { freePorts, startProcess } from "../harness/processes.ts";
+import { freePorts } from "../harness/ports.ts";
+import { startProcess } from "../harness/processes.ts";
 
 const test = suite("odradek cluster unregister");
 

@@ -7,17 +7,13 @@ import { Admin, type Cluster, connect } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { textOf } from "../harness/commands.ts";
-import {
-  freePort,
-  type NodeProcess,
-  removeFolder,
-  startProcess,
-  temporaryFolder,
-} from "../harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { freePort } from "../harness/ports.ts";
+import { type NodeProcess, startProcess } from "../harness/processes.ts";
+import { until } from "../harness/wait.ts";
 
 const test = suite("voters");
 const CLUSTER = "AAAAAAAAQACAAAAAAAAAAQ";
-const UNTIL_MS_MAX = 60_000;
 
 interface Prepared {
   readonly id: number;
@@ -82,14 +78,6 @@ async function pair(): Promise<Pair> {
 
 const started = (one: Prepared): Promise<NodeProcess> => startProcess(one);
 
-async function until(isSo: () => Promise<boolean>): Promise<void> {
-  const deadline = Date.now() + UNTIL_MS_MAX;
-  while (!await isSo().catch(() => false)) {
-    assert.ok(Date.now() < deadline, "It takes too long");
-    await new Promise((resolve) => setTimeout(resolve, 50));
-  }
-}
-
 function clusterOf(controllers: readonly Prepared[]): Cluster {
   const addresses = controllers.map(({ port }) => `127.0.0.1:${port}`);
   return connect(addresses.join(","), { ofControllers: true });
@@ -101,13 +89,16 @@ async function idsOf(admin: Admin): Promise<{ voters: number[]; observers: numbe
   return { voters: ids(voters), observers: ids(observers) };
 }
 
+/** Requests fail while the quorum changes. */
+const untilServed = (isMet: () => Promise<boolean>) => until(() => isMet().catch(() => false));
+
 test("a controller is added and the first one removed, and the cluster goes on", async () => {
   await using two = await pair();
   const { first, second, nodes } = two;
   nodes.push(await started(first), await started(second));
   await using cluster = clusterOf([first, second]);
   const admin = new Admin(cluster);
-  await until(async () => (await idsOf(admin)).observers.includes(2));
+  await untilServed(async () => (await idsOf(admin)).observers.includes(2));
   const at = ["--bootstrap-controller", `127.0.0.1:${first.port}`];
   const add = ["quorum", "add-controller", "--command-config", second.file, ...at];
   const [observer] = (await admin.describeQuorum()).observers;
@@ -118,7 +109,7 @@ test("a controller is added and the first one removed, and the cluster goes on",
   assert.equal((await idsOf(admin)).voters, [1]);
   // It may have to catch up first.
   let said = "";
-  await until(async () => !(said = await textOf(...add)).includes("lagging"));
+  await untilServed(async () => !(said = await textOf(...add)).includes("lagging"));
   assert.is(said, `Added ${what}`);
   assert.equal(await idsOf(admin), { voters: [1, 2], observers: [] });
   assert.match(await textOf(...add), /The voter id for ReplicaKey\(id=2, .*\nexit 1\n$/);
@@ -134,7 +125,7 @@ test("a controller is added and the first one removed, and the cluster goes on",
     `Removed  KRaft controller 1 with directory id ${own}\n`,
   );
   await using rest = clusterOf([second]);
-  await until(async () => (await idsOf(new Admin(rest))).voters.join() === "2");
+  await untilServed(async () => (await idsOf(new Admin(rest))).voters.join() === "2");
   await nodes.shift()?.stop();
   const { leaderId, voters } = await new Admin(rest).describeQuorum();
   assert.equal([leaderId, voters.map(({ id }) => id)], [2, [2]]);
@@ -154,7 +145,7 @@ test("a controller that is to join by itself does", async () => {
   nodes.push(await started({ ...second, overrides: [...second.overrides, joins] }));
   await using cluster = clusterOf([first]);
   const admin = new Admin(cluster);
-  await until(async () => (await idsOf(admin)).voters.join() === "1,2");
+  await untilServed(async () => (await idsOf(admin)).voters.join() === "1,2");
 });
 
 test("a removed controller is unregistered, which needs metadata.version 4.4-IV2", async () => {
@@ -164,8 +155,8 @@ test("a removed controller is unregistered, which needs metadata.version 4.4-IV2
   nodes.push(...await Promise.all([first, { ...second, overrides }].map(started)));
   await using cluster = clusterOf([first]);
   const admin = new Admin(cluster);
-  await until(async () => (await idsOf(admin)).voters.join() === "1,2");
-  await until(async () => (await admin.describeCluster()).nodes.length === 2);
+  await untilServed(async () => (await idsOf(admin)).voters.join() === "1,2");
+  await untilServed(async () => (await admin.describeCluster()).nodes.length === 2);
   const at = ["--bootstrap-controller", `127.0.0.1:${first.port}`];
   const directoryId = (await admin.describeQuorum()).voters.find(({ id }) => id === 2)?.directoryId;
   const remove = ["quorum", "remove-controller", "-i", "2", "-d", `${directoryId}`, ...at];
@@ -215,7 +206,7 @@ test("three first voters elect one, and one says where it listens from now on", 
   const { prepared, nodes } = all;
   await using cluster = clusterOf(prepared);
   const admin = new Admin(cluster);
-  await until(async () => (await idsOf(admin)).voters.length === 3);
+  await untilServed(async () => (await idsOf(admin)).voters.length === 3);
   const { voters } = await admin.describeQuorum();
   assert.equal(voters.map(({ directoryId }) => directoryId).sort(), DIRECTORIES);
   // The others are a majority meanwhile.
@@ -226,7 +217,7 @@ test("three first voters elect one, and one says where it listens from now on", 
   nodes[1] = await started({ ...moved, port, overrides });
   const log = join(one.dataDir, "__cluster_metadata-0", "00000000000000000000.log");
   const told = new RegExp(`KRaftVoters .*"port":${port}[,}]`);
-  await until(async () =>
+  await untilServed(async () =>
     told.test(await textOf("dump-log", "--cluster-metadata-decoder", "--files", log)));
 });
 
@@ -235,23 +226,23 @@ test("a voter that comes with another directory only follows, and both sides say
   const { folder, servers, prepared, nodes } = all;
   await using cluster = clusterOf(prepared);
   const admin = new Admin(cluster);
-  await until(async () => (await admin.describeQuorum()).leaderId > 0);
+  await untilServed(async () => (await admin.describeQuorum()).leaderId > 0);
   const { leaderId } = await admin.describeQuorum();
   const at = leaderId % 3;
   const { id, port, dataDir } = prepared[at] as Prepared;
   await nodes[at]?.stop();
   await removeFolder(dataDir);
   nodes[at] = await started(await prepare(folder, { id, port, servers, flag: ["-N"] }));
-  await until(async () => (await idsOf(admin)).observers.includes(id));
+  await untilServed(async () => (await idsOf(admin)).observers.includes(id));
   const { observers, voters } = await admin.describeQuorum();
   assert.ok(voters.some((one) => one.id === id && one.directoryId === DIRECTORIES[at]));
   const own = observers.find((one) => one.id === id)?.directoryId ?? "";
   const here = `Voter ${id} has directory id ${DIRECTORIES[at]}, ` +
     `but this controller has ${own}`;
-  await until(() => Promise.resolve(nodes[at]?.output().includes(here) === true));
+  await untilServed(() => Promise.resolve(nodes[at]?.output().includes(here) === true));
   const there = `Node ${id} has a different directory id than the voter with its node id`;
   // Another one may lead by now.
-  await until(() => Promise.resolve(nodes.some((node) => node.output().includes(there))));
+  await untilServed(() => Promise.resolve(nodes.some((node) => node.output().includes(there))));
   assert.not.match(nodes[at]?.output() ?? "", "Another process has node id");
 });
 

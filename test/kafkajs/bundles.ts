@@ -5,7 +5,7 @@ import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build, type Plugin } from "esbuild";
-import { root } from "../../scripts/checks/sources.ts";
+import { root } from "../harness/folders.ts";
 import { STAND_INS } from "./modules.ts";
 import type { Resolutions } from "./stand_ins/resolver.ts";
 

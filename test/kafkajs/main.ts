@@ -6,8 +6,9 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { reason } from "@odradek/base";
-import { removeFolder, temporaryFolder } from "../harness/processes.ts";
-import { type Brokers, createUser, startOwn, startReference } from "./brokers.ts";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { softwareOf } from "../harness/software.ts";
+import { type Brokers, createUser, startSpecBrokers } from "./brokers.ts";
 import { CLIENTS } from "./bundles.ts";
 import { cache, type JestRun, runSpecs } from "./jest.ts";
 import {
@@ -28,8 +29,7 @@ const options = {
   on: { type: "string" },
   tls: { type: "string" },
   sasl: { type: "string" },
-  of: { type: "string", default: "odradek" },
-  kafka: { type: "string" },
+  of: { type: "string", default: "ours" },
   messages: { type: "boolean", default: false },
   named: { type: "string" },
   workers: { type: "string", default: "1" },
@@ -60,8 +60,7 @@ async function main(): Promise<number> {
     console.log(table(outcomes));
     if (values.messages) failures(outcomes).forEach(tell);
     // What kafkajs has passed on these brokers in earlier runs.
-    const of = values.kafka === undefined ? values.of : "kafka";
-    const path = join(cache, `passed_on_${of}.json`);
+    const path = join(cache, `passed_on_${softwareOf(values.of).kind}.json`);
     const passed: Passed = existsSync(path) ? JSON.parse(await readFile(path, "utf8")) : {};
     if (client === "kafkajs") {
       await writeFile(path, JSON.stringify(withPassed(passed, outcomes), null, 2));
@@ -107,14 +106,14 @@ async function brokersOf({
   on,
   tls,
   sasl,
-  kafka,
+  of,
 }: {
   readonly on?: string;
   readonly tls?: string;
   readonly sasl?: string;
-  readonly kafka?: string;
+  readonly of: string;
 }): Promise<Brokers> {
-  if (on === undefined) return await (kafka === undefined ? startOwn() : startReference(kafka));
+  if (on === undefined) return await startSpecBrokers(softwareOf(of));
   const list = (addresses = ""): string[] => addresses.split(",").filter((one) => one !== "");
   const places = { plain: list(on), tls: list(tls), sasl: list(sasl) };
   if (places.sasl.length > 0) await createUser(places);

@@ -4,7 +4,7 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { reason } from "@odradek/base";
-import { root } from "../../scripts/checks/sources.ts";
+import { root } from "../harness/folders.ts";
 import { runCommand } from "../harness/run_command.ts";
 
 const EXPORTED = /^export (?:type|interface|class|enum|const|var) (\w+)/gm;

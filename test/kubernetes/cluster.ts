@@ -6,8 +6,9 @@ import { constants, rmSync } from "node:fs";
 import { access, readFile } from "node:fs/promises";
 import { delimiter, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { freePorts } from "../harness/ports.ts";
 import { runCommand } from "../harness/run_command.ts";
-import { freePorts, removeFolder, temporaryFolder } from "../harness/processes.ts";
 import { makeImage } from "./image.ts";
 
 const TOOL = fileURLToPath(new URL("../../../shared/tools/kubernetes", import.meta.url));

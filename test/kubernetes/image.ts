@@ -4,11 +4,10 @@
 
 import { chmod, cp, mkdir, readFile, rm, symlink, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { root } from "../../scripts/checks/sources.ts";
 import { build } from "../../scripts/packaging/build.ts";
+import { removeFolder, root, temporaryFolder } from "../harness/folders.ts";
 import { runCommand } from "../harness/run_command.ts";
-import { removeFolder, temporaryFolder } from "../harness/processes.ts";
-import { quote, readLastStage, type Stage } from "./dockerfile.ts";
+import { quote, readLastStage, type Stage } from "../compose/dockerfile.ts";
 
 const LAUNCHER = "/opt/odradek/node_modules/@odradek/cli/launcher/odradek.mjs";
 

@@ -11,23 +11,20 @@ import { codecName } from "@odradek/protocol/records/compression";
 import { readRecords } from "@odradek/protocol/records/record";
 import { startBroker } from "@odradek/testing";
 import { runCommand } from "../harness/run_command.ts";
-import { mavenClasses } from "../harness/maven.ts";
 import { generateBatch } from "./batches.ts";
 import { javaVerdicts } from "./java.ts";
 import type { LibraryPeer } from "./run_peers.ts";
 import { acceptance } from "./validation.ts";
 
 const VERSION = "4.4.0";
+const LIBRARY = `org.apache.kafka:kafka-clients:${VERSION}`;
 const TOPIC = "batches";
 /** librdkafka retries some unreadable batches indefinitely. */
 const KCAT_TIMEOUT_S = 30;
 
 export const codecs: LibraryPeer = {
   name: "codecs",
-  async install(folder) {
-    await mavenClasses(folder, [`org.apache.kafka:kafka-clients:${VERSION}`]);
-  },
-  async check({ folder, count, seed }) {
+  async check({ count, seed }) {
     const random = seededRandom(seed);
     const accepted: Batch[] = [];
     for (let i = 0; i < count; i++) {
@@ -35,7 +32,7 @@ export const codecs: LibraryPeer = {
       if ((await acceptance(batch)).includes(true)) accepted.push(batch);
     }
     const lines = accepted.map(({ bytes }) => bytes.toBase64());
-    const crcs = await javaVerdicts("BatchVerdicts.java", folder, lines);
+    const crcs = await javaVerdicts("BatchVerdicts.java", LIBRARY, lines);
     const forJava = accepted.filter((batch, i) => crcs[i] !== `${crc32(recordValue(batch))}`);
     failIfAny("The Java consumer", forJava);
     // The output of kcat is matched by offset, which a corrupted offset delta would shift.

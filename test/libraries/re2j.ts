@@ -4,12 +4,12 @@
 import { type Random, seededRandom } from "@odradek/base";
 import { LinearPattern } from "@odradek/base/patterns/linear_pattern";
 import { PatternError } from "@odradek/base/patterns/pattern_error";
-import { mavenClasses } from "../harness/maven.ts";
 import { pick } from "../fuzz/target.ts";
 import { javaVerdicts } from "./java.ts";
 import type { LibraryPeer } from "./run_peers.ts";
 
 const VERSION = "1.8";
+const LIBRARY = `com.google.re2j:re2j:${VERSION}`;
 const words = (list: string): string[] => list.trim().split(/\s+/);
 
 /** All are in Unicode 6.0, from which RE2/J has its tables. */
@@ -36,14 +36,11 @@ const RE2J_BUGS = /i.*(-𝒜|-\\x\{[12d]|Ll\})/su;
 
 export const re2j: LibraryPeer = {
   name: "re2j",
-  async install(folder) {
-    await mavenClasses(folder, [`com.google.re2j:re2j:${VERSION}`]);
-  },
-  async check({ folder, count, seed }) {
+  async check({ count, seed }) {
     const random = seededRandom(seed);
     const cases = Array.from({ length: count }, () => generateCase(random));
     const lines = cases.map((one) => one.map((text) => Buffer.from(text).toBase64()).join(","));
-    const verdicts = await javaVerdicts("PatternVerdicts.java", folder, lines);
+    const verdicts = await javaVerdicts("PatternVerdicts.java", LIBRARY, lines);
     const differences = cases.flatMap((one, i) => difference(one, verdicts[i] ?? "") ?? []);
     if (differences.length > 0) {
       const shortest = differences.toSorted((a, b) => a.length - b.length).slice(0, 20);

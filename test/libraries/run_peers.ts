@@ -7,7 +7,7 @@ import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { reason } from "@odradek/base";
 import { unusable, wholeNumber } from "../harness/command_line.ts";
-import { removeFolder, temporaryFolder } from "../harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
 
 export interface PeerRun {
   /** Where the peer is installed. */
@@ -20,7 +20,7 @@ export interface PeerRun {
 /** Another implementation that ours is compared with. */
 export interface LibraryPeer {
   readonly name: string;
-  install(folder: string): Promise<void>;
+  install?(folder: string): Promise<void>;
   /** Returns a summary of what agreed. Throws at a difference. */
   check(run: PeerRun): Promise<string>;
 }
@@ -66,6 +66,6 @@ async function installOnce(peer: LibraryPeer, folder: string): Promise<void> {
   const marker = join(folder, "installed");
   if (existsSync(marker)) return;
   await mkdir(folder, { recursive: true });
-  await peer.install(folder);
+  await peer.install?.(folder);
   await writeFile(marker, "");
 }

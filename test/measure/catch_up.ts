@@ -4,9 +4,11 @@
 import { execFileSync } from "node:child_process";
 import { parseArgs } from "node:util";
 import { Admin, type ConfigChange, connect, Producer, unwrap } from "@odradek/client";
-import { p99, SteadyLoad } from "../integration/steady_load.ts";
+import { startCluster } from "../harness/cluster.ts";
+import { NumberedLoad } from "../harness/load.ts";
+import { p99 } from "../harness/statistics.ts";
 import { TEST_REACTORS } from "../harness/processes.ts";
-import { ThreeNodes } from "../integration/three_nodes.ts";
+import { pause } from "../harness/wait.ts";
 
 const TOPIC = {
   name: "catch-up",
@@ -33,7 +35,7 @@ async function main(): Promise<number> {
     },
   });
   const overrides = [`odradek.reactors=${values.reactors}`];
-  await using nodes = await ThreeNodes.start({ overrides });
+  await using nodes = await startCluster({ config: overrides });
   await using cluster = connect(nodes.addresses);
   const admin = new Admin(cluster);
   unwrap((await admin.createTopics([TOPIC])).get(TOPIC));
@@ -43,20 +45,20 @@ async function main(): Promise<number> {
   await fill(nodes.addresses, Number(values.mb));
   console.log(`${values.mb} MB written in ${seconds(Date.now() - began)} s`);
   settle();
-  const load = new SteadyLoad(nodes.addresses, {
+  const load = new NumberedLoad(nodes.addresses, {
     topic: TOPIC.name,
     partitions: TOPIC.replicas.length,
     recordsPerSecond: Number(values["records-s"]),
   });
   await pause(BEGINNING_MS);
-  load.taken();
+  load.takeLatencies();
   await pause(Number(values["quiet-s"]) * S);
-  const quiet = load.taken();
+  const quiet = load.takeLatencies();
   const restarted = Date.now();
-  await nodes.restart(AWAY);
+  await nodes.start(AWAY);
   await caughtUp(admin);
   const tookMs = Date.now() - restarted;
-  const busy = load.taken();
+  const busy = load.takeLatencies();
   await load.stop();
   const rate = (Number(values.mb) / (tookMs / S)).toFixed(0);
   console.log(`caught up in ${seconds(tookMs)} s, its start included: ${rate} MB/s`);
@@ -127,10 +129,6 @@ async function caughtUp(admin: Admin): Promise<void> {
 
 function seconds(ms: number): string {
   return (ms / S).toFixed(1);
-}
-
-async function pause(ms: number): Promise<void> {
-  await new Promise((resolve) => setTimeout(resolve, ms));
 }
 
 process.exit(await main());

@@ -6,10 +6,11 @@ import { setTimeout as delay } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { type Cluster, connect, topic, unwrap } from "@odradek/client";
 import { bundleNodes } from "../../scripts/tests/bundled_nodes.ts";
-import { DynamicNodes } from "../integration/operations/dynamic_nodes.ts";
-import { LoadProcess } from "../integration/operations/load_process.ts";
+import { startCluster, type TestCluster } from "../harness/cluster.ts";
+import { untilHealthy } from "../harness/health.ts";
+import { LoadProcess } from "../harness/load_process.ts";
 import { spawnOdradek } from "../harness/processes.ts";
-import { p99 } from "../integration/steady_load.ts";
+import { p99 } from "../harness/statistics.ts";
 
 const TOPIC = "orders";
 const NODE = 4;
@@ -56,7 +57,7 @@ async function replicasOnNode({ admin }: Cluster): Promise<number> {
 
 /** Runs the command, and calls `act` once `isDue` holds. Returns the exit status. */
 async function decommission(
-  nodes: DynamicNodes,
+  nodes: TestCluster,
   isDue: (output: string) => Promise<boolean> | boolean,
   act: (command: ChildProcess) => unknown,
 ): Promise<number | null> {
@@ -96,7 +97,12 @@ async function countRecords(cluster: Cluster): Promise<{ all: number; keys: numb
 await using cleanup = new AsyncDisposableStack();
 // The nodes and the command start from a bundle, like those of an installed package.
 cleanup.defer(await bundleNodes());
-await using nodes = await DynamicNodes.start(4);
+await using nodes = await startCluster({
+  nodes: 4,
+  quorum: "dynamic",
+  config: ["min.insync.replicas=2"],
+});
+await untilHealthy(nodes, 4);
 await using cluster = connect(nodes.addresses);
 await fill(cluster);
 // Writing back the stored records would inflate the baseline.

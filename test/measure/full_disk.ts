@@ -11,13 +11,9 @@ import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { Admin, connect, Consumer, Producer, unwrap } from "@odradek/client";
 import { BrokerRefused } from "@odradek/client/refused";
-import {
-  freePort,
-  type NodeProcess,
-  removeFolder,
-  startProcess,
-  temporaryFolder,
-} from "../harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { freePort } from "../harness/ports.ts";
+import { type NodeProcess, startProcess } from "../harness/processes.ts";
 
 const MB = 1024 * 1024;
 /** Set for the process in the namespace. */

@@ -6,15 +6,11 @@
 import { parseArgs } from "node:util";
 import { errorName } from "@odradek/protocol/errors";
 import { anonymousBytes, cpuMs } from "../harness/costs.ts";
-import {
-  freePort,
-  type NodeProcess,
-  removeFolder,
-  startProcess,
-  temporaryFolder,
-  TEST_REACTORS,
-} from "../harness/processes.ts";
-import { formGroups, type Member, pause } from "./group_members.ts";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { freePort } from "../harness/ports.ts";
+import { type NodeProcess, startProcess, TEST_REACTORS } from "../harness/processes.ts";
+import { pause } from "../harness/wait.ts";
+import { formGroups, type Member } from "./group_members.ts";
 
 /** `heartbeat.interval.ms` and `auto.commit.interval.ms` of Kafka's consumers. */
 const HEARTBEAT_MS = 3000;

@@ -17,8 +17,8 @@ import { SMALL_LOG } from "@odradek/log/testing/simulated_log";
 import { Batch } from "@odradek/protocol/records/batch";
 import { buildBatch } from "@odradek/protocol/records/builder";
 import { waitedMs } from "../harness/costs.ts";
-import { median } from "../harness/verdicts.ts";
-import { removeFolder, temporaryFolder } from "../harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { median } from "../harness/statistics.ts";
 
 /** As `offsets.load.buffer.size` has it. */
 const LOAD_BYTES = 5_242_880;

@@ -11,6 +11,7 @@ import { Heartbeat } from "@odradek/protocol/messages/heartbeat";
 import { JoinGroup } from "@odradek/protocol/messages/join_group";
 import { OffsetCommit } from "@odradek/protocol/messages/offset_commit";
 import { SyncGroup } from "@odradek/protocol/messages/sync_group";
+import { pause } from "../harness/wait.ts";
 
 /** `session.timeout.ms` of Kafka's consumers. */
 const SESSION_MS = 45_000;
@@ -171,8 +172,4 @@ async function open(address: string): Promise<Link> {
     connectTimeoutMs: 60_000,
     requestTimeoutMs: 120_000,
   });
-}
-
-export function pause(ms: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, ms));
 }

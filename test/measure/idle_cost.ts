@@ -6,17 +6,12 @@ import { setTimeout as delay } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { Admin, connect, Producer, unwrap } from "@odradek/client";
 import { anonymousBytes } from "../harness/costs.ts";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { freePort } from "../harness/ports.ts";
+import { median } from "../harness/statistics.ts";
 import { RawConnection } from "./bench/raw_connection.ts";
 import { metadataFrame } from "./bench/requests.ts";
-import { median } from "../harness/verdicts.ts";
-import {
-  freePort,
-  type NodeProcess,
-  removeFolder,
-  startProcess,
-  temporaryFolder,
-  TEST_REACTORS,
-} from "../harness/processes.ts";
+import { type NodeProcess, startProcess, TEST_REACTORS } from "../harness/processes.ts";
 
 const KB = 1000;
 const MB = 1024 * 1024;

@@ -5,10 +5,12 @@ import { spawnSync } from "node:child_process";
 import { mkdir, symlink } from "node:fs/promises";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { root } from "../../scripts/checks/sources.ts";
 import { build } from "../../scripts/packaging/build.ts";
 import { cpuMs } from "../harness/costs.ts";
-import { freePort, removeFolder, startProcess, temporaryFolder } from "../harness/processes.ts";
+import { removeFolder, root, temporaryFolder } from "../harness/folders.ts";
+import { freePort } from "../harness/ports.ts";
+import { startProcess } from "../harness/processes.ts";
+import { median } from "../harness/statistics.ts";
 
 const LAUNCHER = "dist/package/node_modules/@odradek/cli/launcher/odradek.mjs";
 
@@ -49,10 +51,6 @@ async function start(launcher: string): Promise<Start> {
   await node.stop();
   await removeFolder(dataDir);
   return taken;
-}
-
-function median(values: readonly number[]): number {
-  return values.toSorted((a, b) => a - b)[values.length >> 1] ?? 0;
 }
 
 const { values } = parseArgs({ options: { rounds: { type: "string", default: "9" } } });

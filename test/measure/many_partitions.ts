@@ -6,12 +6,17 @@ import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { Admin, connect, unwrap } from "@odradek/client";
-import { median, Verdicts } from "../harness/verdicts.ts";
-import { CONTROLLERS, SixNodes } from "./failover/six_nodes.ts";
-import { quantile } from "../chaos/timeline.ts";
-import { LoadProcess } from "../integration/load_process.ts";
+import {
+  CONTROLLERS,
+  DEDICATED_ROLES,
+  startCluster,
+  type TestCluster,
+} from "../harness/cluster.ts";
+import { LoadProcess } from "../harness/load_process.ts";
+import { median, p99, quantile } from "../harness/statistics.ts";
+import { Verdicts } from "../harness/verdicts.ts";
 import { TEST_REACTORS } from "../harness/processes.ts";
-import { p99 } from "../integration/steady_load.ts";
+import { pause } from "../harness/wait.ts";
 
 const S = 1000;
 const ALL_MS_MAX = 60 * S;
@@ -44,21 +49,22 @@ interface Options {
 async function main(options: Options): Promise<number> {
   const { topics, partitions, replicas, quietMs, recordsPerSecond, reactors } = options;
   const verdicts = new Verdicts();
-  await using nodes = await SixNodes.start([`odradek.reactors=${reactors}`, SNAPSHOTS]);
+  const config = [`odradek.reactors=${reactors}`, SNAPSHOTS];
+  await using nodes = await startCluster({ nodes: DEDICATED_ROLES, config });
   await using cluster = connect(nodes.addresses);
   const admin = new Admin(cluster);
   const written = { name: LOAD.topic, partitions: LOAD.partitions, replicationFactor: 3 };
   unwrap((await admin.createTopics([written])).get(written));
-  const load = new LoadProcess(nodes.addresses, { ...LOAD, recordsPerSecond });
+  using load = new LoadProcess(nodes.addresses, { ...LOAD, recordsPerSecond });
   await make(admin, { ...options, topics: WARMING, name: "warming" });
   await pause(quietMs);
-  await load.taken();
+  await load.sample();
   await pause(quietMs);
-  const atRest = await load.taken();
+  const atRest = (await load.sample()).times;
   const idle = p99(atRest);
   console.log(`a produce, idle: ${quantilesOf(atRest)}`);
   const within = async (what: string): Promise<void> => {
-    const taken = await load.taken();
+    const taken = (await load.sample()).times;
     const ratio = p99(taken) / Math.max(idle, P99_MS_MIN);
     const name = `p99 of a produce ${what}: ${P99_RATIO_MAX} times as long at most`;
     const seen = `${ratio.toFixed(2)} times, ${quantilesOf(taken)}`;
@@ -93,7 +99,7 @@ async function main(options: Options): Promise<number> {
     verdicts.add(`${name} is back in ${ms(READY_MS_MAX)} and has everything`, isSo, seen);
     await within(`while ${name} is killed and started, ${RESTARTS} times`);
   }
-  const failed = await load.stop();
+  const { failed } = await load.sample("stop");
   verdicts.add("all that was written was taken", failed === 0, `${failed} were not`);
   return verdicts.end();
 }
@@ -118,7 +124,7 @@ async function make(
 }
 
 /** Of the newest one of the active controller, when it has one that was taken after all this. */
-async function snapshotBytes(nodes: SixNodes, admin: Admin): Promise<number> {
+async function snapshotBytes(nodes: TestCluster, admin: Admin): Promise<number> {
   const { leaderId, highWatermark } = await admin.describeQuorum();
   const folder = nodes.metadataFolderOf(leaderId);
   const deadline = performance.now() + SNAPSHOT_MS_MAX;
@@ -134,10 +140,10 @@ async function snapshotBytes(nodes: SixNodes, admin: Admin): Promise<number> {
 }
 
 /** SIGKILL, and a start. Resolves with the ms until it has what is committed. */
-async function restart(nodes: SixNodes, admin: Admin, id: number): Promise<number> {
+async function restart(nodes: TestCluster, admin: Admin, id: number): Promise<number> {
   await nodes.kill(id);
   const from = performance.now();
-  await nodes.restart(id);
+  await nodes.start(id);
   for (;;) {
     const { voters, highWatermark } = await admin.describeQuorum();
     const isBack = voters.some((one) => one.id === id && one.endOffset >= highWatermark);
@@ -153,10 +159,6 @@ function quantilesOf(times: readonly number[]): string {
 
 function ms(value: number): string {
   return `${value < 10 ? value.toFixed(1) : Math.round(value)} ms`;
-}
-
-function pause(forMs: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, Math.max(0, forMs)));
 }
 
 function optionsFrom(args: readonly string[]): Options {

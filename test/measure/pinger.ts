@@ -5,7 +5,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { waitedMs } from "../harness/costs.ts";
 import { RawConnection } from "./bench/raw_connection.ts";
 import { metadataFrame } from "./bench/requests.ts";
-import { threadNamed } from "../harness/slow_calls.ts";
+import { threadNamed } from "../harness/faults/slow_calls.ts";
 
 export interface Longest {
   readonly ms: number;

@@ -5,8 +5,8 @@ import { once } from "node:events";
 import { parseArgs } from "node:util";
 import { MessageChannel, Worker } from "node:worker_threads";
 import { ringBuffer } from "@odradek/broker/reactors/ring/ring";
-import { median } from "../harness/verdicts.ts";
 import { wholeNumber } from "../harness/command_line.ts";
+import { median } from "../harness/statistics.ts";
 import type { CallsToMake, ReactorStart } from "./reactor_thread.ts";
 
 const THREAD = new URL("reactor_thread.ts", import.meta.url);

@@ -9,13 +9,9 @@ import { Admin, connect, unwrap } from "@odradek/client";
 import { Batch } from "@odradek/protocol/records/batch";
 import { buildBatch } from "@odradek/protocol/records/builder";
 import { encodeSnapshot } from "@odradek/log/producers/snapshot";
-import {
-  freePort,
-  removeFolder,
-  startProcess,
-  temporaryFolder,
-  TEST_REACTORS,
-} from "../harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { freePort } from "../harness/ports.ts";
+import { startProcess, TEST_REACTORS } from "../harness/processes.ts";
 
 export interface RestartOptions {
   readonly partitions: number;

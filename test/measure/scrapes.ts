@@ -4,13 +4,12 @@
 import { parseArgs } from "node:util";
 import { Admin, connect, Producer, unwrap } from "@odradek/client";
 import { cpuMs } from "../harness/costs.ts";
-import { median, Verdicts } from "../harness/verdicts.ts";
-import {
-  freePorts,
-  removeFolder,
-  startProcess,
-  temporaryFolder,
-} from "../harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { freePorts } from "../harness/ports.ts";
+import { median } from "../harness/statistics.ts";
+import { Verdicts } from "../harness/verdicts.ts";
+import { startProcess } from "../harness/processes.ts";
+import { pause } from "../harness/wait.ts";
 import { type Longest, Pinger } from "./pinger.ts";
 import { Scraper } from "./scraper.ts";
 
@@ -151,10 +150,6 @@ async function writeMs(
     await Promise.all(sends);
   }
   return cpuMs(pid) - before;
-}
-
-function pause(forMs: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, forMs));
 }
 
 const { values } = parseArgs({

@@ -6,14 +6,10 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { Admin, type Cluster, connect, Producer, unwrap } from "@odradek/client";
-import {
-  freePort,
-  type NodeProcess,
-  removeFolder,
-  startProcess,
-  temporaryFolder,
-} from "../harness/processes.ts";
-import { slowCalls } from "../harness/slow_calls.ts";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { freePort } from "../harness/ports.ts";
+import { type NodeProcess, startProcess } from "../harness/processes.ts";
+import { slowCalls } from "../harness/faults/slow_calls.ts";
 
 const SYNCS = 16;
 const SYNC_MS = 2000;

@@ -8,15 +8,11 @@ import { seededRandom } from "@odradek/base";
 import { Admin, connect, OFFSET_TIMES, unwrap } from "@odradek/client";
 import { buildBatch, errorName } from "@odradek/protocol";
 import { CODECS } from "@odradek/protocol/records/compression";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { freePort } from "../harness/ports.ts";
 import { runPipeline } from "./bench/pipeline.ts";
 import { ANSWERS, produceRequest } from "./bench/requests.ts";
-import {
-  freePort,
-  type NodeProcess,
-  removeFolder,
-  startProcess,
-  temporaryFolder,
-} from "../harness/processes.ts";
+import { type NodeProcess, startProcess } from "../harness/processes.ts";
 
 const TOPIC = "saturated";
 const SHARE_MIN = 0.3;

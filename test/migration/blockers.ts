@@ -5,15 +5,15 @@ import { join } from "node:path";
 import { reason } from "@odradek/base";
 import { type Cluster, connect, unwrap } from "@odradek/client";
 import type { MigrationCode } from "@odradek/operations/migrate/finding";
-import { kafkaVersion } from "../harness/maven.ts";
+import { formatCluster, type TestCluster } from "../harness/cluster.ts";
 import { textOf } from "../harness/commands.ts";
-import { freePorts, removeFolder, temporaryFolder } from "../harness/processes.ts";
-import { KAFKA_LAUNCHER } from "../kafka/launcher.ts";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { kafkaClasses, kafkaVersion, startJava } from "../harness/java/kafka.ts";
+import { freePorts } from "../harness/ports.ts";
+import { KAFKA, kafkaWith } from "../harness/software.ts";
+import { untilClear } from "../harness/wait.ts";
 import { migrateCheck } from "./commands.ts";
-import { MixedNodes } from "./mixed_nodes.ts";
-import { kafkaClasses, kafkaOrigin, startJava } from "./origin.ts";
 import { compilePlugins, TIERED_STORAGE } from "./plugins.ts";
-import { waitFor } from "./wait.ts";
 
 interface Context {
   readonly folder: string;
@@ -71,7 +71,7 @@ async function expectCheck(title: string, args: string[], expected: Expectation)
     return missing.length === 0 ? undefined : `missing: ${missing.join(", ")}`;
   };
   try {
-    await waitFor(title, mismatch, EXPECT_MS_MAX);
+    await untilClear(title, mismatch, EXPECT_MS_MAX);
   } finally {
     console.log(`== ${title}\n${await textOf("migrate", "check", ...args)}`);
   }
@@ -79,16 +79,15 @@ async function expectCheck(title: string, args: string[], expected: Expectation)
 
 /** One node whose metadata.version was never raised, and the remedy that the command prints. */
 async function oldMetadata({ folder, classes, version }: Context): Promise<void> {
-  await using nodes = await MixedNodes.format({
+  await using nodes = await formatCluster({
     folder,
-    origin: kafkaOrigin(classes),
-    roles: ["broker,controller"],
-    voters: "static",
+    software: kafkaWith({ classes }),
+    nodes: 1,
+    quorum: "static",
     // Before 3.6, Kafka formats with its own newest level.
     ...(version >= 306 ? { release: "3.6" } : {}),
-    settingsOf: () => [],
   });
-  await nodes.addSettings(1, await securitySettings(nodes));
+  nodes.addConfig(1, await securitySettings(nodes));
   await nodes.startAll();
   const server = ["--bootstrap-server", nodes.addresses];
   const args = [nodes.fileOf(1), ...server];
@@ -102,7 +101,10 @@ async function oldMetadata({ folder, classes, version }: Context): Promise<void>
 }
 
 /** A SASL_SSL listener whose secrets Kafka hides from DescribeConfigs, which is no blocker. */
-async function securitySettings({ addresses, controllerAddresses }: MixedNodes): Promise<string[]> {
+async function securitySettings({
+  addresses,
+  controllerAddresses,
+}: TestCluster): Promise<string[]> {
   const pem = (await readFile(KEYSTORE, "utf8")).replaceAll("\n", "\\n");
   const at = pem.indexOf("-----BEGIN CERT");
   const secure = `SECURE://127.0.0.1:${await freePorts(1)}`;
@@ -123,16 +125,16 @@ async function securitySettings({ addresses, controllerAddresses }: MixedNodes):
 
 /** Two combined nodes and a dedicated controller, with every other blocker. */
 async function troubledCluster({ folder, classes }: Context): Promise<void> {
-  await using nodes = await MixedNodes.format({
+  await using nodes = await formatCluster({
     folder,
-    origin: kafkaOrigin(await compilePlugins(classes, folder)),
-    roles: ["broker,controller", "controller", "broker,controller"],
-    voters: "dynamic",
+    software: kafkaWith({ classes: await compilePlugins(classes, folder) }),
+    nodes: [{}, { role: "controller" }, {}],
+    quorum: "dynamic",
     // Whichever controller is active must accept a tiered topic.
-    settingsOf: (id) => (id === 2 ? TIERED_STORAGE : brokerSettings(join(folder, `${id}`))),
+    configOf: (id) => (id === 2 ? TIERED_STORAGE : brokerSettings(join(folder, `${id}`))),
   });
   // Kafka does not format dynamic voters with this key, but starts with it.
-  await nodes.addSettings(2, [
+  nodes.addConfig(2, [
     `controller.quorum.voters=${nodes.voters}`,
     "create.topic.policy.class.name=Plugins$Policy",
   ]);
@@ -158,7 +160,7 @@ async function troubledCluster({ folder, classes }: Context): Promise<void> {
   await expectCheck("a corrected file", [corrected, ...both], {
     blockers: ["tiered-topic", "rejected-config"],
   });
-  await nodes.stop(3, "TERM");
+  await nodes.stop(3);
   const move = { topic: "single", partition: 0, replicas: [3] };
   unwrap((await cluster.admin.alterReassignments([move])).get(move));
   await expectCheck("a stopped node and a reassignment", both, {
@@ -197,12 +199,12 @@ async function createTopics(cluster: Cluster, folder: string): Promise<void> {
 /** A broker with a failed disk, whose only controller then stops. */
 async function outage({ folder, classes }: Context): Promise<void> {
   const second = join(folder, "1", "second");
-  await using nodes = await MixedNodes.format({
+  await using nodes = await formatCluster({
     folder,
-    origin: kafkaOrigin(classes),
-    roles: ["broker", "controller"],
-    voters: "static",
-    settingsOf: (id) => (id === 1 ? [`log.dirs=${folder}/1/data,${second}`, ...CHECKPOINTS] : []),
+    software: kafkaWith({ classes }),
+    nodes: [{ role: "broker" }, { role: "controller" }],
+    quorum: "static",
+    configOf: (id) => (id === 1 ? [`log.dirs=${folder}/1/data,${second}`, ...CHECKPOINTS] : []),
   });
   await nodes.startAll();
   const server = ["--bootstrap-server", nodes.addresses];
@@ -222,19 +224,19 @@ async function outage({ folder, classes }: Context): Promise<void> {
   await rename(second, `${second}.failed`);
   const blockers: MigrationCode[] = ["offline-log-dir", "under-replicated"];
   await expectCheck("a failed disk", both, { blockers, names: [second] });
-  await nodes.stop(2, "KILL");
+  await nodes.kill(2);
   await expectCheck("no controller", server, { blockers: [...blockers, "no-quorum"] });
 }
 
 /** A node at the metadata.version of the next release, which Kafka offers for testing. */
 async function unreleasedFeature({ folder, classes, version }: Context): Promise<void> {
-  await using nodes = await MixedNodes.format({
+  await using nodes = await formatCluster({
     folder,
-    origin: kafkaOrigin(classes),
-    roles: ["broker,controller"],
-    voters: "static",
+    software: kafkaWith({ classes }),
+    nodes: 1,
+    quorum: "static",
     release: `${Math.floor(version / 100)}.${(version % 100) + 1}-IV0`,
-    settingsOf: () => ["unstable.feature.versions.enable=true"],
+    config: ["unstable.feature.versions.enable=true"],
   });
   await nodes.startAll();
   await expectCheck("an unreleased metadata.version", ["--bootstrap-server", nodes.addresses], {
@@ -264,14 +266,15 @@ async function zooKeeper({ folder, classes }: Context): Promise<void> {
   const main = "org.apache.zookeeper.server.ZooKeeperServerMain";
   const zoo = await startJava(classes, [main, zooFile], { port, readyLine: /binding to port/ });
   processes.defer(zoo.kill);
-  processes.defer((await kafkaOrigin(classes).start(kafkaFile, port)).kill);
+  const ready = { port, readyLine: KAFKA.readyLine };
+  processes.defer((await startJava(classes, ["kafka.Kafka", kafkaFile], ready)).kill);
   const args = ["--bootstrap-server", `127.0.0.1:${port}`];
   await expectCheck("ZooKeeper", args, { blockers: ["zookeeper"] });
 }
 
 async function main(wanted: readonly string[]): Promise<void> {
   const classes = await kafkaClasses();
-  const release = await kafkaVersion(KAFKA_LAUNCHER);
+  const release = await kafkaVersion();
   const [major = 0, minor = 0] = release.split(".").map(Number);
   const version = major * 100 + minor;
   const possible = Object.keys(SCENARIOS).filter((name) => SCENARIOS[name]?.applies(version));

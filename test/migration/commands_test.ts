@@ -7,15 +7,11 @@ import { connect, unwrap } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { textOf } from "../harness/commands.ts";
-import {
-  freePorts,
-  type NodeProcess,
-  removeFolder,
-  startProcess,
-  temporaryFolder,
-} from "../harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { freePorts } from "../harness/ports.ts";
+import { type NodeProcess, startProcess } from "../harness/processes.ts";
+import { untilClear } from "../harness/wait.ts";
 import { migrateCheck, migrateStatus } from "./commands.ts";
-import { waitFor } from "./wait.ts";
 
 interface Context {
   folder: string;
@@ -91,7 +87,7 @@ test("status of a rollback sees that continuous balancing is on", async (context
   const set = { "odradek.balancing.enable": "true" };
   const change = { type: "broker", name: "", set } as const;
   unwrap((await cluster.admin.alterConfigs([change])).get(change));
-  await waitFor("the blocker", async () => {
+  await untilClear("the blocker", async () => {
     const { reasons } = await migrateStatus("--to", "kafka", ...server, ...controller);
     return reasons.some((one) => one.includes("balancing is on")) ? undefined : reasons.join();
   });

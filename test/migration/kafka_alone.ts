@@ -5,15 +5,15 @@ import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { METADATA_TOPIC } from "@odradek/base";
 import { type Cluster, connect, unwrap } from "@odradek/client";
+import type { TestCluster } from "../harness/cluster.ts";
+import { untilClear } from "../harness/wait.ts";
 import { GROUP_TOPIC } from "../soak/load/group.ts";
-import type { MixedNodes } from "./mixed_nodes.ts";
-import { waitFor } from "./wait.ts";
 
 /** Metadata records per poll; together they exceed the snapshot threshold of the nodes. */
 const CHANGES = 60;
 
 /** Restarts all nodes at once. Returns a summary; throws if a load or snapshot is missing. */
-export async function checkKafkaAlone(nodes: MixedNodes): Promise<string> {
+export async function checkKafkaAlone(nodes: TestCluster): Promise<string> {
   await nodes.killAll();
   await nodes.startAll();
   await using cluster = connect(nodes.addresses, { onWarning: () => undefined });
@@ -21,15 +21,15 @@ export async function checkKafkaAlone(nodes: MixedNodes): Promise<string> {
   const names = internal.flatMap(({ name, partitions }) =>
     partitions.map(({ partition }) => `${name}-${partition}`),
   );
-  await waitFor("Kafka to load its internal topics", () => {
+  await untilClear("Kafka to load its internal topics", () => {
     const log = nodes.ids.map((id) => nodes.outputOf(id)).join("\n");
     const missing = names.filter((name) => !RegExp(`Finished loading .*from ${name}\\b`).test(log));
     return missing.length === 0 ? undefined : `not loaded: ${missing}`;
   });
   const { highWatermark } = await cluster.admin.describeQuorum();
-  await waitFor("Kafka to write snapshots", async () => {
+  await untilClear("Kafka to write snapshots", async () => {
     await growMetadataLog(cluster);
-    const offsets = await Promise.all(nodes.ids.map((id) => lastSnapshot(nodes.dataOf(id))));
+    const offsets = await Promise.all(nodes.ids.map((id) => lastSnapshot(nodes.folderOf(id))));
     const isWritten = offsets.every((offset) => offset > highWatermark);
     return isWritten ? undefined : `snapshots end at ${offsets}, before ${highWatermark}`;
   });

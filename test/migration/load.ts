@@ -7,7 +7,6 @@ import { reason } from "@odradek/base";
 import { type Cluster, unwrap } from "@odradek/client";
 import { SHARE_VERSION, STREAMS_VERSION } from "@odradek/metadata/features";
 import { StreamsApplication } from "../exactly_once/streams_group.ts";
-import { KAFKA_LAUNCHER } from "../kafka/launcher.ts";
 import { Jobs, TEST } from "../queues/jobs.ts";
 import { judge } from "../queues/judge.ts";
 import { Workers } from "../queues/workers.ts";
@@ -110,7 +109,7 @@ export class MigrationLoad implements AsyncDisposable {
 
   async #startStreams(): Promise<void> {
     const { soak, cluster, folder } = this.#options;
-    const options = { cluster, folder, addresses: soak.addresses, peer: KAFKA_LAUNCHER };
+    const options = { cluster, folder, addresses: soak.addresses };
     const app = await StreamsApplication.create({ ...options, protocol: "streams" });
     this.#resources.use(app).start(1);
     const { words } = app;

@@ -5,20 +5,21 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { reason } from "@odradek/base";
 import { type Cluster, connect, unwrap } from "@odradek/client";
+import { startCluster, type TestCluster } from "../harness/cluster.ts";
 import { unusable, wholeNumber } from "../harness/command_line.ts";
-import { SETTINGS as CLUSTER_SETTINGS } from "../exactly_once/nodes.ts";
+import { SETTINGS as CLUSTER_SETTINGS } from "../exactly_once/settings.ts";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { checkout, KAFKA, ODRADEK } from "../harness/software.ts";
+import { untilClear } from "../harness/wait.ts";
 import { checkFiles } from "../history/files.ts";
 import { reportLines } from "../history/main.ts";
 import { HistoryRecorder } from "../history/recorder.ts";
-import { removeFolder, TEST_REACTORS, temporaryFolder } from "../harness/processes.ts";
+import { TEST_REACTORS } from "../harness/processes.ts";
 import { Soak } from "../soak/soak.ts";
 import { migrateCheck } from "./commands.ts";
 import { checkKafkaAlone } from "./kafka_alone.ts";
 import { MigrationLoad } from "./load.ts";
 import { Migration } from "./migration.ts";
-import { MixedNodes } from "./mixed_nodes.ts";
-import { checkoutOrigin, kafkaClasses, kafkaOrigin } from "./origin.ts";
-import { waitFor } from "./wait.ts";
 
 interface Options {
   /** A checkout of an older release. Undefined: Kafka. */
@@ -41,6 +42,7 @@ const SETTINGS = [
   // Each program then starts from a snapshot that the other has written.
   "metadata.log.max.record.bytes.between.snapshots=4096",
   "log.cleaner.backoff.ms=3000",
+  "odradek.log.format=text",
 ];
 /** Makes both programs compact the coordinators' records within a short run. */
 const INTERNAL_TOPIC_CONFIGS = { "segment.ms": "15000", "min.cleanable.dirty.ratio": "0.1" };
@@ -83,10 +85,10 @@ async function compactInternalTopics({ admin }: Cluster): Promise<void> {
   for (const outcome of (await admin.alterConfigs(changes)).values()) unwrap(outcome);
 }
 
-async function checkBeforeMigration(soak: Soak, nodes: MixedNodes): Promise<void> {
+async function checkBeforeMigration(soak: Soak, nodes: TestCluster): Promise<void> {
   const args = [...nodes.ids.map((id) => nodes.fileOf(id)), "--bootstrap-server", soak.addresses];
   // A voter can lag for a moment.
-  await waitFor("odradek migrate check", async () => {
+  await untilClear("odradek migrate check", async () => {
     const { blockers, warnings } = await migrateCheck(...args);
     if (blockers.length > 0) return blockers.map(({ message }) => message).join("; ");
     for (const { message } of warnings) soak.log(`migrate check warns: ${message}`);
@@ -96,7 +98,7 @@ async function checkBeforeMigration(soak: Soak, nodes: MixedNodes): Promise<void
 
 async function migrate(
   options: Options,
-  { soak, nodes, folder }: { soak: Soak; nodes: MixedNodes; folder: string },
+  { soak, nodes, folder }: { soak: Soak; nodes: TestCluster; folder: string },
 ): Promise<void> {
   await using cluster = connect(nodes.addresses, { onWarning: () => undefined });
   await using load = new MigrationLoad({ soak, cluster, folder });
@@ -104,14 +106,14 @@ async function migrate(
   await load.start();
   await migration.untilProgress();
   await compactInternalTopics(cluster);
-  if (nodes.origin.software === "kafka") await checkBeforeMigration(soak, nodes);
-  for (let replaced = 1; await migration.replaceNext("current"); replaced++) {
+  if (nodes.origin.kind === "kafka") await checkBeforeMigration(soak, nodes);
+  for (let replaced = 1; await migration.replaceNext(ODRADEK); replaced++) {
     // Each kind of node has the majority for half of the time.
     const isMixed = replaced < nodes.ids.length;
     if (isMixed && options.killMs > 0) await migration.killAtRandom(options.killMs / 2);
   }
   soak.log("all nodes run Odradek");
-  while (await migration.replaceNext("origin"));
+  while (await migration.replaceNext(nodes.origin));
   soak.log(`all nodes run ${nodes.origin.name}`);
   await load.finish();
   const { origin, current } = migration.kills;
@@ -131,18 +133,30 @@ async function checkHistory(soak: Soak): Promise<void> {
   if (report.unknown > 0) soak.fail(`${report.unknown} writes failed`);
 }
 
+/** Kafka continues after a failed load or snapshot, so only its log shows these. */
+const FATAL_LINE =
+  /^\[[^\]]*\] FATAL |^\S+ fatal |Encountered .*fault|Failed to load|Error loading/;
+/** A change of leader interrupts a load. */
+const INTERRUPTED_LOAD = /Stopped loading records .* no longer the leader/;
+
+function fatalLines(nodes: TestCluster): string[] {
+  return nodes.ids.flatMap((id) => {
+    const lines = nodes.logOf(id).split("\n");
+    const fatal = lines.find((line) => FATAL_LINE.test(line) && !INTERRUPTED_LOAD.test(line));
+    return fatal === undefined ? [] : [`node ${id} logged: ${fatal.slice(0, 300)}`];
+  });
+}
+
 /** Returns the problems found. */
 async function run(options: Options, folder: string): Promise<string[]> {
   const { from } = options;
-  const origin = from === undefined ? kafkaOrigin(await kafkaClasses()) : checkoutOrigin(from);
-  await using nodes = await MixedNodes.format({
+  const origin = from === undefined ? KAFKA : checkout(from);
+  await using nodes = await startCluster({
     folder,
-    origin,
-    roles: ["broker,controller", "broker,controller", "broker,controller"],
-    voters: options.voters,
-    settingsOf: () => [...SETTINGS, ...options.settings],
+    software: origin,
+    quorum: options.voters,
+    config: [...SETTINGS, ...options.settings],
   });
-  await nodes.startAll();
   await using history = new HistoryRecorder(join(folder, "history.jsonl"));
   const never = Number.POSITIVE_INFINITY;
   const unlimited = { durationMs: never, faultIntervalMs: never, bytesPerSecond: 0 };
@@ -151,7 +165,7 @@ async function run(options: Options, folder: string): Promise<string[]> {
   try {
     await migrate(options, { soak, nodes, folder });
     await checkHistory(soak);
-    if (origin.software === "kafka") soak.log(await checkKafkaAlone(nodes));
+    if (origin.kind === "kafka") soak.log(await checkKafkaAlone(nodes));
   } catch (error) {
     soak.fail(reason(error));
   }
@@ -161,7 +175,7 @@ async function run(options: Options, folder: string): Promise<string[]> {
   for (const [error, count] of soak.timeline.errors) {
     if (WRITE_ERROR.test(error)) soak.fail(`${count} writes failed: ${error}`);
   }
-  for (const failure of nodes.failures) soak.fail(failure);
+  for (const failure of [...nodes.unexpectedExits, ...fatalLines(nodes)]) soak.fail(failure);
   return soak.problems;
 }
 
@@ -171,7 +185,6 @@ async function main(): Promise<number> {
   process.removeAllListeners("warning");
   // The handlers of "exit" kill the nodes and applications.
   for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => process.exit(130));
-  process.setMaxListeners(20);
   const folder = await temporaryFolder("migration");
   const problems = await run(options, folder);
   if (problems.length === 0) await removeFolder(folder);

@@ -2,19 +2,18 @@
 // that this is safe. It can also kill nodes of both kinds in between.
 
 import type { Cluster } from "@odradek/client";
-import type { Software } from "@odradek/operations/migrate/nodes";
 import type { MigrationStatus } from "@odradek/operations/migrate/status";
-import { pause } from "../chaos/settled.ts";
+import type { TestCluster } from "../harness/cluster.ts";
+import { ODRADEK, type Software } from "../harness/software.ts";
+import { pause, untilClear } from "../harness/wait.ts";
 import type { Soak } from "../soak/soak.ts";
 import { migrateStatus } from "./commands.ts";
 import type { MigrationLoad } from "./load.ts";
-import type { MixedNodes, Program } from "./mixed_nodes.ts";
-import { waitFor } from "./wait.ts";
 
 export interface MigrationOptions {
   readonly soak: Soak;
   readonly cluster: Cluster;
-  readonly nodes: MixedNodes;
+  readonly nodes: TestCluster;
   readonly load: MigrationLoad;
   /** Stops a node that is replaced. */
   readonly signal: "TERM" | "KILL";
@@ -27,7 +26,7 @@ const UP_MS_MAX = 10_000;
 const ELECTION_MS = 2000;
 
 export class Migration {
-  readonly kills: Record<Program, number> = { origin: 0, current: 0 };
+  readonly kills = { origin: 0, current: 0 };
   readonly #options: MigrationOptions;
 
   constructor(options: MigrationOptions) {
@@ -35,14 +34,14 @@ export class Migration {
   }
 
   /** Returns false if all nodes already run `target`. */
-  async replaceNext(target: Program): Promise<boolean> {
+  async replaceNext(target: Software): Promise<boolean> {
     const { soak, nodes, signal } = this.#options;
     const status = await this.#untilSafe(target);
-    const next = nodes.origin.software === "kafka" ? status.next : this.#nextOf(status, target);
+    const next = nodes.origin.kind === "kafka" ? status.next : this.#nextOf(status, target);
     if (next === null) return false;
     const isActive = status.nodes.some((node) => node.id === next && node.isActiveController);
     const name = `node ${next}${isActive ? ", the active controller," : ""}`;
-    soak.log(`${name} moves to ${nodes.nameOf(target)}`);
+    soak.log(`${name} moves to ${target.name}`);
     await this.#restart(next, { signal, program: target, downMs: 0 });
     return true;
   }
@@ -52,14 +51,14 @@ export class Migration {
     const { soak, nodes } = this.#options;
     const endMs = soak.elapsedMs + durationMs;
     do {
-      for (const program of ["current", "origin"] as const) {
+      for (const program of [ODRADEK, nodes.origin]) {
         await pause(soak.random.below(UP_MS_MAX));
-        const candidates = nodes.ids.filter((id) => nodes.programOf(id) === program);
+        const candidates = nodes.ids.filter((id) => nodes.softwareOf(id) === program);
         const id = candidates[soak.random.below(candidates.length)] as number;
         const downMs = soak.random.below(DOWN_MS_MAX);
-        soak.log(`node ${id} (${nodes.nameOf(program)}) is killed for ${downMs} ms`);
+        soak.log(`node ${id} (${program.name}) is killed for ${downMs} ms`);
         await this.#restart(id, { signal: "KILL", program, downMs });
-        this.kills[program]++;
+        this.kills[program === ODRADEK ? "current" : "origin"]++;
       }
     } while (soak.elapsedMs < endMs);
   }
@@ -68,7 +67,7 @@ export class Migration {
   async untilProgress(): Promise<void> {
     const { load } = this.#options;
     const before = load.counts();
-    await waitFor("the load", () => {
+    await untilClear("the load", () => {
       const stalled = [...load.counts()].filter(([name, count]) => count === before.get(name));
       return stalled.length === 0 ? undefined : `no new ${stalled.map(([name]) => name)}`;
     });
@@ -76,11 +75,11 @@ export class Migration {
 
   async #restart(
     id: number,
-    options: { signal: "TERM" | "KILL"; program: Program; downMs: number },
+    options: { signal: "TERM" | "KILL"; program: Software; downMs: number },
   ): Promise<void> {
     const { nodes, load, cluster } = this.#options;
     await load.movingLeaders(async () => {
-      await nodes.stop(id, options.signal);
+      await (options.signal === "TERM" ? nodes.stop(id) : nodes.kill(id));
       await pause(options.downMs);
       await nodes.start(id, options.program);
       await this.#untilSafe(options.program);
@@ -104,16 +103,16 @@ export class Migration {
     }
   }
 
-  async #untilSafe(target: Program): Promise<MigrationStatus> {
+  async #untilSafe(target: Software): Promise<MigrationStatus> {
     const { soak, nodes } = this.#options;
-    const args = ["--bootstrap-server", nodes.addresses, "--to", this.#softwareOf(target)];
+    const args = ["--bootstrap-server", nodes.addresses, "--to", target.kind];
     let status!: MigrationStatus;
-    await waitFor("odradek migrate status", async () => {
+    await untilClear("odradek migrate status", async () => {
       status = await migrateStatus(...args);
       return status.isSafe ? undefined : status.reasons.join("; ");
     });
     for (const { id, software } of status.nodes) {
-      const expected = this.#softwareOf(nodes.programOf(id));
+      const expected = nodes.softwareOf(id).kind;
       if (software === expected) continue;
       soak.fail(`migrate status shows ${software} on node ${id}, not ${expected}`);
     }
@@ -121,14 +120,10 @@ export class Migration {
   }
 
   /** The order of an upgrade: `migrate status` does not distinguish releases of Odradek. */
-  #nextOf(status: MigrationStatus, target: Program): number | null {
-    const pending = status.nodes.filter(({ id }) => this.#options.nodes.programOf(id) !== target);
+  #nextOf(status: MigrationStatus, target: Software): number | null {
+    const pending = status.nodes.filter(({ id }) => this.#options.nodes.softwareOf(id) !== target);
     return (
       (pending.find(({ isActiveController }) => !isActiveController) ?? pending[0])?.id ?? null
     );
-  }
-
-  #softwareOf(program: Program): Software {
-    return program === "origin" ? this.#options.nodes.origin.software : "odradek";
   }
 }

@@ -4,16 +4,15 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { reason } from "@odradek/base";
 import { type Cluster, connect, text, topic, unwrap } from "@odradek/client";
-import { kafkaVersion, mavenClasses } from "../harness/maven.ts";
-import { SETTINGS } from "../exactly_once/nodes.ts";
+import { formatCluster, startCluster } from "../harness/cluster.ts";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { kafkaClasses, kafkaVersion, startJava } from "../harness/java/kafka.ts";
+import { mavenClasses } from "../harness/java/maven.ts";
+import { SETTINGS } from "../exactly_once/settings.ts";
+import { kafkaWith } from "../harness/software.ts";
+import { untilClear } from "../harness/wait.ts";
 import { Abort } from "../history/transaction_record.ts";
-import { removeFolder, temporaryFolder } from "../harness/processes.ts";
-import { ThreeNodes } from "../integration/three_nodes.ts";
-import { KAFKA_LAUNCHER } from "../kafka/launcher.ts";
-import { MixedNodes } from "./mixed_nodes.ts";
-import { kafkaClasses, kafkaOrigin, startJava } from "./origin.ts";
 import { compilePlugins, TIERED_STORAGE } from "./plugins.ts";
-import { waitFor } from "./wait.ts";
 
 const GUIDE = new URL("../../docs/migrate.md", import.meta.url);
 const ORDERS = topic("orders", { key: text, value: text });
@@ -47,7 +46,7 @@ async function produceAndConsume(kafka: Cluster, round: number): Promise<void> {
     });
   }
   const committed = round * PARTITIONS.length * (TRANSACTIONS - Math.floor((TRANSACTIONS + 1) / 3));
-  await waitFor("the transaction markers", async () => {
+  await untilClear("the transaction markers", async () => {
     const { length } = (await contentsOf(kafka)).records;
     return length === committed ? undefined : `${length} of ${committed} records are visible`;
   });
@@ -73,7 +72,7 @@ async function contentsOf(cluster: Cluster): Promise<{ records: string[]; ends: 
 
 async function untilMirrored(kafka: Cluster, odradek: Cluster): Promise<void> {
   const { records } = await contentsOf(kafka);
-  await waitFor("MirrorMaker", async () => {
+  await untilClear("MirrorMaker", async () => {
     const copy = await contentsOf(odradek);
     if (copy.records.join() !== records.join()) {
       return `the ${copy.records.length} copied records differ from Kafka's ${records.length}`;
@@ -94,18 +93,18 @@ async function writeConfiguration(path: string, from: string, to: string): Promi
 
 async function run(folder: string): Promise<void> {
   const classes = await kafkaClasses();
-  const version = await kafkaVersion(KAFKA_LAUNCHER);
+  const version = await kafkaVersion();
   const artifact = `org.apache.kafka:connect-mirror:${version}`;
-  const mirrorClasses = await mavenClasses(join(folder, "mirror"), [artifact]);
-  await using source = await MixedNodes.format({
+  const mirrorClasses = await mavenClasses([artifact]);
+  await using source = await formatCluster({
     folder,
-    origin: kafkaOrigin(await compilePlugins(classes, folder)),
-    roles: ["broker,controller", "broker,controller", "broker,controller"],
-    voters: "static",
-    settingsOf: () => [...SETTINGS, ...TIERED_STORAGE],
+    software: kafkaWith({ classes: await compilePlugins(classes, folder) }),
+    nodes: 3,
+    quorum: "static",
+    config: [...SETTINGS, ...TIERED_STORAGE],
   });
   await source.startAll();
-  await using target = await ThreeNodes.start({ overrides: SETTINGS });
+  await using target = await startCluster({ config: SETTINGS });
   await using kafka = connect(source.addresses, { onWarning: () => undefined });
   await using odradek = connect(target.addresses, { onWarning: () => undefined });
   const configs = { ...CONFIGS, ...(version.startsWith("3.") ? KAFKA_3_CONFIGS : {}) };

@@ -5,14 +5,10 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { reason } from "@odradek/base";
-import { root } from "../../scripts/checks/sources.ts";
+import { removeFolder, root, temporaryFolder } from "../harness/folders.ts";
+import { freePort } from "../harness/ports.ts";
 import { runCommand } from "../harness/run_command.ts";
-import {
-  freePort,
-  removeFolder,
-  startProcess,
-  temporaryFolder,
-} from "../harness/processes.ts";
+import { startProcess } from "../harness/processes.ts";
 
 const PROGRAM = `
   import { connect, Producer } from "odradek/client";

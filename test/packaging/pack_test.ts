@@ -6,12 +6,12 @@ import { mkdir, readdir, readFile, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { root } from "../../scripts/checks/sources.ts";
 import { build, packageNames } from "../../scripts/packaging/build.ts";
+import { removeFolder, root, temporaryFolder } from "../harness/folders.ts";
+import { freePort } from "../harness/ports.ts";
 import { CLIENT_PACKAGES, installProject } from "./packed.ts";
 import { consoleUrlOf } from "../console/secured.ts";
 import { checkConsole } from "../console/smoke.ts";
-import { freePort, removeFolder, temporaryFolder } from "../harness/processes.ts";
 
 interface House {
   /** Of the tarballs. */

@@ -2,7 +2,7 @@
 
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { root } from "../../scripts/checks/sources.ts";
+import { root } from "../harness/folders.ts";
 import { runCommand } from "../harness/run_command.ts";
 
 const QUIET = ["--loglevel=error", "--no-audit", "--no-fund"];

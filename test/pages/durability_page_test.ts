@@ -3,14 +3,14 @@
 import { setTimeout } from "node:timers/promises";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { startCluster, type TestCluster } from "../harness/cluster.ts";
 import { textOf } from "../harness/commands.ts";
-import { ThreeNodes } from "../integration/three_nodes.ts";
 import { blocksOf } from "../harness/page_session.ts";
 
 const PAGE = "docs/durability.md";
 
 interface Context {
-  nodes: ThreeNodes;
+  nodes: TestCluster;
 }
 
 const test = suite<Context>(PAGE);
@@ -18,9 +18,9 @@ const test = suite<Context>(PAGE);
 test.before(async (context) => {
   const [settings] = await blocksOf(PAGE, "Rack awareness and follower fetching");
   const lines = settings?.text.trim().split("\n") ?? [];
-  context.nodes = await ThreeNodes.start({
-    overrides: ["broker.session.timeout.ms=3000", "broker.heartbeat.interval.ms=300"],
-    overridesOf: (id) => lines.map((line) => line.replace(/=a$/, `=rack-${id}`)),
+  context.nodes = await startCluster({
+    config: ["broker.session.timeout.ms=3000", "broker.heartbeat.interval.ms=300"],
+    configOf: (id) => lines.map((line) => line.replace(/=a$/, `=rack-${id}`)),
   });
 });
 
@@ -69,7 +69,7 @@ test("an unclean election gives an offline partition an out-of-sync leader", asy
   await nodes.stop(2);
   await shows(/Isr: 1\s/);
   await nodes.kill(1);
-  await nodes.restart(2);
+  await nodes.start(2);
   await shows(/Leader: none/);
 
   assert.match(await runSection("Unclean leader election", address), /Topic: orders.*Leader: none/);

@@ -4,14 +4,9 @@ import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { root } from "../../scripts/checks/sources.ts";
-import {
-  freePorts,
-  type NodeProcess,
-  removeFolder,
-  startConfigured,
-  temporaryFolder,
-} from "../harness/processes.ts";
+import { removeFolder, root, temporaryFolder } from "../harness/folders.ts";
+import { freePorts } from "../harness/ports.ts";
+import { type NodeProcess, startConfigured } from "../harness/processes.ts";
 import { prepareFolder, runBlocks } from "../harness/page_session.ts";
 
 interface Context {

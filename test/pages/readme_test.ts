@@ -7,14 +7,10 @@ import { mkdir, mkdtemp, readFile, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { root, sources } from "../../scripts/checks/sources.ts";
-import {
-  freePort,
-  type NodeProcess,
-  removeFolder,
-  startProcess,
-  temporaryFolder,
-} from "../harness/processes.ts";
+import { sources } from "../../scripts/checks/sources.ts";
+import { removeFolder, root, temporaryFolder } from "../harness/folders.ts";
+import { freePort } from "../harness/ports.ts";
+import { type NodeProcess, startProcess } from "../harness/processes.ts";
 import type { RecordedSpan } from "../integration/client/recording_tracer.ts";
 
 /** Where examples find a node. */

@@ -7,13 +7,13 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { odradekIn } from "../harness/page_session.ts";
+import { until } from "../harness/wait.ts";
 
 const run = promisify(execFile);
 
 export const NODES: readonly number[] = [1, 2, 3];
 /** The ports that the pages use, the same on each machine. */
 export const PORTS: readonly number[] = [9092, 9093, 9094, 9095, 9096];
-const WAIT_MS_MAX = 120_000;
 
 export class RunningCluster {
   readonly #folder: string;
@@ -64,10 +64,10 @@ export class RunningCluster {
     child.once("exit", () => process.off("exit", end));
     this.#nodes.set(node, child);
     const before = (await readFile(log, "utf8").catch(() => "")).split(" ready in ").length;
-    await until(async () => {
+    await until(`node ${node} is ready`, async () => {
       if (child.exitCode !== null) throw new Error(await readFile(log, "utf8"));
       return (await readFile(log, "utf8")).split(" ready in ").length > before;
-    }, `node ${node} is ready`);
+    });
   }
 
   async stop(node: number): Promise<void> {
@@ -82,22 +82,14 @@ export class RunningCluster {
     for (const node of NODES) {
       await this.stop(node);
       await this.start(node);
-      await until(async () => {
+      await until(`all replicas are in sync after node ${node}`, async () => {
         const args = ["topics", "--describe", "--under-replicated-partitions", ...at];
         return (await run(odradekIn(this.#folder), args, { cwd: this.#folder })).stdout === "";
-      }, `all replicas are in sync after node ${node}`);
+      });
     }
   }
 
   kill(): void {
     for (const child of this.#nodes.values()) child.kill("SIGKILL");
-  }
-}
-
-async function until(holds: () => Promise<boolean>, what: string): Promise<void> {
-  const deadline = performance.now() + WAIT_MS_MAX;
-  while (!(await holds())) {
-    if (performance.now() > deadline) throw new Error(`It takes too long until ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, 200));
   }
 }

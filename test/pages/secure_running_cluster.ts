@@ -6,9 +6,16 @@ import { appendFile, mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { parseArgs, promisify } from "node:util";
 import * as assert from "uvu/assert";
-import { freePorts, removeFolder, temporaryFolder } from "../harness/processes.ts";
-import { NumberedWriter } from "./numbered_writer.ts";
-import { type Block, blocksOf, odradekIn, prepareFolder, runBlocks } from "../harness/page_session.ts";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { freePorts } from "../harness/ports.ts";
+import { NumberedWriter } from "../harness/numbered_writer.ts";
+import {
+  type Block,
+  blocksOf,
+  odradekIn,
+  prepareFolder,
+  runBlocks,
+} from "../harness/page_session.ts";
 import { NODES, PORTS, RunningCluster } from "./running_cluster.ts";
 
 const PAGE = "docs/security.md";

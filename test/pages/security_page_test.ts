@@ -2,7 +2,8 @@
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { freePorts, removeFolder, temporaryFolder } from "../harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { freePorts } from "../harness/ports.ts";
 import { type Block, blocksOf, prepareFolder, runBlocks } from "../harness/page_session.ts";
 
 const test = suite("security page");

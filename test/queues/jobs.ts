@@ -7,7 +7,7 @@ import {
   headerText,
   unwrap,
 } from "@odradek/client";
-import { pause } from "../chaos/settled.ts";
+import { pause, until } from "../harness/wait.ts";
 import {
   DEAD_LETTERS,
   DELIVERY_LIMIT,
@@ -16,7 +16,6 @@ import {
   JOBS,
   kindOf,
   LOCK_MS,
-  now,
   PARTITIONS,
 } from "./workload.ts";
 
@@ -29,7 +28,6 @@ export const PROGRESS_MS_MAX = 240_000;
 /** The common fields of events that the driver records. */
 export const TEST = { type: "ok", process: "test" } as const;
 const RECORDS_PER_WRITE = 600;
-const POLL_MS = 50;
 const LAG_POLL_MS = 500;
 const HEADERS = [
   DEAD_LETTER_HEADERS.partition,
@@ -125,13 +123,5 @@ export class Jobs {
     await read({ until: "end" }, () => false);
     if (seen.size >= expected) return;
     await read({ signal: AbortSignal.timeout(4 * LOCK_MS) }, () => seen.size >= expected);
-  }
-}
-
-export async function until(what: string, isMet: () => boolean | Promise<boolean>): Promise<void> {
-  const deadline = now() + PROGRESS_MS_MAX;
-  while (!(await isMet())) {
-    if (now() > deadline) throw new Error(`Timed out waiting until ${what}`);
-    await pause(POLL_MS);
   }
 }

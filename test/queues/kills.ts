@@ -3,16 +3,16 @@
 import { type Cluster, unwrap } from "@odradek/client";
 import { throwIfRefused } from "@odradek/client/internal";
 import { FindCoordinator } from "@odradek/protocol/messages/find_coordinator";
-import { pause, untilInSync } from "../chaos/settled.ts";
-import type { KillableNodes } from "../exactly_once/nodes.ts";
-import { NODES } from "../integration/three_nodes.ts";
-import { Jobs, PROGRESS_MS_MAX, TEST, until } from "./jobs.ts";
+import { untilInSync } from "../chaos/settled.ts";
+import { NODES, type TestCluster } from "../harness/cluster.ts";
+import { pause, until } from "../harness/wait.ts";
+import { Jobs, PROGRESS_MS_MAX, TEST } from "./jobs.ts";
 import type { Workers } from "./workers.ts";
 import { DEAD_LETTERS, GROUP, type HistoryFile, JOBS, now, PARTITIONS } from "./workload.ts";
 
 export interface KillRunOptions {
   readonly kafka: Cluster;
-  readonly nodes: KillableNodes;
+  readonly nodes: TestCluster;
   readonly history: HistoryFile;
   readonly records: number;
   readonly kills: number;
@@ -66,7 +66,7 @@ export class KillRun {
     const { written } = this.jobs;
     const result = `lag 0 after ${Math.round(now() - since)} ms; ${written} records so far`;
     log(`kill ${round + 1} of ${kills}: ${what}; ${result}`);
-    await nodes.restart(node);
+    await nodes.start(node);
     for (const topic of REPLICATED) {
       const wanted = { topic, replicas: NODES.length, msMax: PROGRESS_MS_MAX };
       const [problem] = await untilInSync(kafka.admin, wanted);

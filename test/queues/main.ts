@@ -1,16 +1,16 @@
 // Runs workers of `kafka.queue` on three nodes while workers, leaders and coordinators are killed,
 // and has the history checker judge what they recorded.
 
-import { existsSync } from "node:fs";
 import { mkdir, readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { reason } from "@odradek/base";
 import { connect } from "@odradek/client";
+import { startCluster, type TestCluster } from "../harness/cluster.ts";
 import { wholeNumber } from "../harness/command_line.ts";
-import { type KillableNodes, startNodes } from "../exactly_once/nodes.ts";
+import { SETTINGS as CLUSTER_SETTINGS } from "../exactly_once/settings.ts";
 import { TEST_REACTORS } from "../harness/processes.ts";
-import { KAFKA_LAUNCHER, missingKafka } from "../kafka/launcher.ts";
+import { softwareOf } from "../harness/software.ts";
 import { judge } from "./judge.ts";
 import { KillRun } from "./kills.ts";
 import { Workers } from "./workers.ts";
@@ -38,7 +38,6 @@ async function main(): Promise<number> {
       reactors: { type: "string", default: TEST_REACTORS },
       history: { type: "string" },
       of: { type: "string", default: "ours" },
-      kafka: { type: "string", default: KAFKA_LAUNCHER },
     },
   });
   const sizes = {
@@ -46,11 +45,8 @@ async function main(): Promise<number> {
     records: wholeNumber("--records", values.records, 1000),
     kills: wholeNumber("--kills", values.kills, 0),
   };
-  const { kafka: peer, reactors } = values;
-  const isKafka = values.of === "kafka";
-  if (isKafka && !existsSync(peer)) throw new Error(missingKafka(peer));
-  if (isKafka) process.env["KAFKA_HEAP_OPTS"] ??= "-Xms256M -Xmx512M";
-  await using nodes = await startNodes({ peer, isKafka, reactors, settings: SETTINGS });
+  const config = [...CLUSTER_SETTINGS, ...SETTINGS, `odradek.reactors=${values.reactors}`];
+  await using nodes = await startCluster({ software: softwareOf(values.of), config });
   const folder = values.history ?? join(nodes.folder, "history");
   await mkdir(folder, { recursive: true });
   if ((await readdir(folder)).length > 0) throw new Error(`--history ${folder} is not empty`);
@@ -63,7 +59,7 @@ async function main(): Promise<number> {
 }
 
 /** Returns the problems of the run itself. */
-async function record(nodes: KillableNodes, folder: string, sizes: Sizes): Promise<string[]> {
+async function record(nodes: TestCluster, folder: string, sizes: Sizes): Promise<string[]> {
   using history = new HistoryFile(join(folder, "test.jsonl"));
   await using kafka = connect(nodes.addresses, { onWarning: () => undefined });
   const run = new KillRun({ ...sizes, kafka, nodes, history, log: (line) => console.log(line) });

@@ -5,11 +5,11 @@ import { Produce } from "@odradek/protocol/messages/produce";
 import { buildBatch } from "@odradek/protocol/records/builder";
 import { run } from "@odradek/cli/program";
 import { MemoryTerminal } from "@odradek/cli/testing/memory_terminal";
-import type { ThreeNodes } from "../integration/three_nodes.ts";
+import type { TestCluster } from "../harness/cluster.ts";
 import { TOPIC } from "./nodes.ts";
 
 export interface Planting {
-  readonly nodes: ThreeNodes;
+  readonly nodes: TestCluster;
   /** Settings of single nodes at their next start. */
   readonly own: Map<number, readonly string[]>;
 }
@@ -17,7 +17,7 @@ export interface Planting {
 export interface Fault {
   readonly name: string;
   /** Arguments of the report besides its place. Default: the brokers' addresses. */
-  readonly args?: (nodes: ThreeNodes) => readonly string[];
+  readonly args?: (nodes: TestCluster) => readonly string[];
   readonly plant: (planting: Planting) => Promise<void>;
   readonly heal?: (planting: Planting) => Promise<void>;
   /** None: there are no findings at all. */
@@ -29,8 +29,8 @@ const DEADLINE_MS = 60_000;
 /** The last version in which leaders do not add partitions to transactions. */
 const PRODUCE_VERSION = 11;
 
-export const live = (nodes: ThreeNodes): string[] => ["--bootstrap-server", nodes.addresses];
-const offline = (nodes: ThreeNodes, ...ids: readonly number[]): string[] => [
+export const live = (nodes: TestCluster): string[] => ["--bootstrap-server", nodes.addresses];
+const offline = (nodes: TestCluster, ...ids: readonly number[]): string[] => [
   "--offline",
   ...ids.map((id) => nodes.folderOf(id)),
 ];
@@ -82,7 +82,7 @@ export const FAULTS: readonly Fault[] = [
     async heal({ nodes, own }) {
       own.delete(3);
       await nodes.stop(3);
-      await nodes.restart(3);
+      await nodes.start(3);
     },
     expected: [/^node 3 at nowhere\.invalid:9092: cannot resolve host nowhere\.invalid/],
   },
@@ -120,11 +120,11 @@ export const FAULTS: readonly Fault[] = [
 async function restartWith({ nodes, own }: Planting, setting: string): Promise<void> {
   own.set(3, [setting]);
   await nodes.stop(3);
-  await nodes.restart(3);
+  await nodes.start(3);
 }
 
 /** A batch of an hour ago that comes when its transaction has ended, and opens another one. */
-async function hangTransaction(nodes: ThreeNodes): Promise<void> {
+async function hangTransaction(nodes: TestCluster): Promise<void> {
   const cluster = connect(nodes.addresses, { callTimeoutMs: DEADLINE_MS });
   try {
     const admin = new Admin(cluster);

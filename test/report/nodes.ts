@@ -5,7 +5,7 @@ import { run } from "@odradek/cli/program";
 import { openReport } from "@odradek/cli/report/content";
 import type { ReportFinding } from "@odradek/operations/diagnosis/finding";
 import { MemoryTerminal } from "@odradek/cli/testing/memory_terminal";
-import { ThreeNodes } from "../integration/three_nodes.ts";
+import { startCluster, type TestCluster } from "../harness/cluster.ts";
 
 export const TOPIC = "orders";
 /** In the configuration of each node, on its command line and in its environment. */
@@ -34,11 +34,13 @@ export async function leaksIn(path: string): Promise<readonly string[]> {
 }
 
 /** `own`: settings of single nodes at their next start, `key=value` each. */
-export async function startNodes(own: ReadonlyMap<number, readonly string[]>): Promise<ThreeNodes> {
+export async function startNodes(
+  own: ReadonlyMap<number, readonly string[]>,
+): Promise<TestCluster> {
   // Nodes have the environment of who starts them.
   Object.assign(process.env, VARIABLES);
-  const nodes = await ThreeNodes.start({
-    overrides: [
+  const nodes = await startCluster({
+    config: [
       "min.insync.replicas=2",
       "transaction.partition.verification.enable=false",
       // Nothing uses them.
@@ -46,7 +48,7 @@ export async function startNodes(own: ReadonlyMap<number, readonly string[]>): P
       "sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required " +
         `username="a" password="${SECRET}";`,
     ],
-    overridesOf: (id) => own.get(id) ?? [],
+    configOf: (id) => own.get(id) ?? [],
   });
   const topic = ["--create", "--topic", TOPIC, "--replication-factor", "3"];
   await odradek("topics", ...topic, "--bootstrap-server", nodes.addresses);
@@ -62,7 +64,7 @@ export async function odradek(...args: string[]): Promise<string> {
   return said;
 }
 
-export async function report(nodes: ThreeNodes, args: readonly string[]): Promise<Reported> {
+export async function report(nodes: TestCluster, args: readonly string[]): Promise<Reported> {
   const began = performance.now();
   const said = await odradek("report", "--no-docker", "--out-dir", nodes.folder, ...args);
   const tookMs = performance.now() - began;

@@ -5,15 +5,15 @@ import { openReport, type ReportContent } from "@odradek/cli/report/content";
 import { connect, Producer } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import type { TestCluster } from "../harness/cluster.ts";
 import { FAULTS, live, missed } from "./faults.ts";
 import { leaksIn, odradek, report, SECRET, startNodes, TOPIC } from "./nodes.ts";
-import type { ThreeNodes } from "../integration/three_nodes.ts";
 
 /** On a machine that does much else nodes fall behind for moments, and reports say so. */
 const WELL_MS_MAX = 180_000;
 const WELL = /^No problems found\.$/m;
 
-const test = suite<{ nodes: ThreeNodes }>("odradek report");
+const test = suite<{ nodes: TestCluster }>("odradek report");
 
 test.before(async (house) => {
   house.nodes = await startNodes(new Map());
@@ -46,7 +46,7 @@ test("a healthy cluster is called healthy, and its secrets stay there", async ({
 });
 
 async function write(
-  nodes: ThreeNodes,
+  nodes: TestCluster,
   record: { readonly partition: number; readonly value: string },
 ): Promise<void> {
   await using cluster = connect(nodes.addresses);

@@ -13,13 +13,9 @@ import { FindCoordinator } from "@odradek/protocol/messages/find_coordinator";
 import { apis } from "@odradek/protocol/messages/mod";
 import { OffsetCommit } from "@odradek/protocol/messages/offset_commit";
 import type { AnyApi, RequestDraft, Response } from "@odradek/protocol/schema/mod";
-import {
-  freePort,
-  type NodeProcess,
-  removeFolder,
-  startProcess,
-  temporaryFolder,
-} from "../harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { freePort } from "../harness/ports.ts";
+import { type NodeProcess, startProcess } from "../harness/processes.ts";
 import { arraysOf, EXISTING, type RequestArray } from "./arrays.ts";
 
 const HOST = "127.0.0.1";

@@ -1,16 +1,16 @@
 // Compares validity, printed forms and compatibility of generated pairs with Apache Avro's Java
 // library, which Confluent's registry uses.
 
-import { join } from "node:path";
 import { checkCompatibility, InvalidSchema, type ParsedSchema } from "@odradek/schemas";
 import { avroPair } from "@odradek/schemas/testing/avro_generator";
 import { parsedOrError } from "@odradek/schemas/testing/verdicts";
+import { QUICK_JAVA } from "../harness/java/kafka.ts";
 import { runCommand } from "../harness/run_command.ts";
-import { QUICK_JAVA } from "../exactly_once/committed_reader.ts";
-import { mavenClasses } from "../harness/maven.ts";
+import { mavenClasses } from "../harness/java/maven.ts";
 import { programPath, type SchemaPeer } from "./peer.ts";
 
 const VERSION = "1.12.1";
+const LIBRARY = `org.apache.avro:avro:${VERSION}`;
 const INVALID = "invalid";
 
 interface Case {
@@ -22,14 +22,11 @@ interface Case {
 
 export const avroJava: SchemaPeer = {
   name: "avro",
-  async install(folder) {
-    await mavenClasses(folder, [`org.apache.avro:avro:${VERSION}`]);
-  },
-  async check({ folder, count, seed }) {
+  async check({ count, seed }) {
     // A few spare pairs replace those on which Java's parser fails with an internal error.
     const generated = generate(count + Math.ceil(count / 100), seed);
     const input = generated.map(({ pair }) => `${JSON.stringify(pair)}\n`).join("");
-    const command = ["-cp", join(folder, "jars", "*"), programPath("AvroVerdicts.java")];
+    const command = ["-cp", await mavenClasses([LIBRARY]), programPath("AvroVerdicts.java")];
     const lines = (await runCommand("java", [...QUICK_JAVA, ...command], { input })).split("\n");
     const cases = generated
       .map((one, i) => ({ ...one, java: JSON.parse(lines[i] ?? "") as string[] }))

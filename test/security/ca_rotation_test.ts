@@ -10,13 +10,9 @@ import { errorName } from "@odradek/protocol/errors";
 import { IncrementalAlterConfigs } from "@odradek/protocol/messages/incremental_alter_configs";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import {
-  freePorts,
-  type NodeProcess,
-  removeFolder,
-  startProcess,
-  temporaryFolder,
-} from "../harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { freePorts } from "../harness/ports.ts";
+import { type NodeProcess, startProcess } from "../harness/processes.ts";
 
 const STORES = fileURLToPath(
   new URL("../../packages/network/testdata/tls/rotation/", import.meta.url),

@@ -14,13 +14,9 @@ import { Metadata } from "@odradek/protocol/messages/metadata";
 import { RenewDelegationToken } from "@odradek/protocol/messages/renew_delegation_token";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import {
-  freePorts,
-  type NodeProcess,
-  removeFolder,
-  startProcess,
-  temporaryFolder,
-} from "../harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { freePorts } from "../harness/ports.ts";
+import { type NodeProcess, startProcess } from "../harness/processes.ts";
 
 interface House {
   folder: string;

@@ -6,7 +6,7 @@ import { fileURLToPath } from "node:url";
 import { Admin, type ClusterSettings, connect, Consumer, Producer } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { ThreeNodes } from "../integration/three_nodes.ts";
+import { startCluster, type TestCluster } from "../harness/cluster.ts";
 
 const test = suite("nodes among themselves");
 
@@ -16,10 +16,10 @@ const PLAIN = "org.apache.kafka.common.security.plain.PlainLoginModule required"
 const NODES = `${PLAIN} username="node" password="n" user_node="n" user_alice="al";`;
 
 /** Each node's listeners have this protocol, for clients and for nodes alike. */
-async function start(protocol: string, settings: readonly string[]): Promise<ThreeNodes> {
+async function start(protocol: string, settings: readonly string[]): Promise<TestCluster> {
   const map = `listener.security.protocol.map=PLAINTEXT:${protocol},CONTROLLER:${protocol}`;
   const shared = [map, "inter.broker.listener.name=PLAINTEXT", "offsets.topic.num.partitions=1"];
-  return await ThreeNodes.start({ overrides: [...shared, ...settings] });
+  return await startCluster({ config: [...shared, ...settings] });
 }
 
 const ca = await readFile(file("ca.pem"), "utf8");

@@ -14,14 +14,9 @@ import { SaslHandshake } from "@odradek/protocol/messages/sasl_handshake";
 import { exportJWK, generateKeyPair, SignJWT } from "jose";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import {
-  failedStart,
-  freePorts,
-  type NodeProcess,
-  removeFolder,
-  startProcess,
-  temporaryFolder,
-} from "../harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { freePorts } from "../harness/ports.ts";
+import { failedStart, type NodeProcess, startProcess } from "../harness/processes.ts";
 
 interface Place {
   folder: string;

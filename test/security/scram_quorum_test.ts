@@ -5,9 +5,9 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { startCluster } from "../harness/cluster.ts";
 import { textOf } from "../harness/commands.ts";
-import { removeFolder, temporaryFolder } from "../harness/processes.ts";
-import { ThreeNodes } from "../integration/three_nodes.ts";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
 
 const test = suite("controllers that log in by SCRAM");
 
@@ -17,8 +17,8 @@ test("They elect a leader at their first start, and after all were down", async 
   const folder = await temporaryFolder("scram-users");
   const users = join(folder, "users");
   await writeFile(users, "SCRAM-SHA-512=[name=node,password=secret]\n");
-  await using nodes = await ThreeNodes.start({
-    overrides: [
+  await using nodes = await startCluster({
+    config: [
       "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:SASL_PLAINTEXT",
       "sasl.mechanism.controller.protocol=SCRAM-SHA-512",
       "listener.name.controller.sasl.enabled.mechanisms=SCRAM-SHA-512",
@@ -33,7 +33,7 @@ test("They elect a leader at their first start, and after all were down", async 
   };
   assert.is(await create("first"), "Created topic first.\n");
   await nodes.killAll();
-  await nodes.restartAll();
+  await nodes.startAll();
   assert.is(await create("second"), "Created topic second.\n");
   await removeFolder(folder);
 });

@@ -9,14 +9,9 @@ import { fileURLToPath } from "node:url";
 import kafkajs, { type SASLOptions } from "kafkajs";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import {
-  failedStart,
-  freePorts,
-  type NodeProcess,
-  removeFolder,
-  startConfigured,
-  temporaryFolder,
-} from "../harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { freePorts } from "../harness/ports.ts";
+import { failedStart, type NodeProcess, startConfigured } from "../harness/processes.ts";
 
 const test = suite("security/secrets");
 

@@ -4,17 +4,13 @@
 import { copyFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { sleep, systemClock } from "@odradek/base";
 import { Admin, type Cluster, connect } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import {
-  freePorts,
-  type NodeProcess,
-  removeFolder,
-  startProcess,
-  temporaryFolder,
-} from "../harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { freePorts } from "../harness/ports.ts";
+import { type NodeProcess, startProcess } from "../harness/processes.ts";
+import { until } from "../harness/wait.ts";
 
 const STORES = fileURLToPath(
   new URL("../../packages/network/testdata/tls/rotation/", import.meta.url),
@@ -66,11 +62,6 @@ async function alter(
 
 async function hasMetric({ port }: Context, line: string): Promise<boolean> {
   return (await (await fetch(`http://127.0.0.1:${port + 4}/metrics`)).text()).includes(line);
-}
-
-async function until(holds: () => boolean | Promise<boolean>): Promise<void> {
-  const deadline = AbortSignal.timeout(30_000);
-  while (!(await holds())) await sleep(systemClock, 50, deadline);
 }
 
 test.before(async (context) => {

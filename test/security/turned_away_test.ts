@@ -6,8 +6,8 @@ import { fileURLToPath } from "node:url";
 import { sleep, systemClock } from "@odradek/base";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { removeFolder, temporaryFolder } from "../harness/processes.ts";
-import { ThreeNodes } from "../integration/three_nodes.ts";
+import { startCluster } from "../harness/cluster.ts";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
 
 const test = suite("a node that is turned away");
 
@@ -55,13 +55,13 @@ for (const { what, protocol, settings, before, after, setting } of [
   test(`It names the setting with its ${what}`, async () => {
     let own: readonly string[] = before;
     const map = `listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:${protocol}`;
-    await using nodes = await ThreeNodes.start({
-      overrides: [map, ...settings],
-      overridesOf: () => own,
+    await using nodes = await startCluster({
+      config: [map, ...settings],
+      configOf: () => own,
     });
     await Promise.all([nodes.kill(1), nodes.kill(2)]);
     own = after;
-    await Promise.all([nodes.restart(1), nodes.restart(2)]);
+    await Promise.all([nodes.start(1), nodes.start(2)]);
     const line = /Cannot authenticate with controller \S+: .*\. Correct ([^;]+);/g;
     const deadlineMs = systemClock.monotonic() + TOLD_MS_MAX;
     const told = () => [...nodes.outputOf(3).matchAll(line)].map(([, name]) => name);

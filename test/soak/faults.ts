@@ -2,9 +2,9 @@
 // restarted, and node 2 only in the first quarter, before the growth of resources is measured.
 
 import { setTimeout as sleep } from "node:timers/promises";
+import type { TestCluster } from "../harness/cluster.ts";
 import { connectClient } from "./connection.ts";
 import { untilInSync } from "../chaos/settled.ts";
-import type { ThreeNodes } from "../integration/three_nodes.ts";
 import { BULK_TOPIC } from "./load/bulk.ts";
 import type { Soak, SoakSettings } from "./soak.ts";
 
@@ -35,7 +35,7 @@ export function planFaults({ durationMs, faultIntervalMs }: SoakSettings): SoakF
 /** `saveLog` gets the output of each process that a fault ends. */
 export async function runFaults(
   soak: Soak,
-  nodes: ThreeNodes,
+  nodes: TestCluster,
   saveLog: (node: number, output: string) => void,
 ): Promise<void> {
   for (const { atMs, kind, node } of planFaults(soak.settings)) {
@@ -47,13 +47,13 @@ export async function runFaults(
       saveLog(node, nodes.outputOf(node));
       await nodes.kill(node);
     } else {
-      const { code, output } = await nodes.stopped(node);
+      const { code, output } = await nodes.stop(node);
       saveLog(node, output);
       if (code !== 0) soak.fail(`node ${node} exited with status ${code} on SIGTERM`);
     }
     await sleep(DOWN_MS);
     if (kind === "pause") nodes.signal(node, "SIGCONT");
-    else await nodes.restart(node);
+    else await nodes.start(node);
     await rebalance(soak, node);
     soak.totals.faults++;
   }

@@ -6,11 +6,11 @@ import { appendFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
+import { NODES, startCluster, type TestCluster } from "../harness/cluster.ts";
 import { unusable, wholeNumber } from "../harness/command_line.ts";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
 import { checkFiles } from "../history/files.ts";
 import { HistoryRecorder } from "../history/recorder.ts";
-import { removeFolder, temporaryFolder } from "../harness/processes.ts";
-import { NODES, ThreeNodes } from "../integration/three_nodes.ts";
 import { runFaults } from "./faults.ts";
 import { BULK_TOPIC, runBulk } from "./load/bulk.ts";
 import { runChurn } from "./load/churn.ts";
@@ -65,7 +65,7 @@ async function createTopics(addresses: string): Promise<void> {
 /** `folder` gets the history, the samples and the logs of the nodes. */
 async function runSoak(
   settings: SoakSettings,
-  nodes: ThreeNodes,
+  nodes: TestCluster,
   folder: string,
 ): Promise<Check[]> {
   await createTopics(nodes.addresses);
@@ -103,14 +103,14 @@ async function main(args: string[]): Promise<number> {
   // Clients warn of every node that a fault has stopped.
   process.removeAllListeners("warning");
   const folder = await temporaryFolder("soak");
-  await using nodes = await ThreeNodes.start({
-    overrides: [
+  await using nodes = await startCluster({
+    config: [
       `odradek.reactors=${reactors}`,
       // The default is far above this load.
       "odradek.log.cache.eviction.bytes.per.second=500000",
     ],
     // Under this load the others gather their partitions on one reactor, and hardly use the rings.
-    overridesOf: (id) => (id === 1 ? ["odradek.reactor.balancing.enable=false"] : []),
+    configOf: (id) => (id === 1 ? ["odradek.reactor.balancing.enable=false"] : []),
   });
   for (const signal of ["SIGINT", "SIGTERM"] as const) {
     process.once(signal, () => {

@@ -1,6 +1,6 @@
 // Samples the nodes while the load runs, notices unplanned exits, and prints progress.
 
-import { NODES, type ThreeNodes } from "../integration/three_nodes.ts";
+import { NODES, type TestCluster } from "../harness/cluster.ts";
 import { phaseAt } from "./phases.ts";
 import { cpuWaitMs, diskBytes, type ResourceSample, sampleProcess } from "./resources.ts";
 import type { Soak } from "./soak.ts";
@@ -16,7 +16,7 @@ export interface Observations {
 const SAMPLE_MS = 5000;
 const PROGRESS_MS = 30_000;
 
-export async function monitor(soak: Soak, nodes: ThreeNodes): Promise<Observations> {
+export async function monitor(soak: Soak, nodes: TestCluster): Promise<Observations> {
   const samples = new Map<number, ResourceSample[]>(NODES.map((node) => [node, []]));
   /** By pid: consecutive samples for which it was missing. */
   const misses = new Map<number, number>();
@@ -61,7 +61,7 @@ export async function monitor(soak: Soak, nodes: ThreeNodes): Promise<Observatio
 }
 
 /** Undefined while a fault keeps the node down. */
-function pidOf(nodes: ThreeNodes, node: number): number | undefined {
+function pidOf(nodes: TestCluster, node: number): number | undefined {
   try {
     return nodes.pidOf(node);
   } catch {

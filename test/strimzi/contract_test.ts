@@ -13,13 +13,9 @@ import { METADATA_VERSION, metadataVersionNamed } from "@odradek/metadata/featur
 import { openReport } from "@odradek/cli/report/content";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
 import { runCommand } from "../harness/run_command.ts";
-import {
-  type NodeProcess,
-  removeFolder,
-  startCommand,
-  temporaryFolder,
-} from "../harness/processes.ts";
+import { type NodeProcess, startCommand } from "../harness/processes.ts";
 import { type ApiServer, serveSecrets } from "./api_server.ts";
 import { CLUSTER_ID, commandOf, makePod, type Pod, probe, RELEASE, settingsOf } from "./pod.ts";
 

@@ -5,7 +5,7 @@ import { spawn } from "node:child_process";
 import { cp, mkdir, symlink, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { freePorts } from "../harness/processes.ts";
+import { freePorts } from "../harness/ports.ts";
 import { NAMESPACE, TOKEN } from "./api_server.ts";
 
 const REPOSITORY = fileURLToPath(new URL("../../", import.meta.url));

@@ -3,14 +3,15 @@
 import { open } from "node:fs/promises";
 import { join } from "node:path";
 import { type Admin, type Cluster, Producer, unwrap } from "@odradek/client";
+import { NODES, type TestCluster } from "../../harness/cluster.ts";
 import { segmentsIn } from "../../harness/log_files.ts";
-import { NODES, type ThreeNodes } from "../../integration/three_nodes.ts";
-import { pause, untilInSync } from "../settled.ts";
+import { pause } from "../../harness/wait.ts";
+import { untilInSync } from "../settled.ts";
 import { ledPartitions } from "../single/fault.ts";
 import type { Volume, VolumeKind } from "./volume.ts";
 
 export interface Scene {
-  readonly nodes: ThreeNodes;
+  readonly nodes: TestCluster;
   readonly client: Cluster;
   readonly admin: Admin;
   readonly topic: string;
@@ -46,7 +47,7 @@ const failingDevice: KernelFault = {
   async heal({ nodes, victim, volume }) {
     await nodes.kill(victim);
     await volume.replaceDevice();
-    await nodes.restart(victim);
+    await nodes.start(victim);
     return [];
   },
 };
@@ -132,12 +133,12 @@ async function writeNewTopic({ admin, client }: Scene): Promise<string[]> {
   return (await Promise.all(sends)).flat();
 }
 
-async function restartIfExited(nodes: ThreeNodes, id: number): Promise<boolean> {
+async function restartIfExited(nodes: TestCluster, id: number): Promise<boolean> {
   try {
     process.kill(nodes.pidOf(id), 0);
     return false;
   } catch {
-    await nodes.restart(id);
+    await nodes.start(id);
     return true;
   }
 }

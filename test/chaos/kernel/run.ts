@@ -4,13 +4,14 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { Admin, Consumer, unwrap } from "@odradek/client";
+import { NODES, startCluster, type TestCluster } from "../../harness/cluster.ts";
+import { freePorts } from "../../harness/ports.ts";
+import { pause } from "../../harness/wait.ts";
 import { HistoryRecorder } from "../../history/recorder.ts";
 import { differencesOf } from "../../harness/log_files.ts";
 import { problemsOf, readAll } from "../../history/read_back.ts";
-import { freePorts } from "../../harness/processes.ts";
-import { NODES, ThreeNodes } from "../../integration/three_nodes.ts";
 import { patiently } from "../connection.ts";
-import { pause, untilInSync, untilRead } from "../settled.ts";
+import { untilInSync, untilRead } from "../settled.ts";
 import { Timeline } from "../timeline.ts";
 import { Workload } from "../workload.ts";
 import { IN_SYNC_MS_MAX, type KernelFault, PAUSE_MS_MAX, type Scene } from "./faults.ts";
@@ -46,9 +47,9 @@ export async function runFault(fault: KernelFault, options: RunOptions): Promise
   for (const _ of NODES) volumes.push(stack.use(await Volume.create(fault.volume)));
   const metricsPort = await freePorts(NODES.length + 1);
   const nodes = stack.use(
-    await ThreeNodes.start({
-      overrides: fault.overrides,
-      overridesOf: (id, folder) => [
+    await startCluster({
+      config: fault.overrides,
+      configOf: (id, folder) => [
         `log.dirs=${volumes[id - 1]?.logDirectory}`,
         `odradek.metrics.listener=127.0.0.1:${metricsPort + id}`,
         ...(options.separatesMetadata ? [`metadata.log.dir=${folder}`] : []),
@@ -117,7 +118,7 @@ async function readMetric(port: number, name: string): Promise<number> {
 
 /** A restart discards a node's output, so it is saved before the fault is healed too. */
 async function saveLogs(
-  nodes: ThreeNodes,
+  nodes: TestCluster,
   { logPrefix }: RunOptions,
   stage: "fault" | "end",
 ): Promise<void> {

@@ -6,7 +6,7 @@ import { once } from "node:events";
 import { mkdir, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { temporaryFolder } from "../../harness/processes.ts";
+import { temporaryFolder } from "../../harness/folders.ts";
 import { SmallVolume } from "../single/clusters/small_volume.ts";
 
 const run = promisify(execFile);

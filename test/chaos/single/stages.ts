@@ -3,17 +3,18 @@
 
 import { seededRandom } from "@odradek/base";
 import { Admin, BrokerRefused, Consumer, unwrap } from "@odradek/client";
+import { removeFolder, temporaryFolder } from "../../harness/folders.ts";
+import { pause } from "../../harness/wait.ts";
 import { HistoryRecorder } from "../../history/recorder.ts";
 import { textOf } from "../../harness/commands.ts";
 import { problemsOf, readAll } from "../../history/read_back.ts";
-import { removeFolder, temporaryFolder } from "../../harness/processes.ts";
-import { pause, untilInSync, untilRead } from "../settled.ts";
+import { untilInSync, untilRead } from "../settled.ts";
 import { Timeline } from "../timeline.ts";
 import { patiently } from "../connection.ts";
 import { Workload } from "../workload.ts";
 import { NODES, type RackedCluster, type Surroundings } from "./clusters/racked_cluster.ts";
 import { RackedContainers } from "./clusters/racked_containers.ts";
-import { RackedProcesses } from "./clusters/racked_processes.ts";
+import { startRackedProcesses } from "./clusters/racked_processes.ts";
 import type { Fault, Scene, Wound } from "./fault.ts";
 import type { Outcome } from "./outcome.ts";
 
@@ -148,7 +149,7 @@ function figuresOf(timeline: Timeline, fault: Fault, at: Moments) {
 
 async function clusterOn(on: Options["on"], surroundings: Surroundings): Promise<RackedCluster> {
   if (on === "compose") return await RackedContainers.start(surroundings);
-  return await RackedProcesses.start(surroundings);
+  return await startRackedProcesses(surroundings);
 }
 
 async function createTopic(

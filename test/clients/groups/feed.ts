@@ -1,9 +1,9 @@
 // Writes a record to every partition of some topics, a few times a second.
 
-import { Admin, type Cluster, Producer, unwrap } from "@odradek/client";
-import { pause } from "../../chaos/settled.ts";
+import { type Admin, type Cluster, unwrap } from "@odradek/client";
+import { NumberedLoad } from "../../harness/load.ts";
 
-const INTERVAL_MS = 200;
+const RECORDS_PER_SECOND = 5;
 /** Outlasts a restart of the broker. */
 const DELIVERY_TIMEOUT_MS = 600_000;
 
@@ -11,31 +11,49 @@ export class Feed implements AsyncDisposable {
   /** The end offset of each `TOPIC:NUMBER`. */
   readonly ends: Map<string, number> = new Map();
   readonly #admin: Admin;
-  readonly #producer: Producer;
-  #writing: Promise<void> | undefined;
+  readonly #bootstrap: string;
+  readonly #topics = new Map<string, { partitions: number; load?: NumberedLoad | undefined }>();
   #isPaused = true;
   #failure: unknown;
 
-  constructor(cluster: Cluster) {
-    this.#admin = new Admin(cluster);
-    this.#producer = new Producer(cluster, { deliveryTimeoutMs: DELIVERY_TIMEOUT_MS });
+  constructor(cluster: Cluster, bootstrap: string) {
+    this.#admin = cluster.admin;
+    this.#bootstrap = bootstrap;
   }
 
   async addTopic(name: string, partitions: number): Promise<void> {
     await createTopic(this.#admin, name, partitions);
     for (let i = 0; i < partitions; i++) this.ends.set(`${name}:${i}`, 0);
+    this.#topics.set(name, { partitions });
+    if (!this.#isPaused) this.resume();
   }
 
   resume(): void {
     this.#isPaused = false;
-    this.#writing ??= this.#write().catch((error: unknown) => void (this.#failure = error));
+    for (const [topic, state] of this.#topics) {
+      state.load ??= new NumberedLoad(this.#bootstrap, {
+        topic,
+        partitions: state.partitions,
+        recordsPerSecond: RECORDS_PER_SECOND * state.partitions,
+        valueBytes: 0,
+        connection: { onWarning: () => undefined },
+        producer: { deliveryTimeoutMs: DELIVERY_TIMEOUT_MS },
+        timeline: {
+          acknowledged: (_, partition, offset) =>
+            this.ends.set(`${topic}:${partition}`, offset + 1),
+          failed: (_, error) => (this.#failure = error),
+        },
+      });
+    }
   }
 
   /** Resolves when `ends` is final. */
   async pause(): Promise<void> {
     this.#isPaused = true;
-    await this.#writing;
-    this.#writing = undefined;
+    for (const state of this.#topics.values()) {
+      await state.load?.stop();
+      state.load = undefined;
+    }
   }
 
   /** Throws if a write has failed. */
@@ -43,21 +61,8 @@ export class Feed implements AsyncDisposable {
     if (this.#failure !== undefined) throw this.#failure;
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.pause();
-    await this.#producer.close();
-  }
-
-  async #write(): Promise<void> {
-    while (!this.#isPaused) {
-      const writes = [...this.ends.keys()].map(async (name) => {
-        const [topic = "", number] = name.split(":");
-        const record = { topic, partition: Number(number), value: "x" };
-        this.ends.set(name, (await this.#producer.send(record)).offset + 1);
-      });
-      await Promise.all(writes);
-      await pause(INTERVAL_MS);
-    }
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.pause();
   }
 }
 

@@ -12,14 +12,10 @@ export const CLASSIC_ASSIGNORS = {
 } as const;
 
 /** Compiles the member program into a subfolder of `folder`. */
-export async function startJavaMembers(
-  kafka: string,
-  folder: string,
-  journal: Journal,
-): Promise<SharedJvm> {
+export async function startJavaMembers(folder: string, journal: Journal): Promise<SharedJvm> {
   const classes = join(folder, "java");
   await mkdir(classes);
-  const client = javaClient(kafka);
+  const client = javaClient();
   await client.install(classes);
   return new SharedJvm(client.groups.command(classes), journal);
 }

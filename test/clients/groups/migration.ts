@@ -5,12 +5,13 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { reason } from "@odradek/base";
 import { connect } from "@odradek/client";
+import { loggedErrors } from "../../harness/health.ts";
 import { TEST_REACTORS } from "../../harness/processes.ts";
-import { KAFKA_LAUNCHER } from "../../kafka/launcher.ts";
+import { softwareOf } from "../../harness/software.ts";
 import { CLASSIC_ASSIGNORS, startJavaMembers } from "./java_members.ts";
 import { Journal } from "./journal.ts";
 import { expectEqual, type GroupContext, ObservedGroup, protocolOf } from "./observed_group.ts";
-import { brokerOf, SingleNode } from "./single_node.ts";
+import { startSingleNode } from "./single_node.ts";
 
 interface Variant {
   readonly id: string;
@@ -33,19 +34,18 @@ async function main(): Promise<number> {
     options: {
       of: { type: "string", default: "ours" },
       reactors: { type: "string", default: TEST_REACTORS },
-      kafka: { type: "string", default: KAFKA_LAUNCHER },
     },
   });
-  await using node = await SingleNode.start(brokerOf(values.of), values);
-  await using cluster = connect(node.address);
+  await using node = await startSingleNode(softwareOf(values.of), values);
+  await using cluster = connect(node.addresses);
   using journal = new Journal(join(node.folder, "journal"));
-  await using jvm = await startJavaMembers(values.kafka, node.folder, journal);
-  const bootstrap = node.address;
+  await using jvm = await startJavaMembers(node.folder, journal);
+  const bootstrap = node.addresses;
   const context = { cluster, bootstrap, journal, startMember: jvm.start, hasCallbacks: true };
   for (const variant of VARIANTS) {
     try {
       const summary = await migrate(variant, context);
-      expectEqual("errors in the node's log", await node.errors(), []);
+      expectEqual("errors in the node's log", loggedErrors(node), []);
       console.log(`ok   ${variant.id}: ${summary}`);
     } catch (error) {
       console.log(`FAIL ${variant.id}: ${reason(error)}`);

@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { TopicPartition } from "@odradek/base";
 import { Admin, type Cluster, type DescribedGroup, unwrap } from "@odradek/client";
-import { pause } from "../../chaos/settled.ts";
+import { pause } from "../../harness/wait.ts";
 import { Feed } from "./feed.ts";
 import { GroupHistory } from "./history.ts";
 import type { Journal } from "./journal.ts";
@@ -36,7 +36,7 @@ export class ObservedGroup implements AsyncDisposable {
   constructor(id: string, context: GroupContext) {
     this.id = id;
     this.#context = context;
-    this.feed = new Feed(context.cluster);
+    this.feed = new Feed(context.cluster, context.bootstrap);
     this.admin = new Admin(context.cluster);
     this.history = new GroupHistory(context.hasCallbacks);
     context.journal.listen(id, (line) => this.history.add(line));

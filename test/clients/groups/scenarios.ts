@@ -5,12 +5,15 @@ import { join } from "node:path";
 import { reason } from "@odradek/base";
 import { type Cluster, connect, type DescribedGroup, text, topic, unwrap } from "@odradek/client";
 import { ConsumerGroupDescribe } from "@odradek/protocol/messages/consumer_group_describe";
-import { pause } from "../../chaos/settled.ts";
+import type { TestCluster } from "../../harness/cluster.ts";
+import { loggedErrors } from "../../harness/health.ts";
+import type { Software } from "../../harness/software.ts";
+import { pause } from "../../harness/wait.ts";
 import { createTopic } from "./feed.ts";
 import { Journal } from "./journal.ts";
 import { memberProcesses } from "./members.ts";
 import { assignmentsOf, expectEqual, ObservedGroup, protocolOf } from "./observed_group.ts";
-import { type Broker, SingleNode, type SingleNodeOptions } from "./single_node.ts";
+import { type SingleNodeOptions, startSingleNode } from "./single_node.ts";
 
 export const GROUP_FEATURES = ["membership", "static", "patterns", "transactions"] as const;
 
@@ -28,14 +31,14 @@ export interface ClientGroups {
 }
 
 export interface GroupsOptions extends SingleNodeOptions {
-  readonly broker: Broker;
+  readonly broker: Software;
   /** Runs these features, even if the library lacks them. Default: all that it has. */
   readonly features: readonly GroupFeature[] | undefined;
 }
 
 interface Context {
   readonly client: ClientGroups;
-  readonly node: SingleNode;
+  readonly node: TestCluster;
   readonly cluster: Cluster;
 }
 
@@ -61,11 +64,11 @@ export async function runGroups(
   folder: string,
   options: GroupsOptions,
 ): Promise<string[]> {
-  await using node = await SingleNode.start(options.broker, options);
-  await using cluster = connect(node.address, { onWarning: () => undefined });
+  await using node = await startSingleNode(options.broker, options);
+  await using cluster = connect(node.addresses, { onWarning: () => undefined });
   using journal = new Journal(join(node.folder, "journal"));
   const startMember = memberProcesses(client.command(folder), journal);
-  const context = { cluster, bootstrap: node.address, journal, startMember };
+  const context = { cluster, bootstrap: node.addresses, journal, startMember };
   const outcomes: string[] = [];
   for (const feature of options.features ?? GROUP_FEATURES) {
     const lack = options.features === undefined ? client.lacks?.[feature] : undefined;
@@ -77,7 +80,7 @@ export async function runGroups(
     await using group = new ObservedGroup(feature, { ...context, hasCallbacks });
     try {
       await SCENARIOS[feature](group, { client, node, cluster });
-      expectEqual("errors in the node's log", await node.errors(), []);
+      expectEqual("errors in the node's log", loggedErrors(node), []);
     } catch (error) {
       throw new Error(`groups, ${feature}: ${reason(error)}`, { cause: error });
     }
@@ -104,8 +107,8 @@ async function membership(group: ObservedGroup, { node }: Context): Promise<void
   await group.close("a");
   const revoked = group.watchRevocations();
   const before = await balanced(group);
-  await node.kill();
-  await node.run();
+  await node.kill(1);
+  await node.start(1);
   await group.progress();
   expectEqual("the members after a restart", membersOf(await group.stable()), membersOf(before));
 

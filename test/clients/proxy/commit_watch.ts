@@ -1,8 +1,8 @@
 // Asks what a group has committed whose members commit by themselves.
 
 import type { Admin } from "@odradek/client";
+import { pause } from "../../harness/wait.ts";
 import type { HistoryRecorder } from "../../history/recorder.ts";
-import { pause } from "../../chaos/settled.ts";
 import { type Client, GROUPS } from "./workload.ts";
 
 const LOOK_MS = 250;

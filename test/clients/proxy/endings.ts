@@ -2,7 +2,7 @@
 // that transactions have written.
 
 import { type Admin, type Cluster, OFFSET_TIMES, text, topic, unwrap } from "@odradek/client";
-import { pause } from "../../chaos/settled.ts";
+import { pause } from "../../harness/wait.ts";
 import { COPIES, GROUPS, LETTERS } from "./workload.ts";
 
 const COMMITTED_MS_MAX = 60_000;

@@ -2,7 +2,7 @@
 
 import { text, topic } from "@odradek/client";
 import { patiently } from "../../chaos/connection.ts";
-import { pause } from "../../chaos/settled.ts";
+import { pause } from "../../harness/wait.ts";
 import { type Client, type ClientOptions, GROUPS, LETTERS } from "./workload.ts";
 
 const CONCURRENCY = 8;

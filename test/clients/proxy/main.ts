@@ -8,11 +8,12 @@ import { parseArgs } from "node:util";
 import { Fault, reason, seededRandom, systemRandom } from "@odradek/base";
 import { BrokerRefused, type Cluster, connect, Consumer, unwrap } from "@odradek/client";
 import { wholeNumber } from "../../harness/command_line.ts";
-import { pause } from "../../chaos/settled.ts";
+import { removeFolder, temporaryFolder } from "../../harness/folders.ts";
+import { type Software, softwareOf } from "../../harness/software.ts";
+import { pause } from "../../harness/wait.ts";
 import { HistoryRecorder } from "../../history/recorder.ts";
 import { readAll } from "../../history/read_back.ts";
-import { removeFolder, temporaryFolder } from "../../harness/processes.ts";
-import { type ProxiedBrokers, startOwn, startReference } from "./network/brokers.ts";
+import { type ProxiedBrokers, startProxiedBrokers } from "./network/brokers.ts";
 import { Child } from "./child.ts";
 import { readCopies, untilCommitted } from "./endings.ts";
 import { Faults } from "./network/faults.ts";
@@ -26,7 +27,7 @@ interface Options {
   readonly seed: number;
   readonly recordsPerSecond: number;
   /** The reference's script; undefined: nodes of ours. */
-  readonly kafka: string | undefined;
+  readonly software: Software;
   /** Where the history is kept; undefined: nowhere. */
   readonly folder: string | undefined;
 }
@@ -40,11 +41,11 @@ const STALL_MS = 10_000;
 const EXIT_MS_MAX = 10_000;
 
 async function main(options: Options): Promise<number> {
-  const { seconds, seed, kafka } = options;
+  const { seconds, seed, software } = options;
   console.log(`seed ${seed}: ${seconds} s`);
   const folder = options.folder ?? (await temporaryFolder("proxy"));
   await mkdir(folder, { recursive: true });
-  await using brokers = await (kafka === undefined ? startOwn() : startReference(kafka));
+  await using brokers = await startProxiedBrokers(software);
   await using cluster = connect(brokers.direct);
   for (const { name, partitions } of [LETTERS, COPIES, { name: "haste", partitions: 3 }]) {
     const topic = { name, partitions, replicationFactor: brokers.replicas };
@@ -141,14 +142,14 @@ function optionsFrom(args: readonly string[]): Options {
       seed: { type: "string", default: `${systemRandom.below(1_000_000)}` },
       rate: { type: "string", default: "300" },
       history: { type: "string" },
-      kafka: { type: "string" },
+      of: { type: "string" },
     },
   });
   return {
     seconds: wholeNumber("--seconds", values.seconds, 5),
     seed: wholeNumber("--seed", values.seed, 0),
     recordsPerSecond: wholeNumber("--rate", values.rate, 1),
-    kafka: values.kafka,
+    software: softwareOf(values.of),
     folder: values.history,
   };
 }

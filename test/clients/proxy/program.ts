@@ -3,8 +3,8 @@
 
 import { runInNewContext } from "node:vm";
 import { connect } from "@odradek/client";
-import { pause } from "../../chaos/settled.ts";
-import { SteadyProducer } from "../../chaos/steady_producer.ts";
+import { startKeyedLoad } from "../../chaos/connection.ts";
+import { pause } from "../../harness/wait.ts";
 import { HistoryRecorder } from "../../history/recorder.ts";
 import { answer } from "./child.ts";
 import { CommitWatch } from "./commit_watch.ts";
@@ -99,12 +99,11 @@ async function main(options: ProgramOptions): Promise<void> {
   const history = new HistoryRecorder(historyPath);
   const of = (name: string): ClientOptions => ({ name, addresses, history, failed });
   let written = 0;
-  const writer = new SteadyProducer({
+  const writer = startKeyedLoad({
     ...of("writer"),
     ...{ topic: LETTERS.name, recordsPerSecond },
     timeline: { acknowledged: () => void written++, failed },
   });
-  writer.start();
   const handlers = new Members((number) => new Handler(of(`handler-${number}`)));
   const readers = new Members((number) => new Reader(of(`reader-${number}`)));
   const copier = new Copier(of("copier"));

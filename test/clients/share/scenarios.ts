@@ -4,10 +4,12 @@
 import { join } from "node:path";
 import { reason } from "@odradek/base";
 import { Admin, type Cluster, connect, topic, unwrap } from "@odradek/client";
+import { loggedErrors } from "../../harness/health.ts";
+import type { Software } from "../../harness/software.ts";
 import { Journal } from "../groups/journal.ts";
 import { memberProcesses } from "../groups/members.ts";
 import { expectEqual } from "../groups/observed_group.ts";
-import { type Broker, SingleNode, type SingleNodeOptions } from "../groups/single_node.ts";
+import { type SingleNodeOptions, startSingleNode } from "../groups/single_node.ts";
 import { PARTITIONS, type Task, TOPIC, Workers } from "./workers.ts";
 
 export interface ClientShare {
@@ -16,7 +18,7 @@ export interface ClientShare {
 }
 
 export interface ShareOptions extends SingleNodeOptions {
-  readonly broker: Broker;
+  readonly broker: Software;
 }
 
 const DEAD_LETTERS = "dlq.tasks";
@@ -50,11 +52,11 @@ export async function runShare(
   folder: string,
   options: ShareOptions,
 ): Promise<string[]> {
-  await using node = await SingleNode.start(options.broker, { ...options, settings: SETTINGS });
-  await using cluster = connect(node.address, { onWarning: () => undefined });
+  await using node = await startSingleNode(options.broker, { ...options, settings: SETTINGS });
+  await using cluster = connect(node.addresses, { onWarning: () => undefined });
   using journal = new Journal(join(node.folder, "journal"));
   const startMember = memberProcesses(client.command(folder), journal);
-  await using workers = new Workers({ cluster, bootstrap: node.address, journal, startMember });
+  await using workers = new Workers({ cluster, bootstrap: node.addresses, journal, startMember });
   const configs = { "errors.deadletterqueue.group.enable": "true" };
   const topics = [
     { name: TOPIC, partitions: PARTITIONS },
@@ -68,7 +70,7 @@ export async function runShare(
   for (const [name, step] of Object.entries(STEPS)) {
     try {
       await step(workers, cluster);
-      expectEqual("errors in the node's log", await node.errors(), []);
+      expectEqual("errors in the node's log", loggedErrors(node), []);
     } catch (error) {
       throw new Error(`share, ${name}: ${reason(error)}`, { cause: error });
     }

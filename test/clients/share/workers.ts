@@ -7,7 +7,7 @@
 import { Admin, type Cluster, Producer, unwrap } from "@odradek/client";
 import { DescribeShareGroupOffsets } from "@odradek/protocol/messages/describe_share_group_offsets";
 import { ShareGroupDescribe } from "@odradek/protocol/messages/share_group_describe";
-import { pause } from "../../chaos/settled.ts";
+import { pause } from "../../harness/wait.ts";
 import type { Journal } from "../groups/journal.ts";
 import type { Member, StartMember } from "../groups/members.ts";
 

@@ -10,15 +10,17 @@ import { type Cluster, connect } from "@odradek/client";
 import { startJavaMembers } from "../../clients/groups/java_members.ts";
 import { Journal } from "../../clients/groups/journal.ts";
 import { expectEqual } from "../../clients/groups/observed_group.ts";
-import { brokerOf, SingleNode } from "../../clients/groups/single_node.ts";
+import { startSingleNode } from "../../clients/groups/single_node.ts";
 import { StreamsApplication } from "../../exactly_once/streams_group.ts";
+import type { TestCluster } from "../../harness/cluster.ts";
+import { loggedErrors } from "../../harness/health.ts";
 import { TEST_REACTORS } from "../../harness/processes.ts";
-import { KAFKA_LAUNCHER } from "../../kafka/launcher.ts";
+import { KAFKA, ODRADEK, softwareOf } from "../../harness/software.ts";
 import { compact, type Tombstones, waitUntilIdle } from "./offsets_log.ts";
 import { consumerGroups, type RunningGroup, streamsGroup } from "./running_groups.ts";
 
 interface Run {
-  readonly node: SingleNode;
+  readonly node: TestCluster;
   readonly cluster: Cluster;
   readonly groups: ReadonlyMap<string, RunningGroup>;
 }
@@ -35,14 +37,13 @@ async function main(): Promise<number> {
     options: {
       first: { type: "string" },
       reactors: { type: "string", default: TEST_REACTORS },
-      kafka: { type: "string", default: KAFKA_LAUNCHER },
     },
   });
-  const { first, reactors, kafka } = values;
+  const { first, reactors } = values;
   try {
-    for (const broker of (first === undefined ? ["kafka", "ours"] : [first]).map(brokerOf)) {
-      await using node = await SingleNode.start(broker, { kafka, reactors, settings: SETTINGS });
-      await takeTurns(node, kafka);
+    for (const broker of (first === undefined ? ["kafka", "ours"] : [first]).map(softwareOf)) {
+      await using node = await startSingleNode(broker, { reactors, settings: SETTINGS });
+      await takeTurns(node);
     }
   } catch (error) {
     console.log(`FAIL ${reason(error)}`);
@@ -51,51 +52,62 @@ async function main(): Promise<number> {
   return 0;
 }
 
-async function takeTurns(node: SingleNode, kafka: string): Promise<void> {
-  const { address, folder } = node;
+async function takeTurns(node: TestCluster): Promise<void> {
+  const { addresses: address, folder } = node;
   await using stack = new AsyncDisposableStack();
   const cluster = stack.use(connect(address, { onWarning: () => undefined }));
   const journal = stack.use(new Journal(join(folder, "journal")));
-  const { start: startMember } = stack.use(await startJavaMembers(kafka, folder, journal));
+  const { start: startMember } = stack.use(await startJavaMembers(folder, journal));
   const context = { cluster, bootstrap: address, journal, startMember, hasCallbacks: true };
   const groups = consumerGroups(context);
   const streams = {
     cluster,
     addresses: address,
     folder,
-    peer: kafka,
     protocol: "streams",
   } as const;
   groups.set("word-counts", streamsGroup(await StreamsApplication.create(streams)));
   for (const group of groups.values()) stack.use(group);
   const run = { node, cluster, groups };
   await rebalance(run);
-  console.log(`${node.broker} has created the groups ${[...groups.keys()].join(", ")}`);
+  console.log(`${node.softwareOf(1).name} has created the groups ${[...groups.keys()].join(", ")}`);
   for (const tombstones of HANDOVERS) {
-    const from = node.broker;
+    const from = node.softwareOf(1).name;
     const log =
       tombstones === undefined
         ? "not compacted"
         : await compact(cluster, tombstones, () => work(run));
     await handOver(run);
     await rebalance(run);
-    console.log(`ok   ${node.broker} continues the groups of ${from} (${log})`);
+    console.log(`ok   ${node.softwareOf(1).name} continues the groups of ${from} (${log})`);
   }
-  expectEqual(`errors in the log of ${node.broker}`, await node.errors(), []);
+  expectEqual(`errors in the log of ${node.softwareOf(1).name}`, loggedErrors(node), []);
 }
 
 async function handOver(run: Run): Promise<void> {
   const { node, cluster } = run;
   await waitUntilIdle(cluster);
   const [groups, offsets] = [await descriptions(run), await committedOffsets(run)];
-  expectEqual(`errors in the log of ${node.broker}`, await node.errors(), []);
-  await node.stop();
-  await node.run(node.broker === "Kafka" ? "Odradek" : "Kafka");
-  expectSame(`The groups that ${node.broker} has loaded`, await descriptions(run), groups);
-  expectSame(`The offsets that ${node.broker} has loaded`, await committedOffsets(run), offsets);
+  expectEqual(`errors in the log of ${node.softwareOf(1).name}`, loggedErrors(node), []);
+  await node.stop(1);
+  await node.start(1, node.softwareOf(1) === KAFKA ? ODRADEK : KAFKA);
+  expectSame(
+    `The groups that ${node.softwareOf(1).name} has loaded`,
+    await descriptions(run),
+    groups,
+  );
+  expectSame(
+    `The offsets that ${node.softwareOf(1).name} has loaded`,
+    await committedOffsets(run),
+    offsets,
+  );
   await work(run);
   await waitUntilIdle(cluster);
-  expectSame(`The groups that ${node.broker} has served`, await descriptions(run), groups);
+  expectSame(
+    `The groups that ${node.softwareOf(1).name} has served`,
+    await descriptions(run),
+    groups,
+  );
 }
 
 async function rebalance(run: Run): Promise<void> {

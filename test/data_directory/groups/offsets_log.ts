@@ -1,7 +1,7 @@
 // The only partition of __consumer_offsets: waits for it to become idle, and has it compacted.
 
 import { Admin, type Cluster, OFFSET_TIMES, unwrap } from "@odradek/client";
-import { pause } from "../../chaos/settled.ts";
+import { pause } from "../../harness/wait.ts";
 import { fetchLog, recordsOf } from "../partition_log.ts";
 
 /** What compaction does with tombstones. */

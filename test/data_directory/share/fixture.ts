@@ -1,7 +1,7 @@
 // A small data directory in which Apache Kafka has served the scripted share group.
 
-import { readFile, writeFile } from "node:fs/promises";
-import { join } from "node:path";
+import { readFile, rename, writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { runCommand } from "../../harness/run_command.ts";
 import type { ScriptedState } from "./scripted_group.ts";
@@ -19,16 +19,10 @@ export async function readFixture(): Promise<ShareFixture> {
   return JSON.parse(await readFile(EXPECTED, "utf8")) as ShareFixture;
 }
 
-/** `folder`: that of a `SingleNode` that is stopped. */
+/** Archives the log directory of a stopped node under the name `data`. */
 export async function saveFixture(folder: string, fixture: ShareFixture): Promise<void> {
   const anonymous = ["--owner=0", "--group=0", "--numeric-owner", "--sort=name"];
-  await runCommand("tar", [
-    ...anonymous,
-    "-czf",
-    FIXTURE_ARCHIVE,
-    "-C",
-    join(folder, "node-1"),
-    "data",
-  ]);
+  await rename(folder, join(dirname(folder), "data"));
+  await runCommand("tar", [...anonymous, "-czf", FIXTURE_ARCHIVE, "-C", dirname(folder), "data"]);
   await writeFile(EXPECTED, `${JSON.stringify(fixture)}\n`);
 }

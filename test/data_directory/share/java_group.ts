@@ -7,7 +7,9 @@ import { once } from "node:events";
 import { createInterface } from "node:readline";
 import type { Cluster } from "@odradek/client";
 import { createTopic } from "../../clients/groups/feed.ts";
-import { describeShareGroup, eventually } from "./observations.ts";
+import { kafkaTool } from "../../harness/java/kafka.ts";
+import { until } from "../../harness/wait.ts";
+import { describeShareGroup } from "./observations.ts";
 import { configure } from "./scripted_group.ts";
 
 export const JAVA_GROUP = "java";
@@ -22,11 +24,11 @@ export class JavaGroup implements AsyncDisposable {
   readonly #received: number[] = [];
   #written = 0;
 
-  private constructor(cluster: Cluster, kafka: string, address: string) {
+  private constructor(cluster: Cluster, address: string) {
     this.#cluster = cluster;
     const flags = ["--bootstrap-server", address, "--group", JAVA_GROUP, "--topic", TOPIC];
-    const args = ["tool", "kafka-console-share-consumer", ...flags];
-    const child = spawn(kafka, args, { stdio: ["ignore", "pipe", "ignore"] });
+    const tool = kafkaTool("kafka-console-share-consumer", flags);
+    const child = spawn(...tool, { stdio: ["ignore", "pipe", "ignore"] });
     createInterface(child.stdout).on("line", (line) => {
       if (/^\d+$/.test(line)) this.#received.push(Number(line));
     });
@@ -34,11 +36,11 @@ export class JavaGroup implements AsyncDisposable {
     this.#exited = once(child, "close");
   }
 
-  static async start(cluster: Cluster, kafka: string, address: string): Promise<JavaGroup> {
+  static async start(cluster: Cluster, address: string): Promise<JavaGroup> {
     await createTopic(cluster.admin, TOPIC, PARTITIONS);
     const set = { "share.auto.offset.reset": "earliest" };
     await configure(cluster, { type: "group", name: JAVA_GROUP }, set);
-    return new JavaGroup(cluster, kafka, address);
+    return new JavaGroup(cluster, address);
   }
 
   /** Writes records, and waits until they are acknowledged. */
@@ -48,11 +50,11 @@ export class JavaGroup implements AsyncDisposable {
     await Promise.all(
       values.map((n) => producer.send({ topic: TOPIC, partition: n % PARTITIONS, value: `${n}` })),
     );
-    await eventually("Java's share consumer", async () => {
+    await until("Java's share consumer", async () => {
       if (this.#process.exitCode !== null) throw new Error("Java's share consumer has exited");
       return new Set(this.#received).size === this.#written;
     });
-    await eventually("a lag of 0", async () => {
+    await until("a lag of 0", async () => {
       const description = JSON.stringify(await describeShareGroup(this.#cluster, JAVA_GROUP));
       return description.match(/"lag":0\b/g)?.length === PARTITIONS;
     });

@@ -3,12 +3,9 @@
 import { connect } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import {
-  freePort,
-  removeFolder,
-  startProcess,
-  temporaryFolder,
-} from "../../harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../../harness/folders.ts";
+import { freePort } from "../../harness/ports.ts";
+import { startProcess } from "../../harness/processes.ts";
 import { unpack } from "../files.ts";
 import { KEEP_ALL } from "../keep_all.ts";
 import { FIXTURE_ARCHIVE, readFixture } from "./fixture.ts";

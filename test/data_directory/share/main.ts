@@ -5,17 +5,15 @@ import { deepStrictEqual, ok } from "node:assert";
 import { parseArgs } from "node:util";
 import { reason } from "@odradek/base";
 import { type Cluster, connect } from "@odradek/client";
-import { brokerOf, SingleNode } from "../../clients/groups/single_node.ts";
+import { startSingleNode } from "../../clients/groups/single_node.ts";
+import type { TestCluster } from "../../harness/cluster.ts";
+import { loggedErrors } from "../../harness/health.ts";
 import { TEST_REACTORS } from "../../harness/processes.ts";
-import { KAFKA_LAUNCHER } from "../../kafka/launcher.ts";
+import { KAFKA, ODRADEK, softwareOf } from "../../harness/software.ts";
+import { until } from "../../harness/wait.ts";
 import { saveFixture } from "./fixture.ts";
 import { JAVA_GROUP, JavaGroup } from "./java_group.ts";
-import {
-  describeMembership,
-  describeShareGroup,
-  eventually,
-  summarizeStateLog,
-} from "./observations.ts";
+import { describeMembership, describeShareGroup, summarizeStateLog } from "./observations.ts";
 import { GROUP, ScriptedGroup } from "./scripted_group.ts";
 import { checkStateClient } from "./state_client.ts";
 
@@ -37,16 +35,15 @@ async function main(): Promise<number> {
     options: {
       first: { type: "string" },
       reactors: { type: "string", default: TEST_REACTORS },
-      kafka: { type: "string", default: KAFKA_LAUNCHER },
       save: { type: "boolean", default: false },
     },
   });
-  const { first = values.save ? "kafka" : undefined, reactors, kafka, save } = values;
+  const { first = values.save ? "kafka" : undefined, reactors, save } = values;
   try {
-    for (const broker of (first === undefined ? ["kafka", "ours"] : [first]).map(brokerOf)) {
-      await using node = await SingleNode.start(broker, { kafka, reactors, settings: SETTINGS });
-      await using cluster = connect(node.address, { onWarning: () => undefined });
-      await (save ? record(node, cluster) : takeTurns(node, cluster, kafka));
+    for (const broker of (first === undefined ? ["kafka", "ours"] : [first]).map(softwareOf)) {
+      await using node = await startSingleNode(broker, { reactors, settings: SETTINGS });
+      await using cluster = connect(node.addresses, { onWarning: () => undefined });
+      await (save ? record(node, cluster) : takeTurns(node, cluster));
     }
   } catch (error) {
     console.log(`FAIL ${error instanceof Error ? error.stack : reason(error)}`);
@@ -55,19 +52,19 @@ async function main(): Promise<number> {
   return 0;
 }
 
-async function record(node: SingleNode, cluster: Cluster): Promise<void> {
+async function record(node: TestCluster, cluster: Cluster): Promise<void> {
   const scripted = await ScriptedGroup.create(cluster);
   for (let round = 0; round < 2; round++) await scripted.playRound();
   await settle(cluster, scripted);
   const [description, log] = [await describeShareGroup(cluster, GROUP), await prunedLog(cluster)];
-  await node.stop();
-  await saveFixture(node.folder, { description, state: scripted.state });
-  console.log(`Saved the data directory of ${node.broker} (${log})`);
+  await node.stop(1);
+  await saveFixture(node.folderOf(1), { description, state: scripted.state });
+  console.log(`Saved the data directory of ${node.softwareOf(1).name} (${log})`);
 }
 
-async function takeTurns(node: SingleNode, cluster: Cluster, kafka: string): Promise<void> {
+async function takeTurns(node: TestCluster, cluster: Cluster): Promise<void> {
   const scripted = await ScriptedGroup.create(cluster);
-  await using java = await JavaGroup.start(cluster, kafka, node.address);
+  await using java = await JavaGroup.start(cluster, node.addresses);
   const play = async (): Promise<void> => {
     await scripted.playRound();
     await java.playRound();
@@ -76,7 +73,7 @@ async function takeTurns(node: SingleNode, cluster: Cluster, kafka: string): Pro
   };
   await play();
   for (let i = 0; i < HANDOVERS; i++) {
-    const from = node.broker;
+    const from = node.softwareOf(1).name;
     if (from === "Odradek") {
       // The rejected records stay Archiving, and Kafka has to write their dead letters.
       await scripted.allowDeadLetters(false);
@@ -87,21 +84,21 @@ async function takeTurns(node: SingleNode, cluster: Cluster, kafka: string): Pro
     await handOver(node, cluster, scripted);
     await scripted.allowDeadLetters(true);
     await play();
-    console.log(`ok   ${node.broker} continues the share groups of ${from} (${log})`);
+    console.log(`ok   ${node.softwareOf(1).name} continues the share groups of ${from} (${log})`);
   }
-  deepStrictEqual(await node.errors(), []);
+  deepStrictEqual(loggedErrors(node), []);
 }
 
 async function handOver(
-  node: SingleNode,
+  node: TestCluster,
   cluster: Cluster,
   scripted: ScriptedGroup,
 ): Promise<void> {
   const { memberEpoch } = scripted.state;
   const before = await comparable(cluster);
-  deepStrictEqual(await node.errors(), []);
-  await node.stop();
-  await node.run(node.broker === "Kafka" ? "Odradek" : "Kafka");
+  deepStrictEqual(loggedErrors(node), []);
+  await node.stop(1);
+  await node.start(1, node.softwareOf(1) === KAFKA ? ODRADEK : KAFKA);
   cluster.invalidate();
   deepStrictEqual(await comparable(cluster), before);
   await scripted.heartbeat();
@@ -116,13 +113,13 @@ async function comparable(cluster: Cluster): Promise<unknown> {
 
 async function settle(cluster: Cluster, scripted: ScriptedGroup): Promise<void> {
   await scripted.checkDeadLetters();
-  await eventually("the rejected records to be archived", async () => {
+  await until("the rejected records to be archived", async () => {
     return !JSON.stringify(await describeShareGroup(cluster, GROUP)).includes(ARCHIVING);
   });
 }
 
 async function prunedLog(cluster: Cluster): Promise<string> {
-  await eventually("pruning", async () => (await summarizeStateLog(cluster)).pruned > 0);
+  await until("pruning", async () => (await summarizeStateLog(cluster)).pruned > 0);
   const { pruned, snapshots, updates, tombstones } = await summarizeStateLog(cluster);
   return `${snapshots} snapshots, ${updates} updates, ${tombstones} tombstones, ${pruned} pruned`;
 }

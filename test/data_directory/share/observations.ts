@@ -6,20 +6,10 @@ import { DescribeShareGroupOffsets } from "@odradek/protocol/messages/describe_s
 import { ReadShareGroupState } from "@odradek/protocol/messages/read_share_group_state";
 import { ShareGroupDescribe } from "@odradek/protocol/messages/share_group_describe";
 import { decodeShareRecord } from "@odradek/protocol/schemas/share/mod";
-import { pause } from "../../chaos/settled.ts";
+import { until } from "../../harness/wait.ts";
 import { fetchLog, recordsOf, type SeenRecord } from "../partition_log.ts";
 
-const POLL_MS = 50;
-const WAIT_MS_MAX = 120_000;
 const STATE_TOPIC = "__share_group_state";
-
-export async function eventually(what: string, isMet: () => Promise<boolean>): Promise<void> {
-  const deadline = Date.now() + WAIT_MS_MAX;
-  while (!(await isMet())) {
-    if (Date.now() > deadline) throw new Error(`Timed out waiting for ${what}`);
-    await pause(POLL_MS);
-  }
-}
 
 /** A group's members and epochs, and the lag and stored state of its partitions, as plain JSON. */
 export function describeShareGroup(cluster: Cluster, groupId: string): Promise<unknown> {
@@ -33,7 +23,7 @@ export function describeMembership(cluster: Cluster, groupId: string): Promise<u
 
 async function whenLoaded(groupId: string, describe: () => Promise<unknown>): Promise<unknown> {
   let text = "";
-  await eventually(`the coordinators of ${groupId}`, async () => {
+  await until(`the coordinators of ${groupId}`, async () => {
     const description = await describe();
     text = JSON.stringify(description, (_, value) =>
       typeof value === "bigint" ? Number(value) : value,

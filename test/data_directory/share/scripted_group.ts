@@ -9,7 +9,8 @@ import { ShareAcknowledge } from "@odradek/protocol/messages/share_acknowledge";
 import { ShareFetch } from "@odradek/protocol/messages/share_fetch";
 import { ShareGroupHeartbeat } from "@odradek/protocol/messages/share_group_heartbeat";
 import { createTopic } from "../../clients/groups/feed.ts";
-import { deadLettersOf, eventually } from "./observations.ts";
+import { until } from "../../harness/wait.ts";
+import { deadLettersOf } from "./observations.ts";
 
 /** What the member knows. It is plain data, so that it can be stored with a data directory. */
 export interface ScriptedState {
@@ -68,7 +69,7 @@ export class ScriptedGroup {
         "errors.deadletterqueue.copy.record.enable": "true",
       },
     );
-    await eventually("an assignment", async () => (await group.heartbeat()) === PARTITIONS.length);
+    await until("an assignment", async () => (await group.heartbeat()) === PARTITIONS.length);
     return group;
   }
 
@@ -111,7 +112,7 @@ export class ScriptedGroup {
   async checkDeadLetters(): Promise<void> {
     const expected = this.state.deadLetters.toSorted();
     const written = (): Promise<string[]> => deadLettersOf(this.#cluster, DEAD_LETTER_TOPIC);
-    await eventually("the dead letters", async () => (await written()).length >= expected.length);
+    await until("the dead letters", async () => (await written()).length >= expected.length);
     deepStrictEqual((await written()).sort(), expected);
   }
 
@@ -149,7 +150,7 @@ class Session {
   /** Returns offsets with their delivery counts, in ascending order. */
   async acquire(count: number): Promise<[number, number][]> {
     const acquired: [number, number][] = [];
-    await eventually(`${count} records`, async () => {
+    await until(`${count} records`, async () => {
       const maxRecords = count - acquired.length;
       const limits = { maxWaitMs: 500, minBytes: 1, maxRecords, batchSize: maxRecords };
       const request = { ...this.#next([]), ...limits, shareAcquireMode: RECORD_LIMIT };
@@ -209,7 +210,7 @@ export async function configure(
   await cluster.persist(async () =>
     unwrap((await cluster.admin.alterConfigs([change])).get(change)),
   );
-  await eventually(`the configuration of ${resource.name}`, async () => {
+  await until(`the configuration of ${resource.name}`, async () => {
     const configs = (await cluster.admin.describeConfigs([resource])).get(resource);
     // Kafka's broker may not know a new topic yet.
     if (!Array.isArray(configs)) return false;

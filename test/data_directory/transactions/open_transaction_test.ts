@@ -6,12 +6,9 @@ import { requiring } from "@odradek/base/testing/requirements";
 import { Admin, type Cluster, connect, OFFSET_TIMES, unwrap } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import {
-  freePort,
-  removeFolder,
-  startProcess,
-  temporaryFolder,
-} from "../../harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../../harness/folders.ts";
+import { freePort } from "../../harness/ports.ts";
+import { startProcess } from "../../harness/processes.ts";
 import { nameOf } from "../expected.ts";
 import { unpack } from "../files.ts";
 import { KEEP_ALL } from "../keep_all.ts";

@@ -6,32 +6,22 @@ import type { RebalancePlan } from "@odradek/operations/balance/plan";
 import { readSnapshot } from "@odradek/operations/snapshot/read";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { ClusterNodes } from "../cluster_nodes.ts";
+import { startCluster } from "../../harness/cluster.ts";
 import { textOf } from "../../harness/commands.ts";
-import { freePort, temporaryFolder } from "../../harness/processes.ts";
-import { SteadyLoad } from "../steady_load.ts";
+import { NumberedLoad } from "../../harness/load.ts";
 
 const test = suite("balance");
 
 const PARTITIONS = 40;
 const VALUE = Buffer.alloc(100_000, "x");
 
-/** Node 1 is also the controller. */
-class FourNodes extends ClusterNodes {
-  static async start(): Promise<FourNodes> {
-    const ports = new Set<number>();
-    while (ports.size < 5) ports.add(await freePort());
-    const [controllerPort = 0, ...rest] = ports;
-    const places = new Map(rest.map((port, i) => [i + 1, i ? { port } : { port, controllerPort }]));
-    const overrides = ["odradek.reactors=1"];
-    const nodes = new FourNodes({ folder: await temporaryFolder("balance"), places, overrides });
-    await nodes.restartAll();
-    return nodes;
-  }
-}
+const BROKER = { role: "broker" } as const;
 
 test("a fourth broker gets its share, and the replication factor changes", async () => {
-  await using nodes = await FourNodes.start();
+  await using nodes = await startCluster({
+    nodes: [{}, BROKER, BROKER, BROKER],
+    config: ["odradek.reactors=1"],
+  });
   await using cluster = connect(nodes.addresses);
   const numbers = Array.from({ length: PARTITIONS }, (_, i) => i);
   const topic = { name: "orders", replicas: numbers.map(striped(3, 2)) };
@@ -43,7 +33,7 @@ test("a fourth broker gets its share, and the replication factor changes", async
       some.map((partition) => producer.send({ topic: "orders", partition, value: VALUE })),
     );
   }
-  const load = new SteadyLoad(nodes.addresses, {
+  const load = new NumberedLoad(nodes.addresses, {
     topic: "orders",
     partitions: PARTITIONS,
     recordsPerSecond: 40,

@@ -4,18 +4,18 @@ import { readdir, writeFile } from "node:fs/promises";
 import { connect, Producer, unwrap } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { startCluster } from "../../harness/cluster.ts";
 import { textOf } from "../../harness/commands.ts";
-import { SteadyLoad } from "../steady_load.ts";
-import { ThreeNodes } from "../three_nodes.ts";
+import { NumberedLoad } from "../../harness/load.ts";
 
 const test = suite("balance between disks");
 
 const PARTITIONS = 6;
 
 test("a cordoned directory is emptied, and the replicas are intact after a kill", async () => {
-  await using nodes = await ThreeNodes.start({
-    overrides: ["odradek.reactors=2", "offsets.topic.num.partitions=2"],
-    overridesOf: (_, folder) => [`log.dirs=${folder}/a,${folder}/b`],
+  await using nodes = await startCluster({
+    config: ["odradek.reactors=2", "offsets.topic.num.partitions=2"],
+    configOf: (_, folder) => [`log.dirs=${folder}/a,${folder}/b`],
   });
   await using cluster = connect(nodes.addresses);
   const odradek = (...args: string[]) => textOf(...args, "--bootstrap-server", nodes.addressOf(2));
@@ -36,7 +36,7 @@ test("a cordoned directory is emptied, and the replicas are intact after a kill"
   const deadlineMs = Date.now() + 60_000;
   while (!/Move \d+ replica/.test(await odradek(...balance))) assert.ok(Date.now() < deadlineMs);
   const options = { topic: "orders", partitions: PARTITIONS, recordsPerSecond: 100 };
-  const load = new SteadyLoad(nodes.addresses, options);
+  const load = new NumberedLoad(nodes.addresses, options);
   const output = await odradek(...balance, "--execute").finally(() => load.stop());
   assert.match(output, /Done\.\n$/);
   assert.is(load.failed, 0);
@@ -62,7 +62,7 @@ test("a cordoned directory is emptied, and the replicas are intact after a kill"
   assert.match(moved, "The replica-alter-dir throttle limit was set to 5000000 B/s");
   assert.is(moved.match(/replica orders-\d-\d completed successfully/g)?.length, 4, moved);
   await nodes.kill(1);
-  await nodes.restart(1);
+  await nodes.start(1);
   assert.equal(
     (await readdir(from)).filter((name) => /^(orders|__consumer).*-\d+$/.test(name)),
     [],

@@ -1,13 +1,14 @@
 // The client's integration tests against a node of ours. scripts/client_runtimes.ts runs the same
 // on other runtimes, from the packages as they are published, and against Apache Kafka.
 
-import { startOwn } from "../../clients/runtimes/brokers.ts";
+import { ODRADEK } from "../../harness/software.ts";
+import { startTestedBroker } from "./start_broker.ts";
 import { environmentOf } from "./tested_brokers.ts";
 
 // The suites share the node: they run when all are loaded, and it stops after the last.
 Object.assign(globalThis, { UVU_DEFER: true, UVU_INDEX: 0, UVU_QUEUE: [[null]] });
 const { exec } = await import("uvu");
-const broker = await startOwn(["odradek.reactors=3"]);
+const broker = await startTestedBroker(ODRADEK);
 Object.assign(process.env, environmentOf(broker));
 await import("./suites.ts");
 await exec();

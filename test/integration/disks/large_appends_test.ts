@@ -11,9 +11,9 @@ import { diskFiles } from "@odradek/log/disk/files";
 import { CODECS } from "@odradek/protocol/records/compression";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { NODES, startCluster } from "../../harness/cluster.ts";
+import { removeFolder, temporaryFolder } from "../../harness/folders.ts";
 import { differencesOf, recordsIn } from "../../harness/log_files.ts";
-import { removeFolder, temporaryFolder } from "../../harness/processes.ts";
-import { NODES, ThreeNodes } from "../three_nodes.ts";
 import { canCreateVolumes, FailingVolume } from "./failing_volume.ts";
 
 const test = suite("large appends");
@@ -24,7 +24,7 @@ const PARTITIONS = 10;
 const ROUNDS = 4;
 
 test("concurrent large and small batches of all codecs reach all replicas intact", async () => {
-  await using nodes = await ThreeNodes.start({ overrides: ["odradek.reactors=2"] });
+  await using nodes = await startCluster({ config: ["odradek.reactors=2"] });
   await using cluster = connect(nodes.addresses);
   const topic = { name: "t", partitions: PARTITIONS, replicationFactor: 3 };
   unwrap((await new Admin(cluster).createTopics([topic])).get(topic));

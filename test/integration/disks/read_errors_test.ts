@@ -7,7 +7,9 @@ import { requiring } from "@odradek/base/testing/requirements";
 import { Admin, type Cluster, connect, Consumer, Producer, unwrap } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { freePort, removeFolder, startProcess, temporaryFolder } from "../../harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../../harness/folders.ts";
+import { freePort } from "../../harness/ports.ts";
+import { startProcess } from "../../harness/processes.ts";
 import { canCreateVolumes, FailingVolume } from "./failing_volume.ts";
 
 const test = suite("read errors");

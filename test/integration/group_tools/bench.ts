@@ -5,8 +5,8 @@ import { Admin, type Cluster, unwrap } from "@odradek/client";
 import { encodeSubscription } from "@odradek/client/groups/consumer_protocol";
 import { JoinGroup } from "@odradek/protocol/messages/join_group";
 import { startBroker, type TestBroker } from "@odradek/testing";
-import * as assert from "uvu/assert";
 import { textOf } from "../../harness/commands.ts";
+import { until } from "../../harness/wait.ts";
 import { StreamsMember } from "./members.ts";
 
 const CONFIG = {
@@ -16,15 +16,9 @@ const CONFIG = {
   "group.streams.assignment.interval.ms": 0,
   "group.streams.initial.rebalance.delay.ms": 0,
 };
-const DEADLINE_MS = 60_000;
 
 export function lines(...all: readonly string[]): string {
   return all.map((line) => `${line}\n`).join("");
-}
-
-export async function until(what: string, isMet: () => Promise<boolean>): Promise<void> {
-  const endMs = Date.now() + DEADLINE_MS;
-  while (!(await isMet())) assert.ok(Date.now() < endMs, `Timed out waiting until ${what}`);
 }
 
 export class ToolsBench {

@@ -5,7 +5,8 @@ import { BrokerRefused, unwrap } from "@odradek/client";
 import { ShareGroupHeartbeat } from "@odradek/protocol/messages/share_group_heartbeat";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { lines, ToolsBench, until } from "./bench.ts";
+import { until } from "../../harness/wait.ts";
+import { lines, ToolsBench } from "./bench.ts";
 
 const test = suite("share-groups");
 

@@ -6,11 +6,11 @@ import { type Cluster, connect, topic } from "@odradek/client";
 import type { TopSample } from "@odradek/operations/top/sample";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { NODES, startCluster, type TestCluster } from "../../harness/cluster.ts";
 import { textOf } from "../../harness/commands.ts";
-import { until } from "../group_tools/bench.ts";
-import { freePort } from "../../harness/processes.ts";
-import { SteadyLoad } from "../steady_load.ts";
-import { NODES, ThreeNodes } from "../three_nodes.ts";
+import { NumberedLoad } from "../../harness/load.ts";
+import { freePort } from "../../harness/ports.ts";
+import { eventually, until } from "../../harness/wait.ts";
 
 const test = suite("observing three nodes");
 
@@ -25,9 +25,9 @@ topics:
 
 const cleanup = new AsyncDisposableStack();
 const metricsPorts = new Map<number, number>();
-let nodes: ThreeNodes;
+let nodes: TestCluster;
 let kafka: Cluster;
-let load: SteadyLoad;
+let load: NumberedLoad;
 
 function odradek(line: string): Promise<string> {
   return textOf(...line.split(" "), "--bootstrap-server", nodes.addresses);
@@ -48,24 +48,14 @@ function assertNear(actual: number | null | undefined, expected: number): void {
   assert.ok(isNear, `${actual} is not near ${expected}`);
 }
 
-/** Repeats assertions on rates, which a busy machine can disturb in any one window. */
-async function eventually(check: (sample: TopSample) => void): Promise<void> {
-  const deadlineMs = Date.now() + 60_000;
-  for (;;) {
-    try {
-      return check(await top());
-    } catch (error) {
-      if (Date.now() > deadlineMs) throw error;
-    }
-  }
-}
+const untilTop = (check: (sample: TopSample) => void) => eventually(async () => check(await top()));
 
 test.before(async () => {
   for (const id of NODES) metricsPorts.set(id, await freePort());
   nodes = cleanup.use(
-    await ThreeNodes.start({
-      overrides: ["offsets.topic.num.partitions=3", "transaction.state.log.num.partitions=1"],
-      overridesOf: (id) => [
+    await startCluster({
+      config: ["offsets.topic.num.partitions=3", "transaction.state.log.num.partitions=1"],
+      configOf: (id) => [
         `odradek.metrics.listener=127.0.0.1:${metricsPorts.get(id)}`,
         `odradek.reactors=${id === 1 ? 2 : 1}`,
       ],
@@ -73,7 +63,11 @@ test.before(async () => {
   );
   kafka = cleanup.use(connect(nodes.addresses, { clientId: "reader\x1b[2J", onWarning: () => {} }));
   assert.match(await apply(TOPICS), "Done.");
-  load = new SteadyLoad(nodes.addresses, { topic: "load", partitions: 4, recordsPerSecond: RATE });
+  load = new NumberedLoad(nodes.addresses, {
+    topic: "load",
+    partitions: 4,
+    recordsPerSecond: RATE,
+  });
   cleanup.defer(() => load.stop());
   const stopping = new AbortController();
   const reading = (async () => {
@@ -85,7 +79,7 @@ test.before(async () => {
 test.after(() => cleanup.disposeAsync());
 
 test("top attributes traffic to partitions, brokers and clients", async () => {
-  await eventually(({ brokers, topics, partitions, clients, notes }) => {
+  await untilTop(({ brokers, topics, partitions, clients, notes }) => {
     assert.equal([notes, brokers.map(({ source }) => source)], [[], NODES.map(() => "counters")]);
     assert.is(topics[0]?.topic, "load");
     assertNear(topics[0]?.recordsInRate, RATE);
@@ -121,7 +115,7 @@ test("top shows a client that connects for each request, and one that is throttl
       await brief.admin.listTopics();
     }),
   ];
-  await eventually(({ clients }) => {
+  await untilTop(({ clients }) => {
     const [brief, throttled] = ["brief", "slow"].map((id) =>
       clients.find((one) => one.clientId === id),
     );
@@ -171,7 +165,7 @@ test("the commands work with one node down", async () => {
   await nodes.kill(3);
   const { brokers } = await top();
   assert.match(brokers.find(({ id }) => id === 3)?.state ?? "", /unreachable|fenced/);
-  await eventually(({ brokers: [, , last], topics, partitions, groups }) => {
+  await untilTop(({ brokers: [, , last], topics, partitions, groups }) => {
     assert.equal([last?.id, last?.state, last?.recordsInRate], [3, "fenced", null]);
     assertNear(topics[0]?.recordsInRate, RATE);
     assert.is(partitions.filter(({ leader }) => leader === null).length, 1);

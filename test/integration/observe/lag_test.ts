@@ -7,7 +7,7 @@ import { startBroker } from "@odradek/testing";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { textOf } from "../../harness/commands.ts";
-import { SteadyLoad } from "../steady_load.ts";
+import { NumberedLoad } from "../../harness/load.ts";
 
 const test = suite("lag in seconds");
 
@@ -73,7 +73,11 @@ test("the lag is the age of the record at the committed offset", async () => {
 
 test("without the broker's counters, top derives rates from offsets and log sizes", async () => {
   await using broker = await startBroker({ topics: [{ name: "t", partitions: 2 }] });
-  const load = new SteadyLoad(broker.address, { topic: "t", partitions: 1, recordsPerSecond: 200 });
+  const load = new NumberedLoad(broker.address, {
+    topic: "t",
+    partitions: 1,
+    recordsPerSecond: 200,
+  });
   await broker.records("t", { count: 1 });
   const flags = ["--json", "--interval", "0.3", "--bootstrap-server", broker.address];
   const sample = JSON.parse(await textOf("top", ...flags).finally(() => load.stop())) as TopSample;

@@ -1,30 +1,23 @@
-// The program of scripts/measure/operations/on_kafka.ts.
+// Runs the operational commands against three Apache Kafka nodes under load.
 
-import { execFile } from "node:child_process";
-import { existsSync } from "node:fs";
 import { mkdir, readFile, writeFile } from "node:fs/promises";
-import { parseArgs, promisify } from "node:util";
 import { connect, topic, unwrap } from "@odradek/client";
 import { striped } from "@odradek/metadata/testing/balancing";
 import { waitForSnapshot } from "@odradek/operations/snapshot/wait";
 import * as assert from "uvu/assert";
-import { KAFKA_LAUNCHER, missingKafka } from "../../kafka/launcher.ts";
+import { startCluster } from "../../harness/cluster.ts";
+import { NumberedLoad } from "../../harness/load.ts";
 import { textOf } from "../../harness/commands.ts";
-import { freePorts, removeFolder, temporaryFolder } from "../../harness/processes.ts";
-import { SteadyLoad } from "../steady_load.ts";
+import { KAFKA } from "../../harness/software.ts";
+import { supervise } from "../../harness/supervisor.ts";
 
 const PARTITIONS = 12;
 const STORED = 20 * PARTITIONS;
 const DONE = /Done\.\n/;
 
-if (!existsSync(KAFKA_LAUNCHER)) throw new Error(missingKafka(KAFKA_LAUNCHER));
-const { values: flags } = parseArgs({ options: { port: { type: "string" } } });
-const port = Number(flags.port ?? (await freePorts(3)));
-const folder = await temporaryFolder("kafka-operations");
-const addresses = [0, 1, 2].map((i) => `127.0.0.1:${port + i}`).join(",");
-const start = `"${KAFKA_LAUNCHER}" start --dir "${folder}" --port ${port}`;
-const stop = `"${KAFKA_LAUNCHER}" stop --dir "${folder}"`;
-const shell = (command: string) => promisify(execFile)("sh", ["-c", command]);
+await using nodes = await startCluster({ software: KAFKA });
+using supervisor = supervise(nodes);
+const { folder, addresses } = nodes;
 
 /** Runs a command, prints its output, and fails unless that matches. */
 async function expect(pattern: RegExp, line: string, ...rest: string[]): Promise<void> {
@@ -91,34 +84,35 @@ async function operate(): Promise<void> {
   await expect(/^Node 1 can stop/, "health --can-stop 1");
   await expect(/^3 +live +off +4$/m, "maintenance status");
   await expect(/not supported by nodes 1, 2 and 3.*exit 1/s, "maintenance on 2 --execute");
-  const restart = `${stop} --node {id} && ${start} --nodes 3 > /dev/null`;
   await expect(
     /4 on broker 1, 4 on broker 2, 4 on broker 3\nDone/,
     "rolling-restart --execute --run",
-    restart,
+    supervisor.command("restart"),
   );
+  await supervisor.idle();
   await observe();
-  await shell(`${stop} --node 3 --kill`);
+  await nodes.kill(3);
   await expect(/^Node 1 cannot stop:\n.*quorum.*exit 1/s, "health --can-stop 1");
-  await shell(`${start} --nodes 3`);
+  await nodes.start(3);
   await untilLed({ isInSync: true });
   await expect(/replication factor 3 exceeds.*exit 1/s, "decommission 3 --execute");
   await expect(/^/, "topics --alter --topic orders --replication-factor 2");
   const unregistered = /Cordoned.*Removed node 3 from the voters.*Unregistered broker 3.*Done\./s;
-  await expect(unregistered, "decommission 3 --force --execute --run", `${stop} --node {id}`);
+  await expect(unregistered, "decommission 3 --force --execute --run", supervisor.command("stop"));
   await expect(/^Nothing to do/, "decommission 3");
 }
 
 /** Node 1 continues alone, with a second log directory to which its replicas then move. */
 async function recover(): Promise<void> {
-  await shell(`${stop} --kill`);
-  const config = `${folder}/node-1/server.properties`;
+  await nodes.killAll();
+  const config = nodes.fileOf(1);
   await expect(/only voter.*Done\./s, "quorum recover --execute --config", config);
-  const [first, second] = [`${folder}/node-1/data`, `${folder}/node-1/second`];
+  const [first, second] = [nodes.folderOf(1), `${folder}/second`];
   const identity = await readFile(`${first}/meta.properties`, "utf8");
   await mkdir(second);
   await writeFile(`${second}/meta.properties`, identity.replace(/^directory\.id=.*\n/m, ""));
-  await shell(`${start} --nodes 1 --set "log.dirs=${first},${second}"`);
+  nodes.addConfig(1, [`log.dirs=${first},${second}`, "min.insync.replicas=1"]);
+  await nodes.start(1);
   await untilLed({ isInSync: false });
   await expect(
     /Completed/,
@@ -131,22 +125,16 @@ async function recover(): Promise<void> {
   );
 }
 
-try {
-  await shell(`${start} --nodes 3`);
-  await fill();
-  const load = new SteadyLoad(addresses, {
-    topic: "orders",
-    partitions: PARTITIONS,
-    recordsPerSecond: 20,
-  });
-  await operate().finally(() => load.stop());
-  assert.is(load.failed, 0, "failed writes");
-  const acknowledged = STORED + load.taken().length;
-  await expectRecords(acknowledged);
-  await recover();
-  await expectRecords(acknowledged);
-  console.log("All commands work on Kafka.");
-} finally {
-  await shell(`${stop} --kill`);
-  await removeFolder(folder);
-}
+await fill();
+const load = new NumberedLoad(addresses, {
+  topic: "orders",
+  partitions: PARTITIONS,
+  recordsPerSecond: 20,
+});
+await operate().finally(() => load.stop());
+assert.is(load.failed, 0, "failed writes");
+const acknowledged = STORED + load.takeLatencies().length;
+await expectRecords(acknowledged);
+await recover();
+await expectRecords(acknowledged);
+console.log("All commands work on Kafka.");

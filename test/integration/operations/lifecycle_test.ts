@@ -1,37 +1,33 @@
 // The operational commands, as an operator types them, through the life of a real cluster.
 
-import { watch } from "node:fs";
 import { rm, writeFile } from "node:fs/promises";
 import { connect, topic } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { startCluster } from "../../harness/cluster.ts";
 import { textOf } from "../../harness/commands.ts";
-import { SteadyLoad } from "../steady_load.ts";
-import { DynamicNodes } from "./dynamic_nodes.ts";
+import { untilHealthy } from "../../harness/health.ts";
+import { NumberedLoad } from "../../harness/load.ts";
+import { supervise } from "../../harness/supervisor.ts";
 
 const test = suite("cluster lifecycle");
 
-/** Stands in for a service manager: `touch FOLDER/restart-2` restarts node 2. */
-function serviceManager(nodes: DynamicNodes): Disposable & { idle(): Promise<void> } {
-  const seen = new Set<string>();
-  let work = Promise.resolve();
-  const watcher = watch(nodes.folder, (_, name) => {
-    const [file, action, id] = /^(restart|stop)-(\d)$/.exec(name ?? "") ?? [];
-    if (file === undefined || seen.has(file)) return;
-    seen.add(file);
-    work = work.then(() => nodes.stop(Number(id)));
-    if (action === "restart") work = work.then(() => nodes.restart(Number(id)));
-  });
-  return { idle: () => work, [Symbol.dispose]: () => watcher.close() };
-}
-
 test("maintenance, a roll, a decommission and a lost quorum keep every record", async () => {
-  await using nodes = await DynamicNodes.start(4);
-  using manager = serviceManager(nodes);
+  await using nodes = await startCluster({
+    nodes: 4,
+    quorum: "dynamic",
+    config: ["min.insync.replicas=2"],
+  });
+  await untilHealthy(nodes, 4);
+  using manager = supervise(nodes);
   const odradek = (line: string, ...rest: string[]) =>
     textOf(...line.split(" "), ...rest, "--bootstrap-server", nodes.addresses);
   await odradek("topics --create --topic t --partitions 4 --replication-factor 3");
-  const load = new SteadyLoad(nodes.addresses, { topic: "t", partitions: 4, recordsPerSecond: 10 });
+  const load = new NumberedLoad(nodes.addresses, {
+    topic: "t",
+    partitions: 4,
+    recordsPerSecond: 10,
+  });
   try {
     assert.is(await odradek("health --can-stop 1"), "Node 1 can stop.\n");
     assert.match(await odradek("health --can-stop 8"), /^There is no node 8.*\nexit 1\n$/);
@@ -46,10 +42,7 @@ test("maintenance, a roll, a decommission and a lost quorum keep every record", 
     const failed = await odradek("rolling-restart --nodes 2 --execute --run false");
     assert.match(failed, /--nodes 2\nThe command "false" exited with status 1\nexit 1\n$/);
     const pids = [1, 2, 3, 4].map((id) => nodes.pidOf(id));
-    const rolled = await odradek(
-      "rolling-restart --execute --run",
-      `touch ${nodes.folder}/restart-{id}`,
-    );
+    const rolled = await odradek("rolling-restart --execute --run", manager.command("restart"));
     assert.match(
       rolled,
       /leaders: 1 on broker 1, 1 on broker 2, 1 on broker 3, 1 on broker 4\nDone/,
@@ -57,10 +50,7 @@ test("maintenance, a roll, a decommission and a lost quorum keep every record", 
     await manager.idle();
     for (const id of [1, 2, 3, 4]) assert.not.ok(pids.includes(nodes.pidOf(id)));
 
-    const removed = await odradek(
-      "decommission 4 --execute --json --run",
-      `touch ${nodes.folder}/stop-{id}`,
-    );
+    const removed = await odradek("decommission 4 --execute --json --run", manager.command("stop"));
     const { result } = JSON.parse(removed.split("\n")[0] ?? "");
     assert.equal(
       result,
@@ -100,13 +90,13 @@ test("maintenance, a roll, a decommission and a lost quorum keep every record", 
   await nodes.stop(2);
   assert.match(await recover(), /only voter\nNothing was changed.*Warning: Metadata changes/s);
   assert.match(await recover("--execute"), /Recovered the metadata log.*\nDone\./);
-  await nodes.restart(2);
-  await Promise.all([1, 3].map((id) => nodes.restart(id)));
-  await nodes.untilHealthy(3);
+  await nodes.start(2);
+  await Promise.all([1, 3].map((id) => nodes.start(id)));
+  await untilHealthy(nodes, 3);
   await using cluster = connect(nodes.addresses);
   let count = 0;
   for await (const batch of cluster.read(topic("t"), { until: "end" })) count += [...batch].length;
-  assert.is(count, load.taken().length);
+  assert.is(count, load.takeLatencies().length);
 });
 
 test.run();

@@ -2,8 +2,10 @@
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { until } from "../group_tools/bench.ts";
-import { freePorts, removeFolder, startProcess, temporaryFolder } from "../../harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../../harness/folders.ts";
+import { freePorts } from "../../harness/ports.ts";
+import { startProcess } from "../../harness/processes.ts";
+import { until } from "../../harness/wait.ts";
 
 const test = suite("clock steps");
 

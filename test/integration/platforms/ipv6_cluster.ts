@@ -8,8 +8,9 @@ import type { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { connect } from "@odradek/client";
 import * as assert from "uvu/assert";
-import { loopbackUp } from "../../harness/hosts.ts";
-import { removeFolder, spawnOdradek, startProcess, temporaryFolder } from "../../harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../../harness/folders.ts";
+import { loopbackUp } from "../../harness/faults/hosts.ts";
+import { spawnOdradek, startProcess } from "../../harness/processes.ts";
 
 const IDS = [1, 2, 3];
 const PORTS = { broker: 9100, controller: 9200, metrics: 9300, console: 9400, registry: 9500 };

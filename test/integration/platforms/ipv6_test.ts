@@ -4,7 +4,7 @@ import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { again } from "../../harness/hosts.ts";
+import { again } from "../../harness/faults/hosts.ts";
 
 const test = suite("IPv6");
 

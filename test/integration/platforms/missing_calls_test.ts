@@ -4,7 +4,9 @@ import { join } from "node:path";
 import { connect, Consumer } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { freePort, removeFolder, startProcess, temporaryFolder } from "../../harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../../harness/folders.ts";
+import { freePort } from "../../harness/ports.ts";
+import { startProcess } from "../../harness/processes.ts";
 
 const test = suite("missing system calls");
 

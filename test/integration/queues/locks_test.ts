@@ -2,7 +2,8 @@
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { QueueBench, until } from "./queue_bench.ts";
+import { until } from "../../harness/wait.ts";
+import { QueueBench } from "./queue_bench.ts";
 
 const test = suite("queue locks");
 

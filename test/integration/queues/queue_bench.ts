@@ -11,22 +11,10 @@ import {
   type Warning,
 } from "@odradek/client";
 import { type BrokerConfig, startBroker, type TestBroker } from "@odradek/testing";
+import { until } from "../../harness/wait.ts";
 
 export const JOBS = topic("jobs", { value: text });
 export const GROUP = "workers";
-
-const DEADLINE_MS = 30_000;
-
-/** Resolves with the first result that is neither undefined nor false. */
-export async function until<T>(read: () => T | undefined | false): Promise<T> {
-  const endMs = Date.now() + DEADLINE_MS;
-  for (;;) {
-    const result = read();
-    if (result !== undefined && result !== false) return result;
-    if (Date.now() > endMs) throw new Error(`Timed out waiting for ${read}`);
-    await new Promise((resolve) => setTimeout(resolve, 2));
-  }
-}
 
 export interface Call extends Omit<PromiseWithResolvers<void>, "promise"> {
   readonly offset: number;

@@ -3,7 +3,8 @@
 import { RecordError, RetriableSerdeError, Rejected, topic } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { GROUP, JOBS, QueueBench, until } from "./queue_bench.ts";
+import { until } from "../../harness/wait.ts";
+import { GROUP, JOBS, QueueBench } from "./queue_bench.ts";
 
 const test = suite("queue run");
 

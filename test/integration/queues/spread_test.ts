@@ -3,7 +3,8 @@
 import { unwrap } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { GROUP, JOBS, QueueBench, until } from "./queue_bench.ts";
+import { until } from "../../harness/wait.ts";
+import { GROUP, JOBS, QueueBench } from "./queue_bench.ts";
 
 const test = suite("queues/spread");
 

@@ -7,7 +7,9 @@ import { requiring } from "@odradek/base/testing/requirements";
 import { Admin, connect, Producer, topic, unwrap } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { freePort, removeFolder, startProcess, temporaryFolder } from "../../harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../../harness/folders.ts";
+import { freePort } from "../../harness/ports.ts";
+import { startProcess } from "../../harness/processes.ts";
 
 const test = suite("a large host");
 const linuxTest = requiring(test, process.platform === "linux", "Linux");

@@ -4,8 +4,11 @@ import { setTimeout as delay } from "node:timers/promises";
 import { Admin, connect, GroupConsumer, Producer, unwrap } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { removeFolder, temporaryFolder } from "../../harness/folders.ts";
 import { recordsIn } from "../../harness/log_files.ts";
-import { freePort, removeFolder, startProcess, temporaryFolder } from "../../harness/processes.ts";
+import { freePort } from "../../harness/ports.ts";
+import { startProcess } from "../../harness/processes.ts";
+import { until } from "../../harness/wait.ts";
 
 const test = suite("partitions that move between threads");
 
@@ -14,15 +17,6 @@ const TOPIC = "moving";
 const PARTITIONS = 24;
 /** Large enough to be sent from a mapped file. */
 const PADDING = "x".repeat(4000);
-const WAIT_MS_MAX = 60_000;
-
-async function until(holds: () => boolean | Promise<boolean>): Promise<void> {
-  const deadlineMs = performance.now() + WAIT_MS_MAX;
-  while (!(await holds())) {
-    assert.ok(performance.now() < deadlineMs, `Timed out waiting for ${holds}`);
-    await delay(10);
-  }
-}
 
 test("records stay in order while partitions are gathered and return home", async () => {
   await using cleanup = new AsyncDisposableStack();
@@ -48,7 +42,7 @@ test("records stay in order while partitions are gathered and return home", asyn
     }
   })();
   let rounds = 0;
-  const writeUntil = (isDone: () => boolean): Promise<void> =>
+  const writeUntil = (isDone: () => boolean) =>
     until(async () => {
       const value = `${rounds++} ${PADDING}`;
       await Promise.all(

@@ -1,14 +1,16 @@
 // Share consumers on real nodes: while connections and partitions move between threads, and with
 // sessions on several brokers.
 
-import { setTimeout as delay } from "node:timers/promises";
 import type { Address } from "@odradek/base";
 import { Admin, connect, type NewTopic, parseAddresses, Producer, unwrap } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { ACCEPT, ShareConsumer } from "../../measure/share/consumers.ts";
-import { freePort, removeFolder, startProcess, temporaryFolder } from "../../harness/processes.ts";
-import { ThreeNodes } from "../three_nodes.ts";
+import { startCluster } from "../../harness/cluster.ts";
+import { removeFolder, temporaryFolder } from "../../harness/folders.ts";
+import { freePort } from "../../harness/ports.ts";
+import { until } from "../../harness/wait.ts";
+import { ACCEPT, ShareConsumer } from "../../harness/wire/share_consumers.ts";
+import { startProcess } from "../../harness/processes.ts";
 
 const test = suite("share consumers across threads and brokers");
 
@@ -16,15 +18,6 @@ const TOPIC = "jobs";
 const GROUP = "workers";
 /** Large enough to be sent from a mapped file. */
 const VALUE = "x".repeat(2000);
-const WAIT_MS_MAX = 50_000;
-
-async function until(holds: () => boolean | Promise<boolean>): Promise<void> {
-  const deadlineMs = performance.now() + WAIT_MS_MAX;
-  while (!(await holds())) {
-    assert.ok(performance.now() < deadlineMs, `Timed out waiting for ${holds}`);
-    await delay(10);
-  }
-}
 
 /** Creates the topic and the group, whose locks outlast the test. */
 async function prepare(cleanup: AsyncDisposableStack, addresses: string, topic: NewTopic) {
@@ -114,7 +107,7 @@ test("sessions and locks survive while partitions are gathered and return home",
 
 test("closing a member's session on one broker leaves its locks on the others", async () => {
   await using cleanup = new AsyncDisposableStack();
-  const nodes = cleanup.use(await ThreeNodes.start({ overrides: [LONG_LOCKS] }));
+  const nodes = cleanup.use(await startCluster({ config: [LONG_LOCKS] }));
   const topic = { name: TOPIC, replicas: [[1], [2]] };
   const { consumer } = await prepare(cleanup, nodes.addresses, topic);
   const onFirst = await consumer(nodes.addressOf(1), [0], "a");

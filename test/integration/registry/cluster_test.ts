@@ -5,22 +5,15 @@ import { type Cluster, connect } from "@odradek/client";
 import { record } from "@odradek/registry/testing/test_node";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { freePorts } from "../../harness/processes.ts";
-import { NODES, ThreeNodes } from "../three_nodes.ts";
+import { NODES, startCluster, type TestCluster } from "../../harness/cluster.ts";
+import { freePorts } from "../../harness/ports.ts";
+import { until } from "../../harness/wait.ts";
 import { RegistryClient } from "./registry_client.ts";
 
 const KILLS = Number(process.env["ODRADEK_REGISTRY_KILLS"] ?? 3);
 const WRITERS_PER_NODE = 2;
 /** Each running node must complete this many registrations between two faults. */
 const PROGRESS = 10;
-
-async function until(what: string, isMet: () => boolean | Promise<boolean>): Promise<void> {
-  const deadline = performance.now() + 120_000;
-  while (!(await isMet())) {
-    assert.ok(performance.now() < deadline, `Timed out waiting for ${what}`);
-    await setTimeout(50);
-  }
-}
 
 /** Registers distinct schemas on all running nodes, and checks each id on all of them at once. */
 class Writers {
@@ -101,7 +94,7 @@ async function leaderWithFullIsr(cluster: Cluster): Promise<number> {
 
 /** A leader that was paused and replaced must not report its successor's schemas as missing. */
 async function checkDeposedLeader(
-  nodes: ThreeNodes,
+  nodes: TestCluster,
   clients: ReadonlyMap<number, RegistryClient>,
   leader: number,
 ): Promise<void> {
@@ -121,8 +114,8 @@ async function checkDeposedLeader(
 test("no id is given twice or lost while the leader of _schemas is killed", async () => {
   const first = await freePorts(NODES.length);
   const address = (id: number): string => `127.0.0.1:${first + id - 1}`;
-  await using nodes = await ThreeNodes.start({
-    overridesOf: (id) => [`odradek.schema.registry.listener=${address(id)}`],
+  await using nodes = await startCluster({
+    configOf: (id) => [`odradek.schema.registry.listener=${address(id)}`],
   });
   await using cluster = connect(nodes.addresses, { onWarning: () => undefined });
   const clients = new Map(NODES.map((id) => [id, new RegistryClient(`http://${address(id)}`)]));
@@ -133,7 +126,7 @@ test("no id is given twice or lost while the leader of _schemas is killed", asyn
     writers.running.delete(leader);
     await nodes.kill(leader);
     await writers.progress();
-    await nodes.restart(leader);
+    await nodes.start(leader);
     writers.running.add(leader);
   }
   await writers.progress();
@@ -142,7 +135,7 @@ test("no id is given twice or lost while the leader of _schemas is killed", asyn
 
   await checkDeposedLeader(nodes, clients, await leaderWithFullIsr(cluster));
   await nodes.killAll();
-  await nodes.restartAll();
+  await nodes.startAll();
   for (const client of clients.values()) {
     const all = await client.ok<{ id: number; schema: string }[]>("GET /schemas");
     const stored = new Map(all.map(({ id, schema }) => [id, schema]));

@@ -7,8 +7,9 @@ import { MemoryTerminal } from "@odradek/cli/testing/memory_terminal";
 import { startBroker, type TestBroker } from "@odradek/testing";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { removeFolder, temporaryFolder } from "../../harness/folders.ts";
 import { prepareFolder, runBlocks } from "../../harness/page_session.ts";
-import { freePort, removeFolder, temporaryFolder } from "../../harness/processes.ts";
+import { freePort } from "../../harness/ports.ts";
 
 interface Setup {
   broker: TestBroker;

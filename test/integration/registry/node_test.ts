@@ -9,15 +9,10 @@ import { record } from "@odradek/registry/testing/test_node";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { selfSigned } from "../../../packages/testing/security/certificate.ts";
+import { removeFolder, temporaryFolder } from "../../harness/folders.ts";
 import { blocksOf, prepareFolder, runBlocks } from "../../harness/page_session.ts";
-import {
-  failedStart,
-  freePorts,
-  type NodeProcess,
-  removeFolder,
-  startProcess,
-  temporaryFolder,
-} from "../../harness/processes.ts";
+import { freePorts } from "../../harness/ports.ts";
+import { failedStart, type NodeProcess, startProcess } from "../../harness/processes.ts";
 import { RegistryClient } from "./registry_client.ts";
 
 const PAGE = "docs/schema_registry.md";

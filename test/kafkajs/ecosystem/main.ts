@@ -8,13 +8,10 @@ import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { reason } from "@odradek/base";
 import { build } from "../../../scripts/packaging/build.ts";
+import { removeFolder, temporaryFolder } from "../../harness/folders.ts";
+import { freePort } from "../../harness/ports.ts";
 import { runCommand } from "../../harness/run_command.ts";
-import {
-  freePort,
-  removeFolder,
-  startProcess,
-  temporaryFolder,
-} from "../../harness/processes.ts";
+import { startProcess } from "../../harness/processes.ts";
 import { pack } from "../../packaging/packed.ts";
 import { type Project, PROJECTS } from "./projects.ts";
 import { type Registry, startRegistry } from "./registry.ts";

@@ -5,8 +5,9 @@ import { type ChildProcess, fork } from "node:child_process";
 import { existsSync } from "node:fs";
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { removeFolder } from "../../harness/folders.ts";
+import { freePort } from "../../harness/ports.ts";
 import { runCommand } from "../../harness/run_command.ts";
-import { freePort, removeFolder } from "../../harness/processes.ts";
 
 const VERDACCIO = "verdaccio@6.10.4";
 const SCOPE = "@odradek";

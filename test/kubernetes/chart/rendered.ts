@@ -2,7 +2,7 @@
 
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
-import { root } from "../../../scripts/checks/sources.ts";
+import { root } from "../../harness/folders.ts";
 
 export const CHART: string = join(root, "charts", "odradek");
 

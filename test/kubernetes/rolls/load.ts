@@ -6,6 +6,7 @@ import { type Admin, type Cluster, Consumer } from "@odradek/client";
 import { untilInSync, untilRead } from "../../chaos/settled.ts";
 import { Timeline } from "../../chaos/timeline.ts";
 import { Workload } from "../../chaos/workload.ts";
+import { pause } from "../../harness/wait.ts";
 import { checkFiles } from "../../history/files.ts";
 import { HistoryRecorder } from "../../history/recorder.ts";
 import { readAll } from "../../history/read_back.ts";
@@ -92,8 +93,4 @@ export function summaryOf(
   const waits = `longest wait ${since} ms, before it ${before} ms`;
   const verdict = problems.length === 0 ? "good" : "BAD";
   return `${name}: ${(tookMs / 1000).toFixed(0)} s, ${acknowledged} written, ${waits}: ${verdict}`;
-}
-
-async function pause(ms: number): Promise<void> {
-  await new Promise((resolve) => setTimeout(resolve, ms));
 }

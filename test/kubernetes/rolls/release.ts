@@ -2,7 +2,7 @@
 // nodes run as they should by then, and are ready.
 
 import { join } from "node:path";
-import { root } from "../../../scripts/checks/sources.ts";
+import { root } from "../../harness/folders.ts";
 import type { Namespace } from "../cluster.ts";
 
 const CHART = join(root, "charts", "odradek");

@@ -4,7 +4,7 @@
 
 import { Admin, connect, unwrap } from "@odradek/client";
 import { untilInSync } from "../../chaos/settled.ts";
-import { removeFolder, temporaryFolder } from "../../harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../../harness/folders.ts";
 import { Cluster } from "../cluster.ts";
 import { Load, summaryOf, TOPIC } from "./load.ts";
 import { Release } from "./release.ts";

@@ -4,9 +4,9 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import * as assert from "uvu/assert";
+import { removeFolder, temporaryFolder } from "../../harness/folders.ts";
 import { runCommand } from "../../harness/run_command.ts";
 import { odradek as odradekHere } from "../../compose/project.ts";
-import { removeFolder, temporaryFolder } from "../../harness/processes.ts";
 import type { Namespace } from "../cluster.ts";
 import { balanceLoad } from "./load_balancers.ts";
 import { manifest, obstacles, removeClusters, untilReady, withImage } from "./resources.ts";

@@ -2,7 +2,7 @@
 
 import { VERSION } from "@odradek/base/version";
 import * as assert from "uvu/assert";
-import { removeFolder, temporaryFolder } from "../../harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../../harness/folders.ts";
 import { blocksOf, prepareFolder, runBlocks } from "../../harness/page_session.ts";
 import type { Cluster, Namespace } from "../cluster.ts";
 import { removeClusters } from "./resources.ts";

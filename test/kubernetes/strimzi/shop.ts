@@ -1,7 +1,7 @@
 // A cluster of three nodes and its two users, from the resources to a roll under load.
 
 import * as assert from "uvu/assert";
-import { NumberedWriter } from "../../pages/numbered_writer.ts";
+import { NumberedWriter } from "../../harness/numbered_writer.ts";
 import type { Cluster, Namespace } from "../cluster.ts";
 import { manifest, type Pod, podsOf, removeClusters, untilReady, withImage } from "./resources.ts";
 

@@ -5,11 +5,12 @@
 import { setImmediate } from "node:timers/promises";
 import type { Address } from "@odradek/base";
 import { cpuMs, ofAll } from "../../harness/costs.ts";
+import { quantile } from "../../harness/statistics.ts";
 import { checkError } from "./loads.ts";
 import type { RatePlan } from "./plan.ts";
 import { RawConnection } from "./raw_connection.ts";
 import { ANSWERS, batchOf, fetchRequest, produceRequest, type Request } from "./requests.ts";
-import { type Figures, percentile } from "./results.ts";
+import type { Figures } from "./results.ts";
 import type { Subject } from "./subjects.ts";
 import type { Topic, Topics } from "./topics.ts";
 
@@ -165,6 +166,6 @@ class RateRun {
 function latencies(what: string, values: Float64Array): Figures {
   const sorted = values.toSorted();
   return Object.fromEntries(
-    PARTS.map(([name, part]) => [`${what} ${name} ms`, percentile(sorted, part)]),
+    PARTS.map(([name, part]) => [`${what} ${name} ms`, quantile(sorted, part)]),
   );
 }

@@ -78,8 +78,3 @@ export function movedSince(before: Results, row: Row, subject: string): number |
   const now = spreadOf(row.figures[subject])?.median;
   return old === undefined || now === undefined || old === 0 ? undefined : now / old;
 }
-
-/** The smallest value that so large a part of all does not exceed. `sorted` is not empty. */
-export function percentile(sorted: Float64Array, part: number): number {
-  return sorted[Math.max(0, Math.ceil(sorted.length * part) - 1)] as number;
-}

@@ -2,7 +2,8 @@
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { Collected, movedSince, percentile, ratioOf, type Results, spreadOf } from "./results.ts";
+import { quantile } from "../../harness/statistics.ts";
+import { Collected, movedSince, ratioOf, type Results, spreadOf } from "./results.ts";
 
 const test = suite("results");
 
@@ -46,9 +47,9 @@ test("movedSince compares medians with those of another run", () => {
 
 test("percentile is the smallest value that so many do not exceed", () => {
   const sorted = Float64Array.from({ length: 1000 }, (_, i) => i + 1);
-  assert.is(percentile(sorted, 0.5), 500);
-  assert.is(percentile(sorted, 0.999), 999);
-  assert.is(percentile(Float64Array.of(7), 0.5), 7);
+  assert.is(quantile(sorted, 0.5), 500);
+  assert.is(quantile(sorted, 0.999), 999);
+  assert.is(quantile(Float64Array.of(7), 0.5), 7);
 });
 
 test.run();

@@ -1,21 +1,11 @@
 // The brokers that are measured: nodes of ours, started for the run, and any other that runs.
 
-import { fileURLToPath } from "node:url";
 import type { Address } from "@odradek/base";
 import { parseAddresses } from "@odradek/client";
-import {
-  freePorts,
-  removeFolder,
-  startProcess,
-  temporaryFolder,
-} from "../../harness/processes.ts";
+import { startCluster } from "../../harness/cluster.ts";
+import type { ClusterOptions } from "../../harness/layout.ts";
+import { kafkaWith } from "../../harness/software.ts";
 import type { BesideOptions, Options } from "./options.ts";
-import { NODES, ThreeNodes } from "../../integration/three_nodes.ts";
-
-/** A key and a certificate, for TLS. */
-const CERTIFICATE = fileURLToPath(
-  new URL("../../../packages/network/testdata/tls/server.pem", import.meta.url),
-);
 
 export interface Subject {
   readonly name: string;
@@ -42,46 +32,35 @@ export async function ownSubject(
   reactors: number,
   options: Pick<Options, "nodes" | "isTls"> & { readonly overrides?: readonly string[] },
 ): Promise<Subject> {
-  const { nodes, isTls } = options;
-  const overrides = [
-    `odradek.reactors=${reactors}`,
-    `log.segment.delete.delay.ms=${DELETE_MS}`,
-    ...(options.overrides ?? []),
-  ];
-  const started = await (nodes === 1 ? startOne(overrides, isTls) : startThree(overrides));
-  return { name: reactors === 1 ? "1 reactor" : `${reactors} reactors`, reactors, ...started };
+  const { nodes, isTls, overrides = [] } = options;
+  const name = reactors === 1 ? "1 reactor" : `${reactors} reactors`;
+  const config = [`odradek.reactors=${reactors}`, ...overrides];
+  // The TLS rows measure encryption alone.
+  if (isTls) config.push("authorizer.class.name=", "listener.name.ssl.ssl.client.auth=none");
+  return { ...(await startSubject({ nodes, isSecure: isTls, config })), name, reactors };
 }
 
-type Started = Pick<Subject, "addresses" | "tls" | "pids" | "folder" | "end">;
+/** The heap size and collector settings with which Kafka's start script runs a broker. */
+const KAFKA_JVM =
+  "-Xms1G -Xmx1G -XX:+UseG1GC -XX:MaxGCPauseMillis=20 " +
+  "-XX:InitiatingHeapOccupancyPercent=35 -XX:+ExplicitGCInvokesConcurrent";
 
-async function startOne(overrides: readonly string[], isTls: boolean): Promise<Started> {
-  const dataDir = await temporaryFolder("bench");
-  const port = await freePorts(2);
-  const tls = isTls ? { host: "127.0.0.1", port: port + 1 } : undefined;
-  const secure = tls === undefined ? [] : [
-    `listeners=PLAINTEXT://127.0.0.1:${port},SSL://127.0.0.1:${tls.port}`,
-    "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SSL:SSL",
-    `ssl.keystore.location=${CERTIFICATE}`,
-  ];
-  const node = await startProcess({ port, dataDir, overrides: [...overrides, ...secure] });
-  return {
-    addresses: addressesIn(node.address),
-    tls,
-    pids: [node.pid],
-    folder: dataDir,
-    async end() {
-      await node.stop();
-      await removeFolder(dataDir);
-    },
-  };
+export function kafkaSubject(nodes: number): Promise<Subject> {
+  const jvm = (process.env["KAFKA_HEAP_OPTS"] ?? KAFKA_JVM).split(" ");
+  const config = [`log.cleaner.dedupe.buffer.size=${128 << 20}`];
+  return startSubject({ nodes, software: kafkaWith({ jvm }), config });
 }
 
-async function startThree(overrides: readonly string[]): Promise<Started> {
-  const nodes = await ThreeNodes.start({ overrides });
+async function startSubject(options: ClusterOptions): Promise<Subject> {
+  const config = [`log.segment.delete.delay.ms=${DELETE_MS}`, ...(options.config ?? [])];
+  const nodes = await startCluster({ ...options, config });
   return {
+    name: nodes.origin.name,
     addresses: addressesIn(nodes.addresses),
-    pids: NODES.map((id) => nodes.pidOf(id)),
+    tls: options.isSecure ? addressesIn(nodes.addressOf(1, "SSL"))[0] : undefined,
+    pids: nodes.ids.map((id) => nodes.pidOf(id)),
     folder: nodes.folder,
+    reactors: undefined,
     end: () => nodes[Symbol.asyncDispose](),
   };
 }

@@ -14,8 +14,9 @@ import { Produce } from "@odradek/protocol/messages/produce";
 import { buildBatch } from "@odradek/protocol/records/builder";
 import type { AnyApi, RequestDraft, Response } from "@odradek/protocol/schema/mod";
 import { cpuMs, ofAll } from "../../harness/costs.ts";
+import { quantile } from "../../harness/statistics.ts";
 import type { TransactionPlan } from "./plan.ts";
-import { type Figures, percentile } from "./results.ts";
+import type { Figures } from "./results.ts";
 import type { Subject } from "./subjects.ts";
 import type { Topics } from "./topics.ts";
 
@@ -61,10 +62,10 @@ export async function measureTransactions(
     return {
       "CPU µs/transaction": (cpu * 1000) / done.length,
       "transactions/s": done.length / (wall / 1000),
-      "commit p50 ms": percentile(commits, 0.5),
-      "commit p99 ms": percentile(commits, 0.99),
-      "whole p50 ms": percentile(whole, 0.5),
-      "whole p99 ms": percentile(whole, 0.99),
+      "commit p50 ms": quantile(commits, 0.5),
+      "commit p99 ms": quantile(commits, 0.99),
+      "whole p50 ms": quantile(whole, 0.5),
+      "whole p99 ms": quantile(whole, 0.99),
     };
   } finally {
     for (const producer of producers) producer.close();

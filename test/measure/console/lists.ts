@@ -3,9 +3,9 @@
 
 import { unwrap } from "@odradek/client";
 import type { Page } from "playwright-core";
-import { median } from "../../harness/verdicts.ts";
 import { launchBrowser, openTab, visit } from "../../console/browser.ts";
 import { ConsoleClient, sendEach } from "../../console/secured.ts";
+import { median } from "../../harness/statistics.ts";
 import { type MeasuredNode, type MeasurementRun, startMeasuredNode } from "./single_node.ts";
 
 const TARGET_MS = 1000;

@@ -1,13 +1,9 @@
 // What the measurements share: one node with a console, and a client of it.
 
 import { type Cluster, connect } from "@odradek/client";
-import {
-  freePort,
-  type NodeProcess,
-  removeFolder,
-  startProcess,
-  temporaryFolder,
-} from "../../harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../../harness/folders.ts";
+import { freePort } from "../../harness/ports.ts";
+import { type NodeProcess, startProcess } from "../../harness/processes.ts";
 import { consoleUrlOf } from "../../console/secured.ts";
 
 export interface MeasurementRun {

@@ -3,13 +3,10 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { anonymousBytes } from "../../harness/costs.ts";
-import { median } from "../../harness/verdicts.ts";
-import {
-  freePort,
-  removeFolder,
-  startProcess,
-  temporaryFolder,
-} from "../../harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../../harness/folders.ts";
+import { freePort } from "../../harness/ports.ts";
+import { startProcess } from "../../harness/processes.ts";
+import { median } from "../../harness/statistics.ts";
 import { CONSOLE_ON, type MeasurementRun, MIB } from "./single_node.ts";
 
 const STARTS = 9;

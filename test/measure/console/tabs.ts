@@ -10,8 +10,7 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { Cluster } from "@odradek/client";
-import { median } from "../../harness/verdicts.ts";
-import { p99 } from "../../integration/steady_load.ts";
+import { median, p99 } from "../../harness/statistics.ts";
 import { launchBrowser, openTab, visit } from "../../console/browser.ts";
 import { type RecordedCall, Replayer } from "./replayer.ts";
 import { type MeasurementRun, startMeasuredNode } from "./single_node.ts";

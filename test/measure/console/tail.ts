@@ -3,8 +3,8 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { topic } from "@odradek/client";
 import { anonymousBytes } from "../../harness/costs.ts";
-import { median } from "../../harness/verdicts.ts";
 import { launchBrowser, openTab, visit } from "../../console/browser.ts";
+import { median } from "../../harness/statistics.ts";
 import { type MeasurementRun, MIB, startMeasuredNode } from "./single_node.ts";
 
 const RECORDS_PER_SECOND = 10_000;

@@ -11,23 +11,28 @@ import {
   unwrap,
 } from "@odradek/client";
 import { seededRandom } from "@odradek/base";
+import {
+  BROKERS,
+  CONTROLLERS,
+  DEDICATED_ROLES,
+  startCluster,
+  type TestCluster,
+} from "../../harness/cluster.ts";
+import { median } from "../../harness/statistics.ts";
+import { pause, until } from "../../harness/wait.ts";
 import { fencedBehind } from "./metadata_files.ts";
-import { BROKERS, CONTROLLERS, SixNodes } from "./six_nodes.ts";
-import { pause } from "./topic_maker.ts";
-import { median, Verdicts } from "../../harness/verdicts.ts";
+import { Verdicts } from "../../harness/verdicts.ts";
 
 const TOPIC = { name: "led", partitions: 12, replicationFactor: 3 } as const;
 const SESSION_MS = 9000;
 const KILLED_MS_MAX = 600;
 /** Beyond the session: until it is looked at, decided and told. */
 const SILENT_MS_MORE = 2000;
-const LOOK_MS = 10;
-const WAIT_MS_MAX = 60_000;
 /** Stopped for so long each time: far less than a session. */
 const FLAPS = { times: 20, stoppedMs: 200, runningMs: 200 } as const;
 
 interface World {
-  readonly nodes: SixNodes;
+  readonly nodes: TestCluster;
   readonly verdicts: Verdicts;
   /** Any of the brokers. */
   readonly random: (below: number) => number;
@@ -42,7 +47,7 @@ async function main(): Promise<number> {
   });
   const random = seededRandom(Number(values.seed));
   const verdicts = new Verdicts();
-  await using nodes = await SixNodes.start();
+  await using nodes = await startCluster({ nodes: DEDICATED_ROLES });
   await using cluster = connect(nodes.addresses);
   const admin = new Admin(cluster);
   unwrap((await admin.createTopics([TOPIC])).get(TOPIC));
@@ -69,7 +74,7 @@ async function killed({ nodes, verdicts, random }: World, rounds: number): Promi
     times.push(performance.now() - atMs);
     const cells = [`${round}`.padStart(5), `${id}`.padStart(7), Math.round(times.at(-1) ?? 0)];
     console.log(cells.join(" "));
-    await nodes.restart(id);
+    await nodes.start(id);
     await settled(others.admin);
   }
   const middle = Math.round(median(times));
@@ -127,7 +132,7 @@ interface Watcher extends AsyncDisposable {
   readonly admin: Admin;
 }
 
-function watcherWithout(nodes: SixNodes, id: number): Watcher {
+function watcherWithout(nodes: TestCluster, id: number): Watcher {
   const addresses = BROKERS.filter((one) => one !== id).map((one) => nodes.addressOf(one));
   const cluster: Cluster = connect(addresses.join(","));
   return {
@@ -151,8 +156,8 @@ async function epochs(admin: Admin): Promise<number> {
 
 async function untilNotLed(admin: Admin, id: number): Promise<void> {
   await until(
-    async () => (await partitions(admin)).every(({ leader }) => leader !== id),
     `Broker ${id} still leads`,
+    async () => (await partitions(admin)).every(({ leader }) => leader !== id),
   );
 }
 
@@ -163,16 +168,8 @@ async function settled(admin: Admin): Promise<void> {
     const isFull = all.every(({ inSyncReplicas: isr }) => isr.length === BROKERS.length);
     return isFull && all.length > 0;
   };
-  await until(isInSync, "Not all replicas are in sync");
+  await until("Not all replicas are in sync", isInSync);
   await admin.electLeaders("preferred", "all");
-}
-
-async function until(isSo: () => Promise<boolean>, otherwise: string): Promise<void> {
-  const deadline = performance.now() + WAIT_MS_MAX;
-  while (!await isSo()) {
-    if (performance.now() > deadline) throw new Error(otherwise);
-    await pause(LOOK_MS);
-  }
 }
 
 process.exit(await main());

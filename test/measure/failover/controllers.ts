@@ -7,15 +7,23 @@ import { seededRandom, type Uuid, ZERO_UUID } from "@odradek/base";
 import { Admin, BrokerRefused, connect, unwrap } from "@odradek/client";
 import { topicNamed } from "@odradek/metadata";
 import {
+  BROKERS,
+  CONTROLLERS,
+  DEDICATED_ROLES,
+  startCluster,
+  type TestCluster,
+} from "../../harness/cluster.ts";
+import { median } from "../../harness/statistics.ts";
+import { pause } from "../../harness/wait.ts";
+import {
   compareSnapshots,
   differencesOfImages,
   fencedBehind,
   imageOfLog,
 } from "./metadata_files.ts";
-import { BROKERS, CONTROLLERS, SixNodes } from "./six_nodes.ts";
 import { Waiting } from "./stale_reads.ts";
-import { PARTITIONS, pause, TopicMaker } from "./topic_maker.ts";
-import { median, Verdicts } from "../../harness/verdicts.ts";
+import { PARTITIONS, TopicMaker } from "./topic_maker.ts";
+import { Verdicts } from "../../harness/verdicts.ts";
 
 const GAP_MS_MAX = 500;
 /** Longer than a session, which is 9 s. */
@@ -33,7 +41,7 @@ async function main(): Promise<number> {
   });
   const random = seededRandom(Number(values.seed));
   const verdicts = new Verdicts();
-  await using nodes = await SixNodes.start([SNAPSHOTS]);
+  await using nodes = await startCluster({ nodes: DEDICATED_ROLES, config: [SNAPSHOTS] });
   await using cluster = connect(nodes.addresses);
   const admin = new Admin(cluster);
   const begun = (await admin.describeQuorum()).highWatermark;
@@ -48,7 +56,7 @@ async function main(): Promise<number> {
     await nodes.kill(leaderId);
     await maker.makes(BETWEEN_TOPICS.least);
     gaps.push(maker.longestGapAround(atMs));
-    await nodes.restart(leaderId);
+    await nodes.start(leaderId);
     const cells = [round, leaderId, leaderEpoch, Math.round(gaps.at(-1) ?? 0), maker.accepted.size];
     console.log(cells.map((cell, i) => `${cell}`.padStart([5, 7, 6, 25, 7][i] ?? 0)).join(" "));
   }
@@ -65,7 +73,7 @@ async function main(): Promise<number> {
   const fenced = Math.max(...await Promise.all(logs.map((log) => fencedBehind(log, begun))));
   verdicts.add("no broker was fenced", fenced === 0, `${fenced} were`);
 
-  await nodes.restartAll();
+  await nodes.startAll();
   verdicts.none("whoever asks after all six were killed finds what was accepted", [
     ...await lost(nodes, maker.accepted),
     ...await lost(nodes, made),
@@ -85,7 +93,7 @@ async function main(): Promise<number> {
 /** It goes on after others have elected another one. */
 async function stopTheLeader(
   { nodes, admin, maker, verdicts }: {
-    readonly nodes: SixNodes;
+    readonly nodes: TestCluster;
     readonly admin: Admin;
     readonly maker: TopicMaker;
     readonly verdicts: Verdicts;
@@ -124,7 +132,7 @@ async function deleteTopic(admin: Admin, name: string): Promise<void> {
 }
 
 /** What a client does not find, or finds in another shape. */
-async function lost(nodes: SixNodes, accepted: ReadonlyMap<string, Uuid>): Promise<string[]> {
+async function lost(nodes: TestCluster, accepted: ReadonlyMap<string, Uuid>): Promise<string[]> {
   await using cluster = connect(nodes.addresses);
   const described = await new Admin(cluster).describeTopics([...accepted.keys()]);
   return [...accepted].flatMap(([name, topicId]) => {

@@ -3,6 +3,7 @@
 
 import { type Uuid, ZERO_UUID } from "@odradek/base";
 import { Admin, BrokerRefused, type Cluster, connect, unwrap } from "@odradek/client";
+import { pause } from "../../harness/wait.ts";
 
 export const PARTITIONS = 3;
 const PAUSE_MS = 10;
@@ -87,8 +88,4 @@ export class TopicMaker implements AsyncDisposable {
     this.#acceptedAt.push(performance.now());
     this.accepted.set(name, topicId);
   }
-}
-
-export async function pause(ms: number): Promise<void> {
-  await new Promise((resolve) => setTimeout(resolve, ms));
 }

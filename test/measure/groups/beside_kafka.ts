@@ -9,10 +9,16 @@ import { errorName } from "@odradek/protocol/errors";
 import { ConsumerGroupDescribe } from "@odradek/protocol/messages/consumer_group_describe";
 import { FindCoordinator } from "@odradek/protocol/messages/find_coordinator";
 import { cpuMs } from "../../harness/costs.ts";
+import { until } from "../../harness/wait.ts";
 import { Collected } from "../bench/results.ts";
 import type { Subject } from "../bench/subjects.ts";
 import { runComparison } from "./comparison.ts";
-import { connectMembers, openLink, type Population, populationOf } from "./members.ts";
+import {
+  connectMembers,
+  openLink,
+  type Population,
+  populationOf,
+} from "../../harness/wire/group_members.ts";
 
 const LARGE = { topic: "large", members: 100, partitions: 1000 };
 const SMALL = { topic: "small", members: 5, partitions: 10 };
@@ -33,12 +39,6 @@ const { values } = parseArgs({
 });
 const ROUNDS = Number(values.rounds);
 const collected = new Collected();
-
-async function until(what: string, isMet: () => Promise<boolean>): Promise<void> {
-  for (const endMs = Date.now() + DEADLINE_MS; !(await isMet()); await sleep(200)) {
-    if (Date.now() > endMs) throw new Error(`Timed out waiting until ${what}`);
-  }
-}
 
 async function statesOf({ addresses }: Subject, groupIds: string[]): Promise<string[]> {
   const link = await openLink(addresses[0]);

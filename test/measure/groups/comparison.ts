@@ -3,10 +3,10 @@
 
 import { availableParallelism } from "node:os";
 import { reason } from "@odradek/base";
+import { IS_KAFKA_SELECTED } from "../../harness/java/kafka.ts";
 import type { Collected } from "../bench/results.ts";
-import { ownSubject, type Subject } from "../bench/subjects.ts";
+import { kafkaSubject, ownSubject, type Subject } from "../bench/subjects.ts";
 import { tableOf } from "../bench/table.ts";
-import { kafkaSubject } from "../bench/workloads/kafka_subject.ts";
 
 export interface Comparison {
   readonly rounds: number;
@@ -40,8 +40,8 @@ async function compare(comparison: Comparison): Promise<void> {
   for (const [name, overrides] of Object.entries({ Odradek: [], ...variants })) {
     add({ ...(await ownSubject(reactors, { nodes: 1, isTls: false, overrides })), name });
   }
-  if (process.env["KAFKA_HOME"]) add(await kafkaSubject(1));
-  else console.error("KAFKA_HOME is not set: measuring Odradek alone");
+  if (IS_KAFKA_SELECTED) add(await kafkaSubject(1));
+  else console.error("Measuring Odradek alone: set KAFKA_VERSION or KAFKA_HOME to compare");
   // Kafka runs in the background, and would outlive a script that a signal kills.
   const interrupted = new Promise<never>((_, reject) => {
     for (const name of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(name, () => reject(name));

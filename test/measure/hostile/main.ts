@@ -7,14 +7,9 @@ import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { Admin, connect, Producer } from "@odradek/client";
 import { nearlyAnonymousBytes } from "../../harness/costs.ts";
-import {
-  freePorts,
-  type NodeProcess,
-  removeFolder,
-  startProcess,
-  temporaryFolder,
-  TEST_REACTORS,
-} from "../../harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../../harness/folders.ts";
+import { freePorts } from "../../harness/ports.ts";
+import { type NodeProcess, startProcess, TEST_REACTORS } from "../../harness/processes.ts";
 
 /** By part: how many of what, at full length. */
 const PARTS: Readonly<Record<string, number>> = {

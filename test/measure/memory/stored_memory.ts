@@ -8,17 +8,12 @@ import { parseArgs } from "node:util";
 import { Admin, connect, OFFSET_TIMES, unwrap } from "@odradek/client";
 import { Batch, errorName } from "@odradek/protocol";
 import { anonymousBytes } from "../../harness/costs.ts";
+import { removeFolder, temporaryFolder } from "../../harness/folders.ts";
+import { freePort } from "../../harness/ports.ts";
+import { median } from "../../harness/statistics.ts";
 import { runPipeline } from "../bench/pipeline.ts";
 import { ANSWERS, batchOf, produceRequest } from "../bench/requests.ts";
-import { median } from "../../harness/verdicts.ts";
-import {
-  freePort,
-  type NodeProcess,
-  removeFolder,
-  startProcess,
-  temporaryFolder,
-  TEST_REACTORS,
-} from "../../harness/processes.ts";
+import { type NodeProcess, startProcess, TEST_REACTORS } from "../../harness/processes.ts";
 
 const MB = 1024 * 1024;
 const GB = 1024 * MB;

@@ -5,13 +5,10 @@ import { Agent } from "node:http";
 import { parseArgs } from "node:util";
 import { connect } from "@odradek/client";
 import { anonymousBytes } from "../../harness/costs.ts";
-import { percentile } from "../bench/results.ts";
-import {
-  freePorts,
-  removeFolder,
-  startProcess,
-  temporaryFolder,
-} from "../../harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../../harness/folders.ts";
+import { freePorts } from "../../harness/ports.ts";
+import { startProcess } from "../../harness/processes.ts";
+import { quantile } from "../../harness/statistics.ts";
 import { RegistryClient } from "../../integration/registry/registry_client.ts";
 
 const VERSIONS = 5;
@@ -57,7 +54,7 @@ async function timed(name: string, count: number, call: (at: number) => Promise<
     times[at] = performance.now() - beganMs;
   }
   times.sort();
-  const [p50, p99] = [percentile(times, 0.5), percentile(times, 0.99)];
+  const [p50, p99] = [quantile(times, 0.5), quantile(times, 0.99)];
   console.log(`${name}: median ${p50.toFixed(2)} ms, p99 ${p99.toFixed(2)} ms`);
   return p50;
 }

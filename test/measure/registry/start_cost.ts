@@ -5,14 +5,10 @@ import { join, resolve } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { anonymousBytes, cpuMs } from "../../harness/costs.ts";
-import { median } from "../../harness/verdicts.ts";
-import {
-  freePort,
-  type NodeProcessOptions,
-  removeFolder,
-  startProcess,
-  temporaryFolder,
-} from "../../harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../../harness/folders.ts";
+import { freePort } from "../../harness/ports.ts";
+import { type NodeProcessOptions, startProcess } from "../../harness/processes.ts";
+import { median } from "../../harness/statistics.ts";
 
 type Variant = Pick<NodeProcessOptions, "launcher" | "overrides">;
 

@@ -5,6 +5,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { connect, GroupConsumer, Producer } from "@odradek/client";
+import { kafkaClasses } from "../../harness/java/kafka.ts";
 import { runCommand } from "../../harness/run_command.ts";
 
 export interface Target {
@@ -129,13 +130,12 @@ export async function javaClient(target: Target, java: JavaPlace): Promise<Rolli
 }
 
 export interface JavaPlace {
-  readonly peer: string;
   /** Where it is compiled to. */
   readonly folder: string;
 }
 
-export async function javaCommand({ peer, folder }: JavaPlace) {
-  const classpath = (await runCommand(peer, ["classpath"])).trim();
+export async function javaCommand({ folder }: JavaPlace) {
+  const classpath = await kafkaClasses();
   await runCommand("javac", ["-cp", classpath, "-d", folder, here("RollingClient.java")]);
   const version = /kafka-clients-([\d.]+)\.jar/.exec(
     await runCommand("bash", ["-c", `ls -d ${classpath.replaceAll(":", " ")}`]),

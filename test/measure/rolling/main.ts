@@ -1,12 +1,12 @@
 // Three nodes are restarted one after the other by SIGTERM, while clients write and read with the
 // settings that they come with: no call may fail, and everything that was acknowledged is read.
 
-import { existsSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { Admin, connect, unwrap } from "@odradek/client";
+import { NODES, startCluster } from "../../harness/cluster.ts";
 import { TEST_REACTORS } from "../../harness/processes.ts";
-import { NODES, ThreeNodes } from "../../integration/three_nodes.ts";
-import { KAFKA_LAUNCHER, missingKafka } from "../../kafka/launcher.ts";
+import { softwareOf } from "../../harness/software.ts";
+import { pause } from "../../harness/wait.ts";
 import {
   javaClient,
   kafkajsClient,
@@ -16,7 +16,6 @@ import {
   type Target,
   timeOfDay,
 } from "./clients.ts";
-import { KafkaNodes } from "./kafka_nodes.ts";
 
 const TOPIC = { name: "rolling", partitions: 12, replicationFactor: 3 } as const;
 const S = 1000;
@@ -39,17 +38,17 @@ async function main(): Promise<number> {
       rounds: { type: "string", default: "1" },
       reactors: { type: "string", default: TEST_REACTORS },
       of: { type: "string", default: "ours" },
-      kafka: { type: "string", default: KAFKA_LAUNCHER },
     },
   });
-  await using nodes = await nodesOf(values);
+  const config = ["min.insync.replicas=2", `odradek.reactors=${values.reactors}`];
+  await using nodes = await startCluster({ software: softwareOf(values.of), config });
   await using cluster = connect(nodes.addresses);
   const admin = new Admin(cluster);
   unwrap((await admin.createTopics([TOPIC])).get(TOPIC));
   const everyMs = Number(values["every-ms"]);
   const target: Target = { addresses: nodes.addresses, topic: TOPIC.name, everyMs };
   const names = values.clients.split(",");
-  const clients = await started(names, target, { peer: values.kafka, folder: nodes.folder });
+  const clients = await started(names, target, { folder: nodes.folder });
   await pause(Number(values["quiet-s"]) * S);
   const toMs = Date.now();
   const quiet: Span = { fromMs: toMs - (Number(values["quiet-s"]) * S) / 2, toMs };
@@ -58,7 +57,7 @@ async function main(): Promise<number> {
       const began = Date.now();
       await nodes.stop(id);
       const stopped = Date.now();
-      await nodes.restart(id);
+      await nodes.start(id);
       await allInSync(admin);
       const later = `${Date.now() - stopped} ms later all replicas were in sync again`;
       console.log(`${timeOfDay(began)} node ${id}: stopped in ${stopped - began} ms, ${later}`);
@@ -74,23 +73,10 @@ async function main(): Promise<number> {
   return report(clients, { quiet, restarts });
 }
 
-async function nodesOf(
-  { of, kafka, reactors }: {
-    readonly of: string;
-    readonly kafka: string;
-    readonly reactors: string;
-  },
-): Promise<ThreeNodes | KafkaNodes> {
-  const settings = ["min.insync.replicas=2", "offsets.topic.replication.factor=3"];
-  if (of === "kafka") return await KafkaNodes.start(kafka, settings);
-  const overrides = [...settings, `odradek.reactors=${reactors}`];
-  return await ThreeNodes.start({ overrides });
-}
-
 async function started(
   names: readonly string[],
   target: Target,
-  java: { readonly peer: string; readonly folder: string },
+  java: { readonly folder: string },
 ): Promise<RollingClient[]> {
   const clients: RollingClient[] = [];
   for (const name of names) {
@@ -105,9 +91,6 @@ async function started(
         clients.push(kcatClient(target));
         break;
       case "java":
-        if (!existsSync(java.peer)) {
-          throw new Error(missingKafka(java.peer));
-        }
         clients.push(await javaClient(target, java));
         break;
       default:
@@ -163,10 +146,6 @@ function timesIn(calls: RollingClient["seen"]["calls"], { fromMs, toMs }: Span):
     .map(({ tookMs }) => tookMs).sort((a, b) => a - b);
   const at = (part: number): number => times[Math.floor(times.length * part)] ?? 0;
   return `p50 ${at(0.5)} ms, p99 ${at(0.99)} ms, most ${times.at(-1) ?? 0} ms`;
-}
-
-async function pause(ms: number): Promise<void> {
-  await new Promise((resolve) => setTimeout(resolve, ms));
 }
 
 process.exit(await main());

@@ -5,9 +5,9 @@ import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import { parseArgs } from "node:util";
 import { Admin, connect, Consumer, Producer, unwrap } from "@odradek/client";
-import { freePorts } from "../../harness/processes.ts";
-import { NODES, ThreeNodes } from "../../integration/three_nodes.ts";
-import { KAFKA_LAUNCHER } from "../../kafka/launcher.ts";
+import { NODES, startCluster, type TestCluster } from "../../harness/cluster.ts";
+import { freePorts } from "../../harness/ports.ts";
+import { pause } from "../../harness/wait.ts";
 import { javaCommand, timeOfDay } from "./clients.ts";
 
 const TOPIC = { name: "near", replicas: [[1, 2, 3]] } as const;
@@ -41,14 +41,13 @@ async function main(): Promise<number> {
       clients: { type: "string", default: "ours,java" },
       "before-s": { type: "string", default: "8" },
       "after-s": { type: "string", default: "10" },
-      kafka: { type: "string", default: KAFKA_LAUNCHER },
     },
   });
   const firstPort = await freePorts(NODES.length);
   const metricsPortOf = (id: number): number => firstPort + id - 1;
-  await using nodes = await ThreeNodes.start({
-    overrides: [`replica.selector.class=${SELECTOR}`],
-    overridesOf: (id) => [
+  await using nodes = await startCluster({
+    config: [`replica.selector.class=${SELECTOR}`],
+    configOf: (id) => [
       `broker.rack=${RACKS[id - 1]}`,
       `odradek.metrics.listener=127.0.0.1:${metricsPortOf(id)}`,
     ],
@@ -59,7 +58,7 @@ async function main(): Promise<number> {
   const writer = write(nodes.addresses, writing.signal);
   const readers: Reader[] = [];
   for (const name of values.clients.split(",")) {
-    readers.push(await readerOf(name, nodes, values.kafka));
+    readers.push(await readerOf(name, nodes));
   }
   for (const reader of readers) await untilReading(reader);
   const bytesOut = async (): Promise<readonly number[]> =>
@@ -112,13 +111,13 @@ async function write(addresses: string, signal: AbortSignal): Promise<void> {
   }
 }
 
-async function readerOf(name: string, nodes: ThreeNodes, peer: string): Promise<Reader> {
+async function readerOf(name: string, nodes: TestCluster): Promise<Reader> {
   const { addresses, folder } = nodes;
   switch (name) {
     case "ours":
       return ourReader(addresses);
     case "java": {
-      const { version, command } = await javaCommand({ peer, folder });
+      const { version, command } = await javaCommand({ folder });
       const args = ["consume", addresses, TOPIC.name, "0", NEAR.rack];
       return programReader(`kafka-clients ${version}`, [...command, ...args]);
     }
@@ -160,10 +159,6 @@ function programReader(name: string, [command = "", ...args]: readonly string[])
 function longest(arrivals: Arrivals, fromMs: number, toMs: number): number {
   const times = [fromMs, ...arrivals.filter((ms) => ms >= fromMs && ms <= toMs), toMs];
   return Math.max(...times.slice(1).map((ms, i) => ms - (times[i] as number)));
-}
-
-async function pause(ms: number): Promise<void> {
-  await new Promise((resolve) => setTimeout(resolve, ms));
 }
 
 process.exit(await main());

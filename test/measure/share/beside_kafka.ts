@@ -6,13 +6,14 @@
 // default of 50 MiB and a backlog of small batches, that costs far more than all its other work.
 // So the consumers limit a fetch to the bytes that they need, which is Kafka's best case.
 
-import { execFile } from "node:child_process";
 import { setTimeout as sleep } from "node:timers/promises";
-import { parseArgs, promisify } from "node:util";
+import { parseArgs } from "node:util";
 import { anonymousBytes, cpuMs } from "../../harness/costs.ts";
-import { Collected, type Figures, percentile } from "../bench/results.ts";
+import { kafkaTool } from "../../harness/java/kafka.ts";
+import { runCommand } from "../../harness/run_command.ts";
+import { quantile } from "../../harness/statistics.ts";
+import { Collected, type Figures } from "../bench/results.ts";
 import type { Subject } from "../bench/subjects.ts";
-import { KAFKA_LAUNCHER } from "../../kafka/launcher.ts";
 import { runComparison } from "../groups/comparison.ts";
 import {
   ACCEPT,
@@ -22,7 +23,7 @@ import {
   type Queue,
   RELEASE,
   ShareConsumer,
-} from "./consumers.ts";
+} from "../../harness/wire/share_consumers.ts";
 
 const WORKLOADS = [
   { perFetch: 1, shape: { partitions: 4, batches: 10_000, recordsPerBatch: 1, valueBytes: 100 } },
@@ -139,7 +140,7 @@ async function measureJava(load: Load, row: string, wanted: number): Promise<voi
   const [pid = 0] = subject.pids;
   const mode = perFetch === 1 ? "record_limit" : "batch_optimized";
   const args = [
-    ...["tool", "kafka-share-consumer-perf-test", "--hide-header", "--timeout", "120000"],
+    ...["--hide-header", "--timeout", "120000"],
     ...["--bootstrap-server", `${queue.address.host}:${queue.address.port}`],
     ...["--topic", queue.name, "--group", await createGroup(queue)],
     ...["--threads", values.consumers, "--num-records", `${wanted}`, "--fetch-size", `${maxBytes}`],
@@ -147,7 +148,8 @@ async function measureJava(load: Load, row: string, wanted: number): Promise<voi
     ...["--command-property", `share.acquire.mode=${mode}`],
   ];
   const before = cpuMs(pid);
-  const { stdout } = await promisify(execFile)(KAFKA_LAUNCHER, args);
+  const tool = kafkaTool("kafka-share-consumer-perf-test", args);
+  const stdout = await runCommand(...tool, { env: { KAFKA_TOOL_OPTS: "-Xmx512M" } });
   const cpu = cpuMs(pid) - before;
   // The last line is the summary, whose sixth column is the number of records.
   const records = Number(stdout.trim().split("\n").at(-1)?.split(", ")[5]);
@@ -180,7 +182,7 @@ async function measureRedelivery(subject: Subject, round: number): Promise<void>
     for (const consumer of consumers) consumer.close();
   }
   const sorted = Float64Array.from(latencies).sort();
-  const metrics = { "p50 ms": percentile(sorted, 0.5), "p99 ms": percentile(sorted, 0.99) };
+  const metrics = { "p50 ms": quantile(sorted, 0.5), "p99 ms": quantile(sorted, 0.99) };
   collected.add("release to delivery", { subject: subject.name, round }, metrics);
 }
 

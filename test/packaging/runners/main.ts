@@ -7,9 +7,9 @@ import { fileURLToPath } from "node:url";
 import { parseArgs, stripVTControlCharacters } from "node:util";
 import { reason } from "@odradek/base";
 import { build } from "../../../scripts/packaging/build.ts";
-import { installRuntime, RUNTIMES } from "../../clients/runtimes/runtimes.ts";
+import { installRuntime, RUNTIMES } from "../runtimes/runtimes.ts";
+import { removeFolder, temporaryFolder } from "../../harness/folders.ts";
 import { runCommand } from "../../harness/run_command.ts";
-import { removeFolder, temporaryFolder } from "../../harness/processes.ts";
 import { installProject, pack } from "../packed.ts";
 import { TEST_RUNNERS, type TestRunner } from "./runners.ts";
 

@@ -7,10 +7,11 @@ import { fileURLToPath } from "node:url";
 import { type Cluster, connect, json, topic, unwrap } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { type KillableNodes, startNodes } from "../../exactly_once/nodes.ts";
+import { SETTINGS } from "../../exactly_once/settings.ts";
+import { startCluster, type TestCluster } from "../../harness/cluster.ts";
 import { RestartedProgram } from "../../harness/restarted_program.ts";
 import { TEST_REACTORS } from "../../harness/processes.ts";
-import { until } from "../jobs.ts";
+import { until } from "../../harness/wait.ts";
 
 const test = suite("queues/defaults");
 
@@ -42,7 +43,7 @@ async function produce(kafka: Cluster, poison: string) {
   );
 }
 
-function startWorkers(nodes: KillableNodes, concurrency: number) {
+function startWorkers(nodes: TestCluster, concurrency: number) {
   const outageFile = join(nodes.folder, "outage");
   const command = [
     process.execPath,
@@ -79,11 +80,8 @@ for (const [concurrency, poison] of [
   [50, "crash"],
 ] as const) {
   test(`every healthy job completes: concurrency ${concurrency}, poison: ${poison}`, async () => {
-    await using nodes = await startNodes({
-      peer: "",
-      isKafka: false,
-      reactors: TEST_REACTORS,
-      settings: [],
+    await using nodes = await startCluster({
+      config: [...SETTINGS, `odradek.reactors=${TEST_REACTORS}`],
     });
     await using kafka = connect(nodes.addresses, { onWarning: () => undefined });
     const topicBytes = await produce(kafka, poison);

@@ -13,13 +13,9 @@ import { MemoryTerminal } from "@odradek/cli/testing/memory_terminal";
 import { BROKER_CONFIG_NAMES, brokerDefinition } from "@odradek/metadata/configs/mod";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import {
-  freePorts,
-  type NodeProcess,
-  removeFolder,
-  startConfigured,
-  temporaryFolder,
-} from "../../harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../../harness/folders.ts";
+import { freePorts } from "../../harness/ports.ts";
+import { type NodeProcess, startConfigured } from "../../harness/processes.ts";
 import { MARK, writeStandIns } from "./sources.ts";
 
 interface Context {

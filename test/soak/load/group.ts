@@ -2,9 +2,9 @@
 
 import { type NewTopic, OFFSET_TIMES, unwrap } from "@odradek/client";
 import { setTimeout as sleep } from "node:timers/promises";
+import { startKeyedLoad } from "../../chaos/connection.ts";
 import { connectClient } from "../connection.ts";
 import { GroupMember } from "../../chaos/group_member.ts";
-import { SteadyProducer } from "../../chaos/steady_producer.ts";
 import type { Soak } from "../soak.ts";
 
 const PARTITIONS = 6;
@@ -19,7 +19,7 @@ export async function runGroup(soak: Soak): Promise<void> {
   const { addresses, history, timeline } = soak;
   const shared = { addresses, history, timeline, topic: GROUP_TOPIC.name };
   const rate = { recordsPerSecond: RECORDS_PER_SECOND };
-  const producer = new SteadyProducer({ ...shared, ...rate, name: "steady" });
+  const producer = startKeyedLoad({ ...shared, ...rate, name: "steady" });
   const members: GroupMember[] = [];
   /** By partition. */
   const readUpTo = Array<number>(PARTITIONS).fill(0);
@@ -31,7 +31,6 @@ export async function runGroup(soak: Soak): Promise<void> {
     members.push(member);
     member.start();
   };
-  producer.start();
   while (members.length < MEMBERS) join();
   await soak.repeat("group", REPLACE_MS, async () => {
     const oldest = members.shift() as GroupMember;

@@ -1,7 +1,7 @@
 // A cluster that can be hurt: three racks, each of a controller and a broker. Processes of this
 // machine, or the containers of docker-compose.yml.
 
-import type { Links } from "../../../harness/links.ts";
+import type { Links } from "../../../harness/faults/links.ts";
 import type { SlowProxy } from "./slow_proxy.ts";
 import type { SmallVolume } from "./small_volume.ts";
 
@@ -39,7 +39,7 @@ export interface RackedCluster extends AsyncDisposable {
   pidOf(id: number): number | Promise<number>;
   /** Where it keeps its records, on this machine. */
   folderOf(id: number): string | Promise<string>;
-  /** What it has logged, without what a killed one had. */
+  /** What the node has logged, across restarts. */
   outputOf(id: number): string | Promise<string>;
   linksAround(rack: number): Promise<LinksAround>;
 }

@@ -5,7 +5,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { docker, Project } from "../../../compose/project.ts";
-import { CLIENTS, type Host, Links } from "../../../harness/links.ts";
+import { CLIENTS, type Host, Links } from "../../../harness/faults/links.ts";
 import {
   BROKERS,
   type LinksAround,

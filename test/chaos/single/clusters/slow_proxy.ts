@@ -3,7 +3,7 @@
 // that is behind it, as TCP has it.
 
 import { connect, createServer, type Server, type Socket } from "node:net";
-import { freePort } from "../../../harness/processes.ts";
+import { freePort } from "../../../harness/ports.ts";
 
 export interface Pace {
   readonly delayMs: number;

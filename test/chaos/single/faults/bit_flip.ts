@@ -6,7 +6,8 @@ import { open, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { textOf } from "../../../harness/commands.ts";
 import { segmentsIn } from "../../../harness/log_files.ts";
-import { pause, untilInSync } from "../../settled.ts";
+import { pause } from "../../../harness/wait.ts";
+import { untilInSync } from "../../settled.ts";
 import { BROKERS } from "../clusters/racked_cluster.ts";
 import { type Fault, type Led, ledPartitions, type Scene, someLed } from "../fault.ts";
 

@@ -2,7 +2,7 @@
 // alive, so only the broker itself can tell, by sending no heartbeat any more.
 
 import { type Fault, someLed, stillLeads } from "../fault.ts";
-import { slowCalls, threadNamed } from "../../../harness/slow_calls.ts";
+import { slowCalls, threadNamed } from "../../../harness/faults/slow_calls.ts";
 
 const THREAD = "reactor-0";
 

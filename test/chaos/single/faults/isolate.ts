@@ -2,7 +2,7 @@
 // it sends is lost; or from the others alone, so that clients still reach both sides. The others go
 // on without it, and it must not go on without them.
 
-import { CLIENTS } from "../../../harness/links.ts";
+import { CLIENTS } from "../../../harness/faults/links.ts";
 import type { RackedCluster } from "../clusters/racked_cluster.ts";
 import { type Fault, someLed } from "../fault.ts";
 

@@ -1,7 +1,7 @@
 // Every sync of a broker that leads takes a second: nobody who writes waits for it.
 
 import { type Fault, someLed } from "../fault.ts";
-import { slowCalls } from "../../../harness/slow_calls.ts";
+import { slowCalls } from "../../../harness/faults/slow_calls.ts";
 
 const SYNC_MS = 1000;
 

@@ -5,7 +5,7 @@ import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { seededRandom } from "@odradek/base";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { freePort } from "../../../harness/processes.ts";
+import { freePort } from "../../../harness/ports.ts";
 import { strike } from "./faults.ts";
 import { FaultyProxy } from "./faulty_proxy.ts";
 import { FrameWalk } from "./frame_walk.ts";

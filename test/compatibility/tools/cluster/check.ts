@@ -3,7 +3,8 @@
 // meant to differ; and the metadata logs that are left must be sound for Kafka's tool.
 
 import * as assert from "uvu/assert";
-import { freePorts, removeFolder, temporaryFolder } from "../../../harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../../../harness/folders.ts";
+import { freePorts } from "../../../harness/ports.ts";
 import { lines } from "../check.ts";
 import { dumped, filesOf } from "../file_checks.ts";
 import type { Tools } from "../tools.ts";

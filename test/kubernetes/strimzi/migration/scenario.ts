@@ -4,7 +4,7 @@
 import { reason } from "@odradek/base";
 import { Admin, connect, unwrap } from "@odradek/client";
 import * as assert from "uvu/assert";
-import { removeFolder, temporaryFolder } from "../../../harness/processes.ts";
+import { removeFolder, temporaryFolder } from "../../../harness/folders.ts";
 import { Cluster, Namespace } from "../../cluster.ts";
 import { Load, summaryOf, TOPIC } from "../../rolls/load.ts";
 import { obstacles, type Pod, podsOf, untilReady } from "../resources.ts";

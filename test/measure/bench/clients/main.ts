@@ -5,13 +5,10 @@ import { writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { fileURLToPath } from "node:url";
 import { reason } from "@odradek/base";
+import { removeFolder, temporaryFolder } from "../../../harness/folders.ts";
+import { freePort } from "../../../harness/ports.ts";
 import { runCommand } from "../../../harness/run_command.ts";
-import {
-  freePort,
-  removeFolder,
-  startProcess,
-  temporaryFolder,
-} from "../../../harness/processes.ts";
+import { startProcess } from "../../../harness/processes.ts";
 import { Collected, type Figures, type Results } from "../results.ts";
 import { numberText } from "../table.ts";
 import { can, clientsOf, type MeasuredClient } from "./clients.ts";

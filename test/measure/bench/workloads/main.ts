@@ -9,13 +9,15 @@ import { text } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 import { reason } from "@odradek/base";
 import { bottleneckOf, type WorkloadResult } from "@odradek/cli/perf/workload/result";
+import { IS_KAFKA_SELECTED } from "../../../harness/java/kafka.ts";
 import { Collected, type Figures, type Results } from "../results.ts";
-import { ownSubject, type Subject } from "../subjects.ts";
+import { kafkaSubject, ownSubject, type Subject } from "../subjects.ts";
 import { tableOf } from "../table.ts";
-import { kafkaSubject } from "./kafka_subject.ts";
 import { readWorkloadOptions, USAGE, type WorkloadBenchOptions } from "./options.ts";
 
-const CLI = fileURLToPath(new URL("../../../../packages/cli/launcher/odradek.mjs", import.meta.url));
+const CLI = fileURLToPath(
+  new URL("../../../../packages/cli/launcher/odradek.mjs", import.meta.url),
+);
 const interrupted = new AbortController();
 
 async function main(args: readonly string[]): Promise<void> {
@@ -33,8 +35,8 @@ async function main(args: readonly string[]): Promise<void> {
   for (const reactors of options.reactors) {
     subjects.push(adopt(await ownSubject(reactors, { nodes, isTls: false })));
   }
-  if (process.env["KAFKA_HOME"]) subjects.push(adopt(await kafkaSubject(nodes)));
-  else console.error("KAFKA_HOME is not set: measuring Odradek alone");
+  if (IS_KAFKA_SELECTED) subjects.push(adopt(await kafkaSubject(nodes)));
+  else console.error("Measuring Odradek alone: set KAFKA_VERSION or KAFKA_HOME to compare");
   const results = await measureAll(subjects, options);
   if (json !== undefined) writeFileSync(json, `${JSON.stringify(results, undefined, 1)}\n`);
   console.log(tableOf(results, before));

@@ -5,8 +5,7 @@ import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { root } from "../../scripts/checks/sources.ts";
-import { removeFolder, temporaryFolder } from "../harness/processes.ts";
+import { removeFolder, root, temporaryFolder } from "../harness/folders.ts";
 import { readLastStage } from "./dockerfile.ts";
 
 const test = suite("kubernetes/dockerfile");

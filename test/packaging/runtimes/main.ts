@@ -3,18 +3,19 @@
 // On Node.js it also loads the client with `require`, under Jest and from esbuild bundles.
 
 import { spawn } from "node:child_process";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { reason } from "@odradek/base";
 import { build as bundle } from "esbuild";
 import { build } from "../../../scripts/packaging/build.ts";
 import { count } from "../../../scripts/tests/outcome.ts";
-import { environmentOf } from "../../integration/client/tested_brokers.ts";
-import { removeFolder, temporaryFolder } from "../../harness/processes.ts";
-import { CLIENT_PACKAGES, installProject, pack } from "../../packaging/packed.ts";
+import { removeFolder, temporaryFolder } from "../../harness/folders.ts";
+import { softwareOf } from "../../harness/software.ts";
+import { startTestedBroker } from "../../integration/client/start_broker.ts";
+import { environmentOf, type TestedBrokers } from "../../integration/client/tested_brokers.ts";
+import { CLIENT_PACKAGES, installProject, pack } from "../packed.ts";
 import { runCommand } from "../../harness/run_command.ts";
-import { type Broker, startOwn, startReference } from "./brokers.ts";
 import { JEST_PACKAGES, type Loader, writeLoaders } from "./loaders.ts";
 import { installRuntime, type Runtime, RUNTIMES } from "./runtimes.ts";
 
@@ -28,7 +29,7 @@ const SUITES_MS_MAX = 300_000;
 async function main(): Promise<number> {
   const { values, positionals } = parseArgs({
     allowPositionals: true,
-    options: { kafka: { type: "string" }, "no-build": { type: "boolean", default: false } },
+    options: { of: { type: "string" }, "no-build": { type: "boolean", default: false } },
   });
   const wanted = RUNTIMES.filter(
     ({ name }) =>
@@ -40,9 +41,7 @@ async function main(): Promise<number> {
   let failed = 0;
   try {
     const tarballs = await pack(CLIENT_PACKAGES, folder);
-    await using broker = await (values.kafka === undefined
-      ? startOwn()
-      : startReference(dirname(values.kafka)));
+    await using broker = await startTestedBroker(softwareOf(values.of));
     for (const [i, { name, flags }] of PROJECTS.entries()) {
       const project = join(folder, `project-${i}`);
       await installProject(project, [...tarballs, ...(i === 0 ? JEST_PACKAGES : [])], flags);
@@ -76,7 +75,7 @@ async function writeSuites(path: string): Promise<void> {
 interface Trial {
   readonly name: string;
   readonly project: string;
-  readonly broker: Broker;
+  readonly broker: TestedBrokers;
   readonly loaders: readonly Loader[];
 }
 

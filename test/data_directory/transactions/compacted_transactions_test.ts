@@ -5,9 +5,11 @@ import { sleep, systemClock } from "@odradek/base";
 import { Admin, type Cluster, connect, OFFSET_TIMES, Producer, unwrap } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { fetchLog, recordsOf } from "../data_directory/partition_log.ts";
-import { waitForEnds } from "../data_directory/transactions/transaction_facts.ts";
-import { freePort, removeFolder, startProcess, temporaryFolder } from "../harness/processes.ts";
+import { fetchLog, recordsOf } from "../partition_log.ts";
+import { waitForEnds } from "./transaction_facts.ts";
+import { removeFolder, temporaryFolder } from "../../harness/folders.ts";
+import { freePort } from "../../harness/ports.ts";
+import { startProcess } from "../../harness/processes.ts";
 
 const test = suite("a compacted topic with transactions");
 

@@ -2,7 +2,7 @@
 
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
-import { SteadyLoad, type SteadyLoadOptions } from "../steady_load.ts";
+import { type LoadOptions, NumberedLoad } from "./load.ts";
 
 export interface LoadSample {
   /** The latency in ms of each record that was acknowledged since the last sample. */
@@ -12,17 +12,19 @@ export interface LoadSample {
 
 export class LoadProcess implements Disposable {
   readonly #child: ChildProcess;
+  readonly #exit = new AbortController();
   #last: Promise<unknown> = Promise.resolve();
 
-  constructor(addresses: string, options: SteadyLoadOptions) {
+  constructor(addresses: string, options: LoadOptions) {
     this.#child = fork(import.meta.filename, [addresses, JSON.stringify(options)]);
+    this.#child.once("exit", () => this.#exit.abort(new Error("The load process has exited")));
   }
 
   /** `stop` ends the load, and waits for the records in flight. */
   sample(command: "take" | "stop" = "take"): Promise<LoadSample> {
     const sampled = this.#last.then(async () => {
       this.#child.send(command);
-      return (await once(this.#child, "message"))[0] as LoadSample;
+      return (await once(this.#child, "message", { signal: this.#exit.signal }))[0] as LoadSample;
     });
     this.#last = sampled;
     return sampled;
@@ -35,10 +37,10 @@ export class LoadProcess implements Disposable {
 
 if (import.meta.main) {
   const [addresses = "", options = ""] = process.argv.slice(2);
-  const load = new SteadyLoad(addresses, JSON.parse(options) as SteadyLoadOptions);
+  const load = new NumberedLoad(addresses, JSON.parse(options) as LoadOptions);
   const respond = async (command: unknown): Promise<void> => {
     if (command === "stop") await load.stop();
-    process.send?.({ times: load.taken(), failed: load.failed });
+    process.send?.({ times: load.takeLatencies(), failed: load.failed });
   };
   process.on("message", (command) => void respond(command));
   process.on("disconnect", () => process.exit());

@@ -15,7 +15,7 @@ import { Produce } from "@odradek/protocol/messages/produce";
 import { ShareAcknowledge } from "@odradek/protocol/messages/share_acknowledge";
 import { ShareFetch } from "@odradek/protocol/messages/share_fetch";
 import { buildBatch } from "@odradek/protocol/records/builder";
-import { openLink } from "../groups/members.ts";
+import { openLink } from "./group_members.ts";
 
 export const ACCEPT = 1;
 export const RELEASE = 2;

@@ -5,7 +5,7 @@ import { copyFile, mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
-import { TEST_RUNNERS } from "../../packaging/runners/runners.ts";
+import { TEST_RUNNERS } from "../runners/runners.ts";
 
 export interface Loader {
   readonly name: string;

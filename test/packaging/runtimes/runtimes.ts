@@ -4,7 +4,7 @@ import { existsSync, globSync } from "node:fs";
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { RUNTIMES as NODE_PACKAGES } from "../../../packages/cli/launcher/runtime.mjs";
-import { root } from "../../../scripts/checks/sources.ts";
+import { root } from "../../harness/folders.ts";
 import { runCommand } from "../../harness/run_command.ts";
 
 export interface Runtime {

@@ -1,0 +1,29 @@
+// Observes a test cluster: whether it has recovered, and what its nodes have logged.
+
+import { deepStrictEqual } from "node:assert";
+import { connect } from "@odradek/client";
+import { healthyVoters } from "@odradek/operations/health/can_stop";
+import { readSnapshot } from "@odradek/operations/snapshot/read";
+import type { TestCluster } from "./cluster.ts";
+import { eventually } from "./wait.ts";
+
+/** An error in Kafka's or Odradek's format, with the next line, which can name the exception. */
+const LOGGED_ERROR = /^(?:.* (?:ERROR|FATAL) |\{"level":"(?:error|fatal)").*\n?.*/gm;
+/** Kafka logs these on a slow machine: a slow controller event, and a timed-out transaction. */
+const HARMLESS = /EventPerformanceMonitor|InvalidProducerEpochException/;
+
+/** Waits until this many voters have caught up and all replicas are in sync. */
+export async function untilHealthy(nodes: TestCluster, voters: number): Promise<void> {
+  await using cluster = connect(nodes.addresses);
+  await eventually(async () => {
+    const snapshot = await readSnapshot(cluster, { withSizes: false });
+    const lagging = snapshot.partitions.filter((one) => one.isr.length < one.replicas.length);
+    deepStrictEqual({ voters: healthyVoters(snapshot).length, lagging }, { voters, lagging: [] });
+  });
+}
+
+/** The errors that the running nodes have logged since their last start. */
+export function loggedErrors(nodes: TestCluster): string[] {
+  const errors = nodes.ids.flatMap((id) => nodes.outputOf(id).match(LOGGED_ERROR) ?? []);
+  return errors.filter((error) => !HARMLESS.test(error));
+}
