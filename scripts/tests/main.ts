@@ -7,7 +7,8 @@ import { join } from "node:path";
 import { V8_FLAGS } from "../../packages/cli/launcher/runtime.mjs";
 import { root, sources } from "../checks/sources.ts";
 import { bundleNodes } from "./bundled_nodes.ts";
-import { count, type Outcome, SUITE_MS_MAX, skipSummary } from "./outcome.ts";
+import { cpuMsOf, cpuMsOfExitedChild } from "./cpu_time.ts";
+import { count, type Outcome, SUITE_MS_MAX, skipSummary, unexpectedSkips } from "./outcome.ts";
 import { parseSelection, type Selection, selectSuites } from "./selection.ts";
 import { SharedProcess } from "./shared_process.ts";
 
@@ -30,7 +31,7 @@ async function main(selection: Selection): Promise<void> {
   const found = await Promise.all(
     ["packages", "scripts", "test"].map((folder) => sources(folder, ["_test.ts"])),
   );
-  const suites = selectSuites(found.flat().map(({ path }) => path), selection);
+  const suites = selectSuites(found.flat(), selection);
   if (suites.length === 0) {
     const wanted = patterns.join(" or ");
     console.error(`No suite has ${wanted} in its path, as test/packaging/pack_test.ts has "pack"`);
@@ -38,15 +39,16 @@ async function main(selection: Selection): Promise<void> {
   }
   // Those that take long start first.
   const rank = (path: string): number => (isShared(path) ? 1 : 0);
-  suites.sort((a, b) => rank(a) - rank(b) || a.localeCompare(b));
+  suites.sort((a, b) => rank(a) - rank(b));
   const mayStartNodes = (path: string): boolean => path.startsWith("test/") && !isShared(path);
   const removeBundle = suites.some(mayStartNodes) ? await bundleNodes() : undefined;
   const queue = [...(patterns.length === 0 && !isSlow ? CHECKS : []), ...suites];
   const outcomes: Outcome[] = [];
   const take = (outcome: Outcome | undefined): void => {
     if (outcome === undefined) return;
-    outcomes.push(outcome);
-    show(outcome);
+    const judged = process.env["CI"] === "true" ? failUnexpectedSkips(outcome) : outcome;
+    outcomes.push(judged);
+    show(judged);
   };
   const worker = async (): Promise<void> => {
     let shared: SharedProcess | undefined;
@@ -67,13 +69,27 @@ async function main(selection: Selection): Promise<void> {
   await Promise.all(Array.from({ length: availableParallelism() + BESIDE }, worker));
   await removeBundle?.();
   if (outcomes.length > SLOWEST_SHOWN) showSlowest(outcomes);
+  console.log(`Total: ${formatTimes({ ms: performance.now(), cpuMs: cpuMsOf(process.pid) })}`);
   summarize(outcomes);
 }
 
+function failUnexpectedSkips(outcome: Outcome): Outcome {
+  const skips = unexpectedSkips(outcome);
+  if (skips === 0) return outcome;
+  const output = `${outcome.output}CI must run ${skips} of the skipped tests: see test/README.md`;
+  return { ...outcome, failed: outcome.failed + skips, output };
+}
+
+function formatTimes({ ms, cpuMs }: Pick<Outcome, "ms" | "cpuMs">): string {
+  const cpu = cpuMs > 0 ? `, ${(cpuMs / 1000).toFixed(1)} s CPU` : "";
+  return `${(ms / 1000).toFixed(1)} s${cpu}`;
+}
+
 function showSlowest(outcomes: readonly Outcome[]): void {
-  console.log(`\nThe slowest suites, of ${Math.round(performance.now() / 1000)} s in all:`);
-  for (const { path, ms } of outcomes.toSorted((a, b) => b.ms - a.ms).slice(0, SLOWEST_SHOWN)) {
-    console.log(`${(ms / 1000).toFixed(1).padStart(7)} s  ${path}`);
+  const sorted = outcomes.toSorted((a, b) => b.cpuMs - a.cpuMs || b.ms - a.ms);
+  console.log("\nThe most expensive suites:");
+  for (const outcome of sorted.slice(0, SLOWEST_SHOWN)) {
+    console.log(`${formatTimes(outcome).padStart(22)}  ${outcome.path}`);
   }
 }
 
@@ -112,22 +128,25 @@ function runAlone(path: string): Promise<Outcome> {
       output += `\nstopped after ${SUITE_MS_MAX / 1000} s`;
       child.kill("SIGKILL");
     }, SUITE_MS_MAX);
+    let cpuMs = 0;
+    child.once("exit", () => (cpuMs = cpuMsOfExitedChild()));
     child.on("close", (code) => {
       clearTimeout(timer);
       resolve({
         path,
         ...count(path, output, code),
         output,
+        cpuMs,
         ms: performance.now() - started,
       });
     });
   });
 }
 
-function show({ path, passed, failed, skipped, output, ms }: Outcome): void {
+function show({ path, passed, failed, skipped, output, ...times }: Outcome): void {
   const verdict = failed > 0 ? "FAIL" : passed === 0 ? "skip" : "ok  ";
   const counts = `${passed} passed, ${failed} failed${skipped > 0 ? `, ${skipped} skipped` : ""}`;
-  console.log(`${verdict} ${path} (${counts}, ${(ms / 1000).toFixed(1)} s)`);
+  console.log(`${verdict} ${path} (${counts}, ${formatTimes(times)})`);
   if (failed > 0) console.log(output.trimEnd().replaceAll(/^/gm, "     "));
 }
 

@@ -13,7 +13,18 @@ export interface Outcome extends Counts {
   readonly path: string;
   readonly output: string;
   readonly ms: number;
+  /** Includes its child processes. */
+  readonly cpuMs: number;
 }
+
+/** The requirements that CI cannot install, because they depend on its user or its kernel. */
+const OPTIONAL_IN_CI = [
+  "a user other than root",
+  "root",
+  "root and loop devices",
+  "network namespaces",
+  "ext4 for temporary files",
+];
 
 /** A suite that hangs is a failed one. */
 export const SUITE_MS_MAX = 600_000;
@@ -41,10 +52,18 @@ export function count(path: string, output: string, code: number | null): Counts
 
 /** One line per missing requirement, with the number of tests that were skipped for it. */
 export function skipSummary(outputs: readonly string[]): string[] {
-  const needs = outputs
-    .flatMap((output) => output.split("\n"))
-    .filter((line) => line.startsWith(NEEDS_PREFIX));
-  return [...Map.groupBy(needs, (line) => line.slice(NEEDS_PREFIX.length))].map(
+  return [...Map.groupBy(outputs.flatMap(missingRequirements), (name) => name)].map(
     ([requirement, { length }]) => `  ${length} for lack of ${requirement}`,
   );
+}
+
+/** Counts the skipped tests that CI must run, including those that name no requirement. */
+export function unexpectedSkips({ skipped, output }: Pick<Outcome, "skipped" | "output">): number {
+  const accepted = missingRequirements(output).filter((name) => OPTIONAL_IN_CI.includes(name));
+  return Math.max(0, skipped - accepted.length);
+}
+
+function missingRequirements(output: string): string[] {
+  const lines = output.split("\n").filter((line) => line.startsWith(NEEDS_PREFIX));
+  return lines.map((line) => line.slice(NEEDS_PREFIX.length));
 }

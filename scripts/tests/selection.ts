@@ -1,37 +1,9 @@
-// Divides the suites between `npm test`, which must stay below five minutes on two cores, and
-// `npm run test:full`, which runs the slow ones.
+// Divides the suites between `npm test` and `npm run test:full`, by a line in their head comments.
 
-/** Suites that build packages, install other programs, or restart real clusters repeatedly. */
-export const SLOW_SUITES: readonly RegExp[] = [
-  /^test\/packaging\//,
-  /^test\/habits\/queue_deliveries_test/,
-  /^test\/(migration|report)\//,
-  /^test\/queues\//,
-  /^test\/requests\/long_arrays_test/,
-  /^test\/console\/browser_test/,
-  /^test\/clients\/(clients|transactions)_test/,
-  /^test\/integration\/(start|doctor|dead_letters)_test/,
-  /^test\/integration\/(copying|groups|kill|eligible_leaders|coordinator_failover|voters)_test/,
-  /^test\/integration\/(identity|offline_directory|failed_directory|streams_groups)_test/,
-  /^test\/integration\/(disks|group_tools|handlers|platforms|reactors)\//,
-  /^test\/integration\/(consumer_groups|report|replication|quotas|single_roles|readiness)_test/,
-  /^test\/integration\/(transaction_failover|transactional_offsets|perf|perf_workload)_test/,
-  /^test\/integration\/(outsiders|replicas_verify|local_cluster|reassign|leaderless_stop)_test/,
-  /^test\/integration\/registry\/(cluster|node)_test/,
-  /^test\/integration\/registry\/(commands|serdes)_test/,
-  /^packages\/node\/http\/(supervisor|registry\/parser_thread)_test/,
-  /^test\/integration\/observe\/cluster_test/,
-  /^test\/security\/(stored_references|turned_away|configurations|tls_changes|ca_rotation)_test/,
-  /^test\/security\/(nodes|scram_quorum|planted\/planted_secrets)_test/,
-  /^test\/(pages\/|strimzi\/contract_test)/,
-  /^test\/simulation\/(cluster\/growth_test|controllers\/scenarios\/)/,
-  /^test\/simulation\/cluster\/age\//,
-  /^test\/(simulation|integration)\/operations\//,
-  /^test\/simulation\/scenarios\/moves_test/,
-  /^test\/(simulation|integration)\/balance\//,
-  /^packages\/metadata\/balancing\/properties_test/,
-  /^test\/simulation\/(groups|queues)\//,
-];
+import type { Source } from "../checks/sources.ts";
+
+/** The duration is optional. It makes a long suite start early, to keep all cores busy. */
+const SLOW_MARKER = /^(?:\/\/.*\n)*?\/\/ Runs in test:full(?:, for about (\d+) s)?\.\n/;
 
 export interface Selection {
   /** Selects the slow suites instead of the others. */
@@ -44,10 +16,15 @@ export function parseSelection(args: readonly string[]): Selection {
   return { isSlow: args.includes("--slow"), patterns: args.filter((arg) => arg !== "--slow") };
 }
 
-export function selectSuites(paths: readonly string[], { isSlow, patterns }: Selection): string[] {
-  return paths.filter((path) =>
-    patterns.length > 0
-      ? patterns.some((pattern) => path.includes(pattern))
-      : SLOW_SUITES.some((slow) => slow.test(path)) === isSlow,
-  );
+/** Returns the paths, longest suite first. */
+export function selectSuites(suites: readonly Source[], { isSlow, patterns }: Selection): string[] {
+  const seconds = ({ text }: Source): number => Number(SLOW_MARKER.exec(text)?.[1] ?? 0);
+  return suites
+    .filter(({ path, text }) =>
+      patterns.length > 0
+        ? patterns.some((pattern) => path.includes(pattern))
+        : SLOW_MARKER.test(text) === isSlow,
+    )
+    .sort((a, b) => seconds(b) - seconds(a) || a.path.localeCompare(b.path))
+    .map(({ path }) => path);
 }

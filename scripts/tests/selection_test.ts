@@ -2,30 +2,23 @@
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { sources } from "../checks/sources.ts";
-import { parseSelection, SLOW_SUITES, selectSuites } from "./selection.ts";
+import { parseSelection, selectSuites } from "./selection.ts";
 
 const test = suite("selection");
 
-const found = ["packages", "scripts", "test"].map((folder) => sources(folder, ["_test.ts"]));
-const paths = (await Promise.all(found)).flat().map(({ path }) => path);
+const SUITES = [
+  { path: "fast", text: "// Subject.\n\n// Runs in test:full.\n" },
+  { path: "slow", text: "// Subject.\n// Runs in test:full.\n" },
+  { path: "slower", text: "// Subject.\n// Runs in test:full, for about 60 s.\n" },
+];
+const select = (...args: string[]) => selectSuites(SUITES, parseSelection(args));
 
-test("the two commands together run each suite once", () => {
-  const fast = selectSuites(paths, parseSelection([]));
-  const slow = selectSuites(paths, parseSelection(["--slow"]));
-  assert.ok(fast.length > 0 && slow.length > 0);
-  assert.equal([...fast, ...slow].sort(), paths.toSorted());
+test("the head comment decides which command runs a suite, and the longest starts first", () => {
+  assert.equal([select(), select("--slow")], [["fast"], ["slower", "slow"]]);
 });
 
 test("a pattern selects slow suites too", () => {
-  assert.equal(selectSuites(paths, parseSelection(["pack_test"])), ["test/packaging/pack_test.ts"]);
-});
-
-test("each entry of the slow suites matches one", () => {
-  assert.equal(
-    SLOW_SUITES.filter((slow) => !paths.some((path) => slow.test(path))),
-    [],
-  );
+  assert.equal(select("fast", "slower"), ["slower", "fast"]);
 });
 
 test.run();

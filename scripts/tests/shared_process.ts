@@ -4,6 +4,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { join } from "node:path";
 import { V8_FLAGS } from "../../packages/cli/launcher/runtime.mjs";
 import { root } from "../checks/sources.ts";
+import { cpuMsOf, cpuMsOfExitedChild } from "./cpu_time.ts";
 import { count, NO_MORE, type Outcome, SUITE_ENDED, SUITE_MS_MAX } from "./outcome.ts";
 
 /** Modules stay loaded: so many suites later, a new process is the smaller one. */
@@ -18,6 +19,8 @@ export class SharedProcess {
   readonly #closed: Promise<number | null>;
   #suiteEnded: () => void = () => {};
   #isOver = false;
+  #finalCpuMs: number | undefined;
+  #reportedCpuMs = 0;
   /** Then that suite has failed, and no other. */
   #hasDiedInSuite = false;
 
@@ -37,6 +40,7 @@ export class SharedProcess {
         if (stdout.endsWith(SUITE_ENDED) && stderr.endsWith(SUITE_ENDED)) this.#suiteEnded();
       });
     }
+    this.#child.once("exit", () => (this.#finalCpuMs = cpuMsOfExitedChild()));
     this.#closed = new Promise((resolve) => {
       this.#child.once("close", (code) => {
         this.#isOver = true;
@@ -62,8 +66,8 @@ export class SharedProcess {
     });
     this.#child.send(path);
     const code = await this.#within(SUITE_MS_MAX, Promise.race([ended, this.#closed]));
-    const output = this.#take();
-    return { path, ...count(path, output, code), output, ms: performance.now() - started };
+    const { output, cpuMs } = this.#take();
+    return { path, ...count(path, output, code), output, cpuMs, ms: performance.now() - started };
   }
 
   /**
@@ -77,7 +81,7 @@ export class SharedProcess {
     if (this.#hasDiedInSuite || code === 0) return undefined;
     const path = `what was left behind by one of ${this.#paths.join(" ")}`;
     const ms = performance.now() - started;
-    return { path, passed: 0, failed: 1, skipped: 0, output: this.#take(), ms };
+    return { path, passed: 0, failed: 1, skipped: 0, ...this.#take(), ms };
   }
 
   async #within(ms: number, end: Promise<number | null>): Promise<number | null> {
@@ -90,9 +94,11 @@ export class SharedProcess {
     return code;
   }
 
-  #take(): string {
+  #take(): Pick<Outcome, "output" | "cpuMs"> {
     const { stdout, stderr } = this.#output;
     this.#output.stdout = this.#output.stderr = "";
-    return `${stdout}${stderr}`.replaceAll(SUITE_ENDED, "");
+    const cpuMs = (this.#finalCpuMs ?? cpuMsOf(this.#child.pid)) - this.#reportedCpuMs;
+    this.#reportedCpuMs += cpuMs;
+    return { output: `${stdout}${stderr}`.replaceAll(SUITE_ENDED, ""), cpuMs };
   }
 }

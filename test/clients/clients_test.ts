@@ -1,4 +1,5 @@
 // The clients that are dependencies of this repository, in small; scripts/clients.ts has all.
+// Runs in test:full.
 
 import { fileURLToPath } from "node:url";
 import { suite } from "uvu";

@@ -1,5 +1,6 @@
 // The transactions of the clients that are dependencies of this repository; scripts/clients.ts has
 // all, and compares them with Apache Kafka.
+// Runs in test:full.
 
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";

@@ -1,5 +1,6 @@
 // Drives every page and action of the console in Chromium, on one cluster of three nodes. The tests
 // share the cluster and run in order.
+// Runs in test:full.
 
 import { readFile } from "node:fs/promises";
 import { type Cluster, unwrap } from "@odradek/client";

@@ -1,4 +1,5 @@
 // A queue with default options spends a record's five deliveries only on that record's own faults.
+// Runs in test:full.
 
 import type { Queue, QueueContext, QueueRunOptions } from "@odradek/client";
 import { suite } from "uvu";

@@ -1,5 +1,6 @@
 // Consumer groups on a node: `group.version` is raised while it runs, a large group is assigned in
 // the background, and the group survives a restart.
+// Runs in test:full.
 
 import { Admin, connect, unwrap } from "@odradek/client";
 import { errorName } from "@odradek/protocol/errors";

@@ -1,5 +1,6 @@
 // The coordinator of a group fails while a transaction has offsets of it: the next one knows them
 // too, and takes the end.
+// Runs in test:full.
 
 import { Admin, connect, unwrap } from "@odradek/client";
 import { suite } from "uvu";

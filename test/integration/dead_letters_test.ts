@@ -1,5 +1,6 @@
 // odradek dead-letters against a node: what a consumer gives up is counted, shown and resent, each
 // record once, also when the command is killed.
+// Runs in test:full.
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";

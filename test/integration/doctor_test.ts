@@ -1,5 +1,6 @@
 // odradek doctor beside real nodes: each of the usual faults is made, and named. One broker is as
 // it should be, another is started again with one fault after the other.
+// Runs in test:full.
 
 import { join } from "node:path";
 import { run } from "@odradek/cli/program";

@@ -1,4 +1,5 @@
 // Who may lead when the in-sync replicas are gone (KIP-966): what three nodes tell of it.
+// Runs in test:full.
 
 import { Admin, connect, Producer, unwrap } from "@odradek/client";
 import { suite } from "uvu";

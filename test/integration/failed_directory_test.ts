@@ -1,5 +1,6 @@
 // One of two log directories of a broker fails: other brokers lead what lies there, and what lies
 // in the other one stays.
+// Runs in test:full.
 
 import { readdirSync, truncateSync } from "node:fs";
 import { join } from "node:path";

@@ -1,5 +1,6 @@
 // Groups on a real node: many who join at once, a node that is killed between append and answer,
 // and members that go on after it as if nothing had been.
+// Runs in test:full.
 
 import { seededRandom } from "@odradek/base";
 import {

@@ -1,4 +1,5 @@
 // Directories that were copied, restored, duplicated or written by Kafka, on the real file system.
+// Runs in test:full.
 
 import { appendFile, cp, readdir, readFile, stat, writeFile } from "node:fs/promises";
 import { Admin, connect, Producer, unwrap } from "@odradek/client";

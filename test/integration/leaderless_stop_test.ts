@@ -1,5 +1,6 @@
 // A node of a quorum that has lost its majority stops when it is told to, and commands say what is
 // the matter.
+// Runs in test:full.
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";

@@ -1,4 +1,5 @@
 // odradek start --cluster: three nodes and their supervisor, as processes.
+// Runs in test:full.
 
 import { spawn } from "node:child_process";
 import { readdir, readFile } from "node:fs/promises";

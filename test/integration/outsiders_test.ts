@@ -1,5 +1,6 @@
 // Outsiders, which cannot be a part of the cluster that they are led to: they end with a line that
 // says why, and the controller has one as well.
+// Runs in test:full.
 
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";

@@ -1,4 +1,5 @@
 // odradek perf against a node: the lines of Kafka's performance tools, with numbers that add up.
+// Runs in test:full.
 
 import { run } from "@odradek/cli/program";
 import { MemoryTerminal } from "@odradek/cli/testing/memory_terminal";

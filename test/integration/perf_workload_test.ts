@@ -1,4 +1,5 @@
 // odradek perf workload at tiny rates, against a broker in this process.
+// Runs in test:full.
 
 import type { WorkloadResult } from "@odradek/cli/perf/workload/result";
 import { run } from "@odradek/cli/program";

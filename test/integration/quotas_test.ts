@@ -1,5 +1,6 @@
 // Quotas of a real node with three reactors: clients are answered at once and then wait, whichever
 // reactors have their connections, and get everything in the end.
+// Runs in test:full.
 
 import { systemClock } from "@odradek/base";
 import {

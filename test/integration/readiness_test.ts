@@ -1,5 +1,6 @@
 // A node that has lost its volume comes back: it is alive all the time, and says that it is ready
 // only when its replicas are in sync again.
+// Runs in test:full.
 
 import { Admin, type Cluster, type ConfigChange, connect, Producer, unwrap } from "@odradek/client";
 import { suite } from "uvu";

@@ -1,4 +1,5 @@
 // reassign-partitions against three nodes: one gets its share, and is emptied again.
+// Runs in test:full.
 
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";

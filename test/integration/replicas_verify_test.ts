@@ -1,4 +1,5 @@
 // The commands that look at replicas, against three nodes.
+// Runs in test:full.
 
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";

@@ -1,4 +1,5 @@
 // A few rounds of the replicated loop; scripts/replicated_loop.ts does as many as one likes.
+// Runs in test:full.
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";

@@ -1,5 +1,6 @@
 // What nodes tell for a report: with the right to it, of this run and of those before, also when
 // that was killed, and never a secret.
+// Runs in test:full.
 
 import { once } from "node:events";
 import { readdir } from "node:fs/promises";

@@ -1,4 +1,5 @@
 // Nodes of one role: controllers without a broker, brokers without a controller.
+// Runs in test:full.
 
 import { join } from "node:path";
 import { Admin, connect, unwrap } from "@odradek/client";

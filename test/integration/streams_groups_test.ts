@@ -1,5 +1,6 @@
 // Streams groups on a node: `streams.version` is raised while it runs, internal topics are created,
 // a large group is assigned in the background, and the group survives a restart.
+// Runs in test:full.
 
 import {
   streamsRequest,

@@ -1,5 +1,6 @@
 // Transactions whose leaders and coordinators are killed while they are open: readers of committed
 // records see all of a transaction or nothing, and nothing stays open.
+// Runs in test:full.
 
 import {
   Admin,

@@ -1,5 +1,6 @@
 // Offsets that are committed in a transaction, on a real node: they wait for its end, also when the
 // node is killed meanwhile.
+// Runs in test:full.
 
 import { Admin, type Cluster, connect, unwrap } from "@odradek/client";
 import { suite } from "uvu";

@@ -1,5 +1,6 @@
 // Controllers that come to vote and go again while the cluster works (KIP-853), by the commands
 // that operators have.
+// Runs in test:full.
 
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";

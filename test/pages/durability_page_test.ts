@@ -1,4 +1,5 @@
 // Runs the commands and settings of docs/durability.md on a three-node cluster.
+// Runs in test:full.
 
 import { setTimeout } from "node:timers/promises";
 import { suite } from "uvu";

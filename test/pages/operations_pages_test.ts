@@ -1,4 +1,5 @@
 // Runs the README's quick start and the single-node procedures of the operations pages.
+// Runs in test:full.
 
 import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";

@@ -1,5 +1,6 @@
 // The examples in the packages' READMEs and on the client's pages: they compile, and they run to
 // their end.
+// Runs in test:full.
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";

@@ -1,4 +1,5 @@
 // Runs the recipes of docs/security.md and docs/tls.md as written, each in an empty directory.
+// Runs in test:full.
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";

@@ -1,4 +1,5 @@
 // The documented rotation of a CA with dynamic configs, on a quorum of three real controllers.
+// Runs in test:full.
 
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";

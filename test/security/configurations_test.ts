@@ -1,5 +1,6 @@
 // Configurations of secured clusters as people write them: a node starts with them and lets kafkajs
 // log in, or says which key it cannot follow. Each file names the style that it is in.
+// Runs in test:full.
 
 import { spawn } from "node:child_process";
 import { mkdir, readFile, writeFile } from "node:fs/promises";

@@ -1,5 +1,6 @@
 // Three nodes that reach each other by TLS with certificates, and three that log in to each other:
 // they replicate, survive a killed node, and let no other node in among them.
+// Runs in test:full.
 
 import { readFile } from "node:fs/promises";
 import { fileURLToPath } from "node:url";

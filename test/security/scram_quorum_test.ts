@@ -1,5 +1,6 @@
 // Three controllers that log in to each other by SCRAM. They cannot learn which users there are
 // before one of them leads, so they begin with what is on their disks.
+// Runs in test:full.
 
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";

@@ -1,4 +1,5 @@
 // A real node restarts after the secrets that its dynamic configs refer to have disappeared.
+// Runs in test:full.
 
 import { copyFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";

@@ -1,5 +1,6 @@
 // Dynamic TLS configs on a real node: what is rejected, what the metrics show, and how a node
 // starts again after a stored value has become unusable.
+// Runs in test:full.
 
 import { copyFile, rm } from "node:fs/promises";
 import { join } from "node:path";

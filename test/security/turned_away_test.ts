@@ -1,4 +1,5 @@
 // A node whose password or certificate the others refuse says which setting to correct.
+// Runs in test:full.
 
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";

@@ -1,5 +1,6 @@
 // What Strimzi's operator expects of an image: its scripts, settings with references to secrets,
 // the node's state for the operator alone, and probes. There is no Kubernetes in it.
+// Runs in test:full.
 
 import { chmod, readFile } from "node:fs/promises";
 import { request } from "node:https";

@@ -4,6 +4,7 @@ import { execFileSync } from "node:child_process";
 import { closeSync, mkdtempSync, openSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { setTimeout as delay } from "node:timers/promises";
+import { requiring } from "@odradek/base/testing/requirements";
 import { CompactionShare } from "@odradek/log";
 import { verifySegment } from "@odradek/log/scrub/verify_job";
 import { segmentFileName } from "@odradek/log/segments/parts";
@@ -14,7 +15,7 @@ import { jobClient } from "../reactors/jobs/client.ts";
 import { pooledJobs } from "../reactors/jobs.ts";
 
 const test = suite("scrubbing/hung read");
-const onLinux = process.platform === "linux" ? test : test.skip;
+const onLinux = requiring(test, process.platform === "linux", "Linux");
 
 onLinux("a verification that hangs counts as a read in flight", async () => {
   const directory = mkdtempSync(`${tmpdir()}/odradek-scrub-`);

@@ -1,4 +1,5 @@
 // Tests the lifecycle of a service's thread, with real threads and ports.
+// Runs in test:full.
 
 import { type Clock, systemClock, ZERO_UUID } from "@odradek/base";
 import { type ClusterImage, EMPTY_IMAGE } from "@odradek/metadata";

@@ -1,4 +1,5 @@
 // odradek balance and topics --alter --replication-factor on four nodes under load.
+// Runs in test:full.
 
 import { connect, Producer, unwrap } from "@odradek/client";
 import { striped } from "@odradek/metadata/testing/balancing";

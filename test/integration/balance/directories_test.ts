@@ -1,4 +1,5 @@
 // Moves between log directories on real files, under load, with the internal topics.
+// Runs in test:full.
 
 import { readdir, writeFile } from "node:fs/promises";
 import { connect, Producer, unwrap } from "@odradek/client";

@@ -1,5 +1,6 @@
 // Large appends with real threads, sockets and disks: their buffers are reused while other threads
 // write them.
+// Runs in test:full.
 
 import { execFileSync } from "node:child_process";
 import { statfsSync, statSync } from "node:fs";

@@ -1,5 +1,6 @@
 // Every way by which mapped bytes leave a node survives a page that cannot be loaded. Truncating
 // the file has the same effect on a mapping as a failed disk, and needs no privileges.
+// Runs in test:full.
 
 import { readFileSync, truncateSync } from "node:fs";
 import { join } from "node:path";

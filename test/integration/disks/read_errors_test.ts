@@ -1,4 +1,5 @@
 // A real read error on one of two log directories takes that directory offline, and no other.
+// Runs in test:full.
 
 import { readdirSync } from "node:fs";
 import { join } from "node:path";

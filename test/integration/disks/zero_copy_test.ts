@@ -1,4 +1,5 @@
 // Responses that a real socket sends from a real file with sendfile.
+// Runs in test:full.
 
 import { join } from "node:path";
 import { type DataFile, type Lease, type Socket, seededRandom, systemClock } from "@odradek/base";

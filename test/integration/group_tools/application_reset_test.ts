@@ -1,4 +1,5 @@
 // `odradek streams-application-reset` on an embedded broker.
+// Runs in test:full.
 
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";

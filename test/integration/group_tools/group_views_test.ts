@@ -1,4 +1,5 @@
 // The console, the group commands, `top` and `report` agree on resets and lag of all group types.
+// Runs in test:full.
 
 import { type Clock, systemClock } from "@odradek/base";
 import { SessionPlans } from "@odradek/console/server/plans";

@@ -1,5 +1,6 @@
 // `odradek groups`, the admin client and the report's group section, with consumer groups
 // (KIP-848) and streams groups on an embedded broker.
+// Runs in test:full.
 
 import { systemClock } from "@odradek/base";
 import { groupSteps } from "@odradek/operations/diagnosis/collect/group_steps";

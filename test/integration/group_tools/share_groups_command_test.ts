@@ -1,5 +1,6 @@
 // `odradek share-groups` and the admin client on an embedded broker. Column widths are those of
 // Kafka 4.4's tool.
+// Runs in test:full.
 
 import { BrokerRefused, unwrap } from "@odradek/client";
 import { ShareGroupHeartbeat } from "@odradek/protocol/messages/share_group_heartbeat";

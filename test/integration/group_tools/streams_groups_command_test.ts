@@ -1,4 +1,5 @@
 // `odradek streams-groups` on an embedded broker. Column widths are those of Kafka 4.4's tool.
+// Runs in test:full.
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";

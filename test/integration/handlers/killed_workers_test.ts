@@ -1,5 +1,6 @@
 // Workers of a group are killed while they handle records and fail with one key in a hundred. All
 // other records are handled in the order of their keys, and each that fails is a dead letter, once.
+// Runs in test:full.
 
 import { type ChildProcess, spawn } from "node:child_process";
 import { readFile, writeFile } from "node:fs/promises";

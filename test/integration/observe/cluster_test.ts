@@ -1,4 +1,5 @@
 // top, the lag metric, apply, export and consume on three nodes under load, and with one node down.
+// Runs in test:full.
 
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";

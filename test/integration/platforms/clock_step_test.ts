@@ -1,4 +1,5 @@
 // A node whose wall clock steps forward, as after a correction by NTP.
+// Runs in test:full.
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";

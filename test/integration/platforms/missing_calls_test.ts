@@ -1,4 +1,5 @@
 // A node with three reactors whose optional system calls fail.
+// Runs in test:full.
 
 import { join } from "node:path";
 import { connect, Consumer } from "@odradek/client";

@@ -1,4 +1,5 @@
 // Partitions move between the threads of a real node while a client writes and reads them.
+// Runs in test:full.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { Admin, connect, GroupConsumer, Producer, unwrap } from "@odradek/client";

@@ -1,5 +1,6 @@
 // Share consumers on real nodes: while connections and partitions move between threads, and with
 // sessions on several brokers.
+// Runs in test:full.
 
 import type { Address } from "@odradek/base";
 import { Admin, connect, type NewTopic, parseAddresses, Producer, unwrap } from "@odradek/client";

@@ -1,4 +1,5 @@
 // Three nodes register schemas concurrently while the leader of `_schemas` is killed, repeatedly.
+// Runs in test:full.
 
 import { setTimeout } from "node:timers/promises";
 import { type Cluster, connect } from "@odradek/client";

@@ -1,4 +1,5 @@
 // `odradek schemas`, and `produce` and `consume` with a schema registry.
+// Runs in test:full.
 
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";

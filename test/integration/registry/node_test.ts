@@ -1,5 +1,6 @@
 // The schema registry in a real node with three reactors: the manual's examples, metrics, hostile
 // schemas, compaction of `_schemas`, TLS from a file, and errors at startup.
+// Runs in test:full.
 
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";

@@ -1,4 +1,5 @@
 // The serdes with real producers, consumers and a broker's registry.
+// Runs in test:full.
 
 import { topic } from "@odradek/client";
 import { avro, jsonSchema, schemaRegistry } from "@odradek/serdes";

@@ -1,5 +1,6 @@
 // A queue with default options and configs on three nodes, under kills of its workers, a poison job
 // and an outage of the handlers' dependency.
+// Runs in test:full.
 
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,6 +1,7 @@
 // Secrets are planted in the files and variables that a real node can reach, in a compose file and
 // in Kubernetes resources. A client points every dynamic security key at them and takes a report.
 // No secret may be in a response, the log, the metrics or the report.
+// Runs in test:full.
 
 import { once } from "node:events";
 import { readFile, writeFile } from "node:fs/promises";

@@ -1,4 +1,5 @@
 // Moves between log directories on simulated brokers under load.
+// Runs in test:full.
 
 import {
   executeRebalance,

@@ -1,5 +1,6 @@
 // Brokers join one by one while a group is at work: what it commits is on three of them soon, and
 // outlives the first, which had it alone.
+// Runs in test:full.
 
 import { Admin, GroupConsumer, Producer, unwrap } from "@odradek/client";
 import { suite } from "uvu";

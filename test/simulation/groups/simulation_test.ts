@@ -1,4 +1,5 @@
 // A few seeds of the simulation of groups. `scripts/simulate.ts --groups` runs more.
+// Runs in test:full.
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";

@@ -1,4 +1,5 @@
 // Decommissioning under load: a running node, a dead one, an interrupted run and a cancelled one.
+// Runs in test:full.
 
 import { unwrap } from "@odradek/client";
 import { executeCancel, planCancel } from "@odradek/operations/decommission/cancel";

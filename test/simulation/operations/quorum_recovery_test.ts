@@ -1,4 +1,5 @@
 // quorum recover, after two of three controllers have lost their disks.
+// Runs in test:full.
 
 import { unwrap } from "@odradek/client";
 import { ELIGIBLE_LEADERS } from "@odradek/metadata";

@@ -1,4 +1,5 @@
 // can-stop, maintenance mode and rolling restarts under load, and with a node down.
+// Runs in test:full.
 
 import { canStop } from "@odradek/operations/health/can_stop";
 import { leaderCounts } from "@odradek/operations/maintenance/leaders";

@@ -1,4 +1,5 @@
 // A few seeds of the simulation of queues. `scripts/simulate.ts --queues` runs more.
+// Runs in test:full.
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";

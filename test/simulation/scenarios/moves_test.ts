@@ -1,5 +1,6 @@
 // Partitions keep moving between the reactors of a healthy cluster, and clients notice nothing. The
 // clients here neither retry nor use sequence numbers, so they would see each error and reordering.
+// Runs in test:full.
 
 import { sleep } from "@odradek/base";
 import { Admin, unwrap } from "@odradek/client";

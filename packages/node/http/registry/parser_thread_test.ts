@@ -1,4 +1,5 @@
 // Tests that the parser's thread is replaced when a job takes too long or too much memory.
+// Runs in test:full.
 
 import { systemClock } from "@odradek/base";
 import { test } from "uvu";

@@ -1,4 +1,5 @@
 // A short simulation of an aged cluster: it must pass, and must really cross the limits.
+// Runs in test:full.
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";

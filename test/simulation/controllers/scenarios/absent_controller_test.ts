@@ -1,4 +1,5 @@
 // An active controller whose disk hangs or whose process is paused.
+// Runs in test:full.
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";

@@ -1,4 +1,5 @@
 // Whether an unformatted controller with one bootstrap server on its own port starts a cluster.
+// Runs in test:full.
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";

@@ -1,4 +1,5 @@
 // Two clusters with one cluster id: their metadata logs never merge or replace each other.
+// Runs in test:full.
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";

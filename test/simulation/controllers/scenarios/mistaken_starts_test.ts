@@ -1,4 +1,5 @@
 // Some seeds of the simulation of mistaken starts, and that its planted bugs still fit the code.
+// Runs in test:full.
 
 import { readFileSync } from "node:fs";
 import { suite } from "uvu";

@@ -1,4 +1,5 @@
 // A running static quorum becomes dynamic when kraft.version is raised (KIP-853).
+// Runs in test:full.
 
 import { reason } from "@odradek/base";
 import { Admin } from "@odradek/client";

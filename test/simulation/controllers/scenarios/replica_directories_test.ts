@@ -1,4 +1,5 @@
 // Scripted cases of replica directories: strays of earlier releases, case collisions, placement.
+// Runs in test:full.
 
 import { Admin } from "@odradek/client";
 import { suite } from "uvu";

@@ -1,4 +1,5 @@
 // Voters that come back from a copy, or with an outdated voter list.
+// Runs in test:full.
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
