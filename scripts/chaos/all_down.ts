@@ -1,4 +1,2 @@
-// all_down [OPTION …], see run_all.ts: SIGKILL of every node at once.
-void import("../launch/run.mjs").then(({ run }) =>
-  run("test/chaos/single/main.ts", ["all-down"])
-);
+// Short for `node scripts/run.ts chaos all-down`.
+import("../launch/run.mjs").then(({ run }) => run("chaos", "all-down"));

@@ -1,4 +1,2 @@
-// bit_flip [OPTION …], see run_all.ts: a bit of what a leader has on disk is another one.
-void import("../launch/run.mjs").then(({ run }) =>
-  run("test/chaos/single/main.ts", ["bit-flip"])
-);
+// Short for `node scripts/run.ts chaos bit-flip`.
+import("../launch/run.mjs").then(({ run }) => run("chaos", "bit-flip"));

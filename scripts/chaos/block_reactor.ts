@@ -1,4 +1,2 @@
-// block_reactor [OPTION …], see run_all.ts: the thread that serves a broker's partitions is stuck.
-void import("../launch/run.mjs").then(({ run }) =>
-  run("test/chaos/single/main.ts", ["block-reactor"])
-);
+// Short for `node scripts/run.ts chaos block-reactor`.
+import("../launch/run.mjs").then(({ run }) => run("chaos", "block-reactor"));

@@ -1,4 +1,2 @@
-// kill_controller [OPTION …], see run_all.ts: SIGKILL of the active controller.
-void import("../launch/run.mjs").then(({ run }) =>
-  run("test/chaos/single/main.ts", ["kill-controller"])
-);
+// Short for `node scripts/run.ts chaos kill-controller`.
+import("../launch/run.mjs").then(({ run }) => run("chaos", "kill-controller"));

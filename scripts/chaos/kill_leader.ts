@@ -1,4 +1,2 @@
-// kill_leader [OPTION …], see run_all.ts: SIGKILL of a broker that leads.
-void import("../launch/run.mjs").then(({ run }) =>
-  run("test/chaos/single/main.ts", ["kill-leader"])
-);
+// Short for `node scripts/run.ts chaos kill-leader`.
+import("../launch/run.mjs").then(({ run }) => run("chaos", "kill-leader"));

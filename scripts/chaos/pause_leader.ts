@@ -1,5 +1,2 @@
-// pause_leader [OPTION …], see run_all.ts: SIGSTOP of a broker that leads, for longer than its
-// session.
-void import("../launch/run.mjs").then(({ run }) =>
-  run("test/chaos/single/main.ts", ["pause-leader"])
-);
+// Short for `node scripts/run.ts chaos pause-leader`.
+import("../launch/run.mjs").then(({ run }) => run("chaos", "pause-leader"));

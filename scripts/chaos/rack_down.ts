@@ -1,4 +1,2 @@
-// rack_down [OPTION …], see run_all.ts: SIGKILL of all that is in one rack.
-void import("../launch/run.mjs").then(({ run }) =>
-  run("test/chaos/single/main.ts", ["rack-down"])
-);
+// Short for `node scripts/run.ts chaos rack-down`.
+import("../launch/run.mjs").then(({ run }) => run("chaos", "rack-down"));

@@ -1,5 +1,2 @@
-// slow_network [OPTION …], see run_all.ts: what goes to brokers and comes from them is slow, and
-// some is lost.
-void import("../launch/run.mjs").then(({ run }) =>
-  run("test/chaos/single/main.ts", ["slow-network"])
-);
+// Short for `node scripts/run.ts chaos slow-network`.
+import("../launch/run.mjs").then(({ run }) => run("chaos", "slow-network"));

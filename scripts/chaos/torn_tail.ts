@@ -1,5 +1,2 @@
-// torn_tail [OPTION …], see run_all.ts: a broker is killed, and the end of each of its logs is
-// missing.
-void import("../launch/run.mjs").then(({ run }) =>
-  run("test/chaos/single/main.ts", ["torn-tail"])
-);
+// Short for `node scripts/run.ts chaos torn-tail`.
+import("../launch/run.mjs").then(({ run }) => run("chaos", "torn-tail"));

@@ -26,9 +26,8 @@ const TABLES = [
   /\/configs\/[a-z_]+\.ts$/,
   /\/messages\//,
 ];
-/** One file per API, record, command or entry of a script. */
+/** One file per API, record or command. */
 const LISTS = [
-  /^scripts$/,
   /\/messages$/,
   /\/requests$/,
   /\/schemas\/[a-z]+$/,

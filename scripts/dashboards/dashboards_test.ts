@@ -25,7 +25,7 @@ const WRITTEN = Object.entries(DASHBOARDS).map(([name, dashboard]) => {
   return { name, text, written: JSON.parse(text) as WrittenDashboard };
 });
 
-test("grafana/dashboards/ is what node scripts/write_dashboards.ts writes", async () => {
+test("grafana/dashboards/ is what node scripts/run.ts write-dashboards writes", async () => {
   for (const { name, text } of WRITTEN) {
     assert.is(await readFile(join(root, FOLDER, name), "utf8"), text, name);
   }

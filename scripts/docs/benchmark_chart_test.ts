@@ -9,7 +9,7 @@ import { CHART, chartOf } from "./benchmark_chart.ts";
 
 const test = suite("docs/benchmark_chart");
 
-test("the chart is what node scripts/write_benchmark_chart.ts writes", async () => {
+test("the chart is what node scripts/run.ts write-benchmark-chart writes", async () => {
   const page = await readFile(join(root, "BENCHMARKS.md"), "utf8");
   assert.is(await readFile(join(root, CHART), "utf8"), chartOf(page));
 });

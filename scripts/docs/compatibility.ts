@@ -15,7 +15,7 @@ import { root } from "../checks/sources.ts";
 
 export const PAGE: string = join(root, "docs/compatibility.md");
 
-const BEGIN = "<!-- apis: written by scripts/write_compatibility.ts -->";
+const BEGIN = "<!-- apis: written by scripts/run.ts write-compatibility -->";
 const END = "<!-- end of apis -->";
 const TIMEOUT_MS = 30_000;
 /** Distance between the client port and the controller port of a standalone node. */

@@ -1,7 +1,5 @@
-// What every script of this folder does first: installs what is missing, then runs its main module
-// on the pinned Node. Any Node from 20 on can load it.
+// Installs missing dependencies, then runs a task on the pinned Node.js. Node.js 20 can load it.
 
-import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { become, findRuntime, V8_FLAGS } from "../../packages/cli/launcher/runtime.mjs";
@@ -13,26 +11,16 @@ const root = join(dirname(fileURLToPath(import.meta.url)), "..", "..");
 const SOURCE_FLAGS = ["--conditions=odradek", ...V8_FLAGS];
 
 /**
- * Runs `module` (from the repository's root) with these arguments, and this process's own. `--help`
- * is answered with the script's head, unless the module has more to say.
- * @param {string} module
- * @param {readonly string[]} args
+ * Runs the command line of scripts/run.ts.
+ * @param {string[]} leading Arguments that precede this process's own, such as a task's name.
  */
-export async function run(module, args = []) {
-  const isHelp = process.argv.slice(2).includes("--help");
-  if (isHelp && !readFileSync(join(root, module), "utf8").includes('"--help"')) {
-    return console.log(headOf(process.argv[1] ?? ""));
-  }
+export async function run(...leading) {
   await install(root);
-  const node = findRuntime(root);
-  become(
-    node,
-    [...SOURCE_FLAGS, join(root, module), ...args, ...process.argv.slice(2)],
-    {
-      NODE_COMPILE_CACHE: process.env["NODE_COMPILE_CACHE"] ?? compileCache(root),
-      ...reactorsOfNodes(),
-    },
-  );
+  const main = join(root, "scripts", "tasks", "main.ts");
+  become(findRuntime(root), [...SOURCE_FLAGS, main, ...leading, ...process.argv.slice(2)], {
+    NODE_COMPILE_CACHE: process.env["NODE_COMPILE_CACHE"] ?? compileCache(root),
+    ...reactorsOfNodes(),
+  });
 }
 
 /**
@@ -43,13 +31,4 @@ export async function run(module, args = []) {
 function reactorsOfNodes() {
   const reactors = process.env["ODRADEK_TEST_REACTORS"];
   return reactors === undefined ? {} : { KAFKA_ODRADEK_REACTORS: reactors };
-}
-
-/**
- * What the first comment of a file says.
- * @param {string} path
- */
-function headOf(path) {
-  const [head = ""] = /^(?:\/\/.*\n)+/.exec(readFileSync(path, "utf8")) ?? [];
-  return head.trimEnd().replaceAll(/^\/\/ ?/gm, "");
 }

@@ -1,4 +1,4 @@
-// The clients that are dependencies of this repository, in small; scripts/clients.ts has all.
+// The clients that are dependencies of this repository, in small; scripts/run.ts clients has all.
 // Runs in test:full.
 
 import { fileURLToPath } from "node:url";

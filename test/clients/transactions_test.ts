@@ -1,4 +1,4 @@
-// The transactions of the clients that are dependencies of this repository; scripts/clients.ts has
+// The transactions of the clients that are dependencies of this repository; the clients task has
 // all, and compares them with Apache Kafka.
 // Runs in test:full.
 

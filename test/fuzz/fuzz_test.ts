@@ -1,4 +1,4 @@
-// A few cases of the fuzz, the same each time: scripts/fuzz.ts runs as many as one likes.
+// A few cases of the fuzz, the same each time: scripts/run.ts fuzz runs as many as one likes.
 
 import { assert as must, Fault, seededRandom } from "@odradek/base";
 import { suite } from "uvu";

@@ -1,4 +1,4 @@
-// scripts/fuzz.ts: damaged frames and files through whatever decodes them, and odd requests to a
+// The fuzz task: damaged frames and files through whatever decodes them, and odd requests to a
 // simulated node (60 a case), on all processors. A case that throws what it may not, takes more
 // memory than its bytes justify, or comes to no end is a crash, named by its number:
 // `--seed S --case N --frames 0 --requests 0` runs that of a file alone.

@@ -1,4 +1,4 @@
-// A few rounds of the kill loop; scripts/kill_loop.ts does as many as one likes.
+// A few rounds of the kill loop; scripts/run.ts kill-loop does as many as one likes.
 // Runs in test:full.
 
 import { suite } from "uvu";

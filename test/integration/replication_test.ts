@@ -1,4 +1,4 @@
-// A few rounds of the replicated loop; scripts/replicated_loop.ts does as many as one likes.
+// A few rounds of the replicated loop; scripts/run.ts replicated-loop does as many as one likes.
 // Runs in test:full.
 
 import { suite } from "uvu";

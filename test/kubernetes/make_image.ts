@@ -5,7 +5,7 @@ import { makeImage } from "./image.ts";
 
 const [folder] = process.argv.slice(2);
 if (folder === undefined) {
-  console.error("Usage: node scripts/kubernetes/image.ts FOLDER");
+  console.error("Usage: node scripts/run.ts kubernetes-image FOLDER");
   process.exit(2);
 }
 try {

@@ -1,5 +1,5 @@
 // Batches that a consumer cannot read are rejected on every decoder path, and stay readable once
-// stored. `scripts/library_peers.ts` gives generated batches to the real consumers.
+// stored. `scripts/run.ts library-peers` gives generated batches to the real consumers.
 
 import { seededRandom } from "@odradek/base";
 import { plainLz4 } from "@odradek/protocol/plain/libraries";

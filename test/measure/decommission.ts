@@ -1,4 +1,4 @@
-// The program of scripts/measure/operations/decommission.ts.
+// The program of scripts/run.ts decommission.
 
 import { type ChildProcess, execFileSync } from "node:child_process";
 import { once } from "node:events";

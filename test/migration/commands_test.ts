@@ -1,5 +1,5 @@
 // `odradek migrate` on a dedicated controller and a broker, both of which run Odradek.
-// scripts/migrate_blockers.ts and scripts/migrate_cluster.ts run it against Kafka.
+// scripts/run.ts migrate-blockers and scripts/migrate_cluster.ts run it against Kafka.
 // Runs in test:full.
 
 import { writeFile } from "node:fs/promises";

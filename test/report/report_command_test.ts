@@ -1,5 +1,5 @@
 // odradek report beside real nodes: a healthy cluster is called healthy, and its secrets stay
-// there; a node that hangs and one that was killed are named. scripts/report.ts tries more.
+// there; a node that hangs and one that was killed are named. scripts/run.ts report tries more.
 // Runs in test:full.
 
 import { openReport, type ReportContent } from "@odradek/cli/report/content";
@@ -67,7 +67,7 @@ for (const name of ["a node that hangs", "a node that was killed", "a cluster th
     assert.ok(fault);
     const own = new Map();
     await fault.plant({ nodes, own });
-    // How long it may take is tried by scripts/report.ts, where nothing else runs.
+    // How long it may take is tried by scripts/run.ts report, where nothing else runs.
     const { findings } = await report(nodes, fault.args?.(nodes) ?? live(nodes));
     await fault.heal?.({ nodes, own });
     assert.equal(missed(fault, findings), [], findings.join("\n"));

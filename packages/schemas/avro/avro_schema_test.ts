@@ -1,4 +1,4 @@
-// Parsing and printing Avro. `scripts/schema_peers.ts avro` compares both with Java's library.
+// Parsing and printing Avro. `scripts/run.ts schema-peers avro` compares both with Java's library.
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";

@@ -1,4 +1,4 @@
-// Parsing and printing Protobuf. `scripts/schema_peers.ts protoc` compares both with protoc.
+// Parsing and printing Protobuf. `scripts/run.ts schema-peers protoc` compares both with protoc.
 
 import { create, toBinary } from "@bufbuild/protobuf";
 import { base64Encode } from "@bufbuild/protobuf/wire";

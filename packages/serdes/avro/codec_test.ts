@@ -1,4 +1,4 @@
-// Avro's binary encoding and schema resolution. `scripts/schema_peers.ts` also exchanges records
+// Avro's binary encoding and schema resolution. The schema-peers task also exchanges records
 // with other implementations.
 
 import { parseSchema } from "@odradek/schemas";

@@ -7,7 +7,7 @@ import type { Json } from "@odradek/protocol/schema/json";
 import { runScenario, type Step } from "./run.ts";
 
 const HEADER =
-  "# Responses of Apache Kafka 4.4.0, written by `scripts/compare_kafka.ts --record`.\n" +
+  "# Responses of Apache Kafka 4.4.0, written by `scripts/run.ts compare-kafka --record`.\n" +
   "# Zero, false and empty values are omitted.";
 
 function fileOf(scenario: string): URL {

@@ -3,7 +3,7 @@
 import { DIFFERENCES, namesOf } from "./differences.ts";
 import { LATER } from "./later.ts";
 
-const BEGIN = "<!-- texts: written by scripts/check_texts.ts --write -->";
+const BEGIN = "<!-- texts: written by scripts/run.ts check-texts --write -->";
 const END = "<!-- end of texts -->";
 
 /** The page with the tables of today. */

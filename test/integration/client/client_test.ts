@@ -1,4 +1,4 @@
-// The client's integration tests against a node of ours. scripts/client_runtimes.ts runs the same
+// The client's integration tests against a node of ours. The client-runtimes task runs the same
 // on other runtimes, from the packages as they are published, and against Apache Kafka.
 
 import { ODRADEK } from "../../harness/software.ts";

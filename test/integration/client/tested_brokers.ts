@@ -21,7 +21,7 @@ const VARIABLE = "ODRADEK_TESTED_BROKERS";
 export function testedBrokers(): TestedBrokers {
   const value = process.env[VARIABLE];
   if (value !== undefined) return JSON.parse(value) as TestedBrokers;
-  const remedy = "run client_test.ts or scripts/client_runtimes.ts";
+  const remedy = "run client_test.ts or scripts/run.ts client-runtimes";
   throw new Error(`${VARIABLE} names no brokers: ${remedy}`);
 }
 

@@ -16,7 +16,7 @@ export interface Subject {
   readonly pids: readonly number[];
   /** Contains the log directories. Absent for a broker that the bench has not started. */
   readonly folder?: string;
-  /** Of each node that was started for the run; undefined: it is somebody else's. */
+  /** Reactors per node; undefined for a broker that the run did not start. */
   readonly reactors: number | undefined;
   end(): Promise<void>;
 }

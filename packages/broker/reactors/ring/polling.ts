@@ -1,6 +1,6 @@
 // How a reactor finds what is in its rings. It looks in each turn of its loop for as long as
 // something comes, and in a few more; then it sleeps until a message comes. To wake a thread costs
-// more than all else about a call, and an empty turn little: `scripts/measure/reactor_calls.ts`.
+// more than all else about a call, and an empty turn little.
 
 import type { Clock } from "@odradek/base";
 

@@ -1,0 +1,70 @@
+// Tasks that test the Compose files, the Helm chart and Strimzi.
+
+import type { Task } from "./task.ts";
+
+export const DEPLOYMENT_TASKS: readonly Task[] = [
+  {
+    name: "compose-pages",
+    purpose: "Runs the Docker commands of the manual",
+    module: "test/compose/pages.ts",
+    usage: "[single] [cluster] [combined] [secured]",
+    details: "Needs the ports 9090 and 9092 to 9094.",
+    needs: ["Docker"],
+  },
+  {
+    name: "compose-check",
+    purpose: "Kills and restarts the Compose cluster, and runs files made for apache/kafka",
+    module: "test/compose/main.ts",
+    needs: ["Docker"],
+  },
+  {
+    name: "compose-queries",
+    purpose: "Checks every panel and alert on the Compose cluster, with a broker killed",
+    module: "test/compose/queries.ts",
+    needs: ["Docker"],
+  },
+  {
+    name: "compose-secured",
+    purpose: "Runs the nodes of docker-compose.secure.yml as processes, without Docker",
+    module: "test/compose/secured_processes.ts",
+  },
+  {
+    name: "kubernetes-chart",
+    purpose: "Runs the commands of docs/kubernetes.md",
+    module: "test/kubernetes/chart/main.ts",
+    usage: "[--cluster DIR] [CHAPTER …]",
+    needs: ["Kubernetes"],
+  },
+  {
+    name: "kubernetes-rolls",
+    purpose: "Restarts, reconfigures, damages and scales a Helm release under load",
+    module: "test/kubernetes/rolls/main.ts",
+    usage: "[--cluster DIR] [--namespace NAME] [--image NAME]",
+    needs: ["Kubernetes"],
+  },
+  {
+    name: "kubernetes-image",
+    purpose: "Builds the image as a folder, for a cluster whose pods are local processes",
+    module: "test/kubernetes/make_image.ts",
+    usage: "FOLDER",
+    needs: ["Kubernetes", "root"],
+  },
+  {
+    name: "strimzi",
+    purpose: "Runs the commands of docs/strimzi.md and typical resources under Strimzi",
+    module: "test/kubernetes/strimzi/main.ts",
+    usage: "--operator DIR [--java DIR] [--cluster DIR] [--namespace NAME] [PART …]",
+    details: "Parts: page, tls, open, examples, or the name of an example. Needs Java 21.",
+    needs: ["Kubernetes"],
+  },
+  {
+    name: "strimzi-migration",
+    purpose: "Migrates a Strimzi cluster from Kafka to Odradek and back under load",
+    module: "test/kubernetes/strimzi/migration/main.ts",
+    usage:
+      "--operator DIR --kafka-image DIR [--java DIR] [--cluster DIR] [--namespace NAME] " +
+      "[CASE …]",
+    details: "Cases: roll, rejected. test/README.md describes both directories.",
+    needs: ["Kubernetes"],
+  },
+];

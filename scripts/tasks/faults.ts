@@ -1,0 +1,102 @@
+// Tasks that inject faults and check for lost or duplicated records.
+
+import type { Task } from "./task.ts";
+
+export const FAULT_TASKS: readonly Task[] = [
+  {
+    name: "simulate",
+    purpose: "Runs a deterministic simulation with injected faults (`npm run simulate`)",
+    module: "test/simulation/run/main.ts",
+    usage:
+      "--node|--client|--raft|… (--seed N | --seeds N | --planted) [--from SEED] [--reactors N]",
+  },
+  {
+    name: "fuzz",
+    purpose: "Fuzzes a node with corrupt frames, corrupt files and unusual requests",
+    module: "test/fuzz/main.ts",
+    usage: "[--frames N] [--requests N] [--files N] [--seed S] [--case N]",
+  },
+  {
+    name: "fuzz-log",
+    purpose: "Compares a log with a model under random operations and crashes",
+    module: "test/fuzz/log/main.ts",
+    usage: "[--seeds N] [--from SEED] [--steps N] [--seed SEED] [--bug NAME]",
+    details: "--seed prints every operation of one seed.",
+  },
+  {
+    name: "soak",
+    purpose: "Checks three nodes for data loss, stalls and leaks under load and faults",
+    module: "test/soak/main.ts",
+    usage: "[--minutes N] [--mb-per-second N] [--fault-seconds N] [--reactors N] [--seed N]",
+    details: "The default run takes 60 minutes and needs 15 GB in the temporary directory.",
+    needs: ["Linux"],
+  },
+  {
+    name: "chaos",
+    purpose: "Injects each fault of docs/chaos.md into a cluster of three racks",
+    module: "test/chaos/single/main.ts",
+    usage: "[FAULT …] [OPTION …]",
+    needs: ["namespaces"],
+  },
+  {
+    name: "chaos-random",
+    purpose: "Injects seeded random faults into a cluster of three racks",
+    module: "test/chaos/main.ts",
+    usage: "[--seed N] [--minutes N] [--faults N] [--reactors N] [--history FILE] [--transactions]",
+    details: "Default: 50 faults in 15 minutes. --transactions adds a bank transfer workload.",
+    needs: ["namespaces"],
+  },
+  {
+    name: "kernel-faults",
+    purpose: "Fails, fills, freezes and corrupts the file system of one of three nodes",
+    module: "test/chaos/kernel/main.ts",
+    usage: "[FAULT …] [--seconds N] [--victim controller|other] [--separate-metadata] [--logs DIR]",
+    details: "Faults: failing-device, full-volume, frozen-file-system, flipped-bit.",
+    needs: ["Linux", "root"],
+  },
+  {
+    name: "full-disk",
+    purpose: "Fills a node's volume, then frees it by retention and deletion",
+    module: "test/measure/full_disk.ts",
+    usage: "[--megabytes N] [--kill]",
+    needs: ["namespaces"],
+  },
+  {
+    name: "kill-loop",
+    purpose: "Kills a node under load and checks for lost records",
+    module: "test/integration/kill_loop.ts",
+    usage: "[--rounds N] [--seed N] [--reactors N]",
+  },
+  {
+    name: "replicated-loop",
+    purpose: "Kills the leaders of three nodes under load and compares the replicas",
+    module: "test/integration/replicated_loop.ts",
+    usage:
+      '[--rounds N] [--records N] [--reactors N] [--faults kill,stop,pause,"kill all"] ' +
+      "[--history FILE]",
+  },
+  {
+    name: "secure-cluster",
+    purpose: "Secures a cluster under load with the rolling restarts of docs/security.md",
+    module: "test/pages/secure_running_cluster.ts",
+    usage: "[--dynamic]",
+    details: "--dynamic uses a dynamic quorum.",
+  },
+  {
+    name: "report",
+    purpose: "Injects faults and checks that `odradek report` diagnoses them",
+    module: "test/report/main.ts",
+  },
+  {
+    name: "client-proxy",
+    purpose: "Tests @odradek/client behind proxies that cut and delay its connections",
+    module: "test/clients/proxy/main.ts",
+    usage: "[--seconds N] [--seed N] [--rate N] [--history FOLDER] [--of kafka]",
+  },
+  {
+    name: "check-history",
+    purpose: "Checks client histories from any Kafka cluster for anomalies",
+    module: "test/history/main.ts",
+    usage: "[--allow KIND,…] [--examples N] FILE…",
+  },
+];

@@ -1,0 +1,57 @@
+// Tasks that test the npm packages with other runtimes and libraries.
+
+import type { Task } from "./task.ts";
+
+export const LIBRARY_TASKS: readonly Task[] = [
+  {
+    name: "check-install",
+    purpose: "Installs the last commit from a git URL, with the Node.js of each folder",
+    module: "test/packaging/main.ts",
+    usage: "[--npm NPM-CLI.JS] [--from SPEC] [FOLDER …]",
+  },
+  {
+    name: "client-runtimes",
+    purpose: "Tests the packed @odradek/client on Node.js 22, 24 and 26, Deno and Bun",
+    module: "test/packaging/runtimes/main.ts",
+    usage: "[--of kafka] [--no-build] [RUNTIME …]",
+  },
+  {
+    name: "test-runners",
+    purpose: "Tests the packed @odradek/testing under node:test, jest and vitest",
+    module: "test/packaging/runners/main.ts",
+    usage: "[--node VERSION,…] [--no-build] [RUNNER …]",
+  },
+  {
+    name: "kafkajs-ecosystem",
+    purpose: "Tests @odradek/kafkajs with NestJS and other libraries built on kafkajs",
+    module: "test/kafkajs/ecosystem/main.ts",
+    usage: "[--no-build] [nest-12|nest-11|others …]",
+  },
+  {
+    name: "kafkajs-specs",
+    purpose: "Runs the specs of kafkajs and lists those that @odradek/kafkajs fails",
+    module: "test/kafkajs/main.ts",
+    usage:
+      "[--client kafkajs|odradek] [--on HOST:PORT,… [--tls …] [--sasl …]] [--of kafka] " +
+      "[--named REGEX] [--messages] [--workers N] [PATTERN …]",
+    details: "KAFKAJS_SRC names the sources. Run --client kafkajs first, for the baseline.",
+    needs: ["kafkajs sources"],
+  },
+  {
+    name: "library-peers",
+    purpose: "Compares batch validation with Java and librdkafka, and patterns with RE2/J",
+    module: "test/libraries/main.ts",
+    usage: "[--count N] [--seed N] [--keep FOLDER] [codecs] [re2j]",
+    needs: ["JDK", "kcat"],
+  },
+  {
+    name: "schema-peers",
+    purpose: "Compares the schema formats and serdes with other implementations",
+    module: "test/schemas/main.ts",
+    usage: "[--count N] [--seed N] [--keep FOLDER] [PEER …]",
+    details:
+      "Peers: avro, protoc, confluent-python, confluent-javascript, kafkajs, franz-go, " +
+      "generated. --keep reuses the installations.",
+    needs: ["JDK", "Python", "Go"],
+  },
+];

@@ -1,0 +1,179 @@
+// Benchmarks and measurements. BENCHMARKS.md and docs/measurements.md have the results.
+
+import type { Task } from "./task.ts";
+
+export const MEASUREMENT_TASKS: readonly Task[] = [
+  {
+    name: "bench",
+    purpose: "Benchmarks produce, fetch and transactions (`npm run bench`)",
+    module: "test/measure/bench/main.ts",
+    usage: "[OPTION …]",
+  },
+  {
+    name: "bench-workloads",
+    purpose: "Compares whole workloads with Kafka (`npm run bench -- --workloads`)",
+    module: "test/measure/bench/workloads/main.ts",
+    usage: "[OPTION …]",
+    needs: ["Kafka"],
+  },
+  {
+    name: "bench-clients",
+    purpose: "Compares Node.js client libraries (`npm run bench -- --clients`)",
+    module: "test/measure/bench/clients/main.ts",
+    usage: "[OPTION …]",
+  },
+  {
+    name: "bench-serdes",
+    purpose: "Compares the Avro serde with avsc (`npm run bench -- --serdes`)",
+    module: "test/measure/bench/serdes/main.ts",
+  },
+  {
+    name: "idle-cost",
+    purpose: "Measures the memory of idle partitions, connections and groups",
+    module: "test/measure/idle_cost.ts",
+    usage:
+      "[--only partitions,connections,groups] [--partitions N] [--connections N] [--groups N] " +
+      "[--reactors N]",
+  },
+  {
+    name: "stored-memory",
+    purpose: "Checks that memory does not grow with the bytes in active segments",
+    module: "test/measure/memory/stored_memory.ts",
+    usage: "[--from-gb N] [--to-gb N] [--batch-bytes N] [--growth-mb-max N] [--reactors N]",
+    details: "The default run writes 20 GB.",
+    needs: ["Linux"],
+  },
+  {
+    name: "oversized-input",
+    purpose: "Checks that commands reject oversized input within 2 s and 200 MB",
+    module: "test/measure/memory/oversized_input.ts",
+    usage: "[--only TEXT]",
+    needs: ["GNU time"],
+  },
+  {
+    name: "installed-start",
+    purpose: "Compares startup time from the package and from the clone",
+    module: "test/measure/installed_start.ts",
+    usage: "[--rounds N]",
+  },
+  {
+    name: "restart-time",
+    purpose: "Measures startup time with many partitions",
+    module: "test/measure/restart_time.ts",
+    usage: "[--partitions N] [--gigabytes N] [--kilobytes N] [--reactors N]",
+  },
+  {
+    name: "many-partitions",
+    purpose: "Measures the creation of thousands of partitions on six nodes",
+    module: "test/measure/many_partitions.ts",
+    usage:
+      "[--topics N] [--partitions N] [--replicas N] [--every-ms N] [--records-s N] " +
+      "[--quiet-s N] [--reactors N]",
+  },
+  {
+    name: "kill-brokers",
+    purpose: "Measures failover after a broker is killed or paused",
+    module: "test/measure/failover/brokers.ts",
+    usage: "[--rounds N] [--seed N]",
+  },
+  {
+    name: "kill-controllers",
+    purpose: "Measures failover after the active controller is killed or paused",
+    module: "test/measure/failover/controllers.ts",
+    usage: "[--rounds N] [--seed N]",
+  },
+  {
+    name: "near-replica",
+    purpose: "Measures how long consumers stall when the follower they read is killed",
+    module: "test/measure/rolling/near.ts",
+    usage: "[--clients ours,java,kcat] [--before-s N] [--after-s N]",
+    needs: ["Kafka", "kcat"],
+  },
+  {
+    name: "rolling-clients",
+    purpose: "Measures the effect of a rolling restart on clients",
+    module: "test/measure/rolling/main.ts",
+    usage:
+      "[--clients ours,kafkajs,kcat,java] [--rounds N] [--pause-s N] [--every-ms N] " +
+      "[--quiet-s N] [--reactors N] [--of kafka]",
+    needs: ["Kafka", "kcat"],
+  },
+  {
+    name: "catch-up",
+    purpose: "Measures how fast a follower catches up",
+    module: "test/measure/catch_up.ts",
+    usage: "[--mb N] [--records-s N] [--quiet-s N] [--throttle-mb N] [--reactors N]",
+  },
+  {
+    name: "decommission",
+    purpose: "Measures produce latency while one of four nodes is decommissioned",
+    module: "test/measure/decommission.ts",
+    usage:
+      "[--partitions N] [--megabytes N] [--throttle RATE] [--concurrency N] [--rate N] " +
+      "[--seconds N] [--timeline]",
+  },
+  {
+    name: "hostile",
+    purpose: "Measures a normal client beside misbehaving ones",
+    module: "test/measure/hostile/main.ts",
+    usage:
+      "[--only frames,halves,known,readers,churn,pipeline,handshakes] [--secure] [--quick] " +
+      "[--seed N] [--reactors N]",
+  },
+  {
+    name: "slow-syncs",
+    purpose: "Measures an unrelated client while 16 fsyncs take 2 s each",
+    module: "test/measure/slow_syncs.ts",
+    usage: "[--seconds N]",
+    needs: ["strace"],
+  },
+  {
+    name: "quota-rates",
+    purpose: "Compares the throughput that two brokers allow under the same quotas",
+    module: "test/measure/quota_rates.ts",
+    usage: "--ours HOST:PORT --theirs HOST:PORT [--seconds N]",
+  },
+  {
+    name: "group-heartbeats",
+    purpose: "Measures a node with many groups that only send heartbeats and commit",
+    module: "test/measure/group_heartbeats.ts",
+    usage: "[--groups N] [--members N] [--seconds N] [--reactors N,…] [--no-commits]",
+  },
+  {
+    name: "group-loading",
+    purpose: "Measures how fast a coordinator loads its groups",
+    module: "test/measure/group_loading.ts",
+    usage: "[--commits N] [--kept N] [--rounds N]",
+  },
+  {
+    name: "group-decisions",
+    purpose: "Measures how long the rebalance of a large group occupies a reactor",
+    module: "test/measure/groups/decisions.ts",
+    usage: "[--rounds N] [--only PATTERN] [--scale N]",
+  },
+  {
+    name: "registry-scale",
+    purpose: "Measures how fast the schema registry loads, finds and registers schemas",
+    module: "test/measure/registry/scale.ts",
+    usage: "[--schemas N] [--lookups N]",
+  },
+  {
+    name: "registry-start-cost",
+    purpose: "Compares startup time and memory with the schema registry off and on",
+    module: "test/measure/registry/start_cost.ts",
+    usage: "[--baseline CHECKOUT] [--rounds N]",
+  },
+  {
+    name: "scrapes",
+    purpose: "Measures the cost of one metrics scrape per second",
+    module: "test/measure/scrapes.ts",
+    usage: "[--partitions N] [--megabytes N] [--rounds N]",
+  },
+  {
+    name: "measure-console",
+    purpose: "Measures the web console against its targets",
+    module: "test/measure/console/main.ts",
+    usage: "[--only lists,size,tail,start,tabs] [--scale F]",
+    needs: ["Chromium"],
+  },
+];

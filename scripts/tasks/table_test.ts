@@ -1,0 +1,48 @@
+// The task table, and the list, help and README that it generates.
+
+import { spawnSync } from "node:child_process";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { suite } from "uvu";
+import * as assert from "uvu/assert";
+import { root } from "../checks/sources.ts";
+import { README, withTaskTables } from "../docs/tasks.ts";
+import { TASKS } from "./table.ts";
+
+const test = suite("tasks");
+
+function script(file: string, ...args: string[]) {
+  return spawnSync(process.execPath, [join(root, "scripts", file), ...args], { encoding: "utf8" });
+}
+
+test("every task has a unique name and an existing module, and is listed", () => {
+  assert.is(new Set(TASKS.map(({ name }) => name)).size, TASKS.length);
+  const list = script("run.ts").stdout.replaceAll(/ +/g, " ");
+  for (const { name, module, purpose } of TASKS) {
+    assert.ok(existsSync(join(root, module)), module);
+    assert.match(list, `\n ${name} ${purpose}\n`);
+  }
+});
+
+test("--help comes from the table unless the module has its own", () => {
+  assert.match(script("run.ts", "clients", "--help").stdout, /clients \[--only .*\[CLIENT …\]/);
+  assert.match(script("bench.ts", "--help").stdout, "--quick");
+  assert.match(script("simulate.ts", "--help").stdout, "--cluster");
+});
+
+test("an unknown task is an error", () => {
+  const { status, stderr } = script("run.ts", "sook");
+  assert.is(status, 2);
+  assert.match(stderr, 'Unknown task "sook"');
+});
+
+test("scripts/README.md is what node scripts/run.ts write-tasks writes", () => {
+  const page = readFileSync(README, "utf8");
+  assert.fixture(page, withTaskTables(page));
+});
+
+test("scripts/ has at most 25 entries", () => {
+  assert.ok(readdirSync(join(root, "scripts")).length <= 25, "add a row to scripts/tasks/ instead");
+});
+
+test.run();

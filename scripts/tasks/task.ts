@@ -1,0 +1,42 @@
+// A row of the task table.
+
+export type Requirement =
+  | "Kafka"
+  | "JDK"
+  | "kcat"
+  | "Python"
+  | "Go"
+  | "Chromium"
+  | "strace"
+  | "GNU time"
+  | "Prometheus"
+  | "kafkajs sources"
+  | "Linux"
+  | "namespaces"
+  | "root"
+  | "Docker"
+  | "Kubernetes";
+
+/** How CI shows that a task still works. */
+export type Smoke =
+  /** The arguments of each short run, split at spaces, and the longest run's usual duration. */
+  | { readonly runs: readonly string[]; readonly seconds: number }
+  /** The suite or script that already runs the task's main code in CI. */
+  | { readonly coveredBy: string }
+  /** Why CI cannot run the task. */
+  | { readonly impossible: string };
+
+export interface Task {
+  readonly name: string;
+  readonly purpose: string;
+  /** Relative to the repository. A module that contains "--help" prints its own help. */
+  readonly module: string;
+  readonly usage?: string;
+  /** Further text for --help. */
+  readonly details?: string;
+  readonly needs?: readonly Requirement[];
+  /** Required unless the task needs Docker or Kubernetes. */
+  readonly smoke?: Smoke;
+  /** The arguments of each job of the scheduled workflow. `{seed}` is new in every run. */
+  readonly scheduled?: readonly string[];
+}
