@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { reason } from "@odradek/base";
 import { connect } from "@odradek/client";
+import { wholeNumber } from "../../harness/command_line.ts";
 import { loggedErrors } from "../../harness/health.ts";
 import { TEST_REACTORS } from "../../harness/processes.ts";
 import { softwareOf } from "../../harness/software.ts";
@@ -32,6 +33,7 @@ const PARTITIONS = 6;
 async function main(): Promise<number> {
   const { values } = parseArgs({
     options: {
+      groups: { type: "string", default: `${VARIANTS.length}` },
       of: { type: "string", default: "ours" },
       reactors: { type: "string", default: TEST_REACTORS },
     },
@@ -42,7 +44,7 @@ async function main(): Promise<number> {
   await using jvm = await startJavaMembers(node.folder, journal);
   const bootstrap = node.addresses;
   const context = { cluster, bootstrap, journal, startMember: jvm.start, hasCallbacks: true };
-  for (const variant of VARIANTS) {
+  for (const variant of VARIANTS.slice(0, wholeNumber("--groups", values.groups, 1))) {
     try {
       const summary = await migrate(variant, context);
       expectEqual("errors in the node's log", loggedErrors(node), []);

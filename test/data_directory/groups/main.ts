@@ -13,6 +13,7 @@ import { expectEqual } from "../../clients/groups/observed_group.ts";
 import { startSingleNode } from "../../clients/groups/single_node.ts";
 import { StreamsApplication } from "../../exactly_once/streams_group.ts";
 import type { TestCluster } from "../../harness/cluster.ts";
+import { wholeNumber } from "../../harness/command_line.ts";
 import { loggedErrors } from "../../harness/health.ts";
 import { TEST_REACTORS } from "../../harness/processes.ts";
 import { KAFKA, ODRADEK, softwareOf } from "../../harness/software.ts";
@@ -36,14 +37,16 @@ async function main(): Promise<number> {
   const { values } = parseArgs({
     options: {
       first: { type: "string" },
+      handovers: { type: "string", default: "3" },
       reactors: { type: "string", default: TEST_REACTORS },
     },
   });
   const { first, reactors } = values;
+  const handovers = wholeNumber("--handovers", values.handovers, 1);
   try {
     for (const broker of (first === undefined ? ["kafka", "ours"] : [first]).map(softwareOf)) {
       await using node = await startSingleNode(broker, { reactors, settings: SETTINGS });
-      await takeTurns(node);
+      await takeTurns(node, handovers);
     }
   } catch (error) {
     console.log(`FAIL ${reason(error)}`);
@@ -52,7 +55,7 @@ async function main(): Promise<number> {
   return 0;
 }
 
-async function takeTurns(node: TestCluster): Promise<void> {
+async function takeTurns(node: TestCluster, handovers: number): Promise<void> {
   const { addresses: address, folder } = node;
   await using stack = new AsyncDisposableStack();
   const cluster = stack.use(connect(address, { onWarning: () => undefined }));
@@ -71,7 +74,7 @@ async function takeTurns(node: TestCluster): Promise<void> {
   const run = { node, cluster, groups };
   await rebalance(run);
   console.log(`${node.softwareOf(1).name} has created the groups ${[...groups.keys()].join(", ")}`);
-  for (const tombstones of HANDOVERS) {
+  for (const tombstones of HANDOVERS.slice(0, handovers)) {
     const from = node.softwareOf(1).name;
     const log =
       tombstones === undefined

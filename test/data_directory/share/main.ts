@@ -7,6 +7,7 @@ import { reason } from "@odradek/base";
 import { type Cluster, connect } from "@odradek/client";
 import { startSingleNode } from "../../clients/groups/single_node.ts";
 import type { TestCluster } from "../../harness/cluster.ts";
+import { wholeNumber } from "../../harness/command_line.ts";
 import { loggedErrors } from "../../harness/health.ts";
 import { TEST_REACTORS } from "../../harness/processes.ts";
 import { KAFKA, ODRADEK, softwareOf } from "../../harness/software.ts";
@@ -27,23 +28,24 @@ const SETTINGS = [
   "group.share.max.session.timeout.ms=900000",
   "group.share.session.timeout.ms=900000",
 ];
-const HANDOVERS = 2;
 const ARCHIVING = '"deliveryState":3';
 
 async function main(): Promise<number> {
   const { values } = parseArgs({
     options: {
       first: { type: "string" },
+      handovers: { type: "string", default: "2" },
       reactors: { type: "string", default: TEST_REACTORS },
       save: { type: "boolean", default: false },
     },
   });
   const { first = values.save ? "kafka" : undefined, reactors, save } = values;
+  const handovers = wholeNumber("--handovers", values.handovers, 1);
   try {
     for (const broker of (first === undefined ? ["kafka", "ours"] : [first]).map(softwareOf)) {
       await using node = await startSingleNode(broker, { reactors, settings: SETTINGS });
       await using cluster = connect(node.addresses, { onWarning: () => undefined });
-      await (save ? record(node, cluster) : takeTurns(node, cluster));
+      await (save ? record(node, cluster) : takeTurns(node, cluster, handovers));
     }
   } catch (error) {
     console.log(`FAIL ${error instanceof Error ? error.stack : reason(error)}`);
@@ -62,7 +64,7 @@ async function record(node: TestCluster, cluster: Cluster): Promise<void> {
   console.log(`Saved the data directory of ${node.softwareOf(1).name} (${log})`);
 }
 
-async function takeTurns(node: TestCluster, cluster: Cluster): Promise<void> {
+async function takeTurns(node: TestCluster, cluster: Cluster, handovers: number): Promise<void> {
   const scripted = await ScriptedGroup.create(cluster);
   await using java = await JavaGroup.start(cluster, node.addresses);
   const play = async (): Promise<void> => {
@@ -72,7 +74,7 @@ async function takeTurns(node: TestCluster, cluster: Cluster): Promise<void> {
     await checkStateClient(cluster);
   };
   await play();
-  for (let i = 0; i < HANDOVERS; i++) {
+  for (let i = 0; i < handovers; i++) {
     const from = node.softwareOf(1).name;
     if (from === "Odradek") {
       // The rejected records stay Archiving, and Kafka has to write their dead letters.

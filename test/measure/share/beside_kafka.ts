@@ -37,7 +37,6 @@ const WARM_UP_SLICES = 6;
 const LATENCY_MS_PER_ROUND = 2000;
 /** The number of records that Java's consumer takes with its default byte limit. */
 const SLOW_RECORDS = 1000;
-const BACKLOGS = [100_000, 20_000_000];
 
 const { values } = parseArgs({
   options: {
@@ -45,10 +44,12 @@ const { values } = parseArgs({
     seconds: { type: "string", default: "4" },
     warmup: { type: "string", default: "180" },
     reactors: { type: "string", default: "1" },
+    backlog: { type: "string", default: "20000000" },
     consumers: { type: "string", default: "8" },
   },
 });
 const ROUNDS = Number(values.rounds);
+const BACKLOGS = [100_000, Number(values.backlog)];
 const collected = new Collected();
 
 interface Load {
