@@ -1,4 +1,4 @@
-# Adds the schema registry to the brokers of docker-compose.yml. See docs/schema_registry.md.
+# Adds the schema registry to the brokers of docker-compose.yml. See docs/operate/schema_registry.md.
 #
 #   docker compose -f docker-compose.yml -f docker-compose.registry.yml up -d --wait
 #

@@ -1,5 +1,5 @@
 # Secures the cluster of docker-compose.yml: mutual TLS between nodes, SCRAM over TLS and ACLs for
-# clients, and a token for metrics. docs/security.md shows how clients authenticate.
+# clients, and a token for metrics. docs/secure/security.md shows how clients authenticate.
 #
 #   docker compose -f docker-compose.yml -f docker-compose.secure.yml up -d --build --wait
 #

@@ -1,4 +1,4 @@
-# Values of the Odradek chart. docs/kubernetes.md shows how to install, upgrade and scale a cluster.
+# Values of the Odradek chart. docs/deploy/kubernetes.md shows how to install, upgrade and scale a cluster.
 
 image:
   repository: odradek
@@ -60,15 +60,15 @@ pools: {}
 
 # ---- The cluster ----
 
-# Allows an upgrade to remove nodes and controllers. Decommission them first: docs/kubernetes.md#shrink.
+# Allows an upgrade to remove nodes and controllers. Decommission them first: docs/deploy/kubernetes.md#shrink.
 allowShrink: false
 
-# Broker configuration (docs/configuration.md). A change triggers a rolling restart.
+# Broker configuration (docs/reference/configuration.md). A change triggers a rolling restart.
 config: {}
 #  log.retention.hours: 72
 
 # Serves the schema registry on port 8081 of the brokers and of the bootstrap Service, with the TLS
-# settings and users of the client listener (docs/schema_registry.md).
+# settings and users of the client listener (docs/operate/schema_registry.md).
 schemaRegistry:
   enabled: false
 

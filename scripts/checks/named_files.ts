@@ -1,5 +1,5 @@
 // Holds that every file and folder exists that a page of documentation names: in `code`, or as the
-// target of a link. In the walks of docs/walks.md each file stands once.
+// target of a link. In the walks of docs/internals/walks.md each file stands once.
 
 import type { Source } from "./sources.ts";
 

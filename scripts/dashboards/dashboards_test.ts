@@ -112,7 +112,7 @@ function overlap({ gridPos: a }: WrittenPanel, { gridPos: b }: WrittenPanel): bo
 }
 
 async function knownMetrics(): Promise<Set<string>> {
-  const page = await readFile(join(root, "docs/metrics.md"), "utf8");
+  const page = await readFile(join(root, "docs/reference/metrics.md"), "utf8");
   const named = [...page.matchAll(/^\| `(\w+)`/gm)].map(([, name = ""]) => name);
   // Prometheus tells `up` itself; a histogram or summary has series of other names.
   return new Set(["up", ...[...named, ...COMING].flatMap((name) =>

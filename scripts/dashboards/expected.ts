@@ -1,7 +1,7 @@
-// Metrics that dashboards and rules may query although docs/metrics.md does not list them, and the
-// reasons why some queries return no data on a healthy cluster.
+// Metrics that dashboards and rules may query although docs/reference/metrics.md does not list
+// them, and the reasons why some queries return no data on a healthy cluster.
 
-/** Planned metrics. Remove an entry once docs/metrics.md lists it. */
+/** Planned metrics. Remove an entry once docs/reference/metrics.md lists it. */
 export const COMING: readonly string[] = [];
 
 const NO_QUOTA = "only clients with a quota have these series";

@@ -1,4 +1,4 @@
-// Generates the API and feature tables of docs/compatibility.md from a node's ApiVersions
+// Generates the API and feature tables of docs/reference/compatibility.md from a node's ApiVersions
 // responses.
 
 import { readFile, writeFile } from "node:fs/promises";
@@ -13,7 +13,7 @@ import { freePort } from "../../test/harness/ports.ts";
 import { startProcess } from "../../test/harness/processes.ts";
 import { root } from "../checks/sources.ts";
 
-export const PAGE: string = join(root, "docs/compatibility.md");
+export const PAGE: string = join(root, "docs/reference/compatibility.md");
 
 const BEGIN = "<!-- apis: written by scripts/run.ts write-compatibility -->";
 const END = "<!-- end of apis -->";
@@ -67,7 +67,7 @@ function featureSection({ supportedFeatures, finalizedFeatures }: NodeVersions):
     const isQuorum = name === KRAFT_VERSION;
     const initial = isQuorum
       ? "0 with a static quorum, 1 with a dynamic one; a running quorum " +
-        "[can be upgraded](quorum.md#static-and-dynamic-quorum)"
+        "[can be upgraded](../recover/quorum.md#static-and-dynamic-quorum)"
       : label(finalizedFeatures.get(name) ?? 0);
     return `| \`${name}\` | ${label(min)} to ${label(max)} | ${initial} |`;
   });
@@ -110,5 +110,5 @@ function versionRange([min, max]: readonly [number, number]): string {
 
 if (import.meta.main) {
   await writeFile(PAGE, await withCurrentTables(await readFile(PAGE, "utf8")));
-  console.log("wrote docs/compatibility.md");
+  console.log("wrote docs/reference/compatibility.md");
 }

@@ -10,7 +10,7 @@ import { PAGE } from "./configuration.ts";
 
 const test = suite("docs/configuration");
 
-test("docs/configuration.md is what node scripts/run.ts write-configuration writes", async () => {
+test("docs/reference/configuration.md is what the task write-configuration writes", async () => {
   assert.is(await readFile(join(root, PAGE), "utf8"), referencePage());
 });
 

@@ -30,7 +30,7 @@ export const DEPLOYMENT_TASKS: readonly Task[] = [
   },
   {
     name: "kubernetes-chart",
-    purpose: "Runs the commands of docs/kubernetes.md",
+    purpose: "Runs the commands of docs/deploy/kubernetes.md",
     module: "test/kubernetes/chart/main.ts",
     usage: "[--cluster DIR] [CHAPTER …]",
     needs: ["Kubernetes"],
@@ -51,7 +51,7 @@ export const DEPLOYMENT_TASKS: readonly Task[] = [
   },
   {
     name: "strimzi",
-    purpose: "Runs the commands of docs/strimzi.md and typical resources under Strimzi",
+    purpose: "Runs the commands of docs/deploy/strimzi.md and typical resources under Strimzi",
     module: "test/kubernetes/strimzi/main.ts",
     usage: "--operator DIR [--java DIR] [--cluster DIR] [--namespace NAME] [PART …]",
     details: "Parts: page, tls, open, examples, or the name of an example. Needs Java 21.",

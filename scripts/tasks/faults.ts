@@ -33,7 +33,7 @@ export const FAULT_TASKS: readonly Task[] = [
   },
   {
     name: "chaos",
-    purpose: "Injects each fault of docs/chaos.md into a cluster of three racks",
+    purpose: "Injects each fault of docs/internals/chaos.md into a cluster of three racks",
     module: "test/chaos/single/main.ts",
     usage: "[FAULT …] [OPTION …]",
     needs: ["namespaces"],
@@ -77,7 +77,7 @@ export const FAULT_TASKS: readonly Task[] = [
   },
   {
     name: "secure-cluster",
-    purpose: "Secures a cluster under load with the rolling restarts of docs/security.md",
+    purpose: "Secures a cluster under load with the rolling restarts of docs/secure/security.md",
     module: "test/pages/secure_running_cluster.ts",
     usage: "[--dynamic]",
     details: "--dynamic uses a dynamic quorum.",

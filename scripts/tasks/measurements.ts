@@ -1,4 +1,4 @@
-// Benchmarks and measurements. BENCHMARKS.md and docs/measurements.md have the results.
+// Benchmarks and measurements. BENCHMARKS.md and docs/reference/measurements.md have the results.
 
 import type { Task } from "./task.ts";
 

@@ -34,12 +34,12 @@ export const PROJECT_TASKS: readonly Task[] = [
   },
   {
     name: "write-configuration",
-    purpose: "Writes docs/configuration.md",
+    purpose: "Writes docs/reference/configuration.md",
     module: "scripts/docs/configuration.ts",
   },
   {
     name: "write-compatibility",
-    purpose: "Writes the API tables of docs/compatibility.md",
+    purpose: "Writes the API tables of docs/reference/compatibility.md",
     module: "scripts/docs/compatibility.ts",
   },
   {

@@ -7,7 +7,7 @@ import { PAGE, withCurrentTables } from "../../scripts/docs/compatibility.ts";
 
 const test = suite("compatibility/api_table");
 
-test("docs/compatibility.md is what node scripts/run.ts write-compatibility writes", async () => {
+test("docs/reference/compatibility.md is what the task write-compatibility writes", async () => {
   const page = await readFile(PAGE, "utf8");
   assert.fixture(page, await withCurrentTables(page));
 });

@@ -20,7 +20,7 @@ async function blockWith(page: string, chapter: string, text: string): Promise<s
 }
 
 function installBlock(text: string): Promise<string> {
-  return blockWith("docs/install.md", "Docker and Docker Compose", text);
+  return blockWith("docs/start/install.md", "Docker and Docker Compose", text);
 }
 
 /** Asserts that the commands succeed, and returns their output. */
@@ -52,7 +52,7 @@ async function checkCluster(folder: string): Promise<void> {
   assert.match(await run(folder, await installBlock("kill broker-2")), /^hello$/m);
   assert.equal(await project.states(), [], "containers after `down`");
 
-  const report = await blockWith("docs/report.md", "Collect a report", "docker compose");
+  const report = await blockWith("docs/recover/report.md", "Collect a report", "docker compose");
   await run(folder, `docker compose up -d --wait\n${report}`);
   const findings = await run(folder, `odradek report show ${quote(join(folder, "report.zip"))}\n`);
   assert.match(findings, /^Report of cluster \S+ with 3 brokers/m);
@@ -67,7 +67,7 @@ async function checkCombinedNodes(folder: string): Promise<void> {
 
 async function checkSecuredCluster(folder: string): Promise<void> {
   await using _project = new Project({ files: FILES, name: NAME });
-  await run(folder, await blockWith("docs/security.md", "Docker Compose", "secure.yml"));
+  await run(folder, await blockWith("docs/secure/security.md", "Docker Compose", "secure.yml"));
   const create = "odradek topics --create --topic letters";
   await run(folder, `${create} --command-config admin.properties\n# Created topic letters.\n`);
   const anonymous = "odradek topics --list --command-property default.api.timeout.ms=5000";

@@ -13,7 +13,7 @@ const KINDS = Object.keys(ANOMALIES) as readonly AnomalyKind[];
 
 const USAGE = `Usage: node scripts/check_history.ts [--allow KIND,…] [--examples N] FILE…
 
-FILE         JSON lines of what clients did and were told; the format: docs/histories.md
+FILE         JSON lines of what clients did and were told; the format: docs/internals/histories.md
 --allow      anomalies that may be: counted, and no failure
 --examples   shown of each kind; 5 unless told
 

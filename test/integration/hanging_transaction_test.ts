@@ -1,5 +1,5 @@
-// Operators find and end transactions as docs/transactions.md says: those that are open, and those
-// that will never end, as old brokers have left some.
+// Operators find and end transactions as docs/operate/transactions.md says: those that are open,
+// and those that will never end, as old brokers have left some.
 
 import { Admin, connect, Producer, TransactionError, unwrap } from "@odradek/client";
 import { Produce } from "@odradek/protocol/messages/produce";

@@ -1,5 +1,5 @@
-// The recipes of docs/client/managed_services.md and OAuth client credentials, against mocks on the
-// loopback interface: an embedded broker, a token endpoint, and a stand-in for AWS's signer.
+// The recipes of docs/develop/managed_services.md and OAuth client credentials, against mocks on
+// the loopback interface: an embedded broker, a token endpoint, and a stand-in for AWS's signer.
 
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
@@ -90,7 +90,7 @@ function clusterOf(recipe: string, { broker, tokenEndpoint }: Mocks, warnings: s
 }
 
 test("each recipe authenticates and writes a record", async (mocks) => {
-  const page = readFileSync(join(root, "docs/client/managed_services.md"), "utf8");
+  const page = readFileSync(join(root, "docs/develop/managed_services.md"), "utf8");
   const recipes = [...page.matchAll(/```js\n(.*?)```/gs)].map(([, code]) => code as string);
   assert.is(recipes.length, 5);
   const warnings: string[] = [];

@@ -1,5 +1,6 @@
 // A node's metrics and health over HTTP, with three reactors: what clients did is in them, every
-// name is in docs/metrics.md and the other way round, and a port that is taken ends the start.
+// name is in docs/reference/metrics.md and the other way round, and a port that is taken ends the
+// start.
 
 import { once } from "node:events";
 import { readFile } from "node:fs/promises";
@@ -161,8 +162,8 @@ test("GET /metrics tells how far groups are behind", async ({ base }) => {
   assert.is(series.get('kafka_consumergroup_lag_sum{consumergroup="readers",topic="counted"}'), 6);
 });
 
-test("docs/metrics.md has each metric and its type", async ({ base }) => {
-  const page = await readFile(new URL("../../docs/metrics.md", import.meta.url), "utf8");
+test("docs/reference/metrics.md has each metric and its type", async ({ base }) => {
+  const page = await readFile(new URL("../../docs/reference/metrics.md", import.meta.url), "utf8");
   const documented = [...page.matchAll(/^\| `(\w+)`( \*)? \| (\w+) \|/gm)]
     .map(([, name, detailed, type]) => `${name} ${type}${detailed ?? ""}`)
     // `registry/node_test.ts` compares those of HTTP services.

@@ -1,5 +1,5 @@
-// Follows docs/migrate.md: replaces the node that `odradek migrate status` names, once it reports
-// that this is safe. It can also kill nodes of both kinds in between.
+// Follows docs/start/migrate.md: replaces the node that `odradek migrate status` names, once it
+// reports that this is safe. It can also kill nodes of both kinds in between.
 
 import type { Cluster } from "@odradek/client";
 import type { MigrationStatus } from "@odradek/operations/migrate/status";

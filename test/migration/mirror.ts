@@ -1,4 +1,4 @@
-// Follows the MirrorMaker 2 section of docs/migrate.md, with the configuration printed there.
+// Follows the MirrorMaker 2 section of docs/start/migrate.md, with the configuration printed there.
 
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -14,7 +14,7 @@ import { untilClear } from "../harness/wait.ts";
 import { Abort } from "../history/transaction_record.ts";
 import { compilePlugins, TIERED_STORAGE } from "./plugins.ts";
 
-const GUIDE = new URL("../../docs/migrate.md", import.meta.url);
+const GUIDE = new URL("../../docs/start/migrate.md", import.meta.url);
 const ORDERS = topic("orders", { key: text, value: text });
 const PARTITIONS = [0, 1, 2];
 const GROUP = "billing";
@@ -87,7 +87,7 @@ async function untilMirrored(kafka: Cluster, odradek: Cluster): Promise<void> {
 
 async function writeConfiguration(path: string, from: string, to: string): Promise<void> {
   const properties = /^# mm2\.properties\n[^`]+/m.exec(await readFile(GUIDE, "utf8"))?.[0];
-  if (properties === undefined) throw new Error("docs/migrate.md has no mm2.properties");
+  if (properties === undefined) throw new Error("docs/start/migrate.md has no mm2.properties");
   await writeFile(path, properties.replace("kafka-1:9092", from).replace("odradek-1:9092", to));
 }
 

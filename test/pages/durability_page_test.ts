@@ -1,4 +1,4 @@
-// Runs the commands and settings of docs/durability.md on a three-node cluster.
+// Runs the commands and settings of docs/concepts/durability.md on a three-node cluster.
 // Runs in test:full.
 
 import { setTimeout } from "node:timers/promises";
@@ -8,7 +8,7 @@ import { startCluster, type TestCluster } from "../harness/cluster.ts";
 import { textOf } from "../harness/commands.ts";
 import { blocksOf } from "../harness/page_session.ts";
 
-const PAGE = "docs/durability.md";
+const PAGE = "docs/concepts/durability.md";
 
 interface Context {
   nodes: TestCluster;

@@ -83,10 +83,10 @@ test("the README's quick start produces and consumes a record", async (context) 
 });
 
 test("the rolling upgrade checks readiness and raises the feature levels", async (context) => {
-  const health = (await blockWith("docs/upgrade.md", "odradek health")).trim();
+  const health = (await blockWith("docs/reference/upgrade_notes.md", "odradek health")).trim();
   assert.match(await runShell(context, `until ${health}; do :; done\n`), /^ready/m);
 
-  const page = await readFile(join(root, "docs/upgrade.md"), "utf8");
+  const page = await readFile(join(root, "docs/reference/upgrade_notes.md"), "utf8");
   const [, upgrade] = /`(odradek features upgrade --release-version [^`]+)`/.exec(page) ?? [];
   const level = (value: number) =>
     new RegExp(`transaction\\.version.*FinalizedVersionLevel: ${value}`);
@@ -95,24 +95,33 @@ test("the rolling upgrade checks readiness and raises the feature levels", async
     level(0),
   );
   assert.match(await runShell(context, `${upgrade}\nodradek features describe`), level(2));
-  await runShell(context, await blockWith("docs/upgrade.md", "transaction.version=2"));
-  await runShell(context, await blockWith("docs/transactions.md", "features describe"));
+  await runShell(
+    context,
+    await blockWith("docs/reference/upgrade_notes.md", "transaction.version=2"),
+  );
+  await runShell(context, await blockWith("docs/operate/transactions.md", "features describe"));
 });
 
 test("the quota and scrubbing settings are accepted", async (context) => {
-  const output = await runShell(context, await blockWith("docs/quotas.md", "producer_byte_rate"));
+  const output = await runShell(
+    context,
+    await blockWith("docs/operate/quotas.md", "producer_byte_rate"),
+  );
   assert.match(output, /alice.*producer_byte_rate/);
-  await runShell(context, await blockWith("docs/scrubbing.md", "odradek.scrub.bytes.per.second"));
+  await runShell(
+    context,
+    await blockWith("docs/recover/scrubbing.md", "odradek.scrub.bytes.per.second"),
+  );
 });
 
 test("a topic is changed and truncated, and a group's offsets are reset", async (context) => {
   const consume = "odradek consume --topic orders --group billing --from-beginning --max-messages";
   await runShell(context, "odradek topics --create --topic orders --partitions 1\n");
   await runShell(context, `seq 0 3 | odradek produce --topic orders\n${consume} 4\n`);
-  await runShell(context, await blockWith("docs/cli.md", "delete-records"));
+  await runShell(context, await blockWith("docs/reference/cli.md", "delete-records"));
   const described = await runShell(context, "odradek topics --describe --topic orders\n");
   assert.match(described, /PartitionCount: 6.*retention\.ms=86400000/);
-  await runShell(context, await blockWith("docs/cli.md", "--reset-offsets"));
+  await runShell(context, await blockWith("docs/reference/cli.md", "--reset-offsets"));
   assert.match(await runShell(context, `${consume} 2\n`), /^2\n3$/m);
 });
 
@@ -120,7 +129,7 @@ test("a restored backup has the records from before it, and no later ones", asyn
   const produce = (value: string) => `odradek produce --topic kept --value ${value}\n`;
   await runShell(context, `odradek topics --create --topic kept\n${produce("before")}`);
   await context.node.stop();
-  await runShell(context, await blockWith("docs/backup.md", "tar "));
+  await runShell(context, await blockWith("docs/recover/backup.md", "tar "));
   await start(context);
   await runShell(context, produce("after"));
   await context.node.stop();

@@ -19,7 +19,7 @@ const ADDRESS = "localhost:9092";
 /** Examples with brokers of their own share a process: each would load a whole node. */
 const EMBEDDED = 'from "@odradek/testing"';
 /** Has programs before and after a move: the later ones continue what the earlier have begun. */
-const MOVING = "docs/client/from_kafkajs.md";
+const MOVING = "docs/develop/from_kafkajs.md";
 const IN_TURN = join(root, "test", "pages", "programs_in_turn.ts");
 /** Where they find a schema registry. */
 const REGISTRY = "http://localhost:8081";
@@ -98,8 +98,8 @@ async function writeExamples({ folder, node, registryUrl }: House): Promise<stri
   const readmes = (await sources("packages", [".md"])).filter(({ path }) =>
     path.endsWith("/README.md")
   );
-  const testing = await sources("docs", ["testing.md"]);
-  const pages = [...readmes, ...(await sources("docs/client", [".md"])), ...testing];
+  const testing = await sources("docs", ["embedded_broker.md"]);
+  const pages = [...readmes, ...(await sources("docs/develop", [".md"])), ...testing];
   const files: string[] = [];
   const withBroker: string[] = [];
   const moving: string[] = [];

@@ -1,5 +1,5 @@
-// The three nodes of docs/production.md on one machine. What the page says of node 1 is changed to
-// each node's own names, ports and folders.
+// The three nodes of docs/deploy/production.md on one machine. What the page says of node 1 is
+// changed to each node's own names, ports and folders.
 
 import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { once } from "node:events";
@@ -77,7 +77,7 @@ export class RunningCluster {
     await once(child, "exit");
   }
 
-  /** One node after the other, as docs/production.md says. */
+  /** One node after the other, as docs/deploy/production.md says. */
   async restart(at: readonly string[]): Promise<void> {
     for (const node of NODES) {
       await this.stop(node);

@@ -1,5 +1,5 @@
-// Secures an open cluster of three nodes as docs/security.md says, by rolling restarts, while a
-// producer writes. The settings and commands are those of the page.
+// Secures an open cluster of three nodes as docs/secure/security.md says, by rolling restarts,
+// while a producer writes. The settings and commands are those of the page.
 
 import { execFile } from "node:child_process";
 import { appendFile, mkdir, readFile, writeFile } from "node:fs/promises";
@@ -18,7 +18,7 @@ import {
 } from "../harness/page_session.ts";
 import { NODES, PORTS, RunningCluster } from "./running_cluster.ts";
 
-const PAGE = "docs/security.md";
+const PAGE = "docs/secure/security.md";
 const TOPIC = "numbers";
 
 const { dynamic: isDynamic } = parseArgs({
@@ -50,7 +50,7 @@ async function shell(...blocks: readonly Block[]): Promise<void> {
 }
 
 async function startOpen(): Promise<void> {
-  const [settings] = await blocksOf("docs/production.md", "The first start");
+  const [settings] = await blocksOf("docs/deploy/production.md", "The first start");
   const voters = NODES.map((node) =>
     [`${node}@${cluster.addressOf(node, 9093)}`, `${node}`.repeat(21) + "A"].join(":"),
   ).join();

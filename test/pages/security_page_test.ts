@@ -1,5 +1,5 @@
-// Runs the recipes of docs/security.md and docs/tls.md as written, each in an empty directory.
-// Runs in test:full.
+// Runs the recipes of docs/secure/security.md and docs/secure/tls.md as written, each in an empty
+// directory. Runs in test:full.
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
@@ -33,8 +33,8 @@ async function runRecipe(blocks: readonly Block[]): Promise<string> {
 
 test("a secured node starts, and a SCRAM user with ACLs produces and consumes", async () => {
   await runRecipe([
-    ...(await blocksOf("docs/security.md", "Start a secured node")),
-    ...(await blocksOf("docs/security.md", "Create a user and grant ACLs")),
+    ...(await blocksOf("docs/secure/security.md", "Start a secured node")),
+    ...(await blocksOf("docs/secure/security.md", "Create a user and grant ACLs")),
   ]);
 });
 
@@ -46,7 +46,7 @@ test("the mTLS recipe admits a client with a certificate and rejects one without
     "",
   ].join("\n");
   const output = await runRecipe([
-    ...(await blocksOf("docs/tls.md", "Enable mTLS (mutual TLS)")),
+    ...(await blocksOf("docs/secure/tls.md", "Enable mTLS (mutual TLS)")),
     { language: "sh", text: withoutCertificate },
   ]);
   assert.match(output, /TLS.* localhost:\d+.*certificate/);

@@ -65,7 +65,7 @@
 {{- $before := lookup "v1" "ConfigMap" .Release.Namespace (include "odradek.name" .) }}
 {{- range $what, $value := dig "metadata" "annotations" "odradek/fixed" "{}" $before | fromJson }}
 {{- if ne $value (get $now $what | default $value) }}
-{{- fail (printf "%s was %q and cannot change while the cluster runs (docs/kubernetes.md#what-cannot-change)" $what $value) }}
+{{- fail (printf "%s was %q and cannot change while the cluster runs (docs/deploy/kubernetes.md#what-cannot-change)" $what $value) }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -14,7 +14,7 @@ the values from before it, and would delete the nodes that it had added.
 {{- $before := int .spec.replicas }}
 {{- $after := dig .metadata.name "replicas" 0 $pools | int }}
 {{- if and (lt $after $before) (not $.Values.allowShrink) }}
-{{- fail (printf "%s has %d nodes, and these values leave %d (replicas): the others would be deleted. If the last upgrade failed or timed out, pass its values again, such as replicas=%d. To remove nodes, decommission them first, then set allowShrink=true (docs/kubernetes.md#shrink)" .metadata.name $before $after $before) }}
+{{- fail (printf "%s has %d nodes, and these values leave %d (replicas): the others would be deleted. If the last upgrade failed or timed out, pass its values again, such as replicas=%d. To remove nodes, decommission them first, then set allowShrink=true (docs/deploy/kubernetes.md#shrink)" .metadata.name $before $after $before) }}
 {{- end }}
 {{- if and (gt $after $before) (gt $before 0) $.Values.allowShrink }}
 {{- fail (printf "allowShrink=true, but %s grows from %d to %d nodes: first set allowShrink=false in a separate upgrade, because a failure of this one could remove the new nodes" .metadata.name $before $after) }}
@@ -26,7 +26,7 @@ the values from before it, and would delete the nodes that it had added.
 {{- range .nodes }}
 {{- $before := get $configured (printf "%s.properties" .pod) | toString }}
 {{- if and (regexMatch "(?m)^process.roles=.*controller" $before) (not .isController) (not $.Values.allowShrink) }}
-{{- fail (printf "%s is a controller, and these values make it a broker only (controllers, roles). If the last upgrade failed or timed out, pass its values again. Otherwise remove it from the quorum first, then set allowShrink=true (docs/kubernetes.md#shrink)" .pod) }}
+{{- fail (printf "%s is a controller, and these values make it a broker only (controllers, roles). If the last upgrade failed or timed out, pass its values again. Otherwise remove it from the quorum first, then set allowShrink=true (docs/deploy/kubernetes.md#shrink)" .pod) }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -1,5 +1,5 @@
-// Size limits of the files that users provide; docs/limits.md lists them. It is JavaScript for
-// Node 20, since the launcher reads the properties file, too.
+// Size limits of the files that users provide; docs/reference/size_limits.md lists them. It is
+// JavaScript for Node 20, since the launcher reads the properties file, too.
 
 const MIB = 1024 * 1024;
 

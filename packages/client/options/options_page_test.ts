@@ -1,4 +1,4 @@
-// docs/client/options.md lists every option, with its actual default.
+// docs/develop/options.md lists every option, with its actual default.
 
 import { readFileSync } from "node:fs";
 import { suite } from "uvu";
@@ -11,7 +11,7 @@ import type { WarningListener } from "../warning.ts";
 
 const test = suite("options/options_page");
 
-const PAGE = readFileSync(new URL("../../../docs/client/options.md", import.meta.url), "utf8");
+const PAGE = readFileSync(new URL("../../../docs/develop/options.md", import.meta.url), "utf8");
 const UNITS: Record<string, number> = { ms: 1, s: 1000, minutes: 60_000, KiB: 1024, MiB: 2 ** 20 };
 const UNKNOWN = { noSuchOption: 1 } as never;
 

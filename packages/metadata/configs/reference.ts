@@ -1,4 +1,4 @@
-// Generates docs/configuration.md from the configuration tables.
+// Generates docs/reference/configuration.md from the configuration tables.
 
 import type { ConfigDefinition } from "./definition.ts";
 import { IGNORED, REFUSED } from "./ignored.ts";

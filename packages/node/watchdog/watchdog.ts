@@ -1,5 +1,5 @@
 // Detects stalled threads, rings, metadata apply and disks, on the main thread. The response grows
-// with the duration, and what cannot be undone comes last (docs/recovery.md has the table):
+// with the duration, and what cannot be undone comes last (docs/recover/disks.md has the table):
 //
 // 1. The stall is logged, and the broker stops its heartbeats, so that the controller fences it if
 //    the stall outlasts its session. Both end by themselves when the stall does.

@@ -30,7 +30,7 @@ export const withheldReplicas: Rule = (facts) =>
     remedy:
       "start the other replicas; for a partition that stays without a leader, restore the " +
       "original directory, or run an unclean leader election and lose records " +
-      "(docs/recovery.md)",
+      "(docs/recover/disks.md)",
   }));
 
 /**

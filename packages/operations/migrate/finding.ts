@@ -1,6 +1,6 @@
 // The result of one migration check.
 
-/** Stable identifiers for scripts. docs/migrate.md explains each. */
+/** Stable identifiers for scripts. docs/start/migrate.md explains each. */
 export const SEVERITIES = {
   zookeeper: "blocker",
   "tiered-topic": "blocker",

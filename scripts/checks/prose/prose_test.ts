@@ -9,7 +9,7 @@ const test = suite("checks/prose");
 
 const OLD = "packages/log/old.ts";
 const NEW = "packages/log/new.ts";
-const MANUAL = { "docs/tls.md": "# TLS\n\n## Enable mTLS\n", "docs/a b.svg": "" };
+const MANUAL = { "docs/secure/tls.md": "# TLS\n\n## Enable mTLS\n", "docs/a b.svg": "" };
 
 function problemsOf(path: string, text: string): string[] {
   const all: Record<string, string> = { ...MANUAL, [path]: text };
@@ -63,7 +63,7 @@ test("derives anchors like GitHub", () => {
 
 test("accepts valid links, and ignores external ones and code", () => {
   const text = [
-    '# Top\n[a](tls.md#enable-mtls "title") [b](#top) [c](/docs/tls.md) ![d](a%20b.svg#L1)',
+    '# Top\n[a](tls.md#enable-mtls "title") [b](#top) [c](/docs/secure/tls.md) ![d](a%20b.svg#L1)',
     "[e](https://example.com/x.md#y) `[f](none.md)`\n```\n[g](none.md)\n```",
   ].join("\n");
   assert.equal(problemsOf("docs/x.md", text), []);
@@ -72,7 +72,7 @@ test("accepts valid links, and ignores external ones and code", () => {
 test("rejects links to missing files and headings", () => {
   const text = '[a](tls.md#mtls)\n[b](#top)\n[c]: y.md\n<img src="y%.png">\n[d](../../x.md)';
   assert.equal(problemsOf("docs/x.md", text), [
-    "docs/x.md:1: broken link tls.md#mtls: docs/tls.md has no such heading",
+    "docs/x.md:1: broken link tls.md#mtls: docs/secure/tls.md has no such heading",
     "docs/x.md:2: broken link #top: docs/x.md has no such heading",
     "docs/x.md:3: broken link y.md: docs/y.md does not exist",
     "docs/x.md:4: broken link y%.png: docs/y%.png does not exist",
@@ -82,8 +82,11 @@ test("rejects links to missing files and headings", () => {
 
 test("checks the pages that source, chart and alerts name", () => {
   for (const path of [OLD, NEW, "charts/x/_checks.tpl", "prometheus/rules/x.yml"]) {
-    assert.equal(problemsOf(path, "See docs/tls.md#enable-mtls. https://a.example/docs/y.md"), []);
-    assert.is(problemsOf(path, "See (docs/tls.md#mtls) and docs/y.md.").length, 2);
+    assert.equal(
+      problemsOf(path, "See docs/secure/tls.md#enable-mtls. https://a.example/docs/y.md"),
+      [],
+    );
+    assert.is(problemsOf(path, "See (docs/secure/tls.md#mtls) and docs/y.md.").length, 2);
   }
 });
 

@@ -1,5 +1,5 @@
 // Moves running Java groups from the classic protocol to the consumer protocol and back, with
-// rolling restarts under load, as docs/consumer_groups.md describes.
+// rolling restarts under load, as docs/operate/consumer_groups.md describes.
 
 import { join } from "node:path";
 import { parseArgs } from "node:util";

@@ -1,4 +1,4 @@
-// The part of docs/cli.md that the check holds true.
+// The part of docs/reference/cli.md that the check holds true.
 
 import { DIFFERENCES, namesOf } from "./differences.ts";
 import { LATER } from "./later.ts";
@@ -10,7 +10,7 @@ const END = "<!-- end of texts -->";
 export function pageWith(page: string, equal: number): string {
   const from = page.indexOf(BEGIN);
   const to = page.indexOf(END);
-  if (from === -1 || to === -1) throw new Error(`docs/cli.md has no lines ${BEGIN} and ${END}`);
+  if (from === -1 || to === -1) throw new Error(`The page has no lines ${BEGIN} and ${END}`);
   return `${page.slice(0, from + BEGIN.length)}\n\n${tables(equal)}\n${page.slice(to)}`;
 }
 

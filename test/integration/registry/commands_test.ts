@@ -25,7 +25,7 @@ const order = (...fields: object[]): string =>
     name: "Order",
     fields: [{ name: "total", type: "long" }, ...fields],
   });
-const PAGE = new URL("../../../docs/cli.md", import.meta.url);
+const PAGE = new URL("../../../docs/reference/cli.md", import.meta.url);
 const FILES = {
   "order.avsc": order(),
   "broken.avsc": order({ name: "note", type: "string" }),

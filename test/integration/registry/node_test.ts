@@ -16,7 +16,7 @@ import { freePorts } from "../../harness/ports.ts";
 import { failedStart, type NodeProcess, startProcess } from "../../harness/processes.ts";
 import { RegistryClient } from "./registry_client.ts";
 
-const PAGE = "docs/schema_registry.md";
+const PAGE = "docs/operate/schema_registry.md";
 
 interface Context {
   folder: string;
@@ -66,7 +66,10 @@ test("the examples of the manual print what it shows", async ({ folder, port }) 
 });
 
 test("the metrics are those that the manual lists", async ({ port }) => {
-  const page = await readFile(new URL("../../../docs/metrics.md", import.meta.url), "utf8");
+  const page = await readFile(
+    new URL("../../../docs/reference/metrics.md", import.meta.url),
+    "utf8",
+  );
   const served = await (await fetch(`http://127.0.0.1:${port + 2}/metrics`)).text();
   const found = (all: string, pattern: RegExp): string[] =>
     [...all.matchAll(pattern)].map(([, name, type]) => `${name} ${type}`).sort();

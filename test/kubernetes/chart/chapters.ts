@@ -1,4 +1,4 @@
-// What has to be true of the cluster after each chapter of docs/kubernetes.md.
+// What has to be true of the cluster after each chapter of docs/deploy/kubernetes.md.
 
 import * as assert from "uvu/assert";
 import type { Namespace } from "../cluster.ts";

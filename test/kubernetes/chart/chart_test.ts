@@ -278,7 +278,7 @@ helmTest("secrets and variables reach all nodes, and no reference can read the s
 
 /** The YAML example in a chapter of the manual. */
 async function valuesIn(chapter: string): Promise<object> {
-  const blocks = await blocksOf("docs/kubernetes.md", chapter);
+  const blocks = await blocksOf("docs/deploy/kubernetes.md", chapter);
   return parse(blocks.find(({ language }) => language === "yaml")?.text ?? "");
 }
 

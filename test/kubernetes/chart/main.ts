@@ -1,5 +1,5 @@
-// Follows docs/kubernetes.md from the first record on, chapter by chapter, and looks after each
-// whether the cluster is as the page says.
+// Follows docs/deploy/kubernetes.md from the first record on, chapter by chapter, and looks after
+// each whether the cluster is as the page says.
 
 import { copyFile, symlink } from "node:fs/promises";
 import { join } from "node:path";
@@ -11,7 +11,7 @@ import { Cluster, externalImage, helmMissing, type Namespace } from "../cluster.
 import { CHAPTERS } from "./chapters.ts";
 import { makeConnectImage } from "./connect_image.ts";
 
-const PAGE = "docs/kubernetes.md";
+const PAGE = "docs/deploy/kubernetes.md";
 const IMAGE = "odradek-chart";
 const CONNECT_IMAGE = "odradek-chart-connect";
 

@@ -1,4 +1,4 @@
-// The session of docs/strimzi.md: from the resources to two records read, and a report.
+// The session of docs/deploy/strimzi.md: from the resources to two records read, and a report.
 
 import { VERSION } from "@odradek/base/version";
 import * as assert from "uvu/assert";
@@ -7,7 +7,7 @@ import { blocksOf, prepareFolder, runBlocks } from "../../harness/page_session.t
 import type { Cluster, Namespace } from "../cluster.ts";
 import { removeClusters } from "./resources.ts";
 
-const PAGE = "docs/strimzi.md";
+const PAGE = "docs/deploy/strimzi.md";
 /** Names of the page. */
 const IMAGE = `registry.example.com/odradek:${VERSION}`;
 const NAMESPACES = ["-n kafka", "--namespace kafka"];

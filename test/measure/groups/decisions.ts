@@ -34,7 +34,7 @@ interface Shape {
   readonly partitions: number;
 }
 
-/** Sizes around those up to which docs/limits.md promises 5 ms. */
+/** Sizes around those up to which docs/reference/size_limits.md promises 5 ms. */
 const SHAPES: readonly Shape[] = [
   { type: "consumer", members: 100, topics: 1, partitions: 1000 },
   { type: "consumer", members: 10, topics: 10, partitions: 2000 },

@@ -35,13 +35,14 @@ export const OWN = table({
     "Number of reactors: threads that serve clients, each with its own partitions and " +
       "connections. Defaults to the number of cores minus one, but at most 8 and one per " +
       "320 MiB of memory; to 1 if that is less than 3. " +
-      "Always 1 on macOS. See docs/production.md for sizing."),
+      "Always 1 on macOS. See docs/deploy/production.md for sizing."),
   "odradek.reactor.balancing.enable": boolean(true, { scope: "both" },
     "Whether partitions move between reactors to follow the load. If false, each partition is on " +
       "the reactor that its topic id and number determine."),
   "odradek.balancing.enable": boolean(false, { scope: "both" },
     "Whether the controller continuously moves replicas to fill new brokers, relieve nearly full " +
-      "disks and replace dead brokers. Set it for the whole cluster: see docs/balancing.md."),
+      "disks and replace dead brokers. Set it for the whole cluster: " +
+      "see docs/operate/balancing.md."),
   "odradek.balancing.stable.ms": int(300_000, { min: 5000, scope: "both" },
     "Time, in ms, for which the cluster must be healthy before continuous balancing starts " +
       "moves. It is also the interval between plans."),

@@ -1,4 +1,4 @@
-// Reads a document in Odradek's own format, which docs/apply.md describes.
+// Reads a document in Odradek's own format, which docs/operate/apply.md describes.
 
 import type { QuotaEntity, ScramMechanism } from "@odradek/client";
 import { SCRAM_ITERATIONS, SCRAM_MECHANISMS } from "@odradek/network/security/sasl/scram";

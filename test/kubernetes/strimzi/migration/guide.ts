@@ -1,4 +1,4 @@
-// Runs the steps of "Migrate under Strimzi" in docs/migrate.md on the cluster `shop`.
+// Runs the steps of "Migrate under Strimzi" in docs/start/migrate.md on the cluster `shop`.
 
 import { VERSION } from "@odradek/base/version";
 import * as assert from "uvu/assert";
@@ -31,7 +31,7 @@ export class Guide {
 
   async run(step: Step): Promise<ShellResult> {
     const { folder, namespace, image, environment } = this.#options;
-    const all = await blocksOf("docs/migrate.md", "Migrate under Strimzi");
+    const all = await blocksOf("docs/start/migrate.md", "Migrate under Strimzi");
     assert.is(all.length, STEPS.length, "the number of code blocks");
     const blocks = all.filter((_, i) => STEPS[i] === "functions" || STEPS[i] === step);
     const replaced = new Map([
