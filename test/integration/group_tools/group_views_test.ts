@@ -17,7 +17,8 @@ import { GroupLagMeter } from "@odradek/operations/groups/lag_meter";
 import { ShareGroupHeartbeat } from "@odradek/protocol/messages/share_group_heartbeat";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { ToolsBench, until } from "./bench.ts";
+import { until } from "../../harness/wait.ts";
+import { ToolsBench } from "./bench.ts";
 import { ConsumerMember } from "./members.ts";
 
 const test = suite("views of a group");
