@@ -11,13 +11,12 @@ import type { ErrorName } from "@odradek/protocol/errors";
 import type { ProducerTransaction } from "../coordinators/fold.ts";
 import type { ClassicRequestCommand, ClassicTimerCommand } from "./classic/commands.ts";
 import type {
-  ComputeTargetsEffect,
   ConsumerHeartbeatCommand,
   ConsumerReplies,
   DescribeConsumerGroupQuery,
   PatternsResolvedCommand,
-  TargetsComputedCommand,
 } from "./consumer/commands.ts";
+import type { AssignmentJob, TargetsComputedCommand } from "./epochs/commands.ts";
 import type {
   ShareEffect,
   ShareInternalCommand,
@@ -26,10 +25,9 @@ import type {
   ShareRequestCommand,
 } from "./share/commands.ts";
 import type {
-  AssignTasksEffect,
   DescribeStreamsGroupQuery,
+  InitialDelayDueCommand,
   StreamsHeartbeatCommand,
-  StreamsInternalCommand,
   StreamsReplies,
 } from "./streams/commands.ts";
 
@@ -156,13 +154,12 @@ export type GroupCommand =
   | MemberTimeoutCommand
   | TargetsComputedCommand
   | ShareInternalCommand
-  | StreamsInternalCommand
+  | InitialDelayDueCommand
   | GroupChore;
 
 /** Work that is too long for a decision. */
 export type GroupEffect =
-  | ComputeTargetsEffect
-  | AssignTasksEffect
+  | { readonly type: "computeTargets"; readonly job: AssignmentJob }
   | ShareEffect
   /** Decides a command once this decision is committed, which lets other requests run. */
   | { readonly type: "decideLater"; readonly command: GroupCommand };

@@ -9,28 +9,25 @@ import type { GroupCommand, GroupQuery, MemberTimeoutCommand } from "./commands.
 import { describeConsumerGroup } from "./consumer/describe.ts";
 import { decideConsumerHeartbeat } from "./consumer/heartbeat.ts";
 import { decidePatternsResolved } from "./consumer/patterns.ts";
-import { decideConsumerTimeout } from "./consumer/removal.ts";
-import { decideTargetsComputed } from "./consumer/targets.ts";
 import { decideExpire, decideForgetTopics, decideResume } from "./decide/chores.ts";
 import { decideCommitOffsets } from "./decide/commit_offsets.ts";
 import { decideDeleteGroup } from "./decide/delete_group.ts";
 import { decideDeleteOffsets } from "./decide/delete_offsets.ts";
 import { fetchOffsets } from "./decide/fetch_offsets.ts";
 import { listGroups } from "./decide/list_groups.ts";
+import { DecisionDraft, type GroupReply } from "./decision_draft.ts";
+import { decideTargetsComputed } from "./epochs/targets.ts";
+import { epochTypeOf } from "./group_types.ts";
 import { decideInConsumerGroup } from "./migration/classic_requests.ts";
 import type { GroupSettings } from "./settings.ts";
 import { describeShareGroup, initializedSharePartitions } from "./share/describe.ts";
 import { decideShareHeartbeat } from "./share/heartbeat.ts";
-import { removeShareMember } from "./share/members.ts";
 import { decideShareAdmin, decideShareStateChanged } from "./share/state/admin.ts";
 import { decideShareStateDue } from "./share/state/progress.ts";
-import { decideShareTargetsComputed } from "./share/targets.ts";
 import type { GroupsState } from "./state.ts";
-import { type GroupReply, DecisionDraft } from "./decision_draft.ts";
 import { describeStreamsGroup } from "./streams/decide/describe.ts";
 import { decideStreamsHeartbeat } from "./streams/decide/heartbeat.ts";
-import { decideStreamsTimeout } from "./streams/decide/members.ts";
-import { decideInitialDelayDue, decideTasksAssigned } from "./streams/decide/targets.ts";
+import { decideInitialDelayDue } from "./streams/decide/targets.ts";
 
 /** Throws Refusal for the caller: then nothing has changed. */
 export function decideGroups(
@@ -55,14 +52,12 @@ function carryOut(draft: DecisionDraft, command: GroupCommand): void {
     case "patternsResolved":
       return decidePatternsResolved(draft, command);
     case "targetsComputed":
-      return decideTargetsComputed(draft, command);
+      return decideTargetsComputed(draft, command, epochTypeOf(command.job.group).targets);
     case "shareHeartbeat":
       return decideShareHeartbeat(draft, command);
     case "alterShareOffsets":
     case "deleteShareOffsets":
       return decideShareAdmin(draft, command);
-    case "shareTargetsComputed":
-      return decideShareTargetsComputed(draft, command);
     case "shareStateChanged":
       return decideShareStateChanged(draft, command);
     case "shareStateDue":
@@ -71,8 +66,6 @@ function carryOut(draft: DecisionDraft, command: GroupCommand): void {
       return decideStreamsHeartbeat(draft, command);
     case "initialDelayDue":
       return decideInitialDelayDue(draft, command.groupId);
-    case "tasksAssigned":
-      return decideTasksAssigned(draft, command);
     case "commitOffsets":
       return decideCommitOffsets(draft, command);
     case "fetchOffsets":
@@ -103,11 +96,12 @@ function decideClassicRequest(draft: DecisionDraft, command: ClassicMemberComman
   else decideClassic(draft, command);
 }
 
+/** Timers are cancelled when their condition ends, so one that fires has found a failed member. */
 function decideMemberTimeout(draft: DecisionDraft, command: MemberTimeoutCommand): void {
   const group = draft.group(command.groupId);
-  if (group?.type === "consumer") decideConsumerTimeout(draft, group, command);
-  if (group?.type === "share") removeShareMember(draft, group.id, command.memberId);
-  if (group?.type === "streams") decideStreamsTimeout(draft, group, command);
+  if (group === undefined || group.type === "classic") return;
+  const member = group.members.get(command.memberId);
+  if (member !== undefined) epochTypeOf(group).removeMember(draft, group, member);
 }
 
 /** Answers a query from the committed state. */

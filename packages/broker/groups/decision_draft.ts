@@ -1,5 +1,6 @@
 // A decision in progress: the state so far, and its records, replies, timers and effects.
 
+import { assert } from "@odradek/base";
 import type { ClusterImage } from "@odradek/metadata";
 import type { GroupRecord } from "@odradek/protocol/schemas/group/mod";
 import type {
@@ -54,6 +55,13 @@ export class DecisionDraft {
   /** Undefined: the id is unknown or belongs to a group of another type. */
   groupOf<Type extends Group["type"]>(type: Type, id: string): GroupOfType<Type> | undefined {
     return groupOf(this.#state, type, id);
+  }
+
+  /** A group that must exist, after the records that the decision has written so far. */
+  latest<Type extends Group["type"]>(type: Type, id: string): GroupOfType<Type> {
+    const group = groupOf(this.#state, type, id);
+    assert(group !== undefined, "The group exists", { type, id });
+    return group;
   }
 
   /** Adds a record to the decision, and applies it as a replay of the log will. */

@@ -2,11 +2,9 @@
 
 import type { Driver, DriverServices } from "../coordinators/driver.ts";
 import { Slices } from "../slices.ts";
-import { computeTargets } from "./consumer/targets.ts";
 import type { GroupTypes } from "./fold.ts";
+import { computeTargets } from "./group_types.ts";
 import { describeFailure, runStateOperation } from "./share/state/driver.ts";
-import { computeShareTargets } from "./share/targets.ts";
-import { computeTaskTargets } from "./streams/decide/targets.ts";
 
 type GroupDriverServices = Pick<DriverServices, "clock" | "shareState" | "warn">;
 
@@ -20,16 +18,8 @@ export function groupDriver(services: GroupDriverServices): Driver<GroupTypes> {
       switch (effect.type) {
         case "decideLater":
           return effect.command;
-        case "computeTargets": {
-          const { job } = effect;
-          const changes = await slices.run(computeTargets(job));
-          return { type: "targetsComputed", groupId: job.group.id, job, changes, written: 0 };
-        }
-        case "computeShareTargets": {
-          const { job } = effect;
-          const changes = await slices.run(computeShareTargets(job));
-          return { type: "shareTargetsComputed", groupId: job.group.id, job, changes, written: 0 };
-        }
+        case "computeTargets":
+          return await slices.run(computeTargets(effect.job));
         case "changeShareState": {
           const { operation } = effect;
           const { shareState } = services;
@@ -37,11 +27,6 @@ export function groupDriver(services: GroupDriverServices): Driver<GroupTypes> {
           const failure = describeFailure(operation, result);
           if (failure !== undefined && !signal.aborted) warn(failure, undefined);
           return { type: "shareStateChanged", groupId: operation.groupId, operation, result };
-        }
-        case "assignTasks": {
-          const { job } = effect;
-          const changes = await slices.run(computeTaskTargets(job));
-          return { type: "tasksAssigned", groupId: job.group.id, job, changes, written: 0 };
         }
       }
     },

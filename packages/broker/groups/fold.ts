@@ -37,9 +37,7 @@ const SPLIT: ReadonlySet<GroupCommand["type"]> = new Set<GroupCommand["type"]>([
   "forgetTopics",
   "shareStateChanged",
   "shareStateDue",
-  "shareTargetsComputed",
   "targetsComputed",
-  "tasksAssigned",
 ]);
 
 export const groupsFold: Fold<GroupTypes> = {

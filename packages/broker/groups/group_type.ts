@@ -3,8 +3,9 @@
 
 import type { CommitOffsetsCommand, FetchOffsetsCommand } from "./commands.ts";
 import type { DecisionDraft } from "./decision_draft.ts";
+import type { EpochGroup } from "./epochs/group.ts";
+import type { TargetRules } from "./epochs/targets.ts";
 import type { StoredOffset } from "./offsets/offset_table.ts";
-import type { Group } from "./state.ts";
 
 /** What ListGroups and the metrics report about a group. */
 export interface GroupOverview {
@@ -19,7 +20,7 @@ export interface GroupOverview {
 /** The wall clock time, in ms, from which the retention of an offset is counted. */
 export type RetentionStart = (offset: StoredOffset) => number;
 
-export interface GroupType<G extends Group> {
+export interface GroupType<G> {
   overview(group: G): GroupOverview;
   /** Whether the group may be deleted or, unless it is a share group, replaced. */
   isEmpty(group: G): boolean;
@@ -37,4 +38,10 @@ export interface GroupType<G extends Group> {
   validateOffsetDelete(group: G): void;
   /** Starts the timers of a group after the coordinator has loaded it. */
   resume(draft: DecisionDraft, group: G): void;
+}
+
+/** A group type that is coordinated by epochs. */
+export interface EpochGroupType<G extends EpochGroup, Member> extends GroupType<G> {
+  readonly targets: TargetRules<G>;
+  removeMember(draft: DecisionDraft, group: G, member: Member): void;
 }

@@ -1,12 +1,9 @@
 // The configuration that group decisions follow: the broker's, and what a group overrides.
 
 import { type ClusterImage, CONFIG_RESOURCE, configKey } from "@odradek/metadata";
-import {
-  type OverridableSetting,
-  overridableSetting,
-  type ResolvedConfig,
-} from "@odradek/metadata/configs/mod";
+import type { OverridableSetting, ResolvedConfig } from "@odradek/metadata/configs/mod";
 import { assignorName } from "./assignors/mod.ts";
+import { type EpochGroupSettings, epochGroupSettings } from "./epochs/settings.ts";
 import type { ShareGroupSettings } from "./share/settings.ts";
 import type { StreamsGroupSettings } from "./streams/settings.ts";
 
@@ -24,13 +21,7 @@ export interface GroupSettings {
   readonly streams: StreamsGroupSettings;
 }
 
-export interface ConsumerGroupSettings {
-  readonly sessionTimeout: OverridableSetting;
-  readonly heartbeatInterval: OverridableSetting;
-  /** The heartbeat interval around a rebalance; null: the same as at other times. */
-  readonly rebalanceHeartbeatMs: number | null;
-  readonly assignmentInterval: OverridableSetting;
-  readonly membersMax: number;
+export interface ConsumerGroupSettings extends EpochGroupSettings {
   /** Never empty; the first is the default. */
   readonly assignors: readonly string[];
   /** Whether a classic group with members may become a consumer group. */
@@ -43,11 +34,7 @@ export interface ConsumerGroupSettings {
 export function consumerGroupSettings(config: ResolvedConfig): ConsumerGroupSettings {
   const policy = config.value("group.consumer.migration.policy").toLowerCase();
   return {
-    sessionTimeout: overridableSetting("consumer.session.timeout.ms", config),
-    heartbeatInterval: overridableSetting("consumer.heartbeat.interval.ms", config),
-    rebalanceHeartbeatMs: config.value("odradek.group.rebalance.heartbeat.interval.ms"),
-    assignmentInterval: overridableSetting("consumer.assignment.interval.ms", config),
-    membersMax: config.value("group.consumer.max.size"),
+    ...epochGroupSettings("consumer", config),
     assignors: enabledAssignors(config),
     mayUpgrade: policy === "bidirectional" || policy === "upgrade",
     mayDowngrade: policy === "bidirectional" || policy === "downgrade",

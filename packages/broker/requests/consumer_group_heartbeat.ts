@@ -10,7 +10,7 @@ import {
 import { Refusal } from "@odradek/protocol/refusal";
 import { assignorName } from "../groups/assignors/mod.ts";
 import { checkTopicPattern } from "../groups/assignors/topic_patterns.ts";
-import { JOIN_EPOCH, STATIC_LEAVE_EPOCH } from "../groups/consumer/group.ts";
+import { JOIN_EPOCH, STATIC_LEAVE_EPOCH } from "../groups/epochs/group.ts";
 import { enabledAssignors } from "../groups/settings.ts";
 import { countCoordinator } from "./belonging.ts";
 import { authorizeGroup } from "./group_requests.ts";

@@ -7,7 +7,7 @@ import {
   type ShareGroupHeartbeatResponse,
 } from "@odradek/protocol/messages/share_group_heartbeat";
 import { Refusal } from "@odradek/protocol/refusal";
-import { JOIN_EPOCH, LEAVE_EPOCH } from "../groups/consumer/group.ts";
+import { JOIN_EPOCH, LEAVE_EPOCH } from "../groups/epochs/group.ts";
 import { countCoordinator } from "./belonging.ts";
 import { authorizeGroup, type GroupServices } from "./group_requests.ts";
 import {

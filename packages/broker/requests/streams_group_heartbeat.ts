@@ -8,7 +8,7 @@ import {
   type StreamsGroupHeartbeatResponse,
 } from "@odradek/protocol/messages/streams_group_heartbeat";
 import { Refusal } from "@odradek/protocol/refusal";
-import { JOIN_EPOCH, STATIC_LEAVE_EPOCH } from "../groups/consumer/group.ts";
+import { JOIN_EPOCH, STATIC_LEAVE_EPOCH } from "../groups/epochs/group.ts";
 import type { StreamsHeartbeatReply } from "../groups/streams/commands.ts";
 import { emptyStreamsResponse } from "../groups/streams/decide/response.ts";
 import { isStatus } from "../groups/streams/status.ts";

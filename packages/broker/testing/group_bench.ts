@@ -31,8 +31,8 @@ export const GROUP_SETTINGS: GroupSettings = {
 export const TEST_GROUP = "g";
 
 const CHORES = new Set([
-  ...["resume", "expire", "forgetTopics", "targetsComputed", "tasksAssigned"],
-  ...["shareTargetsComputed", "shareStateChanged", "shareStateDue"],
+  ...["resume", "expire", "forgetTopics", "targetsComputed"],
+  ...["shareStateChanged", "shareStateDue"],
 ]);
 
 interface Due {

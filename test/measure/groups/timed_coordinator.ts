@@ -5,10 +5,8 @@ import type { Steps } from "@odradek/base/steps";
 import { groupSettings } from "@odradek/broker/coordinators/kinds";
 import { BatchDraft } from "@odradek/broker/coordinators/runtime/batch_draft";
 import type { GroupCommand, GroupEffect } from "@odradek/broker/groups/commands";
-import { computeTargets } from "@odradek/broker/groups/consumer/targets";
+import { computeTargets } from "@odradek/broker/groups/group_types";
 import { groupsFold } from "@odradek/broker/groups/fold";
-import { computeShareTargets } from "@odradek/broker/groups/share/targets";
-import { computeTaskTargets } from "@odradek/broker/groups/streams/decide/targets";
 import type { ClusterImage } from "@odradek/metadata";
 import { configOf } from "@odradek/metadata/configs/mod";
 
@@ -84,17 +82,7 @@ export class TimedCoordinator {
       const result = { failures: new Map(), fencedBy: -1 };
       return { type: "shareStateChanged", groupId: operation.groupId, operation, result };
     }
-    const part = { groupId: effect.job.group.id, written: 0 };
-    if (effect.type === "computeTargets") {
-      const changes = this.#inSlices(computeTargets(effect.job));
-      return { type: "targetsComputed", job: effect.job, changes, ...part };
-    }
-    if (effect.type === "computeShareTargets") {
-      const changes = this.#inSlices(computeShareTargets(effect.job));
-      return { type: "shareTargetsComputed", job: effect.job, changes, ...part };
-    }
-    const changes = this.#inSlices(computeTaskTargets(effect.job));
-    return { type: "tasksAssigned", job: effect.job, changes, ...part };
+    return this.#inSlices(computeTargets(effect.job));
   }
 
   #inSlices<T>(steps: Steps<T>): T {

@@ -28,16 +28,16 @@ const CONSUMER_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "lost_response_fences_member",
-    file: `${GROUPS}/consumer/heartbeat.ts`,
-    text: "if (hasMissedResponse) return member;",
+    file: `${GROUPS}/epochs/members.ts`,
+    text: "if (hasMissedResponse && ownsOnlyAssigned()) return;",
     instead: "",
     caughtBy: ["membership"],
   },
   {
     name: "running_instance_replaced",
-    file: `${GROUPS}/consumer/heartbeat.ts`,
-    text: "old.classic === null && old.epoch !== STATIC_LEAVE_EPOCH",
-    instead: "false",
+    file: `${GROUPS}/epochs/members.ts`,
+    text: "isReplaceable(holder)",
+    instead: "true",
     caughtBy: ["single_owner", "membership"],
   },
   {
@@ -63,8 +63,8 @@ const CONSUMER_BUGS: readonly PlantedBug[] = [
   },
   {
     name: "background_assignment_never_ends",
-    file: `${GROUPS}/consumer/targets.ts`,
-    text: "draft.put({ ...current(draft, groupId), pendingAssignment: undefined });",
+    file: `${GROUPS}/epochs/targets.ts`,
+    text: "setPending(draft, job.group, undefined);",
     instead: "",
     caughtBy: ["convergence"],
   },

@@ -20,3 +20,7 @@ export function recounted(
   for (const key of after.difference(before)) result = counted(result, key, 1);
   return result;
 }
+
+export function isSameSet(a: ReadonlySet<string>, b: ReadonlySet<string>): boolean {
+  return a === b || (a.size === b.size && a.isSubsetOf(b));
+}

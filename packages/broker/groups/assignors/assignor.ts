@@ -7,6 +7,8 @@ import type { ClusterImage } from "@odradek/metadata";
 /** Ascending partitions by topic id. No list is empty. */
 export type TopicAssignment = ReadonlyMap<Uuid, readonly number[]>;
 
+export const NO_TARGET: TopicAssignment = new Map();
+
 export interface AssignorMember {
   readonly id: string;
   readonly instanceId: string | null;

@@ -1,4 +1,4 @@
-// The commands, queries, effects and replies of consumer groups.
+// The commands, queries and replies of consumer groups.
 
 import type { ConsumerGroupDescribe } from "@odradek/protocol/messages/consumer_group_describe";
 import type {
@@ -6,8 +6,6 @@ import type {
   ConsumerGroupHeartbeatResponse,
 } from "@odradek/protocol/messages/consumer_group_heartbeat";
 import type { ResponseDraft } from "@odradek/protocol/schema/mod";
-import type { TopicAssignment } from "../assignors/assignor.ts";
-import type { AssignmentJob } from "./group.ts";
 
 export interface ConsumerHeartbeatCommand {
   readonly type: "consumerHeartbeat";
@@ -33,26 +31,6 @@ export interface PatternsResolvedCommand {
     readonly pattern: string;
     readonly topics: readonly string[] | null;
   }[];
-}
-
-/** A member whose target differs from the one that it had when the job began. */
-export interface TargetChange {
-  readonly memberId: string;
-  readonly target: TopicAssignment;
-}
-
-export interface TargetsComputedCommand {
-  readonly type: "targetsComputed";
-  readonly groupId: string;
-  readonly job: AssignmentJob;
-  readonly changes: readonly TargetChange[];
-  /** The number of changes that earlier decisions have written. */
-  readonly written: number;
-}
-
-export interface ComputeTargetsEffect {
-  readonly type: "computeTargets";
-  readonly job: AssignmentJob;
 }
 
 export interface DescribeConsumerGroupQuery {

@@ -3,16 +3,10 @@
 import { compareStrings } from "@odradek/base/steps";
 import { errors } from "@odradek/protocol/errors";
 import { Refusal } from "@odradek/protocol/refusal";
-import type { TopicAssignment } from "../assignors/assignor.ts";
-import { type GroupsState, groupOf } from "../state.ts";
+import { NO_TARGET, type TopicAssignment } from "../assignors/assignor.ts";
+import { groupOf, type GroupsState } from "../state.ts";
 import type { DescribeConsumerGroupQuery, DescribedConsumerGroup } from "./commands.ts";
-import {
-  type ConsumerGroup,
-  type ConsumerGroupMember,
-  heldPartitions,
-  NO_TARGET,
-  stateOf,
-} from "./group.ts";
+import { type ConsumerGroup, type ConsumerGroupMember, heldPartitions, stateOf } from "./group.ts";
 import { preferredAssignor } from "./subscriptions.ts";
 
 const MEMBER_TYPES = { classic: 0, consumer: 1 } as const;

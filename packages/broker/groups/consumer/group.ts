@@ -1,24 +1,24 @@
 // A consumer group (KIP-848), as an immutable value.
 //
-// A change of membership, subscriptions or topics raises the group epoch. The next heartbeat
-// computes a target assignment for that epoch. Each member then reconciles on its own: it revokes
-// what it must give up, takes the new epoch, and gains partitions as others release them.
+// A member reconciles in steps: it revokes what it must give up, takes the new epoch, and gains
+// partitions as others release them.
 
 import type { Uuid } from "@odradek/base";
 import { type ClusterImage, PersistentMap } from "@odradek/metadata";
 import { unionOf } from "../assignments/assignment.ts";
-import { INITIAL_EPOCH } from "../assignments/epochs.ts";
 import type { TopicAssignment } from "../assignors/assignor.ts";
 import type { OfferedProtocol } from "../classic/group.ts";
-import { type PartitionEpochs, NO_HOLDERS, type PartitionHolders } from "./holders.ts";
+import {
+  EMPTY_EPOCH_GROUP,
+  type EpochGroup,
+  INITIAL_EPOCH,
+  JOIN_EPOCH,
+  type MemberEpochs,
+} from "../epochs/group.ts";
+import { NO_HOLDERS, type PartitionEpochs, type PartitionHolders } from "./holders.ts";
 
 /** The index is the number in the log. A newer release may write others, read as `unknown`. */
 export const MEMBER_STATES = ["stable", "unrevoked", "unreleased"] as const;
-
-/** The member epoch of a static member that has left temporarily. */
-export const STATIC_LEAVE_EPOCH = -2;
-export const LEAVE_EPOCH = -1;
-export const JOIN_EPOCH = 0;
 
 /** What a member that uses the classic protocol has sent in JoinGroup. */
 export interface ClassicSession {
@@ -26,7 +26,7 @@ export interface ClassicSession {
   readonly protocols: readonly OfferedProtocol[];
 }
 
-export interface ConsumerGroupMember {
+export interface ConsumerGroupMember extends MemberEpochs {
   readonly id: string;
   /** Null for a dynamic member. */
   readonly instanceId: string | null;
@@ -44,9 +44,6 @@ export interface ConsumerGroupMember {
   /** Null if the member uses the consumer protocol. */
   readonly classic: ClassicSession | null;
 
-  readonly epoch: number;
-  /** Still accepted in a heartbeat, since the response with the new epoch may have been lost. */
-  readonly previousEpoch: number;
   readonly state: (typeof MEMBER_STATES)[number] | "unknown";
   readonly assigned: PartitionEpochs;
   /** Partitions that the member must give up and has not yet reported as released. */
@@ -71,34 +68,17 @@ export interface PatternScan {
   readonly image: Pick<ClusterImage, "endOffset" | "topicIds" | "acls"> | undefined;
 }
 
-/** The input of a target assignment. */
-export interface AssignmentJob {
-  readonly group: ConsumerGroup;
-  readonly assignor: string;
-  readonly image: ClusterImage;
-}
-
-export interface ConsumerGroup {
+export interface ConsumerGroup extends EpochGroup<ConsumerGroupMember, TopicAssignment> {
   readonly type: "consumer";
-  readonly id: string;
   readonly epoch: number;
   /** The hash of the subscribed topics' metadata at `epoch`. */
   readonly metadataHash: bigint;
-  /** The group epoch for which the targets were computed. */
-  readonly assignmentEpoch: number;
-  /** Wall clock ms of that computation; 0: unknown. */
-  readonly assignedMs: number;
-  readonly members: PersistentMap<ConsumerGroupMember>;
-  /** Target assignments by member id. */
-  readonly targets: PersistentMap<TopicAssignment>;
   readonly resolved: ReadonlyMap<string, ResolvedPattern>;
   /** Whether the log has the record that Kafka 4.0 wrote instead of the hash. */
   readonly hasPartitionMetadata: boolean;
 
   // Indexes of the members.
 
-  /** Member ids by instance id. */
-  readonly instances: PersistentMap<string>;
   /** The number of members that subscribe to each topic name. */
   readonly topicCounts: PersistentMap<number>;
   readonly patternCounts: PersistentMap<number>;
@@ -109,33 +89,25 @@ export interface ConsumerGroup {
 
   /** The `topicsVersion` with which `metadataHash` was last compared. */
   readonly checkedTopics: object | undefined;
-  /** The assignment that is being computed or written in the background. */
-  readonly pendingAssignment: AssignmentJob | undefined;
   readonly patternScan: PatternScan | undefined;
 }
 
 export const NO_PARTITIONS: PartitionEpochs = new Map();
-export const NO_TARGET: TopicAssignment = new Map();
 const NO_TOPICS: ReadonlySet<string> = new Set();
 
 const EMPTY_GROUP: ConsumerGroup = {
+  ...EMPTY_EPOCH_GROUP,
   type: "consumer",
   id: "",
   epoch: INITIAL_EPOCH,
   metadataHash: 0n,
-  assignmentEpoch: INITIAL_EPOCH,
-  assignedMs: 0,
-  members: PersistentMap.empty(),
-  targets: PersistentMap.empty(),
   resolved: new Map(),
   hasPartitionMetadata: false,
-  instances: PersistentMap.empty(),
   topicCounts: PersistentMap.empty(),
   patternCounts: PersistentMap.empty(),
   assignorCounts: PersistentMap.empty(),
   holders: NO_HOLDERS,
   checkedTopics: undefined,
-  pendingAssignment: undefined,
   patternScan: undefined,
 };
 
@@ -172,14 +144,6 @@ export function stateOf(group: ConsumerGroup): "Empty" | "Assigning" | "Reconcil
 
 export function isReconciled(group: ConsumerGroup, member: ConsumerGroupMember): boolean {
   return member.state === "stable" && member.epoch === group.assignmentEpoch;
-}
-
-export function staticMember(
-  group: ConsumerGroup,
-  instanceId: string | null,
-): ConsumerGroupMember | undefined {
-  const memberId = instanceId === null ? undefined : group.instances.get(instanceId);
-  return memberId === undefined ? undefined : group.members.get(memberId);
 }
 
 export function hasOnlyClassicMembers({ members }: ConsumerGroup): boolean {

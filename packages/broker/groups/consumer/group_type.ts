@@ -2,18 +2,23 @@
 
 import { Refusal } from "@odradek/protocol/refusal";
 import type { CommitOffsetsCommand } from "../commands.ts";
-import type { GroupType } from "../group_type.ts";
+import { mayCommitAnonymously, requireMember } from "../epochs/members.ts";
+import type { EpochGroupType } from "../group_type.ts";
 import {
   assignmentEpochOf,
   type ConsumerGroup,
   type ConsumerGroupMember,
   stateOf,
 } from "./group.ts";
-import { renewMemberSession, requireMember } from "./members.ts";
+import { renewMemberSession } from "./members.ts";
 import { updateRebalanceTimer } from "./reconcile.ts";
+import { removeMembers } from "./removal.ts";
 import { isGroupSubscribed } from "./subscriptions.ts";
+import { CONSUMER_TARGETS } from "./targets.ts";
 
-export const CONSUMER_GROUPS: GroupType<ConsumerGroup> = {
+export const CONSUMER_GROUPS: EpochGroupType<ConsumerGroup, ConsumerGroupMember> = {
+  targets: CONSUMER_TARGETS,
+  removeMember: (draft, group, member) => removeMembers(draft, group, new Set([member])),
   overview: (group) => ({
     protocolType: "consumer",
     state: stateOf(group),
@@ -27,7 +32,7 @@ export const CONSUMER_GROUPS: GroupType<ConsumerGroup> = {
   validateCommit: (_, group, command) => validateCommit(group, command),
   validateFetch(group, { member: caller }) {
     if (caller === undefined) return;
-    const member = requireMember(group, { memberId: caller.id ?? "", instanceId: null });
+    const member = requireMember(group, { memberId: caller.id ?? "" });
     if (caller.epoch !== member.epoch) throw staleEpoch(member);
   },
   validateOffsetDelete: () => undefined,
@@ -44,11 +49,9 @@ export const CONSUMER_GROUPS: GroupType<ConsumerGroup> = {
  * it has held since then (KIP-1251), so a commit that races with a heartbeat does not fail.
  */
 function validateCommit(group: ConsumerGroup, command: CommitOffsetsCommand): void {
-  const { memberId, instanceId, generation: epoch, transaction, offsets } = command;
-  if (epoch < 0 && group.members.size === 0) return;
-  // A transactional producer need not name a member.
-  if (transaction !== undefined && epoch === -1 && memberId === "" && instanceId === null) return;
-  const member = requireMember(group, { memberId, instanceId: null });
+  if (mayCommitAnonymously(group, command)) return;
+  const { memberId, generation: epoch, offsets } = command;
+  const member = requireMember(group, { memberId });
   if (member.classic === null && command.isClassicOnly === true) {
     throw new Refusal("UNSUPPORTED_VERSION");
   }

@@ -1,38 +1,34 @@
 // ConsumerGroupHeartbeat: a member joins, reports what it owns, or leaves.
 
 import { errors } from "@odradek/protocol/errors";
-import { Refusal } from "@odradek/protocol/refusal";
 import { isPartOf, isSameAssignment, withEpoch } from "../assignments/assignment.ts";
-import { nextHeartbeatMs } from "../assignments/epochs.ts";
 import type { DecisionDraft } from "../decision_draft.ts";
-import { cancelMemberTimer } from "../member_timers.ts";
+import { JOIN_EPOCH, STATIC_LEAVE_EPOCH } from "../epochs/group.ts";
+import {
+  checkCapacity,
+  checkMemberEpoch,
+  nextHeartbeatMs,
+  predecessorOf,
+  requireMember,
+} from "../epochs/members.ts";
+import { updateTargets } from "../epochs/targets.ts";
+import { cancelMemberTimer } from "../epochs/timers.ts";
 import { upgrade } from "../migration/upgrade.ts";
-import { groupSetting } from "../settings.ts";
 import type { ConsumerHeartbeatCommand } from "./commands.ts";
 import { missingGroup } from "./describe.ts";
 import {
   type ConsumerGroup,
   type ConsumerGroupMember,
   emptyConsumerGroup,
-  JOIN_EPOCH,
-  NO_PARTITIONS,
   newMember,
-  STATIC_LEAVE_EPOCH,
-  staticMember,
+  NO_PARTITIONS,
 } from "./group.ts";
-import {
-  checkCapacity,
-  current,
-  renewMemberSession,
-  replaceStaticMember,
-  requireMember,
-  updateMember,
-} from "./members.ts";
+import { renewMemberSession, replaceStaticMember, updateMember } from "./members.ts";
 import { startPatternScan } from "./patterns.ts";
 import { type OwnedPartitions, parseOwned, reconcile } from "./reconcile.ts";
 import { currentAssignmentRecord } from "./records.ts";
 import { removeMembers } from "./removal.ts";
-import { updateTargets } from "./targets.ts";
+import { CONSUMER_TARGETS } from "./targets.ts";
 
 type MemberRequest = ConsumerHeartbeatCommand["request"];
 
@@ -59,18 +55,19 @@ export function decideConsumerHeartbeat(
   );
   if (before.classic !== null) cancelClassicTimers(draft, groupId, memberId);
   const update = { before, after, mustRebalance };
-  const hasSubscriptionChanged = updateMember(draft, current(draft, groupId), update);
-  const patternsToResolve = startPatternScan(draft, current(draft, groupId));
-  updateTargets(draft, current(draft, groupId));
-  const group = current(draft, groupId);
+  const hasSubscriptionChanged = updateMember(draft, draft.latest("consumer", groupId), update);
+  const patternsToResolve = startPatternScan(draft, draft.latest("consumer", groupId));
+  updateTargets(draft, draft.latest("consumer", groupId), CONSUMER_TARGETS);
+  const group = draft.latest("consumer", groupId);
   const member = reconcile(draft, group, { member: after, owned, hasSubscriptionChanged });
   renewMemberSession(draft, groupId, member);
+  const isSettled = member.state === "stable" && member.epoch === group.epoch;
   const isSent = isFull(request) || !isSameAssignment(before.assigned, member.assigned);
   draft.reply(draft.call, {
     errorCode: errors.NONE.code,
     memberId,
     memberEpoch: member.epoch,
-    heartbeatIntervalMs: heartbeatIntervalOf(draft, group, member),
+    heartbeatIntervalMs: nextHeartbeatMs(draft, group, isSettled),
     assignment: isSent ? assignmentOf(member) : null,
     patternsToResolve,
   });
@@ -99,18 +96,14 @@ function joiningMember(
   group: ConsumerGroup,
   { memberId, instanceId }: MemberRequest,
 ): ConsumerGroupMember {
-  const old = staticMember(group, instanceId);
+  const old = predecessorOf(group, { memberId, instanceId }, isReplaceable);
   if (old === undefined) return group.members.get(memberId) ?? newMember(memberId);
-  // A classic member does not announce its shutdown, so it can be replaced at any time.
-  if (old.classic === null && old.epoch !== STATIC_LEAVE_EPOCH) {
-    if (old.id === memberId) return old;
-    throw new Refusal(
-      "UNRELEASED_INSTANCE_ID",
-      `Member ${old.id} is still using instance id ${instanceId}: ` +
-        "stop it or wait for its session to expire",
-    );
-  }
   return replaceStaticMember(draft, group, { old, memberId });
+}
+
+/** A classic member does not announce its shutdown, so it can be replaced at any time. */
+function isReplaceable({ classic, epoch }: ConsumerGroupMember): boolean {
+  return classic !== null || epoch === STATIC_LEAVE_EPOCH;
 }
 
 function knownMember(
@@ -118,20 +111,9 @@ function knownMember(
   request: MemberRequest,
   owned: OwnedPartitions,
 ): ConsumerGroupMember {
-  const { memberEpoch } = request;
   const member = requireMember(group, request);
-  if (memberEpoch === member.epoch) return member;
-  const hasMissedResponse =
-    memberEpoch < member.epoch &&
-    memberEpoch === member.previousEpoch &&
-    owned !== null &&
-    isPartOf(owned, member.assigned);
-  if (hasMissedResponse) return member;
-  throw new Refusal(
-    "FENCED_MEMBER_EPOCH",
-    `Member ${member.id} has epoch ${member.epoch}, not ${memberEpoch}: ` +
-      "it must release its partitions and rejoin",
-  );
+  checkMemberEpoch(member, request, () => owned !== null && isPartOf(owned, member.assigned));
+  return member;
 }
 
 /** A join has all settings, so a null field is unset and not inherited from an earlier process. */
@@ -177,20 +159,6 @@ function cancelClassicTimers(draft: DecisionDraft, groupId: string, memberId: st
 function isFull(request: MemberRequest): boolean {
   const hasSubscription = (request.subscribedTopicNames ?? request.subscribedTopicRegex) !== null;
   return hasSubscription && request.rebalanceTimeoutMs !== -1 && request.topicPartitions !== null;
-}
-
-function heartbeatIntervalOf(
-  { image, now, settings: { consumer } }: DecisionDraft,
-  group: ConsumerGroup,
-  member: ConsumerGroupMember,
-): number {
-  return nextHeartbeatMs({
-    intervalMs: groupSetting(image, group.id, consumer.heartbeatInterval),
-    rebalanceIntervalMs: consumer.rebalanceHeartbeatMs,
-    isAssigning: group.pendingAssignment !== undefined,
-    isSettled: member.state === "stable" && member.epoch === group.epoch,
-    assignmentAgeMs: now - group.assignedMs,
-  });
 }
 
 function assignmentOf({ assigned }: ConsumerGroupMember) {

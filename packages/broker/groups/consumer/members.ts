@@ -1,74 +1,28 @@
-// Finds, admits and updates the members of a consumer group, whichever protocol they use.
+// Replaces and updates the members of a consumer group, whichever protocol they use.
 
-import { assert } from "@odradek/base";
 import { Refusal } from "@odradek/protocol/refusal";
+import { isSameSet } from "../assignments/counts.ts";
+import { NO_TARGET } from "../assignors/assignor.ts";
 import { metadataHash } from "../assignors/metadata_hash.ts";
 import { isSame } from "../classic/protocols.ts";
 import type { DecisionDraft } from "../decision_draft.ts";
-import { cancelMemberTimers, startMemberTimer } from "../member_timers.ts";
-import { groupSetting } from "../settings.ts";
+import { JOIN_EPOCH } from "../epochs/group.ts";
+import { deleteMember, startSessionTimer } from "../epochs/members.ts";
+import { startMemberTimer } from "../epochs/timers.ts";
 import { topicsVersion } from "../topics_version.ts";
-import {
-  type ConsumerGroup,
-  type ConsumerGroupMember,
-  JOIN_EPOCH,
-  NO_TARGET,
-  staticMember,
-} from "./group.ts";
+import type { ConsumerGroup, ConsumerGroupMember } from "./group.ts";
 import {
   currentAssignmentRecord,
   epochRecord,
   memberRecord,
-  memberTombstones,
   partitionMetadataTombstone,
   patternTombstone,
   targetRecord,
 } from "./records.ts";
-import { isSameSet, preferredAssignor, subscribedTopics } from "./subscriptions.ts";
+import { preferredAssignor, subscribedTopics } from "./subscriptions.ts";
 
 /** Each pattern of a group is matched against all topics when one is created. */
 const PATTERNS_MAX = 1000;
-
-export interface MemberIds {
-  readonly memberId: string;
-  readonly instanceId: string | null;
-}
-
-/** The group after the records that the decision has written so far. */
-export function current(draft: DecisionDraft, groupId: string): ConsumerGroup {
-  const group = draft.groupOf("consumer", groupId);
-  assert(group !== undefined, "A consumer group exists once it has a record", { groupId });
-  return group;
-}
-
-/** Throws Refusal with UNKNOWN_MEMBER_ID or FENCED_INSTANCE_ID. */
-export function requireMember(
-  group: ConsumerGroup,
-  { memberId, instanceId }: MemberIds,
-): ConsumerGroupMember {
-  const member =
-    instanceId === null ? group.members.get(memberId) : staticMember(group, instanceId);
-  if (member === undefined) {
-    const who = instanceId === null ? `Member ${memberId}` : `Instance id ${instanceId}`;
-    throw new Refusal("UNKNOWN_MEMBER_ID", `${who} is not in group ${group.id}`);
-  }
-  if (member.id === memberId) return member;
-  throw new Refusal(
-    "FENCED_INSTANCE_ID",
-    `Member ${member.id} has replaced member ${memberId} as instance ${instanceId}`,
-  );
-}
-
-/** Throws Refusal with GROUP_MAX_SIZE_REACHED if the member would be one too many. */
-export function checkCapacity(draft: DecisionDraft, group: ConsumerGroup, ids: MemberIds): void {
-  const { membersMax } = draft.settings.consumer;
-  if (group.members.size < membersMax || group.members.has(ids.memberId)) return;
-  if (staticMember(group, ids.instanceId) !== undefined) return;
-  throw new Refusal(
-    "GROUP_MAX_SIZE_REACHED",
-    `Group ${group.id} is full: group.consumer.max.size is ${membersMax}`,
-  );
-}
 
 /** Gives the assignment of a static member to its next incarnation, which has a new member id. */
 export function replaceStaticMember(
@@ -78,15 +32,14 @@ export function replaceStaticMember(
 ): ConsumerGroupMember {
   const epochs = { epoch: JOIN_EPOCH, previousEpoch: JOIN_EPOCH };
   const member = { ...old, ...epochs, id: memberId, isJoinAwaited: false };
-  cancelMemberTimers(draft, group.id, old.id);
-  for (const tombstone of memberTombstones(group.id, old.id)) draft.write(tombstone);
+  deleteMember(draft, group, old.id);
   draft.write(memberRecord(group.id, member));
   draft.write(targetRecord(group.id, memberId, group.targets.get(old.id) ?? NO_TARGET));
   draft.write(currentAssignmentRecord(group.id, member));
   // If the new id was another member's, that member's partitions need a new owner.
   if (memberId !== old.id && group.members.has(memberId)) {
     deleteUnusedPatterns(draft, group.id);
-    updateEpoch(draft, current(draft, group.id), true);
+    updateEpoch(draft, draft.latest("consumer", group.id), true);
   }
   return member;
 }
@@ -114,8 +67,8 @@ export function updateMember(
   draft.write(memberRecord(group.id, after));
   const hasNewTopics = !isSameSet(before.topics, after.topics);
   const hasNewPattern = before.pattern !== after.pattern;
-  if (hasNewPattern) changePattern(draft, current(draft, group.id), before.pattern);
-  const updated = current(draft, group.id);
+  if (hasNewPattern) changePattern(draft, draft.latest("consumer", group.id), before.pattern);
+  const updated = draft.latest("consumer", group.id);
   // A pattern that is not resolved raises the epoch when it is.
   const isPatternKnown = after.pattern === "" || updated.resolved.has(after.pattern);
   const { assignors } = draft.settings.consumer;
@@ -159,7 +112,7 @@ function changePattern(draft: DecisionDraft, group: ConsumerGroup, previous: str
 }
 
 export function deleteUnusedPatterns(draft: DecisionDraft, groupId: string): void {
-  const { resolved, patternCounts } = current(draft, groupId);
+  const { resolved, patternCounts } = draft.latest("consumer", groupId);
   for (const pattern of resolved.keys()) {
     if (!patternCounts.has(pattern)) draft.write(patternTombstone(groupId, pattern));
   }
@@ -174,7 +127,7 @@ export function updateEpoch(draft: DecisionDraft, group: ConsumerGroup, isOutdat
     draft.write(epochRecord(group.id, group.epoch + 1, hash));
   }
   if (group.hasPartitionMetadata) draft.write(partitionMetadataTombstone(group.id));
-  draft.put({ ...current(draft, group.id), checkedTopics });
+  draft.put({ ...draft.latest("consumer", group.id), checkedTopics });
 }
 
 export function renewMemberSession(
@@ -182,8 +135,6 @@ export function renewMemberSession(
   groupId: string,
   { id: memberId, classic }: ConsumerGroupMember,
 ): void {
-  const timeoutMs =
-    classic?.sessionTimeoutMs ??
-    groupSetting(draft.image, groupId, draft.settings.consumer.sessionTimeout);
-  startMemberTimer(draft, { kind: "session", groupId, memberId }, timeoutMs);
+  if (classic === null) startSessionTimer(draft, { type: "consumer", id: groupId }, memberId);
+  else startMemberTimer(draft, { kind: "session", groupId, memberId }, classic.sessionTimeoutMs);
 }

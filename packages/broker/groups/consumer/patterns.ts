@@ -2,12 +2,12 @@
 // handler to match them with the caller's permissions; the result comes back as a command.
 
 import { errors } from "@odradek/protocol/errors";
+import { isSameSet } from "../assignments/counts.ts";
 import type { DecisionDraft } from "../decision_draft.ts";
 import type { PatternsResolvedCommand } from "./commands.ts";
 import type { ConsumerGroup } from "./group.ts";
-import { current, deleteUnusedPatterns, updateEpoch } from "./members.ts";
+import { deleteUnusedPatterns, updateEpoch } from "./members.ts";
 import { patternRecord } from "./records.ts";
-import { isSameSet } from "./subscriptions.ts";
 
 /** The minimum time between two scans of a group, as in Kafka. */
 const SCAN_INTERVAL_MS = 10_000;
@@ -60,7 +60,7 @@ export function decidePatternsResolved(
   // The handler's reactor can be behind this one.
   const isCurrent = image !== undefined && metadataEndOffset >= image.endOffset;
   const patternScan = { isRunning: false, startedMs, image: isCurrent ? image : undefined };
-  const updated = { ...current(draft, groupId), patternScan, checkedTopics: undefined };
+  const updated = { ...draft.latest("consumer", groupId), patternScan, checkedTopics: undefined };
   draft.put(updated);
   updateEpoch(draft, updated, isOutdated);
 }

@@ -14,16 +14,16 @@ import {
   unionOf,
 } from "../assignments/assignment.ts";
 import { SortedPartitions } from "../assignments/sorted_partitions.ts";
+import { NO_TARGET } from "../assignors/assignor.ts";
 import type { DecisionDraft } from "../decision_draft.ts";
-import { cancelMemberTimer, startMemberTimer } from "../member_timers.ts";
+import { cancelMemberTimer, startMemberTimer } from "../epochs/timers.ts";
 import {
   type ConsumerGroup,
   type ConsumerGroupMember,
   isReconciled,
   NO_PARTITIONS,
-  NO_TARGET,
 } from "./group.ts";
-import { type PartitionEpochs, holderCounts } from "./holders.ts";
+import { holderCounts, type PartitionEpochs } from "./holders.ts";
 import { currentAssignmentRecord } from "./records.ts";
 import { isMemberSubscribed } from "./subscriptions.ts";
 

@@ -2,6 +2,7 @@
 
 import type { GroupRecord } from "@odradek/protocol/schemas/group/mod";
 import type { TopicAssignment } from "../assignors/assignor.ts";
+import { allMemberTombstones, listAssignment } from "../epochs/records.ts";
 import { TOMBSTONE } from "../records.ts";
 import { type ConsumerGroup, type ConsumerGroupMember, MEMBER_STATES } from "./group.ts";
 import type { PartitionEpochs } from "./holders.ts";
@@ -37,29 +38,16 @@ export function memberRecord(groupId: string, member: ConsumerGroupMember): Grou
   };
 }
 
-export function assignmentEpochRecord(
-  groupId: string,
-  assignmentEpoch: number,
-  assignedMs: number,
-): GroupRecord {
-  const value = { assignmentEpoch, assignmentTimestamp: BigInt(assignedMs) };
-  return { type: "ConsumerGroupTargetAssignmentMetadata", key: { groupId }, version: 0, value };
-}
-
 export function targetRecord(
   groupId: string,
   memberId: string,
   target: TopicAssignment,
 ): GroupRecord {
-  const topicPartitions = [...target].map(([topicId, some]) => ({
-    topicId,
-    partitions: some as number[],
-  }));
   return {
     type: "ConsumerGroupTargetAssignmentMember",
     key: { groupId, memberId },
     version: 0,
-    value: { topicPartitions },
+    value: { topicPartitions: listAssignment(target) },
   };
 }
 
@@ -117,20 +105,9 @@ export function partitionMetadataTombstone(groupId: string): GroupRecord {
   return { type: "ConsumerGroupPartitionMetadata", key: { groupId }, ...TOMBSTONE };
 }
 
-/** Kafka fails to load a partition whose tombstones are in another order. */
-export function memberTombstones(groupId: string, memberId: string): GroupRecord[] {
-  const key = { groupId, memberId };
-  return [
-    { type: "ConsumerGroupCurrentMemberAssignment", key, ...TOMBSTONE },
-    { type: "ConsumerGroupTargetAssignmentMember", key, ...TOMBSTONE },
-    { type: "ConsumerGroupMemberMetadata", key, ...TOMBSTONE },
-  ];
-}
-
 export function consumerGroupTombstones(group: ConsumerGroup): GroupRecord[] {
   const { id: groupId } = group;
-  const memberIds = new Set([...group.members, ...group.targets].map(([memberId]) => memberId));
-  const ofMembers = [...memberIds].flatMap((memberId) => memberTombstones(groupId, memberId));
+  const ofMembers = allMemberTombstones(group);
   const ofType = (wanted: GroupRecord["type"]): GroupRecord[] =>
     ofMembers.filter(({ type }) => type === wanted);
   return [

@@ -1,20 +1,19 @@
 // Replays the records of consumer groups, and maintains the indexes of their members.
 
-import { safeInteger, type Uuid } from "@odradek/base";
+import { safeInteger } from "@odradek/base";
 import type { GroupRecord } from "@odradek/protocol/schemas/group/mod";
 import { parseAssignment } from "../assignments/assignment.ts";
 import { counted, type MemberCounts, recounted } from "../assignments/counts.ts";
-import { INITIAL_EPOCH } from "../assignments/epochs.ts";
-import { ascending } from "../assignments/sorted_partitions.ts";
+import { LEAVE_EPOCH, reindexInstance } from "../epochs/group.ts";
+import { parseTopicAssignment, withAssignmentEpoch } from "../epochs/records.ts";
 import type { GroupStorage } from "../group_storage.ts";
 import {
   type ConsumerGroup,
   type ConsumerGroupMember,
   emptyConsumerGroup,
-  LEAVE_EPOCH,
   MEMBER_STATES,
-  NO_PARTITIONS,
   newMember,
+  NO_PARTITIONS,
 } from "./group.ts";
 import { type PartitionEpochs, withHeld } from "./holders.ts";
 import { consumerGroupTombstones } from "./records.ts";
@@ -37,10 +36,8 @@ function applyRecord(group: ConsumerGroup, record: ConsumerRecord): ConsumerGrou
       return { ...group, hasPartitionMetadata: record.value !== null };
     case "ConsumerGroupMemberMetadata":
       return applyMember(group, record);
-    case "ConsumerGroupTargetAssignmentMetadata": {
-      const { assignmentEpoch = INITIAL_EPOCH, assignmentTimestamp = 0n } = record.value ?? {};
-      return { ...group, assignmentEpoch, assignedMs: safeInteger(assignmentTimestamp) };
-    }
+    case "ConsumerGroupTargetAssignmentMetadata":
+      return withAssignmentEpoch(group, record.value);
     case "ConsumerGroupTargetAssignmentMember":
       return applyTarget(group, record);
     case "ConsumerGroupCurrentMemberAssignment":
@@ -91,15 +88,9 @@ function withMetadataIndexed(
   before: ConsumerGroupMember,
   after: ConsumerGroupMember,
 ): ConsumerGroup {
-  let { instances } = group;
-  // During replay, a replacement can appear before the tombstone of the member that it replaces.
-  if (before.instanceId !== null && instances.get(before.instanceId) === before.id) {
-    instances = instances.without(before.instanceId);
-  }
-  if (after.instanceId !== null) instances = instances.with(after.instanceId, after.id);
   return {
     ...group,
-    instances,
+    instances: reindexInstance(group, before.id, { from: before.instanceId, to: after.instanceId }),
     topicCounts: recounted(group.topicCounts, before.topics, after.topics),
     patternCounts: moved(group.patternCounts, before.pattern || null, after.pattern || null),
     assignorCounts: moved(group.assignorCounts, before.assignor, after.assignor),
@@ -117,11 +108,7 @@ function applyTarget(
   { key: { memberId }, value }: RecordOf<"TargetAssignmentMember">,
 ): ConsumerGroup {
   if (value === null) return { ...group, targets: group.targets.without(memberId) };
-  const target = new Map<Uuid, readonly number[]>();
-  for (const { topicId, partitions } of value.topicPartitions) {
-    // Kafka writes partitions in hash order.
-    if (partitions.length > 0) target.set(topicId, ascending(partitions));
-  }
+  const target = parseTopicAssignment(value.topicPartitions);
   return { ...group, targets: group.targets.with(memberId, target) };
 }
 

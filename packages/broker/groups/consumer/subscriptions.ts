@@ -25,10 +25,6 @@ export function subscribedTopics({ topicCounts, resolved }: ConsumerGroup): Set<
   return names;
 }
 
-export function isSameSet(a: ReadonlySet<string>, b: ReadonlySet<string>): boolean {
-  return a === b || (a.size === b.size && a.isSubsetOf(b));
-}
-
 /** The enabled assignor that most members name. The earlier one wins a tie. */
 export function preferredAssignor(
   { assignorCounts }: ConsumerGroup,

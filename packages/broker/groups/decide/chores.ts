@@ -2,14 +2,15 @@
 // and the offsets of deleted topics are deleted.
 
 import { ZERO_UUID } from "@odradek/base";
-import { INITIAL_EPOCH, RESTART_EPOCH } from "../assignments/epochs.ts";
 import type { DeletedTopic, GroupChore } from "../commands.ts";
 import { epochRecord } from "../consumer/records.ts";
-import { cancelMemberTimers } from "../member_timers.ts";
-import { expiredOffsets } from "../offsets/expiry.ts";
-import type { StoredOffset } from "../offsets/offset_table.ts";
-import { allOffsets } from "../offsets/group_offsets.ts";
+import type { DecisionDraft } from "../decision_draft.ts";
+import { INITIAL_EPOCH, RESTART_EPOCH } from "../epochs/group.ts";
+import { cancelMemberTimers } from "../epochs/timers.ts";
 import { typeOf } from "../group_types.ts";
+import { expiredOffsets } from "../offsets/expiry.ts";
+import { allOffsets } from "../offsets/group_offsets.ts";
+import type { StoredOffset } from "../offsets/offset_table.ts";
 import { offsetTombstone } from "../records.ts";
 import type { ShareGroup } from "../share/group.ts";
 import { restartShareEpochs } from "../share/members.ts";
@@ -17,7 +18,6 @@ import { forgetShareTopics } from "../share/state/progress.ts";
 import { type GroupOfType, offsetsOf } from "../state.ts";
 import { emptyStreamsGroup } from "../streams/group.ts";
 import { streamsGroupRecord } from "../streams/records.ts";
-import type { DecisionDraft } from "../decision_draft.ts";
 
 type Chore<Type> = Extract<GroupChore, { readonly type: Type }>;
 

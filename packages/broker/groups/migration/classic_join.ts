@@ -6,24 +6,15 @@ import { Refusal } from "@odradek/protocol/refusal";
 import { joinRefused } from "../classic/answers.ts";
 import type { JoinGroupCommand } from "../classic/commands.ts";
 import { NO_BYTES } from "../classic/group.ts";
-import {
-  type ConsumerGroup,
-  type ConsumerGroupMember,
-  newMember,
-  staticMember,
-} from "../consumer/group.ts";
-import {
-  checkCapacity,
-  current,
-  renewMemberSession,
-  replaceStaticMember,
-  requireMember,
-  updateMember,
-} from "../consumer/members.ts";
+import { type ConsumerGroup, type ConsumerGroupMember, newMember } from "../consumer/group.ts";
+import { renewMemberSession, replaceStaticMember, updateMember } from "../consumer/members.ts";
 import { parseOwned, reconcile } from "../consumer/reconcile.ts";
-import { updateTargets } from "../consumer/targets.ts";
+import { CONSUMER_TARGETS } from "../consumer/targets.ts";
 import type { DecisionDraft } from "../decision_draft.ts";
-import { cancelMemberTimer, startMemberTimer } from "../member_timers.ts";
+import { staticMember } from "../epochs/group.ts";
+import { checkCapacity, requireMember } from "../epochs/members.ts";
+import { updateTargets } from "../epochs/targets.ts";
+import { cancelMemberTimer, startMemberTimer } from "../epochs/timers.ts";
 import { downgrade } from "./downgrade.ts";
 import { byTopicId, CONSUMER_PROTOCOL_TYPE, readSubscription } from "./embedded_protocol.ts";
 
@@ -57,11 +48,14 @@ export function joinConsumerGroup(
     rebalanceTimeoutMs: request.rebalanceTimeoutMs,
     classic: { sessionTimeoutMs: request.sessionTimeoutMs, protocols },
   };
-  const hasSubscriptionChanged = updateMember(draft, current(draft, groupId), { before, after });
-  updateTargets(draft, current(draft, groupId));
+  const hasSubscriptionChanged = updateMember(draft, draft.latest("consumer", groupId), {
+    before,
+    after,
+  });
+  updateTargets(draft, draft.latest("consumer", groupId), CONSUMER_TARGETS);
   const owned = parseOwned(byTopicId(subscription.ownedPartitions, draft.image));
   const report = { member: after, owned, hasSubscriptionChanged };
-  const member = reconcile(draft, current(draft, groupId), report);
+  const member = reconcile(draft, draft.latest("consumer", groupId), report);
   draft.reply(draft.call, {
     errorCode: errors.NONE.code,
     generationId: member.epoch,
@@ -72,8 +66,8 @@ export function joinConsumerGroup(
     members: [],
   });
   const hasSwitched = staticMember(found, instanceId)?.classic === null;
-  if (hasSwitched && downgrade(draft, current(draft, groupId), new Set())) return;
-  awaitSync(draft, current(draft, groupId), member);
+  if (hasSwitched && downgrade(draft, draft.latest("consumer", groupId), new Set())) return;
+  awaitSync(draft, draft.latest("consumer", groupId), member);
 }
 
 /** Returns the subscription. All classic members need a common assignor for a later downgrade. */

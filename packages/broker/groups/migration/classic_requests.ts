@@ -13,14 +13,16 @@ import {
   type ConsumerGroup,
   type ConsumerGroupMember,
   hasOnlyClassicMembers,
-  staticMember,
 } from "../consumer/group.ts";
-import { current, renewMemberSession, requireMember, updateEpoch } from "../consumer/members.ts";
+import { renewMemberSession, updateEpoch } from "../consumer/members.ts";
 import { isWaitingForOthers } from "../consumer/reconcile.ts";
 import { removeMembers } from "../consumer/removal.ts";
-import { updateTargets } from "../consumer/targets.ts";
+import { CONSUMER_TARGETS } from "../consumer/targets.ts";
 import type { DecisionDraft } from "../decision_draft.ts";
-import { cancelMemberTimer, startMemberTimer } from "../member_timers.ts";
+import { staticMember } from "../epochs/group.ts";
+import { requireMember } from "../epochs/members.ts";
+import { updateTargets } from "../epochs/targets.ts";
+import { cancelMemberTimer, startMemberTimer } from "../epochs/timers.ts";
 import { joinConsumerGroup } from "./classic_join.ts";
 import { CONSUMER_PROTOCOL_TYPE, encodeAssignment } from "./embedded_protocol.ts";
 
@@ -73,9 +75,9 @@ function heartbeat(
   // Without a member of the consumer protocol, no other request would notice a change.
   if (hasOnlyClassicMembers(found)) {
     updateEpoch(draft, found, false);
-    updateTargets(draft, current(draft, found.id));
+    updateTargets(draft, draft.latest("consumer", found.id), CONSUMER_TARGETS);
   }
-  const group = current(draft, found.id);
+  const group = draft.latest("consumer", found.id);
   const mustRejoin =
     member.epoch < group.assignmentEpoch ||
     member.state === "unrevoked" ||

@@ -24,7 +24,7 @@ import {
 } from "../consumer/group.ts";
 import { consumerGroupTombstones } from "../consumer/records.ts";
 import type { DecisionDraft } from "../decision_draft.ts";
-import { cancelMemberTimers } from "../member_timers.ts";
+import { cancelMemberTimers } from "../epochs/timers.ts";
 import { encodeGroupRecord } from "../records.ts";
 import { CONSUMER_PROTOCOL_TYPE, encodeAssignment } from "./embedded_protocol.ts";
 

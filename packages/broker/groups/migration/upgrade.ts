@@ -8,16 +8,17 @@ import { metadataHash } from "../assignors/metadata_hash.ts";
 import { joinRefused, syncRefused } from "../classic/answers.ts";
 import { type ClassicGroup, type ClassicMember, NO_BYTES } from "../classic/group.ts";
 import { endJoins, endSession, endSyncs } from "../classic/sessions.ts";
-import { type ConsumerGroupMember, JOIN_EPOCH, newMember } from "../consumer/group.ts";
+import { type ConsumerGroupMember, newMember } from "../consumer/group.ts";
 import { renewMemberSession } from "../consumer/members.ts";
 import {
-  assignmentEpochRecord,
   currentAssignmentRecord,
   epochRecord,
   memberRecord,
   targetRecord,
 } from "../consumer/records.ts";
 import type { DecisionDraft } from "../decision_draft.ts";
+import { JOIN_EPOCH } from "../epochs/group.ts";
+import { assignmentEpochRecord } from "../epochs/records.ts";
 import {
   byTopicId,
   CONSUMER_PROTOCOL_TYPE,
@@ -43,7 +44,7 @@ export function upgrade(draft: DecisionDraft, group: ClassicGroup): void {
     const target = new Map([...assigned].map(([topicId, held]) => [topicId, held.partitions]));
     draft.write(targetRecord(groupId, id, target));
   }
-  draft.write(assignmentEpochRecord(groupId, epoch, 0));
+  draft.write(assignmentEpochRecord({ type: "consumer", id: groupId }, epoch, 0));
   for (const member of members) {
     draft.write(currentAssignmentRecord(groupId, member));
     renewMemberSession(draft, groupId, member);

@@ -8,8 +8,6 @@ import type {
   ShareGroupHeartbeatRequest,
   ShareGroupHeartbeatResponse,
 } from "@odradek/protocol/messages/share_group_heartbeat";
-import type { TargetChange } from "../consumer/commands.ts";
-import type { ShareAssignmentJob } from "./group.ts";
 import type {
   AlterShareOffsetsCommand,
   DeleteShareOffsetsCommand,
@@ -29,15 +27,6 @@ export interface ShareHeartbeatCommand {
 export type ShareRequestCommand =
   ShareHeartbeatCommand | AlterShareOffsetsCommand | DeleteShareOffsetsCommand;
 
-export interface ShareTargetsComputedCommand {
-  readonly type: "shareTargetsComputed";
-  readonly groupId: string;
-  readonly job: ShareAssignmentJob;
-  readonly changes: readonly TargetChange[];
-  /** The number of changes that earlier decisions have written. */
-  readonly written: number;
-}
-
 export interface ShareStateChangedCommand {
   readonly type: "shareStateChanged";
   readonly groupId: string;
@@ -46,14 +35,14 @@ export interface ShareStateChangedCommand {
 }
 
 export type ShareInternalCommand =
-  | ShareTargetsComputedCommand
   | ShareStateChangedCommand
   /** The backoff has ended, or a heartbeat has deferred the search for missing state. */
   | { readonly type: "shareStateDue"; readonly groupId: string };
 
-export type ShareEffect =
-  | { readonly type: "computeShareTargets"; readonly job: ShareAssignmentJob }
-  | { readonly type: "changeShareState"; readonly operation: StateOperation };
+export interface ShareEffect {
+  readonly type: "changeShareState";
+  readonly operation: StateOperation;
+}
 
 export type ShareQuery =
   | { readonly type: "describeShareGroup"; readonly groupId: string }

@@ -3,10 +3,10 @@
 import { compareStrings } from "@odradek/base/steps";
 import { errors } from "@odradek/protocol/errors";
 import { Refusal } from "@odradek/protocol/refusal";
-import { type GroupsState, groupOf } from "../state.ts";
+import { listAssignment } from "../epochs/records.ts";
+import { groupOf, type GroupsState } from "../state.ts";
 import type { DescribedShareGroup, ShareReplies } from "./commands.ts";
 import { type ShareGroup, shareStateOf } from "./group.ts";
-import { listAssignment } from "./records.ts";
 
 /** The only assignor of share groups. */
 const ASSIGNOR_NAME = "simple";

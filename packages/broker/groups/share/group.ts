@@ -5,14 +5,19 @@
 // coordinator.
 
 import type { Uuid } from "@odradek/base";
-import { type ClusterImage, PersistentMap } from "@odradek/metadata";
+import { PersistentMap } from "@odradek/metadata";
 import { differenceOf, type KeyedPartitions } from "../assignments/assignment.ts";
-import { INITIAL_EPOCH } from "../assignments/epochs.ts";
-import type { TopicAssignment } from "../assignors/assignor.ts";
-import { JOIN_EPOCH, NO_TARGET } from "../consumer/group.ts";
+import { NO_TARGET, type TopicAssignment } from "../assignors/assignor.ts";
+import {
+  EMPTY_EPOCH_GROUP,
+  type EpochGroup,
+  INITIAL_EPOCH,
+  JOIN_EPOCH,
+  type MemberEpochs,
+} from "../epochs/group.ts";
 import { NO_STATE_WORK, type StateWork } from "./state/operation.ts";
 
-export interface ShareGroupMember {
+export interface ShareGroupMember extends MemberEpochs {
   readonly id: string;
   readonly rackId: string | null;
   readonly clientId: string;
@@ -20,9 +25,6 @@ export interface ShareGroupMember {
   readonly clientHost: string;
   /** The subscribed topic names. */
   readonly topics: ReadonlySet<string>;
-  readonly epoch: number;
-  /** Still accepted in a heartbeat, since the response with the new epoch may have been lost. */
-  readonly previousEpoch: number;
   readonly assigned: TopicAssignment;
 }
 
@@ -38,25 +40,11 @@ export interface StatePartitions {
   readonly names: ReadonlyMap<Uuid, string>;
 }
 
-/** The input of a target assignment. */
-export interface ShareAssignmentJob {
-  readonly group: ShareGroup;
-  readonly image: ClusterImage;
-}
-
-export interface ShareGroup {
+export interface ShareGroup extends EpochGroup<ShareGroupMember, TopicAssignment> {
   readonly type: "share";
-  readonly id: string;
   readonly epoch: number;
   /** The hash of the subscribed topics' metadata at `epoch`. */
   readonly metadataHash: bigint;
-  /** The group epoch for which the targets were computed. */
-  readonly assignmentEpoch: number;
-  /** Wall clock ms of that computation; 0: unknown. */
-  readonly assignedMs: number;
-  readonly members: PersistentMap<ShareGroupMember>;
-  /** Target assignments by member id. */
-  readonly targets: PersistentMap<TopicAssignment>;
   readonly statePartitions: StatePartitions;
   /** The number of members that subscribe to each topic name. */
   readonly topicCounts: PersistentMap<number>;
@@ -67,8 +55,6 @@ export interface ShareGroup {
   readonly checkedTopics: object | undefined;
   /** The `statePartitions` with which the targets were last compared. */
   readonly checkedPartitions: StatePartitions | undefined;
-  /** The assignment that is being computed or written in the background. */
-  readonly pendingAssignment: ShareAssignmentJob | undefined;
   readonly work: StateWork;
 }
 
@@ -81,19 +67,15 @@ export const NO_STATE_PARTITIONS: StatePartitions = {
 
 export function emptyShareGroup(id: string): ShareGroup {
   return {
+    ...EMPTY_EPOCH_GROUP,
     type: "share",
     id,
     epoch: INITIAL_EPOCH,
     metadataHash: 0n,
-    assignmentEpoch: INITIAL_EPOCH,
-    assignedMs: 0,
-    members: PersistentMap.empty(),
-    targets: PersistentMap.empty(),
     statePartitions: NO_STATE_PARTITIONS,
     topicCounts: PersistentMap.empty(),
     checkedTopics: undefined,
     checkedPartitions: undefined,
-    pendingAssignment: undefined,
     work: NO_STATE_WORK,
   };
 }

@@ -2,12 +2,16 @@
 // offsets and never expire.
 
 import { Refusal } from "@odradek/protocol/refusal";
-import type { GroupType } from "../group_type.ts";
-import { type ShareGroup, shareStateOf } from "./group.ts";
-import { renewShareSession } from "./members.ts";
+import { startSessionTimer } from "../epochs/members.ts";
+import type { EpochGroupType } from "../group_type.ts";
+import { type ShareGroup, type ShareGroupMember, shareStateOf } from "./group.ts";
+import { removeShareMember } from "./members.ts";
 import { resumeStateWork } from "./state/progress.ts";
+import { SHARE_TARGETS } from "./targets.ts";
 
-export const SHARE_GROUP_TYPE: GroupType<ShareGroup> = {
+export const SHARE_GROUP_TYPE: EpochGroupType<ShareGroup, ShareGroupMember> = {
+  targets: SHARE_TARGETS,
+  removeMember: removeShareMember,
   overview: (group) => ({
     protocolType: "share",
     state: shareStateOf(group),
@@ -22,7 +26,7 @@ export const SHARE_GROUP_TYPE: GroupType<ShareGroup> = {
   validateFetch: () => undefined,
   validateOffsetDelete: rejectOffsets,
   resume(draft, group) {
-    for (const [memberId] of group.members) renewShareSession(draft, group.id, memberId);
+    for (const [memberId] of group.members) startSessionTimer(draft, group, memberId);
     resumeStateWork(draft, group);
   },
 };

@@ -1,14 +1,20 @@
 // ShareGroupHeartbeat: a member joins, gets its assignment, or leaves.
 
 import { errors } from "@odradek/protocol/errors";
-import { Refusal } from "@odradek/protocol/refusal";
-import { nextHeartbeatMs } from "../assignments/epochs.ts";
-import type { TopicAssignment } from "../assignors/assignor.ts";
+import { isSameSet } from "../assignments/counts.ts";
+import { NO_TARGET, type TopicAssignment } from "../assignors/assignor.ts";
 import { metadataHash } from "../assignors/metadata_hash.ts";
-import { JOIN_EPOCH, NO_TARGET } from "../consumer/group.ts";
-import { isSameSet } from "../consumer/subscriptions.ts";
 import type { DecisionDraft } from "../decision_draft.ts";
-import { groupSetting } from "../settings.ts";
+import { JOIN_EPOCH } from "../epochs/group.ts";
+import {
+  checkCapacity,
+  checkMemberEpoch,
+  nextHeartbeatMs,
+  requireMember,
+  startSessionTimer,
+} from "../epochs/members.ts";
+import { listAssignment } from "../epochs/records.ts";
+import { updateTargets } from "../epochs/targets.ts";
 import { topicsVersion } from "../topics_version.ts";
 import { isSameTarget } from "./assignor.ts";
 import type { ShareHeartbeatCommand } from "./commands.ts";
@@ -20,15 +26,10 @@ import {
   type ShareGroupMember,
   subscribedNames,
 } from "./group.ts";
-import { latestShareGroup, removeShareMember, renewShareSession } from "./members.ts";
-import {
-  listAssignment,
-  shareAssignmentRecord,
-  shareEpochRecord,
-  shareMemberRecord,
-} from "./records.ts";
+import { removeShareMember } from "./members.ts";
+import { shareAssignmentRecord, shareEpochRecord, shareMemberRecord } from "./records.ts";
 import { startDueOperationSoon } from "./state/progress.ts";
-import { areTargetsComplete, updateShareTargets } from "./targets.ts";
+import { areTargetsComplete, SHARE_TARGETS } from "./targets.ts";
 
 type MemberRequest = ShareHeartbeatCommand["request"];
 
@@ -42,19 +43,20 @@ export function decideShareHeartbeat(draft: DecisionDraft, command: ShareHeartbe
   const before = admit(draft, found, request);
   const hasNewTopics = updateMember(draft, before, command);
   const mayLackState = hasNewTopics || found.checkedTopics !== topicsVersion(draft.image);
-  updateEpoch(draft, latestShareGroup(draft, groupId), hasNewTopics);
+  updateEpoch(draft, draft.latest("share", groupId), hasNewTopics);
   if (mayLackState) startDueOperationSoon(draft, groupId);
-  updateShareTargets(draft, latestShareGroup(draft, groupId));
-  const group = latestShareGroup(draft, groupId);
+  updateTargets(draft, draft.latest("share", groupId), SHARE_TARGETS);
+  const group = draft.latest("share", groupId);
   const member = reconcile(draft, group, { memberId, isForced: group.epoch !== found.epoch });
-  renewShareSession(draft, groupId, memberId);
+  startSessionTimer(draft, group, memberId);
+  const isSettled = member.epoch === group.epoch && group.work.operation === undefined;
   const isSent =
     request.subscribedTopicNames !== null || !isSameTarget(before.assigned, member.assigned);
   draft.reply(draft.call, {
     errorCode: errors.NONE.code,
     memberId,
     memberEpoch: member.epoch,
-    heartbeatIntervalMs: heartbeatIntervalOf(draft, group, member),
+    heartbeatIntervalMs: nextHeartbeatMs(draft, group, isSettled),
     assignment: isSent ? { topicPartitions: listAssignment(member.assigned) } : null,
   });
 }
@@ -71,27 +73,12 @@ export function createShareGroup(draft: DecisionDraft, groupId: string): void {
 
 function admit(draft: DecisionDraft, group: ShareGroup, request: MemberRequest): ShareGroupMember {
   const { memberId, memberEpoch } = request;
-  const { membersMax } = draft.settings.share;
-  if (group.members.size >= membersMax && !group.members.has(memberId)) {
-    throw new Refusal(
-      "GROUP_MAX_SIZE_REACHED",
-      `Group ${group.id} is full: group.share.max.size is ${membersMax}`,
-    );
-  }
+  checkCapacity(draft, group, request);
   if (memberEpoch === JOIN_EPOCH) return group.members.get(memberId) ?? newShareMember(memberId);
-  const member = requireMember(group, memberId);
-  const hasMissedResponse = memberEpoch < member.epoch && memberEpoch === member.previousEpoch;
-  if (memberEpoch === member.epoch || hasMissedResponse) return member;
-  throw new Refusal(
-    "FENCED_MEMBER_EPOCH",
-    `Member ${memberId} has epoch ${member.epoch}, not ${memberEpoch}: it must rejoin`,
-  );
-}
-
-function requireMember(group: ShareGroup, memberId: string): ShareGroupMember {
-  const member = group.members.get(memberId);
-  if (member !== undefined) return member;
-  throw new Refusal("UNKNOWN_MEMBER_ID", `Member ${memberId} is not in group ${group.id}`);
+  const member = requireMember(group, request);
+  // Partitions are shared, so an outdated assignment is harmless.
+  checkMemberEpoch(member, request, () => true);
+  return member;
 }
 
 /** Null fields have not changed. Returns whether the member's subscription has. */
@@ -126,7 +113,7 @@ function updateEpoch(draft: DecisionDraft, group: ShareGroup, hasNewTopics: bool
     (isChecking && !areTargetsComplete(group, draft.image));
   if (isOutdated) draft.write(shareEpochRecord(group.id, group.epoch + 1, hash));
   const checkedPartitions = isChecking ? group.statePartitions : group.checkedPartitions;
-  draft.put({ ...latestShareGroup(draft, group.id), checkedTopics, checkedPartitions });
+  draft.put({ ...draft.latest("share", group.id), checkedTopics, checkedPartitions });
 }
 
 /**
@@ -138,7 +125,7 @@ function reconcile(
   group: ShareGroup,
   { memberId, isForced }: { readonly memberId: string; readonly isForced: boolean },
 ): ShareGroupMember {
-  const member = requireMember(group, memberId);
+  const member = requireMember(group, { memberId });
   const { assignmentEpoch: epoch } = group;
   if (member.epoch === epoch && !isForced) return member;
   const target = [...(group.targets.get(memberId) ?? NO_TARGET)];
@@ -152,23 +139,9 @@ function reconcile(
   return reconciled;
 }
 
-function heartbeatIntervalOf(
-  { image, now, settings: { share } }: DecisionDraft,
-  group: ShareGroup,
-  member: ShareGroupMember,
-): number {
-  return nextHeartbeatMs({
-    intervalMs: groupSetting(image, group.id, share.heartbeatInterval),
-    rebalanceIntervalMs: share.rebalanceHeartbeatMs,
-    isAssigning: group.pendingAssignment !== undefined,
-    isSettled: member.epoch === group.epoch && group.work.operation === undefined,
-    assignmentAgeMs: now - group.assignedMs,
-  });
-}
-
 function leave(draft: DecisionDraft, group: ShareGroup, request: MemberRequest): void {
   const { memberId, memberEpoch } = request;
-  removeShareMember(draft, group.id, requireMember(group, memberId).id);
+  removeShareMember(draft, group, requireMember(group, request));
   const response = { errorCode: errors.NONE.code, memberId, memberEpoch, heartbeatIntervalMs: 0 };
   draft.reply(draft.call, response);
 }

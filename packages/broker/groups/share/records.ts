@@ -4,6 +4,7 @@ import type { Uuid } from "@odradek/base";
 import type { GroupRecord } from "@odradek/protocol/schemas/group/mod";
 import type { KeyedPartitions } from "../assignments/assignment.ts";
 import type { TopicAssignment } from "../assignors/assignor.ts";
+import { allMemberTombstones, listAssignment } from "../epochs/records.ts";
 import { TOMBSTONE } from "../records.ts";
 import type { ShareGroup, ShareGroupMember, StatePartitions } from "./group.ts";
 
@@ -23,15 +24,6 @@ export function shareMemberRecord(groupId: string, member: ShareGroupMember): Gr
   const { id: memberId, rackId, clientId, clientHost, topics } = member;
   const value = { rackId, clientId, clientHost, subscribedTopicNames: [...topics].sort() };
   return { type: "ShareGroupMemberMetadata", key: { groupId, memberId }, version: 0, value };
-}
-
-export function shareAssignmentEpochRecord(
-  groupId: string,
-  assignmentEpoch: number,
-  assignedMs: number,
-): GroupRecord {
-  const value = { assignmentEpoch, assignmentTimestamp: BigInt(assignedMs) };
-  return { type: "ShareGroupTargetAssignmentMetadata", key: { groupId }, version: 0, value };
 }
 
 export function shareTargetRecord(
@@ -61,13 +53,6 @@ export function shareAssignmentRecord(groupId: string, member: ShareGroupMember)
   };
 }
 
-/** An assignment as records and responses have it. */
-export function listAssignment(
-  assignment: TopicAssignment,
-): { topicId: Uuid; partitions: number[] }[] {
-  return Array.from(assignment, ([topicId, some]) => ({ topicId, partitions: some as number[] }));
-}
-
 export function statePartitionsRecord(
   groupId: string,
   { initializing, initialized, deleting, names }: StatePartitions,
@@ -90,20 +75,10 @@ export function statePartitionsRecord(
   };
 }
 
-/** Kafka fails to load a partition whose tombstones are in another order. */
-export function shareMemberTombstones(groupId: string, memberId: string): GroupRecord[] {
-  const key = { groupId, memberId };
+export function shareGroupTombstones(group: ShareGroup): GroupRecord[] {
+  const { id: groupId } = group;
   return [
-    { type: "ShareGroupCurrentMemberAssignment", key, ...TOMBSTONE },
-    { type: "ShareGroupTargetAssignmentMember", key, ...TOMBSTONE },
-    { type: "ShareGroupMemberMetadata", key, ...TOMBSTONE },
-  ];
-}
-
-export function shareGroupTombstones({ id: groupId, members, targets }: ShareGroup): GroupRecord[] {
-  const memberIds = new Set([...members, ...targets].map(([memberId]) => memberId));
-  return [
-    ...memberIds.values().flatMap((memberId) => shareMemberTombstones(groupId, memberId)),
+    ...allMemberTombstones(group),
     { type: "ShareGroupTargetAssignmentMetadata", key: { groupId }, ...TOMBSTONE },
     { type: "ShareGroupStatePartitionMetadata", key: { groupId }, ...TOMBSTONE },
     { type: "ShareGroupMetadata", key: { groupId }, ...TOMBSTONE },

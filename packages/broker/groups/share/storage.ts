@@ -1,18 +1,15 @@
 // Replays the records of share groups.
 
-import { safeInteger, type Uuid } from "@odradek/base";
 import type { GroupRecord } from "@odradek/protocol/schemas/group/mod";
 import { parseAssignment } from "../assignments/assignment.ts";
 import { recounted } from "../assignments/counts.ts";
-import { INITIAL_EPOCH } from "../assignments/epochs.ts";
-import { ascending } from "../assignments/sorted_partitions.ts";
-import type { TopicAssignment } from "../assignors/assignor.ts";
-import { LEAVE_EPOCH } from "../consumer/group.ts";
+import { LEAVE_EPOCH } from "../epochs/group.ts";
+import { parseTopicAssignment, withAssignmentEpoch } from "../epochs/records.ts";
 import type { GroupStorage } from "../group_storage.ts";
 import {
   emptyShareGroup,
-  NO_STATE_PARTITIONS,
   newShareMember,
+  NO_STATE_PARTITIONS,
   type ShareGroup,
   type StatePartitions,
 } from "./group.ts";
@@ -34,14 +31,12 @@ function applyRecord(group: ShareGroup, record: ShareRecord): ShareGroup | undef
       return { ...group, epoch: record.value.epoch, metadataHash: record.value.metadataHash };
     case "ShareGroupMemberMetadata":
       return applyMember(group, record);
-    case "ShareGroupTargetAssignmentMetadata": {
-      const { assignmentEpoch = INITIAL_EPOCH, assignmentTimestamp = 0n } = record.value ?? {};
-      return { ...group, assignmentEpoch, assignedMs: safeInteger(assignmentTimestamp) };
-    }
+    case "ShareGroupTargetAssignmentMetadata":
+      return withAssignmentEpoch(group, record.value);
     case "ShareGroupTargetAssignmentMember": {
       const { key, value } = record;
       if (value === null) return { ...group, targets: group.targets.without(key.memberId) };
-      const target = parseTopics(value.topicPartitions);
+      const target = parseTopicAssignment(value.topicPartitions);
       return { ...group, targets: group.targets.with(key.memberId, target) };
     }
     case "ShareGroupCurrentMemberAssignment":
@@ -74,20 +69,9 @@ function applyCurrentAssignment(
     ...(known ?? newShareMember(memberId)),
     epoch: value?.memberEpoch ?? LEAVE_EPOCH,
     previousEpoch: value?.previousMemberEpoch ?? LEAVE_EPOCH,
-    assigned: parseTopics(value?.assignedPartitions ?? []),
+    assigned: parseTopicAssignment(value?.assignedPartitions ?? []),
   };
   return { ...group, members: group.members.with(memberId, after) };
-}
-
-function parseTopics(
-  stored: readonly { readonly topicId: Uuid; readonly partitions: readonly number[] }[],
-): TopicAssignment {
-  const assignment = new Map<Uuid, readonly number[]>();
-  for (const { topicId, partitions } of stored) {
-    // Kafka writes partitions in hash order.
-    if (partitions.length > 0) assignment.set(topicId, ascending(partitions));
-  }
-  return assignment;
 }
 
 function parseStatePartitions({ value }: RecordOf<"StatePartitionMetadata">): StatePartitions {

@@ -1,12 +1,10 @@
-// The commands, queries, effects and replies of streams groups.
+// The commands, queries and replies of streams groups.
 
 import type { StreamsGroupDescribeResponse } from "@odradek/protocol/messages/streams_group_describe";
 import type {
   StreamsGroupHeartbeatRequest,
   StreamsGroupHeartbeatResponse,
 } from "@odradek/protocol/messages/streams_group_heartbeat";
-import type { TaskAssignmentJob } from "./group.ts";
-import type { Tasks } from "./tasks.ts";
 import type { StreamsTopic } from "./topology/topology.ts";
 
 export interface StreamsHeartbeatCommand {
@@ -25,28 +23,9 @@ export interface StreamsHeartbeatReply extends StreamsGroupHeartbeatResponse {
   readonly missingTopics?: readonly StreamsTopic[] | undefined;
 }
 
-/** A member whose target differs from the one that it had when the job began. */
-export interface TaskTargetChange {
-  readonly memberId: string;
-  readonly target: Tasks;
-}
-
-export interface TasksAssignedCommand {
-  readonly type: "tasksAssigned";
+export interface InitialDelayDueCommand {
+  readonly type: "initialDelayDue";
   readonly groupId: string;
-  readonly job: TaskAssignmentJob;
-  readonly changes: readonly TaskTargetChange[];
-  /** The number of changes that earlier decisions have written. */
-  readonly written: number;
-}
-
-/** The commands that no client sends. */
-export type StreamsInternalCommand =
-  TasksAssignedCommand | { readonly type: "initialDelayDue"; readonly groupId: string };
-
-export interface AssignTasksEffect {
-  readonly type: "assignTasks";
-  readonly job: TaskAssignmentJob;
 }
 
 export interface DescribeStreamsGroupQuery {

@@ -4,22 +4,23 @@
 //   group epoch ──assignor──▶ assignment epoch ──reconciliation──▶ member epochs
 //    (Assigning)                (Reconciling)                        (Stable)
 
-import { PersistentMap } from "@odradek/metadata";
 import type {
   StreamsGroupMemberMetadataValue,
   StreamsGroupMetadataValue,
 } from "@odradek/protocol/schemas/group/mod";
-import { INITIAL_EPOCH } from "../assignments/epochs.ts";
+import {
+  EMPTY_EPOCH_GROUP,
+  type EpochGroup,
+  INITIAL_EPOCH,
+  type MemberEpochs,
+} from "../epochs/group.ts";
 import type { TaskOffset } from "./assignor/sticky.ts";
 import { NO_TASKS, type Tasks } from "./tasks.ts";
 import type { TopologyPlan } from "./topology/plan.ts";
 import type { Topology } from "./topology/topology.ts";
 
 /** The tasks that a member holds on its way to its target. */
-export interface CurrentTasks {
-  readonly epoch: number;
-  /** A heartbeat may still carry it if the response with `epoch` was lost. */
-  readonly previousEpoch: number;
+export interface CurrentTasks extends MemberEpochs {
   /** Unrevoked: it must release `revoking`. Unreleased: it waits for other members to do so. */
   readonly state: "stable" | "unrevoked" | "unreleased";
   readonly assigned: Tasks;
@@ -45,25 +46,17 @@ export interface CheckedTopology {
   readonly plan: TopologyPlan;
 }
 
-export interface StreamsGroup {
+export interface StreamsGroup extends EpochGroup<StreamsMember, Tasks> {
   readonly type: "streams";
-  readonly id: string;
   /** The group record, which has the group epoch. */
   readonly metadata: StreamsGroupMetadataValue;
   /** Undefined only while the records of the group are incomplete. */
   readonly topology: Topology | undefined;
-  readonly members: PersistentMap<StreamsMember>;
-  readonly assignmentEpoch: number;
-  /** Wall clock ms of the last assignment; 0 if the next one need not wait. */
-  readonly assignedMs: number;
-  readonly targets: PersistentMap<Tasks>;
 
   // The following fields are not in the log.
   readonly checked: CheckedTopology | undefined;
   /** Whether the group waits for more members before its first assignment. */
   readonly isInitialDelay: boolean;
-  /** The assignment that is being computed or written in the background. */
-  readonly pendingAssignment: TaskAssignmentJob | undefined;
   /** The first member that has requested a shutdown of the application. */
   readonly shutdownMemberId: string | undefined;
   /** Changes whenever the partitions of the members' endpoints do. */
@@ -72,13 +65,9 @@ export interface StreamsGroup {
   readonly hasLostEndpoint: boolean;
 }
 
-export interface TaskAssignmentJob {
-  /** The group when the job began. */
-  readonly group: StreamsGroup;
-}
-
 export function emptyStreamsGroup(id: string): StreamsGroup {
   return {
+    ...EMPTY_EPOCH_GROUP,
     type: "streams",
     id,
     metadata: {
@@ -90,13 +79,8 @@ export function emptyStreamsGroup(id: string): StreamsGroup {
       failedDescriptionTopologyEpoch: -1,
     },
     topology: undefined,
-    members: PersistentMap.empty(),
-    assignmentEpoch: INITIAL_EPOCH,
-    assignedMs: 0,
-    targets: PersistentMap.empty(),
     checked: undefined,
     isInitialDelay: false,
-    pendingAssignment: undefined,
     shutdownMemberId: undefined,
     endpointEpoch: 0,
     hasLostEndpoint: false,
@@ -141,15 +125,4 @@ export function streamsStateOf(
 
 export function hasReachedTarget(group: StreamsGroup, { current }: StreamsMember): boolean {
   return current.state === "stable" && current.epoch === group.assignmentEpoch;
-}
-
-/** The static member with an instance id. `likelyId` saves the search if it is that member's id. */
-export function memberOfInstance(
-  { members }: StreamsGroup,
-  instanceId: string,
-  likelyId: string,
-): StreamsMember | undefined {
-  const likely = members.get(likelyId);
-  if (likely?.metadata.instanceId === instanceId) return likely;
-  return members.values().find(({ metadata }) => metadata.instanceId === instanceId);
 }

@@ -3,17 +3,17 @@
 import { Refusal } from "@odradek/protocol/refusal";
 import type { CommitOffsetsCommand } from "../commands.ts";
 import type { DecisionDraft } from "../decision_draft.ts";
-import type { GroupType } from "../group_type.ts";
+import { mayCommitAnonymously, requireMember, startSessionTimer } from "../epochs/members.ts";
+import type { EpochGroupType } from "../group_type.ts";
 import { checkTopology } from "./decide/group_epoch.ts";
-import {
-  requireStreamsMember,
-  startSessionTimer,
-  updateRevocationTimer,
-} from "./decide/members.ts";
-import { type StreamsGroup, streamsStateOf } from "./group.ts";
+import { removeStreamsMember, updateRevocationTimer } from "./decide/members.ts";
+import { STREAMS_TARGETS } from "./decide/targets.ts";
+import { type StreamsGroup, type StreamsMember, streamsStateOf } from "./group.ts";
 import { readersOf } from "./topology/topology.ts";
 
-export const STREAMS_GROUPS: GroupType<StreamsGroup> = {
+export const STREAMS_GROUPS: EpochGroupType<StreamsGroup, StreamsMember> = {
+  targets: STREAMS_TARGETS,
+  removeMember: removeStreamsMember,
   overview: (group) => ({
     protocolType: "streams",
     state: streamsStateOf(group),
@@ -28,7 +28,7 @@ export const STREAMS_GROUPS: GroupType<StreamsGroup> = {
   validateCommit: (_, group, command) => validateCommit(group, command),
   validateFetch(group, { member: caller }) {
     if (caller === undefined) return;
-    const { current } = requireStreamsMember(group, caller.id ?? "");
+    const { current } = requireMember(group, { memberId: caller.id ?? "" });
     if (caller.epoch !== current.epoch) throw new Refusal("STALE_MEMBER_EPOCH");
   },
   validateOffsetDelete: () => undefined,
@@ -40,11 +40,9 @@ export const STREAMS_GROUPS: GroupType<StreamsGroup> = {
  * of the active tasks that it has held since then, so a commit that races with a heartbeat passes.
  */
 function validateCommit(group: StreamsGroup, command: CommitOffsetsCommand): void {
-  const { memberId, instanceId, generation: epoch, transaction, offsets } = command;
-  if (epoch < 0 && group.members.size === 0) return;
-  // A transactional producer need not name a member.
-  if (transaction !== undefined && epoch === -1 && memberId === "" && instanceId === null) return;
-  const { current } = requireStreamsMember(group, memberId);
+  if (mayCommitAnonymously(group, command)) return;
+  const { memberId, generation: epoch, offsets } = command;
+  const { current } = requireMember(group, { memberId });
   if (command.isClassicOnly === true) throw new Refusal("UNSUPPORTED_VERSION");
   if (epoch === current.epoch) return;
   const { topology } = group;
@@ -63,7 +61,7 @@ function validateCommit(group: StreamsGroup, command: CommitOffsetsCommand): voi
 
 function resume(draft: DecisionDraft, group: StreamsGroup): void {
   for (const member of group.members.values()) {
-    startSessionTimer(draft, group.id, member.id);
+    startSessionTimer(draft, group, member.id);
     updateRevocationTimer(draft, group.id, member);
   }
   // Members remember the endpoint epoch of the previous coordinator, which is not in the log.

@@ -1,9 +1,10 @@
 // The records of streams groups in `__consumer_offsets`, byte for byte as Kafka 4.4 writes them.
 
 import type { GroupRecord } from "@odradek/protocol/schemas/group/mod";
+import { allMemberTombstones } from "../epochs/records.ts";
 import { TOMBSTONE } from "../records.ts";
 import type { CurrentTasks, StreamsGroup, StreamsMember } from "./group.ts";
-import { type Tasks, type TaskSet, taskIdsOf, taskListsOf } from "./tasks.ts";
+import { taskIdsOf, taskListsOf, type Tasks, type TaskSet } from "./tasks.ts";
 import type { Topology } from "./topology/topology.ts";
 
 export type StreamsRecord = Extract<GroupRecord, { readonly type: `StreamsGroup${string}` }>;
@@ -38,11 +39,6 @@ export function targetTasksRecord(key: StreamsMemberKey, target: Tasks): GroupRe
   return { type: "StreamsGroupTargetAssignmentMember", key, version, value: taskListsOf(target) };
 }
 
-export function targetEpochRecord(groupId: string, epoch: number, atMs: number): GroupRecord {
-  const value = { assignmentEpoch: epoch, assignmentTimestamp: BigInt(atMs) };
-  return { type: "StreamsGroupTargetAssignmentMetadata", key: { groupId }, version, value };
-}
-
 export function currentTasksRecord(key: StreamsMemberKey, current: CurrentTasks): GroupRecord {
   const { assigned, revoking } = current;
   const value = {
@@ -74,21 +70,10 @@ function withoutEpochs(set: TaskSet) {
   }));
 }
 
-/** In the order that Kafka needs to replay them. */
-export function streamsMemberTombstones(key: StreamsMemberKey): GroupRecord[] {
-  return [
-    { type: "StreamsGroupCurrentMemberAssignment", key, ...TOMBSTONE },
-    { type: "StreamsGroupTargetAssignmentMember", key, ...TOMBSTONE },
-    { type: "StreamsGroupMemberMetadata", key, ...TOMBSTONE },
-  ];
-}
-
 export function streamsGroupTombstones(group: StreamsGroup): GroupRecord[] {
-  const { id: groupId, members, targets } = group;
-  const memberIds = new Set([...members, ...targets].map(([memberId]) => memberId));
-  const key = { groupId };
+  const key = { groupId: group.id };
   return [
-    ...[...memberIds].flatMap((memberId) => streamsMemberTombstones({ groupId, memberId })),
+    ...allMemberTombstones(group),
     { type: "StreamsGroupTargetAssignmentMetadata", key, ...TOMBSTONE },
     { type: "StreamsGroupMetadata", key, ...TOMBSTONE },
     { type: "StreamsGroupTopology", key, ...TOMBSTONE },

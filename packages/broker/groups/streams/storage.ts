@@ -2,10 +2,9 @@
 // nothing against the others, because in a compacted log they can contradict each other for a
 // while: two members may hold one task, or a member's tasks may precede the member.
 
-import { safeInteger } from "@odradek/base";
 import type { StreamsGroupCurrentMemberAssignmentValue } from "@odradek/protocol/schemas/group/mod";
-import { INITIAL_EPOCH } from "../assignments/epochs.ts";
-import { LEAVE_EPOCH } from "../consumer/group.ts";
+import { LEAVE_EPOCH, reindexInstance } from "../epochs/group.ts";
+import { withAssignmentEpoch } from "../epochs/records.ts";
 import type { GroupStorage } from "../group_storage.ts";
 import {
   type CurrentTasks,
@@ -14,7 +13,7 @@ import {
   type StreamsGroup,
   type StreamsMember,
 } from "./group.ts";
-import { STATE_CODES, type StreamsRecord, streamsGroupTombstones } from "./records.ts";
+import { STATE_CODES, streamsGroupTombstones, type StreamsRecord } from "./records.ts";
 import { hasNoTasks, parseTaskLists } from "./tasks.ts";
 
 export const STREAMS_STORAGE: GroupStorage<StreamsGroup, StreamsRecord> = {
@@ -32,16 +31,18 @@ function applyRecord(group: StreamsGroup, record: StreamsRecord): StreamsGroup |
       return value === null ? undefined : { ...group, metadata: value };
     case "StreamsGroupTopology":
       return { ...group, topology: value ?? undefined, checked: undefined };
-    case "StreamsGroupTargetAssignmentMetadata": {
-      const assignedMs = safeInteger(value?.assignmentTimestamp ?? 0n);
-      return { ...group, assignmentEpoch: value?.assignmentEpoch ?? INITIAL_EPOCH, assignedMs };
-    }
+    case "StreamsGroupTargetAssignmentMetadata":
+      return withAssignmentEpoch(group, value);
     case "StreamsGroupTargetAssignmentMember":
       if (value === null) return { ...group, targets: group.targets.without(key.memberId) };
       return { ...group, targets: group.targets.with(key.memberId, parseTaskLists(value)) };
-    case "StreamsGroupMemberMetadata":
-      if (value === null) return { ...group, members: group.members.without(key.memberId) };
-      return withMemberFields(group, key.memberId, { metadata: value });
+    case "StreamsGroupMemberMetadata": {
+      const { memberId } = key;
+      const from = group.members.get(memberId)?.metadata.instanceId ?? null;
+      const instances = reindexInstance(group, memberId, { from, to: value?.instanceId ?? null });
+      if (value === null) return { ...group, instances, members: group.members.without(memberId) };
+      return withMemberFields({ ...group, instances }, memberId, { metadata: value });
+    }
     case "StreamsGroupCurrentMemberAssignment":
       if (value === null && !group.members.has(key.memberId)) return group;
       return withMemberFields(group, key.memberId, { current: value ? currentOf(value) : LEFT });

@@ -11,7 +11,7 @@ import type {
   ConsumerHeartbeatReply,
 } from "../../groups/consumer/commands.ts";
 import type { ConsumerGroup } from "../../groups/consumer/group.ts";
-import { computeTargets } from "../../groups/consumer/targets.ts";
+import { computeTargets } from "../../groups/group_types.ts";
 import { consumerGroupSettings, type GroupSettings } from "../../groups/settings.ts";
 import { groupOf } from "../../groups/state.ts";
 import { GroupBench, TEST_GROUP } from "../group_bench.ts";
@@ -139,11 +139,7 @@ export class ConsumerGroupBench extends GroupBench {
   runEffect(): boolean {
     const effect = this.effects.shift();
     if (effect?.type === "decideLater") this.ask(effect.command);
-    if (effect?.type === "computeTargets") {
-      const { job } = effect;
-      const changes = runSteps(computeTargets(job));
-      this.ask({ type: "targetsComputed", groupId: TEST_GROUP, job, changes, written: 0 });
-    }
+    if (effect?.type === "computeTargets") this.ask(runSteps(computeTargets(effect.job)));
     return effect !== undefined;
   }
 

@@ -7,12 +7,12 @@ import { CONFIG_RESOURCE, configKey } from "@odradek/metadata";
 import { configOf } from "@odradek/metadata/configs/mod";
 import type { ErrorName } from "@odradek/protocol/errors";
 import type { GroupEffect } from "../../groups/commands.ts";
+import { computeTargets } from "../../groups/group_types.ts";
 import type { ShareHeartbeatCommand, ShareReplies } from "../../groups/share/commands.ts";
 import { requireShareGroup } from "../../groups/share/describe.ts";
 import type { ShareGroup } from "../../groups/share/group.ts";
 import { shareGroupSettings } from "../../groups/share/settings.ts";
 import { runStateOperation } from "../../groups/share/state/driver.ts";
-import { computeShareTargets } from "../../groups/share/targets.ts";
 import type { CallOutcome } from "../../partitions/refused.ts";
 import type {
   InitializeState,
@@ -163,11 +163,7 @@ export class ShareGroupBench extends GroupBench {
   async runEffect(): Promise<void> {
     const effect: GroupEffect | undefined = this.effects.shift();
     if (effect?.type === "decideLater") this.ask(effect.command);
-    if (effect?.type === "computeShareTargets") {
-      const { job } = effect;
-      const changes = runSteps(computeShareTargets(job));
-      this.ask({ type: "shareTargetsComputed", groupId, job, changes, written: 0 });
-    }
+    if (effect?.type === "computeTargets") this.ask(runSteps(computeTargets(effect.job)));
     if (effect?.type !== "changeShareState") return;
     const { operation } = effect;
     const { signal } = new AbortController();

@@ -7,13 +7,13 @@ import { configOf } from "@odradek/metadata/configs/mod";
 import type { ErrorName } from "@odradek/protocol/errors";
 import type { StreamsGroupHeartbeatRequest } from "@odradek/protocol/messages/streams_group_heartbeat";
 import type { CommitOffsetsCommand } from "../../groups/commands.ts";
+import { computeTargets } from "../../groups/group_types.ts";
 import { groupOf } from "../../groups/state.ts";
 import type {
   DescribedStreamsGroup,
   StreamsHeartbeatReply,
 } from "../../groups/streams/commands.ts";
 import { describeStreamsGroup } from "../../groups/streams/decide/describe.ts";
-import { computeTaskTargets } from "../../groups/streams/decide/targets.ts";
 import type { StreamsGroup } from "../../groups/streams/group.ts";
 import { streamsGroupSettings } from "../../groups/streams/settings.ts";
 import type {
@@ -180,11 +180,7 @@ export class StreamsBench extends GroupBench {
   runEffect(): boolean {
     const effect = this.effects.shift();
     if (effect?.type === "decideLater") this.ask(effect.command);
-    if (effect?.type === "assignTasks") {
-      const { job } = effect;
-      const changes = runSteps(computeTaskTargets(job));
-      this.ask({ type: "tasksAssigned", groupId: TEST_GROUP, job, changes, written: 0 });
-    }
+    if (effect?.type === "computeTargets") this.ask(runSteps(computeTargets(effect.job)));
     return effect !== undefined;
   }
 }

@@ -14,10 +14,10 @@ import {
   parseAssignment,
   unionOf,
 } from "../../assignments/assignment.ts";
-import { RESTART_EPOCH } from "../../assignments/epochs.ts";
 import type { DecisionDraft } from "../../decision_draft.ts";
+import { RESTART_EPOCH } from "../../epochs/group.ts";
 import { hasUnfinishedState, type ShareGroup, type StatePartitions } from "../group.ts";
-import { latestShareGroup, setShareEpoch } from "../members.ts";
+import { setShareEpoch } from "../members.ts";
 import { statePartitionsRecord } from "../records.ts";
 import type { OperationResult, OperationTopic, StateOperation, StateWork } from "./operation.ts";
 
@@ -37,7 +37,7 @@ export function updateStateWork(
   groupId: string,
   change: Partial<StateWork>,
 ): void {
-  const group = latestShareGroup(draft, groupId);
+  const group = draft.latest("share", groupId);
   draft.put({ ...group, work: { ...group.work, ...change } });
 }
 
@@ -61,7 +61,7 @@ export function decideShareStateDue(draft: DecisionDraft, groupId: string): void
 
 /** As `startDueOperation`, but a large group continues in a later decision. */
 export function startDueOperationSoon(draft: DecisionDraft, groupId: string): void {
-  const { topicCounts, work } = latestShareGroup(draft, groupId);
+  const { topicCounts, work } = draft.latest("share", groupId);
   if (work.operation !== undefined || work.isBackingOff) return;
   let count = 0;
   const isSmall =
@@ -77,7 +77,7 @@ export function startDueOperationSoon(draft: DecisionDraft, groupId: string): vo
 
 /** Initializes subscribed partitions that have no state, or else completes a deletion. */
 export function startDueOperation(draft: DecisionDraft, groupId: string): void {
-  const group = latestShareGroup(draft, groupId);
+  const group = draft.latest("share", groupId);
   const { work, statePartitions } = group;
   if (work.operation !== undefined || work.isBackingOff) return;
   const { initializing, initialized, deleting } = statePartitions;
@@ -115,7 +115,7 @@ export function wholeTopic({ id, name, partitions }: TopicImage): OperationTopic
 
 export function startInitialization(draft: DecisionDraft, plan: OperationPlan): void {
   const { groupId, topics } = plan;
-  const group = latestShareGroup(draft, groupId);
+  const group = draft.latest("share", groupId);
   const { initializing, initialized, deleting, names } = group.statePartitions;
   const partitions = partitionsOf(topics);
   // Only a higher epoch fences a leader that has the replaced state in memory.
@@ -138,7 +138,7 @@ export function startInitialization(draft: DecisionDraft, plan: OperationPlan): 
 }
 
 export function startDeletion(draft: DecisionDraft, plan: OperationPlan): void {
-  const { statePartitions, epoch } = latestShareGroup(draft, plan.groupId);
+  const { statePartitions, epoch } = draft.latest("share", plan.groupId);
   const topicIds = idsOf(plan.topics);
   const rest = withoutTopics(statePartitions, topicIds);
   const next = { ...rest, deleting: rest.deleting.union(topicIds) };
@@ -158,7 +158,7 @@ export function endOperation(
   { failures, fencedBy }: OperationResult,
 ): void {
   const { groupId, stateEpoch } = operation;
-  const { statePartitions, work } = latestShareGroup(draft, groupId);
+  const { statePartitions, work } = draft.latest("share", groupId);
   const next =
     operation.kind === "initialize"
       ? afterInitialization(statePartitions, operation, failures)

@@ -1,7 +1,6 @@
 // The group epoch of a streams group, which rises whenever an input of the assignor changes: the
 // members, the topics of the topology, or the configuration.
 
-import { assert } from "@odradek/base";
 import type { ClusterImage } from "@odradek/metadata";
 import { Refusal } from "@odradek/protocol/refusal";
 import { metadataHash } from "../../assignors/metadata_hash.ts";
@@ -16,13 +15,6 @@ import { isSameTopology, requiredTopics, type Topology } from "../topology/topol
 /** The keys of the assignment configs in the group record. */
 const STANDBY_REPLICAS = "num.standby.replicas";
 const REQUIRED_TAGS = "rack.aware.assignment.tags";
-
-/** The group as the decision has left it so far. It must exist. */
-export function latest(draft: DecisionDraft, groupId: string): StreamsGroup {
-  const group = draft.groupOf("streams", groupId);
-  assert(group !== undefined, "The streams group exists", { groupId });
-  return group;
-}
 
 /** Stores the topology of the first member, and compares that of later ones. Throws Refusal. */
 export function acceptTopology(draft: DecisionDraft, group: StreamsGroup, sent: Topology): void {

@@ -3,24 +3,21 @@
 
 import { compareStrings } from "@odradek/base/steps";
 import { Refusal } from "@odradek/protocol/refusal";
-import { JOIN_EPOCH, LEAVE_EPOCH } from "../../consumer/group.ts";
 import type { DecisionDraft } from "../../decision_draft.ts";
+import { JOIN_EPOCH, LEAVE_EPOCH } from "../../epochs/group.ts";
+import { checkMemberEpoch, requireMember, startSessionTimer } from "../../epochs/members.ts";
 import type { StreamsHeartbeatCommand } from "../commands.ts";
 import { emptyStreamsGroup, type StreamsGroup, type StreamsMember } from "../group.ts";
 import { currentTasksRecord, streamsMemberRecord } from "../records.ts";
 import { withMemberFields } from "../storage.ts";
-import { isSameTasks, parseTaskLists, type Tasks } from "../tasks.ts";
+import { containsTasks, isSameTasks, parseTaskLists, type Tasks } from "../tasks.ts";
 import type { TopologyPlan } from "../topology/plan.ts";
 import { streamsGroupNotFound } from "./describe.ts";
 import { withNextEndpointEpoch } from "./endpoints.ts";
-import { acceptTopology, latest, updateGroupEpoch } from "./group_epoch.ts";
+import { acceptTopology, updateGroupEpoch } from "./group_epoch.ts";
 import {
   admitMember,
-  checkMemberEpoch,
   removeStreamsMember,
-  requireStreamsMember,
-  senderOf,
-  startSessionTimer,
   suspendMember,
   updateRevocationTimer,
 } from "./members.ts";
@@ -43,12 +40,12 @@ export function decideStreamsHeartbeat(
   const before = memberEpoch === JOIN_EPOCH ? join(draft, request) : sender(draft, request, owned);
 
   const hasChanged = updateMember(draft, before, command);
-  if (request.topology !== null) acceptTopology(draft, latest(draft, groupId), request.topology);
-  const { plan } = updateGroupEpoch(draft, latest(draft, groupId), hasChanged);
+  if (request.topology !== null)
+    acceptTopology(draft, draft.latest("streams", groupId), request.topology);
+  const { plan } = updateGroupEpoch(draft, draft.latest("streams", groupId), hasChanged);
   if (plan.problem === undefined) checkTasksExist(request, plan);
-  const delay = updateTaskTargets(draft, latest(draft, groupId));
+  const delay = updateTaskTargets(draft, draft.latest("streams", groupId));
   const member = updateTasks(draft, request, owned);
-  startSessionTimer(draft, groupId, memberId);
   noteShutdown(draft, request);
 
   const hasNewTasks = !isSameTasks(before.current.assigned, member.current.assigned);
@@ -57,8 +54,10 @@ export function decideStreamsHeartbeat(
     !isSameEndpoint(before.metadata.userEndpoint, userEndpoint) ||
     (hasNewTasks && userEndpoint !== null);
   // As in Kafka, the response that creates a group has the endpoints but leaves their epoch at 0.
-  if (hasNewPartitions && !isNewGroup) draft.put(withNextEndpointEpoch(latest(draft, groupId)));
-  const group = latest(draft, groupId);
+  if (hasNewPartitions && !isNewGroup)
+    draft.put(withNextEndpointEpoch(draft.latest("streams", groupId)));
+  const group = draft.latest("streams", groupId);
+  startSessionTimer(draft, group, memberId);
   // A member that reports other tasks than it has been assigned may have missed a response.
   const isBehind = owned !== undefined && !isSameTasks(owned, member.current.assigned);
   const contents = {
@@ -83,27 +82,33 @@ function join(draft: DecisionDraft, request: Request): StreamsMember {
   }
   const group = requireGroup(draft, groupId);
   if (group.members.size === 0) startInitialDelay(draft, group);
-  return admitMember(draft, latest(draft, groupId), request);
+  return admitMember(draft, draft.latest("streams", groupId), request);
 }
 
 function sender(draft: DecisionDraft, request: Request, owned?: Tasks): StreamsMember {
-  const member = senderOf(requireGroup(draft, request.groupId), request);
-  checkMemberEpoch(member, request.memberEpoch, owned);
+  const member = requireMember(requireGroup(draft, request.groupId), request);
+  const { current } = member;
+  checkMemberEpoch(
+    current,
+    request,
+    () => owned !== undefined && containsTasks(current.assigned, owned),
+  );
   return member;
 }
 
 function leave(draft: DecisionDraft, request: Request): void {
   const { groupId, memberId, memberEpoch } = request;
-  const member = senderOf(requireGroup(draft, groupId), request);
+  const group = requireGroup(draft, groupId);
+  const member = requireMember(group, request);
   noteShutdown(draft, request);
-  if (memberEpoch === LEAVE_EPOCH) removeStreamsMember(draft, groupId, member);
+  if (memberEpoch === LEAVE_EPOCH) removeStreamsMember(draft, group, member);
   else suspendMember(draft, groupId, member);
   draft.reply(draft.call, { ...emptyStreamsResponse(), memberId, memberEpoch });
 }
 
 function noteShutdown(draft: DecisionDraft, request: Request): void {
   if (!request.shutdownApplication) return;
-  const group = latest(draft, request.groupId);
+  const group = draft.latest("streams", request.groupId);
   draft.put({ ...group, shutdownMemberId: group.shutdownMemberId ?? request.memberId });
 }
 
@@ -153,7 +158,7 @@ function updateMember(
       taskOffsets: taskOffsets ?? member.taskOffsets,
       taskEndOffsets: taskEndOffsets ?? member.taskEndOffsets,
     };
-    draft.put(withMemberFields(latest(draft, groupId), memberId, offsets));
+    draft.put(withMemberFields(draft.latest("streams", groupId), memberId, offsets));
   }
   // A static member can restart with another address or client id without a rebalance.
   return after.instanceId === null ? !isSame : !isSamePlacement;
@@ -189,8 +194,8 @@ function isSameTags(a: Metadata["clientTags"], b: Metadata["clientTags"]): boole
 
 function updateTasks(draft: DecisionDraft, request: Request, owned?: Tasks): StreamsMember {
   const { groupId, memberId } = request;
-  const group = latest(draft, groupId);
-  const member = requireStreamsMember(group, memberId);
+  const group = draft.latest("streams", groupId);
+  const member = requireMember(group, { memberId });
   const current = reconcileTasks(group, member, owned);
   if (current === member.current) return member;
   draft.write(currentTasksRecord({ groupId, memberId }, current));

@@ -1,8 +1,8 @@
 // The response to a StreamsGroupHeartbeat.
 
 import type { StreamsGroupHeartbeatResponse } from "@odradek/protocol/messages/streams_group_heartbeat";
-import { nextHeartbeatMs } from "../../assignments/epochs.ts";
 import type { DecisionDraft } from "../../decision_draft.ts";
+import { nextHeartbeatMs } from "../../epochs/members.ts";
 import { groupSetting } from "../../settings.ts";
 import type { StreamsHeartbeatCommand, StreamsHeartbeatReply } from "../commands.ts";
 import type { StreamsGroup, StreamsMember } from "../group.ts";
@@ -40,24 +40,21 @@ export function emptyStreamsResponse(): StreamsGroupHeartbeatResponse {
 }
 
 export function heartbeatReply(
-  { image, now, settings: { streams } }: DecisionDraft,
+  draft: DecisionDraft,
   { version }: StreamsHeartbeatCommand,
   contents: ResponseContents,
 ): StreamsHeartbeatReply {
   const { group, member, hasTasks, hasEndpoints } = contents;
+  const { image } = draft;
+  const { streams } = draft.settings;
   const recoveryLag = groupSetting(image, group.id, streams.acceptableRecoveryLag);
-  const heartbeatIntervalMs = nextHeartbeatMs({
-    intervalMs: groupSetting(image, group.id, streams.heartbeatInterval),
-    rebalanceIntervalMs: streams.rebalanceHeartbeatMs,
-    isAssigning: group.pendingAssignment !== undefined,
-    isSettled: member.current.state === "stable" && member.current.epoch === group.metadata.epoch,
-    assignmentAgeMs: now - group.assignedMs,
-  });
+  const isSettled =
+    member.current.state === "stable" && member.current.epoch === group.metadata.epoch;
   return {
     errorCode: 0,
     memberId: member.id,
     memberEpoch: member.current.epoch,
-    heartbeatIntervalMs,
+    heartbeatIntervalMs: nextHeartbeatMs(draft, group, isSettled),
     acceptableRecoveryLagLegacy: 0,
     taskOffsetIntervalMs: groupSetting(image, group.id, streams.taskOffsetInterval),
     acceptableRecoveryLag: BigInt(Math.min(recoveryLag, Number.MAX_SAFE_INTEGER)),

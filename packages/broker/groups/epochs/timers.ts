@@ -1,7 +1,7 @@
 // The timers of members in the group types that are coordinated by epochs.
 
-import type { MemberTimeoutCommand } from "./commands.ts";
-import type { DecisionDraft } from "./decision_draft.ts";
+import type { MemberTimeoutCommand } from "../commands.ts";
+import type { DecisionDraft } from "../decision_draft.ts";
 
 export type MemberTimer = Omit<MemberTimeoutCommand, "type">;
 
