@@ -3,8 +3,8 @@
 import { type Clock, type Random, sleep, type Socket, type Timer } from "@odradek/base";
 import { Cluster, type Warning } from "@odradek/client";
 import type { AnyApi } from "@odradek/protocol/schema/mod";
+import { CLUSTER_ID } from "../node/node_set.ts";
 import { between } from "../workload/chances.ts";
-import { CLUSTER_ID } from "./brokers.ts";
 import { FaultySocket, type RequestFault } from "./faulty_socket.ts";
 import type { Model } from "./model.ts";
 import { CALL_TIMEOUT_MS } from "./plan.ts";

@@ -1,7 +1,7 @@
 // The configuration of three combined nodes in three racks, by chance where it matters.
 
 import type { Random } from "@odradek/base";
-import { REACTORS } from "../node/properties.ts";
+import { propertiesText, REACTORS } from "../node/properties.ts";
 import { between, oneOf, weighted } from "../workload/chances.ts";
 
 export const NODES = [1, 2, 3] as const;
@@ -120,8 +120,7 @@ export function clusterProperties(random: Random, reactors?: number): ClusterPro
         "broker.rack": rackOf(id),
         "listeners": `PLAINTEXT://${hostOf(id)}:${CLIENT_PORT},CONTROLLER://${hostOf(id)}:9093`,
       };
-      return Object.entries({ ...shared, ...own }).map(([key, value]) => `${key}=${value}`)
-        .join("\n");
+      return propertiesText({ ...shared, ...own });
     },
   };
 }

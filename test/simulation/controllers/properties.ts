@@ -4,6 +4,7 @@
 import { nodeId, type Random, randomUuid, type Uuid } from "@odradek/base";
 import { freshFeatures } from "@odradek/controller/decide/bootstrap";
 import type { FirstMetadata } from "@odradek/node/formatting/format";
+import { propertiesText } from "../node/properties.ts";
 import { between } from "../workload/chances.ts";
 
 /** That vote at first. */
@@ -53,7 +54,7 @@ export function planOf(random: Random): Plan {
   const shared = sharedProperties(random);
   const addresses = controllers.map((id) => `${hostOf(id)}:${CONTROLLER_PORT}`);
   const text = (own: Readonly<Record<string, string | number | boolean>>): string =>
-    Object.entries({ ...shared, ...own }).map(([key, value]) => `${key}=${value}`).join("\n");
+    propertiesText({ ...shared, ...own });
   if (!isChanging) {
     const voters = addresses.map((address, i) => `${controllers[i]}@${address}`).join(",");
     const propertiesOf = (id: number): string =>

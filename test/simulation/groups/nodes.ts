@@ -1,19 +1,18 @@
 // One or three real nodes, and the newest cluster metadata that any of them has committed. The
 // metadata is not under test here, so members and checkers read it directly.
 
-import type { Address, Random } from "@odradek/base";
+import type { Random } from "@odradek/base";
 import { type ClusterImage, type TopicImage, topicNamed } from "@odradek/metadata";
-import { CLIENT_PORT, hostOf, rackOf } from "../cluster/properties.ts";
-import { type SimulatedNode, startNode } from "../node/composition.ts";
+import { hostOf, rackOf } from "../cluster/properties.ts";
+import type { SimulatedNode } from "../node/composition.ts";
+import { NodeSet } from "../node/node_set.ts";
+import type { Properties } from "../node/properties.ts";
 import type { OnRelease } from "../node/threaded_reactor.ts";
 import { between, oneOf } from "../workload/chances.ts";
-import { transcriptLogger } from "../world/log_lines.ts";
-import { Machine } from "../world/machine.ts";
+import type { Machine } from "../world/machine.ts";
 import type { World } from "../world/world.ts";
 
 export const OFFSETS_TOPIC = "__consumer_offsets";
-
-export type Properties = Readonly<Record<string, string | number | boolean>>;
 
 export interface NodesOptions {
   readonly nodes: number;
@@ -25,38 +24,22 @@ export interface NodesOptions {
   readonly onRelease?: OnRelease;
 }
 
-export class Nodes {
-  readonly ids: readonly number[];
-  readonly machines: readonly Machine<SimulatedNode>[];
-  readonly addresses: readonly Address[];
+export class Nodes extends NodeSet {
   #newest: ClusterImage | undefined;
 
   constructor(world: World, options: NodesOptions) {
     const { onRelease = () => undefined } = options;
-    this.ids = Array.from({ length: options.nodes }, (_, i) => i + 1);
-    this.addresses = this.ids.map((id) => ({ host: hostOf(id), port: CLIENT_PORT }));
     const shared = {
-      ...clusterProperties(options, this.ids),
+      ...clusterProperties(options),
       ...options.properties,
       ...compactionProperties(options, world.chance()),
     };
-    this.machines = this.ids.map(
-      (id) =>
-        new Machine({
-          world,
-          name: hostOf(id),
-          start: (process, fatal) => {
-            const logger = transcriptLogger(world, process);
-            const properties = propertiesText(id, shared);
-            return startNode(process, { properties, logger, fatal, onRelease });
-          },
-        }),
-    );
+    super(world, {
+      brokers: options.nodes,
+      propertiesOf: (id) => ({ ...shared, "broker.rack": rackOf(id) }),
+      hooksOf: () => ({ onRelease }),
+    });
     for (const machine of this.machines) this.#watch(machine, options);
-  }
-
-  get areServing(): boolean {
-    return this.machines.every(({ program }) => program !== undefined);
   }
 
   /** The id of the node that coordinates all groups; -1 if there is none. */
@@ -95,24 +78,8 @@ export class Nodes {
   }
 }
 
-function propertiesText(id: number, shared: Properties): string {
-  const own = {
-    "node.id": id,
-    "broker.rack": rackOf(id),
-    listeners: `PLAINTEXT://${hostOf(id)}:${CLIENT_PORT},CONTROLLER://${hostOf(id)}:9093`,
-  };
-  return Object.entries({ ...shared, ...own })
-    .map(([key, value]) => `${key}=${value}`)
-    .join("\n");
-}
-
-function clusterProperties({ nodes, reactors }: NodesOptions, ids: readonly number[]): Properties {
+function clusterProperties({ nodes, reactors }: NodesOptions): Properties {
   return {
-    "process.roles": "broker,controller",
-    "controller.listener.names": "CONTROLLER",
-    "controller.quorum.voters": ids.map((id) => `${id}@${hostOf(id)}:9093`).join(","),
-    "cluster.id": "AAAAAAAAQACAAAAAAAAAAQ",
-    "log.dirs": "/data",
     "auto.create.topics.enable": false,
     "min.insync.replicas": Math.min(2, nodes),
     "offsets.topic.num.partitions": 1,

@@ -1,8 +1,8 @@
 // The parameters of one seed, and the topics and timeouts that all seeds share.
 
 import type { Random } from "@odradek/base";
+import type { Properties } from "../node/properties.ts";
 import { oneOf, weighted } from "../workload/chances.ts";
-import type { Properties } from "./nodes.ts";
 
 /** Each seed has one group of each kind, named after it. */
 export const GROUP_KINDS = ["classic", "consumer", "mixed", "streams"] as const;

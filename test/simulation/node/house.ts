@@ -8,7 +8,7 @@ import { transcriptLogger } from "../world/log_lines.ts";
 import { Process } from "../world/process.ts";
 import { World } from "../world/world.ts";
 import { type SimulatedNode, startNode } from "./composition.ts";
-import { CLIENT_PORT, HOST } from "./properties.ts";
+import { CLIENT_PORT, HOST, propertiesText } from "./properties.ts";
 
 const START_MS_MAX = 60_000;
 
@@ -118,5 +118,5 @@ function propertiesOf(settings: Readonly<Record<string, string | number>>): stri
     "offsets.topic.num.partitions": 1,
     ...settings,
   };
-  return Object.entries(all).map(([key, value]) => `${key}=${value}`).join("\n");
+  return propertiesText(all);
 }

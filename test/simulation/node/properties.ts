@@ -41,7 +41,14 @@ export function nodeProperties(random: Random, reactors?: number): NodePropertie
     "odradek.fsync": fsync,
     "odradek.reactors": oneOf(random, reactors === undefined ? REACTORS : [reactors]),
   };
-  const text = Object.entries(properties).map(([key, value]) => `${key}=${value}`).join("\n");
+  const text = propertiesText(properties);
   const flushMessagesMax = fsync === "kafka" ? Number.POSITIVE_INFINITY : 1;
   return { text, logDirs, metadataLogDir, flushMessagesMax };
+}
+
+export type Properties = Readonly<Record<string, unknown>>;
+
+/** The content of server.properties. An array becomes a comma-separated list. */
+export function propertiesText(properties: Properties): string {
+  return Object.entries(properties).map(([key, value]) => `${key}=${value}`).join("\n");
 }

@@ -1,7 +1,7 @@
 // The parameters of one seed, and the topics and timeouts that all seeds share.
 
 import type { Random } from "@odradek/base";
-import type { Properties } from "../groups/nodes.ts";
+import type { Properties } from "../node/properties.ts";
 import { between, oneOf } from "../workload/chances.ts";
 
 /** The topic whose records are checked. */

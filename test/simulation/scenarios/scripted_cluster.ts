@@ -1,52 +1,27 @@
 // One controller and some brokers in simulated time, for tests that script a single scenario.
 
-import type { Address } from "@odradek/base";
 import type { Partition } from "@odradek/broker/partitions/partition";
 import { Cluster } from "@odradek/client";
 import type { MetadataFollower } from "@odradek/controller/controller";
-import type { Logger } from "@odradek/network";
 import * as assert from "uvu/assert";
-import { type SimulatedNode, startNode } from "../node/composition.ts";
-import { transcriptLogger } from "../world/log_lines.ts";
-import { Machine } from "../world/machine.ts";
+import type { SimulatedNode } from "../node/composition.ts";
+import { NodeSet } from "../node/node_set.ts";
+import type { Properties } from "../node/properties.ts";
+import type { Machine } from "../world/machine.ts";
 import { World } from "../world/world.ts";
 
 export const CONTROLLER = 9;
 export const BROKERS = [1, 2, 3] as const;
-const PORT = 9092;
 const POLL_MS = 100;
-
-type Settings = Readonly<Record<string, unknown>>;
 
 export interface ClusterShape {
   readonly brokers?: readonly number[];
   /** The voters, which are not brokers. Default: `CONTROLLER` alone. */
   readonly controllers?: readonly number[];
   /** Settings of single nodes, read at each start. */
-  readonly settingsOf?: (id: number) => Settings;
+  readonly settingsOf?: (id: number) => Properties;
   /** Receives the committed metadata of every controller, again after each restart. */
   readonly follower?: MetadataFollower;
-}
-
-const hostOf = (id: number): string => `node-${id}`;
-
-function propertiesOf(id: number, controllers: readonly number[], settings: Settings): string {
-  const isController = controllers.includes(id);
-  const all = {
-    "node.id": id,
-    "process.roles": isController ? "controller" : "broker",
-    listeners: `${isController ? "CONTROLLER" : "PLAINTEXT"}://${hostOf(id)}:${PORT}`,
-    "controller.listener.names": "CONTROLLER",
-    "controller.quorum.voters": controllers.map((one) => `${one}@${hostOf(one)}:${PORT}`).join(","),
-    "cluster.id": "AAAAAAAAQACAAAAAAAAAAQ",
-    "log.dirs": "/data",
-    "broker.session.timeout.ms": 3000,
-    "broker.heartbeat.interval.ms": 500,
-    ...settings,
-  };
-  return Object.entries(all)
-    .map(([key, value]) => `${key}=${value}`)
-    .join("\n");
 }
 
 export class ScriptedCluster {
@@ -55,37 +30,28 @@ export class ScriptedCluster {
   readonly lines: string[] = [];
   /** What the nodes have logged at the levels info and debug. */
   readonly details: string[] = [];
-  readonly #machines = new Map<number, Machine<SimulatedNode>>();
+  readonly #nodes: NodeSet;
 
   constructor(
     seed: number,
-    settings: Settings,
+    settings: Properties,
     { brokers = BROKERS, controllers = [CONTROLLER], settingsOf, follower }: ClusterShape = {},
   ) {
     const world = new World(seed, (line) => this.lines.push(line));
     this.world = world;
     const detail = (line: unknown): void => void this.details.push(String(line));
-    for (const id of [...controllers, ...brokers]) {
-      const machine = new Machine({
-        world,
-        name: hostOf(id),
-        start: (process, fatal) => {
-          const logger: Logger = {
-            ...transcriptLogger(world, process),
-            info: detail,
-            debug: detail,
-          };
-          const properties = propertiesOf(id, controllers, { ...settings, ...settingsOf?.(id) });
-          const watched = controllers.includes(id) && follower !== undefined ? { follower } : {};
-          return startNode(process, { properties, logger, fatal, ...watched });
-        },
-      });
-      this.#machines.set(id, machine);
-    }
+    const timeouts = { "broker.session.timeout.ms": 3000, "broker.heartbeat.interval.ms": 500 };
+    this.#nodes = new NodeSet(world, {
+      brokers,
+      controllers,
+      propertiesOf: (id) => ({ ...timeouts, ...settings, ...settingsOf?.(id) }),
+      hooksOf: (id) => (controllers.includes(id) && follower !== undefined ? { follower } : {}),
+      logger: { info: detail, debug: detail },
+    });
   }
 
   machine(id: number): Machine<SimulatedNode> {
-    const machine = this.#machines.get(id);
+    const machine = this.#nodes.machines[this.#nodes.ids.indexOf(id)];
     assert.ok(machine, `There is no node ${id}`);
     return machine;
   }
@@ -110,7 +76,7 @@ export class ScriptedCluster {
 
   connect(clientId: string): Cluster {
     const { clock, network } = this.world;
-    const bootstrap: Address[] = BROKERS.map((id) => ({ host: hostOf(id), port: PORT }));
+    const bootstrap = this.#nodes.addresses.slice(0, BROKERS.length);
     const transport = network.transport(clientId);
     return new Cluster({ bootstrap, transport, clock, random: this.world.chance(), clientId });
   }
