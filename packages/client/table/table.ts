@@ -1,9 +1,8 @@
 // A compacted topic as a read-only map that follows the topic.
 
-import { Fault, reason, sleep, unlessAborted } from "@odradek/base";
+import { Fault, reason, sleep, unlessAborted, withLinkedSignal } from "@odradek/base";
 import type { Connections } from "../cluster/connections.ts";
 import { RecordEvents } from "../consumer/records/record_events.ts";
-import { withLinkedSignal } from "../dispatch/linked_signal.ts";
 import { BrokerRefused, ClusterClosed, mayRetry } from "../refused.ts";
 import { isPromise } from "../serdes/is_promise.ts";
 import { isTopic, type Topic } from "../serdes/topic.ts";

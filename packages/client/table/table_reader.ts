@@ -1,13 +1,12 @@
 // One pass over a table's topic, from the start of each partition. It applies the records to a
 // state, follows new partitions, and reports when it has reached the end offsets.
 
-import { Fault, sleep, unlessAborted, type Uuid } from "@odradek/base";
+import { Fault, sleep, unlessAborted, type Uuid, withLinkedSignal } from "@odradek/base";
 import type { Connections } from "../cluster/connections.ts";
 import type { Chunk } from "../consumer/chunk.ts";
 import { Fetcher } from "../consumer/fetcher.ts";
 import { askOffsets, OFFSET_TIMES } from "../consumer/offsets.ts";
 import { RecordEvents } from "../consumer/records/record_events.ts";
-import { withLinkedSignal } from "../dispatch/linked_signal.ts";
 import { LoopPacer } from "../dispatch/loop_pacer.ts";
 import { BrokerRefused, mayRetry } from "../refused.ts";
 import { isPromise } from "../serdes/is_promise.ts";

@@ -1,7 +1,7 @@
 // Two sockets of one thread that are connected to each other: what the threads of a node have
 // between them, for simulations and tests. Bytes arrive in a later turn, in order.
 
-import { type Address, assert, type Lease, type Receiver, type Socket } from "@odradek/base";
+import type { Address, Lease, Receiver, Socket } from "@odradek/base";
 
 /** What nobody should see. */
 const SPOILT = 0xdb;
@@ -35,18 +35,6 @@ export function socketPair(
   a.other = b;
   b.other = a;
   return [a, b];
-}
-
-/** Sockets between two owners, by handle. */
-const handedOver = new Map<number, MemorySocket>();
-let nextHandle = 1;
-
-/** Like `Transport.takeOver`. */
-export function takeOverMemorySocket(handle: number): MemorySocket {
-  const socket = handedOver.get(handle);
-  assert(socket !== undefined, "A socket is taken over once", { handle });
-  handedOver.delete(handle);
-  return socket;
 }
 
 interface SocketOptions {
@@ -85,6 +73,8 @@ export class MemorySocket implements Socket {
   #isClosing = false;
   other: MemorySocket | undefined;
   observer: SocketObserver | undefined;
+  /** Keeps the socket for its next owner and returns its handle. Absent: it cannot move. */
+  onHandOver: ((socket: MemorySocket) => number) | undefined;
   #receiver: Receiver | undefined;
   isPaused = false;
   #isEnded = false;
@@ -186,13 +176,11 @@ export class MemorySocket implements Socket {
   }
 
   handOver(): number | undefined {
-    if (this.#isEnded || this.#hasInputEnded) return undefined;
+    if (this.#isEnded || this.#hasInputEnded || this.onHandOver === undefined) return undefined;
     this.#receiver = undefined;
     this.#isHandedOver = true;
     this.isPaused = false;
-    const handle = nextHandle++;
-    handedOver.set(handle, this);
-    return handle;
+    return this.onHandOver(this);
   }
 
   /** Something has come from the other side. */

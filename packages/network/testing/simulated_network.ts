@@ -4,6 +4,7 @@
 
 import {
   type Address,
+  assert,
   addressText,
   type Clock,
   Fault,
@@ -14,12 +15,7 @@ import {
   Unreached,
 } from "@odradek/base";
 import { parseIpAddress } from "@odradek/base/texts/ip_address";
-import {
-  type MemorySocket,
-  type SocketObserver,
-  socketPair,
-  takeOverMemorySocket,
-} from "./memory_sockets.ts";
+import { type MemorySocket, type SocketObserver, socketPair } from "./memory_sockets.ts";
 
 export interface SimulatedNetworkOptions {
   readonly clock: Clock;
@@ -69,6 +65,9 @@ export class SimulatedNetwork {
   #isUnplugged: (owner: string) => boolean = () => false;
   /** What has been on severed ways when it should have arrived, in order. */
   #held: Held[] = [];
+  /** Sockets between two owners, by handle. One stays here if its process dies meanwhile. */
+  readonly #handedOver = new Map<number, MemorySocket>();
+  #lastHandle = 0;
   #nextPort = 40_000;
   /** Sockets that another part of a process went on with. */
   takenOver = 0;
@@ -96,7 +95,10 @@ export class SimulatedNetwork {
       connect: (address, signal) => this.#connect(owner, address, signal),
       takeOver: (handle) => {
         this.takenOver++;
-        return takeOverMemorySocket(handle);
+        const socket = this.#handedOver.get(handle);
+        assert(socket !== undefined, "A socket is taken over once", { handle });
+        this.#handedOver.delete(handle);
+        return socket;
       },
     };
   }
@@ -198,6 +200,10 @@ export class SimulatedNetwork {
     this.#links = this.#links.filter(({ sockets }) => !sockets.every((socket) => socket.isEnded));
     this.#links.push({ owners: [owner, to], sockets: [near, far] });
     far.observer = observer;
+    far.onHandOver = (socket) => {
+      this.#handedOver.set(++this.#lastHandle, socket);
+      return this.#lastHandle;
+    };
     this.onConnection?.(to, far);
     accept(far);
     return near;

@@ -1,6 +1,8 @@
 // Calls that concern several reactors: each part goes to its owner, and the answers come back in
 // the order of the calls.
 
+import { setImmediate } from "node:timers/promises";
+import { queryObjects } from "node:v8";
 import type { Uuid } from "@odradek/base";
 import type { SimulatedClock } from "@odradek/base/testing/simulated_clock";
 import * as fc from "fast-check";
@@ -192,6 +194,24 @@ test("routedOver.waitForData leaves it to the one reactor that has all of it", a
     got.map(({ bytesMin, bytesFound }) => [bytesMin, bytesFound]),
     [[1000, [3, 4]]],
   );
+});
+
+test("routedOver.waitForData lets an abandoned wait be garbage collected", async () => {
+  class Waiter {
+    handleEvent(): void {}
+  }
+  const { service } = routed(2, {
+    waitForData: (_, { signal }) => {
+      signal.addEventListener("abort", new Waiter());
+      return new Promise(() => undefined);
+    },
+  });
+  const held = [terms({ bytesFound: [0, 0] })];
+  held.forEach((one) => void service.waitForData([fetch(0), fetch(1)], one));
+  assert.is(queryObjects(Waiter, { format: "count" }), 2);
+  held.pop();
+  await setImmediate();
+  assert.is(queryObjects(Waiter, { format: "count" }), 0);
 });
 
 test("routedOver.waitForData ends when any has more than was read of it", async () => {

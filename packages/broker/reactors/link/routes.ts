@@ -1,7 +1,7 @@
 // The ways in which a call is split over reactors, and its answers are joined. Each reactor gets
 // one call with its part.
 
-import type { PartitionRef, Uuid } from "@odradek/base";
+import { onAbort, type PartitionRef, type Uuid } from "@odradek/base";
 import { type CallOutcome, isRefused } from "../../partitions/refused.ts";
 import type {
   FetchAnswer,
@@ -134,7 +134,10 @@ export async function firstOfAny<Call extends PartitionRef, Terms extends SplitW
     parts.set(circle.own, { calls: [], places: [] });
   }
   const others = new AbortController();
-  const signal = AbortSignal.any([terms.signal, others.signal]);
+  const { signal } = others;
+  // Not `AbortSignal.any`, which retains memory: see `withLinkedSignal`.
+  const unlink = onAbort(terms.signal, () => others.abort());
+  if (terms.signal.aborted) others.abort();
   try {
     await Promise.race(
       Array.from(parts, ([owner, { calls: part, places }]) => {
@@ -145,6 +148,7 @@ export async function firstOfAny<Call extends PartitionRef, Terms extends SplitW
       }),
     );
   } finally {
+    unlink();
     others.abort();
   }
 }

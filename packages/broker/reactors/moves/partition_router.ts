@@ -1,7 +1,7 @@
 // Sends a reactor's calls to the owners of their partitions, and hides moves from the callers:
 // writes to a moving partition are held in order, and a read that missed it is repeated.
 
-import { assert, idKeyOf, type Lease, type PartitionRef } from "@odradek/base";
+import { assert, idKeyOf, type Lease, type PartitionRef, withLinkedSignal } from "@odradek/base";
 import { isRefused } from "../../partitions/refused.ts";
 import type {
   AppendCall,
@@ -89,8 +89,9 @@ export class PartitionRouter implements PartitionService {
     const hold = this.#holdOf(calls);
     if (hold === undefined) return this.#serviceFor(calls).waitForData(calls, terms);
     // The wait may reach a reactor that no longer has the partition, and would never be woken.
-    const signal = AbortSignal.any([terms.signal, hold.over.signal]);
-    return this.#all.waitForData(calls, { ...terms, signal });
+    return withLinkedSignal([terms.signal, hold.over.signal], (signal) =>
+      this.#all.waitForData(calls, { ...terms, signal }),
+    );
   };
 
   readonly rest: NonNullable<PartitionService["rest"]> = (call, options) =>

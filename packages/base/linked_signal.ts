@@ -1,7 +1,8 @@
 // Replaces `AbortSignal.any` for frequent operations. On Node.js 22, each call of that leaks memory
-// for as long as one of its sources lives.
+// for as long as one of its sources lives. Its result is also a garbage collection root while it
+// has a listener, so an operation that never ends would keep all that it references.
 
-import { onAbort } from "@odradek/base";
+import { onAbort } from "./clock.ts";
 
 /** Runs an operation with a signal that aborts when one of the sources does. */
 export async function withLinkedSignal<T>(
