@@ -83,10 +83,10 @@ test("the README's quick start produces and consumes a record", async (context) 
 });
 
 test("the rolling upgrade checks readiness and raises the feature levels", async (context) => {
-  const health = (await blockWith("docs/reference/upgrade_notes.md", "odradek health")).trim();
+  const health = (await blockWith("docs/operate/restart.md", "odradek health")).trim();
   assert.match(await runShell(context, `until ${health}; do :; done\n`), /^ready/m);
 
-  const page = await readFile(join(root, "docs/reference/upgrade_notes.md"), "utf8");
+  const page = await readFile(join(root, "docs/operate/restart.md"), "utf8");
   const [, upgrade] = /`(odradek features upgrade --release-version [^`]+)`/.exec(page) ?? [];
   const level = (value: number) =>
     new RegExp(`transaction\\.version.*FinalizedVersionLevel: ${value}`);
@@ -95,11 +95,7 @@ test("the rolling upgrade checks readiness and raises the feature levels", async
     level(0),
   );
   assert.match(await runShell(context, `${upgrade}\nodradek features describe`), level(2));
-  await runShell(
-    context,
-    await blockWith("docs/reference/upgrade_notes.md", "transaction.version=2"),
-  );
-  await runShell(context, await blockWith("docs/operate/transactions.md", "features describe"));
+  await runShell(context, await blockWith("docs/operate/restart.md", "transaction.version=2"));
 });
 
 test("the quota and scrubbing settings are accepted", async (context) => {
@@ -118,10 +114,10 @@ test("a topic is changed and truncated, and a group's offsets are reset", async 
   const consume = "odradek consume --topic orders --group billing --from-beginning --max-messages";
   await runShell(context, "odradek topics --create --topic orders --partitions 1\n");
   await runShell(context, `seq 0 3 | odradek produce --topic orders\n${consume} 4\n`);
-  await runShell(context, await blockWith("docs/reference/cli.md", "delete-records"));
+  await runShell(context, await blockWith("docs/operate/topics.md", "delete-records"));
   const described = await runShell(context, "odradek topics --describe --topic orders\n");
   assert.match(described, /PartitionCount: 6.*retention\.ms=86400000/);
-  await runShell(context, await blockWith("docs/reference/cli.md", "--reset-offsets"));
+  await runShell(context, await blockWith("docs/operate/topics.md", "--reset-offsets"));
   assert.match(await runShell(context, `${consume} 2\n`), /^2\n3$/m);
 });
 
