@@ -25,7 +25,7 @@ const order = (...fields: object[]): string =>
     name: "Order",
     fields: [{ name: "total", type: "long" }, ...fields],
   });
-const PAGE = new URL("../../../docs/reference/cli.md", import.meta.url);
+const PAGE = new URL("../../../docs/operate/schema_registry.md", import.meta.url);
 const FILES = {
   "order.avsc": order(),
   "broken.avsc": order({ name: "note", type: "string" }),
@@ -172,7 +172,7 @@ test("errors name the line, the field and the remedy", async (setup) => {
 test("the commands of the manual run", async () => {
   await using broker = await startBroker({ registry: true });
   const folder = await temporaryFolder("schemas-page");
-  const [, chapter = ""] = (await readFile(PAGE, "utf8")).split("\n### schemas\n");
+  const [, chapter = ""] = (await readFile(PAGE, "utf8")).split("\n## Use the command line\n");
   const [, commands = ""] = /```sh\n(.*?)```/s.exec(chapter) ?? [];
   const text = commands
     .replace(/odradek schemas \w+/g, "$& --schema-registry http://localhost:8081")
