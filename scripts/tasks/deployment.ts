@@ -27,6 +27,7 @@ export const DEPLOYMENT_TASKS: readonly Task[] = [
     name: "compose-secured",
     purpose: "Runs the nodes of docker-compose.secure.yml as processes, without Docker",
     module: "test/compose/secured_processes.ts",
+    smoke: { runs: [""], seconds: 50 },
   },
   {
     name: "kubernetes-chart",

@@ -2,6 +2,19 @@
 
 import type { Task } from "./task.ts";
 
+/** How many new seeds of each simulation a scheduled job runs. */
+const SEEDS = {
+  node: 200,
+  raft: 5000,
+  ring: 2000,
+  controllers: 100,
+  cluster: 100,
+  starts: 200,
+  client: 500,
+  groups: 200,
+  queues: 200,
+};
+
 export const FAULT_TASKS: readonly Task[] = [
   {
     name: "simulate",
@@ -9,12 +22,22 @@ export const FAULT_TASKS: readonly Task[] = [
     module: "test/simulation/run/main.ts",
     usage:
       "--node|--client|--raft|… (--seed N | --seeds N | --planted) [--from SEED] [--reactors N]",
+    smoke: { runs: ["--raft --seeds 2"], seconds: 5 },
+    scheduled: [
+      ...Object.entries(SEEDS).flatMap(([name, seeds]) => [
+        `--${name} --seeds ${seeds} --from {seed}`,
+        `--${name} --planted`,
+      ]),
+      "--cluster --terms",
+    ],
   },
   {
     name: "fuzz",
     purpose: "Fuzzes a node with corrupt frames, corrupt files and unusual requests",
     module: "test/fuzz/main.ts",
     usage: "[--frames N] [--requests N] [--files N] [--seed S] [--case N]",
+    smoke: { runs: ["--frames 200 --requests 1 --files 20"], seconds: 10 },
+    scheduled: ["--seed {seed}"],
   },
   {
     name: "fuzz-log",
@@ -22,14 +45,20 @@ export const FAULT_TASKS: readonly Task[] = [
     module: "test/fuzz/log/main.ts",
     usage: "[--seeds N] [--from SEED] [--steps N] [--seed SEED] [--bug NAME]",
     details: "--seed prints every operation of one seed.",
+    smoke: { runs: ["--seeds 1 --steps 30"], seconds: 5 },
+    scheduled: ["--seeds 1000 --from {seed}"],
   },
   {
     name: "soak",
     purpose: "Checks three nodes for data loss, stalls and leaks under load and faults",
     module: "test/soak/main.ts",
-    usage: "[--minutes N] [--mb-per-second N] [--fault-seconds N] [--reactors N] [--seed N]",
+    usage:
+      "[--minutes N | --seconds N] [--mb-per-second N] [--fault-seconds N] " +
+      "[--reactors N] [--seed N]",
     details: "The default run takes 60 minutes and needs 15 GB in the temporary directory.",
     needs: ["Linux"],
+    smoke: { runs: ["--seconds 42 --mb-per-second 1 --fault-seconds 4 --reactors 1"], seconds: 50 },
+    scheduled: ["--mb-per-second 5 --seed {seed}"],
   },
   {
     name: "chaos",
@@ -37,6 +66,8 @@ export const FAULT_TASKS: readonly Task[] = [
     module: "test/chaos/single/main.ts",
     usage: "[FAULT …] [OPTION …]",
     needs: ["namespaces"],
+    smoke: { runs: ["kill-leader --quick --seconds 3"], seconds: 30 },
+    scheduled: ["--quick --seed {seed}"],
   },
   {
     name: "chaos-random",
@@ -45,6 +76,8 @@ export const FAULT_TASKS: readonly Task[] = [
     usage: "[--seed N] [--minutes N] [--faults N] [--reactors N] [--history FILE] [--transactions]",
     details: "Default: 50 faults in 15 minutes. --transactions adds a bank transfer workload.",
     needs: ["namespaces"],
+    smoke: { runs: ["--minutes 0.2 --faults 2 --transactions"], seconds: 40 },
+    scheduled: ["--transactions --seed {seed}"],
   },
   {
     name: "kernel-faults",
@@ -53,6 +86,8 @@ export const FAULT_TASKS: readonly Task[] = [
     usage: "[FAULT …] [--seconds N] [--victim controller|other] [--separate-metadata] [--logs DIR]",
     details: "Faults: failing-device, full-volume, frozen-file-system, flipped-bit.",
     needs: ["Linux", "root"],
+    smoke: { runs: ["full-volume --seconds 20"], seconds: 45 },
+    scheduled: [""],
   },
   {
     name: "full-disk",
@@ -60,12 +95,15 @@ export const FAULT_TASKS: readonly Task[] = [
     module: "test/measure/full_disk.ts",
     usage: "[--megabytes N] [--kill]",
     needs: ["namespaces"],
+    smoke: { runs: [""], seconds: 60 },
   },
   {
     name: "kill-loop",
     purpose: "Kills a node under load and checks for lost records",
     module: "test/integration/kill_loop.ts",
     usage: "[--rounds N] [--seed N] [--reactors N]",
+    smoke: { coveredBy: "test/integration/kill_test.ts" },
+    scheduled: ["--seed {seed}"],
   },
   {
     name: "replicated-loop",
@@ -74,6 +112,8 @@ export const FAULT_TASKS: readonly Task[] = [
     usage:
       '[--rounds N] [--records N] [--reactors N] [--faults kill,stop,pause,"kill all"] ' +
       "[--history FILE]",
+    smoke: { coveredBy: "test/integration/replication_test.ts" },
+    scheduled: [""],
   },
   {
     name: "secure-cluster",
@@ -81,22 +121,31 @@ export const FAULT_TASKS: readonly Task[] = [
     module: "test/pages/secure_running_cluster.ts",
     usage: "[--dynamic]",
     details: "--dynamic uses a dynamic quorum.",
+    smoke: { runs: [""], seconds: 70 },
+    scheduled: ["--dynamic"],
   },
   {
     name: "report",
     purpose: "Injects faults and checks that `odradek report` diagnoses them",
     module: "test/report/main.ts",
+    smoke: { runs: ["transaction setting"], seconds: 30 },
+    usage: "[WORD …]",
+    details: "A word selects the faults that have it in their name.",
+    scheduled: [""],
   },
   {
     name: "client-proxy",
     purpose: "Tests @odradek/client behind proxies that cut and delay its connections",
     module: "test/clients/proxy/main.ts",
     usage: "[--seconds N] [--seed N] [--rate N] [--history FOLDER] [--of kafka]",
+    smoke: { runs: ["--seconds 5 --rate 50 --seed 1"], seconds: 50 },
+    scheduled: ["--seed {seed}"],
   },
   {
     name: "check-history",
     purpose: "Checks client histories from any Kafka cluster for anomalies",
     module: "test/history/main.ts",
     usage: "[--allow KIND,…] [--examples N] FILE…",
+    smoke: { coveredBy: "test/history/main_test.ts" },
   },
 ];

@@ -8,24 +8,31 @@ export const LIBRARY_TASKS: readonly Task[] = [
     purpose: "Installs the last commit from a git URL, with the Node.js of each folder",
     module: "test/packaging/main.ts",
     usage: "[--npm NPM-CLI.JS] [--from SPEC] [FOLDER …]",
+    smoke: { runs: [""], seconds: 90 },
   },
   {
     name: "client-runtimes",
     purpose: "Tests the packed @odradek/client on Node.js 22, 24 and 26, Deno and Bun",
     module: "test/packaging/runtimes/main.ts",
     usage: "[--of kafka] [--no-build] [RUNTIME …]",
+    smoke: { runs: ["--no-build 26"], seconds: 60 },
+    scheduled: ["", "--of kafka"],
   },
   {
     name: "test-runners",
     purpose: "Tests the packed @odradek/testing under node:test, jest and vitest",
     module: "test/packaging/runners/main.ts",
     usage: "[--node VERSION,…] [--no-build] [RUNNER …]",
+    smoke: { runs: ["--no-build --node 26 node:test"], seconds: 15 },
+    scheduled: [""],
   },
   {
     name: "kafkajs-ecosystem",
     purpose: "Tests @odradek/kafkajs with NestJS and other libraries built on kafkajs",
     module: "test/kafkajs/ecosystem/main.ts",
     usage: "[--no-build] [nest-12|nest-11|others …]",
+    smoke: { runs: ["--no-build nest-12"], seconds: 60 },
+    scheduled: [""],
   },
   {
     name: "kafkajs-specs",
@@ -36,6 +43,7 @@ export const LIBRARY_TASKS: readonly Task[] = [
       "[--named REGEX] [--messages] [--workers N] [PATTERN …]",
     details: "KAFKAJS_SRC names the sources. Run --client kafkajs first, for the baseline.",
     needs: ["kafkajs sources"],
+    smoke: { impossible: "the npm package of kafkajs does not include its specs" },
   },
   {
     name: "library-peers",
@@ -43,6 +51,8 @@ export const LIBRARY_TASKS: readonly Task[] = [
     module: "test/libraries/main.ts",
     usage: "[--count N] [--seed N] [--keep FOLDER] [codecs] [re2j]",
     needs: ["JDK", "kcat"],
+    smoke: { runs: ["--count 100"], seconds: 20 },
+    scheduled: ["--seed {seed}"],
   },
   {
     name: "schema-peers",
@@ -53,5 +63,7 @@ export const LIBRARY_TASKS: readonly Task[] = [
       "Peers: avro, protoc, confluent-python, confluent-javascript, kafkajs, franz-go, " +
       "generated. --keep reuses the installations.",
     needs: ["JDK", "Python", "Go"],
+    smoke: { runs: ["--count 20 avro kafkajs"], seconds: 20 },
+    scheduled: ["--seed {seed}"],
   },
 ];

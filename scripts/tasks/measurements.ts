@@ -8,6 +8,7 @@ export const MEASUREMENT_TASKS: readonly Task[] = [
     purpose: "Benchmarks produce, fetch and transactions (`npm run bench`)",
     module: "test/measure/bench/main.ts",
     usage: "[OPTION …]",
+    smoke: { runs: ["--quick --rounds 1 --reactors 1 --only ^(produce|fetch).1.KB$"], seconds: 15 },
   },
   {
     name: "bench-workloads",
@@ -15,17 +16,26 @@ export const MEASUREMENT_TASKS: readonly Task[] = [
     module: "test/measure/bench/workloads/main.ts",
     usage: "[OPTION …]",
     needs: ["Kafka"],
+    smoke: {
+      runs: ["--rounds 1 --first 1 --only stream -- --warmup 0.5 --duration 1 --rate-factor 0.02"],
+      seconds: 15,
+    },
   },
   {
     name: "bench-clients",
     purpose: "Compares Node.js client libraries (`npm run bench -- --clients`)",
     module: "test/measure/bench/clients/main.ts",
     usage: "[OPTION …]",
+    smoke: {
+      runs: ["--quick --rounds 1 --client odradek/client --only ^1,000.sends"],
+      seconds: 15,
+    },
   },
   {
     name: "bench-serdes",
     purpose: "Compares the Avro serde with avsc (`npm run bench -- --serdes`)",
     module: "test/measure/bench/serdes/main.ts",
+    smoke: { runs: [""], seconds: 2 },
   },
   {
     name: "idle-cost",
@@ -34,6 +44,7 @@ export const MEASUREMENT_TASKS: readonly Task[] = [
     usage:
       "[--only partitions,connections,groups] [--partitions N] [--connections N] [--groups N] " +
       "[--reactors N]",
+    smoke: { runs: ["--only connections,groups --connections 20 --groups 20"], seconds: 15 },
   },
   {
     name: "stored-memory",
@@ -42,6 +53,7 @@ export const MEASUREMENT_TASKS: readonly Task[] = [
     usage: "[--from-gb N] [--to-gb N] [--batch-bytes N] [--growth-mb-max N] [--reactors N]",
     details: "The default run writes 20 GB.",
     needs: ["Linux"],
+    smoke: { runs: ["--from-gb 0.005 --to-gb 0.01"], seconds: 10 },
   },
   {
     name: "oversized-input",
@@ -49,18 +61,21 @@ export const MEASUREMENT_TASKS: readonly Task[] = [
     module: "test/measure/memory/oversized_input.ts",
     usage: "[--only TEXT]",
     needs: ["GNU time"],
+    smoke: { runs: ["--only JSON"], seconds: 10 },
   },
   {
     name: "installed-start",
     purpose: "Compares startup time from the package and from the clone",
     module: "test/measure/installed_start.ts",
-    usage: "[--rounds N]",
+    usage: "[--rounds N] [--no-build]",
+    smoke: { runs: ["--no-build --rounds 1"], seconds: 10 },
   },
   {
     name: "restart-time",
     purpose: "Measures startup time with many partitions",
     module: "test/measure/restart_time.ts",
     usage: "[--partitions N] [--gigabytes N] [--kilobytes N] [--reactors N]",
+    smoke: { runs: ["--partitions 20 --gigabytes 0.1 --kilobytes 10"], seconds: 5 },
   },
   {
     name: "many-partitions",
@@ -69,18 +84,21 @@ export const MEASUREMENT_TASKS: readonly Task[] = [
     usage:
       "[--topics N] [--partitions N] [--replicas N] [--every-ms N] [--records-s N] " +
       "[--quiet-s N] [--reactors N]",
+    smoke: { runs: ["--topics 5 --partitions 4 --records-s 20 --quiet-s 1"], seconds: 25 },
   },
   {
     name: "kill-brokers",
     purpose: "Measures failover after a broker is killed or paused",
     module: "test/measure/failover/brokers.ts",
     usage: "[--rounds N] [--seed N]",
+    smoke: { runs: ["--rounds 1"], seconds: 25 },
   },
   {
     name: "kill-controllers",
     purpose: "Measures failover after the active controller is killed or paused",
     module: "test/measure/failover/controllers.ts",
     usage: "[--rounds N] [--seed N]",
+    smoke: { runs: ["--rounds 1"], seconds: 35 },
   },
   {
     name: "near-replica",
@@ -88,6 +106,7 @@ export const MEASUREMENT_TASKS: readonly Task[] = [
     module: "test/measure/rolling/near.ts",
     usage: "[--clients ours,java,kcat] [--before-s N] [--after-s N]",
     needs: ["Kafka", "kcat"],
+    smoke: { runs: ["--clients ours --before-s 2 --after-s 2"], seconds: 15 },
   },
   {
     name: "rolling-clients",
@@ -97,12 +116,15 @@ export const MEASUREMENT_TASKS: readonly Task[] = [
       "[--clients ours,kafkajs,kcat,java] [--rounds N] [--pause-s N] [--every-ms N] " +
       "[--quiet-s N] [--reactors N] [--of kafka]",
     needs: ["Kafka", "kcat"],
+    smoke: { runs: ["--clients ours --quiet-s 2 --pause-s 0 --every-ms 50"], seconds: 25 },
+    scheduled: [""],
   },
   {
     name: "catch-up",
     purpose: "Measures how fast a follower catches up",
     module: "test/measure/catch_up.ts",
     usage: "[--mb N] [--records-s N] [--quiet-s N] [--throttle-mb N] [--reactors N]",
+    smoke: { runs: ["--mb 8 --records-s 50 --quiet-s 1"], seconds: 10 },
   },
   {
     name: "decommission",
@@ -111,6 +133,10 @@ export const MEASUREMENT_TASKS: readonly Task[] = [
     usage:
       "[--partitions N] [--megabytes N] [--throttle RATE] [--concurrency N] [--rate N] " +
       "[--seconds N] [--timeline]",
+    smoke: {
+      runs: ["--partitions 12 --megabytes 2 --rate 20 --seconds 1 --concurrency 2"],
+      seconds: 30,
+    },
   },
   {
     name: "hostile",
@@ -119,6 +145,7 @@ export const MEASUREMENT_TASKS: readonly Task[] = [
     usage:
       "[--only frames,halves,known,readers,churn,pipeline,handshakes] [--secure] [--quick] " +
       "[--seed N] [--reactors N]",
+    smoke: { runs: ["--quick --only frames,readers"], seconds: 10 },
   },
   {
     name: "slow-syncs",
@@ -126,48 +153,58 @@ export const MEASUREMENT_TASKS: readonly Task[] = [
     module: "test/measure/slow_syncs.ts",
     usage: "[--seconds N]",
     needs: ["strace"],
+    smoke: { runs: ["--seconds 1"], seconds: 10 },
   },
   {
     name: "quota-rates",
     purpose: "Compares the throughput that two brokers allow under the same quotas",
     module: "test/measure/quota_rates.ts",
-    usage: "--ours HOST:PORT --theirs HOST:PORT [--seconds N]",
+    usage: "[--ours HOST:PORT] [--theirs HOST:PORT | --of ours|kafka] [--seconds N]",
+    smoke: { runs: ["--of ours --seconds 2"], seconds: 15 },
+    details: "Without addresses, it starts one node of Odradek and one of Kafka.",
+    needs: ["Kafka"],
   },
   {
     name: "group-heartbeats",
     purpose: "Measures a node with many groups that only send heartbeats and commit",
     module: "test/measure/group_heartbeats.ts",
     usage: "[--groups N] [--members N] [--seconds N] [--reactors N,…] [--no-commits]",
+    smoke: { runs: ["--groups 5 --members 2 --seconds 4"], seconds: 20 },
   },
   {
     name: "group-loading",
     purpose: "Measures how fast a coordinator loads its groups",
     module: "test/measure/group_loading.ts",
     usage: "[--commits N] [--kept N] [--rounds N]",
+    smoke: { runs: ["--commits 5000 --kept 1000 --rounds 1"], seconds: 3 },
   },
   {
     name: "group-decisions",
     purpose: "Measures how long the rebalance of a large group occupies a reactor",
     module: "test/measure/groups/decisions.ts",
     usage: "[--rounds N] [--only PATTERN] [--scale N]",
+    smoke: { runs: ["--rounds 1 --scale 0.01 --only ,.10.members"], seconds: 3 },
   },
   {
     name: "registry-scale",
     purpose: "Measures how fast the schema registry loads, finds and registers schemas",
     module: "test/measure/registry/scale.ts",
     usage: "[--schemas N] [--lookups N]",
+    smoke: { runs: ["--schemas 100 --lookups 100"], seconds: 5 },
   },
   {
     name: "registry-start-cost",
     purpose: "Compares startup time and memory with the schema registry off and on",
     module: "test/measure/registry/start_cost.ts",
     usage: "[--baseline CHECKOUT] [--rounds N]",
+    smoke: { runs: ["--rounds 1"], seconds: 8 },
   },
   {
     name: "scrapes",
     purpose: "Measures the cost of one metrics scrape per second",
     module: "test/measure/scrapes.ts",
     usage: "[--partitions N] [--megabytes N] [--rounds N]",
+    smoke: { runs: ["--partitions 200 --megabytes 2 --rounds 2"], seconds: 10 },
   },
   {
     name: "measure-console",
@@ -175,5 +212,6 @@ export const MEASUREMENT_TASKS: readonly Task[] = [
     module: "test/measure/console/main.ts",
     usage: "[--only lists,size,tail,start,tabs] [--scale F]",
     needs: ["Chromium"],
+    smoke: { runs: ["--only lists,size --scale 0.01"], seconds: 25 },
   },
 ];

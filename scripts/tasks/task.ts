@@ -19,7 +19,10 @@ export type Requirement =
 
 /** How CI shows that a task still works. */
 export type Smoke =
-  /** The arguments of each short run, split at spaces, and the longest run's usual duration. */
+  /**
+   * The arguments of each short run, split at spaces, and the longest run's usual duration. `{tmp}`
+   * is a temporary directory. Runs with `--no-build` share one build.
+   */
   | { readonly runs: readonly string[]; readonly seconds: number }
   /** The suite or script that already runs the task's main code in CI. */
   | { readonly coveredBy: string }

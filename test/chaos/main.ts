@@ -6,7 +6,7 @@
 
 import { parseArgs } from "node:util";
 import { seededRandom } from "@odradek/base";
-import { Admin, Consumer, unwrap } from "@odradek/client";
+import { Admin, Consumer } from "@odradek/client";
 import { NODES } from "../harness/cluster.ts";
 import { quantile } from "../harness/statistics.ts";
 import { pause } from "../harness/wait.ts";
@@ -16,6 +16,7 @@ import { problemsOf, readAll } from "../history/read_back.ts";
 import { TEST_REACTORS } from "../harness/processes.ts";
 import { Faults, startNodes } from "./faults.ts";
 import { againInOwnNetwork, isInOwnNetwork, OwnHosts } from "../harness/faults/hosts.ts";
+import { ensureTopics } from "../harness/topics.ts";
 import { type PlannedFault, planOf } from "./plan.ts";
 import { untilInSync, untilRead } from "./settled.ts";
 import { Timeline } from "./timeline.ts";
@@ -95,7 +96,7 @@ async function createTopic(
 ): Promise<void> {
   const configs = { "min.insync.replicas": "2", "segment.bytes": "4194304" };
   const topic = { name, partitions, replicationFactor: NODES.length, configs };
-  unwrap((await admin.createTopics([topic])).get(topic));
+  await ensureTopics(admin, [topic]);
 }
 
 /**

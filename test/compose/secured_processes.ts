@@ -5,11 +5,12 @@
 import { execFile, spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { readFile, symlink } from "node:fs/promises";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 import * as assert from "uvu/assert";
-import { removeFolder, root, temporaryFolder } from "../harness/folders.ts";
+import { removeFolder, temporaryFolder } from "../harness/folders.ts";
 import { freePorts } from "../harness/ports.ts";
+import { ODRADEK_COMMAND } from "../harness/processes.ts";
 import {
   type ComposeService,
   mountVolumes,
@@ -20,7 +21,7 @@ import {
 const run = promisify(execFile);
 
 const SECRETS = "/etc/kafka/secrets";
-const launchers = join(root, "packages", "cli", "launcher");
+const launchers = dirname(ODRADEK_COMMAND[1] ?? "");
 const READY_MS_MAX = 120_000;
 /** Ports of a container: clients, nodes, controllers, metrics. */
 const PORTS = [9092, 19092, 9093, 9404];
@@ -107,7 +108,7 @@ async function ready(name: string, place: Place): Promise<void> {
     );
     if (line === "") return;
     if (performance.now() > deadline) throw new Error(`${name}: ${line}`);
-    await new Promise((resolve) => setTimeout(resolve, 500));
+    await new Promise((resolve) => setTimeout(resolve, 5000));
   }
 }
 

@@ -9,6 +9,8 @@ import { NumberedLoad } from "../harness/load.ts";
 import { p99 } from "../harness/statistics.ts";
 import { TEST_REACTORS } from "../harness/processes.ts";
 import { pause } from "../harness/wait.ts";
+import { forPrecision, passesTarget } from "../harness/verdicts.ts";
+import { ensureTopics } from "../harness/topics.ts";
 
 const TOPIC = {
   name: "catch-up",
@@ -21,7 +23,7 @@ const S = 1000;
 const LARGE_BYTES = 64 * 1024;
 const LOOK_MS = 50;
 /** Connections, a producer's id, code that runs for the first time: not what is compared. */
-const BEGINNING_MS = 5 * S;
+const BEGINNING_MS = forPrecision(5 * S);
 const CAUGHT_UP_MS_MAX = 600 * S;
 
 async function main(): Promise<number> {
@@ -38,7 +40,7 @@ async function main(): Promise<number> {
   await using nodes = await startCluster({ config: overrides });
   await using cluster = connect(nodes.addresses);
   const admin = new Admin(cluster);
-  unwrap((await admin.createTopics([TOPIC])).get(TOPIC));
+  await ensureTopics(admin, [TOPIC]);
   if (values["throttle-mb"] !== undefined) await throttle(admin, Number(values["throttle-mb"]));
   await nodes.stop(AWAY);
   const began = Date.now();
@@ -66,7 +68,7 @@ async function main(): Promise<number> {
   console.log(`p99 of a produce: quiet ${quietMs} ms, meanwhile ${busyMs} ms`);
   const ratio = busyMs / Math.max(quietMs, 1);
   console.log(`ratio ${ratio.toFixed(2)}, of ${quiet.length} and ${busy.length} records`);
-  return ratio <= 3 && load.failed === 0 ? 0 : 1;
+  return passesTarget("p99 ratio", ratio <= 3) && load.failed === 0 ? 0 : 1;
 }
 
 async function throttle(admin: Admin, mb: number): Promise<void> {

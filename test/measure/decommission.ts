@@ -1,16 +1,19 @@
-// The program of scripts/run.ts decommission.
+// Decommissions one of four nodes under load, with an interruption half way. Fails if a record is
+// lost or duplicated, or if the p99 of the producer triples.
 
 import { type ChildProcess, execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { setTimeout as delay } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { type Cluster, connect, topic, unwrap } from "@odradek/client";
+import { type Cluster, connect, topic } from "@odradek/client";
 import { bundleNodes } from "../../scripts/tests/bundled_nodes.ts";
 import { startCluster, type TestCluster } from "../harness/cluster.ts";
 import { untilHealthy } from "../harness/health.ts";
 import { LoadProcess } from "../harness/load_process.ts";
 import { spawnOdradek } from "../harness/processes.ts";
 import { p99 } from "../harness/statistics.ts";
+import { passesTarget } from "../harness/verdicts.ts";
+import { ensureTopics } from "../harness/topics.ts";
 
 const TOPIC = "orders";
 const NODE = 4;
@@ -34,7 +37,7 @@ const stored = Math.ceil((Number(flags.megabytes) * 2 ** 20) / RECORD_BYTES);
 
 async function fill(cluster: Cluster): Promise<void> {
   const created = { name: TOPIC, partitions, replicationFactor: 3 };
-  unwrap((await cluster.admin.createTopics([created])).get(created));
+  await ensureTopics(cluster.admin, [created]);
   await using producer = cluster.producer();
   const value = Buffer.alloc(RECORD_BYTES, "x");
   for (let from = 0; from < stored; from += SENDS_IN_FLIGHT) {
@@ -154,4 +157,5 @@ console.log(`exit statuses: ${statuses.join(", ")}`);
 console.log(`records: ${acknowledged} acknowledged, ${all} read, ${failed} failed`);
 console.log(`p99: ${p99(before).toFixed(1)} ms before, ${p99(during).toFixed(1)} ms during`);
 const isComplete = all === acknowledged && keys === stored && failed === 0 && left === 0;
-process.exitCode = isComplete && statuses.join() === "130,0" && slowdown <= SLOWDOWN_MAX ? 0 : 1;
+const isFast = passesTarget("p99 ratio", slowdown <= SLOWDOWN_MAX);
+process.exitCode = isComplete && statuses.join() === "130,0" && isFast ? 0 : 1;

@@ -14,6 +14,7 @@ import { BrokerRefused } from "@odradek/client/refused";
 import { removeFolder, temporaryFolder } from "../harness/folders.ts";
 import { freePort } from "../harness/ports.ts";
 import { type NodeProcess, startProcess } from "../harness/processes.ts";
+import { ensureTopics } from "../harness/topics.ts";
 
 const MB = 1024 * 1024;
 /** Set for the process in the namespace. */
@@ -78,8 +79,8 @@ function runInside(): Promise<number> {
   });
   return new Promise((resolve) => {
     child.once("error", () => {
-      console.log("skipped: there is no unshare on this machine");
-      resolve(0);
+      console.error("Cannot mount a volume: install unshare (util-linux)");
+      resolve(1);
     });
     child.once("exit", (code) => resolve(code ?? 1));
   });
@@ -171,7 +172,7 @@ function fillUp(path: string): void {
 async function createTopic({ address }: NodeProcess): Promise<void> {
   const cluster = connect(address);
   const topic = { name: TOPIC, partitions: PARTITIONS, replicationFactor: 1 };
-  unwrap((await new Admin(cluster).createTopics([topic])).get(topic));
+  await ensureTopics(new Admin(cluster), [topic]);
   cluster.close();
 }
 

@@ -10,13 +10,14 @@ import { removeFolder, temporaryFolder } from "../harness/folders.ts";
 import { freePort } from "../harness/ports.ts";
 import { type NodeProcess, startProcess, TEST_REACTORS } from "../harness/processes.ts";
 import { pause } from "../harness/wait.ts";
+import { forPrecision, passesTarget } from "../harness/verdicts.ts";
 import { formGroups, type Member } from "./group_members.ts";
 
 /** `heartbeat.interval.ms` and `auto.commit.interval.ms` of Kafka's consumers. */
 const HEARTBEAT_MS = 3000;
 const COMMIT_MS = 5000;
 /** Time before the measurement, in which connections move to the reactors of their groups. */
-const SETTLE_MS = 40_000;
+const SETTLE_MS = forPrecision(40_000);
 
 interface Options {
   readonly groups: number;
@@ -183,7 +184,7 @@ function show(name: string, { cpuMs, tally: { latencies, refusals } }: Cost, wal
 }
 
 function isWell({ latencies, refusals }: Tally, p99MsMax: number): boolean {
-  return refusals.size === 0 && at(latencies, 0.99) <= p99MsMax;
+  return refusals.size === 0 && passesTarget("p99", at(latencies, 0.99) <= p99MsMax);
 }
 
 function at(latencies: readonly number[], part: number): number {

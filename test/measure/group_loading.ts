@@ -19,6 +19,7 @@ import { buildBatch } from "@odradek/protocol/records/builder";
 import { waitedMs } from "../harness/costs.ts";
 import { removeFolder, temporaryFolder } from "../harness/folders.ts";
 import { median } from "../harness/statistics.ts";
+import { passesTarget } from "../harness/verdicts.ts";
 
 /** As `offsets.load.buffer.size` has it. */
 const LOAD_BYTES = 5_242_880;
@@ -66,7 +67,7 @@ async function main(): Promise<number> {
     console.log(
       `median of the longest stalls ${own.toFixed(1)} ms, the machine's ${machine.toFixed(1)} ms`,
     );
-    return own <= stallMsMax ? 0 : 1;
+    return passesTarget("longest stall", own <= stallMsMax) ? 0 : 1;
   } finally {
     await removeFolder(directory);
   }

@@ -4,7 +4,7 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { Admin, connect, Producer, unwrap } from "@odradek/client";
+import { Admin, connect, Producer } from "@odradek/client";
 import { anonymousBytes } from "../harness/costs.ts";
 import { removeFolder, temporaryFolder } from "../harness/folders.ts";
 import { freePort } from "../harness/ports.ts";
@@ -12,18 +12,20 @@ import { median } from "../harness/statistics.ts";
 import { RawConnection } from "./bench/raw_connection.ts";
 import { metadataFrame } from "./bench/requests.ts";
 import { type NodeProcess, startProcess, TEST_REACTORS } from "../harness/processes.ts";
+import { forPrecision, passesTarget } from "../harness/verdicts.ts";
+import { ensureTopics } from "../harness/topics.ts";
 
 const KB = 1000;
 const MB = 1024 * 1024;
 /** At rest: what it holds has changed by no more than this for so long. */
 const REST_BYTES = MB / 2;
-const REST_MS = 15_000;
-const REST_MS_MAX = 120_000;
+const REST_MS = forPrecision(15_000);
+const REST_MS_MAX = forPrecision(120_000);
 const TOPIC_PARTITIONS = 100;
 /** Made before anything is measured: what is compiled and opened for the first ones stays. */
 const FIRST = 100;
 /** Of partitions, which are opened by more code. */
-const FIRST_PARTITIONS = 500;
+const FIRST_PARTITIONS = forPrecision(500);
 
 interface Bounds {
   readonly kilobytes: number;
@@ -60,8 +62,9 @@ async function main(): Promise<number> {
     const count = Number(values[name as keyof typeof parts]);
     await part({ count, reactors: Number(values.reactors), problems });
   }
-  for (const problem of problems) console.log(`FAIL ${problem}`);
-  return problems.length === 0 ? 0 : 1;
+  const missed = problems.filter((problem) => !passesTarget(problem, false));
+  for (const problem of missed) console.log(`FAIL ${problem}`);
+  return missed.length === 0 ? 0 : 1;
 }
 
 /** A node over a folder of its own, and another process of it. */
@@ -165,7 +168,7 @@ async function makePartitions(
   for (let at = from; at < from + count; at += TOPIC_PARTITIONS) {
     const partitions = Math.min(TOPIC_PARTITIONS, from + count - at);
     const topic = { name: `idle-${at}`, partitions, replicationFactor: 1 };
-    unwrap((await admin.createTopics([topic])).get(topic));
+    await ensureTopics(admin, [topic]);
     await Promise.all(Array.from({ length: partitions }, (_, partition) =>
       producer.send({ topic: topic.name, partition, value: new Uint8Array(100) })));
   }

@@ -5,7 +5,7 @@
 import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { Admin, connect, unwrap } from "@odradek/client";
+import { Admin, connect } from "@odradek/client";
 import {
   CONTROLLERS,
   DEDICATED_ROLES,
@@ -14,9 +14,10 @@ import {
 } from "../harness/cluster.ts";
 import { LoadProcess } from "../harness/load_process.ts";
 import { median, p99, quantile } from "../harness/statistics.ts";
-import { Verdicts } from "../harness/verdicts.ts";
+import { forPrecision, Verdicts } from "../harness/verdicts.ts";
 import { TEST_REACTORS } from "../harness/processes.ts";
 import { pause } from "../harness/wait.ts";
+import { ensureTopics } from "../harness/topics.ts";
 
 const S = 1000;
 const ALL_MS_MAX = 60 * S;
@@ -27,12 +28,12 @@ const P99_RATIO_MAX = 3;
 const P99_MS_MIN = 1;
 const LOOK_MS = 20;
 /** Topics made before anything is measured: what runs for the first time is compiled then. */
-const WARMING = 40;
+const WARMING = forPrecision(40);
 /** One start is over before a hundredth of the records can tell much. */
-const RESTARTS = 3;
+const RESTARTS = forPrecision(3);
 const SNAPSHOT_MS_MAX = 120 * S;
 /** So that there is one of all partitions soon, and no other one before the end. */
-const SNAPSHOTS = "metadata.log.max.snapshot.interval.ms=60000";
+const SNAPSHOTS = `metadata.log.max.snapshot.interval.ms=${forPrecision(60_000)}`;
 const LOAD = { topic: "written", partitions: 6 } as const;
 
 interface Options {
@@ -54,7 +55,7 @@ async function main(options: Options): Promise<number> {
   await using cluster = connect(nodes.addresses);
   const admin = new Admin(cluster);
   const written = { name: LOAD.topic, partitions: LOAD.partitions, replicationFactor: 3 };
-  unwrap((await admin.createTopics([written])).get(written));
+  await ensureTopics(admin, [written]);
   using load = new LoadProcess(nodes.addresses, { ...LOAD, recordsPerSecond });
   await make(admin, { ...options, topics: WARMING, name: "warming" });
   await pause(quietMs);
@@ -68,7 +69,7 @@ async function main(options: Options): Promise<number> {
     const ratio = p99(taken) / Math.max(idle, P99_MS_MIN);
     const name = `p99 of a produce ${what}: ${P99_RATIO_MAX} times as long at most`;
     const seen = `${ratio.toFixed(2)} times, ${quantilesOf(taken)}`;
-    verdicts.add(name, ratio <= P99_RATIO_MAX, seen);
+    verdicts.target(name, ratio <= P99_RATIO_MAX, seen);
   };
 
   const from = performance.now();
@@ -76,10 +77,10 @@ async function main(options: Options): Promise<number> {
   const allMs = performance.now() - from;
   await within("while topics are made");
   const what = `${topics * partitions} partitions of ${replicas}`;
-  verdicts.add(`${what} in ${ms(ALL_MS_MAX)}`, allMs <= ALL_MS_MAX, ms(allMs));
+  verdicts.target(`${what} in ${ms(ALL_MS_MAX)}`, allMs <= ALL_MS_MAX, ms(allMs));
   const longest = Math.max(...tookMs);
   const range = `p50 ${ms(median(tookMs))}, p99 ${ms(p99(tookMs))}, longest ${ms(longest)}`;
-  verdicts.add(`no request over ${ms(REQUEST_MS_MAX)}`, longest <= REQUEST_MS_MAX, range);
+  verdicts.target(`no request over ${ms(REQUEST_MS_MAX)}`, longest <= REQUEST_MS_MAX, range);
 
   const bytes = await snapshotBytes(nodes, admin);
   console.log(`the newest snapshot: ${(bytes / 1e6).toFixed(2)} MB`);
@@ -96,7 +97,7 @@ async function main(options: Options): Promise<number> {
     const name = isActive ? "the active controller" : "a controller";
     const isSo = Math.max(...readyMs) <= READY_MS_MAX;
     const seen = readyMs.map(ms).join(", ");
-    verdicts.add(`${name} is back in ${ms(READY_MS_MAX)} and has everything`, isSo, seen);
+    verdicts.target(`${name} is back in ${ms(READY_MS_MAX)} and has everything`, isSo, seen);
     await within(`while ${name} is killed and started, ${RESTARTS} times`);
   }
   const { failed } = await load.sample("stop");
@@ -117,7 +118,7 @@ async function make(
     await pause(began + i * everyMs - performance.now());
     const topic = { name: `${name}-${i}`, partitions, replicationFactor };
     const from = performance.now();
-    unwrap((await admin.createTopics([topic])).get(topic));
+    await ensureTopics(admin, [topic]);
     tookMs.push(performance.now() - from);
   }
   return tookMs;

@@ -2,13 +2,15 @@
 
 import { parseArgs } from "node:util";
 import { Admin, type Cluster, connect, Consumer, Producer, unwrap } from "@odradek/client";
-import { Verdicts } from "../harness/verdicts.ts";
+import { forPrecision, Verdicts } from "../harness/verdicts.ts";
+import { ensureTopics } from "../harness/topics.ts";
+import { startCluster } from "../harness/cluster.ts";
+import { softwareOf } from "../harness/software.ts";
 
-const USAGE = "usage: quota_rates --ours HOST:PORT --theirs HOST:PORT [--seconds N]";
 /** The rates may differ by this part. */
 const DIFFERENCE_MAX = 0.1;
 /** A quota lets ten seconds' worth through at once. It takes some more until the rate is steady. */
-const WARM_UP_S = 15;
+const WARM_UP_S = forPrecision(15);
 const PARTITIONS = 4;
 const S = 1000;
 
@@ -51,7 +53,7 @@ async function rates(address: string, seconds: number): Promise<number[]> {
 async function prepare(cluster: Cluster, name: string): Promise<void> {
   const admin = new Admin(cluster);
   const topic = { name, partitions: PARTITIONS };
-  unwrap((await admin.createTopics([topic])).get(topic));
+  await ensureTopics(admin, [topic]);
   await using producer = new Producer(cluster);
   const value = new Uint8Array(10_000);
   for (let i = 0; i < 4000; i += PARTITIONS) {
@@ -126,22 +128,25 @@ async function main(ours: string, theirs: string, seconds: number): Promise<numb
     const ratio = one / other;
     const figures = `${one.toFixed(0)} and ${other.toFixed(0)} bytes/s, ratio ${ratio.toFixed(2)}`;
     const name = `${clientId}, ${key}=${quota}: within ${DIFFERENCE_MAX * 100} %`;
-    verdicts.add(name, Math.abs(ratio - 1) <= DIFFERENCE_MAX, figures);
+    verdicts.target(name, Math.abs(ratio - 1) <= DIFFERENCE_MAX, figures);
   }
   return verdicts.end();
 }
 
 const {
-  values: { ours, theirs, seconds },
+  values: { ours, theirs, of, seconds },
 } = parseArgs({
   options: {
     ours: { type: "string" },
     theirs: { type: "string" },
+    of: { type: "string", default: "kafka" },
     seconds: { type: "string", default: "60" },
   },
 });
-if (ours === undefined || theirs === undefined) {
-  console.error(USAGE);
-  process.exit(2);
-}
-process.exit(await main(ours, theirs, Number(seconds)));
+await using started = new AsyncDisposableStack();
+const start = async (software: string): Promise<string> =>
+  started.use(await startCluster({ nodes: 1, software: softwareOf(software) })).addresses;
+const addresses = [ours ?? (await start("ours")), theirs ?? (await start(of))] as const;
+const status = await main(...addresses, Number(seconds));
+await started.disposeAsync();
+process.exit(status);

@@ -5,13 +5,14 @@
 import { closeSync, ftruncateSync, openSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { Admin, connect, unwrap } from "@odradek/client";
+import { Admin, connect } from "@odradek/client";
 import { Batch } from "@odradek/protocol/records/batch";
 import { buildBatch } from "@odradek/protocol/records/builder";
 import { encodeSnapshot } from "@odradek/log/producers/snapshot";
 import { removeFolder, temporaryFolder } from "../harness/folders.ts";
 import { freePort } from "../harness/ports.ts";
 import { startProcess, TEST_REACTORS } from "../harness/processes.ts";
+import { ensureTopics } from "../harness/topics.ts";
 
 export interface RestartOptions {
   readonly partitions: number;
@@ -65,7 +66,7 @@ async function createTopics(address: string, partitions: number): Promise<void> 
     const admin = new Admin(cluster);
     for (let i = 0; i < TOPICS; i++) {
       const topic = { name: `t${i}`, partitions: Math.ceil(partitions / TOPICS) };
-      unwrap((await admin.createTopics([topic])).get(topic));
+      await ensureTopics(admin, [topic]);
     }
   } finally {
     await cluster[Symbol.asyncDispose]();

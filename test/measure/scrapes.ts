@@ -2,14 +2,15 @@
 // partitions, how long one takes, and how much longer a small request takes meanwhile.
 
 import { parseArgs } from "node:util";
-import { Admin, connect, Producer, unwrap } from "@odradek/client";
+import { Admin, connect, Producer } from "@odradek/client";
 import { cpuMs } from "../harness/costs.ts";
 import { removeFolder, temporaryFolder } from "../harness/folders.ts";
 import { freePorts } from "../harness/ports.ts";
 import { median } from "../harness/statistics.ts";
-import { Verdicts } from "../harness/verdicts.ts";
+import { forPrecision, Verdicts } from "../harness/verdicts.ts";
 import { startProcess } from "../harness/processes.ts";
 import { pause } from "../harness/wait.ts";
+import { ensureTopics } from "../harness/topics.ts";
 import { type Longest, Pinger } from "./pinger.ts";
 import { Scraper } from "./scraper.ts";
 
@@ -17,7 +18,7 @@ const SCRAPE_MS_MAX = 100;
 const PAUSE_MS_MAX = 2;
 const COST_MAX = 0.03;
 const TOPIC_PARTITIONS = 100;
-const SCRAPES = 15;
+const SCRAPES = forPrecision(15);
 /** What is told is so old at most: a scrape sooner costs nothing. */
 const KEPT_MS = 1000;
 const VALUE = Buffer.alloc(1000, "x");
@@ -41,13 +42,13 @@ async function main({ partitions, megabytes, rounds }: Options): Promise<number>
     const admin = new Admin(cluster);
     const make = async (i: number): Promise<void> => {
       const topic = { name: `topic-${i}`, partitions: TOPIC_PARTITIONS };
-      unwrap((await admin.createTopics([topic])).get(topic));
+      await ensureTopics(admin, [topic]);
     };
     await make(0);
     await scraper.scrape(url);
     const cost = await costOf({ scraper, url, pid: node.pid, megabytes, rounds }, cluster);
     const name = `scrapes every second cost ${COST_MAX * 100} % more of writing at most`;
-    verdicts.add(name, cost <= COST_MAX, `${(cost * 100).toFixed(1)} %`);
+    verdicts.target(name, cost <= COST_MAX, `${(cost * 100).toFixed(1)} %`);
     for (let i = 1; i < partitions / TOPIC_PARTITIONS; i++) await make(i);
     await measurePauses({ scraper, url, pid: node.pid }, port, verdicts);
   } finally {
@@ -82,7 +83,7 @@ async function measurePauses(
   }
   const ms = median(alone);
   const what = `a scrape (${megabytes.toFixed(1)} MB) takes ${SCRAPE_MS_MAX} ms at most`;
-  verdicts.add(what, ms <= SCRAPE_MS_MAX, `${ms.toFixed(0)} ms, median of ${SCRAPES}`);
+  verdicts.target(what, ms <= SCRAPE_MS_MAX, `${ms.toFixed(0)} ms, median of ${SCRAPES}`);
   const pinger = await Pinger.open({ port, pid, thread: "reactor-0" });
   const [quiet, busy]: [Longest[], Longest[]] = [[], []];
   for (let i = 0; i < SCRAPES; i++) {
@@ -102,7 +103,7 @@ async function measurePauses(
     `${of(busy, which).toFixed(2)} instead of ${of(quiet, which).toFixed(2)} ms`;
   const name = `and stops no reactor for more than ${PAUSE_MS_MAX} ms`;
   const whole = `waits for a processor included, ${told("ms")}`;
-  verdicts.add(name, longer <= PAUSE_MS_MAX, `${told("ownMs")}; ${whole}`);
+  verdicts.target(name, longer <= PAUSE_MS_MAX, `${told("ownMs")}; ${whole}`);
 }
 
 interface CostOptions extends Scraped {

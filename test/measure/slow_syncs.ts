@@ -5,11 +5,13 @@
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { Admin, type Cluster, connect, Producer, unwrap } from "@odradek/client";
+import { Admin, type Cluster, connect, Producer } from "@odradek/client";
 import { removeFolder, temporaryFolder } from "../harness/folders.ts";
 import { freePort } from "../harness/ports.ts";
 import { type NodeProcess, startProcess } from "../harness/processes.ts";
 import { slowCalls } from "../harness/faults/slow_calls.ts";
+import { passesTarget } from "../harness/verdicts.ts";
+import { ensureTopics } from "../harness/topics.ts";
 
 const SYNCS = 16;
 const SYNC_MS = 2000;
@@ -63,7 +65,7 @@ async function create(
 ): Promise<void> {
   const configs = isSynced ? { "flush.messages": "1" } : {};
   const topic = { name, partitions, replicationFactor: 1, configs };
-  unwrap((await new Admin(cluster).createTopics([topic])).get(topic));
+  await ensureTopics(new Admin(cluster), [topic]);
 }
 
 /** Records for all slow partitions, again and again: each waits for a sync. */
@@ -109,7 +111,7 @@ async function probe(node: NodeProcess, seconds: number): Promise<readonly Probe
     const act = call(cluster);
     await act();
     const waits: number[] = [];
-    while (performance.now() < untilMs) {
+    while (performance.now() < untilMs || waits.length === 0) {
       const beforeMs = performance.now();
       await act();
       waits.push(performance.now() - beforeMs);
@@ -140,14 +142,15 @@ function judge({ quiet, loaded, shortestMs, output }: {
 }): number {
   const bad: string[] = [];
   if (shortestMs < SYNC_MS) bad.push(`a slow sync took ${shortestMs.toFixed(0)} ms only`);
-  if (/fenced/i.test(output)) bad.push("the broker was fenced");
+  if (!passesTarget("1 s session", !/fenced/i.test(output))) bad.push("the broker was fenced");
   for (const [i, { name, waits }] of loaded.entries()) {
     const before = quiet[i]?.waits ?? [];
     const longest = Math.max(...waits);
     console.log(
       `${name.padEnd(22)} before: ${figures(before)}   meanwhile: ${figures(waits)}`,
     );
-    if (longest > WAIT_MS_MAX) bad.push(`${name} waited for ${longest.toFixed(0)} ms`);
+    const waited = `${name} waited for ${longest.toFixed(0)} ms`;
+    if (!passesTarget(waited, longest <= WAIT_MS_MAX)) bad.push(waited);
   }
   for (const line of bad) console.log(`FAIL ${line}`);
   console.log(`${loaded.length + 2 - bad.length} passed, ${bad.length} failed`);

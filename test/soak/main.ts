@@ -1,7 +1,7 @@
 // The soak test: starts three nodes, runs all loads and faults, and prints the verdict.
 
 import { Fault, reason } from "@odradek/base";
-import { connect, unwrap } from "@odradek/client";
+import { connect } from "@odradek/client";
 import { appendFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -9,6 +9,7 @@ import { parseArgs } from "node:util";
 import { NODES, startCluster, type TestCluster } from "../harness/cluster.ts";
 import { unusable, wholeNumber } from "../harness/command_line.ts";
 import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { ensureTopics } from "../harness/topics.ts";
 import { checkFiles } from "../history/files.ts";
 import { HistoryRecorder } from "../history/recorder.ts";
 import { runFaults } from "./faults.ts";
@@ -27,6 +28,7 @@ const ERRORS_SHOWN = 8;
 
 const FLAGS = {
   minutes: { type: "string", default: "60" },
+  seconds: { type: "string" },
   "mb-per-second": { type: "string", default: "10" },
   "fault-seconds": { type: "string", default: "180" },
   reactors: { type: "string", default: "3" },
@@ -36,9 +38,10 @@ const FLAGS = {
 function readArguments(args: string[]): SoakSettings & { readonly reactors: number } {
   try {
     const { values } = parseArgs({ args, options: FLAGS });
-    const number = (flag: keyof typeof FLAGS): number => wholeNumber(`--${flag}`, values[flag], 1);
+    const number = (flag: Exclude<keyof typeof FLAGS, "seconds">): number =>
+      wholeNumber(`--${flag}`, values[flag], 1);
     return {
-      durationMs: number("minutes") * 60_000,
+      durationMs: (wholeNumber("--seconds", values.seconds, 1) ?? number("minutes") * 60) * 1000,
       bytesPerSecond: number("mb-per-second") * 1e6,
       faultIntervalMs: number("fault-seconds") * 1000,
       reactors: number("reactors"),
@@ -55,7 +58,7 @@ async function createTopics(addresses: string): Promise<void> {
     const configs = { ...topic.configs, "min.insync.replicas": "2" };
     return { ...topic, replicationFactor: 3, configs };
   });
-  for (const outcome of (await cluster.admin.createTopics(topics)).values()) unwrap(outcome);
+  await ensureTopics(cluster.admin, topics);
   // The first use of a coordinator creates its internal topic, which is not a stall under load.
   await cluster.admin.listGroupOffsets(GROUP_TOPIC.name);
   await using producer = cluster.producer({ transactionalId: "warm-up" });

@@ -5,6 +5,7 @@ import { reportLines } from "../history/main.ts";
 import type { Observations } from "./monitor.ts";
 import { growthOf } from "./resources.ts";
 import { clockText, type Soak } from "./soak.ts";
+import { passesTarget } from "../harness/verdicts.ts";
 
 export interface SoakResults extends Observations {
   readonly history: HistoryReport;
@@ -38,16 +39,16 @@ export function checksOf(soak: Soak, results: SoakResults): Check[] {
     check(soak.problems.length === 0, `${soak.problems.length} problems with records or nodes`),
     ...soak.problems.slice(0, 20).map((problem) => check(false, problem)),
     check(
-      stall.durationMs <= STALL_MS_MAX,
+      passesTarget("longest stall", stall.durationMs <= STALL_MS_MAX),
       `longest stall: ${seconds(stall.durationMs)} (limit ${seconds(STALL_MS_MAX)}), ` +
         `${stall.activity}, from ${clockText(stall.sinceMs)}`,
     ),
     check(
-      bytes >= bytesMin,
+      bytes > 0 && passesTarget("throughput", bytes >= bytesMin),
       `acknowledged: ${gigabytes(bytes)} (minimum ${gigabytes(bytesMin)}) in ${records} records`,
     ),
     check(
-      transactions > 0 && topics > 0 && connections > 0,
+      passesTarget("progress of every load", transactions > 0 && topics > 0 && connections > 0),
       `${faults} faults, ${transactions} transactions, ${topics} short-lived topics and groups, ` +
         `${connections} short-lived connections`,
     ),

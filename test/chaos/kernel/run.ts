@@ -3,12 +3,14 @@
 
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { Admin, Consumer, unwrap } from "@odradek/client";
+import { Admin, Consumer } from "@odradek/client";
 import { NODES, startCluster, type TestCluster } from "../../harness/cluster.ts";
 import { freePorts } from "../../harness/ports.ts";
-import { pause } from "../../harness/wait.ts";
+import { pause, until } from "../../harness/wait.ts";
 import { HistoryRecorder } from "../../history/recorder.ts";
 import { differencesOf } from "../../harness/log_files.ts";
+import { passesTarget } from "../../harness/verdicts.ts";
+import { ensureTopics } from "../../harness/topics.ts";
 import { problemsOf, readAll } from "../../history/read_back.ts";
 import { patiently } from "../connection.ts";
 import { untilInSync, untilRead } from "../settled.ts";
@@ -62,7 +64,7 @@ export async function runFault(fault: KernelFault, options: RunOptions): Promise
   const { topic, partitions } = TARGET;
   const configs = { "min.insync.replicas": "2", ...fault.topicConfigs };
   const created = { name: topic, partitions, replicationFactor: NODES.length, configs };
-  unwrap((await admin.createTopics([created])).get(created));
+  await ensureTopics(admin, [created]);
   const { leaderId } = await admin.describeQuorum();
   const victim = options.hitsController ? leaderId : (leaderId % NODES.length) + 1;
   const volume = volumes[victim - 1] as Volume;
@@ -81,12 +83,15 @@ async function underLoad(fault: KernelFault, scene: Scene, options: RunOptions):
   const { addresses } = nodes;
   const workload = new Workload({ ...TARGET, ...LOAD, addresses, history, timeline });
   workload.start();
+  await until("the load has begun", () => timeline.acknowledgedCount > 0);
   await pause(WARM_UP_MS);
   const from = Date.now();
   const problems = await suffer(fault, scene, options);
   const pauseMs = timeline.unavailableMs({ from, until: Date.now() });
-  if (pauseMs > PAUSE_MS_MAX) problems.push(`writes paused for more than ${PAUSE_MS_MAX} ms`);
-  if (timeline.countIn({ from: 0, until: from }) === 0) problems.push("the load had not begun");
+  if (!passesTarget("write pause", pauseMs <= PAUSE_MS_MAX)) {
+    problems.push(`writes paused for more than ${PAUSE_MS_MAX} ms`);
+  }
+
   await workload.stopWriting();
   await untilRead(admin, workload, TARGET).catch((error) => problems.push(String(error)));
   await workload.stopReading();

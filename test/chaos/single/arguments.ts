@@ -3,10 +3,11 @@
 import { reason } from "@odradek/base";
 import { parseArgs } from "node:util";
 import { unusable, wholeNumber } from "../../harness/command_line.ts";
+import { forPrecision } from "../../harness/verdicts.ts";
 import { FAULTS } from "./faults/mod.ts";
 import type { Options } from "./stages.ts";
 
-const QUICK = { warmUp: 5, steady: 10, impact: 15, recovery: 15 };
+const QUICK = { warmUp: 5, steady: forPrecision(10), impact: 15, recovery: forPrecision(15) };
 const WHOLE = { warmUp: 20, steady: 60, impact: 60, recovery: 60 };
 
 export interface Asked {

@@ -2,11 +2,13 @@
 // warm-up, steady, fault, impact, heal, recovery, check.
 
 import { seededRandom } from "@odradek/base";
-import { Admin, BrokerRefused, Consumer, unwrap } from "@odradek/client";
+import { Admin, Consumer, unwrap } from "@odradek/client";
 import { removeFolder, temporaryFolder } from "../../harness/folders.ts";
 import { pause } from "../../harness/wait.ts";
 import { HistoryRecorder } from "../../history/recorder.ts";
 import { textOf } from "../../harness/commands.ts";
+import { passesTarget } from "../../harness/verdicts.ts";
+import { ensureTopics } from "../../harness/topics.ts";
 import { problemsOf, readAll } from "../../history/read_back.ts";
 import { untilInSync, untilRead } from "../settled.ts";
 import { Timeline } from "../timeline.ts";
@@ -162,10 +164,7 @@ async function createTopic(
     "unclean.leader.election.enable": `${isUnclean}`,
   };
   const topic = { name, partitions: LAYOUT.partitions, replicationFactor: replicas, configs };
-  const outcome = (await admin.createTopics([topic])).get(topic);
-  // Nobody else has that name: the answer to an earlier try was lost.
-  if (outcome instanceof BrokerRefused && outcome.error === "TOPIC_ALREADY_EXISTS") return;
-  unwrap(outcome);
+  await ensureTopics(admin, [topic]);
 }
 
 /** A cluster that does not answer is a problem, and no reason not to heal it. */
@@ -197,5 +196,5 @@ function slowness(
     ...countedFrom === undefined && acknowledged < ACKNOWLEDGED_MIN
       ? [`${acknowledged} records were acknowledged meanwhile, ${ACKNOWLEDGED_MIN} at least`]
       : [],
-  ];
+  ].filter((missed) => !passesTarget(missed, false));
 }

@@ -6,11 +6,12 @@ import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { Fault, reason, seededRandom, systemRandom } from "@odradek/base";
-import { BrokerRefused, type Cluster, connect, Consumer, unwrap } from "@odradek/client";
+import { type Cluster, connect, Consumer } from "@odradek/client";
 import { wholeNumber } from "../../harness/command_line.ts";
 import { removeFolder, temporaryFolder } from "../../harness/folders.ts";
 import { type Software, softwareOf } from "../../harness/software.ts";
 import { pause } from "../../harness/wait.ts";
+import { ensureTopics } from "../../harness/topics.ts";
 import { HistoryRecorder } from "../../history/recorder.ts";
 import { readAll } from "../../history/read_back.ts";
 import { type ProxiedBrokers, startProxiedBrokers } from "./network/brokers.ts";
@@ -49,10 +50,7 @@ async function main(options: Options): Promise<number> {
   await using cluster = connect(brokers.direct);
   for (const { name, partitions } of [LETTERS, COPIES, { name: "haste", partitions: 3 }]) {
     const topic = { name, partitions, replicationFactor: brokers.replicas };
-    const outcome = (await cluster.admin.createTopics([topic])).get(topic);
-    // On a busy machine the answer may be late, and the next try finds the topic.
-    const isThere = outcome instanceof BrokerRefused && outcome.error === "TOPIC_ALREADY_EXISTS";
-    if (!isThere) unwrap(outcome);
+    await ensureTopics(cluster.admin, [topic]);
   }
   const faults = new Faults(brokers.proxies, seededRandom(seed));
   const findings = await tryClients(options, { brokers, cluster, faults, folder });
@@ -158,6 +156,6 @@ try {
   process.exitCode = await main(optionsFrom(process.argv.slice(2)));
 } catch (error) {
   if (!(error instanceof Fault) || error.kind !== "configuration") throw error;
-  console.error(`client_proxy: ${reason(error)}`);
+  console.error(`client-proxy: ${reason(error)}`);
   process.exitCode = 2;
 }

@@ -6,6 +6,7 @@ import type { Copies } from "./endings.ts";
 import { GroupReads } from "./group_reads.ts";
 import type { HastyReport } from "./hasty.ts";
 import type { Answer } from "./program.ts";
+import { passesTarget } from "../../harness/verdicts.ts";
 
 export interface Findings extends Pick<Answer, "written" | "problems" | "transactions"> {
   /** Records in the log. */
@@ -86,7 +87,9 @@ export async function verdicts(findings: Findings): Promise<Verdict[]> {
     verdict(
       "memory flat",
       `${memory.map(inMb).join(", ")} at the start, in the middle and at the end`,
-      end - start > GROWTH_BYTES_MAX ? [`it may grow by ${inMb(GROWTH_BYTES_MAX)}`] : [],
+      passesTarget("memory growth", end - start <= GROWTH_BYTES_MAX)
+        ? []
+        : [`it may grow by ${inMb(GROWTH_BYTES_MAX)}`],
     ),
   ];
 }

@@ -54,7 +54,7 @@ async function main(): Promise<number> {
     for (const project of chosen) {
       failed += await checkProject(project, {
         folder: join(folder, project.name),
-        npmrc: registry.npmrc,
+        url: registry.url,
         broker: node.address,
       });
     }
@@ -65,23 +65,26 @@ async function main(): Promise<number> {
   }
 }
 
-async function publish({ npmrc }: Registry, folder: string): Promise<void> {
+async function publish({ npmrc, url }: Registry, folder: string): Promise<void> {
   await mkdir(folder);
   await writeFile(join(folder, "package.json"), '{ "private": true }');
   await writeFile(join(folder, ".npmrc"), npmrc);
   for (const tarball of await pack(["kafkajs"], folder)) {
-    await runCommand("npm", ["publish", "--ignore-scripts", tarball], { cwd: folder });
+    // The flag takes precedence over a registry in the environment; .npmrc does not.
+    await runCommand("npm", ["publish", "--ignore-scripts", `--registry=${url}`, tarball], {
+      cwd: folder,
+    });
   }
 }
 
 interface Place {
   readonly folder: string;
-  readonly npmrc: string;
+  readonly url: string;
   readonly broker: string;
 }
 
 /** Returns how many checks have failed. */
-async function checkProject(project: Project, { folder, npmrc, broker }: Place): Promise<number> {
+async function checkProject(project: Project, { folder, url, broker }: Place): Promise<number> {
   const run = (command: string, ...args: string[]) =>
     runCommand(command, args, { cwd: folder, signal: AbortSignal.timeout(COMMAND_MS_MAX) });
   const compile = (...args: readonly string[]) =>
@@ -98,11 +101,12 @@ async function checkProject(project: Project, { folder, npmrc, broker }: Place):
   };
   const { name, type, packages, compiled, checks } = project;
   await cp(programs, folder, { recursive: true });
-  await writeFile(join(folder, ".npmrc"), npmrc);
   const dependencies = { kafkajs: "npm:@odradek/kafkajs" };
   const manifest = { private: true, type, dependencies };
   await writeFile(join(folder, "package.json"), JSON.stringify(manifest));
-  await check(`${name}: npm install`, () => run("npm", "install", ...QUIET, ...packages));
+  await check(`${name}: npm install`, () =>
+    run("npm", "install", `--registry=${url}`, ...QUIET, ...packages),
+  );
   if (compiled.length > 0) {
     // Under the general ending, the project's type says which modules they become.
     for (const program of compiled) {
@@ -124,6 +128,6 @@ async function checkProject(project: Project, { folder, npmrc, broker }: Place):
 try {
   process.exit(await main());
 } catch (error) {
-  console.error(`kafkajs_ecosystem: ${reason(error)}`);
+  console.error(`kafkajs-ecosystem: ${reason(error)}`);
   process.exit(2);
 }

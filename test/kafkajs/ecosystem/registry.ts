@@ -16,6 +16,7 @@ const QUIET = ["--no-audit", "--no-fund", "--loglevel=error"];
 export interface Registry extends AsyncDisposable {
   /** What the `.npmrc` of a project says that uses it. */
   readonly npmrc: string;
+  readonly url: string;
 }
 
 /** `cache`: a folder in which the program and packages of others stay from run to run. */
@@ -32,6 +33,7 @@ export async function startRegistry(cache: string): Promise<Registry> {
   const child = fork(program, args, { stdio: ["ignore", "ignore", "pipe", "ipc"] });
   await started(child);
   return {
+    url: `http://127.0.0.1:${port}/`,
     // It takes any token; npm publishes nothing without one.
     npmrc: `registry=http://127.0.0.1:${port}/\n//127.0.0.1:${port}/:_authToken=any\n`,
     async [Symbol.asyncDispose]() {

@@ -1,15 +1,16 @@
 // The time until each list appears with 10,000 partitions and 1,000 groups: from the start of a
 // page load until its first row is visible. The node has cached nothing of the cluster by then.
 
-import { unwrap } from "@odradek/client";
 import type { Page } from "playwright-core";
 import { launchBrowser, openTab, visit } from "../../console/browser.ts";
 import { ConsoleClient, sendEach } from "../../console/secured.ts";
 import { median } from "../../harness/statistics.ts";
+import { forPrecision } from "../../harness/verdicts.ts";
+import { ensureTopics } from "../../harness/topics.ts";
 import { type MeasuredNode, type MeasurementRun, startMeasuredNode } from "./single_node.ts";
 
 const TARGET_MS = 1000;
-const ROUNDS = 3;
+const ROUNDS = forPrecision(3);
 const PARTITIONS_PER_TOPIC = 10;
 
 /** The URL of each list, and an element of its first row. */
@@ -31,7 +32,7 @@ async function populate({ cluster }: MeasuredNode, count: number): Promise<void>
   for (let first = 0; first < count; first += 100) {
     const ids = Array.from({ length: Math.min(100, count - first) }, (_, i) => first + i);
     const topics = ids.map((id) => ({ name: `topic-${id}`, partitions: PARTITIONS_PER_TOPIC }));
-    for (const outcome of (await cluster.admin.createTopics(topics)).values()) unwrap(outcome);
+    await ensureTopics(cluster.admin, topics);
     const offsetsOf = (id: number) =>
       Array.from({ length: PARTITIONS_PER_TOPIC }, (_, partition) => ({
         topic: `topic-${id}`,

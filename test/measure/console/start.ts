@@ -7,10 +7,11 @@ import { removeFolder, temporaryFolder } from "../../harness/folders.ts";
 import { freePort } from "../../harness/ports.ts";
 import { startProcess } from "../../harness/processes.ts";
 import { median } from "../../harness/statistics.ts";
+import { forPrecision } from "../../harness/verdicts.ts";
 import { CONSOLE_ON, type MeasurementRun, MIB } from "./single_node.ts";
 
 const STARTS = 9;
-const IDLE_MS = 2000;
+const IDLE_MS = forPrecision(2000);
 const RATIO_MAX = 1.1;
 
 async function startOnce(hasConsole: boolean) {
@@ -30,7 +31,7 @@ async function startOnce(hasConsole: boolean) {
 
 export async function measureStart({ scale, report }: MeasurementRun): Promise<void> {
   const pairs = [];
-  for (let i = 0; i <= STARTS * scale; i++)
+  for (let i = 0; i <= Math.ceil(STARTS * scale); i++)
     pairs.push([await startOnce(false), await startOnce(true)] as const);
   // The first pair fills the compile cache.
   const measured = pairs.slice(1);

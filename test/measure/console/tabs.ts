@@ -11,6 +11,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { Cluster } from "@odradek/client";
 import { median, p99 } from "../../harness/statistics.ts";
+import { forPrecision } from "../../harness/verdicts.ts";
 import { launchBrowser, openTab, visit } from "../../console/browser.ts";
 import { type RecordedCall, Replayer } from "./replayer.ts";
 import { type MeasurementRun, startMeasuredNode } from "./single_node.ts";
@@ -28,7 +29,7 @@ const TABS = [
   "/clients",
 ];
 const PARTITIONS = 12;
-const RECORDED_SECONDS = 30;
+const RECORDED_SECONDS = forPrecision(30);
 const MEASURED_SECONDS = 240;
 /** The share of a second in which its calls start, and the time from which it counts as idle. */
 const [CALLING_SHARE, IDLE_FROM_MS] = [0.4, 500];

@@ -1,10 +1,12 @@
 // The memory of the browser and the node during a live tail of a busy topic.
 
+import { strictEqual } from "node:assert";
 import { setTimeout as delay } from "node:timers/promises";
 import { topic } from "@odradek/client";
 import { anonymousBytes } from "../../harness/costs.ts";
 import { launchBrowser, openTab, visit } from "../../console/browser.ts";
 import { median } from "../../harness/statistics.ts";
+import { until } from "../../harness/wait.ts";
 import { type MeasurementRun, MIB, startMeasuredNode } from "./single_node.ts";
 
 const RECORDS_PER_SECOND = 10_000;
@@ -58,9 +60,6 @@ export async function measureTail({ scale, report }: MeasurementRun): Promise<vo
     const counts = (await page.locator(".toolbar.subdued").innerText()).match(/\d[\d,]*/g) ?? [];
     return counts.reduce((sum, text) => sum + Number(text.replaceAll(",", "")), 0);
   };
-  for (let attempt = 0; attempt < 100 && (await counted()) < produced; attempt++) await delay(100);
-  report(
-    `tail: ${await counted()} records received or skipped, of ${produced}`,
-    (await counted()) === produced,
-  );
+  await until("the tail has every record", async () => (await counted()) >= produced);
+  strictEqual(await counted(), produced, "records received or skipped");
 }

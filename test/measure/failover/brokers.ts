@@ -21,7 +21,8 @@ import {
 import { median } from "../../harness/statistics.ts";
 import { pause, until } from "../../harness/wait.ts";
 import { fencedBehind } from "./metadata_files.ts";
-import { Verdicts } from "../../harness/verdicts.ts";
+import { forPrecision, Verdicts } from "../../harness/verdicts.ts";
+import { ensureTopics } from "../../harness/topics.ts";
 
 const TOPIC = { name: "led", partitions: 12, replicationFactor: 3 } as const;
 const SESSION_MS = 9000;
@@ -29,7 +30,7 @@ const KILLED_MS_MAX = 600;
 /** Beyond the session: until it is looked at, decided and told. */
 const SILENT_MS_MORE = 2000;
 /** Stopped for so long each time: far less than a session. */
-const FLAPS = { times: 20, stoppedMs: 200, runningMs: 200 } as const;
+const FLAPS = { times: forPrecision(20), stoppedMs: 200, runningMs: 200 } as const;
 
 interface World {
   readonly nodes: TestCluster;
@@ -50,7 +51,7 @@ async function main(): Promise<number> {
   await using nodes = await startCluster({ nodes: DEDICATED_ROLES });
   await using cluster = connect(nodes.addresses);
   const admin = new Admin(cluster);
-  unwrap((await admin.createTopics([TOPIC])).get(TOPIC));
+  await ensureTopics(admin, [TOPIC]);
   const world: World = { nodes, verdicts, random: (below) => random.below(below) };
   await settled(admin);
   await killed(world, Number(values.rounds));
@@ -78,7 +79,7 @@ async function killed({ nodes, verdicts, random }: World, rounds: number): Promi
     await settled(others.admin);
   }
   const middle = Math.round(median(times));
-  verdicts.add(
+  verdicts.target(
     `what a killed broker led is decided anew within ${KILLED_MS_MAX} ms`,
     middle <= KILLED_MS_MAX,
     `median ${middle} ms, most ${Math.round(Math.max(...times))} ms`,
@@ -99,7 +100,7 @@ async function stopped({ nodes, verdicts, random }: World): Promise<void> {
   // Its last heartbeat was up to 2 s before it was stopped.
   const isInTime = ms >= SESSION_MS - 2500 && ms <= SESSION_MS + SILENT_MS_MORE;
   const what = `what a silent broker led is decided anew at the end of its session (${SESSION_MS})`;
-  verdicts.add(what, isInTime, `${ms} ms`);
+  verdicts.target(what, isInTime, `${ms} ms`);
 }
 
 /** Comes and goes within its session: nobody takes that for its end. */
@@ -121,7 +122,7 @@ async function flapping({ nodes, verdicts, random }: World): Promise<void> {
   const logs = CONTROLLERS.map((one) => nodes.metadataFolderOf(one));
   const counts = await Promise.all(logs.map((log) => fencedBehind(log, highWatermark)));
   const fenced = Math.max(...counts);
-  verdicts.add(
+  verdicts.target(
     `a broker that stops ${FLAPS.times} times for ${FLAPS.stoppedMs} ms makes no storm`,
     fenced === 0 && changes === 0,
     `fenced ${fenced} times, ${changes} changes of leaders`,
@@ -155,10 +156,12 @@ async function epochs(admin: Admin): Promise<number> {
 }
 
 async function untilNotLed(admin: Admin, id: number): Promise<void> {
-  await until(
-    `Broker ${id} still leads`,
-    async () => (await partitions(admin)).every(({ leader }) => leader !== id),
-  );
+  // The backoff of `until` would add up to a tenth to the measured time.
+  const timeout = AbortSignal.timeout(120_000);
+  while ((await partitions(admin)).some(({ leader }) => leader === id)) {
+    if (timeout.aborted) throw new Error(`Broker ${id} still leads partitions`);
+    await pause(5);
+  }
 }
 
 /** All replicas are in sync, and each broker leads what it is preferred for. */

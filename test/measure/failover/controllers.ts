@@ -23,12 +23,12 @@ import {
 } from "./metadata_files.ts";
 import { Waiting } from "./stale_reads.ts";
 import { PARTITIONS, TopicMaker } from "./topic_maker.ts";
-import { Verdicts } from "../../harness/verdicts.ts";
+import { forPrecision, Verdicts } from "../../harness/verdicts.ts";
 
 const GAP_MS_MAX = 500;
 /** Longer than a session, which is 9 s. */
 const STOPPED_MS = 10_000;
-const BETWEEN_TOPICS = { least: 20, more: 30 } as const;
+const BETWEEN_TOPICS = { least: forPrecision(20), more: forPrecision(30) } as const;
 /** Small, so that there are many of them to compare. */
 const SNAPSHOTS = "metadata.log.max.record.bytes.between.snapshots=3000";
 
@@ -63,15 +63,16 @@ async function main(): Promise<number> {
   const middle = Math.round(median(gaps));
   const range = `median ${middle} ms, ${Math.round(Math.min(...gaps))}..` +
     `${Math.round(Math.max(...gaps))} ms`;
-  verdicts.add(`no CreateTopics for ${GAP_MS_MAX} ms at most`, middle <= GAP_MS_MAX, range);
+  verdicts.target(`no CreateTopics for ${GAP_MS_MAX} ms at most`, middle <= GAP_MS_MAX, range);
 
   const { made } = await stopTheLeader({ nodes, admin, maker, verdicts });
   await maker.stop();
-  verdicts.none("all CreateTopics were accepted in the end", maker.failures);
+  const { failures } = maker;
+  verdicts.target("no CreateTopics failed", failures.length === 0, `[${failures.join("; ")}]`);
   await nodes.killAll();
   const logs = CONTROLLERS.map((id) => nodes.metadataFolderOf(id));
   const fenced = Math.max(...await Promise.all(logs.map((log) => fencedBehind(log, begun))));
-  verdicts.add("no broker was fenced", fenced === 0, `${fenced} were`);
+  verdicts.target("no broker was fenced", fenced === 0, `${fenced} were`);
 
   await nodes.startAll();
   verdicts.none("whoever asks after all six were killed finds what was accepted", [
@@ -83,10 +84,8 @@ async function main(): Promise<number> {
   verdicts.none("the image is the same on all six", await differencesOfImages(all));
   verdicts.none("no topic is half made", halfMade(await imageOfLog(all[0] ?? "")));
   const { compared, differences } = await compareSnapshots(all);
-  verdicts.none(`${compared} snapshots of one offset are the same`, [
-    ...differences,
-    ...compared === 0 ? ["no two nodes have taken one at the same offset"] : [],
-  ]);
+  verdicts.target("nodes took snapshots at equal offsets", compared > 0, `${compared}`);
+  verdicts.none("snapshots of one offset are the same", differences);
   return verdicts.end();
 }
 

@@ -8,11 +8,11 @@ import { readFile, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
-import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { removeFolder, temporaryFolder } from "../../harness/folders.ts";
 import { freePort } from "../../harness/ports.ts";
-import { startProcess } from "../../harness/processes.ts";
+import { ODRADEK_COMMAND, startProcess } from "../../harness/processes.ts";
+import { passesTarget } from "../../harness/verdicts.ts";
 
 interface Case {
   readonly name: string;
@@ -28,9 +28,6 @@ const MEGABYTES_MAX = 200;
 /** A command that is still running then is killed. */
 const TIMEOUT_SECONDS = 60;
 const TIME = "/usr/bin/time";
-const LAUNCHER = fileURLToPath(
-  new URL("../../../packages/cli/launcher/odradek.mjs", import.meta.url),
-);
 
 const { values } = parseArgs({ options: { only: { type: "string", default: "" } } });
 if (!existsSync(TIME)) throw new Error(`${TIME} is missing; install GNU time`);
@@ -114,7 +111,7 @@ function* line(bytes: number): Generator<Uint8Array> {
 
 async function measure({ args, lineBytes = 0 }: Case) {
   const results = join(folder, "time");
-  const command = ["timeout", "-s", "KILL", `${TIMEOUT_SECONDS}`, process.execPath, LAUNCHER];
+  const command = ["timeout", "-s", "KILL", `${TIMEOUT_SECONDS}`, ...ODRADEK_COMMAND];
   const child = spawn(TIME, ["-q", "-o", results, "-f", "%e %U %S %M", ...command, ...args], {
     stdio: "pipe",
   });
@@ -135,8 +132,8 @@ async function check(one: Case): Promise<boolean> {
   const { status, message, seconds, cpuSeconds, megabytes } = await measure(one);
   const checks: readonly (readonly [boolean, string])[] = [
     [status === 1, `exit status ${status}`],
-    [seconds <= SECONDS_MAX, `over ${SECONDS_MAX} s`],
-    [megabytes <= MEGABYTES_MAX, `over ${MEGABYTES_MAX} MB`],
+    [passesTarget("time", seconds <= SECONDS_MAX), `over ${SECONDS_MAX} s`],
+    [passesTarget("memory", megabytes <= MEGABYTES_MAX), `over ${MEGABYTES_MAX} MB`],
     [one.expected.every((part) => part.test(message)), "the message lacks the limit or the size"],
     [!existsSync(join(rejectedDir, "meta.properties")), "a directory was formatted"],
   ];

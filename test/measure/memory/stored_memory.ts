@@ -14,6 +14,8 @@ import { median } from "../../harness/statistics.ts";
 import { runPipeline } from "../bench/pipeline.ts";
 import { ANSWERS, batchOf, produceRequest } from "../bench/requests.ts";
 import { type NodeProcess, startProcess, TEST_REACTORS } from "../../harness/processes.ts";
+import { forPrecision, passesTarget } from "../../harness/verdicts.ts";
+import { ensureTopics } from "../../harness/topics.ts";
 
 const MB = 1024 * 1024;
 const GB = 1024 * MB;
@@ -21,9 +23,9 @@ const TOPIC = "stored";
 /** Below the default segment size of 1 GiB, so that no segment rolls. */
 const PARTITION_BYTES_MAX = 0.9 * GB;
 /** A thread collects garbage after ten idle seconds, so memory must be steady for longer. */
-const STEADY_SAMPLES = 15;
+const STEADY_SAMPLES = forPrecision(15);
 const STEADY_BYTES = MB;
-const SAMPLES_MAX = 120;
+const SAMPLES_MAX = forPrecision(120);
 
 function parseOptions() {
   const { values } = parseArgs({
@@ -72,7 +74,7 @@ async function main(): Promise<number> {
   };
   const before = await measure(fromBytes);
   const growth = (await measure(toBytes)) - before;
-  const isWithin = growth <= growthBytesMax;
+  const isWithin = passesTarget("memory growth", growth <= growthBytesMax);
   const result = `anonymous memory grew by ${(growth / MB).toFixed(1)} MB`;
   console.log(`${isWithin ? "ok" : "FAIL"} ${result}, at most ${growthBytesMax / MB} MB`);
   return isWithin ? 0 : 1;
@@ -82,7 +84,7 @@ async function createTopic(node: NodeProcess, partitions: number): Promise<void>
   await using cluster = connect(node.address);
   const topic = { name: TOPIC, partitions };
   const admin = new Admin(cluster);
-  unwrap((await admin.createTopics([topic])).get(topic));
+  await ensureTopics(admin, [topic]);
   // Waits until each partition has a leader.
   const queries = Array.from({ length: partitions }, (_, partition) => ({
     topic: TOPIC,

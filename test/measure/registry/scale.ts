@@ -9,10 +9,11 @@ import { removeFolder, temporaryFolder } from "../../harness/folders.ts";
 import { freePorts } from "../../harness/ports.ts";
 import { startProcess } from "../../harness/processes.ts";
 import { quantile } from "../../harness/statistics.ts";
+import { forPrecision, passesTarget } from "../../harness/verdicts.ts";
 import { RegistryClient } from "../../integration/registry/registry_client.ts";
 
 const VERSIONS = 5;
-const REGISTRATIONS = 500;
+const REGISTRATIONS = forPrecision(500);
 const BOUNDS = { loadMs: 5000, lookupMs: 1 };
 
 /** An Avro record of about 1 kB. */
@@ -92,11 +93,12 @@ try {
   await timed("registration", REGISTRATIONS, (at) =>
     client.register(`s${at}`, schemaOf(count + 1 + at)),
   );
-  await timed("latest version", 2000, () =>
+  await timed("latest version", forPrecision(2000), () =>
     client.ok("GET /subjects/topic-1-value/versions/latest"),
   );
   console.log(`anonymous memory: ${(anonymousBytes(node.pid) / 2 ** 20).toFixed(0)} MB`);
-  process.exitCode = loadMs < BOUNDS.loadMs && lookupMs < BOUNDS.lookupMs ? 0 : 1;
+  const isFast = loadMs < BOUNDS.loadMs && lookupMs < BOUNDS.lookupMs;
+  process.exitCode = passesTarget("load and lookup time", isFast) ? 0 : 1;
 } finally {
   agent.destroy();
   await node.stop();

@@ -9,11 +9,12 @@ import { removeFolder, temporaryFolder } from "../../harness/folders.ts";
 import { freePort } from "../../harness/ports.ts";
 import { type NodeProcessOptions, startProcess } from "../../harness/processes.ts";
 import { median } from "../../harness/statistics.ts";
+import { forPrecision } from "../../harness/verdicts.ts";
 
 type Variant = Pick<NodeProcessOptions, "launcher" | "overrides">;
 
 /** The node has loaded its logger by then. */
-const IDLE_MS = 3000;
+const IDLE_MS = forPrecision(3000);
 
 async function measure({ overrides = [], ...variant }: Variant): Promise<number[]> {
   const [dataDir, port] = [await temporaryFolder("registry"), await freePort()];

@@ -2,11 +2,12 @@
 // settings that they come with: no call may fail, and everything that was acknowledged is read.
 
 import { parseArgs } from "node:util";
-import { Admin, connect, unwrap } from "@odradek/client";
+import { Admin, connect } from "@odradek/client";
 import { NODES, startCluster } from "../../harness/cluster.ts";
 import { TEST_REACTORS } from "../../harness/processes.ts";
 import { softwareOf } from "../../harness/software.ts";
 import { pause } from "../../harness/wait.ts";
+import { ensureTopics } from "../../harness/topics.ts";
 import {
   javaClient,
   kafkajsClient,
@@ -44,7 +45,7 @@ async function main(): Promise<number> {
   await using nodes = await startCluster({ software: softwareOf(values.of), config });
   await using cluster = connect(nodes.addresses);
   const admin = new Admin(cluster);
-  unwrap((await admin.createTopics([TOPIC])).get(TOPIC));
+  await ensureTopics(admin, [TOPIC]);
   const everyMs = Number(values["every-ms"]);
   const target: Target = { addresses: nodes.addresses, topic: TOPIC.name, everyMs };
   const names = values.clients.split(",");

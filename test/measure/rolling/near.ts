@@ -4,10 +4,12 @@
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import { parseArgs } from "node:util";
-import { Admin, connect, Consumer, Producer, unwrap } from "@odradek/client";
+import { Admin, connect, Consumer, Producer } from "@odradek/client";
 import { NODES, startCluster, type TestCluster } from "../../harness/cluster.ts";
 import { freePorts } from "../../harness/ports.ts";
 import { pause } from "../../harness/wait.ts";
+import { passesTarget } from "../../harness/verdicts.ts";
+import { ensureTopics } from "../../harness/topics.ts";
 import { javaCommand, timeOfDay } from "./clients.ts";
 
 const TOPIC = { name: "near", replicas: [[1, 2, 3]] } as const;
@@ -53,7 +55,7 @@ async function main(): Promise<number> {
     ],
   });
   await using cluster = connect(nodes.addresses);
-  unwrap((await new Admin(cluster).createTopics([TOPIC])).get(TOPIC));
+  await ensureTopics(new Admin(cluster), [TOPIC]);
   const writing = new AbortController();
   const writer = write(nodes.addresses, writing.signal);
   const readers: Reader[] = [];
@@ -75,14 +77,15 @@ async function main(): Promise<number> {
   writing.abort();
   await writer;
   const endMs = Date.now();
-  let isGood = nearBytes > 0 && farBytes <= nearBytes * FAR_MAX;
+  // A follower that lags on a slow machine is not selected.
+  let isGood = passesTarget("bytes from the rack", farBytes < nearBytes * FAR_MAX);
   for (const { name, arrivals, stop } of readers) {
     stop();
     const quiet = longest(arrivals, killedMs - 2 * S, killedMs);
     const gap = longest(arrivals, killedMs, endMs);
     const stood = `stood still for ${quiet} ms before, ${gap} ms after`;
     console.log(`${name}: ${arrivals.length} read; ${stood}`);
-    if (gap > S || arrivals.length === 0) isGood = false;
+    if (!passesTarget("stall", gap <= S) || arrivals.length === 0) isGood = false;
   }
   return isGood ? 0 : 1;
 }

@@ -10,15 +10,16 @@ import { build } from "../../../scripts/packaging/build.ts";
 import { installRuntime, RUNTIMES } from "../runtimes/runtimes.ts";
 import { removeFolder, temporaryFolder } from "../../harness/folders.ts";
 import { runCommand } from "../../harness/run_command.ts";
+import { forPrecision } from "../../harness/verdicts.ts";
 import { installProject, pack } from "../packed.ts";
 import { TEST_RUNNERS, type TestRunner } from "./runners.ts";
 
 const here = fileURLToPath(new URL(".", import.meta.url));
 /** They run beside each other. */
-const FILES = 5;
+const FILES = forPrecision(5);
 const TESTS_OF_FILE = 11;
 const RUN_MS_MAX = 300_000;
-const FIRST_ANSWERS = 9;
+const FIRST_ANSWERS = forPrecision(9);
 
 async function main(): Promise<number> {
   const { values, positionals } = parseArgs({

@@ -86,8 +86,8 @@ async function tryOne(runtime: Runtime, trial: Trial): Promise<boolean> {
   try {
     executable = await installRuntime(runtime);
   } catch (error) {
-    console.log(`skip ${runtime.name}: cannot install ${runtime.from}: ${reason(error)}`);
-    return true;
+    console.log(`FAIL ${runtime.name}: cannot install ${runtime.from}: ${reason(error)}`);
+    return false;
   }
   const version = (await runCommand(executable, ["--version"])).trim().split("\n")[0];
   const beganMs = performance.now();

@@ -2,6 +2,7 @@
 
 import { type Cluster, connect, Producer, unwrap } from "@odradek/client";
 import type { Row } from "./rows.ts";
+import { ensureTopics } from "../../../harness/topics.ts";
 
 /** Some clients send all records of a call as one batch. */
 const CONFIGS = { "max.message.bytes": String(10 << 20) };
@@ -46,7 +47,7 @@ export class BenchTopics implements AsyncDisposable {
   async #create(partitions: number): Promise<string> {
     const name = `bench-${process.pid}-${this.#names.size}-${Date.now()}`;
     const topic = { name, partitions, replicationFactor: 1, configs: CONFIGS };
-    unwrap((await this.#cluster.admin.createTopics([topic])).get(topic));
+    await ensureTopics(this.#cluster.admin, [topic]);
     this.#names.add(name);
     return name;
   }

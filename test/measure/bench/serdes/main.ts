@@ -6,10 +6,11 @@ import { avro } from "@odradek/serdes";
 import { MemoryRegistry, ORDERS } from "@odradek/serdes/testing/memory_registry";
 import avsc from "avsc";
 import { AVRO_SAMPLES, type AvroSample } from "./samples.ts";
+import { forPrecision, passesTarget } from "../../../harness/verdicts.ts";
 
 const RATIO_MAX = 1.5;
 const ROUNDS = { warmUp: 3, measured: 11 };
-const CALLS_PER_ROUND = 10_000;
+const CALLS_PER_ROUND = forPrecision(10_000);
 const VALUES = 100;
 
 type Operation = (index: number) => unknown;
@@ -74,6 +75,6 @@ for (const contest of contests) {
   const [ours = 0, theirs = 0] = [means.get(contest.ours), means.get(contest.theirs)];
   const cells = [ours, theirs, ours / theirs].map((number) => number.toFixed(2));
   console.log(`| ${contest.name} | ${cells.join(" | ")} |`);
-  if (ours / theirs > RATIO_MAX) process.exitCode = 1;
+  if (!passesTarget(contest.name, ours / theirs <= RATIO_MAX)) process.exitCode = 1;
 }
 if (process.exitCode === 1) console.error(`A ratio is above the target of ${RATIO_MAX}`);

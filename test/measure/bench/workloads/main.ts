@@ -6,18 +6,15 @@ import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { text } from "node:stream/consumers";
-import { fileURLToPath } from "node:url";
 import { reason } from "@odradek/base";
 import { bottleneckOf, type WorkloadResult } from "@odradek/cli/perf/workload/result";
 import { IS_KAFKA_SELECTED } from "../../../harness/java/kafka.ts";
+import { ODRADEK_COMMAND } from "../../../harness/processes.ts";
 import { Collected, type Figures, type Results } from "../results.ts";
 import { kafkaSubject, ownSubject, type Subject } from "../subjects.ts";
 import { tableOf } from "../table.ts";
 import { readWorkloadOptions, USAGE, type WorkloadBenchOptions } from "./options.ts";
 
-const CLI = fileURLToPath(
-  new URL("../../../../packages/cli/launcher/odradek.mjs", import.meta.url),
-);
 const interrupted = new AbortController();
 
 async function main(args: readonly string[]): Promise<void> {
@@ -85,8 +82,9 @@ async function perf(subject: Subject, flags: readonly string[]): Promise<Workloa
     ...["--replication-factor", `${addresses.length}`, "--broker-pid", pids.join(",")],
     ...(folder === undefined ? [] : ["--log-dir", folder]),
   ];
+  const [node = "", ...launcher] = ODRADEK_COMMAND;
   // Ctrl-C may have stopped the brokers too. Their data is deleted anyway, so no cleanup is needed.
-  const child = spawn(process.execPath, [CLI, "perf", "workload", "--json", ...args, ...flags], {
+  const child = spawn(node, [...launcher, "perf", "workload", "--json", ...args, ...flags], {
     stdio: ["ignore", "pipe", "inherit"],
     signal: interrupted.signal,
     killSignal: "SIGKILL",

@@ -1,0 +1,62 @@
+# Runs the `scheduled` arguments of the task table (scripts/tasks/), one job each. To reproduce a
+# job, pass its name, which includes the seed, to `node scripts/run.ts`.
+name: Scheduled
+
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+concurrency: scheduled
+
+jobs:
+  plan:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    outputs:
+      jobs: ${{ steps.table.outputs.jobs }}
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 24
+      # The table has no dependencies, so this job installs none.
+      - id: table
+        run: |
+          jobs=$(node scripts/tasks/scheduled.ts)
+          echo "jobs=$jobs" >>"$GITHUB_OUTPUT"
+
+  task:
+    name: ${{ matrix.task }}
+    needs: plan
+    strategy:
+      fail-fast: false
+      max-parallel: 10
+      matrix:
+        include: ${{ fromJSON(needs.plan.outputs.jobs) }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 300
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 22
+          cache: npm
+      - name: Let fault injection create namespaces and attach strace
+        run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0 kernel.yama.ptrace_scope=0
+      - run: .ci/install
+      - name: Run the task
+        env:
+          TASK: ${{ matrix.task }}
+          NEEDS_ROOT: ${{ matrix.root }}
+        run: |
+          read -ra command <<<"node scripts/run.ts $TASK"
+          if [ "$NEEDS_ROOT" = true ]; then command=(sudo env "PATH=$PATH" "${command[@]}"); fi
+          "${command[@]}"
