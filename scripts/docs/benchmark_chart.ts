@@ -1,12 +1,6 @@
 // Draws the workload table of BENCHMARKS.md as an SVG bar chart. The table is the only copy of the
 // data.
 
-import { readFile, writeFile } from "node:fs/promises";
-import { join } from "node:path";
-import { root } from "../checks/sources.ts";
-
-export const CHART = "docs/images/workloads.svg";
-
 /** The table columns that are drawn, one panel each. */
 const PANELS = ["CPU time", "end-to-end p99"];
 /** Layout, in pixels. */
@@ -91,9 +85,4 @@ function colorOf({ low, high }: Ratio): string {
 function text(content: string, [x, y]: readonly [number, number], style = "start"): string {
   const look = style === "title" ? 'font-weight="bold" font-size="15"' : `text-anchor="${style}"`;
   return `<text x="${x}" y="${y}" ${look}>${content}</text>`;
-}
-
-if (import.meta.main) {
-  await writeFile(join(root, CHART), chartOf(await readFile(join(root, "BENCHMARKS.md"), "utf8")));
-  console.log(`wrote ${CHART}`);
 }

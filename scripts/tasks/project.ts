@@ -46,34 +46,16 @@ export const PROJECT_TASKS: readonly Task[] = [
     smoke: { coveredBy: "test/packaging/pack_test.ts" },
   },
   {
-    name: "write-tasks",
-    purpose: "Writes the task tables of scripts/README.md",
-    module: "scripts/docs/tasks.ts",
-    smoke: { coveredBy: "scripts/tasks/table_test.ts" },
-  },
-  {
-    name: "write-configuration",
-    purpose: "Writes docs/reference/configuration.md",
-    module: "scripts/docs/configuration.ts",
-    smoke: { coveredBy: "scripts/docs/configuration_test.ts" },
-  },
-  {
-    name: "write-compatibility",
-    purpose: "Writes the API tables of docs/reference/compatibility.md",
-    module: "scripts/docs/compatibility.ts",
-    smoke: { coveredBy: "test/compatibility/api_table_test.ts" },
+    name: "write-docs",
+    purpose: "Writes the generated reference pages, the benchmark chart and the task tables",
+    module: "scripts/docs/main.ts",
+    smoke: { coveredBy: "scripts/docs/docs_test.ts" },
   },
   {
     name: "write-dashboards",
     purpose: "Writes grafana/dashboards/",
     module: "scripts/dashboards/main.ts",
     smoke: { coveredBy: "scripts/dashboards/dashboards_test.ts" },
-  },
-  {
-    name: "write-benchmark-chart",
-    purpose: "Redraws the chart of BENCHMARKS.md from its workload table",
-    module: "scripts/docs/benchmark_chart.ts",
-    smoke: { coveredBy: "scripts/docs/benchmark_chart_test.ts" },
   },
   {
     name: "check-dashboards",

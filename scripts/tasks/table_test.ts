@@ -1,12 +1,11 @@
-// The task table, and the list, help and README that it generates.
+// The task table, and the list and help that it generates.
 
 import { spawnSync } from "node:child_process";
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { root } from "../checks/sources.ts";
-import { README, withTaskTables } from "../docs/tasks.ts";
 import { TASKS } from "./table.ts";
 
 const test = suite("tasks");
@@ -34,11 +33,6 @@ test("an unknown task is an error", () => {
   const { status, stderr } = script("run.ts", "sook");
   assert.is(status, 2);
   assert.match(stderr, 'Unknown task "sook"');
-});
-
-test("scripts/README.md is what node scripts/run.ts write-tasks writes", () => {
-  const page = readFileSync(README, "utf8");
-  assert.fixture(page, withTaskTables(page));
 });
 
 test("scripts/ has at most 25 entries", () => {

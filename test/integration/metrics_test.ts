@@ -1,19 +1,14 @@
-// A node's metrics and health over HTTP, with three reactors: what clients did is in them, every
-// name is in docs/reference/metrics.md and the other way round, and a port that is taken ends the
-// start.
+// A node's metrics and health checks over HTTP, with three reactors.
 
 import { once } from "node:events";
-import { readFile } from "node:fs/promises";
 import { createServer } from "node:net";
-import { systemClock } from "@odradek/base";
-import { Admin, type Cluster, connect, Consumer, Producer, unwrap } from "@odradek/client";
-import { Peer, tcpTransport } from "@odradek/network";
-import { Heartbeat } from "@odradek/protocol/messages/heartbeat";
+import { Admin, type Cluster, connect } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { removeFolder, temporaryFolder } from "../harness/folders.ts";
 import { freePort, freePorts } from "../harness/ports.ts";
 import { failedStart, type NodeProcess, startProcess } from "../harness/processes.ts";
+import { exerciseMetrics, RECORDS } from "./metrics_load.ts";
 
 interface House {
   folder: string;
@@ -23,7 +18,6 @@ interface House {
 }
 
 const REACTORS = 3;
-const RECORDS = 60;
 
 const test = suite<House>("metrics of a node");
 
@@ -73,45 +67,9 @@ async function scrapeUntil(
   }
 }
 
-/** No client comes near these quotas, but they are counted. */
-const QUOTAS = {
-  producer_byte_rate: 1e9,
-  consumer_byte_rate: 1e9,
-  request_percentage: 1e6,
-  controller_mutation_rate: 1e6,
-};
-
-async function work(cluster: Cluster): Promise<void> {
-  const quotas = { entity: { user: null }, set: QUOTAS };
-  unwrap((await new Admin(cluster).alterQuotas([quotas])).get(quotas));
-  const topic = { name: "counted", partitions: 6 };
-  unwrap((await new Admin(cluster).createTopics([topic])).get(topic));
-  await using producer = new Producer(cluster);
-  for (let i = 0; i < RECORDS; i++) {
-    await producer.send({ topic: "counted", partition: i % 6, value: "x".repeat(100) });
-  }
-  const records = new Consumer(cluster).consume({ topic: "counted", offset: 0 });
-  for (let i = 0; i < RECORDS; i++) await records.next();
-  await records.return();
-  await new Admin(cluster).alterGroupOffsets("readers", [
-    { topic: "counted", partition: 0, offset: 4 },
-    { topic: "counted", partition: 1, offset: 10 },
-  ]);
-}
-
-/** A request that is refused as a whole. */
-async function beRefused(node: NodeProcess): Promise<void> {
-  const socket = await tcpTransport().connect({ host: "127.0.0.1", port: node.port });
-  const peer = new Peer(socket, { clock: systemClock, clientId: "refused" });
-  const body = { groupId: "nobody", generationId: 1, memberId: "m" };
-  await peer.ask(Heartbeat, { version: 4, body }, { timeoutMs: 60_000 });
-  peer.close();
-}
-
 test("GET /metrics tells what clients did, whichever thread served them", async (house) => {
   const { base, cluster, node } = house;
-  await work(cluster);
-  await beRefused(node);
+  await exerciseMetrics(cluster, node.port);
   // Each reactor tells of its partitions when it has time.
   const series = await scrapeUntil(base, (one) =>
     sumOf(one, /requests_total\{request="Heartbeat"/) > 0 &&
@@ -160,22 +118,6 @@ test("GET /metrics tells how far groups are behind", async ({ base }) => {
     );
   assert.equal([lag(0), lag(1)], [6, 0]);
   assert.is(series.get('kafka_consumergroup_lag_sum{consumergroup="readers",topic="counted"}'), 6);
-});
-
-test("docs/reference/metrics.md has each metric and its type", async ({ base }) => {
-  const page = await readFile(new URL("../../docs/reference/metrics.md", import.meta.url), "utf8");
-  const documented = [...page.matchAll(/^\| `(\w+)`( \*)? \| (\w+) \|/gm)]
-    .map(([, name, detailed, type]) => `${name} ${type}${detailed ?? ""}`)
-    // `registry/node_test.ts` compares those of HTTP services.
-    .filter((one) => !/^odradek_(http|schema_registry)_/.test(one));
-  const typesIn = async (path: string): Promise<string[]> =>
-    [...(await (await fetch(`${base}${path}`)).text()).matchAll(/^# TYPE (\w+) (\w+)$/gm)]
-      .map(([, name, type]) => `${name} ${type}`);
-  const small = await typesIn("/public_metrics");
-  const all = (await typesIn("/metrics")).map((one) => small.includes(one) ? one : `${one} *`);
-  // This node has no listener with TLS.
-  all.push("odradek_certificate_expiry_timestamp_seconds gauge", "odradek_tls_reload_failed gauge");
-  assert.equal(all.toSorted(), documented.toSorted());
 });
 
 test("GET /livez, /readyz and /health/partitions answer that all is well", async (house) => {

@@ -47,7 +47,7 @@ const HEAD = `# Configuration
 
 Keys, defaults and validation follow Kafka 4.4. Keys that Odradek accepts but does not use are in
 the [appendix](#appendix-keys-without-effect). An unknown key causes a warning; an invalid value
-prevents startup. \`node scripts/run.ts write-configuration\` generates this page.
+prevents startup. \`node scripts/run.ts write-docs\` generates this page.
 
 ## Precedence
 

@@ -10,6 +10,8 @@ const LINKS = [
   /^ {0,3}\[(?!\^)[^\]\n]+\]:[ \t]+<?([^\s>]+)/gm,
   /<\w+\s[^>]*?\b(?:href|src|srcset)="([^"\s]+)/g,
 ];
+/** The generated part of a page. */
+export const GENERATED = /(?<=^<!-- \w+: written by .* -->\n)[\s\S]*(?=^<!-- end of \w+ -->)/m;
 
 export interface Link {
   readonly target: string;

@@ -63,16 +63,17 @@ test("derives anchors like GitHub", () => {
 
 test("accepts valid links, and ignores external ones and code", () => {
   const text = [
-    '# Top\n[a](tls.md#enable-mtls "title") [b](#top) [c](/docs/secure/tls.md) ![d](a%20b.svg#L1)',
+    '# Top\n[a](secure/tls.md#enable-mtls "title") [b](#top)',
+    "[c](/docs/secure/tls.md) ![d](a%20b.svg#L1)",
     "[e](https://example.com/x.md#y) `[f](none.md)`\n```\n[g](none.md)\n```",
   ].join("\n");
   assert.equal(problemsOf("docs/x.md", text), []);
 });
 
 test("rejects links to missing files and headings", () => {
-  const text = '[a](tls.md#mtls)\n[b](#top)\n[c]: y.md\n<img src="y%.png">\n[d](../../x.md)';
+  const text = '[a](secure/tls.md#mtls)\n[b](#top)\n[c]: y.md\n<img src="y%.png">\n[d](../../x.md)';
   assert.equal(problemsOf("docs/x.md", text), [
-    "docs/x.md:1: broken link tls.md#mtls: docs/secure/tls.md has no such heading",
+    "docs/x.md:1: broken link secure/tls.md#mtls: docs/secure/tls.md has no such heading",
     "docs/x.md:2: broken link #top: docs/x.md has no such heading",
     "docs/x.md:3: broken link y.md: docs/y.md does not exist",
     "docs/x.md:4: broken link y%.png: docs/y%.png does not exist",

@@ -175,6 +175,7 @@ export const CLUSTER: readonly AccessRow[] = [
     needs: [needs("DescribeConfigs Cluster"), needs("Describe Cluster")],
   }),
   ...both(NodeReport, 0, {
+    variant: "CPU profile or heap snapshot",
     // So does "heap", which only the node's own machine gets.
     body: () => ({ section: "profile", reportId: 0 }),
     needs: [needs("Alter Cluster")],
@@ -184,6 +185,7 @@ export const CLUSTER: readonly AccessRow[] = [
     needs: [],
   }),
   controller(DescribeCluster, 2, {
+    variant: "to a controller",
     body: () => ({
       includeClusterAuthorizedOperations: true,
       endpointType: 2,
@@ -203,6 +205,7 @@ export const NODES: readonly AccessRow[] = [
     needs: NODE,
   }),
   controller(Fetch, 17, {
+    variant: "to a controller",
     body: () => ({
       clusterId: STRANGER.clusterId,
       maxWaitMs: 0,

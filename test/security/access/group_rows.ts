@@ -140,6 +140,7 @@ export const GROUPS: readonly AccessRow[] = [
 
 export const TRANSACTIONS: readonly AccessRow[] = [
   broker(FindCoordinator, 4, {
+    variant: "for a transaction",
     body: ({ transaction }) => ({ keyType: 1, coordinatorKeys: [transaction] }),
     needs: [needs("Describe TransactionalId")],
   }),
@@ -153,6 +154,7 @@ export const TRANSACTIONS: readonly AccessRow[] = [
     ],
   }),
   broker(InitProducerId, 5, {
+    variant: "transactional",
     body: ({ transaction }) => ({ transactionalId: transaction, transactionTimeoutMs: timeoutMs }),
     needs: [needs("Write TransactionalId")],
   }),
@@ -166,6 +168,7 @@ export const TRANSACTIONS: readonly AccessRow[] = [
     needs: [needs("Write TransactionalId"), needs("Write Topic")],
   }),
   broker(AddPartitionsToTxn, 5, {
+    variant: "from a broker",
     body: (names) => ({
       transactions: [
         { transactionalId: names.transaction, ...producer, topics: partitionsOf(names) },

@@ -24,6 +24,8 @@ export interface AccessRow {
   readonly api: AnyApi;
   readonly version: number;
   readonly listener: ListenerKind;
+  /** Distinguishes the rows of one API in docs/reference/acls.md. */
+  readonly variant?: string;
   readonly body: (names: Names) => unknown;
   /** In the order in which they are asked for. */
   readonly needs: readonly Need[];
@@ -44,30 +46,20 @@ export function needs(right: Right): Need {
   return { oneOf: [right], without: ERRORS[type] };
 }
 
-type Body<A extends AnyApi> = (names: Names) => RequestDraft<A>;
+interface Case<A extends AnyApi> extends Pick<AccessRow, "needs" | "variant"> {
+  readonly body: (names: Names) => RequestDraft<A>;
+}
 
-export function broker<A extends AnyApi>(
-  api: A,
-  version: number,
-  asked: { readonly body: Body<A>; readonly needs: readonly Need[] },
-): AccessRow {
+export function broker<A extends AnyApi>(api: A, version: number, asked: Case<A>): AccessRow {
   return { api, version, listener: "broker", ...asked };
 }
 
-export function controller<A extends AnyApi>(
-  api: A,
-  version: number,
-  asked: { readonly body: Body<A>; readonly needs: readonly Need[] },
-): AccessRow {
+export function controller<A extends AnyApi>(api: A, version: number, asked: Case<A>): AccessRow {
   return { api, version, listener: "controller", ...asked };
 }
 
 /** A request that brokers forward, and controllers take as well. */
-export function both<A extends AnyApi>(
-  api: A,
-  version: number,
-  asked: { readonly body: Body<A>; readonly needs: readonly Need[] },
-): AccessRow[] {
+export function both<A extends AnyApi>(api: A, version: number, asked: Case<A>): AccessRow[] {
   return [broker(api, version, asked), controller(api, version, asked)];
 }
 

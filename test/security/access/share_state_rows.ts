@@ -18,6 +18,7 @@ const access = {
 
 export const SHARE_STATE_ROWS: readonly AccessRow[] = [
   broker(FindCoordinator, 6, {
+    variant: "for share state",
     body: ({ group }) => ({ keyType: 2, coordinatorKeys: [`${group}:${topicId}:0`] }),
     needs: NODE,
   }),

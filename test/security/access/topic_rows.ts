@@ -31,6 +31,7 @@ function settingDeadLetterTopic({ group: resourceName, topic }: Names) {
   return { resources: [{ resourceType: 32, resourceName, configs }], validateOnly: true };
 }
 
+const DEAD_LETTERS = { variant: "to set a dead-letter topic", body: settingDeadLetterTopic };
 const DEAD_LETTER_NEEDS: readonly Need[] = [
   needs("AlterConfigs Group"),
   { oneOf: ["Write Topic", "AlterConfigs Topic"], without: "TOPIC_AUTHORIZATION_FAILED" },
@@ -46,6 +47,7 @@ export const DATA: readonly AccessRow[] = [
     needs: [needs("Write Topic")],
   }),
   broker(Produce, 12, {
+    variant: "transactional",
     body: ({ topic: name, transaction: transactionalId }) => ({
       acks: -1,
       timeoutMs,
@@ -64,6 +66,7 @@ export const DATA: readonly AccessRow[] = [
     needs: [needs("Read Topic")],
   }),
   broker(Fetch, 12, {
+    variant: "from a follower",
     body: ({ topic }) => ({
       replicaId: 99,
       maxWaitMs: 0,
@@ -82,6 +85,7 @@ export const DATA: readonly AccessRow[] = [
     needs: [needs("Describe Topic")],
   }),
   broker(ListOffsets, 9, {
+    variant: "from a broker",
     body: ({ topic: name }) => ({
       replicaId: 2,
       isolationLevel: 0,
@@ -134,19 +138,11 @@ export const TOPICS: readonly AccessRow[] = [
     needs: [needs("Describe Topic")],
   }),
   ...both(CreateTopics, 7, {
-    body: ({ topic }) => ({
-      topics: [
-        {
-          name: `${topic}-new`,
-          numPartitions: 1,
-          replicationFactor: 1,
-          assignments: [],
-          configs: [],
-        },
-      ],
+    body: ({ topic: name }) => ({
+      topics: [{ name, numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }],
       validateOnly: true,
     }),
-    needs: [{ oneOf: ["Create Cluster"], without: "TOPIC_AUTHORIZATION_FAILED" }],
+    needs: [{ oneOf: ["Create Cluster", "Create Topic"], without: "TOPIC_AUTHORIZATION_FAILED" }],
   }),
   ...both(CreatePartitions, 3, {
     body: ({ topic: name }) => ({
@@ -157,22 +153,26 @@ export const TOPICS: readonly AccessRow[] = [
     needs: [needs("Alter Topic")],
   }),
   ...both(DescribeConfigs, 4, {
+    variant: "for a topic",
     body: ({ topic: resourceName }) => ({
       resources: [{ resourceType: 2, resourceName, configurationKeys: null }],
     }),
     needs: [needs("DescribeConfigs Topic")],
   }),
   ...both(DescribeConfigs, 4, {
+    variant: "for a group",
     body: ({ group: resourceName }) => ({
       resources: [{ resourceType: 32, resourceName, configurationKeys: null }],
     }),
     needs: [needs("DescribeConfigs Group")],
   }),
   ...both(DescribeConfigs, 4, {
+    variant: "for a broker",
     body: () => ({ resources: [{ resourceType: 4, resourceName: "1", configurationKeys: null }] }),
     needs: [needs("DescribeConfigs Cluster")],
   }),
   ...both(AlterConfigs, 2, {
+    variant: "for a topic",
     body: ({ topic: resourceName }) => ({
       resources: [{ resourceType: 2, resourceName, configs: [] }],
       validateOnly: true,
@@ -180,15 +180,17 @@ export const TOPICS: readonly AccessRow[] = [
     needs: [needs("AlterConfigs Topic")],
   }),
   ...both(IncrementalAlterConfigs, 1, {
+    variant: "for a group",
     body: ({ group: resourceName }) => ({
       resources: [{ resourceType: 32, resourceName, configs: [] }],
       validateOnly: true,
     }),
     needs: [needs("AlterConfigs Group")],
   }),
-  ...both(IncrementalAlterConfigs, 1, { body: settingDeadLetterTopic, needs: DEAD_LETTER_NEEDS }),
-  ...both(AlterConfigs, 2, { body: settingDeadLetterTopic, needs: DEAD_LETTER_NEEDS }),
+  ...both(IncrementalAlterConfigs, 1, { ...DEAD_LETTERS, needs: DEAD_LETTER_NEEDS }),
+  ...both(AlterConfigs, 2, { ...DEAD_LETTERS, needs: DEAD_LETTER_NEEDS }),
   ...both(IncrementalAlterConfigs, 1, {
+    variant: "for a broker",
     body: () => ({
       resources: [{ resourceType: 8, resourceName: "1", configs: [] }],
       validateOnly: true,

@@ -24,7 +24,7 @@ export function processFamilies(descriptorsMax: number): Family[] {
   const { user, system } = process.cpuUsage();
   const open = openDescriptors();
   return [
-    counter("process_cpu_seconds_total", "Processor time.", (user + system) / 1e6),
+    counter("process_cpu_seconds_total", "CPU time.", (user + system) / 1e6),
     counter("process_cpu_user_seconds_total", "User CPU time, in seconds.", user / 1e6),
     counter("process_cpu_system_seconds_total", "System CPU time, in seconds.", system / 1e6),
     gauge("process_resident_memory_bytes", "Resident memory.", process.memoryUsage.rss()),

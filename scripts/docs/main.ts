@@ -1,0 +1,60 @@
+// Writes the generated pages, or the part of a page between its two marker comments.
+
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { inTemporaryDirectory } from "@odradek/log/testing/temporary";
+import { referencePage } from "@odradek/metadata/configs/mod";
+import { freePorts } from "../../test/harness/ports.ts";
+import { startProcess } from "../../test/harness/processes.ts";
+import { GENERATED } from "../checks/prose/markdown.ts";
+import { root } from "../checks/sources.ts";
+import { SUBJECTS } from "../tasks/table.ts";
+import { aclTable } from "./acls.ts";
+import { chartOf } from "./benchmark_chart.ts";
+import { versionTables } from "./compatibility.ts";
+import { metricTables } from "./metrics.ts";
+import { table } from "./table.ts";
+
+export const read = (path: string): string => readFileSync(join(root, path), "utf8");
+
+/** Returns the up-to-date contents by path. Starts and stops a node. */
+export function generateDocs(): Promise<[string, string][]> {
+  return inTemporaryDirectory(async (dataDir) => {
+    const port = await freePorts(3);
+    const overrides = [
+      `odradek.metrics.listener=127.0.0.1:${port + 1}`,
+      `odradek.schema.registry.listener=127.0.0.1:${port + 2}`,
+    ];
+    const node = await startProcess({ port, dataDir, overrides });
+    try {
+      return [
+        ["docs/reference/configuration.md", referencePage()],
+        ["docs/images/workloads.svg", chartOf(read("BENCHMARKS.md"))],
+        fill("scripts/README.md", taskTables()),
+        fill("docs/reference/acls.md", [aclTable()]),
+        fill("docs/reference/compatibility.md", await versionTables(port)),
+        fill("docs/reference/metrics.md", await metricTables(port)),
+      ];
+    } finally {
+      await node.stop();
+    }
+  });
+}
+
+function fill(path: string, blocks: readonly string[]): [string, string] {
+  if (!GENERATED.test(read(path))) throw new Error(`${path} lacks the markers ${GENERATED}`);
+  return [path, read(path).replace(GENERATED, () => `\n${blocks.join("\n\n")}\n\n`)];
+}
+
+function taskTables(): string[] {
+  return Object.entries(SUBJECTS).flatMap(([subject, tasks]) => {
+    const rows = tasks.map(({ name, module, purpose, needs = [] }) => {
+      return [`[\`${name}\`](../${module})`, purpose, needs.join(", ")];
+    });
+    return [`## ${subject}`, table(["task", "purpose", "needs"], rows)];
+  });
+}
+
+if (import.meta.main) {
+  for (const [path, text] of await generateDocs()) writeFileSync(join(root, path), text);
+}

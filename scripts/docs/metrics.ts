@@ -1,0 +1,58 @@
+// Lists the metric families that a node with a schema registry serves.
+
+import { connect } from "@odradek/client";
+import { certificateFamilies } from "@odradek/node/metrics/families/certificates";
+import { MetricsText } from "@odradek/node/metrics/metrics";
+import { eventually, until } from "../../test/harness/wait.ts";
+import { exerciseMetrics } from "../../test/integration/metrics_load.ts";
+import { table } from "./table.ts";
+
+/** A metric is in the first section that matches its name. */
+const SECTIONS = Object.entries({
+  "Consumer groups and consumer lag": /_group_|consumergroup/,
+  "Share groups": /share/,
+  Throughput: /brokertopicmetrics/,
+  Transactions: /transaction/,
+  "KRaft quorum and controller": /raft|kafka_controller|failover/,
+  "Schema registry and HTTP services": /_http_|schema_registry/,
+  Quotas: /byte_rate|throttle_time|request_time|controllermutation/,
+  "Process and threads": /process_|nodejs|idle_percent|reactor|build_info/,
+  "Page cache": /log_cache/,
+  "Disks, compaction and scrubbing": /disk|stall|fsync|logflush|logmanager|compaction|scrub/,
+  "Brokers and partitions": /broker|partition|replica|kafka_log|metadata|leader|truncation/,
+  "Requests and connections": /./,
+});
+
+/** A scrape omits these until their thread has responded, or their first measurement. */
+const LATE = [/group_lag_seconds/, /http_responses/, /schema_registry/, /gc_duration/, /log_size/];
+
+/** The node has its metrics and its registry on the two ports after `port`. */
+export async function metricTables(port: number): Promise<string[]> {
+  const get = async (at: number, path: string) =>
+    (await fetch(`http://127.0.0.1:${at}/${path}`)).text();
+  const cluster = connect(`127.0.0.1:${port}`);
+  await exerciseMetrics(cluster, port).finally(() => cluster.close());
+  await eventually(() => get(port + 2, "subjects"));
+  const tls = certificateFamilies(new Map([["", [{ expiryMs: 0, hasReloadFailed: false }]]]));
+  const tlsText = Buffer.concat(await new MetricsText().of(tls));
+  const scrape = (path: string, expected: readonly RegExp[]) =>
+    until(async () => {
+      const text = `${await get(port + 1, path)}${tlsText}`;
+      return expected.every((name) => name.test(text)) && text;
+    });
+  const families = (await scrape("metrics", LATE)).split("# HELP ").slice(1);
+  const small = await scrape("public_metrics", LATE.slice(1, -1));
+  const rows = families.map((text) => {
+    const [, name = "", help = "", type = ""] = /^(\w+) (.*)\n# TYPE \w+ (\w+)/.exec(text) ?? [];
+    const labels = new Set(text.match(/(?<=[{,])(?!le=)\w+(?==")/g));
+    // The load has no share group, so these have only their totals.
+    if (/brokertopicmetrics_\w+share/.test(name)) labels.add("topic");
+    const mark = small.includes(`TYPE ${name} `) ? "" : " *";
+    return [`\`${name}\`${mark}`, type, [...labels].join(", "), help];
+  });
+  const sections = Map.groupBy(rows, ([name = ""]) => SECTIONS.find(([, one]) => one.test(name)));
+  return SECTIONS.flatMap((section) => [
+    `### ${section[0]}`,
+    table(["metric", "type", "labels", "description"], sections.get(section) ?? []),
+  ]);
+}
