@@ -1,5 +1,5 @@
-// The rows of docs/recover/disks.md that are a log's: files damaged while the node was down, and
-// what a start makes of them, after a clean stop and after a kill.
+// Recovery of log files that were damaged while the node was down, after a clean shutdown and after
+// a kill.
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";

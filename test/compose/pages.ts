@@ -7,6 +7,7 @@ import { quote } from "./dockerfile.ts";
 import { blocksOf, prepareFolder, runBlocks } from "../harness/page_session.ts";
 import { docker, Project } from "./project.ts";
 
+const DOCKER_PAGE = "docs/deploy/docker.md";
 const NAME = "odradek-pages";
 const FILES = ["docker-compose.yml", "docker-compose.secure.yml"];
 /** Docker runs in the clone, while the files that the commands write go to a temporary folder. */
@@ -19,8 +20,8 @@ async function blockWith(page: string, chapter: string, text: string): Promise<s
   return block.text;
 }
 
-function installBlock(text: string): Promise<string> {
-  return blockWith("docs/start/install.md", "Docker and Docker Compose", text);
+function composeBlock(text: string): Promise<string> {
+  return blockWith(DOCKER_PAGE, "Run a cluster with Docker Compose", text);
 }
 
 /** Asserts that the commands succeed, and returns their output. */
@@ -39,7 +40,7 @@ async function run(folder: string, commands: string): Promise<string> {
 }
 
 async function checkSingleContainer(folder: string): Promise<void> {
-  await run(folder, await installBlock("docker run"));
+  await run(folder, await blockWith(DOCKER_PAGE, "Run one container", "docker run"));
   try {
     await run(folder, "odradek topics --create --topic letters\n# Created topic letters.\n");
   } finally {
@@ -49,7 +50,7 @@ async function checkSingleContainer(folder: string): Promise<void> {
 
 async function checkCluster(folder: string): Promise<void> {
   await using project = new Project({ files: FILES, name: NAME });
-  assert.match(await run(folder, await installBlock("kill broker-2")), /^hello$/m);
+  assert.match(await run(folder, await composeBlock("kill broker-2")), /^hello$/m);
   assert.equal(await project.states(), [], "containers after `down`");
 
   const report = await blockWith("docs/recover/report.md", "Collect a report", "docker compose");
@@ -60,7 +61,7 @@ async function checkCluster(folder: string): Promise<void> {
 
 async function checkCombinedNodes(folder: string): Promise<void> {
   await using project = new Project({ files: FILES, name: NAME });
-  const output = await run(folder, await installBlock("node-1 node-2 node-3"));
+  const output = await run(folder, await composeBlock("node-1 node-2 node-3"));
   for (const id of [1, 2, 3]) assert.match(output, new RegExp(`node-${id}-1 +Healthy`));
   assert.equal(await project.states(), [], "containers after `down`");
 }

@@ -50,7 +50,7 @@ export const lostVoters: Rule = (facts) => {
 const REMEDY_MOST =
   "restore the original volumes of a majority of the voters; if they are lost, restore all " +
   "nodes from one backup, never a single node, or copy the readable records to a new cluster " +
-  "(docs/recover/disks.md)";
+  "(docs/recover/quorum.md)";
 
 const REMEDY_FEW =
   "start the other controllers: once one is elected leader, a controller that lost its " +
