@@ -78,14 +78,14 @@ function versionsEndpoint(
   apiKeys.push({ apiKey: ApiVersions.key, minVersion: 0, maxVersion: apiVersionsMax });
   // A fake node is also a controller, which clients recognize by this API.
   apiKeys.push({ apiKey: Vote.key, minVersion: 0, maxVersion: 0 });
-  const level = cluster.options.transactionVersion ?? 2;
   const versions = {
     errorCode: 0,
     apiKeys: apiKeys.filter(({ minVersion, maxVersion }) => minVersion <= maxVersion),
     finalizedFeaturesEpoch: 1n,
-    finalizedFeatures: [
-      { name: "transaction.version", minVersionLevel: level, maxVersionLevel: level },
-    ],
+    get finalizedFeatures() {
+      const level = cluster.options.transactionVersion ?? 2;
+      return [{ name: "transaction.version", minVersionLevel: level, maxVersionLevel: level }];
+    },
   };
   return endpoint(ApiVersions, {
     versions: [0, apiVersionsMax],

@@ -2,6 +2,7 @@
 // throws as `Coordinator.ask`, and BrokerRefused for an error code in the answer.
 
 import { safeInteger, type TopicPartition } from "@odradek/base";
+import { errors } from "@odradek/protocol/errors";
 import { AddOffsetsToTxn } from "@odradek/protocol/messages/add_offsets_to_txn";
 import { AddPartitionsToTxn } from "@odradek/protocol/messages/add_partitions_to_txn";
 import { EndTxn } from "@odradek/protocol/messages/end_txn";
@@ -171,6 +172,8 @@ export async function endTransaction(
     },
     { versionMax: VERSIONS_MAX.EndTxn[protocol] },
   );
+  // transaction.version was downgraded. Only a new connection reports that to the next producer.
+  if (answer.errorCode === errors.UNSUPPORTED_VERSION.code) (await coordinator.link()).close();
   throwIfRefused(answer.errorCode);
   return answer.producerId < 0n ? undefined : identityOf(answer);
 }

@@ -237,6 +237,20 @@ test("Producer.transaction begins a new epoch when the cluster's protocol change
   assert.equal(await committed(), ["a", "b", "c"]);
 });
 
+test("a new producer on the same connections follows a downgrade of the protocol", async () => {
+  const { fake, run, committed } = committedBench(2);
+  const cluster = fake.cluster();
+  const old = new Producer(cluster, { transactionalId: "id" });
+  await run(old.transaction((tx) => tx.send(record("a"))));
+  Object.assign(fake.options, { transactionVersion: 0 });
+  fake.plan("EndTxn", "UNSUPPORTED_VERSION");
+  assert.match(String(await run(old.transaction((tx) => tx.send(record("b"))))), /a new one/);
+  const next = new Producer(cluster, { transactionalId: "id" });
+  await run(next.transaction((tx) => tx.send(record("c"))));
+  assert.equal(await committed(), ["a", "c"]);
+  assert.ok(fake.asked.includes("AddPartitionsToTxn"), "only protocol 1 sends it");
+});
+
 test("Producer.transaction names the remedy for a timeout that brokers refuse", async () => {
   const { fake, producer, run } = committedBench(2);
   fake.plan("InitProducerId", "INVALID_TRANSACTION_TIMEOUT");

@@ -68,6 +68,13 @@ class ClientSimulation {
     for (const machine of this.#brokers.machines) machine.powerOn();
     await this.#until("the brokers start", () => this.#brokers.areServing);
     await this.#step("the topics are created", this.#observer.createTopics());
+    // A client that connected to a lagging broker would see the level before the downgrade.
+    await this.#until("all brokers have the transaction.version", () =>
+      this.#brokers.machines.every(({ program }) => {
+        const level = program?.controller.image.features.get("transaction.version") ?? 0;
+        return level === model.plan.transactionVersion;
+      }),
+    );
     const clients = [
       this.#deployment.run(),
       this.#observer.openTable(),
