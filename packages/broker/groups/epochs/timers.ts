@@ -9,7 +9,9 @@ const KINDS: readonly MemberTimer["kind"][] = ["session", "rebalance", "join", "
 
 /** Starts a timer, or restarts it if it is running. */
 export function startMemberTimer(draft: DecisionDraft, timer: MemberTimer, afterMs: number): void {
-  draft.schedule(keyOf(timer), Math.max(afterMs, 0), { type: "memberTimeout", ...timer });
+  const { kind, groupId, memberId } = timer;
+  const command = { type: "memberTimeout", kind, groupId, memberId } as const;
+  draft.schedule(keyOf(timer), Math.max(afterMs, 0), command);
 }
 
 export function cancelMemberTimer(draft: DecisionDraft, timer: MemberTimer): void {
