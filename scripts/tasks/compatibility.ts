@@ -23,7 +23,7 @@ export const COMPATIBILITY_TASKS: readonly Task[] = [
     purpose: "Compares CLI output with the recorded output of Kafka's tools",
     module: "test/compatibility/check_texts.ts",
     usage: "[--recorded DIR] [--write]",
-    details: "--write updates the tables of docs/reference/cli.md.",
+    details: "--write updates the tables of docs/reference/tool_output.md.",
   },
   {
     name: "check-vectors",

@@ -27,7 +27,7 @@ import { pageWith } from "./texts/table.ts";
 const RECORDED = fileURLToPath(
   new URL("../../../shared/reference/tool-output", import.meta.url),
 );
-const PAGE = fileURLToPath(new URL("../../docs/reference/cli.md", import.meta.url));
+const PAGE = fileURLToPath(new URL("../../docs/reference/tool_output.md", import.meta.url));
 /** As wide in tables as the recorded ones: four digits. */
 const PORTS = { from: 4000, to: 9000 } as const;
 
@@ -58,7 +58,7 @@ async function main(): Promise<number> {
   const page = await readFile(PAGE, "utf8");
   const wanted = pageWith(page, equal);
   if (values.write) await writeFile(PAGE, wanted);
-  else if (page !== wanted) failed.push(["docs/reference/cli.md", ["is stale: use --write"]]);
+  else if (page !== wanted) failed.push([PAGE, ["is stale: use --write"]]);
   console.log(
     `${equal} texts are the same, ${names.length - equal} differ as they should, ` +
       `${laterFiles().length} are for later`,

@@ -78,7 +78,7 @@ test.after(async ({ node, folder }) => {
 });
 
 test("the README's quick start produces and consumes a record", async (context) => {
-  const [commands = ""] = (await blockWith("README.md", "topics --create")).split("\nnpm test");
+  const commands = await blockWith("README.md", "topics --create");
   assert.match(await runShell(context, commands), /^hello$/m);
 });
 

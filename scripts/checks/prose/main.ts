@@ -9,7 +9,7 @@ import { checkComments, checkWords } from "./wording.ts";
 const CODE = /\.(ts|mjs)$/;
 const CODE_FOLDERS = ["packages", "scripts", "test"];
 /** Besides pages and code, these files can refer to the manual. */
-const OTHER_ENDINGS = [".yaml", ".yml", ".tpl", ".txt", ".json", ".sh", "Dockerfile"];
+const OTHER_ENDINGS = [".yaml", ".yml", ".tpl", ".txt", ".json", ".sh", ".py", "Dockerfile"];
 /** The checks and their tests quote rejected words and pages that do not exist. */
 const EXEMPT = /^scripts\/checks\/(prose\/(wording|\w+_test)|named_files_test)\.ts$/;
 

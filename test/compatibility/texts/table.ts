@@ -1,4 +1,4 @@
-// The part of docs/reference/cli.md that the check holds true.
+// The part of docs/reference/tool_output.md that the check holds true.
 
 import { DIFFERENCES, namesOf } from "./differences.ts";
 import { LATER } from "./later.ts";

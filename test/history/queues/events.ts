@@ -1,5 +1,4 @@
-// The events of share groups in a history. docs/internals/histories.md describes them. They need a
-// `time`, because locks expire.
+// The events of share groups in a history. They need a `time`, because locks expire.
 
 interface QueueEventBase {
   readonly type: "invoke" | "ok" | "fail" | "info";
