@@ -6,7 +6,7 @@ import { fileURLToPath } from "node:url";
 
 export const root: string = fileURLToPath(new URL("../..", import.meta.url));
 
-const SKIPPED = new Set(["node_modules", "dist", "data", ".git"]);
+const SKIPPED = new Set(["node_modules", "dist", "data", ".git", ".packages"]);
 
 export interface Source {
   /** From the repository's root, with "/". */

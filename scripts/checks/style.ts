@@ -163,7 +163,7 @@ function checkFolders(paths: readonly string[]): string[] {
 }
 
 if (import.meta.main) {
-  const folders = ["packages", "scripts", "test"];
+  const folders = ["packages", "scripts", "test", "examples"];
   const all = (await Promise.all(folders.map((folder) => sources(folder, [".ts", ".mjs"])))).flat();
   const pages = await sources(".", [".md"]);
   report("style", [

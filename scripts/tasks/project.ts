@@ -46,6 +46,13 @@ export const PROJECT_TASKS: readonly Task[] = [
     smoke: { coveredBy: "test/packaging/pack_test.ts" },
   },
   {
+    name: "example",
+    purpose: "Runs a project of examples/, or copies it with its packages (`npm run example`)",
+    module: "scripts/packaging/examples.ts",
+    usage: "NAME [--copy FOLDER]",
+    smoke: { coveredBy: "test/packaging/pack_test.ts" },
+  },
+  {
     name: "write-docs",
     purpose: "Writes the generated reference pages, the benchmark chart and the task tables",
     module: "scripts/docs/main.ts",

@@ -5,11 +5,14 @@
 import { spawn, spawnSync } from "node:child_process";
 import { mkdir, readdir, readFile, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { requiring } from "@odradek/base/testing/requirements";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { build, packageNames } from "../../scripts/packaging/build.ts";
+import { EXAMPLES } from "../../scripts/packaging/examples.ts";
 import { removeFolder, root, temporaryFolder } from "../harness/folders.ts";
 import { freePort } from "../harness/ports.ts";
+import { checkCopiedExample, checkExampleInClone, installExamples } from "./examples.ts";
 import { CLIENT_PACKAGES, installProject } from "./packed.ts";
 import { consoleUrlOf } from "../console/secured.ts";
 import { checkConsole } from "../console/smoke.ts";
@@ -249,6 +252,21 @@ test("packages that were installed elsewhere start a node and stop it in order",
   } finally {
     await removeFolder(folder);
   }
+});
+
+test("copies of the examples install Odradek's packages only from tarballs", async (house) => {
+  await installExamples(join(house.folder, "examples"), (names) => tarballs(house, names));
+});
+
+for (const name of EXAMPLES) {
+  const canRun = name !== "python" || spawnSync("python3", ["-c", "import pip"]).status === 0;
+  requiring(test, canRun, "Python")(`a copy of the example ${name} runs`, async (house) => {
+    await checkCopiedExample(name, join(house.folder, "examples"));
+  });
+}
+
+test("npm run example starts a broker and an example in the clone", async () => {
+  await checkExampleInClone("avro");
 });
 
 test.run();
