@@ -6,6 +6,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdir, mkdtemp, readFile, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
+import { Admin } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { sources } from "../../scripts/checks/sources.ts";
@@ -61,7 +62,9 @@ test("READMEs have an example of every package that is imported", ({ files }) =>
 
 test("READMEs have examples that compile", async ({ folder, files }) => {
   const config = join(folder, "tsconfig.json");
-  await writeFile(config, JSON.stringify({ extends: join(root, "tsconfig.json"), files }));
+  // An inherited `include` would check the whole repository again.
+  const project = { extends: join(root, "tsconfig.json"), files, include: [] };
+  await writeFile(config, JSON.stringify(project));
   const tsc = join(root, "node_modules", "typescript", "bin", "tsc");
   const { code, output } = await run([tsc, "-p", config]);
   assert.is(code, 0, output);
@@ -69,7 +72,7 @@ test("READMEs have examples that compile", async ({ folder, files }) => {
 
 test("READMEs have examples that run, and show something", async ({ files }) => {
   // People run what they try more than once.
-  const again = files.filter((file) => basename(file).startsWith("client_"));
+  const again = files.filter((file) => /^(client|develop)_/.test(basename(file)));
   for (const all of [files, again]) {
     const { code, output } = await run(["--conditions=odradek", IN_TURN, ...all]);
     const shown = output.split("\0");
@@ -94,12 +97,22 @@ test("the example of traces makes one of a record's way", async ({ files }) => {
   assert.type(answer?.attributes["messaging.kafka.offset"], "number");
 });
 
+test("the admin client's page lists exactly its methods", async () => {
+  const page = await readFile(join(root, "docs/develop/admin.md"), "utf8");
+  const listed = page.match(/^\| `[^|]+/gm)?.join().match(/\w+/g);
+  const methodsOf = (prototype: object): string[] =>
+    prototype === Object.prototype
+      ? []
+      : [...Object.getOwnPropertyNames(prototype), ...methodsOf(Object.getPrototypeOf(prototype))];
+  const methods = methodsOf(Admin.prototype).filter((name) => name !== "constructor");
+  assert.equal(listed?.sort(), methods.sort());
+});
+
 async function writeExamples({ folder, node, registryUrl }: House): Promise<string[]> {
   const readmes = (await sources("packages", [".md"])).filter(({ path }) =>
     path.endsWith("/README.md")
   );
-  const testing = await sources("docs", ["embedded_broker.md"]);
-  const pages = [...readmes, ...(await sources("docs/develop", [".md"])), ...testing];
+  const pages = [...readmes, ...(await sources("docs/develop", [".md"]))];
   const files: string[] = [];
   const withBroker: string[] = [];
   const moving: string[] = [];
