@@ -28,8 +28,6 @@ async function openTerminals(port: number) {
   const environment = {
     ODRADEK_BOOTSTRAP_SERVER: `127.0.0.1:${port}`,
     KAFKA_ODRADEK_METRICS_LISTENER: "",
-    // The default of 50 only makes the test slower.
-    KAFKA_OFFSETS_TOPIC_NUM_PARTITIONS: "3",
   };
   const servers: NodeProcess[] = [];
   return {
