@@ -1,9 +1,10 @@
-// Checks the wording of pages and new source files, and the links in all files.
+// Checks the wording of pages and new source files, the links in all files, and the manual's size.
 
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { report, root, type Source, sources } from "../sources.ts";
 import { LinkChecker } from "./links.ts";
+import { GENERATED } from "./markdown.ts";
 import { checkComments, checkWords } from "./wording.ts";
 
 const CODE = /\.(ts|mjs)$/;
@@ -12,6 +13,8 @@ const CODE_FOLDERS = ["packages", "scripts", "test"];
 const OTHER_ENDINGS = [".yaml", ".yml", ".tpl", ".txt", ".json", ".sh", ".py", "Dockerfile"];
 /** The checks and their tests quote rejected words and pages that do not exist. */
 const EXEMPT = /^scripts\/checks\/(prose\/(wording|\w+_test)|named_files_test)\.ts$/;
+const PAGE_BYTES_MAX = 14_000;
+const MANUAL_BYTES_MAX = 330_000;
 
 export interface Repository {
   readonly files: readonly Source[];
@@ -35,6 +38,17 @@ export function checkProse({ files, oldFiles, exists }: Repository): string[] {
   });
 }
 
+/** Generated text does not count. The configuration reference is generated as a whole. */
+export function checkSizes(files: readonly Source[]): string[] {
+  const pages = files.filter(({ path }) => /^docs\/(?!reference\/configuration).*\.md$/.test(path));
+  const check = (name: string, some: readonly Source[], max: number): string[] => {
+    const bytes = Buffer.byteLength(some.map(({ text }) => text.replace(GENERATED, "")).join(""));
+    return bytes > max ? [`${name} has ${bytes} bytes: shorten it to ${max}`] : [];
+  };
+  const long = pages.flatMap((page) => check(page.path, [page], PAGE_BYTES_MAX));
+  return [...long, ...check("docs/", pages, MANUAL_BYTES_MAX)];
+}
+
 function readOldFiles(): Set<string> {
   const list = readFileSync(join(root, "scripts", "checks", "unformatted.json"), "utf8");
   const patterns: readonly string[] = JSON.parse(list).formatter.includes;
@@ -44,5 +58,6 @@ function readOldFiles(): Set<string> {
 if (import.meta.main) {
   const files = await sources(".", [".md", ".ts", ".mjs", ...OTHER_ENDINGS]);
   const exists = (path: string): boolean => existsSync(join(root, path));
-  report("prose", checkProse({ files, oldFiles: readOldFiles(), exists }));
+  const problems = checkProse({ files, oldFiles: readOldFiles(), exists });
+  report("prose", [...problems, ...checkSizes(files)]);
 }

@@ -2,7 +2,7 @@
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { checkProse } from "./main.ts";
+import { checkProse, checkSizes } from "./main.ts";
 import { anchorsOf } from "./markdown.ts";
 
 const test = suite("checks/prose");
@@ -89,6 +89,15 @@ test("checks the pages that source, chart and alerts name", () => {
     );
     assert.is(problemsOf(path, "See (docs/secure/tls.md#mtls) and docs/y.md.").length, 2);
   }
+});
+
+test("limits the bytes of each page and of the manual, without generated text", () => {
+  const page = (text: string) => ({ path: "docs/x.md", text });
+  const full = "ä".repeat(7000);
+  const generated = page(`<!-- a: written by b -->\n${full}\n<!-- end of a -->`);
+  assert.equal(checkSizes([page(full), generated]), []);
+  assert.equal(checkSizes([page(`${full}.`)]), ["docs/x.md has 14001 bytes: shorten it to 14000"]);
+  assert.match(checkSizes(Array(24).fill(page(full))).join(), /^docs\/ has 336000 bytes/);
 });
 
 test.run();
