@@ -12,12 +12,15 @@ const PROJECTS = [
 ];
 /** What was found before: only what a change concerns is checked again. */
 const CACHE = join(root, "node_modules", ".cache", "types");
+/** Both save CPU time: each checker resolves the shared types again, and little is garbage. */
+const FLAGS = ["--checkers", "1", "--incremental"];
+const env = { GOGC: "400", GOMEMLIMIT: "3GiB", ...process.env };
 
 if (import.meta.main) {
   const tsc = join(root, "node_modules", "typescript", "bin", "tsc");
   const isOk = PROJECTS.map(({ name, path }) => {
-    const args = ["-p", path, "--incremental", "--tsBuildInfoFile", join(CACHE, `${name}.json`)];
-    return spawnSync(process.execPath, [tsc, ...args], { cwd: root, stdio: "inherit" });
+    const args = ["-p", path, ...FLAGS, "--tsBuildInfoFile", join(CACHE, `${name}.json`)];
+    return spawnSync(process.execPath, [tsc, ...args], { cwd: root, env, stdio: "inherit" });
   }).every(({ status }) => status === 0);
   console.log(`types: ${isOk ? "ok" : "problems"}`);
   process.exit(isOk ? 0 : 1);

@@ -16,14 +16,8 @@ const CHECKS = ["types", "layers", "style", "lint", "configs", "prose/main"]
   .map((name) => `scripts/checks/${name}.ts`);
 /** So many more at a time than there are processors. */
 const BESIDE = 1;
-/** The others start nodes or programs, or simulate so much that they take long. */
-const SHORT = [
-  /^packages\//,
-  /^scripts\/(dashboards|docs)\//,
-  /^test\/(chaos|history|kafkajs\/answers|measure|simulation\/run|vectors)\//,
-];
-/** They measure their own process. */
-const ALONE = /^packages\/(client\/groups\/cost|log\/disk\/descriptors)_test/;
+/** In the head comment of a suite that measures or alters its process. The others share a few. */
+const OWN_PROCESS_MARKER = /^\/\/ Runs in its own process\b/m;
 const SLOWEST_SHOWN = 10;
 
 async function main(selection: Selection): Promise<void> {
@@ -37,11 +31,10 @@ async function main(selection: Selection): Promise<void> {
     console.error(`No suite has ${wanted} in its path, as test/packaging/pack_test.ts has "pack"`);
     process.exit(1);
   }
-  // Those that take long start first.
-  const rank = (path: string): number => (isShared(path) ? 1 : 0);
-  suites.sort((a, b) => rank(a) - rank(b));
-  const mayStartNodes = (path: string): boolean => path.startsWith("test/") && !isShared(path);
-  const removeBundle = suites.some(mayStartNodes) ? await bundleNodes() : undefined;
+  const isolated = found.flat().filter(({ text }) => OWN_PROCESS_MARKER.test(text));
+  const alone = new Set([...CHECKS, ...isolated.map(({ path }) => path)]);
+  const mayStartNodes = suites.some((path) => path.startsWith("test/"));
+  const removeBundle = mayStartNodes ? await bundleNodes() : undefined;
   const queue = [...(patterns.length === 0 && !isSlow ? CHECKS : []), ...suites];
   const outcomes: Outcome[] = [];
   const take = (outcome: Outcome | undefined): void => {
@@ -53,7 +46,7 @@ async function main(selection: Selection): Promise<void> {
   const worker = async (): Promise<void> => {
     let shared: SharedProcess | undefined;
     for (let path = queue.shift(); path !== undefined; path = queue.shift()) {
-      if (!isShared(path)) {
+      if (alone.has(path)) {
         take(await runAlone(path));
         continue;
       }
@@ -106,11 +99,6 @@ function summarize(outcomes: readonly Outcome[]): never {
   }
   console.log(`${passed} passed, ${failed} failed`);
   process.exit(failed === 0 && passed > 0 ? 0 : 1);
-}
-
-/** Whether it runs in one process with others. */
-function isShared(path: string): boolean {
-  return SHORT.some((short) => short.test(path)) && !ALONE.test(path);
 }
 
 function runAlone(path: string): Promise<Outcome> {

@@ -16,7 +16,7 @@ export function parseSelection(args: readonly string[]): Selection {
   return { isSlow: args.includes("--slow"), patterns: args.filter((arg) => arg !== "--slow") };
 }
 
-/** Returns the paths, longest suite first. */
+/** Returns the longest suites first: by stated duration, then `test/` before `packages/`. */
 export function selectSuites(suites: readonly Source[], { isSlow, patterns }: Selection): string[] {
   const seconds = ({ text }: Source): number => Number(SLOW_MARKER.exec(text)?.[1] ?? 0);
   return suites
@@ -25,6 +25,6 @@ export function selectSuites(suites: readonly Source[], { isSlow, patterns }: Se
         ? patterns.some((pattern) => path.includes(pattern))
         : SLOW_MARKER.test(text) === isSlow,
     )
-    .sort((a, b) => seconds(b) - seconds(a) || a.path.localeCompare(b.path))
+    .sort((a, b) => seconds(b) - seconds(a) || b.path.localeCompare(a.path))
     .map(({ path }) => path);
 }

@@ -8,7 +8,7 @@ import { cpuMsOf, cpuMsOfExitedChild } from "./cpu_time.ts";
 import { count, NO_MORE, type Outcome, SUITE_ENDED, SUITE_MS_MAX } from "./outcome.ts";
 
 /** Modules stay loaded: so many suites later, a new process is the smaller one. */
-const SUITES_MAX = 40;
+const SUITES_MAX = 100;
 /** What suites leave behind may keep the process for so long. */
 const END_MS_MAX = 30_000;
 
@@ -19,6 +19,7 @@ export class SharedProcess {
   readonly #closed: Promise<number | null>;
   #suiteEnded: () => void = () => {};
   #isOver = false;
+  #hasFailed = false;
   #finalCpuMs: number | undefined;
   #reportedCpuMs = 0;
   /** Then that suite has failed, and no other. */
@@ -51,7 +52,7 @@ export class SharedProcess {
 
   /** Whether the next suite needs a new process. */
   get isSpent(): boolean {
-    return this.#isOver || this.#paths.length >= SUITES_MAX;
+    return this.#isOver || this.#hasFailed || this.#paths.length >= SUITES_MAX;
   }
 
   async run(path: string): Promise<Outcome> {
@@ -67,7 +68,9 @@ export class SharedProcess {
     this.#child.send(path);
     const code = await this.#within(SUITE_MS_MAX, Promise.race([ended, this.#closed]));
     const { output, cpuMs } = this.#take();
-    return { path, ...count(path, output, code), output, cpuMs, ms: performance.now() - started };
+    const counts = count(path, output, code);
+    this.#hasFailed ||= counts.failed > 0;
+    return { path, ...counts, output, cpuMs, ms: performance.now() - started };
   }
 
   /**

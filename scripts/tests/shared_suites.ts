@@ -1,6 +1,7 @@
 // A process that runs suites one after the other, as `SharedProcess` names them. Most of a short
 // suite's time goes into loading modules: here they are loaded once.
 
+import { flushCompileCache } from "node:module";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { root } from "../checks/sources.ts";
@@ -11,13 +12,17 @@ const queue: unknown[][] = [];
 Object.assign(globalThis, { UVU_DEFER: true, UVU_INDEX: 0, UVU_QUEUE: queue });
 // It looks at them when it is loaded.
 const { exec } = await import("uvu");
+let hasFailed = false;
 
 async function runSuite(path: string): Promise<void> {
   // A test that waits for what never comes ends the process, as it does in one of its own.
   process.channel?.unref();
   queue.splice(0, queue.length, [null]);
   await import(pathToFileURL(join(root, path)).href);
+  // The other processes then need not strip the types of the same modules.
+  flushCompileCache();
   await exec();
+  hasFailed ||= Boolean(process.exitCode);
   // The summary has told it. The status is for what a suite leaves behind.
   process.exitCode = 0;
   for (const stream of [process.stdout, process.stderr]) stream.write(SUITE_ENDED);
@@ -25,7 +30,9 @@ async function runSuite(path: string): Promise<void> {
 }
 
 process.on("message", (path: string) => {
-  // What keeps the process from now on was left behind by a suite.
-  if (path === NO_MORE) process.disconnect?.();
-  else void runSuite(path);
+  if (path !== NO_MORE) return void runSuite(path);
+  // A failed suite may have left nodes running. The harness kills them on exit.
+  if (hasFailed) process.exit();
+  // Anything that keeps the process alive from now on is a leak of a suite.
+  process.disconnect?.();
 });

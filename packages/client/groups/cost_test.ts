@@ -1,4 +1,5 @@
 // What a record costs a member must not depend on how many partitions it holds.
+// Runs in its own process, which it measures.
 
 import { buildBatch } from "@odradek/protocol/records/builder";
 import { suite } from "uvu";

@@ -1,4 +1,5 @@
 // Which files are closed where too many are open.
+// Runs in its own process, which it measures.
 
 import { mkdtemp, readdir, readlink, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
