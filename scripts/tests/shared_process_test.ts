@@ -53,6 +53,12 @@ test("a suite fails that ends the process", async () => {
   }
 });
 
+test("a suite fails that would hide the errors of later ones", async () => {
+  const [outcome] = await runAll([`${PASSING} process.on("unhandledRejection", () => {});`]);
+  assert.is(outcome?.failed, 1);
+  assert.match(outcome?.output ?? "", "Runs in its own process");
+});
+
 test("what a suite leaves behind is a failure", async () => {
   const [, left] = await runAll([`${PASSING} setInterval(() => {}, 1000);`]);
   assert.match(left?.output ?? "", "stopped after 2 s");

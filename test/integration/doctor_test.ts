@@ -10,9 +10,9 @@ import * as assert from "uvu/assert";
 import { formatCluster, type TestCluster } from "../harness/cluster.ts";
 import { freePorts } from "../harness/ports.ts";
 import { startProcess } from "../harness/processes.ts";
+import { until } from "../harness/wait.ts";
 
 const [CONTROLLER, GOOD, BAD] = [1, 2, 3] as const;
-const DEADLINE_MS = 60_000;
 
 async function advertise(nodes: TestCluster, address: string): Promise<void> {
   nodes.addConfig(BAD, [`advertised.listeners=PLAINTEXT://${address}`]);
@@ -76,11 +76,10 @@ test("doctor names two nodes with one address", async ({ nodes }) => {
 test("doctor names a broker that is fenced", async ({ nodes }) => {
   await advertise(nodes, nodes.addressOf(BAD));
   await nodes.kill(BAD);
-  const deadline = performance.now() + DEADLINE_MS;
-  let [code, text] = await examine(nodes.addressOf(GOOD));
-  while (!text.includes("fenced") && performance.now() < deadline) {
-    [code, text] = await examine(nodes.addressOf(GOOD));
-  }
+  const [code, text] = await until(async () => {
+    const result = await examine(nodes.addressOf(GOOD));
+    return result[1].includes("fenced") && result;
+  });
   assert.is(code, 1);
   assert.match(text, /^node 3 at .*: fenced: .*\n {2}start node 3, which is also unreachable/m);
 });

@@ -6,11 +6,9 @@ import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { startCluster, type TestCluster } from "../harness/cluster.ts";
 import { textOf } from "../harness/commands.ts";
+import { eventually } from "../harness/wait.ts";
 
 const test = suite("eligible leaders");
-
-const LOOK_MS = 50;
-const COMES_MS_MAX = 60_000;
 
 /** As `topics --describe` shows the partition of each topic. */
 async function described(nodes: TestCluster): Promise<string> {
@@ -22,15 +20,7 @@ async function described(nodes: TestCluster): Promise<string> {
 }
 
 async function comes(nodes: TestCluster, expected: readonly string[]): Promise<void> {
-  const wanted = expected.join("\n");
-  const deadline = Date.now() + COMES_MS_MAX;
-  let shown = "";
-  while (Date.now() < deadline) {
-    shown = await described(nodes);
-    if (shown === wanted) return;
-    await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
-  }
-  assert.is(shown, wanted);
+  await eventually(async () => assert.is(await described(nodes), expected.join("\n")));
 }
 
 test("who left below the minimum may lead, and who did not stop in order may not", async () => {

@@ -8,13 +8,12 @@ import { Admin, connect, Producer, unwrap } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { startCluster } from "../harness/cluster.ts";
+import { eventually } from "../harness/wait.ts";
 
 const test = suite("a directory of a broker fails");
 
 /** Several in a directory, of several threads. */
 const PARTITIONS = 12;
-const LOOK_MS = 50;
-const COMES_MS_MAX = 60_000;
 /** Within it a replica would come back into sync that is still fetched for. */
 const FETCH_ON_MS = 2000;
 
@@ -56,11 +55,7 @@ test("leaders leave a log directory that has failed, and no other", async () => 
     return partitions.map(({ leader = -1 }) => leader);
   };
   const expected = replicas.map((_, partition) => (victims.includes(partition) ? 2 : 1));
-  const deadline = Date.now() + COMES_MS_MAX;
-  while (`${await leaders()}` !== `${expected}` && Date.now() < deadline) {
-    await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
-  }
-  assert.equal(await leaders(), expected);
+  await eventually(async () => assert.equal(await leaders(), expected));
   // The threads that have not met the failure themselves do not go on with what lies there.
   const until = Date.now() + FETCH_ON_MS;
   while (Date.now() < until) await write();

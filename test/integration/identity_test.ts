@@ -14,7 +14,7 @@ import { textOf } from "../harness/commands.ts";
 import { removeFolder, temporaryFolder } from "../harness/folders.ts";
 import { freePort } from "../harness/ports.ts";
 import { failedStart, startProcess } from "../harness/processes.ts";
-import { eventually } from "../harness/wait.ts";
+import { eventually, until } from "../harness/wait.ts";
 
 const test = suite("directory identity");
 
@@ -112,8 +112,7 @@ test("a partition in two log directories stops the start, unless topic ids diffe
   // A future directory, such as Kafka leaves during a move, is no duplicate: the move resumes.
   await cp(`${home}/t-0`, `${other}/t-0.${"a".repeat(32)}-future`, COPY);
   const moving = await node.start();
-  const deadlineMs = Date.now() + 60_000;
-  while ((await readdir(home)).includes("t-0")) assert.ok(Date.now() < deadlineMs, "it moves");
+  await until(async () => !(await readdir(home)).includes("t-0"));
   await moving.stop();
   assert.match(await readFile(`${other}/t-0/${SEGMENT}`, "latin1"), /first.*second/s);
 });

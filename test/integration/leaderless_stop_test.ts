@@ -6,9 +6,9 @@ import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { NODES, startCluster } from "../harness/cluster.ts";
 import { textOf } from "../harness/commands.ts";
+import { eventually } from "../harness/wait.ts";
 
 const test = suite("a node without a quorum");
-const UNTIL_MS_MAX = 60_000;
 
 test("commands say that no controller leads, and the node stops in order", async () => {
   await using nodes = await startCluster();
@@ -17,12 +17,8 @@ test("commands say that no controller leads, and the node stops in order", async
   const at = ["--bootstrap-server", nodes.addressOf(first)];
   const limit = ["--command-property", "default.api.timeout.ms=3000"];
   // It leads until it has not heard of a majority for some time (check quorum).
-  const deadline = Date.now() + UNTIL_MS_MAX;
-  for (;;) {
-    const text = await textOf("quorum", ...at, ...limit, "describe", "--status");
-    if (/no active controller/.test(text)) break;
-    assert.ok(Date.now() < deadline, text);
-  }
+  const status = () => textOf("quorum", ...at, ...limit, "describe", "--status");
+  await eventually(async () => assert.match(await status(), "no active controller"));
   assert.match(
     await textOf("topics", ...at, ...limit, "--create", "--topic", "nobody-makes-it"),
     /^Error while executing topic command : .*no active controller/,

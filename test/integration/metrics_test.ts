@@ -8,6 +8,7 @@ import * as assert from "uvu/assert";
 import { removeFolder, temporaryFolder } from "../harness/folders.ts";
 import { freePort, freePorts } from "../harness/ports.ts";
 import { failedStart, type NodeProcess, startProcess } from "../harness/processes.ts";
+import { until } from "../harness/wait.ts";
 import { exerciseMetrics, RECORDS } from "./metrics_load.ts";
 
 interface House {
@@ -59,12 +60,10 @@ async function scrapeUntil(
   base: string,
   isThere: (series: ReadonlyMap<string, number>) => boolean,
 ): Promise<ReadonlyMap<string, number>> {
-  const deadline = performance.now() + 60_000;
-  for (;;) {
+  return await until(`${isThere}`, async () => {
     const series = await scrape(base);
-    if (isThere(series) || performance.now() > deadline) return series;
-    await new Promise((resolve) => setTimeout(resolve, 100));
-  }
+    return isThere(series) && series;
+  });
 }
 
 test("GET /metrics tells what clients did, whichever thread served them", async (house) => {

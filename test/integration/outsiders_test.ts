@@ -17,6 +17,7 @@ import { removeFolder, temporaryFolder } from "../harness/folders.ts";
 import { scanLog } from "../harness/log_files.ts";
 import { freePort } from "../harness/ports.ts";
 import { failedStart, type NodeProcess, startProcess } from "../harness/processes.ts";
+import { until } from "../harness/wait.ts";
 
 interface House {
   folder: string;
@@ -122,12 +123,7 @@ test("a broker that does not know the cluster's metadata.version is told so", as
   peer.close();
   assert.is(errorName(errorCode), "UNSUPPORTED_VERSION");
   // It comes by a pipe, the answer by a socket.
-  const deadline = Date.now() + UNTIL_MS_MAX;
-  let line: string | undefined;
-  while ((line = linesWith(node.output(), "UNSUPPORTED_VERSION")[0]) === undefined) {
-    assert.ok(Date.now() < deadline, node.output());
-    await new Promise((resolve) => setTimeout(resolve, 20));
-  }
+  const line = await until(node.output, () => linesWith(node.output(), "UNSUPPORTED_VERSION")[0]);
   assert.match(line, "Rejected BrokerRegistration from older at 127.0.0.1: Broker 9 supports ");
   assert.match(line, "metadata.version 7 to 29, but the cluster uses 30");
 });

@@ -8,6 +8,7 @@ import * as assert from "uvu/assert";
 import { NODES, startCluster } from "../harness/cluster.ts";
 import { removeFolder } from "../harness/folders.ts";
 import { freePorts } from "../harness/ports.ts";
+import { until } from "../harness/wait.ts";
 
 const test = suite("readiness");
 
@@ -15,8 +16,6 @@ const TOPIC = { name: "lost", partitions: 3, replicationFactor: 3 } as const;
 const LOST = 3;
 /** More of each partition than a follower gets at once, however little it may. */
 const RECORDS = { count: 12, bytes: 900_000 } as const;
-const UNTIL_MS_MAX = 180_000;
-const LOOK_MS = 50;
 const NOT_IN_SYNC = /^broker: 3 of 3 replicas are not in sync yet, \d+ MB copied so far$/;
 
 /** The least that a follower may be allowed, in bytes a second. */
@@ -73,23 +72,19 @@ test("a node whose volume was lost is ready when its replicas are in sync again"
   await change(admin, SLOW, SLOWED);
   await nodes.start(LOST);
 
-  const until = async (isSo: (reasons: string) => boolean): Promise<void> => {
-    const deadline = Date.now() + UNTIL_MS_MAX;
-    for (;;) {
+  const untilReasons = (matches: (reasons: string) => boolean) =>
+    until(`${matches}`, async () => {
       const [status, reasons] = await asked("/readyz");
       assert.is(status, reasons === "" ? 200 : 503);
-      if (isSo(reasons)) return;
-      assert.ok(Date.now() < deadline, reasons);
-      assert.ok(reasons !== "", "the node was ready too early");
-      await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
-    }
-  };
+      assert.ok(matches(reasons) || reasons !== "", "the node was ready too early");
+      return matches(reasons);
+    });
   // Before that its controller may still be opening its log.
-  await until((reasons) => NOT_IN_SYNC.test(reasons));
+  await untilReasons((reasons) => NOT_IN_SYNC.test(reasons));
   assert.is((await asked("/livez"))[0], 200);
 
   await change(admin, AT_FULL_SPEED);
-  await until((reasons) => reasons === "");
+  await untilReasons((reasons) => reasons === "");
   const { partitions } = unwrap((await admin.describeTopics([TOPIC.name])).get(TOPIC.name));
   assert.ok(partitions.every(({ inSyncReplicas }) => inSyncReplicas.includes(LOST)));
 });

@@ -16,6 +16,7 @@ import * as assert from "uvu/assert";
 import { removeFolder, temporaryFolder } from "../harness/folders.ts";
 import { freePort } from "../harness/ports.ts";
 import { failedStart, startProcess } from "../harness/processes.ts";
+import { until } from "../harness/wait.ts";
 
 const test = suite<{ folder: string }>("report of a node");
 
@@ -52,11 +53,8 @@ const READY = / ready in \d+ ms on /;
 
 async function untilLogged(folder: string, line: RegExp): Promise<void> {
   const files = diskFiles({ clock: systemClock });
-  const deadline = Date.now() + 10_000;
   const read = async () => (await textsOf(readOffline([folder], "log", files))).get("current.log");
-  while (!line.test((await read()) ?? "")) {
-    assert.ok(Date.now() < deadline, `${line} is in the log on disk`);
-  }
+  await until(`${line} in the log on disk`, async () => line.test((await read()) ?? ""));
 }
 
 test("a node keeps the log of its run and of the one that was killed", async ({ folder }) => {

@@ -13,6 +13,7 @@ import { GOLDEN_REQUIREMENT, hasGolden, unpackGolden } from "@odradek/log/testin
 import { removeFolder, root, temporaryFolder } from "../harness/folders.ts";
 import { freePort } from "../harness/ports.ts";
 import { begin, failedStart, type NodeProcess, startProcess } from "../harness/processes.ts";
+import { until } from "../harness/wait.ts";
 
 const test = suite("odradek start");
 
@@ -57,13 +58,8 @@ function endGroup(pid: number | undefined): void {
 
 /** Resolves when a process hears SIGHUP, as a node does that runs. */
 async function hearsHangups(pid: number): Promise<void> {
-  const deadline = Date.now() + 120_000;
-  for (;;) {
-    const status = await readFile(`/proc/${pid}/status`, "utf8");
-    if (/^SigCgt:\s*[0-9a-f]*[13579bdf]$/m.test(status)) return;
-    assert.ok(Date.now() < deadline, "It does not come to run");
-    await new Promise((resolve) => setTimeout(resolve, 20));
-  }
+  const status = () => readFile(`/proc/${pid}/status`, "utf8");
+  await until(async () => /^SigCgt:\s*[0-9a-f]*[13579bdf]$/m.test(await status()));
 }
 
 /** The start fails with exit status 1 and one line that matches. */

@@ -15,6 +15,7 @@ import {
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { NODES, startCluster } from "../harness/cluster.ts";
+import { until } from "../harness/wait.ts";
 
 const TOPIC = "paid";
 /** Each node leads some of them. */
@@ -77,14 +78,11 @@ async function settledEnds(cluster: Cluster): Promise<number[]> {
     const found = await admin.listOffsets(places, { isolationLevel });
     return places.map((place) => unwrap(found.get(place)).offset);
   };
-  const deadline = performance.now() + DEADLINE_MS;
-  for (;;) {
+  return await until("no transaction is open", async () => {
     const stable = await endsFor("read_committed");
     const ends = await endsFor("read_uncommitted");
-    if (stable.every((offset, i) => offset === ends[i])) return ends;
-    if (performance.now() > deadline) throw new Error(`Open since ${stable}, ends are ${ends}`);
-    await new Promise((resolve) => setTimeout(resolve, 50));
-  }
+    return stable.every((offset, i) => offset === ends[i]) && ends;
+  });
 }
 
 async function readAll(cluster: Cluster): Promise<string[]> {

@@ -10,6 +10,7 @@ import { textOf } from "../harness/commands.ts";
 import { removeFolder, temporaryFolder } from "../harness/folders.ts";
 import { freePort } from "../harness/ports.ts";
 import { startProcess } from "../harness/processes.ts";
+import { until } from "../harness/wait.ts";
 
 const test = suite("transaction.version");
 
@@ -100,10 +101,7 @@ class Writing {
 
   /** Resolves when so many are committed. Rejects if writing fails. */
   async until(count: number): Promise<void> {
-    const counted = (async () => {
-      while (this.committed < count) await new Promise((resolve) => setTimeout(resolve, 10));
-    })();
-    await Promise.race([counted, this.#work]);
+    await Promise.race([until(() => this.committed >= count), this.#work]);
     assert.ok(this.committed >= count);
   }
 

@@ -14,6 +14,7 @@ import * as assert from "uvu/assert";
 import { removeFolder, temporaryFolder } from "../harness/folders.ts";
 import { freePorts } from "../harness/ports.ts";
 import { type NodeProcess, startProcess } from "../harness/processes.ts";
+import { until } from "../harness/wait.ts";
 
 const STORES = fileURLToPath(
   new URL("../../packages/network/testdata/tls/rotation/", import.meta.url),
@@ -84,11 +85,10 @@ async function alter(context: Context, change: Change): Promise<string> {
 
 /** Changes a store of all nodes, and waits until each has applied it. */
 async function step(context: Context, store: Change[1], file: string): Promise<void> {
-  const deadline = AbortSignal.timeout(60_000);
   const count = (id: number) => context.nodes[id]?.output().split(`uses the new ${store}`).length;
   const before = IDS.map(count);
   for (const id of IDS) assert.is(await alter(context, [id, store, file]), "NONE null");
-  while (IDS.some((id) => count(id) === before[id])) await sleep(systemClock, 50, deadline);
+  await until(() => IDS.every((id) => count(id) !== before[id]));
 }
 
 test.before(async (context) => {

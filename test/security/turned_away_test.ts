@@ -4,11 +4,11 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { sleep, systemClock } from "@odradek/base";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { startCluster } from "../harness/cluster.ts";
 import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { until } from "../harness/wait.ts";
 
 const test = suite("a node that is turned away");
 
@@ -16,7 +16,6 @@ const file = (name: string): string =>
   fileURLToPath(new URL(`../../packages/network/testdata/tls/${name}`, import.meta.url));
 const PLAIN = "org.apache.kafka.common.security.plain.PlainLoginModule required";
 const JAAS = "listener.name.controller.plain.sasl.jaas.config";
-const TOLD_MS_MAX = 60_000;
 const FOLDER = await temporaryFolder("authorities");
 /** The certificates of two authorities. */
 const BOTH = join(FOLDER, "both.pem");
@@ -64,11 +63,8 @@ for (const { what, protocol, settings, before, after, setting } of [
     own = after;
     await Promise.all([nodes.start(1), nodes.start(2)]);
     const line = /Cannot authenticate with controller \S+: .*\. Correct ([^;]+);/g;
-    const deadlineMs = systemClock.monotonic() + TOLD_MS_MAX;
     const told = () => [...nodes.outputOf(3).matchAll(line)].map(([, name]) => name);
-    while (told().length === 0 && systemClock.monotonic() < deadlineMs) {
-      await sleep(systemClock, 100);
-    }
+    await until(() => told().length > 0);
     assert.equal([...new Set(told())], [setting], nodes.outputOf(3));
   });
 }

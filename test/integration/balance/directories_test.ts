@@ -8,6 +8,7 @@ import * as assert from "uvu/assert";
 import { startCluster } from "../../harness/cluster.ts";
 import { textOf } from "../../harness/commands.ts";
 import { NumberedLoad } from "../../harness/load.ts";
+import { until } from "../../harness/wait.ts";
 
 const test = suite("balance between disks");
 
@@ -34,8 +35,7 @@ test("a cordoned directory is emptied, and the replicas are intact after a kill"
   await odradek("configs", "--alter", "--broker", "1", "--add-config", `cordoned.log.dirs=${from}`);
   // The result must not depend on how full this machine's volume is.
   const balance = ["balance", "--goals", "disks", "--max-disk-usage", "100"];
-  const deadlineMs = Date.now() + 60_000;
-  while (!/Move \d+ replica/.test(await odradek(...balance))) assert.ok(Date.now() < deadlineMs);
+  await until(async () => /Move \d+ replica/.test(await odradek(...balance)));
   const options = { topic: "orders", partitions: PARTITIONS, recordsPerSecond: 100 };
   const load = new NumberedLoad(nodes.addresses, options);
   const output = await odradek(...balance, "--execute").finally(() => load.stop());

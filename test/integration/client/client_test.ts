@@ -1,5 +1,6 @@
 // The client's integration tests against a node of ours. The client-runtimes task runs the same
 // on other runtimes, from the packages as they are published, and against Apache Kafka.
+// Runs in its own process, because it sets environment variables and drives uvu itself.
 
 import { ODRADEK } from "../../harness/software.ts";
 import { startTestedBroker } from "./start_broker.ts";

@@ -3,7 +3,6 @@
 
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { sleep, systemClock } from "@odradek/base";
 import { requiring } from "@odradek/base/testing/requirements";
 import { Admin, type Cluster, connect, Consumer, Producer, unwrap } from "@odradek/client";
 import { suite } from "uvu";
@@ -11,6 +10,7 @@ import * as assert from "uvu/assert";
 import { removeFolder, temporaryFolder } from "../../harness/folders.ts";
 import { freePort } from "../../harness/ports.ts";
 import { startProcess } from "../../harness/processes.ts";
+import { until } from "../../harness/wait.ts";
 import { canCreateVolumes, FailingVolume } from "./failing_volume.ts";
 
 const test = suite("read errors");
@@ -63,7 +63,7 @@ for (const [name, { suffix, position, restarts }] of Object.entries(CASES)) {
     cleanup.defer(() => stop.abort());
     const died = node.ended().then(() => assert.unreachable(`The node died:\n${node.output()}`));
     void consume(cluster, victim, stop.signal).catch(() => undefined);
-    await Promise.race([until(() => OFFLINE.test(node.output()), stop.signal), died]);
+    await Promise.race([until(() => stop.signal.aborted || OFFLINE.test(node.output())), died]);
     assert.match(node.output(), OFFLINE);
     const deadline = AbortSignal.timeout(WAIT_MS_MAX);
     assert.is(await Promise.race([consume(cluster, 1 - victim, deadline), died]), RECORDS);
@@ -92,13 +92,6 @@ async function consume(cluster: Cluster, partition: number, signal: AbortSignal)
     if (++count === RECORDS) break;
   }
   return count;
-}
-
-async function until(condition: () => boolean, signal: AbortSignal): Promise<void> {
-  const deadlineMs = systemClock.monotonic() + WAIT_MS_MAX;
-  while (!condition() && !signal.aborted && systemClock.monotonic() < deadlineMs) {
-    await sleep(systemClock, 20);
-  }
 }
 
 test.run();

@@ -19,6 +19,7 @@ import * as assert from "uvu/assert";
 import { removeFolder, temporaryFolder } from "../../harness/folders.ts";
 import { freePort } from "../../harness/ports.ts";
 import { startProcess } from "../../harness/processes.ts";
+import { until } from "../../harness/wait.ts";
 
 const test = suite("integration/handlers");
 
@@ -103,8 +104,7 @@ async function readLetters(cluster: Cluster, name: string, count: number): Promi
 
 /** Key and value of each record that was handled, by its place, in the order of the handlers. */
 async function readDone(file: string, count: number): Promise<Map<string, string[]>> {
-  const deadline = performance.now() + DEADLINE_MS;
-  for (;;) {
+  return await until(`${count} handled records`, async () => {
     const done = new Map<string, string[]>();
     for (const line of (await readFile(file, "utf8")).trim().split("\n")) {
       const [partition, offset, ...record] = line.split(" ");
@@ -112,9 +112,8 @@ async function readDone(file: string, count: number): Promise<Map<string, string
       // A record may be handled again that was done shortly before a kill.
       if (!done.has(place)) done.set(place, record);
     }
-    if (done.size >= count || performance.now() > deadline) return done;
-    await new Promise((resolve) => setTimeout(resolve, 100));
-  }
+    return done.size >= count && done;
+  });
 }
 
 test("GroupConsumer.run handles all records in order, whichever worker is killed", async () => {
