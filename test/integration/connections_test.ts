@@ -6,26 +6,19 @@ import net from "node:net";
 import { Admin, connect, unwrap } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { removeFolder, temporaryFolder } from "../harness/folders.ts";
-import { freePort } from "../harness/ports.ts";
-import { type NodeProcess, startProcess } from "../harness/processes.ts";
+import { startCluster, type TestCluster } from "../harness/cluster.ts";
 import { until } from "../harness/wait.ts";
 
-const test = suite<{ folder: string; node: NodeProcess }>("connections of a node");
+const test = suite<{ node: TestCluster }>("connections of a node");
 
 test.before(async (house) => {
-  house.folder = await temporaryFolder("connections");
-  house.node = await startProcess({
-    port: await freePort(),
-    dataDir: house.folder,
-    overrides: ["odradek.reactors=3", "max.connections.per.ip.overrides=localhost:20"],
+  house.node = await startCluster({
+    nodes: 1,
+    config: ["odradek.reactors=3", "max.connections.per.ip.overrides=localhost:20"],
   });
 });
 
-test.after(async ({ folder, node }) => {
-  await node.stop();
-  await removeFolder(folder);
-});
+test.after(({ node }) => node[Symbol.asyncDispose]());
 
 interface Many {
   readonly sockets: net.Socket[];
@@ -66,18 +59,18 @@ async function served(port: number, count: number): Promise<Many> {
 }
 
 test("a node takes so many connections from one address, on all threads", async ({ node }) => {
-  const many = await served(node.port, 20);
-  const more = await open(node.port, 10);
+  const many = await served(node.portOf(1), 20);
+  const more = await open(node.portOf(1), 10);
   await until(() => more.ended() === 10);
   assert.is(many.ended(), 0);
   for (const socket of many.sockets) socket.destroy();
   // All of them have room again.
-  const again = await served(node.port, 20);
+  const again = await served(node.portOf(1), 20);
   for (const socket of again.sockets) socket.destroy();
 });
 
 test("a node ends connections when max.connections is lowered", async ({ node }) => {
-  const cluster = connect(node.address);
+  const cluster = connect(node.addresses);
   const admin = new Admin(cluster);
   const set = async (max: string): Promise<void> => {
     const change = { type: "broker", name: "", set: { "max.connections": max } } as const;
@@ -88,7 +81,7 @@ test("a node ends connections when max.connections is lowered", async ({ node })
     // Its own connection may be among those that are ended.
     await until(() => isSet().catch(() => false));
   };
-  const many = await served(node.port, 12);
+  const many = await served(node.portOf(1), 12);
   await set("5");
   await until(() => many.ended() >= 7);
   for (const socket of many.sockets) socket.destroy();

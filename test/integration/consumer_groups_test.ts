@@ -9,9 +9,7 @@ import { ConsumerGroupHeartbeat } from "@odradek/protocol/messages/consumer_grou
 import { FindCoordinator } from "@odradek/protocol/messages/find_coordinator";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { removeFolder, temporaryFolder } from "../harness/folders.ts";
-import { freePort } from "../harness/ports.ts";
-import { startProcess } from "../harness/processes.ts";
+import { startCluster } from "../harness/cluster.ts";
 import { until } from "../harness/wait.ts";
 
 const test = suite("consumer groups");
@@ -36,11 +34,9 @@ async function describe(cluster: Connected) {
 }
 
 test("a group forms once group.version is raised, and is loaded after a restart", async () => {
-  const dataDir = await temporaryFolder("consumer-groups");
-  const overrides = ["offsets.topic.num.partitions=1", "group.consumer.assignment.interval.ms=0"];
-  const options = { port: await freePort(), dataDir, overrides };
-  let node = await startProcess(options);
-  let cluster = connect(node.address);
+  const config = ["offsets.topic.num.partitions=1", "group.consumer.assignment.interval.ms=0"];
+  await using node = await startCluster({ nodes: 1, config });
+  let cluster = connect(node.addresses);
   try {
     const admin = new Admin(cluster);
     const topic = { name: "t", partitions: PARTITIONS };
@@ -57,15 +53,13 @@ test("a group forms once group.version is raised, and is loaded after a restart"
     });
     const before = await describe(cluster);
     await cluster.close();
-    await node.stop();
-    node = await startProcess(options);
-    cluster = connect(node.address);
+    await node.stop(1);
+    await node.start(1);
+    cluster = connect(node.addresses);
     await until("the group is loaded", async () => (await describe(cluster))?.errorCode === 0);
     assert.equal(await describe(cluster), before);
   } finally {
     await cluster.close();
-    await node.stop();
-    await removeFolder(dataDir);
   }
 });
 

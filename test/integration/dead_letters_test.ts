@@ -18,23 +18,20 @@ import {
 } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { removeFolder, root, temporaryFolder } from "../harness/folders.ts";
-import { freePort } from "../harness/ports.ts";
-import { type NodeProcess, startProcess } from "../harness/processes.ts";
+import { startCluster, type TestCluster } from "../harness/cluster.ts";
+import { root } from "../harness/folders.ts";
 
 interface House {
-  folder: string;
-  node: NodeProcess;
+  node: TestCluster;
   kafka: Cluster;
 }
 
 const test = suite<House>("odradek dead-letters");
 
 test.before(async (house) => {
-  house.folder = await temporaryFolder("dead-letters");
-  const overrides = ["group.initial.rebalance.delay.ms=0"];
-  house.node = await startProcess({ port: await freePort(), dataDir: house.folder, overrides });
-  house.kafka = connect(house.node.address);
+  const config = ["group.initial.rebalance.delay.ms=0"];
+  house.node = await startCluster({ nodes: 1, config });
+  house.kafka = connect(house.node.addresses);
   await house.kafka.admin.createTopics([
     { name: "orders", partitions: 2 },
     { name: "orders.dead" },
@@ -43,10 +40,9 @@ test.before(async (house) => {
   ]);
 });
 
-test.after(async ({ folder, node, kafka }) => {
+test.after(async ({ node, kafka }) => {
   kafka.close();
-  await node.stop();
-  await removeFolder(folder);
+  await node[Symbol.asyncDispose]();
 });
 
 interface Said {
@@ -57,7 +53,7 @@ interface Said {
 
 async function said({ node }: House, ...args: string[]): Promise<Said> {
   const terminal = new MemoryTerminal();
-  const code = await run(["dead-letters", ...args, "--bootstrap-server", node.address], terminal);
+  const code = await run(["dead-letters", ...args, "--bootstrap-server", node.addresses], terminal);
   return { code, output: terminal.output, remarks: terminal.remarks.join("\n") };
 }
 
@@ -162,7 +158,7 @@ test("resend writes each record once, also when it is killed and run again", asy
   await producer.sendAll(topic("many.dead", { value: text }), letters);
   const args = ["dead-letters", "resend", "--topic", "many.dead", "--execute"];
   const odradek = join(root, "bin", "odradek");
-  const at = ["--bootstrap-server", node.address];
+  const at = ["--bootstrap-server", node.addresses];
   const child = spawn(odradek, [...args, "--reason", "refused", ...at], { stdio: "ignore" });
   const ended = once(child, "exit");
   await Promise.race([recordsOf(house, "many", 1), ended]);

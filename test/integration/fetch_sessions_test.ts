@@ -7,30 +7,23 @@ import { Peer, tcpTransport } from "@odradek/network";
 import { Fetch } from "@odradek/protocol/messages/fetch";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { removeFolder, temporaryFolder } from "../harness/folders.ts";
-import { freePort } from "../harness/ports.ts";
-import { type NodeProcess, startProcess } from "../harness/processes.ts";
+import { startCluster, type TestCluster } from "../harness/cluster.ts";
 
 const SLOTS = 3;
 /** Fetches by name: the last version. */
 const VERSION = 12;
 const TIMEOUT_MS = 60_000;
 
-const test = suite<{ folder: string; node: NodeProcess }>("fetch sessions of a node");
+const test = suite<{ node: TestCluster }>("fetch sessions of a node");
 
 test.before(async (house) => {
-  house.folder = await temporaryFolder("fetch_sessions");
-  house.node = await startProcess({
-    port: await freePort(),
-    dataDir: house.folder,
-    overrides: ["odradek.reactors=3", `max.incremental.fetch.session.cache.slots=${SLOTS}`],
+  house.node = await startCluster({
+    nodes: 1,
+    config: ["odradek.reactors=3", `max.incremental.fetch.session.cache.slots=${SLOTS}`],
   });
 });
 
-test.after(async ({ folder, node }) => {
-  await node.stop();
-  await removeFolder(folder);
-});
+test.after(({ node }) => node[Symbol.asyncDispose]());
 
 /** Asks for a new session, as a consumer does that has none. Returns its id; 0: there is none. */
 async function askForSession(peer: Peer): Promise<number> {
@@ -48,14 +41,14 @@ async function askForSession(peer: Peer): Promise<number> {
 }
 
 test("consumers of one partition get all slots of the node", async ({ node }) => {
-  const cluster = connect(node.address);
+  const cluster = connect(node.addresses);
   const topic = { name: "t", partitions: 1 };
   unwrap((await new Admin(cluster).createTopics([topic])).get(topic));
   const transport = tcpTransport();
   const peers: Peer[] = [];
   const ids: number[] = [];
   for (let i = 0; i <= SLOTS; i++) {
-    const socket: Socket = await transport.connect({ host: "127.0.0.1", port: node.port });
+    const socket: Socket = await transport.connect({ host: "127.0.0.1", port: node.portOf(1) });
     const peer = new Peer(socket, { clock: systemClock, clientId: "test" });
     peers.push(peer);
     // The first fetch makes none if the connection moves to the partition's reactor.

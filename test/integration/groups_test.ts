@@ -14,18 +14,14 @@ import {
 } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { removeFolder, temporaryFolder } from "../harness/folders.ts";
-import { freePort } from "../harness/ports.ts";
-import { type NodeProcess, startProcess } from "../harness/processes.ts";
+import { startCluster, type TestCluster } from "../harness/cluster.ts";
 import { until } from "../harness/wait.ts";
 
 /** A node that starts again may take its time on a machine that does much else. */
 const DEADLINE_MS = 180_000;
 
 interface House {
-  folder: string;
-  start: () => Promise<NodeProcess>;
-  node: NodeProcess;
+  node: TestCluster;
   cluster: Cluster;
 }
 
@@ -33,22 +29,18 @@ for (const reactors of [1, 3]) {
   const test = suite<House>(`groups with ${reactors} reactors`);
 
   test.before(async (house) => {
-    house.folder = await temporaryFolder("groups");
-    const port = await freePort();
-    const overrides = [
+    const config = [
       `odradek.reactors=${reactors}`,
       "offsets.topic.num.partitions=9",
       "group.initial.rebalance.delay.ms=1000",
     ];
-    house.start = () => startProcess({ port, dataDir: house.folder, overrides });
-    house.node = await house.start();
-    house.cluster = connect(house.node.address, { callTimeoutMs: DEADLINE_MS });
+    house.node = await startCluster({ nodes: 1, config });
+    house.cluster = connect(house.node.addresses, { callTimeoutMs: DEADLINE_MS });
   });
 
-  test.after(async ({ cluster, node, folder }) => {
+  test.after(async ({ cluster, node }) => {
     cluster.close();
-    await node.stop();
-    await removeFolder(folder);
+    await node[Symbol.asyncDispose]();
   });
 
   test("50 who join a new group at once are members of one generation", async ({ cluster }) => {
@@ -78,8 +70,8 @@ for (const reactors of [1, 3]) {
       const before = committing.count;
       await until("commits are acknowledged", () => committing.count >= before + 100);
       await new Promise((resolve) => setTimeout(resolve, random.below(200)));
-      await house.node.kill();
-      house.node = await house.start();
+      await house.node.kill(1);
+      await house.node.start(1);
     }
     await committing.stop();
     assert.equal(await committing.problems(), []);
@@ -104,8 +96,8 @@ for (const reactors of [1, 3]) {
     await using producer = new Producer(cluster, { deliveryTimeoutMs: DEADLINE_MS });
     await write(producer, 30, 0);
     await until("all is read", () => values.length === 30);
-    await house.node.kill();
-    house.node = await house.start();
+    await house.node.kill(1);
+    await house.node.start(1);
     await write(producer, 30, 30);
     await until("they read on", () => values.length >= 60);
     assert.equal(rebalances.sort(), ["a assigned", "b assigned"], "nobody had to join again");

@@ -5,9 +5,7 @@ import { run } from "@odradek/cli/program";
 import { MemoryTerminal } from "@odradek/cli/testing/memory_terminal";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { removeFolder, temporaryFolder } from "../harness/folders.ts";
-import { freePort } from "../harness/ports.ts";
-import { startProcess } from "../harness/processes.ts";
+import { startCluster } from "../harness/cluster.ts";
 
 const test = suite("odradek perf");
 
@@ -18,20 +16,14 @@ interface Asked {
 }
 
 async function withNode(use: (ask: (...args: string[]) => Promise<Asked>) => Promise<void>) {
-  const dataDir = await temporaryFolder("perf");
-  const overrides = ["group.initial.rebalance.delay.ms=0"];
-  const node = await startProcess({ port: await freePort(), dataDir, overrides });
-  try {
-    await use(async (...args) => {
-      const terminal = new MemoryTerminal();
-      const code = await run([...args, "--bootstrap-server", node.address], terminal);
-      const lines = terminal.output.split("\n").slice(0, -1);
-      return { code, lines, remarks: terminal.remarks };
-    });
-  } finally {
-    await node.stop();
-    await removeFolder(dataDir);
-  }
+  const config = ["group.initial.rebalance.delay.ms=0"];
+  await using node = await startCluster({ nodes: 1, config });
+  await use(async (...args) => {
+    const terminal = new MemoryTerminal();
+    const code = await run([...args, "--bootstrap-server", node.addresses], terminal);
+    const lines = terminal.output.split("\n").slice(0, -1);
+    return { code, lines, remarks: terminal.remarks };
+  });
 }
 
 test("perf produce, perf consume and perf e2e tell of the records that went through", () =>

@@ -18,14 +18,10 @@ import { ApiVersions } from "@odradek/protocol/messages/api_versions";
 import { CreateTopics } from "@odradek/protocol/messages/create_topics";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { startCluster } from "../harness/cluster.ts";
-import { removeFolder, temporaryFolder } from "../harness/folders.ts";
-import { freePort } from "../harness/ports.ts";
-import { type NodeProcess, startProcess } from "../harness/processes.ts";
+import { startCluster, type TestCluster } from "../harness/cluster.ts";
 
 interface House {
-  folder: string;
-  node: NodeProcess;
+  node: TestCluster;
   cluster: Cluster;
 }
 
@@ -34,17 +30,15 @@ const LATE = { timeoutMs: 60_000 };
 const test = suite<House>("quotas of a node");
 
 test.before(async (house) => {
-  house.folder = await temporaryFolder("quotas");
   // What a client has used is forgotten after three seconds instead of eleven.
-  const overrides = ["odradek.reactors=3", "quota.window.num=3"];
-  house.node = await startProcess({ port: await freePort(), dataDir: house.folder, overrides });
-  house.cluster = connect(house.node.address);
+  const config = ["odradek.reactors=3", "quota.window.num=3"];
+  house.node = await startCluster({ nodes: 1, config });
+  house.cluster = connect(house.node.addresses);
 });
 
-test.after(async ({ folder, node, cluster }) => {
+test.after(async ({ node, cluster }) => {
   cluster.close();
-  await node.stop();
-  await removeFolder(folder);
+  await node[Symbol.asyncDispose]();
 });
 
 /** Sets a quota, which counts as soon as the answer is there. */
@@ -53,7 +47,7 @@ async function limit(cluster: Cluster, entity: QuotaEntity, set: Record<string, 
   unwrap((await new Admin(cluster).alterQuotas([change])).get(change));
 }
 
-async function peerOf({ port }: NodeProcess, clientId: string): Promise<Peer> {
+async function peerOf({ port }: TestCluster, clientId: string): Promise<Peer> {
   const socket = await tcpTransport().connect({ host: "127.0.0.1", port });
   return new Peer(socket, { clock: systemClock, clientId });
 }
@@ -106,7 +100,7 @@ test("consumers over their quota wait, and get all records in the end", async (h
   }
   // Two seconds' worth comes at once.
   await limit(cluster, { "client-id": "reader" }, { consumer_byte_rate: 400_000 });
-  const reading = connect(node.address, { clientId: "reader" });
+  const reading = connect(node.addresses, { clientId: "reader" });
   const beganMs = performance.now();
   const records = new Consumer(reading).consume({ topic: topic.name, offset: 0 });
   for (let i = 0; i < count; i++) assert.is((await records.next()).done, false);
@@ -120,7 +114,7 @@ test("consumers over their quota wait, and get all records in the end", async (h
 const LAG_MS_MAX = 1500;
 
 test("followers stay in sync, however little users may send and read", async () => {
-  const overrides = [`replica.lag.time.max.ms=${LAG_MS_MAX}`, "min.insync.replicas=3"];
+  const config = [`replica.lag.time.max.ms=${LAG_MS_MAX}`, "min.insync.replicas=3"];
   await using nodes = await startCluster({ config: overrides });
   await using cluster = connect(nodes.addresses);
   const admin = new Admin(cluster);

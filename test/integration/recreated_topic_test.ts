@@ -6,10 +6,8 @@ import { join } from "node:path";
 import { Admin, BrokerRefused, type Cluster, connect, Producer, unwrap } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { startCluster } from "../harness/cluster.ts";
 import { recordsIn } from "../harness/log_files.ts";
-import { freePort } from "../harness/ports.ts";
-import { startProcess } from "../harness/processes.ts";
 
 const test = suite("a topic made again");
 
@@ -17,10 +15,9 @@ const PARTITIONS = 10;
 const ROUNDS = 12;
 
 test("a topic that is deleted and made again at once has its own records alone", async () => {
-  const dataDir = await temporaryFolder("again");
-  const overrides = ["odradek.reactors=3"];
-  const node = await startProcess({ port: await freePort(), dataDir, overrides });
-  const [mine, other] = [connect(node.address), connect(node.address)];
+  const config = ["odradek.reactors=3"];
+  await using node = await startCluster({ nodes: 1, config });
+  const [mine, other] = [connect(node.addresses), connect(node.addresses)];
   try {
     await makeAgain(other);
     for (let round = 1; round <= ROUNDS; round++) {
@@ -30,18 +27,17 @@ test("a topic that is deleted and made again at once has its own records alone",
       ]);
       await write(other, round);
       for (let partition = 0; partition < PARTITIONS; partition++) {
-        const folder = join(dataDir, `t-${partition}`);
+        const folder = join(node.folderOf(1), `t-${partition}`);
         const metadata = await readFile(join(folder, "partition.metadata"), "utf8");
         assert.match(metadata, topicId, `partition ${partition} in round ${round}`);
         assert.is(await recordsIn(folder), 1, `partition ${partition} in round ${round}`);
       }
     }
-    assert.not.match(node.output(), /Cannot (open|delete)/);
+    assert.not.match(node.logOf(1), /Cannot (open|delete)/);
   } finally {
     mine.close();
     other.close();
-    assert.is(await node.stop(), 0);
-    await removeFolder(dataDir);
+    assert.is((await node.stop(1)).code, 0);
   }
 });
 

@@ -14,9 +14,7 @@ import { StreamsGroupDescribe } from "@odradek/protocol/messages/streams_group_d
 import { StreamsGroupHeartbeat } from "@odradek/protocol/messages/streams_group_heartbeat";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { removeFolder, temporaryFolder } from "../harness/folders.ts";
-import { freePort } from "../harness/ports.ts";
-import { startProcess } from "../harness/processes.ts";
+import { startCluster } from "../harness/cluster.ts";
 import { until } from "../harness/wait.ts";
 
 const test = suite("streams groups");
@@ -44,16 +42,14 @@ async function describe(cluster: Connected) {
 }
 
 test("a group forms once streams.version is raised, and is loaded after a restart", async () => {
-  const dataDir = await temporaryFolder("streams-groups");
-  const overrides = [
+  const config = [
     "offsets.topic.num.partitions=1",
     "group.streams.assignment.interval.ms=0",
     "group.streams.initial.rebalance.delay.ms=0",
     "group.streams.num.standby.replicas=1",
   ];
-  const options = { port: await freePort(), dataDir, overrides };
-  let node = await startProcess(options);
-  let cluster = connect(node.address);
+  await using node = await startCluster({ nodes: 1, config });
+  let cluster = connect(node.addresses);
   try {
     const admin = new Admin(cluster);
     const topic = { name: "t", partitions: PARTITIONS };
@@ -72,15 +68,13 @@ test("a group forms once streams.version is raised, and is loaded after a restar
     );
     assert.equal(counts, [2 * PARTITIONS, PARTITIONS]);
     await cluster.close();
-    await node.stop();
-    node = await startProcess(options);
-    cluster = connect(node.address);
+    await node.stop(1);
+    await node.start(1);
+    cluster = connect(node.addresses);
     await until("the group is loaded", async () => (await describe(cluster))?.errorCode === 0);
     assert.equal(await describe(cluster), before);
   } finally {
     await cluster.close();
-    await node.stop();
-    await removeFolder(dataDir);
   }
 });
 

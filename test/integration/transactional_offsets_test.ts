@@ -5,17 +5,13 @@
 import { Admin, type Cluster, connect, unwrap } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { removeFolder, temporaryFolder } from "../harness/folders.ts";
-import { freePort } from "../harness/ports.ts";
+import { startCluster, type TestCluster } from "../harness/cluster.ts";
 import { OffsetCommitter, PLACE } from "./offset_committer.ts";
-import { type NodeProcess, startProcess } from "../harness/processes.ts";
 
 const DEADLINE_MS = 180_000;
 
 interface House {
-  folder: string;
-  start: () => Promise<NodeProcess>;
-  node: NodeProcess;
+  node: TestCluster;
   cluster: Cluster;
 }
 
@@ -23,24 +19,20 @@ for (const reactors of [1, 3]) {
   const test = suite<House>(`transactional offsets with ${reactors} reactors`);
 
   test.before(async (house) => {
-    house.folder = await temporaryFolder("offsets");
-    const port = await freePort();
-    const overrides = [
+    const config = [
       `odradek.reactors=${reactors}`,
       "offsets.topic.num.partitions=9",
       "transaction.state.log.num.partitions=9",
     ];
-    house.start = () => startProcess({ port, dataDir: house.folder, overrides });
-    house.node = await house.start();
-    house.cluster = connect(house.node.address, { callTimeoutMs: DEADLINE_MS });
+    house.node = await startCluster({ nodes: 1, config });
+    house.cluster = connect(house.node.addresses, { callTimeoutMs: DEADLINE_MS });
     const topic = { name: PLACE.topic, partitions: 1 };
     unwrap((await new Admin(house.cluster).createTopics([topic])).get(topic));
   });
 
-  test.after(async ({ cluster, node, folder }) => {
+  test.after(async ({ cluster, node }) => {
     cluster.close();
-    await node.stop();
-    await removeFolder(folder);
+    await node[Symbol.asyncDispose]();
   });
 
   for (const protocol of [1, 2] as const) {
@@ -63,8 +55,8 @@ for (const reactors of [1, 3]) {
       const committing = new OffsetCommitter(house.cluster, `killed-${protocol}`, protocol);
       await committing.begin();
       await committing.commit(5);
-      await house.node.kill();
-      house.node = await house.start();
+      await house.node.kill(1);
+      await house.node.start(1);
       const told = await house.cluster.persist(() => committing.committed());
       assert.is(told, undefined);
       await committing.end(true);

@@ -5,10 +5,8 @@ import { setTimeout as delay } from "node:timers/promises";
 import { Admin, connect, GroupConsumer, Producer, unwrap } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { removeFolder, temporaryFolder } from "../../harness/folders.ts";
+import { startCluster } from "../../harness/cluster.ts";
 import { recordsIn } from "../../harness/log_files.ts";
-import { freePort } from "../../harness/ports.ts";
-import { startProcess } from "../../harness/processes.ts";
 import { until } from "../../harness/wait.ts";
 
 const test = suite("partitions that move between threads");
@@ -20,12 +18,10 @@ const PARTITIONS = 24;
 const PADDING = "x".repeat(4000);
 
 test("records stay in order while partitions are gathered and return home", async () => {
+  const config = ["odradek.reactors=3", "group.initial.rebalance.delay.ms=0"];
+  await using node = await startCluster({ nodes: 1, config });
   await using cleanup = new AsyncDisposableStack();
-  const dataDir = cleanup.adopt(await temporaryFolder("moves"), removeFolder);
-  const overrides = ["odradek.reactors=3", "group.initial.rebalance.delay.ms=0"];
-  const node = await startProcess({ port: await freePort(), dataDir, overrides });
-  cleanup.defer(() => node.kill());
-  const cluster = cleanup.use(connect(node.address));
+  const cluster = cleanup.use(connect(node.addresses));
   const admin = new Admin(cluster);
   const topic = { name: TOPIC, partitions: PARTITIONS };
   unwrap((await admin.createTopics([topic])).get(topic));
@@ -52,7 +48,7 @@ test("records stay in order while partitions are gathered and return home", asyn
       await Promise.race([reading, delay(0)]);
       return isDone();
     });
-  const hasLogged = (line: RegExp) => () => line.test(node.output());
+  const hasLogged = (line: RegExp) => () => line.test(node.logOf(1));
 
   await writeUntil(hasLogged(/Moved \d+ partitions to reactor 0/));
   const set = { "odradek.reactor.balancing.enable": "false" };
@@ -65,10 +61,10 @@ test("records stay in order while partitions are gathered and return home", asyn
   await reading;
   await consumer.close();
 
-  assert.is(await node.stop(), 0);
-  assert.not.match(node.output(), /"level":"error"/);
+  assert.is((await node.stop(1)).code, 0);
+  assert.not.match(node.logOf(1), /"level":"error"/);
   for (let partition = 0; partition < PARTITIONS; partition++) {
-    assert.is(await recordsIn(`${dataDir}/${TOPIC}-${partition}`), rounds);
+    assert.is(await recordsIn(`${node.folderOf(1)}/${TOPIC}-${partition}`), rounds);
   }
 });
 

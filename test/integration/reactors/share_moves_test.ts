@@ -7,11 +7,8 @@ import { Admin, connect, type NewTopic, parseAddresses, Producer, unwrap } from 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { startCluster } from "../../harness/cluster.ts";
-import { removeFolder, temporaryFolder } from "../../harness/folders.ts";
-import { freePort } from "../../harness/ports.ts";
 import { until } from "../../harness/wait.ts";
 import { ACCEPT, ShareConsumer } from "../../harness/wire/share_consumers.ts";
-import { startProcess } from "../../harness/processes.ts";
 
 const test = suite("share consumers across threads and brokers");
 
@@ -53,23 +50,21 @@ async function takeOne(consumer: ShareConsumer): Promise<string[]> {
 }
 
 test("sessions and locks survive while partitions are gathered and return home", async () => {
+  const config = ["odradek.reactors=3", "odradek.reactor.balancing.enable=false", LONG_LOCKS];
+  await using node = await startCluster({ nodes: 1, config });
   await using cleanup = new AsyncDisposableStack();
-  const dataDir = cleanup.adopt(await temporaryFolder("share-moves"), removeFolder);
-  const overrides = ["odradek.reactors=3", "odradek.reactor.balancing.enable=false", LONG_LOCKS];
-  const node = await startProcess({ port: await freePort(), dataDir, overrides });
-  cleanup.defer(() => node.kill());
   // Each of the three reactors is the home of eight partitions.
   const topic = { name: TOPIC, partitions: 24 };
-  const { admin, all, produce, consumer } = await prepare(cleanup, node.address, topic);
+  const { admin, all, produce, consumer } = await prepare(cleanup, node.addresses, topic);
   const holders = await Promise.all(
-    [0, 8, 16, 1, 9, 17].map((one) => consumer(node.address, [one])),
+    [0, 8, 16, 1, 9, 17].map((one) => consumer(node.addresses, [one])),
   );
   const held = (await Promise.all(holders.map(takeOne))).flat();
 
   const delivered: string[] = [];
   let isStopped = false;
   const work = async (maxRecords: number): Promise<void> => {
-    const worker = await consumer(node.address);
+    const worker = await consumer(node.addresses);
     while (!isStopped || worker.heldCount > 0) {
       await worker.fetch(maxRecords, 100);
       assert.ok(worker.heldCount <= maxRecords);
@@ -88,7 +83,7 @@ test("sessions and locks survive while partitions are gathered and return home",
     await until(async () => {
       rounds++;
       await produce();
-      return line.test(node.output());
+      return line.test(node.logOf(1));
     });
   }
   for (const holder of holders.slice(0, 3)) await holder.acknowledge(ACCEPT);
@@ -102,8 +97,8 @@ test("sessions and locks survive while partitions are gathered and return home",
   isStopped = true;
   await working;
   assert.equal(delivered.sort(), expected.sort());
-  assert.is(await node.stop(), 0);
-  assert.not.match(node.output(), /"level":"error"/);
+  assert.is((await node.stop(1)).code, 0);
+  assert.not.match(node.logOf(1), /"level":"error"/);
 });
 
 test("closing a member's session on one broker leaves its locks on the others", async () => {
