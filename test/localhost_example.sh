@@ -68,7 +68,7 @@ normalised() {
     -e 's/127\.0\.0\.1:[0-9]+/127.0.0.1:PORT/g' \
     -e '/^\[[0-9]{4}-.*\] (INFO|WARN) /d' \
     -e '/KIP-848/d' \
-    -e '/^Waiting for /d'
+    -e '/^Waiting for |^No response from .* yet|\. Still trying/d'
 }
 
 same() { # EXPECTED ACTUAL: files

@@ -1,7 +1,7 @@
 // The program that the nodes of tests start from: joined into a few files, as an installed package
 // has it. To load the sources takes a node a third of the CPU time of its start.
 
-import { cp, mkdtemp, rm, symlink } from "node:fs/promises";
+import { appendFile, chmod, cp, mkdtemp, rm, symlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { root } from "../checks/sources.ts";
@@ -17,6 +17,11 @@ export async function bundleNodes(): Promise<() => Promise<void>> {
   for (const part of ["launcher", "package.json"]) {
     await cp(join(command, part), join(home, part), { recursive: true });
   }
+  // The compile cache is keyed by path, so it is deleted with the bundle.
+  const setCache = `process.env.NODE_COMPILE_CACHE = ${JSON.stringify(join(home, "cache"))};\n`;
+  await appendFile(join(home, "launcher", "runtime.mjs"), setCache);
+  // Some suites start a node as another user.
+  await chmod(home, 0o755);
   await symlink(join(root, "node_modules"), join(home, "node_modules"));
   await bundle(home, "sources");
   process.env[VARIABLE] = home;

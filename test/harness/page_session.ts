@@ -4,10 +4,8 @@
 import { spawn } from "node:child_process";
 import { chmod, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { root } from "./folders.ts";
-
-const launcher = fileURLToPath(new URL("../../packages/cli/launcher/odradek.mjs", import.meta.url));
+import { LAUNCHER } from "./processes.ts";
 
 export interface Block {
   readonly language: string;
@@ -32,7 +30,7 @@ export function odradekIn(folder: string): string {
 /** Puts the command into a folder. */
 export async function prepareFolder(folder: string): Promise<void> {
   const command = odradekIn(folder);
-  await writeFile(command, `#!/bin/sh\nexec '${process.execPath}' '${launcher}' "$@"\n`);
+  await writeFile(command, `#!/bin/sh\nexec '${process.execPath}' '${LAUNCHER}' "$@"\n`);
   await chmod(command, 0o755);
 }
 

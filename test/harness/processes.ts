@@ -7,13 +7,11 @@ import { fileURLToPath } from "node:url";
 
 /** `npm test` makes this folder (`scripts/tests/bundled_nodes.ts`). */
 const bundled = process.env["ODRADEK_TEST_BUNDLE"];
-const ownLauncher =
+export const LAUNCHER: string =
   bundled === undefined
     ? fileURLToPath(new URL("../../packages/cli/launcher/odradek.mjs", import.meta.url))
     : join(bundled, "launcher", "odradek.mjs");
-export const ODRADEK_COMMAND: readonly string[] = [process.execPath, ownLauncher];
-/** The compile cache is deleted with the bundle. */
-const ownCache = bundled === undefined ? {} : { NODE_COMPILE_CACHE: join(bundled, "cache") };
+export const ODRADEK_COMMAND: readonly string[] = [process.execPath, LAUNCHER];
 
 /** The number of reactors of nodes for which neither a test nor a flag chooses one. */
 export const TEST_REACTORS = process.env["ODRADEK_TEST_REACTORS"] ?? "1";
@@ -54,7 +52,7 @@ export interface NodeProcessOptions {
 
 /** Resolves when the node says that it is ready. Rejects with its output if it ends before. */
 export async function startProcess(options: NodeProcessOptions): Promise<NodeProcess> {
-  const { port, dataDir, overrides = [], through = [], launcher = ownLauncher } = options;
+  const { port, dataDir, overrides = [], through = [], launcher = LAUNCHER } = options;
   const { environment = {}, readyMsMax } = options;
   const settings = [
     `listeners=PLAINTEXT://127.0.0.1:${port}`,
@@ -78,7 +76,7 @@ export async function startConfigured({
   readonly environment: Readonly<Record<string, string>>;
   readonly port: number;
 }): Promise<NodeProcess> {
-  const command = [process.execPath, ownLauncher, "start", ...args];
+  const command = [process.execPath, LAUNCHER, "start", ...args];
   return await startCommand(command, { port, environment, readyMsMax: undefined });
 }
 
@@ -97,7 +95,7 @@ export async function startCommand(
     readonly readyLine?: RegExp | undefined;
   },
 ): Promise<NodeProcess> {
-  const env = { ...process.env, ...ownCache, ...environment };
+  const env = { ...process.env, ...environment };
   const child = spawn(command, rest, { cwd: tmpdir(), stdio: ["ignore", "pipe", "pipe"], env });
   let output = "";
   const take = (chunk: Buffer): void => {
@@ -130,11 +128,7 @@ export function begin(args: readonly string[], stdio: StdioOptions): ChildProces
 
 /** Runs any command of `odradek` as a process of its own. */
 export function spawnOdradek(args: readonly string[], stdio: StdioOptions): ChildProcess {
-  const child = spawn(process.execPath, [ownLauncher, ...args], {
-    cwd: tmpdir(),
-    stdio,
-    env: { ...process.env, ...ownCache },
-  });
+  const child = spawn(process.execPath, [LAUNCHER, ...args], { cwd: tmpdir(), stdio });
   killAtExit(child);
   return child;
 }
@@ -179,8 +173,8 @@ export function failedStart(
   args: readonly string[],
   environment: Readonly<Record<string, string>> = {},
 ): Promise<{ readonly code: number | null; readonly output: string }> {
-  const env = { ...process.env, ...ownCache, ...environment };
-  const child = spawn(process.execPath, [ownLauncher, "start", ...args], { cwd: tmpdir(), env });
+  const env = { ...process.env, ...environment };
+  const child = spawn(process.execPath, [LAUNCHER, "start", ...args], { cwd: tmpdir(), env });
   let output = "";
   child.stderr.on("data", (chunk: Buffer) => (output += chunk.toString()));
   return new Promise((resolve) => {

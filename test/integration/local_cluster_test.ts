@@ -5,26 +5,21 @@ import { spawn } from "node:child_process";
 import { readdir, readFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { Admin, connect } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { askHealth } from "../../packages/cli/launcher/health.mjs";
 import { removeFolder, temporaryFolder } from "../harness/folders.ts";
 import { freePorts } from "../harness/ports.ts";
-import { failedStart, TEST_REACTORS } from "../harness/processes.ts";
+import { failedStart, LAUNCHER, TEST_REACTORS } from "../harness/processes.ts";
 import { until } from "../harness/wait.ts";
 
 const test = suite("odradek start --cluster");
 
-const launcher = fileURLToPath(
-  new URL("../../packages/cli/launcher/odradek.mjs", import.meta.url),
-);
-
 function startCluster(...args: readonly string[]) {
   // The nodes of a cluster get no keys from its environment.
   const reactors = ["--override", `odradek.reactors=${TEST_REACTORS}`];
-  const all = [launcher, "start", "--cluster", "3", ...reactors, ...args];
+  const all = [LAUNCHER, "start", "--cluster", "3", ...reactors, ...args];
   const child = spawn(process.execPath, all, { cwd: tmpdir() });
   let output = "";
   for (const stream of [child.stdout, child.stderr]) {

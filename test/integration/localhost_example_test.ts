@@ -11,8 +11,8 @@ const script = fileURLToPath(new URL("../localhost_example.sh", import.meta.url)
 
 test("the session reads as it does with Kafka", async () => {
   const ran = promisify(execFile)("bash", [script]);
-  const { stdout } = await ran.catch((error: { stdout: string; stderr: string }) => error);
-  assert.match(stdout, /localhost_example: ok\n$/);
+  const { stdout, stderr } = await ran.catch((error: Awaited<typeof ran>) => error);
+  assert.match(stdout, /localhost_example: ok\n$/, stdout + stderr);
 });
 
 test.run();

@@ -27,7 +27,8 @@ test.before(async (house) => {
   const port = await freePorts(2);
   house.base = `http://127.0.0.1:${port + 1}`;
   const listener = `odradek.metrics.listener=127.0.0.1:${port + 1}`;
-  const overrides = [listener, `odradek.reactors=${REACTORS}`];
+  // By default, a rate falls to 0 after 11 s, which a busy machine may need until the scrape.
+  const overrides = [listener, `odradek.reactors=${REACTORS}`, "quota.window.size.seconds=60"];
   house.node = await startProcess({ port, dataDir: house.folder, overrides });
   house.cluster = connect(house.node.address);
 });

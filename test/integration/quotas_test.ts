@@ -47,8 +47,8 @@ async function limit(cluster: Cluster, entity: QuotaEntity, set: Record<string, 
   unwrap((await new Admin(cluster).alterQuotas([change])).get(change));
 }
 
-async function peerOf({ port }: TestCluster, clientId: string): Promise<Peer> {
-  const socket = await tcpTransport().connect({ host: "127.0.0.1", port });
+async function peerOf(node: TestCluster, clientId: string): Promise<Peer> {
+  const socket = await tcpTransport().connect({ host: "127.0.0.1", port: node.portOf(1) });
   return new Peer(socket, { clock: systemClock, clientId });
 }
 

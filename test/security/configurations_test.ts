@@ -12,13 +12,12 @@ import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { removeFolder, temporaryFolder } from "../harness/folders.ts";
 import { freePorts } from "../harness/ports.ts";
-import { failedStart, type NodeProcess, startConfigured } from "../harness/processes.ts";
+import { failedStart, LAUNCHER, type NodeProcess, startConfigured } from "../harness/processes.ts";
 
 const test = suite("security/configurations");
 
 const configurations = new URL("configurations/", import.meta.url);
 const tls = fileURLToPath(new URL("../../packages/network/testdata/tls", import.meta.url));
-const launcher = fileURLToPath(new URL("../../packages/cli/launcher/odradek.mjs", import.meta.url));
 
 interface Starting {
   /** Users that `storage format` creates. */
@@ -189,7 +188,7 @@ function format(
   environment: Readonly<Record<string, string>>,
 ): Promise<void> {
   const flags = ["-t", "4L6g3nShT-eMCtK--X86sw", "-c", properties, "--add-scram", scram];
-  const child = spawn(process.execPath, [launcher, "storage", "format", ...flags], {
+  const child = spawn(process.execPath, [LAUNCHER, "storage", "format", ...flags], {
     env: { ...process.env, ...environment },
     stdio: ["ignore", "ignore", "inherit"],
   });

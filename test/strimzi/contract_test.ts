@@ -17,6 +17,7 @@ import * as assert from "uvu/assert";
 import { removeFolder, temporaryFolder } from "../harness/folders.ts";
 import { runCommand } from "../harness/run_command.ts";
 import { type NodeProcess, startCommand } from "../harness/processes.ts";
+import { eventually, until } from "../harness/wait.ts";
 import { type ApiServer, serveSecrets } from "./api_server.ts";
 import { CLUSTER_ID, commandOf, makePod, type Pod, probe, RELEASE, settingsOf } from "./pod.ts";
 
@@ -91,12 +92,15 @@ test("a report is made in the pod, as the node that is there", async ({ pod }) =
   const home = join(pod.folder, "opt/kafka");
   // As `odradek report --namespace` calls it from outside.
   const args = [`--as-node=${home}/custom-config/server.config`, `--out-dir=${pod.folder}`];
-  const said = await runCommand(join(home, "bin/odradek"), ["report", "--no-docker", ...args], {
-    env: pod.environment,
+  // The report omits a node that does not respond within seconds, as on a busy machine.
+  const text = await eventually(async () => {
+    const command = ["report", "--no-docker", ...args];
+    const output = await runCommand(join(home, "bin/odradek"), command, { env: pod.environment });
+    const [, name = ""] = /^Report file (.*) created$/m.exec(output) ?? [];
+    const { names, text } = await openReport(join(pod.folder, name));
+    assert.ok(names.includes("nodes/0/log/current.log"), output);
+    return text;
   });
-  const [, name = ""] = /^Report file (.*) created$/m.exec(said) ?? [];
-  const { names, text } = await openReport(join(pod.folder, name));
-  assert.ok(names.includes("nodes/0/log/current.log"), said);
   assert.not.match((await text("config/broker-0.json")) ?? "", "PRIVATE KEY");
 });
 
@@ -114,8 +118,7 @@ test("a certificate is renewed by setting its reference again", async ({ admin, 
   assert.match(await alter({ [`${key}.key`]: secret("other") }), /no such key in it; its keys are/);
   assert.is(await alter(whole), "done");
   // The secret is read beside everything else.
-  let left = 500;
-  while ((await serialOn(pod.ports.clients)) === serial) assert.ok(--left > 0, "the old one");
+  await until(async () => (await serialOn(pod.ports.clients)) !== serial);
 });
 
 /** The operator does not compare these: they may be references, or Kafka does not describe them. */

@@ -6,6 +6,7 @@ import { cp, mkdir, symlink, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { freePorts } from "../harness/ports.ts";
+import { LAUNCHER } from "../harness/processes.ts";
 import { NAMESPACE, TOKEN } from "./api_server.ts";
 
 const REPOSITORY = fileURLToPath(new URL("../../", import.meta.url));
@@ -64,7 +65,7 @@ export async function makePod(
   const home = join(folder, "opt/kafka");
   await cp(join(REPOSITORY, "docker/strimzi"), home, { recursive: true });
   await mkdir(join(home, "bin"));
-  await symlink(join(REPOSITORY, "packages/cli/launcher/odradek.mjs"), join(home, "bin/odradek"));
+  await symlink(LAUNCHER, join(home, "bin/odradek"));
   const mounted = {
     "token": TOKEN,
     "opt/kafka/init/rack.id": "zone-a\n",

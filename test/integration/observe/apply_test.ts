@@ -229,7 +229,8 @@ test("what the cluster would reject is reported with its line, and nothing is ch
 test("--prune spares system topics unless its prefix names them, and the balancer's state", () =>
   withBench(async (bench) => {
     await bench.execute("topics: [{name: _schemas}, {name: __plugin}, {name: _other}]");
-    const state = "odradek.balancing.state=orders:0";
+    // The balancer itself would remove an entry that names a partition, within seconds.
+    const state = "odradek.balancing.state=kept";
     await bench.run("configs", "--alter", "--broker-defaults", "--add-config", state);
     assert.not.match(await bench.run("export"), "balancing");
     await bench.execute("topics: []\nbrokers: []", "--prune");

@@ -62,7 +62,9 @@ test("with SASL, the listener's passwords and tokens authenticate", async () => 
 });
 
 test("repeated failures are throttled, but not a user who is already known", async () => {
-  await using broker = await startBroker({ registry: true, sasl: { users: USERS } });
+  // On a busy machine, SCRAM's hashing alone would keep the failures below the limit.
+  const config = { "sasl.enabled.mechanisms": "PLAIN" };
+  await using broker = await startBroker({ registry: true, sasl: { users: USERS }, config });
   const as = (auth: string) => new RegistryClient(broker.registryUrl, { auth });
   await as("alice:secret").ok("GET /");
   const burst = Array.from({ length: 100 }, (_, at) => as(`alice:${at}`).status("GET /"));

@@ -1,6 +1,7 @@
 // A process that runs the seeds it is sent, one after the other. Arguments: the simulation, the bug
 // that is planted into the code under test, and how many reactors a node has; both may be empty.
 
+import { flushCompileCache } from "node:module";
 import { plant } from "../planted/planted_bug.ts";
 import { isSimulation, plantable, SIMULATIONS, type Simulate } from "./simulations.ts";
 
@@ -22,6 +23,8 @@ if (import.meta.main) {
   const loading = load(name, bugName);
   process.on("message", async (seed: number) => {
     const simulate = await loading;
+    // Node would write it on exit, but this process is killed.
+    flushCompileCache();
     process.send?.(await simulate(seed, { reactors }));
   });
   process.once("disconnect", () => process.exit());
