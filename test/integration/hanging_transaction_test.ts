@@ -4,9 +4,9 @@
 import { Admin, connect, Producer, TransactionError, unwrap } from "@odradek/client";
 import { Produce } from "@odradek/protocol/messages/produce";
 import { buildBatch } from "@odradek/protocol/records/builder";
+import { startBroker } from "@odradek/testing";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { startCluster } from "../harness/cluster.ts";
 import { textOf } from "../harness/commands.ts";
 
 const test = suite("hanging transaction");
@@ -17,9 +17,9 @@ const DEADLINE_MS = 120_000;
 const PRODUCE_VERSION = 11;
 
 test("transactions find-hanging finds it, and abort lets readers go on", async () => {
-  const config = ["transaction.partition.verification.enable=false"];
-  await using node = await startCluster({ nodes: 1, config });
-  await using cluster = connect(node.addresses, { callTimeoutMs: DEADLINE_MS });
+  const config = { "transaction.partition.verification.enable": "false" };
+  await using node = await startBroker({ config });
+  await using cluster = connect(node.address, { callTimeoutMs: DEADLINE_MS });
   const admin = new Admin(cluster);
   const topic = { name: TOPIC, partitions: 1 };
   unwrap((await admin.createTopics([topic])).get(topic));
@@ -42,7 +42,7 @@ test("transactions find-hanging finds it, and abort lets readers go on", async (
   const answer = await link.ask(Produce, draft, { versionMax: PRODUCE_VERSION });
   assert.is(answer.responses[0]?.partitionResponses[0]?.errorCode, 0);
   const ask = (...words: string[]) =>
-    textOf("transactions", ...words, "--bootstrap-server", node.addresses);
+    textOf("transactions", ...words, "--bootstrap-server", node.address);
   const find = ["find-hanging", "--topic", TOPIC, "--max-transaction-timeout", "0", "--json"];
   const { hanging } = JSON.parse(await ask(...find)) as { hanging: Record<string, number>[] };
   assert.equal(hanging.length, 1);
@@ -56,12 +56,12 @@ test("transactions find-hanging finds it, and abort lets readers go on", async (
 });
 
 test("transactions force-terminate ends an open one, and fences its producer", async () => {
-  await using node = await startCluster({ nodes: 1 });
-  await using cluster = connect(node.addresses, { callTimeoutMs: DEADLINE_MS });
+  await using node = await startBroker();
+  await using cluster = connect(node.address, { callTimeoutMs: DEADLINE_MS });
   const topic = { name: TOPIC, partitions: 1 };
   unwrap((await new Admin(cluster).createTopics([topic])).get(topic));
   const ask = (...words: string[]) =>
-    textOf("transactions", ...words, "--bootstrap-server", node.addresses);
+    textOf("transactions", ...words, "--bootstrap-server", node.address);
   const id = ["--transactional-id", "billing-1"];
   const producer = new Producer(cluster, { transactionalId: "billing-1" });
   const ending = producer.transaction(async (transaction) => {

@@ -3,9 +3,9 @@
 
 import { run } from "@odradek/cli/program";
 import { MemoryTerminal } from "@odradek/cli/testing/memory_terminal";
+import { startBroker } from "@odradek/testing";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { startCluster } from "../harness/cluster.ts";
 
 const test = suite("odradek perf");
 
@@ -16,11 +16,10 @@ interface Asked {
 }
 
 async function withNode(use: (ask: (...args: string[]) => Promise<Asked>) => Promise<void>) {
-  const config = ["group.initial.rebalance.delay.ms=0"];
-  await using node = await startCluster({ nodes: 1, config });
+  await using node = await startBroker();
   await use(async (...args) => {
     const terminal = new MemoryTerminal();
-    const code = await run([...args, "--bootstrap-server", node.addresses], terminal);
+    const code = await run([...args, "--bootstrap-server", node.address], terminal);
     const lines = terminal.output.split("\n").slice(0, -1);
     return { code, lines, remarks: terminal.remarks };
   });

@@ -2,22 +2,21 @@
 
 import { run } from "@odradek/cli/program";
 import { MemoryTerminal } from "@odradek/cli/testing/memory_terminal";
+import { startBroker, type TestBroker } from "@odradek/testing";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { startCluster, type TestCluster } from "../harness/cluster.ts";
 import { until } from "../harness/wait.ts";
 
 interface House {
-  node: TestCluster;
+  node: TestBroker;
 }
 
 const test = suite<House>("odradek produce and consume");
 
 test.before(async (house) => {
-  const config = ["group.initial.rebalance.delay.ms=0"];
-  house.node = await startCluster({ nodes: 1, config });
+  house.node = await startBroker();
   const terminal = new MemoryTerminal("a\nb\nc\n");
-  const at = ["--bootstrap-server", house.node.addresses];
+  const at = ["--bootstrap-server", house.node.address];
   assert.is(await run(["produce", ...at, "--topic", "letters"], terminal), 0);
 });
 
@@ -30,13 +29,13 @@ interface Consumed {
 
 function consumed({ node }: House, ...args: string[]): Consumed {
   const terminal = new MemoryTerminal();
-  const at = ["--bootstrap-server", node.addresses];
+  const at = ["--bootstrap-server", node.address];
   return { terminal, code: run(["consume", ...at, ...args], terminal) };
 }
 
 async function topicsOf({ node }: House): Promise<string[]> {
   const terminal = new MemoryTerminal();
-  await run(["topics", "--list", "--bootstrap-server", node.addresses], terminal);
+  await run(["topics", "--list", "--bootstrap-server", node.address], terminal);
   return terminal.output.trim().split("\n");
 }
 
@@ -45,7 +44,7 @@ test("consume counts what it shows, on a terminal and in a pipe", async ({ node 
     const terminal = new MemoryTerminal("", { isOutputSeen });
     const interruption = new AbortController();
     terminal.interruption = () => interruption.signal;
-    const what = ["--bootstrap-server", node.addresses, "--topic", "letters", "--from-beginning"];
+    const what = ["--bootstrap-server", node.address, "--topic", "letters", "--from-beginning"];
     const code = run(["consume", ...what], terminal);
     await until(() => terminal.output === "a\nb\nc\n");
     interruption.abort();
@@ -55,7 +54,7 @@ test("consume counts what it shows, on a terminal and in a pipe", async ({ node 
 });
 
 test("produce writes one record of its flags, and consume shows it as JSON", async ({ node }) => {
-  const at = ["--bootstrap-server", node.addresses, "--topic", "flags"];
+  const at = ["--bootstrap-server", node.address, "--topic", "flags"];
   const parts = ["--key", "17", "--value", "paid", "--header", "source=shop"];
   const input = new MemoryTerminal("this is not read\n");
   assert.is(await run(["produce", ...at, ...parts], input), 0);
@@ -81,7 +80,7 @@ test("produce says that it waits for input that does not come", async ({ node })
     await until(() => terminal.notices.length > 0);
     yield new TextEncoder().encode("at last\n");
   }
-  const at = ["--bootstrap-server", node.addresses, "--topic", "flags"];
+  const at = ["--bootstrap-server", node.address, "--topic", "flags"];
   assert.is(await run(["produce", ...at], Object.assign(terminal, { input: late() })), 0);
   const line = "Waiting for lines on standard input; use --value to send a single record instead";
   assert.equal(terminal.notices, [line]);
@@ -119,7 +118,7 @@ test("consume shows a topic that is made while it waits, from its first record",
   const wanted = ["--topic", "late", "--max-messages", "2"];
   const both = [consumed(house, ...wanted), consumed(house, ...wanted, "--group", "late")];
   await until(() => both.every(({ terminal }) => terminal.notices.length > 0));
-  const at = ["--bootstrap-server", house.node.addresses, "--topic", "late"];
+  const at = ["--bootstrap-server", house.node.address, "--topic", "late"];
   assert.is(await run(["produce", ...at], new MemoryTerminal("first\nsecond\n")), 0);
   for (const { terminal, code } of both) {
     assert.is(await code, 0);
@@ -129,7 +128,7 @@ test("consume shows a topic that is made while it waits, from its first record",
 
 test("consume --include finds topics that are made while it runs", async (house) => {
   const write = async (topic: string): Promise<void> => {
-    const at = ["--bootstrap-server", house.node.addresses, "--topic", topic];
+    const at = ["--bootstrap-server", house.node.address, "--topic", topic];
     assert.is(await run(["produce", ...at, "--value", topic], new MemoryTerminal()), 0);
   };
   await write("made-1");

@@ -17,6 +17,7 @@ import * as assert from "uvu/assert";
 import { removeFolder, temporaryFolder } from "../../harness/folders.ts";
 import { freePorts } from "../../harness/ports.ts";
 import { type NodeProcess, startConfigured } from "../../harness/processes.ts";
+import { until } from "../../harness/wait.ts";
 import { MARK, writeStandIns } from "./sources.ts";
 
 interface Context {
@@ -191,8 +192,12 @@ test("errors about a PEM store do not quote what its references lead to", async 
 });
 
 test("a report has no secret, and no heap snapshot unless the node allows it", async (context) => {
-  const files = await reportFiles(context, "--namespace=kafka", "--cluster=kafka");
-  for (const [name, text] of files) assertNoSecret(text, name);
+  // The report omits a node that does not respond within seconds, as on a busy machine.
+  const files = await until("a report with the node's files", async () => {
+    const found = await reportFiles(context, "--namespace=kafka", "--cluster=kafka");
+    for (const [name, text] of found) assertNoSecret(text, name);
+    return found.has("nodes/1/runtime/runtime.json") && found;
+  });
   const kept = {
     "docker/compose.yml": "KAFKA_NODE_ID: 1",
     "docker/containers.json": "KAFKA_NODE_ID=1",
