@@ -115,7 +115,7 @@ const LAG_MS_MAX = 1500;
 
 test("followers stay in sync, however little users may send and read", async () => {
   const config = [`replica.lag.time.max.ms=${LAG_MS_MAX}`, "min.insync.replicas=3"];
-  await using nodes = await startCluster({ config: overrides });
+  await using nodes = await startCluster({ config });
   await using cluster = connect(nodes.addresses);
   const admin = new Admin(cluster);
   const topic = { name: "t", replicas: [[1, 2, 3]] };
