@@ -1,4 +1,5 @@
 // The names by which the executable is installed: its own, and those of Kafka's tools.
+// Runs in test:full.
 
 import { execFile } from "node:child_process";
 import { readFile, symlink, writeFile } from "node:fs/promises";

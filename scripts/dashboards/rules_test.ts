@@ -1,4 +1,5 @@
 // The rules for Prometheus, by its own tool where that is installed (Debian: prometheus).
+// Runs in test:full.
 
 import { spawnSync } from "node:child_process";
 import { requiring } from "@odradek/base/testing/requirements";

@@ -14,8 +14,8 @@ import { SharedProcess } from "./shared_process.ts";
 
 const CHECKS = ["types", "layers", "style", "lint", "configs", "prose/main"]
   .map((name) => `scripts/checks/${name}.ts`);
-/** So many more at a time than there are processors. */
-const BESIDE = 1;
+/** Concurrent suites beyond the number of cores. Slow suites wait more, for timeouts of nodes. */
+const EXTRA_WORKERS = { fast: 1, slow: 2 };
 /** In the head comment of a suite that measures or alters its process. The others share a few. */
 const OWN_PROCESS_MARKER = /^\/\/ Runs in its own process\b/m;
 const SLOWEST_SHOWN = 10;
@@ -59,7 +59,8 @@ async function main(selection: Selection): Promise<void> {
     }
     take(await shared?.end());
   };
-  await Promise.all(Array.from({ length: availableParallelism() + BESIDE }, worker));
+  const length = availableParallelism() + EXTRA_WORKERS[isSlow ? "slow" : "fast"];
+  await Promise.all(Array.from({ length }, worker));
   await removeBundle?.();
   if (outcomes.length > SLOWEST_SHOWN) showSlowest(outcomes);
   console.log(`Total: ${formatTimes({ ms: performance.now(), cpuMs: cpuMsOf(process.pid) })}`);

@@ -53,10 +53,12 @@ test("a suite fails that ends the process", async () => {
   }
 });
 
-test("a suite fails that would hide the errors of later ones", async () => {
-  const [outcome] = await runAll([`${PASSING} process.on("unhandledRejection", () => {});`]);
-  assert.is(outcome?.failed, 1);
-  assert.match(outcome?.output ?? "", "Runs in its own process");
+test("a suite passes neither variables nor error handlers on to the next", async () => {
+  const outcomes = await runAll([
+    `${PASSING} process.env.LEFT = "1"; process.on("unhandledRejection", () => {});`,
+    `${PASSING} console.log(process.env.LEFT, process.listenerCount("unhandledRejection"));`,
+  ]);
+  assert.match(outcomes[1]?.output ?? "", "undefined 0");
 });
 
 test("what a suite leaves behind is a failure", async () => {

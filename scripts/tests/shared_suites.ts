@@ -12,28 +12,25 @@ const queue: unknown[][] = [];
 Object.assign(globalThis, { UVU_DEFER: true, UVU_INDEX: 0, UVU_QUEUE: queue });
 // It looks at them when it is loaded.
 const { exec } = await import("uvu");
+const environment = { ...process.env };
 let hasFailed = false;
 
-/** What could alter the results of later suites, or hide their errors. */
-function globalState(): string {
-  const handlers = ["unhandledRejection", "uncaughtException"].map((e) => process.listenerCount(e));
-  return JSON.stringify([Object.entries(process.env).sort(), handlers]);
+/** Undoes what could alter the results of later suites, or hide their errors. */
+function resetProcess(): void {
+  for (const name in process.env) if (!(name in environment)) delete process.env[name];
+  Object.assign(process.env, environment);
+  process.removeAllListeners("unhandledRejection").removeAllListeners("uncaughtException");
 }
 
 async function runSuite(path: string): Promise<void> {
   // A test that waits for what never comes ends the process, as it does in one of its own.
   process.channel?.unref();
-  const before = globalState();
   queue.splice(0, queue.length, [null]);
   await import(pathToFileURL(join(root, path)).href);
   // The other processes then need not strip the types of the same modules.
   flushCompileCache();
   await exec();
-  if (globalState() !== before) {
-    console.error(`${path} changed the environment or the error handlers of a shared process.`);
-    console.error('Restore them, or add "// Runs in its own process." to its head comment.');
-    process.exit(1);
-  }
+  resetProcess();
   hasFailed ||= Boolean(process.exitCode);
   // The summary has told it. The status is for what a suite leaves behind.
   process.exitCode = 0;

@@ -1,4 +1,5 @@
 // A sign-in to a console that uses HTTPS, as it must beyond loopback.
+// Runs in test:full.
 
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";

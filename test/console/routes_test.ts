@@ -1,5 +1,6 @@
 // The console's API on a node with users and ACLs: every route without a session, without
 // permissions and from another site, and the paging of records.
+// Runs in test:full.
 
 import { type Cluster, DEAD_LETTER_HEADERS, unwrap } from "@odradek/client";
 import { ROUTES } from "@odradek/console/server/routes/mod";

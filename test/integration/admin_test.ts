@@ -1,5 +1,6 @@
 // What operators do with a node, by the commands that they have: settings take effect at once, and
 // what is told is what is so. The texts are those of Kafka's own tools.
+// Runs in test:full.
 
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";

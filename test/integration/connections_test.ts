@@ -1,5 +1,6 @@
 // The bounds on connections of a real node, which its threads share: how many there are, how many
 // from one address, and what is configured while it runs.
+// Runs in test:full.
 
 import { once } from "node:events";
 import net from "node:net";

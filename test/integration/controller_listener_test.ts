@@ -1,4 +1,5 @@
 // The commands that ask controllers themselves: with --bootstrap-controller, as Kafka's tools do.
+// Runs in test:full.
 
 import { once } from "node:events";
 import net from "node:net";

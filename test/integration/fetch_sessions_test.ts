@@ -1,5 +1,6 @@
 // The fetch sessions of a real node with several reactors: consumers of one partition all come to
 // the reactor that owns it, and may have every slot of the node.
+// Runs in test:full.
 
 import { type Socket, systemClock } from "@odradek/base";
 import { Admin, connect, unwrap } from "@odradek/client";

@@ -1,5 +1,6 @@
 // Controllers that make a quorum by themselves, all with the same settings, and one that comes back
 // without its disk (KIP-853).
+// Runs in test:full.
 
 import { join } from "node:path";
 import { Admin, connect } from "@odradek/client";

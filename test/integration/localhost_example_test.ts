@@ -1,4 +1,5 @@
 // The session of Kafka's introductions, line for line, with our commands.
+// Runs in test:full.
 
 import { execFile } from "node:child_process";
 import { fileURLToPath } from "node:url";

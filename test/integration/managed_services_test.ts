@@ -1,5 +1,6 @@
 // The recipes of docs/develop/managed_services.md and OAuth client credentials, against mocks on
 // the loopback interface: an embedded broker, a token endpoint, and a stand-in for AWS's signer.
+// Runs in test:full.
 
 import { once } from "node:events";
 import { readFileSync } from "node:fs";

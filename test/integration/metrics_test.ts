@@ -1,4 +1,5 @@
 // A node's metrics and health checks over HTTP, with three reactors.
+// Runs in test:full.
 
 import { once } from "node:events";
 import { createServer } from "node:net";

@@ -1,6 +1,7 @@
 // A real node over everything it is made of, with one reactor and with three: what a client wrote
 // is read back as it was, whichever thread owns the partition, before and after a restart; and the
 // files hold exactly what was written.
+// Runs in test:full.
 
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";

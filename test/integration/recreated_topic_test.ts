@@ -1,5 +1,6 @@
 // A topic that one client deletes and another makes again at once, on a node of several reactors:
 // the new one's partitions have other owners, and the directories are the old one's.
+// Runs in test:full.
 
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";

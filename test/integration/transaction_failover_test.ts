@@ -16,6 +16,7 @@ import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { NODES, startCluster } from "../harness/cluster.ts";
 import { until } from "../harness/wait.ts";
+import { ensureTopics } from "../harness/topics.ts";
 
 const TOPIC = "paid";
 /** Each node leads some of them. */
@@ -109,7 +110,7 @@ test("a committed transaction is whole, whichever node is killed while it is ope
   });
   const cluster = connect(nodes.addresses, { onWarning: () => undefined });
   const topic = { name: TOPIC, partitions: PARTITIONS.length, replicationFactor: 3 };
-  unwrap((await new Admin(cluster).createTopics([topic])).get(topic));
+  await ensureTopics(new Admin(cluster), [topic]);
   const committed: string[] = [];
   for (const id of NODES) {
     committed.push(...(await commitThrough(cluster, `${id}`, () => nodes.kill(id))));

@@ -1,5 +1,6 @@
 // A cluster from before transaction.version 2 (KIP-890): it works as it is, and while its level is
 // raised, producers go on writing.
+// Runs in test:full.
 
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";

@@ -1,4 +1,5 @@
 // odradek cluster unregister, for a stopped broker that has the only replica of a partition.
+// Runs in test:full.
 
 import { join } from "node:path";
 import { run } from "@odradek/cli/program";

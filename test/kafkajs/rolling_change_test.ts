@@ -1,5 +1,6 @@
 // Members with kafkajs, @odradek/kafkajs and @odradek/client share a group while one replaces the
 // other, and while that is taken back. Messages are written all the while.
+// Runs in test:full.
 
 import { type Cluster, connect, topic } from "@odradek/client";
 import * as odradek from "@odradek/kafkajs";

@@ -141,7 +141,9 @@ for (const [name, { scram, client }] of Object.entries(STARTING)) {
       const args = properties === undefined ? [] : [properties];
       node = await startConfigured({ args, environment, port });
       const { Kafka, logLevel } = kafkajs;
-      const common = { brokers: [`localhost:${port}`], logLevel: logLevel.NOTHING };
+      // The default timeout of 1 s is too short for a TLS handshake on a busy machine.
+      const options = { logLevel: logLevel.NOTHING, connectionTimeout: 30_000 };
+      const common = { brokers: [`localhost:${port}`], ...options };
       const admin = new Kafka({ ...common, ...(await client()), retry: { retries: 1 } }).admin();
       await admin.connect();
       const { brokers } = await admin.describeCluster();

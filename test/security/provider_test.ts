@@ -1,5 +1,6 @@
 // A real node that takes the tokens of an identity provider, and passwords from the JAAS file that
 // Kafka's start script passes to Java.
+// Runs in test:full.
 
 import { writeFile } from "node:fs/promises";
 import { createServer, type Server } from "node:http";

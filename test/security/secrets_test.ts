@@ -1,6 +1,7 @@
 // Secrets are planted in a node's file, in its environment and in files that it refers to. Then
 // they are searched for in all that the node says: logs at every level, descriptions, metrics, the
 // arguments of its process, and what it prints when it cannot start.
+// Runs in test:full.
 
 import { readFile, writeFile } from "node:fs/promises";
 import { get } from "node:http";

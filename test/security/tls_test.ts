@@ -1,5 +1,6 @@
 // A whole node with key stores of every format that users of Kafka have, and with new certificates
 // while it runs.
+// Runs in test:full.
 
 import { copyFile, readFile } from "node:fs/promises";
 import { join, relative } from "node:path";

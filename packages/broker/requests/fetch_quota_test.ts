@@ -35,10 +35,11 @@ function bench(batchBytes?: number) {
     kind === "Fetch" ? { limit: 10_000, user: "", clientId } : undefined,
   );
   const leases = { taken: 0, released: 0 };
+  const batch = new Uint8Array(batchBytes ?? RECORD_BYTES);
   const partitions = fakePartitions({
     fetch: (_, { bytesMax }) => {
       leases.taken++;
-      const bytes = new Uint8Array(batchBytes ?? Math.min(RECORD_BYTES, bytesMax));
+      const bytes = batch.subarray(0, batchBytes ?? bytesMax);
       const lease: Lease = { bytes, release: () => void leases.released++ };
       const offsets = { highWatermark: 9, lastStableOffset: 9, logStartOffset: 0 };
       return {

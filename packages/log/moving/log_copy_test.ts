@@ -1,4 +1,5 @@
 // A copy that is made while its log changes ends up identical to the log.
+// Runs in test:full.
 
 import { type Random, seededRandom, sleep } from "@odradek/base";
 import { inlineJobs } from "@odradek/base/inline_jobs";

@@ -1,5 +1,6 @@
 // Batches that are read piece by piece give the same records, whatever their codec and wherever
 // pieces end, and the same errors.
+// Runs in test:full.
 
 import { seededRandom } from "@odradek/base";
 import { suite } from "uvu";

@@ -1,4 +1,5 @@
 // A few seeds of the operation fuzz; scripts/fuzz_log.ts runs many.
+// Runs in test:full.
 
 import { suite } from "uvu";
 import { fuzzAdministration } from "./administered.ts";

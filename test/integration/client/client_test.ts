@@ -1,6 +1,7 @@
 // The client's integration tests against a node of ours. The client-runtimes task runs the same
 // on other runtimes, from the packages as they are published, and against Apache Kafka.
-// Runs in its own process, because it sets environment variables and drives uvu itself.
+// Runs in its own process, because it drives uvu itself.
+// Runs in test:full, for about 40 s.
 
 import { ODRADEK } from "../../harness/software.ts";
 import { startTestedBroker } from "./start_broker.ts";

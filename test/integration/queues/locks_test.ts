@@ -1,4 +1,5 @@
 // A queue's locks on the embedded broker: renewal, expiry by the test clock, and injected faults.
+// Runs in test:full.
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";

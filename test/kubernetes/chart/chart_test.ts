@@ -1,5 +1,6 @@
 // The chart: each node gets a configuration that it can use, values that do not fit are refused in
 // words, and a change restarts only whom it concerns. Skipped where there is no Helm.
+// Runs in test:full.
 
 import { dirname } from "node:path";
 import { requiring } from "@odradek/base/testing/requirements";

@@ -1,4 +1,5 @@
 // A few seeds of the client's model test. `scripts/simulate.ts --client` runs more.
+// Runs in test:full.
 
 import { readFileSync } from "node:fs";
 import { suite } from "uvu";

@@ -1,4 +1,5 @@
 // Short simulations of a cluster. `scripts/simulate.ts --cluster` runs long ones.
+// Runs in test:full, for about 30 s.
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";

@@ -1,4 +1,5 @@
 // What whole nodes do beside Kafka's nodes: which requests they send, and which records they write.
+// Runs in test:full.
 
 import { Admin, Cluster, Producer, unwrap } from "@odradek/client";
 import { imageRecords, METADATA_VERSIONS, topicNamed } from "@odradek/metadata";

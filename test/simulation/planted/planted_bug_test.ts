@@ -1,5 +1,6 @@
 // Planted bugs fit the files that they are planted in; one that does not is refused. Whether they
 // are caught is for `scripts/simulate.ts --planted` to show; one is here.
+// Runs in test:full.
 
 import { existsSync, readFileSync } from "node:fs";
 import { suite } from "uvu";

@@ -1,4 +1,5 @@
 // The scrubber in a cluster: damage is found, and repaired without losing a record.
+// Runs in test:full.
 
 import type { Partition } from "@odradek/broker/partitions/partition";
 import { Admin, Producer, unwrap } from "@odradek/client";

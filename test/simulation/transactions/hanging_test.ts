@@ -1,5 +1,6 @@
 // A single node with default syncs loses power: its leaders end the transactions that would hang,
 // with the coordinator's outcome where that is known, and leave live ones alone.
+// Runs in test:full.
 
 import type { Partition } from "@odradek/broker/partitions/partition";
 import { Admin, Producer } from "@odradek/client";

@@ -1,5 +1,6 @@
 // The report of a cluster on Kubernetes, with a kubectl that tells of one it has in a file:
 // sections, files, findings, and secrets wherever people put them.
+// Runs in test:full.
 
 import { chmod, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";

@@ -1,6 +1,7 @@
 // Members come, go and crash while their handlers work, fail and take their time. Whatever happens,
 // each record is handled, none again after its offset was committed, and those of a key in order.
 // Each of a key that always fails is among the dead letters, once.
+// Runs in test:full.
 
 import { type Random, sleep } from "@odradek/base";
 import { seededRandom } from "@odradek/base/random";
