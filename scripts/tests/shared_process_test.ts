@@ -14,7 +14,7 @@ const test = suite("tests/shared_process");
 const PASSING = 'test("passes", () => {});';
 
 /** Runs these suites one after the other, in one process as long as it lives. */
-async function runAll(bodies: readonly string[]): Promise<(Outcome | undefined)[]> {
+async function runAll(bodies: readonly string[], endMs?: number): Promise<(Outcome | undefined)[]> {
   const folder = await mkdtemp(join(tmpdir(), "odradek-suites-"));
   try {
     const outcomes: (Outcome | undefined)[] = [];
@@ -25,7 +25,7 @@ async function runAll(bodies: readonly string[]): Promise<(Outcome | undefined)[
       await writeFile(path, `import { test } from ${uvu};\n${body}\ntest.run();\n`);
       outcomes.push(await shared.run(relative(root, path)));
     }
-    return [...outcomes, await shared.end(2000)];
+    return [...outcomes, await shared.end(endMs)];
   } finally {
     await rm(folder, { recursive: true });
   }
@@ -62,7 +62,7 @@ test("a suite passes neither variables nor error handlers on to the next", async
 });
 
 test("what a suite leaves behind is a failure", async () => {
-  const [, left] = await runAll([`${PASSING} setInterval(() => {}, 1000);`]);
+  const [, left] = await runAll([`${PASSING} setInterval(() => {}, 1000);`], 2000);
   assert.match(left?.output ?? "", "stopped after 2 s");
   assert.match(left?.path ?? "", "0_test.mjs");
 });

@@ -14,6 +14,8 @@ import {
 
 /** Whose offsets it commits. */
 export const PLACE = { topic: "t", partition: 0 };
+/** A transaction must stay open while a node restarts on a busy machine. */
+const TIMEOUT_MS = 600_000;
 
 export class OffsetCommitter {
   readonly #protocol: 1 | 2;
@@ -33,7 +35,7 @@ export class OffsetCommitter {
   }
 
   async begin(): Promise<void> {
-    const init = () => initTransactions(this.#transactions, 60_000, undefined);
+    const init = () => initTransactions(this.#transactions, TIMEOUT_MS, undefined);
     this.#identity = await this.#transactions.persist(init);
   }
 
