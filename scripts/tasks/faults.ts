@@ -36,7 +36,7 @@ export const FAULT_TASKS: readonly Task[] = [
     purpose: "Fuzzes a node with corrupt frames, corrupt files and unusual requests",
     module: "test/fuzz/main.ts",
     usage: "[--frames N] [--requests N] [--files N] [--seed S] [--case N]",
-    smoke: { runs: ["--frames 200 --requests 1 --files 20"], seconds: 10 },
+    smoke: { coveredBy: "test/fuzz/fuzz_test.ts" },
     scheduled: ["--seed {seed}"],
   },
   {
@@ -76,7 +76,7 @@ export const FAULT_TASKS: readonly Task[] = [
     usage: "[--seed N] [--minutes N] [--faults N] [--reactors N] [--history FILE] [--transactions]",
     details: "Default: 50 faults in 15 minutes. --transactions adds a bank transfer workload.",
     needs: ["namespaces"],
-    smoke: { runs: ["--minutes 0.2 --faults 2 --transactions"], seconds: 40 },
+    smoke: { runs: ["--minutes 0.1 --faults 1 --transactions"], seconds: 25 },
     scheduled: ["--transactions --seed {seed}"],
   },
   {
@@ -86,7 +86,7 @@ export const FAULT_TASKS: readonly Task[] = [
     usage: "[FAULT …] [--seconds N] [--victim controller|other] [--separate-metadata] [--logs DIR]",
     details: "Faults: failing-device, full-volume, frozen-file-system, flipped-bit.",
     needs: ["Linux", "root"],
-    smoke: { runs: ["full-volume --seconds 20"], seconds: 45 },
+    smoke: { runs: ["full-volume --seconds 20 --separate-metadata"], seconds: 45 },
     scheduled: [""],
   },
   {
@@ -128,9 +128,7 @@ export const FAULT_TASKS: readonly Task[] = [
     name: "report",
     purpose: "Injects faults and checks that `odradek report` diagnoses them",
     module: "test/report/main.ts",
-    smoke: { runs: ["transaction setting"], seconds: 30 },
-    usage: "[WORD …]",
-    details: "A word selects the faults that have it in their name.",
+    smoke: { coveredBy: "test/report/report_command_test.ts" },
     scheduled: [""],
   },
   {

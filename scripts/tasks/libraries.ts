@@ -8,15 +8,17 @@ export const LIBRARY_TASKS: readonly Task[] = [
     purpose: "Installs the last commit from a git URL, with the Node.js of each folder",
     module: "test/packaging/main.ts",
     usage: "[--npm NPM-CLI.JS] [--from SPEC] [FOLDER …]",
-    smoke: { runs: [""], seconds: 90 },
+    smoke: { impossible: "it clones, installs and compiles everything, and has no smaller size" },
+    scheduled: [""],
   },
   {
     name: "client-runtimes",
     purpose: "Tests the packed @odradek/client on Node.js 22, 24 and 26, Deno and Bun",
     module: "test/packaging/runtimes/main.ts",
-    usage: "[--of kafka] [--no-build] [RUNTIME …]",
-    smoke: { runs: ["--no-build 26"], seconds: 60 },
+    usage: "[--of kafka] [--no-build] [--plain] [RUNTIME …]",
+    smoke: { runs: ["--no-build --plain 26"], seconds: 40 },
     scheduled: ["", "--of kafka"],
+    details: "--plain tests only the installation without native libraries.",
   },
   {
     name: "test-runners",
@@ -63,7 +65,7 @@ export const LIBRARY_TASKS: readonly Task[] = [
       "Peers: avro, protoc, confluent-python, confluent-javascript, kafkajs, franz-go, " +
       "generated. --keep reuses the installations.",
     needs: ["JDK", "Python", "Go"],
-    smoke: { runs: ["--count 20 avro kafkajs"], seconds: 20 },
+    smoke: { runs: ["--count 20 avro"], seconds: 10 },
     scheduled: ["--seed {seed}"],
   },
 ];

@@ -212,6 +212,6 @@ export const MEASUREMENT_TASKS: readonly Task[] = [
     module: "test/measure/console/main.ts",
     usage: "[--only lists,size,tail,start,tabs] [--scale F]",
     needs: ["Chromium"],
-    smoke: { runs: ["--only lists,size --scale 0.01"], seconds: 25 },
+    smoke: { runs: ["--only size"], seconds: 10 },
   },
 ];

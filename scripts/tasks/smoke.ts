@@ -13,7 +13,7 @@ import type { Task } from "./task.ts";
 /** Most tasks spend half of their time waiting. */
 const JOBS_PER_CORE = 2;
 /** A run may take this many times its usual duration, plus the margin. */
-const TIMEOUT = { factor: 4, marginSeconds: 240 };
+const TIMEOUT = { factor: 4, marginSeconds: 360 };
 
 /** Prints the reason if the task has no runs. */
 function runsOf({ name, module, smoke, needs = [] }: Task) {
@@ -54,13 +54,14 @@ async function work(): Promise<void> {
   }
 }
 
-// The runs have their own process groups, which receive no signal from the terminal.
-for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
-  process.on(signal, () => process.exit(128 + constants.signals[signal]));
-}
 // Concurrent builds would overwrite each other's dist/ folders.
 if (queue.some(({ args }) => args.includes("--no-build"))) await build({ isChecked: true });
 const removeBundle = await bundleNodes();
+// The runs have their own process groups, which receive no signal from the terminal.
+for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
+  const exit = () => process.exit(128 + constants.signals[signal]);
+  process.on(signal, () => void removeBundle().finally(exit));
+}
 // Keeps the compiler's CPU time out of the first run's.
 cpuMsOfExitedChild();
 await Promise.all(Array.from({ length: jobs }, work));

@@ -11,6 +11,7 @@ import * as assert from "uvu/assert";
 import { removeFolder, temporaryFolder } from "../harness/folders.ts";
 import { freePorts } from "../harness/ports.ts";
 import { ODRADEK_COMMAND } from "../harness/processes.ts";
+import { eventually, until } from "../harness/wait.ts";
 import {
   type ComposeService,
   mountVolumes,
@@ -22,7 +23,7 @@ const run = promisify(execFile);
 
 const SECRETS = "/etc/kafka/secrets";
 const launchers = dirname(ODRADEK_COMMAND[1] ?? "");
-const READY_MS_MAX = 120_000;
+
 /** Ports of a container: clients, nodes, controllers, metrics. */
 const PORTS = [9092, 19092, 9093, 9404];
 
@@ -55,8 +56,13 @@ class Place {
     const given = Object.entries(environment).filter(([, text]) => text !== null);
     return {
       ...Object.fromEntries(given.map(([key, text]) => [key, this.#here(name, String(text))])),
+      // Six nodes on one busy machine may need more than the default minute.
+      KAFKA_INITIAL_BROKER_REGISTRATION_TIMEOUT_MS: "240000",
       KAFKA_LOG_DIRS: join(this.folder, "volumes", name),
       KAFKA_ODRADEK_METRICS_LISTENER: `127.0.0.1:${this.portOf(name, 9404)}`,
+      ...("KAFKA_ODRADEK_CONSOLE_LISTENER" in environment && {
+        KAFKA_ODRADEK_CONSOLE_LISTENER: "127.0.0.1:0",
+      }),
     };
   }
 
@@ -89,27 +95,25 @@ class Place {
 function startNode(name: string, place: Place): ChildProcess {
   const child = spawn(process.execPath, [join(launchers, "container.mjs")], {
     env: { PATH: process.env["PATH"], ...place.environmentOf(name) },
-    stdio: ["ignore", "inherit", "inherit"],
+    stdio: ["ignore", "pipe", "inherit"],
   });
+  child.stdout.on("data", (chunk: Buffer) => process.stdout.write(chunk));
   const end = (): void => void child.kill("SIGKILL");
   process.once("exit", end);
   child.once("exit", () => process.off("exit", end));
   return child;
 }
 
-async function ready(name: string, place: Place): Promise<void> {
-  const deadline = performance.now() + READY_MS_MAX;
+async function ready(name: string, child: ChildProcess, place: Place): Promise<void> {
+  let output = "";
+  child.stdout?.on("data", (chunk: Buffer) => (output += chunk.toString()));
+  // Each health check is a process, so polling during the start would slow the nodes down.
+  await until(`${name} is ready`, () => {
+    assert.is(child.exitCode, null, `${name} has exited`);
+    return output.includes(" ready in ");
+  });
   const env = { PATH: process.env["PATH"], ...place.environmentOf(name) };
-  for (;;) {
-    const asked = run(join(place.folder, "odradek"), ["health"], { env });
-    const line = await asked.then(
-      () => "",
-      (error: { stdout: string }) => error.stdout,
-    );
-    if (line === "") return;
-    if (performance.now() > deadline) throw new Error(`${name}: ${line}`);
-    await new Promise((resolve) => setTimeout(resolve, 5000));
-  }
+  await eventually(() => run(join(place.folder, "odradek"), ["health"], { env }));
 }
 
 const folder = await temporaryFolder("secured");
@@ -152,7 +156,7 @@ try {
   for (const round of ["first start", "second start"]) {
     await runSecrets(services.get("secrets") ?? {}, join(folder, "containers", "secrets"));
     running = nodes.map((name) => startNode(name, place));
-    await Promise.all(nodes.map((name) => ready(name, place)));
+    await Promise.all(running.map((child, i) => ready(nodes[i] as string, child, place)));
     console.log(`${round}: ${nodes.length} nodes are ready`);
     await checkClients(round === "first start");
     for (const name of nodes) await checkMetrics(name);

@@ -9,7 +9,6 @@ import { Worker } from "node:worker_threads";
 import { reason } from "@odradek/base";
 import type { Tally } from "./cases.ts";
 import type { Kind, Report, Work } from "./worker.ts";
-import { passesTarget } from "../harness/verdicts.ts";
 
 interface Plan {
   readonly kind: Kind;
@@ -70,7 +69,7 @@ function watchProgress(at: Int32Array, stuck: () => void): NodeJS.Timeout {
   return setInterval(() => {
     const now = Atomics.load(at, 0);
     if (now !== last) [last, since] = [now, performance.now()];
-    else if (!passesTarget("time of a case", performance.now() - since <= CASE_MS_MAX)) stuck();
+    else if (performance.now() - since > CASE_MS_MAX) stuck();
   }, LOOK_MS);
 }
 

@@ -1,15 +1,13 @@
 // The three nodes of docs/deploy/production.md on one machine. What the page says of node 1 is
 // changed to each node's own names, ports and folders.
 
-import { type ChildProcess, execFile, spawn } from "node:child_process";
+import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { promisify } from "node:util";
 import { odradekIn } from "../harness/page_session.ts";
 import { until } from "../harness/wait.ts";
-
-const run = promisify(execFile);
+import { textOf } from "../harness/commands.ts";
 
 export const NODES: readonly number[] = [1, 2, 3];
 /** The ports that the pages use, the same on each machine. */
@@ -84,7 +82,7 @@ export class RunningCluster {
       await this.start(node);
       await until(`all replicas are in sync after node ${node}`, async () => {
         const args = ["topics", "--describe", "--under-replicated-partitions", ...at];
-        return (await run(odradekIn(this.#folder), args, { cwd: this.#folder })).stdout === "";
+        return (await textOf(...args)) === "";
       });
     }
   }

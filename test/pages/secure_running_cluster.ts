@@ -76,6 +76,8 @@ async function secure(round: number, { text }: Block): Promise<void> {
 }
 
 try {
+  // The client properties of the page name their truststore by a relative path.
+  process.chdir(folder);
   await prepareFolder(folder);
   const all = await blocksOf(PAGE, "Secure a running cluster");
   const [certificates, users, check] = all.filter(({ language }) => language === "sh");

@@ -3,18 +3,14 @@
 
 import { FAULTS, live, missed } from "./faults.ts";
 import { leaksIn, report, startNodes } from "./nodes.ts";
-import { passesTarget } from "../harness/verdicts.ts";
 
 /** With a node that does not answer, too. */
 const MS_MAX = 60_000;
 
 const own = new Map<number, readonly string[]>();
-const words = process.argv.slice(2);
-const faults = FAULTS.filter(({ name }) => new RegExp(words.join("|")).test(name));
-if (faults.length === 0) throw new Error(`No fault has ${words.join(" or ")} in its name`);
 await using nodes = await startNodes(own);
 let failures = 0;
-for (const fault of faults) {
+for (const fault of FAULTS) {
   await fault.plant({ nodes, own });
   const { path, findings, tookMs } = await report(nodes, fault.args?.(nodes) ?? live(nodes));
   await fault.heal?.({ nodes, own });
@@ -23,7 +19,7 @@ for (const fault of faults) {
       (one) => `${fault.expected.length > 0 ? "not " : ""}found: ${one}`,
     ),
     ...(await leaksIn(path)).map((name) => `a secret is in ${name}`),
-    ...(passesTarget("duration", tookMs <= MS_MAX) ? [] : ["it took more than a minute"]),
+    ...(tookMs > MS_MAX ? ["it took more than a minute"] : []),
   ];
   console.log(
     `${problems.length === 0 ? "ok  " : "FAIL"} ${fault.name}, ${Math.round(tookMs / 1000)} s`,
@@ -33,5 +29,5 @@ for (const fault of faults) {
   }
   if (problems.length > 0) failures++;
 }
-console.log(`${faults.length - failures} passed, ${failures} failed`);
+console.log(`${FAULTS.length - failures} passed, ${failures} failed`);
 process.exitCode = failures === 0 ? 0 : 1;

@@ -2,10 +2,12 @@
 
 import { open } from "node:fs/promises";
 import { join } from "node:path";
-import { type Admin, type Cluster, Producer, unwrap } from "@odradek/client";
+import { type Admin, type Cluster, Producer } from "@odradek/client";
 import { NODES, type TestCluster } from "../../harness/cluster.ts";
 import { segmentsIn } from "../../harness/log_files.ts";
 import { pause } from "../../harness/wait.ts";
+import { passesTarget } from "../../harness/verdicts.ts";
+import { ensureTopics } from "../../harness/topics.ts";
 import { untilInSync } from "../settled.ts";
 import { ledPartitions } from "../single/fault.ts";
 import type { Volume, VolumeKind } from "./volume.ts";
@@ -55,11 +57,15 @@ const failingDevice: KernelFault = {
 const fullVolume: KernelFault = {
   volume: "tmpfs",
   inject: ({ volume }) => volume.fill(),
-  check: async (scene) => [...(await stillInSync(scene)), ...(await writeNewTopic(scene))],
+  async check(scene) {
+    const late = [...(await stillInSync(scene)), ...(await writeNewTopic(scene))];
+    return late.filter((problem) => !passesTarget(problem, false));
+  },
   async heal(scene) {
     const { nodes, victim, volume, admin } = scene;
     await volume.free();
-    if (await restartIfExited(nodes, victim)) return [`node ${victim} has exited`];
+    const log = nodes.outputOf(victim).slice(-2000);
+    if (await restartIfExited(nodes, victim)) return [`node ${victim} has exited:\n${log}`];
     const wanted = { topic: LATE_TOPIC, replicas: NODES.length, msMax: IN_SYNC_MS_MAX };
     return await untilInSync(admin, wanted);
   },
@@ -122,7 +128,7 @@ async function stillInSync(scene: Scene): Promise<string[]> {
 /** Creates a topic of which each node should lead a partition, and writes to all partitions. */
 async function writeNewTopic({ admin, client }: Scene): Promise<string[]> {
   const topic = { name: LATE_TOPIC, partitions: NODES.length, replicationFactor: NODES.length };
-  unwrap((await admin.createTopics([topic])).get(topic));
+  await ensureTopics(admin, [topic]);
   await using producer = new Producer(client, { deliveryTimeoutMs: PAUSE_MS_MAX });
   const sends = NODES.map((_, partition) =>
     producer.send({ topic: LATE_TOPIC, partition, value: "late" }).then(

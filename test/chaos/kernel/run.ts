@@ -9,7 +9,7 @@ import { freePorts } from "../../harness/ports.ts";
 import { pause, until } from "../../harness/wait.ts";
 import { HistoryRecorder } from "../../history/recorder.ts";
 import { differencesOf } from "../../harness/log_files.ts";
-import { passesTarget } from "../../harness/verdicts.ts";
+import { forPrecision, passesTarget } from "../../harness/verdicts.ts";
 import { ensureTopics } from "../../harness/topics.ts";
 import { problemsOf, readAll } from "../../history/read_back.ts";
 import { patiently } from "../connection.ts";
@@ -39,7 +39,7 @@ export interface Verdict {
 }
 
 const TARGET = { topic: "kernel", partitions: 6, group: "kernel-group" } as const;
-const LOAD = { producers: 2, members: 2, recordsPerSecond: 200 } as const;
+const LOAD = { producers: 2, members: 2, recordsPerSecond: forPrecision(200) } as const;
 const WARM_UP_MS = 8000;
 const RECOVERY_MS = 3000;
 

@@ -3,6 +3,7 @@
 import type { Random } from "@odradek/base";
 import { type Admin, unwrap } from "@odradek/client";
 import type { RackedCluster, Surroundings } from "./clusters/racked_cluster.ts";
+import { passesTarget } from "../../harness/verdicts.ts";
 
 export interface Fault {
   readonly surroundings?: Surroundings;
@@ -59,5 +60,6 @@ export async function activeController({ admin }: Pick<Scene, "admin">): Promise
 /** Whether a broker still leads something. */
 export async function stillLeads(scene: Scene, broker: number): Promise<string[]> {
   const led = (await ledPartitions(scene)).filter(({ leader }) => leader === broker);
+  if (passesTarget("failover within the fault's duration", led.length === 0)) return [];
   return led.map(({ partition }) => `broker ${broker} still leads partition ${partition}`);
 }

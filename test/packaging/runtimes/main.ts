@@ -29,7 +29,11 @@ const SUITES_MS_MAX = 300_000;
 async function main(): Promise<number> {
   const { values, positionals } = parseArgs({
     allowPositionals: true,
-    options: { of: { type: "string" }, "no-build": { type: "boolean", default: false } },
+    options: {
+      of: { type: "string" },
+      plain: { type: "boolean" },
+      "no-build": { type: "boolean", default: false },
+    },
   });
   const wanted = RUNTIMES.filter(
     ({ name }) =>
@@ -43,6 +47,7 @@ async function main(): Promise<number> {
     const tarballs = await pack(CLIENT_PACKAGES, folder);
     await using broker = await startTestedBroker(softwareOf(values.of));
     for (const [i, { name, flags }] of PROJECTS.entries()) {
+      if (values.plain && i === 0) continue;
       const project = join(folder, `project-${i}`);
       await installProject(project, [...tarballs, ...(i === 0 ? JEST_PACKAGES : [])], flags);
       await writeSuites(join(project, "suites.mjs"));
