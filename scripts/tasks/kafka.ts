@@ -9,21 +9,26 @@ export const KAFKA_TASKS: readonly Task[] = [
     module: "test/harness/java/kafka_tool.ts",
     usage: "TOOL [ARGUMENT …]",
     needs: ["Kafka"],
+    smoke: { runs: ["kafka-topics --version"], seconds: 2 },
   },
   {
     name: "check-kafka-groups",
     purpose: "Alternates Odradek and Kafka under running consumer and streams groups",
     module: "test/data_directory/groups/main.ts",
-    usage: "[--first ours|kafka] [--reactors N]",
+    usage: "[--first ours|kafka] [--handovers N] [--reactors N]",
     needs: ["Kafka"],
+    smoke: { runs: ["--first kafka --handovers 1"], seconds: 60 },
+    scheduled: [""],
   },
   {
     name: "check-kafka-share-groups",
     purpose: "Alternates Odradek and Kafka on a data directory with share groups",
     module: "test/data_directory/share/main.ts",
-    usage: "[--first ours|kafka] [--reactors N] [--save]",
+    usage: "[--first ours|kafka] [--handovers N] [--reactors N] [--save]",
     details: "--save rewrites the directory that `npm test` uses.",
     needs: ["Kafka"],
+    smoke: { runs: ["--first kafka --handovers 1"], seconds: 20 },
+    scheduled: [""],
   },
   {
     name: "migrate-cluster",
@@ -31,17 +36,21 @@ export const KAFKA_TASKS: readonly Task[] = [
     module: "test/migration/main.ts",
     usage:
       "[--from CHECKOUT] [--voters static|dynamic] [--signal TERM|KILL] [--kill-minutes N] " +
-      "[--seed N] [--reactors N] [--set KEY=VALUE …]",
+      "[--one-node] [--seed N] [--reactors N] [--set KEY=VALUE …]",
     details:
       "--from starts with an older checkout of Odradek instead of Kafka. --kill-minutes adds " +
-      "random kills while the cluster is mixed.",
+      "random kills while the cluster is mixed. --one-node stops after the first node.",
     needs: ["Kafka"],
+    smoke: { runs: ["--one-node"], seconds: 70 },
+    scheduled: ["--kill-minutes 10 --seed {seed}", "--voters static --signal KILL"],
   },
   {
     name: "migrate-mirror",
     purpose: "Runs MirrorMaker 2 from Kafka to Odradek and compares records and offsets",
     module: "test/migration/mirror.ts",
     needs: ["Kafka"],
+    smoke: { runs: [""], seconds: 80 },
+    scheduled: [""],
   },
   {
     name: "migrate-blockers",
@@ -50,6 +59,8 @@ export const KAFKA_TASKS: readonly Task[] = [
     usage: "[metadata] [cluster] [outage] [feature] [zookeeper]",
     details: "`feature` needs Kafka 4.4 or later, and `zookeeper` Kafka 3.",
     needs: ["Kafka"],
+    smoke: { runs: ["feature"], seconds: 8 },
+    scheduled: [""],
   },
   {
     name: "clients",
@@ -63,13 +74,17 @@ export const KAFKA_TASKS: readonly Task[] = [
       "--of applies to `groups` and `share`, and --features to `groups`. --secure uses SCRAM " +
       "over TLS, and --embedded a broker of @odradek/testing.",
     needs: ["Kafka", "kcat", "Python", "Go"],
+    smoke: { runs: ["--only records --records 200 kcat"], seconds: 20 },
+    scheduled: ["", "--secure"],
   },
   {
     name: "group-migration",
     purpose: "Moves running Java groups from the classic to the consumer protocol and back",
     module: "test/clients/groups/migration.ts",
-    usage: "[--of kafka] [--reactors N]",
+    usage: "[--of kafka] [--groups N] [--reactors N]",
     needs: ["Kafka"],
+    smoke: { runs: ["--groups 1"], seconds: 20 },
+    scheduled: [""],
   },
   {
     name: "exactly-once",
@@ -80,19 +95,26 @@ export const KAFKA_TASKS: readonly Task[] = [
       "[copiers] [streams] [streams-group] [connect]",
     details: "`processor` alone needs Kafka only with --of kafka.",
     needs: ["Kafka"],
+    smoke: { runs: ["--kills 1 processor"], seconds: 30 },
+    scheduled: [""],
   },
   {
     name: "queue-kills",
     purpose: "Kills workers, leaders and coordinators under the client's queue",
     module: "test/queues/main.ts",
     usage: "[--of kafka] [--workers N] [--records N] [--kills N] [--reactors N] [--history DIR]",
+    smoke: { runs: ["--workers 2 --records 1000 --kills 1"], seconds: 20 },
+    scheduled: [""],
   },
   {
     name: "operations-on-kafka",
     purpose: "Runs the operational commands against three Kafka nodes under load",
     module: "test/integration/operations/kafka_run.ts",
-    usage: "[--port N]",
+    usage: "[--quick]",
+    details: "--quick runs only the commands that move no replica and restart no node.",
     needs: ["Kafka"],
+    smoke: { runs: ["--quick"], seconds: 30 },
+    scheduled: [""],
   },
   {
     name: "groups-beside-kafka",
@@ -100,12 +122,17 @@ export const KAFKA_TASKS: readonly Task[] = [
     module: "test/measure/groups/beside_kafka.ts",
     usage: "[--rounds N] [--groups N] [--seconds N] [--warmup HEARTBEATS] [--reactors N]",
     needs: ["Kafka"],
+    smoke: { runs: ["--rounds 1 --groups 10 --seconds 1 --warmup 0"], seconds: 40 },
+    scheduled: [""],
   },
   {
     name: "share-beside-kafka",
     purpose: "Compares the CPU time and redelivery latency of share groups with Kafka's",
     module: "test/measure/share/beside_kafka.ts",
-    usage: "[--rounds N] [--seconds N] [--warmup SECONDS] [--reactors N] [--consumers N]",
+    usage:
+      "[--rounds N] [--seconds N] [--warmup SECONDS] [--reactors N] [--consumers N] [--backlog N]",
     needs: ["Kafka"],
+    smoke: { runs: ["--rounds 1 --seconds 0.5 --warmup 1 --backlog 200000"], seconds: 12 },
+    scheduled: [""],
   },
 ];

@@ -3,9 +3,8 @@
 
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { kafkaClasses, kafkaVersion, QUICK_JAVA } from "../harness/java/kafka.ts";
+import { kafkaClassesWith, QUICK_JAVA } from "../harness/java/kafka.ts";
 import { freePort } from "../harness/ports.ts";
-import { mavenClasses } from "../harness/java/maven.ts";
 import { RestartedProgram } from "../harness/restarted_program.ts";
 import { until } from "../harness/wait.ts";
 
@@ -26,19 +25,8 @@ const CONNECTOR = "lines";
 const WORKERS = [1, 2, 3] as const;
 
 export async function startWorkers({ folder, addresses }: WorkersPlace): Promise<Worker[]> {
-  const classes = await connectClasses();
+  const classes = await kafkaClassesWith("connect-file");
   return await Promise.all(WORKERS.map(() => startWorker(folder, classes, addresses)));
-}
-
-/** Kafka's class path with the file connector. */
-async function connectClasses(): Promise<string> {
-  const version = await kafkaVersion();
-  const own = await kafkaClasses();
-  // Not every repository has each library of the newest release.
-  const [major = "4", minor = "0"] = version.split(".");
-  const before = `${major}.${Number(minor) - 1}.1`;
-  const file = (one: string) => mavenClasses([`org.apache.kafka:connect-file:${one}`]);
-  return `${own}:${await file(version).catch(() => file(before))}`;
 }
 
 async function startWorker(folder: string, classes: string, addresses: string): Promise<Worker> {

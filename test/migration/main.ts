@@ -26,6 +26,8 @@ interface Options {
   readonly from: string | undefined;
   readonly voters: "static" | "dynamic";
   readonly signal: "TERM" | "KILL";
+  /** Stops after the first node, in a mixed cluster. */
+  readonly isOneNode: boolean;
   readonly killMs: number;
   readonly seed: number;
   readonly settings: readonly string[];
@@ -57,6 +59,7 @@ function readOptions(): Options {
       voters: { type: "string", default: "dynamic" },
       signal: { type: "string", default: "TERM" },
       "kill-minutes": { type: "string", default: "0" },
+      "one-node": { type: "boolean", default: false },
       seed: { type: "string", default: "1" },
       reactors: { type: "string", default: TEST_REACTORS },
       set: { type: "string", multiple: true, default: [] },
@@ -66,6 +69,7 @@ function readOptions(): Options {
     from: values.from,
     voters: oneOf("--voters", values.voters, ["static", "dynamic"]),
     signal: oneOf("--signal", values.signal, ["TERM", "KILL"]),
+    isOneNode: values["one-node"],
     killMs: wholeNumber("--kill-minutes", values["kill-minutes"], 0) * 60_000,
     seed: wholeNumber("--seed", values.seed, 1),
     settings: [`odradek.reactors=${wholeNumber("--reactors", values.reactors, 1)}`, ...values.set],
@@ -108,6 +112,7 @@ async function migrate(
   await compactInternalTopics(cluster);
   if (nodes.origin.kind === "kafka") await checkBeforeMigration(soak, nodes);
   for (let replaced = 1; await migration.replaceNext(ODRADEK); replaced++) {
+    if (options.isOneNode) return await load.finish();
     // Each kind of node has the majority for half of the time.
     const isMixed = replaced < nodes.ids.length;
     if (isMixed && options.killMs > 0) await migration.killAtRandom(options.killMs / 2);
@@ -165,7 +170,7 @@ async function run(options: Options, folder: string): Promise<string[]> {
   try {
     await migrate(options, { soak, nodes, folder });
     await checkHistory(soak);
-    if (origin.kind === "kafka") soak.log(await checkKafkaAlone(nodes));
+    if (origin.kind === "kafka" && !options.isOneNode) soak.log(await checkKafkaAlone(nodes));
   } catch (error) {
     soak.fail(reason(error));
   }

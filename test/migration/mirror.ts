@@ -6,8 +6,7 @@ import { reason } from "@odradek/base";
 import { type Cluster, connect, text, topic, unwrap } from "@odradek/client";
 import { formatCluster, startCluster } from "../harness/cluster.ts";
 import { removeFolder, temporaryFolder } from "../harness/folders.ts";
-import { kafkaClasses, kafkaVersion, startJava } from "../harness/java/kafka.ts";
-import { mavenClasses } from "../harness/java/maven.ts";
+import { kafkaClasses, kafkaClassesWith, kafkaVersion, startJava } from "../harness/java/kafka.ts";
 import { SETTINGS } from "../exactly_once/settings.ts";
 import { kafkaWith } from "../harness/software.ts";
 import { untilClear } from "../harness/wait.ts";
@@ -94,8 +93,7 @@ async function writeConfiguration(path: string, from: string, to: string): Promi
 async function run(folder: string): Promise<void> {
   const classes = await kafkaClasses();
   const version = await kafkaVersion();
-  const artifact = `org.apache.kafka:connect-mirror:${version}`;
-  const mirrorClasses = await mavenClasses([artifact]);
+  const mirrorClasses = await kafkaClassesWith("connect-mirror");
   await using source = await formatCluster({
     folder,
     software: kafkaWith({ classes: await compilePlugins(classes, folder) }),
@@ -114,7 +112,7 @@ async function run(folder: string): Promise<void> {
   const file = join(folder, "mm2.properties");
   await writeConfiguration(file, source.addresses, target.addresses);
   const mirror = await startJava(
-    `${classes}:${mirrorClasses}`,
+    mirrorClasses,
     ["org.apache.kafka.connect.mirror.MirrorMaker", file],
     { port: 0, readyLine: /Kafka MirrorMaker started/ },
   );

@@ -31,6 +31,15 @@ export async function kafkaClasses(): Promise<string> {
   ]);
 }
 
+/** Adds one of Kafka's libraries. If the repository lacks it, the previous release is used. */
+export async function kafkaClassesWith(library: string): Promise<string> {
+  const version = await kafkaVersion();
+  const [major, minor] = version.split(".");
+  const download = (release: string) => mavenClasses([`org.apache.kafka:${library}:${release}`]);
+  const added = await download(version).catch(() => download(`${major}.${Number(minor) - 1}.1`));
+  return `${await kafkaClasses()}:${added}`;
+}
+
 /** Such as `4.4.0`. */
 export async function kafkaVersion(): Promise<string> {
   return versionOf(await kafkaClasses());

@@ -1,6 +1,7 @@
 // Runs the operational commands against three Apache Kafka nodes under load.
 
 import { mkdir, readFile, writeFile } from "node:fs/promises";
+import { parseArgs } from "node:util";
 import { connect, topic, unwrap } from "@odradek/client";
 import { striped } from "@odradek/metadata/testing/balancing";
 import { waitForSnapshot } from "@odradek/operations/snapshot/wait";
@@ -15,6 +16,7 @@ const PARTITIONS = 12;
 const STORED = 20 * PARTITIONS;
 const DONE = /Done\.\n/;
 
+const { quick } = parseArgs({ options: { quick: { type: "boolean" } } }).values;
 await using nodes = await startCluster({ software: KAFKA });
 using supervisor = supervise(nodes);
 const { folder, addresses } = nodes;
@@ -131,10 +133,9 @@ const load = new NumberedLoad(addresses, {
   partitions: PARTITIONS,
   recordsPerSecond: 20,
 });
-await operate().finally(() => load.stop());
+await (quick ? observe() : operate()).finally(() => load.stop());
 assert.is(load.failed, 0, "failed writes");
 const acknowledged = STORED + load.takeLatencies().length;
 await expectRecords(acknowledged);
-await recover();
-await expectRecords(acknowledged);
-console.log("All commands work on Kafka.");
+if (!quick) await recover().then(() => expectRecords(acknowledged));
+console.log("The commands work on Kafka.");
