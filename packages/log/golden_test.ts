@@ -1,22 +1,15 @@
 // Whole partitions that Kafka has written, opened as ours: what the log says of them is what Kafka
 // says, after a clean stop and when all must be made anew.
 
-import { cpSync, readFileSync, rmSync } from "node:fs";
+import { cpSync, rmSync } from "node:fs";
 import { type Clock, systemClock } from "@odradek/base";
-import { requiring } from "@odradek/base/testing/requirements";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { diskFiles } from "./disk/files.ts";
 import type { PartitionLog } from "./log.ts";
 import { openLog, type OpenRequest } from "./opening/open.ts";
 import { lastSequence } from "./producers/producer_state.ts";
-import {
-  GOLDEN_REQUIREMENT,
-  goldenFiles,
-  goldenPath,
-  hasGolden,
-  unpackGolden,
-} from "./testing/golden.ts";
+import { goldenDumps, goldenFacts, goldenFiles, unpackGolden } from "./testing/golden.ts";
 import { inlineJobs } from "@odradek/base/inline_jobs";
 import { SMALL_COMPACTION, SMALL_LOG } from "./testing/simulated_log.ts";
 import { inTemporaryDirectory } from "./testing/temporary.ts";
@@ -24,26 +17,21 @@ import { inTemporaryDirectory } from "./testing/temporary.ts";
 const test = suite("partitions that Kafka has written");
 
 interface Expected {
-  readonly partition: number;
   readonly logStartOffset: number;
   readonly highWatermark: number;
   readonly lastStableOffset: number;
-  /** Not told of internal topics. */
-  readonly activeProducers?: readonly {
-    readonly producerId: number;
-    readonly producerEpoch: number;
-    readonly lastSequence: number;
-    readonly lastTimestamp: number;
-    readonly coordinatorEpoch?: number;
-    readonly currentTransactionStartOffset?: number;
-  }[];
-  readonly abortedTransactions: readonly unknown[];
-  readonly leaderEpochs: readonly { readonly epoch: number; readonly startOffset: number }[];
+  /** The requested epoch, the returned epoch, and its end offset. */
+  readonly epochEnds: readonly (readonly number[])[];
+  readonly producers: readonly unknown[];
 }
 
-/** When the directories were written: Kafka saw no producer as idle. */
-const THEN_MS = Date.UTC(2026, 10, 22, 10);
-const clock: Clock = { ...systemClock, now: () => THEN_MS };
+const { sinceMs, contents } = goldenFacts();
+const PARTITIONS = Object.entries(contents)
+  .filter(([key]) => key.startsWith("partition "))
+  .map(([key, value]) => [key.slice("partition ".length), value as Expected] as const);
+const TRANSACTIONAL = PARTITIONS.filter(([name]) => name.startsWith("od-txn-"));
+const DUMPS = goldenDumps().split(/^Dumping /m);
+const clock: Clock = { ...systemClock, now: () => sinceMs };
 const files = diskFiles({ clock });
 
 async function open(directory: string, opening: Partial<OpenRequest>): Promise<PartitionLog> {
@@ -65,9 +53,15 @@ function check(log: PartitionLog, expected: Expected, name: string): void {
   const stable = Math.min(log.endOffset, log.producers.firstUndecidedOffset(log.endOffset));
   assert.is(stable, expected.lastStableOffset, `${name}: last stable offset`);
   const aborted = log.segments.flatMap(({ transactions }) => transactions.entries);
-  assert.equal(aborted, expected.abortedTransactions, `${name}: aborted transactions`);
-  // An epoch in which nothing was written yet begins again with its leader.
-  const epochs = expected.leaderEpochs.filter(({ startOffset }) => startOffset < log.endOffset);
+  const dump = DUMPS.filter((one) => one.startsWith(`${name}/`)).join("");
+  const dumped = dump.match(/producerId: \d+ firstOffset: .*/g) ?? [];
+  const parse = (line: string) =>
+    Object.fromEntries(line.matchAll(/(\w+): (\d+)/g).map(([, key, n]) => [key, Number(n)]));
+  assert.equal(aborted, dumped.map(parse), `${name}: aborted transactions`);
+  const epochs = expected.epochEnds.map(([epoch], i) => ({
+    epoch,
+    startOffset: expected.epochEnds[i - 1]?.[2] ?? expected.logStartOffset,
+  }));
   assert.equal(log.epochs.entries, epochs, `${name}: leader epochs`);
 }
 
@@ -77,46 +71,30 @@ function checkProducers(log: PartitionLog, expected: Expected, name: string): vo
     producerEpoch: state.epoch,
     lastSequence: lastSequence(state),
     lastTimestamp: state.lastTimestamp,
-    ...(state.coordinatorEpoch < 0 ? {} : { coordinatorEpoch: state.coordinatorEpoch }),
+    coordinatorEpoch: state.coordinatorEpoch,
     ...(state.transactionFirstOffset < 0
       ? {}
-      : { currentTransactionStartOffset: state.transactionFirstOffset }),
+      : { transactionStart: state.transactionFirstOffset }),
   })).sort((a, b) => a.producerId - b.producerId);
-  assert.equal(ours, expected.activeProducers, `${name}: producers`);
+  assert.equal(ours, expected.producers, `${name}: producers`);
 }
 
-const expectedTopics = (): Record<string, { readonly partitions: readonly Expected[] }> =>
-  JSON.parse(readFileSync(goldenPath("expected.json"), "utf8")).topics;
-
-/** Starts that a checkpoint tells of. */
-const STARTS = new Map([["od-deleted-0", 47]]);
-
-const goldenTest = requiring(test, hasGolden, GOLDEN_REQUIREMENT);
-
-goldenTest("openLog finds in Kafka's clean directory what Kafka finds", () =>
+test("openLog finds in Kafka's clean directory what Kafka finds", () =>
   inTemporaryDirectory(async (folder) => {
-    const root = unpackGolden("kafka-data-dir", folder);
-    let count = 0;
-    for (const [topic, { partitions }] of Object.entries(expectedTopics())) {
-      for (const expected of partitions) {
-        const name = `${topic}-${expected.partition}`;
-        const logStartOffset = STARTS.get(name) ?? 0;
-        const log = await open(`${root}/${name}`, { logStartOffset });
-        check(log, expected, name);
-        // Its records are older than an idle producer is remembered.
-        if (expected.activeProducers && topic !== "od-idem") checkProducers(log, expected, name);
-        await log.abandon();
-        count++;
-      }
+    const root = unpackGolden("clean", folder);
+    for (const [name, expected] of PARTITIONS) {
+      const log = await open(`${root}/${name}`, { logStartOffset: expected.logStartOffset });
+      check(log, expected, name);
+      checkProducers(log, expected, name);
+      await log.abandon();
     }
-    assert.ok(count > 30, `${count} partitions`);
+    assert.ok(PARTITIONS.length > 30 && TRANSACTIONAL.length === 3);
   }));
 
-goldenTest("openLog makes indexes and snapshots anew, with the same entries", () =>
+test("openLog makes indexes and snapshots anew, with the same entries", () =>
   inTemporaryDirectory(async (folder) => {
-    const root = unpackGolden("kafka-data-dir", folder);
-    for (const expected of expectedTopics()["od-txn"]?.partitions ?? []) {
-      const name = `od-txn-${expected.partition}`;
+    const root = unpackGolden("clean", folder);
+    for (const [name, expected] of TRANSACTIONAL) {
       for (const path of goldenFiles(`${root}/${name}`, "index")) rmSync(path);
       for (const path of goldenFiles(`${root}/${name}`, ".snapshot")) rmSync(path);
       const log = await open(`${root}/${name}`, { wasClean: false });
@@ -125,11 +103,10 @@ goldenTest("openLog makes indexes and snapshots anew, with the same entries", ()
     }
   }));
 
-goldenTest("openLog makes an index of aborted transactions anew that was damaged", () =>
+test("openLog makes an index of aborted transactions anew that was damaged", () =>
   inTemporaryDirectory(async (folder) => {
-    const root = unpackGolden("kafka-data-dir", folder);
-    for (const expected of expectedTopics()["od-txn"]?.partitions ?? []) {
-      const name = `od-txn-${expected.partition}`;
+    const root = unpackGolden("clean", folder);
+    for (const [name, expected] of TRANSACTIONAL) {
       const [path] = goldenFiles(`${root}/${name}`, ".txnindex");
       cpSync(`${root}/meta.properties`, path ?? "");
       const log = await open(`${root}/${name}`, {});

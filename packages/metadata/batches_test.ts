@@ -2,9 +2,8 @@
 // brokers have written, where they lie beside the repository.
 
 import { execFileSync } from "node:child_process";
-import { existsSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
-import { requiring } from "@odradek/base/testing/requirements";
 import { type Batch, readBatches } from "@odradek/protocol/records/batch";
 import { buildBatch } from "@odradek/protocol/records/builder";
 import { encodeControlRecord } from "@odradek/protocol/schemas/control/mod";
@@ -65,18 +64,16 @@ test("metadataBatch refuses records that are none", () => {
   }
 });
 
-const REFERENCE = new URL("../../../shared/reference/kafka-data-dir/", import.meta.url);
-const referenceTest = requiring(test, existsSync(REFERENCE), "Kafka's data directories");
+const REFERENCE = new URL("../../test/fixtures/kafka/directories/", import.meta.url);
 const METADATA = "__cluster_metadata-0";
 const LOG = "00000000000000000000.log";
 
-/** A file out of one of the archives. */
-function golden(archive: string, file: string): Uint8Array {
+function tar(mode: string, archive: string, file: string): Buffer {
   const path = fileURLToPath(new URL(`${archive}.tar.gz`, REFERENCE));
-  const folder = archive.replace(/-clean$/, "");
-  const args = ["xzOf", path, `${folder}/${METADATA}/${file}`];
-  return execFileSync("tar", args, { maxBuffer: 2 ** 30 });
+  return execFileSync("tar", [mode, path, `1/${METADATA}/${file}`]);
 }
+
+const golden = (archive: string, file: string): Uint8Array => tar("xzOf", archive, file);
 
 function fold(bytes: Uint8Array, upTo = Number.MAX_SAFE_INTEGER): MetadataState {
   let state = EMPTY_STATE;
@@ -93,17 +90,14 @@ function same(one: readonly string[], other: readonly string[], message: string)
   assert.is(one.length, other.length, message);
 }
 
-const ARCHIVES = ["kafka-data-dir-clean", "kafka-data-dir-unclean", "kafka-data-dir-torn"];
-/** What Kafka made of the log up to an offset. */
-const CHECKPOINTS: readonly (readonly [archive: string, file: string, endOffset: number])[] = [
-  ["kafka-data-dir-clean", "00000000000000000153-0000000001.checkpoint", 153],
-  ["kafka-data-dir-clean", "00000000000000000273-0000000002.checkpoint", 273],
-  ["kafka-data-dir-clean", "00000000000000000303-0000000002.checkpoint", 303],
-  ["kafka-data-dir-unclean", "00000000000000000194-0000000001.checkpoint", 194],
-];
+const ARCHIVES = ["clean", "unclean", "torn"];
 
-referenceTest("applyBatch makes of Kafka's logs the images that Kafka made of them", () => {
-  for (const [archive, file, endOffset] of CHECKPOINTS) {
+test("applyBatch makes of Kafka's logs the images that Kafka made of them", () => {
+  const archive = "unclean";
+  const snapshots = `${tar("tzf", archive, "")}`.match(/(?!0{20})\d{20}-\d+\.checkpoint$/gm) ?? [];
+  assert.ok(snapshots.length >= 4, `${snapshots}`);
+  for (const file of snapshots) {
+    const endOffset = Number.parseInt(file, 10);
     const log = fold(golden(archive, LOG), endOffset);
     const checkpoint = fold(golden(archive, file));
     assert.is(log.image.endOffset, endOffset);
@@ -112,7 +106,7 @@ referenceTest("applyBatch makes of Kafka's logs the images that Kafka made of th
   }
 });
 
-referenceTest("applyBatch makes the same of the same bytes in one piece or batch by batch", () => {
+test("applyBatch makes the same of the same bytes in one piece or batch by batch", () => {
   for (const archive of ARCHIVES) {
     const bytes = golden(archive, LOG);
     let state = EMPTY_STATE;
@@ -124,46 +118,31 @@ referenceTest("applyBatch makes the same of the same bytes in one piece or batch
   }
 });
 
-interface Expected {
-  readonly finalizedFeatures: Readonly<Record<string, number>>;
-  readonly topics: Readonly<
-    Record<string, {
-      readonly topicId: string;
-      readonly configs: Readonly<Record<string, string>>;
-      readonly partitions: Readonly<Record<string, unknown>>;
-    }>
-  >;
-  readonly acls: readonly string[];
-  readonly scram: Readonly<Record<string, readonly string[]>>;
-  readonly clientQuotas: readonly { readonly quotas: object }[];
-  readonly dynamicConfigs: Readonly<Record<string, Readonly<Record<string, string>>>>;
-}
+const TYPES = { topic: 2, broker: 4, "client-metrics": 16, group: 32 };
 
-const TYPES: Readonly<Record<string, number>> = { BROKER: 4, CLIENT_METRICS: 16, GROUP: 32 };
-
-referenceTest("applyBatch finds in Kafka's log what clients see of that cluster", () => {
-  const expected = JSON.parse(
-    readFileSync(new URL("expected.json", REFERENCE), "utf8"),
-  ) as Expected;
-  const { image } = fold(golden("kafka-data-dir-clean", LOG));
-  for (const [name, topic] of Object.entries(expected.topics)) {
-    assert.is(image.topicIds.get(name) as string | undefined, topic.topicId, name);
-    const partitions = Object.keys(topic.partitions).length;
-    assert.is(image.topics.get(topic.topicId)?.partitions.length, partitions, name);
-    assert.equal(configsOf(image, 2, name), topic.configs, name);
+test("applyBatch finds in Kafka's log what clients see of that cluster", () => {
+  const { contents } = JSON.parse(readFileSync(new URL("clean.json", REFERENCE), "utf8"));
+  const named = (prefix: string) =>
+    Object.keys(contents).filter((key) => key.startsWith(prefix))
+      .map((key) => [key.slice(prefix.length), contents[key]] as const);
+  const { image } = fold(golden("clean", LOG));
+  for (const [name, { topicId, replicas }] of named("topic ")) {
+    assert.is(image.topicIds.get(name), topicId, name);
+    assert.is(image.topics.get(topicId)?.partitions.length, replicas.length, name);
   }
-  assert.is(image.topics.size, Object.keys(expected.topics).length);
-  const { "kraft.version": _, ...features } = expected.finalizedFeatures;
+  assert.is(image.topics.size, named("topic ").length);
+  const { "kraft.version": _, ...features } = contents.features;
   assert.equal(Object.fromEntries(image.features), features);
-  for (const [key, values] of Object.entries(expected.dynamicConfigs)) {
-    const [type = "", name = ""] = key.split(":");
+  for (const [type, code] of Object.entries(TYPES)) {
     // Clients see the defaults of the cluster under each broker.
-    const inherited = type === "BROKER" ? configsOf(image, 4, "") : {};
-    assert.equal({ ...inherited, ...configsOf(image, TYPES[type] ?? -1, name) }, values, key);
+    const inherited = type === "broker" ? configsOf(image, code, "") : {};
+    for (const [name, values] of named(`config ${type}:`)) {
+      assert.equal({ ...inherited, ...configsOf(image, code, name) }, values, name);
+    }
   }
-  assert.is(image.acls.size, expected.acls.length);
-  assert.is(image.scramUsers.size, Object.values(expected.scram).flat().length);
-  const quotas = expected.clientQuotas.flatMap((one) => Object.keys(one.quotas));
+  assert.is(image.acls.size, contents.acls.length);
+  assert.is(image.scramUsers.size, contents.users.flatMap(([, all]: unknown[]) => all).length);
+  const quotas = contents.quotas.flatMap((one: { values: unknown[] }) => one.values);
   assert.is(image.clientQuotas.size, quotas.length);
   assert.is(image.brokers.size, 1);
   assert.is(image.controllers.size, 1);

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { requiring } from "@odradek/base/testing/requirements";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { GOLDEN_REQUIREMENT, hasGolden, unpackGolden } from "@odradek/log/testing/golden";
+import { unpackGolden } from "@odradek/log/testing/golden";
 import { removeFolder, root, temporaryFolder } from "../harness/folders.ts";
 import { freePort } from "../harness/ports.ts";
 import { begin, failedStart, type NodeProcess, startProcess } from "../harness/processes.ts";
@@ -293,10 +293,9 @@ test("odradek start goes on without keys that nobody knows, and says what was me
     assert.match(node.output(), /Unknown key my\.own\.key \(--override\) has no effect"/);
   }));
 
-const golden = requiring(test, hasGolden, GOLDEN_REQUIREMENT);
-golden("odradek start keeps ACLs, and tells once that they do nothing without an authorizer", () =>
+test("odradek start keeps ACLs, and tells once that they do nothing without an authorizer", () =>
   inFolder(async (folder) => {
-    const dataDir = unpackGolden("kafka-data-dir", folder);
+    const dataDir = unpackGolden("clean", folder);
     const metadataLog = join(dataDir, "__cluster_metadata-0", "00000000000000000000.log");
     const before = await readFile(metadataLog);
     for (const time of ["first", "second"]) {

@@ -1,7 +1,6 @@
 // Compacted topics of Kafka's own data directories, compacted further by us.
 
 import { systemClock } from "@odradek/base";
-import { requiring } from "@odradek/base/testing/requirements";
 import { type Batch, readBatches } from "@odradek/protocol/records/batch";
 import { readRecords } from "@odradek/protocol/records/record";
 import { suite } from "uvu";
@@ -9,14 +8,15 @@ import * as assert from "uvu/assert";
 import { diskFiles } from "../disk/files.ts";
 import type { PartitionLog } from "../log.ts";
 import { openLog } from "../opening/open.ts";
-import { GOLDEN_REQUIREMENT, hasGolden, unpackGolden } from "../testing/golden.ts";
+import { goldenFacts, unpackGolden } from "../testing/golden.ts";
 import { inlineJobs } from "@odradek/base/inline_jobs";
 import { SMALL_COMPACTION, SMALL_LOG } from "../testing/simulated_log.ts";
 import { inTemporaryDirectory } from "../testing/temporary.ts";
 
 const test = suite("compaction of what Kafka has written");
 
-const clock = { ...systemClock, now: () => Date.UTC(2026, 10, 22, 12) };
+const { sinceMs } = goldenFacts();
+const clock = { ...systemClock, now: () => sinceMs };
 const files = diskFiles({ clock });
 const jobs = inlineJobs(files);
 
@@ -90,11 +90,9 @@ function abortedOffsets(log: PartitionLog, batches: readonly Batch[]): Set<numbe
   ));
 }
 
-const goldenTest = requiring(test, hasGolden, GOLDEN_REQUIREMENT);
-
-goldenTest("the last value of every key stays, at its offset", () =>
+test("the last value of every key stays, at its offset", () =>
   inTemporaryDirectory(async (folder) => {
-    const root = unpackGolden("kafka-data-dir", folder);
+    const root = unpackGolden("clean", folder);
     let [before, after] = [0, 0];
     for (const name of PARTITIONS) {
       const log = await open(`${root}/${name}`);

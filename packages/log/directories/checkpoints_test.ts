@@ -2,12 +2,11 @@
 
 import { readFileSync, truncateSync, writeFileSync } from "node:fs";
 import { Fault, systemClock } from "@odradek/base";
-import { requiring } from "@odradek/base/testing/requirements";
 import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { diskFiles } from "../disk/files.ts";
-import { GOLDEN_REQUIREMENT, goldenFiles, hasGolden, unpackGolden } from "../testing/golden.ts";
+import { goldenFiles, unpackGolden } from "../testing/golden.ts";
 import { SimulatedLog } from "../testing/simulated_log.ts";
 import { inTemporaryDirectory } from "../testing/temporary.ts";
 import {
@@ -106,11 +105,9 @@ test("replaceFile leaves the old content or the new, whatever power loss takes",
   assert.is(seen.size, 2, "both happen");
 });
 
-const goldenTest = requiring(test, hasGolden, GOLDEN_REQUIREMENT);
-
-goldenTest("formatOffsets and formatEpochs give back Kafka's own files, byte for byte", () =>
+test("formatOffsets and formatEpochs give back Kafka's own files, byte for byte", () =>
   inTemporaryDirectory((folder) => {
-    const root = unpackGolden("kafka-data-dir", folder);
+    const root = unpackGolden("clean", folder);
     const offsetFiles = goldenFiles(root, "-offset-checkpoint");
     for (const path of offsetFiles) {
       const text = readFileSync(path, "utf8");

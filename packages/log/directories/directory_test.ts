@@ -2,11 +2,10 @@
 
 import { readFileSync } from "node:fs";
 import { Fault, systemClock, type Uuid } from "@odradek/base";
-import { requiring } from "@odradek/base/testing/requirements";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { diskFiles } from "../disk/files.ts";
-import { GOLDEN_REQUIREMENT, hasGolden, unpackGolden } from "../testing/golden.ts";
+import { unpackGolden } from "../testing/golden.ts";
 import { SimulatedLog } from "../testing/simulated_log.ts";
 import { inTemporaryDirectory } from "../testing/temporary.ts";
 import {
@@ -201,12 +200,10 @@ test("readCheckpoints says which file cannot be read", async () => {
   }
 });
 
-const goldenTest = requiring(test, hasGolden, GOLDEN_REQUIREMENT);
-
-goldenTest("readIdentity, takeCleanShutdown and readCheckpoints read what Kafka left", () =>
+test("readIdentity, takeCleanShutdown and readCheckpoints read what Kafka left", () =>
   inTemporaryDirectory(async (folder) => {
     const files = diskFiles({ clock: systemClock });
-    const clean = unpackGolden("kafka-data-dir", folder);
+    const clean = unpackGolden("clean", folder);
     const identity = await readIdentity(files, clean);
     const text = readFileSync(`${clean}/meta.properties`, "utf8");
     assert.ok(text.includes(`\ncluster.id=${identity?.clusterId}\n`));
@@ -216,7 +213,7 @@ goldenTest("readIdentity, takeCleanShutdown and readCheckpoints read what Kafka 
     const checkpoints = await readCheckpoints(files, clean);
     assert.is(checkpoints.logStarts.get("od-deleted 0"), 47);
     assert.is(checkpoints.recoveryPoints.get("od-plain 0"), 585);
-    const unclean = unpackGolden("kafka-data-dir-unclean", folder);
+    const unclean = unpackGolden("unclean", folder);
     assert.is(await takeCleanShutdown(files, unclean), undefined);
   }));
 

@@ -2,12 +2,11 @@
 
 import { readFileSync } from "node:fs";
 import { systemClock, type Uuid } from "@odradek/base";
-import { requiring } from "@odradek/base/testing/requirements";
 import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { diskFiles } from "../disk/files.ts";
-import { GOLDEN_REQUIREMENT, goldenFiles, hasGolden, unpackGolden } from "../testing/golden.ts";
+import { goldenFiles, unpackGolden } from "../testing/golden.ts";
 import { SimulatedLog } from "../testing/simulated_log.ts";
 import { inTemporaryDirectory } from "../testing/temporary.ts";
 import {
@@ -87,12 +86,10 @@ test("readTopicId of a file that names no id says so", async () => {
   }
 });
 
-const goldenTest = requiring(test, hasGolden, GOLDEN_REQUIREMENT);
-
-goldenTest("writeTopicId gives back Kafka's own files, byte for byte", () =>
+test("writeTopicId gives back Kafka's own files, byte for byte", () =>
   inTemporaryDirectory(async (folder) => {
     const files = diskFiles({ clock: systemClock });
-    const paths = goldenFiles(unpackGolden("kafka-data-dir", folder), "partition.metadata");
+    const paths = goldenFiles(unpackGolden("clean", folder), "partition.metadata");
     for (const path of paths) {
       const before = readFileSync(path, "utf8");
       const directory = path.slice(0, path.lastIndexOf("/"));

@@ -1,12 +1,11 @@
 // Producer snapshots: Kafka's bytes, there and back.
 
 import { readFileSync } from "node:fs";
-import { requiring } from "@odradek/base/testing/requirements";
 import { Malformed } from "@odradek/protocol/wire/malformed";
 import * as fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { GOLDEN_REQUIREMENT, goldenFiles, hasGolden, unpackGolden } from "../testing/golden.ts";
+import { goldenFiles, unpackGolden } from "../testing/golden.ts";
 import { inTemporaryDirectory } from "../testing/temporary.ts";
 import type { ProducerState } from "./producer_state.ts";
 import { decodeSnapshot, encodeSnapshot } from "./snapshot.ts";
@@ -79,12 +78,10 @@ test("decodeSnapshot refuses every change of a byte, and every cut", () => {
   }
 });
 
-const goldenTest = requiring(test, hasGolden, GOLDEN_REQUIREMENT);
-
-goldenTest("encodeSnapshot gives back Kafka's own snapshots, byte for byte", () =>
+test("encodeSnapshot gives back Kafka's own snapshots, byte for byte", () =>
   inTemporaryDirectory((folder) => {
     let producers = 0;
-    const names = ["kafka-data-dir", "kafka-data-dir-unclean", "kafka-data-dir-torn"] as const;
+    const names = ["clean", "unclean", "torn"] as const;
     for (const name of names) {
       for (const path of goldenFiles(unpackGolden(name, folder), ".snapshot")) {
         const bytes = new Uint8Array(readFileSync(path));

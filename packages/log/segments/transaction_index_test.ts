@@ -1,11 +1,10 @@
 // The aborted transactions of a segment: in Kafka's form, searched as Kafka searches them.
 
 import { readFileSync } from "node:fs";
-import { requiring } from "@odradek/base/testing/requirements";
 import { Malformed } from "@odradek/protocol/wire/malformed";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { GOLDEN_REQUIREMENT, goldenFiles, hasGolden, unpackGolden } from "../testing/golden.ts";
+import { goldenFiles, unpackGolden } from "../testing/golden.ts";
 import { SimulatedLog } from "../testing/simulated_log.ts";
 import { inTemporaryDirectory } from "../testing/temporary.ts";
 import {
@@ -109,12 +108,10 @@ for (const [name, damage] of Object.entries(DAMAGES)) {
   });
 }
 
-const goldenTest = requiring(test, hasGolden, GOLDEN_REQUIREMENT);
-
-goldenTest("encodeAborted gives back Kafka's own files, byte for byte", () =>
+test("encodeAborted gives back Kafka's own files, byte for byte", () =>
   inTemporaryDirectory((folder) => {
     let count = 0;
-    for (const path of goldenFiles(unpackGolden("kafka-data-dir", folder), ".txnindex")) {
+    for (const path of goldenFiles(unpackGolden("clean", folder), ".txnindex")) {
       const bytes = new Uint8Array(readFileSync(path));
       const entries = decodeAborted(bytes);
       assert.is(encodeAborted(entries).toHex(), bytes.toHex(), path);

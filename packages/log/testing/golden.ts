@@ -1,34 +1,32 @@
-// Data directories written by Apache Kafka. They are not in the repository: see test/README.md.
+// The data directories that Apache Kafka wrote; see test/fixtures/README.md.
 
 import { execFileSync } from "node:child_process";
-import { existsSync, readdirSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
+import { gunzipSync } from "node:zlib";
 
-const FOLDER = fileURLToPath(
-  new URL("../../../../shared/reference/kafka-data-dir/", import.meta.url),
-);
+const FOLDER = join(import.meta.dirname, "../../../test/fixtures/kafka/directories");
 
-/** Stopped in order, killed, or damaged on purpose. */
-export type GoldenName = "kafka-data-dir" | "kafka-data-dir-unclean" | "kafka-data-dir-torn";
-
-export const hasGolden = existsSync(FOLDER);
-export const GOLDEN_REQUIREMENT = "Kafka's data directories";
-
-/** Unpacks one into a folder and returns its path. */
-export function unpackGolden(name: GoldenName, folder: string): string {
-  const archive = name === "kafka-data-dir" ? `${name}-clean` : name;
-  execFileSync("tar", ["xzf", `${FOLDER}${archive}.tar.gz`, "-C", folder]);
-  return `${folder}/${name}`;
+/** Unpacks a directory below `folder`, and returns its path. */
+export function unpackGolden(name: "clean" | "unclean" | "torn", folder: string): string {
+  const target = mkdtempSync(join(folder, name));
+  execFileSync("tar", ["xzf", join(FOLDER, `${name}.tar.gz`), "-C", target]);
+  return join(target, "1");
 }
 
-/** What a file beside the directories says, such as `expected.json`. */
-export function goldenPath(name: string): string {
-  return `${FOLDER}${name}`;
+/** When the clean directory was packed, and what Kafka returned for it. */
+export function goldenFacts(): { sinceMs: number; contents: Record<string, unknown> } {
+  return JSON.parse(readFileSync(join(FOLDER, "clean.json"), "utf8"));
 }
 
-/** The paths of all files in a folder and below whose name ends so. */
-export function goldenFiles(folder: string, ending: string): string[] {
+/** The kafka-dump-log commands for the clean directory, each followed by its output. */
+export function goldenDumps(): string {
+  return gunzipSync(readFileSync(join(FOLDER, "dumps.txt.gz"))).toString();
+}
+
+/** The paths of all files below a folder whose names have this suffix. */
+export function goldenFiles(folder: string, suffix: string): string[] {
   return readdirSync(folder, { recursive: true, encoding: "utf8" })
-    .filter((name) => name.endsWith(ending)).map((name) => join(folder, name));
+    .filter((name) => name.endsWith(suffix))
+    .map((name) => join(folder, name));
 }

@@ -1,7 +1,6 @@
-// Holds the tables against Kafka's own list of keys, where that lies beside the repository.
+// Compares the tables with the keys that Kafka defines.
 
-import { existsSync, readFileSync } from "node:fs";
-import { requiring } from "@odradek/base/testing/requirements";
+import { readFileSync } from "node:fs";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import {
@@ -17,7 +16,7 @@ import { consistentKeys } from "./node/consistency.ts";
 import { parseConfig, textOf } from "./parse.ts";
 
 const test = suite("configs/catalogue");
-const LISTS = new URL("../../../../shared/reference/configs/", import.meta.url);
+const LISTS = new URL("../../../test/fixtures/kafka/configs/", import.meta.url);
 
 interface Listed {
   readonly name: string;
@@ -74,10 +73,8 @@ const TABLES: readonly (readonly [string, Readonly<Record<string, ConfigDefiniti
   ["group.tsv", GROUP_CONFIGS],
 ];
 
-const listTest = requiring(test, existsSync(LISTS), "Kafka's lists of configuration keys");
-
 for (const [file, keys] of TABLES) {
-  listTest(`the tables hold every key of ${file} as it is there`, () => {
+  test(`the tables hold every key of ${file} as it is there`, () => {
     const expected = readList(file);
     assert.ok(expected.length > 20);
     for (const row of expected) {
@@ -87,7 +84,7 @@ for (const [file, keys] of TABLES) {
     }
   });
 
-  listTest(`the tables hold no key that ${file} lacks but our own`, () => {
+  test(`the tables hold no key that ${file} lacks but our own`, () => {
     const known = new Set(readList(file).map(({ name }) => name));
     const others = Object.keys(keys).filter((name) =>
       !known.has(name) && !UNLISTED.has(name) && !/^(odradek|cluster|confluent)\./.test(name)

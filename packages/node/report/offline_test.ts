@@ -4,10 +4,9 @@
 import { appendFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { systemClock, ZERO_UUID } from "@odradek/base";
-import { requiring } from "@odradek/base/testing/requirements";
 import { encodeCheckpoint } from "@odradek/controller";
 import { diskFiles } from "@odradek/log/disk/files";
-import { GOLDEN_REQUIREMENT, hasGolden, unpackGolden } from "@odradek/log/testing/golden";
+import { unpackGolden } from "@odradek/log/testing/golden";
 import { inTemporaryDirectory } from "@odradek/log/testing/temporary";
 import { buildBatch } from "@odradek/protocol/records/builder";
 import type { ReportSection } from "@odradek/protocol/messages/odradek/node_report";
@@ -49,11 +48,9 @@ function replicasIn(text: string | undefined): readonly Replica[] {
     .map((line) => JSON.parse(line) as Replica);
 }
 
-const goldenTest = requiring(test, hasGolden, GOLDEN_REQUIREMENT);
-
-goldenTest("a whole directory of Kafka has no problems, and is left as it is", async () => {
+test("a whole directory of Kafka has no problems, and is left as it is", async () => {
   await inTemporaryDirectory(async (folder) => {
-    const root = unpackGolden("kafka-data-dir", folder);
+    const root = unpackGolden("clean", folder);
     const before = contentOf(root);
     const replicas = replicasIn((await read(root, "storage")).get("0/replicas.jsonl"));
     assert.ok(replicas.length > 3);
@@ -72,9 +69,9 @@ goldenTest("a whole directory of Kafka has no problems, and is left as it is", a
   });
 });
 
-goldenTest("a torn directory of Kafka tells where its logs end", async () => {
+test("a torn directory of Kafka tells where its logs end", async () => {
   await inTemporaryDirectory(async (folder) => {
-    const root = unpackGolden("kafka-data-dir-torn", folder);
+    const root = unpackGolden("torn", folder);
     const replicas = replicasIn((await read(root, "storage")).get("0/replicas.jsonl"));
     const torn = replicas.filter((one) => one.unfinishedBytes || one.problems.length > 0);
     assert.ok(torn.length > 0, JSON.stringify(replicas));
