@@ -117,8 +117,11 @@ const MISSPELT_MAX = 3;
 /** Refuses a misspelt key where a warning would leave open what its operator meant to close. */
 function refuseMisspelt(setting: Setting): void {
   const name = withoutListener(setting.name);
+  // A wider match would reject configurations with which released versions start.
   const meant = CLOSING.find(
-    (key) => name.length - key.length <= MISSPELT_MAX && editDistance(name, key) <= MISSPELT_MAX,
+    (key) =>
+      name.length - key.length <= MISSPELT_MAX &&
+      editDistance(name, key, { swapCost: 2 }) <= MISSPELT_MAX,
   );
   if (meant !== undefined) refuse(setting, `unknown key; use ${meant}`);
 }
