@@ -17,6 +17,8 @@ import {
 export { SpareBuffers } from "./incoming/spare_buffers.ts";
 
 const SIZE_BYTES = 4;
+/** The first two bytes of a TLS handshake record: its content type and major version. */
+const TLS_HANDSHAKE = 0x1603;
 /** The first buffer of a frame in pieces. It doubles until `DOUBLED_BYTES_MAX` have arrived. */
 const GATHER_BYTES_MIN = 16 * 1024;
 const DOUBLED_BYTES_MAX = 64 * 1024;
@@ -138,6 +140,12 @@ export class FrameCutter {
     const size = this.#size;
     if (size < 0) throw new Malformed(`Cannot read frame: invalid size ${size}`);
     if (size > this.bytesMax) {
+      if (size >>> 16 === TLS_HANDSHAKE) {
+        throw new Malformed(
+          "Received a TLS handshake on a plaintext connection: " +
+            "check the client's port and security.protocol",
+        );
+      }
       throw new TooLarge(`Cannot read frame: ${size} bytes exceed the limit of ${this.bytesMax}`);
     }
     this.#frameBytes = size;

@@ -307,6 +307,13 @@ test("Who must authenticate first may only send small requests until then", asyn
   assert.is(bench.node.count("sasl.server.max.receive.size"), 1);
 });
 
+test("A TLS handshake on a plaintext listener is logged as that, not as a limit", async () => {
+  const bench = await Bench.listening();
+  await bench.connect().send(Uint8Array.fromHex("16030101"));
+  assert.match(bench.lines.texts.join(), "TLS handshake on a plaintext connection");
+  assert.is(bench.node.count("socket.request.max.bytes"), 0);
+});
+
 test("A request above socket.request.max.bytes is counted as that, and said once", async () => {
   const bench = await Bench.listening();
   for (let i = 0; i < 3; i++) await bench.connect().send(Uint8Array.fromHex("7fffffff"));
