@@ -124,6 +124,11 @@ const CASES: readonly (readonly [rule: string, Partial<ReportFacts>, expected: R
   ],
   [
     "lostVoters",
+    { quorum: noLeader, logged: [lostVoter(1, 1e4), lostVoter(2, 1e4)], nodes: voters },
+    /odradek quorum recover/,
+  ],
+  [
+    "lostVoters",
     { quorum: noLeader, logged: [lostVoter(2, 1e4)], nodes: voters },
     /^controllers: there is no active .* node 2 restarted .*\(1 of 3 voters\).* start the other/,
   ],

@@ -48,8 +48,8 @@ export const lostVoters: Rule = (facts) => {
 };
 
 const REMEDY_MOST =
-  "restore the original volumes of a majority of the voters; if they are lost, restore all " +
-  "nodes from one backup, never a single node, or copy the readable records to a new cluster " +
+  "restore the original volumes of a majority of the voters; if they are lost, stop all " +
+  "controllers and rebuild the quorum from a survivor with `odradek quorum recover` " +
   "(docs/recover/quorum.md)";
 
 const REMEDY_FEW =
