@@ -83,9 +83,10 @@ function unmoved(
 ): Trouble | undefined {
   const before = new Map(first.offsets?.map((one) => [keyOf(one), one]));
   const hasMoved = second.offsets?.some((one) => {
-    const { offset, nextOffset } = before.get(keyOf(one)) ?? {};
+    const { offset, nextOffset, shareLag } = before.get(keyOf(one)) ?? {};
+    if (one.offset !== offset) return true;
     // The start offset of a share group trails its acknowledgements.
-    return one.offset !== offset || (one.nextOffset ?? 0) > (nextOffset ?? 0);
+    return isBelow(nextOffset, one.nextOffset) || isBelow(one.shareLag, shareLag);
   });
   // Records that arrived after the first sample may be too new to be committed.
   const behind = (first.offsets ?? [])
@@ -100,6 +101,11 @@ function unmoved(
       `in ${counted("partition", behind.map(placeName))}`,
     remedy: "see the consumer logs: the consumers may be stuck on a record, or commit too rarely",
   };
+}
+
+/** False if either value is unknown. */
+function isBelow(a: number | null | undefined, b: number | null | undefined): boolean {
+  return typeof a === "number" && typeof b === "number" && a < b;
 }
 
 /** The longest timeout that brokers allow with the default transaction.max.timeout.ms. */

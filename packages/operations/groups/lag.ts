@@ -62,7 +62,9 @@ export async function withRecordAges<P extends PartitionLag>(
   const aged = (one: P): P => {
     const next = nextOf(one);
     const time = next && times.get(positionKey(next));
-    if (time === null) return { ...one, lag: 0, lagMs: 0 };
+    // A share group may have finished the markers but not a record before them.
+    const mayHoldEarlier = one.shareLag !== undefined && one.nextOffset !== one.offset;
+    if (time === null) return mayHoldEarlier ? one : { ...one, lag: 0, lagMs: 0 };
     return time === undefined || time < 0 ? one : { ...one, lagMs: Math.max(0, nowMs - time) };
   };
   return groups.map((partitions) => partitions.map(aged));

@@ -59,9 +59,9 @@ function shareHeartbeat({ cluster }: ToolsBench, memberEpoch: number) {
 }
 
 /** The samples of a report, without the wait between them. */
-async function reportedGroups({ cluster, broker }: ToolsBench): Promise<ToldGroup[]> {
+async function reportedGroups({ cluster, admin, broker }: ToolsBench): Promise<ToldGroup[]> {
   const clock: Clock = { ...systemClock, schedule: (_, run) => systemClock.schedule(0, run) };
-  const [step] = groupSteps(await reachCluster(cluster, broker.address), clock);
+  const [step] = groupSteps({ ...(await reachCluster(cluster, broker.address)), admin }, clock);
   let text = "";
   const save: Save = async (_, content) => {
     text = Buffer.concat(await Array.fromAsync(content as AsyncIterable<Uint8Array>)).toString();
@@ -154,6 +154,25 @@ test("a trailing marker is lag only in Kafka's output, and a stuck queue is foun
     nextOffset: 5,
   });
   assert.equal(stuckGroups({ ...HEALTHY, groups }), []);
+});
+
+test("records that arrive during a sample are no progress of a share group", async () => {
+  await using b = await ToolsBench.start();
+  await using producer = b.cluster.producer();
+  await b.admin.alterShareGroupOffsets(groupId, OFFSETS);
+  await shareHeartbeat(b, 0);
+  const list = b.admin.listShareGroupOffsets.bind(b.admin);
+  let count = 0;
+  b.admin.listShareGroupOffsets = async (id) => {
+    const offsets = await list(id);
+    count++;
+    for (let i = 0; i < count; i++) await producer.send({ topic: "in", partition: 0, value: "x" });
+    return offsets;
+  };
+  const groups = await reportedGroups(b);
+  assert.match(stuckGroups({ ...HEALTHY, groups })[0]?.fault ?? "", "has not finished a record");
+  const second = groups[1]?.offsets?.find((one) => one.topic === "in" && one.partition === 0);
+  assert.is(second?.nextOffset, 2);
 });
 
 test.run();

@@ -7,10 +7,11 @@ import type { Link } from "@odradek/client/cluster/link";
 import { throwIfRefused } from "@odradek/client/refused";
 import { ListGroups } from "@odradek/protocol/messages/list_groups";
 import { ListTransactions } from "@odradek/protocol/messages/list_transactions";
-import { describeAnyGroup, readPositions } from "../../groups/kinds.ts";
+import { describeAnyGroup, kindOf, readPositions } from "../../groups/kinds.ts";
+import type { GroupPosition } from "../../groups/lag.ts";
 import type { ReportStep } from "./step.ts";
 import { chunks, jsonLines } from "./lines.ts";
-import { withLag } from "./lag.ts";
+import { reachableEndOffsets, withLag } from "./lag.ts";
 import { type LiveCluster, nodeName, nodeSource, onLink } from "./live_cluster.ts";
 
 /** Consumers commit every 5 s if they are not told otherwise. */
@@ -88,22 +89,29 @@ interface Looking {
 
 async function* twice({ live, clock, signal }: Looking, listed: readonly ListedGroup[]) {
   const began = clock.monotonic();
-  yield* look(live, { look: 1, groups: listed });
+  const sharePositions: Look["sharePositions"] = new Map();
+  yield* look(live, { look: 1, groups: listed, sharePositions });
   const busy = listed.filter(({ state }) => state !== "Empty" && state !== "Dead");
   if (busy.length === 0) return;
   await sleep(clock, Math.max(0, BETWEEN_MS - (clock.monotonic() - began)), signal);
-  yield* look(live, { look: 2, groups: busy.slice(0, LOOKED_AT_TWICE) });
+  yield* look(live, { look: 2, groups: busy.slice(0, LOOKED_AT_TWICE), sharePositions });
 }
 
 interface Look {
   readonly look: 1 | 2;
   readonly groups: readonly ListedGroup[];
+  /** The latest sample of each share group, by group id. */
+  readonly sharePositions: Map<string, readonly GroupPosition[]>;
 }
 
-async function* look(live: LiveCluster, { look, groups }: Look) {
+async function* look(live: LiveCluster, { look, groups, sharePositions }: Look) {
   const { admin } = live;
   for (const some of chunks(groups, GROUPS_PER_REQUEST)) {
     const described = await Promise.all(some.map((group) => describeAnyGroup(admin, group)));
+    // A share group's position is the end offset minus its lag, from two requests. The first sample
+    // reads the end last and the second reads it first, so new records never count as progress.
+    const known = some.flatMap(({ groupId }) => sharePositions.get(groupId) ?? []);
+    const shareEnds = look === 2 ? await reachableEndOffsets(live, known) : undefined;
     const offsets = await Promise.all(
       some.map((group) => readPositions(admin, group).catch(() => null)),
     );
@@ -111,8 +119,10 @@ async function* look(live: LiveCluster, { look, groups }: Look) {
     const positions = await withLag(
       live,
       offsets.map((all) => all ?? []),
+      shareEnds,
     );
     for (const [i, listed] of some.entries()) {
+      if (kindOf(listed) === "share") sharePositions.set(listed.groupId, offsets[i] ?? []);
       const told = described[i];
       const group = told instanceof BrokerRefused ? { error: told.error } : told;
       yield { look, atMs, ...listed, ...group, offsets: offsets[i] && positions[i] };

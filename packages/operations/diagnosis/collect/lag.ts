@@ -15,18 +15,32 @@ const FETCHED_BYTES_MAX = 4 << 20;
 /** The bit of Read in a set of authorized operations. */
 const READ = 1 << 3;
 
-/** A failed request leaves the lag unknown, or leaves the markers in it. */
+/** High watermarks by `keyOf`, without those of leaders that do not respond. */
+export async function reachableEndOffsets(
+  live: LiveCluster,
+  partitions: readonly GroupPosition[],
+): Promise<Map<string, number>> {
+  const skippedNodes = live.nodes.filter((one) => one.trouble !== undefined).map(({ id }) => id);
+  return await live
+    .topics()
+    .then((topics) => sampleEndOffsets(live.cluster, partitions, { topics, skippedNodes }))
+    .catch(() => new Map<string, number>());
+}
+
+/**
+ * A failed request leaves the lag unknown, or leaves the markers in it. Share groups use
+ * `shareEnds` if given, instead of the current end offsets.
+ */
 export async function withLag(
   live: LiveCluster,
   groups: readonly (readonly GroupPosition[])[],
+  shareEnds?: ReadonlyMap<string, number>,
 ): Promise<PartitionLag[][]> {
-  const { cluster, nodes } = live;
-  const skippedNodes = nodes.filter((one) => one.trouble !== undefined).map(({ id }) => id);
-  const ends = await live
-    .topics()
-    .then((topics) => sampleEndOffsets(cluster, groups.flat(), { topics, skippedNodes }))
-    .catch(() => new Map<string, number>());
-  const lags = groups.map((some) => some.map((one) => lagAt(one, ends)));
+  const { cluster } = live;
+  const ends = await reachableEndOffsets(live, groups.flat());
+  const lags = groups.map((some) =>
+    some.map((one) => lagAt(one, one.shareLag === undefined ? ends : (shareEnds ?? ends))),
+  );
   const aged = withRecordAges(lags, (all) => readIfAuthorized(cluster, all), cluster.clock);
   return (await ifResponding(cluster, aged).catch(() => undefined)) ?? lags;
 }
