@@ -39,8 +39,9 @@ export interface LogConfig extends RollConfig {
  * Resolves when no checkpoint on disk has an offset above `endOffset` for the log. Otherwise, after
  * a crash, the old recovery point would exempt new records at the same offsets from recovery, and
  * the old high watermark, log start offset and cleaner offset would apply to them.
+ * With "current", it resolves when the checkpoints have the log's current offsets.
  */
-export type LowerCheckpoints = (endOffset: number) => Promise<void>;
+export type LowerCheckpoints = (endOffset: number | "current") => Promise<void>;
 
 /** The state from which a log is constructed. `openLog` reads it from disk. */
 export interface LogState {

@@ -1,6 +1,7 @@
 // A new segment begins: the one before gets its last index entries, and is synced behind the back
 // of the appends that follow.
 
+import { markCompacted } from "./compaction/mark.ts";
 import type { LogCore } from "./core.ts";
 import { removeRollMarks, type RollMark, writeRollMark } from "./opening/roll_marks.ts";
 import { writeSnapshot } from "./producers/snapshot_files.ts";
@@ -12,6 +13,11 @@ export async function roll(core: LogCore, baseOffset: number): Promise<void> {
   const { directory, durability, files, list } = core;
   const old = list.active;
   if (old.sizeBytes === 0 && old.baseOffset === baseOffset) return;
+  if (baseOffset > core.endOffset && core.compactedTo === undefined) {
+    // From now on recovery accepts gaps, and the marks of earlier rolls may not be on disk.
+    await files.syncDirectory(directory);
+    await markCompacted(core, () => core.lowerCheckpoints?.("current"));
+  }
   old.finishIndexes();
   // What ends at the recovery point is not looked at again by a start: its indexes must be there.
   if (durability.recoveryPoint >= core.endOffset) await old.syncIndexes();

@@ -7,6 +7,7 @@ import { abortedBetween } from "../reading/lookups.ts";
 import { type RewriteContext, rewrite } from "../rewriting/rewrite.ts";
 import type { Segment } from "../segments/segment.ts";
 import { type CompactionPlan, compactSegments } from "./compact_job.ts";
+import { markCompacted } from "./mark.ts";
 import { type CompactionRange, compactionRange } from "./range.ts";
 import type { CompactionShare } from "./share.ts";
 
@@ -80,7 +81,10 @@ async function runRound(
   const { jobs, signal, share } = context;
   // A record may be removed only when the one that supersedes it survives a power loss.
   if (core.durability.recoveryPoint < range.upTo) await core.durability.flush();
-  if (core.compactedTo === undefined) await markCompacted(core, context);
+  if (core.compactedTo === undefined) {
+    const { checkpoint, signal } = context;
+    await markCompacted(core, () => checkpoint && unlessAborted(checkpoint(), signal));
+  }
   const owner = { uses: (file: DataFile) => core.segments.some((one) => one.uses(file)) };
   const plan = await whenWarm(owner, () => planOf(core, range));
   core.tombstones = { checkedMs: plan.now, horizonMs: 0 };
@@ -94,21 +98,6 @@ async function runRound(
   if (isPartial) return;
   core.compactedTo = endOffset;
   core.tombstones = { checkedMs: core.clock.now(), horizonMs };
-}
-
-/**
- * Checkpoints a cleaner offset before the log has its first gap. Otherwise: (1) a round leaves a
- * gap between two segments; (2) the topic returns to `cleanup.policy=delete`; (3) the node crashes
- * before its next checkpoint; (4) recovery takes the gap for a lost write, and ends the log there.
- */
-async function markCompacted(core: LogCore, { checkpoint, signal }: CompactContext): Promise<void> {
-  core.compactedTo = 0;
-  try {
-    if (checkpoint !== undefined) await unlessAborted(checkpoint(), signal);
-  } catch (error) {
-    core.compactedTo = undefined;
-    throw error;
-  }
 }
 
 function planOf(core: LogCore, range: CompactionRange): CompactionPlan {

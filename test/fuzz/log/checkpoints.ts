@@ -2,6 +2,7 @@
 
 import { CheckpointFiles } from "@odradek/broker/checkpoint_files";
 import { checkpointLines } from "@odradek/broker/checkpoint_lines";
+import { checkpointLowering } from "@odradek/broker/partitions/opening/replica_log";
 import { logDirectory } from "@odradek/broker/testing/directories";
 import {
   type Checkpoints,
@@ -43,8 +44,13 @@ export class FuzzedCheckpoints {
       recoveryPoint: checkpoints.recoveryPoints.get(KEY) ?? 0,
       logStartOffset: checkpoints.logStarts.get(KEY) ?? 0,
       compactedTo: checkpoints.compactedTo.get(KEY),
-      lowerCheckpoints: (above) => this.#files.forget({ directory: directory.id, key: KEY, above }),
+      lowerCheckpoints: checkpointLowering((entry) => this.#files.forget(entry), directory.id, KEY),
     };
+  }
+
+  /** Reports the log's offsets in the checkpoints that the log itself requests. */
+  track(log: PartitionLog): void {
+    this.#logs = [log];
   }
 
   /** A periodic checkpoint, or the one of a clean shutdown. */
@@ -54,7 +60,7 @@ export class FuzzedCheckpoints {
 
   /** As `write`, for a task of the log: it does not advance the clock itself. */
   refresh(log: PartitionLog): Promise<void> {
-    this.#logs = [log];
+    this.track(log);
     return this.#files.write();
   }
 }

@@ -305,6 +305,7 @@ class Run {
     const config = this.#config();
     this.#checkpoints = await FuzzedCheckpoints.read(this.#world);
     this.#log = await this.#world.open({ wasClean, config, ...this.#checkpoints.atStart });
+    this.#checkpoints.track(this.#log);
     for (const [producerId] of this.#sequences) {
       const last = this.#log.producers.get(producerId)?.batches.at(-1)?.lastSequence ?? -1;
       this.#sequences.set(producerId, last + 1);

@@ -19,4 +19,7 @@ for (let seed = 1; seed <= 3; seed++) {
 test("a producer snapshot above the end of a reopened log is not used", () =>
   fuzzLog({ seed: 429, steps: 150 }));
 
+test("a copied gap between segments survives a crash under cleanup.policy=delete", () =>
+  fuzzLog({ seed: 5133, steps: 150 }));
+
 test.run();

@@ -92,8 +92,9 @@ export function checkpointLowering(
   forget: ReplicaDisk["forget"],
   directory: Uuid,
   key: string,
-): (endOffset: number) => Promise<void> {
-  return (above) => forget({ directory, key, above });
+): (endOffset: number | "current") => Promise<void> {
+  return (above) =>
+    forget({ directory, key, ...(above === "current" ? { isRefresh: true } : { above }) });
 }
 
 /** Renames the directory of a replica, so that its name says why. Returns the new path. */
