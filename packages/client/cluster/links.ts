@@ -22,7 +22,7 @@ import { type Destination, Outages } from "./outages.ts";
  * A set of connections for one class of requests. Responses on a connection arrive in request
  * order, so a slow request such as Fetch or JoinGroup needs its own lane.
  */
-export type Lane = "requests" | "fetches" | `${LaneKind} ${number}`;
+export type Lane = "requests" | "fetches" | "share state" | `${LaneKind} ${number}`;
 export type LaneKind = "fetches" | "member";
 
 export interface LinksOptions extends LinkOptions {

@@ -84,7 +84,8 @@ export function listShareGroupOffsets(
   cluster: Connections,
   groupId: string,
 ): Promise<SharePartitionOffset[]> {
-  const coordinator = new Coordinator(cluster, groupId);
+  // The broker waits for unavailable share coordinators, which must not delay other requests.
+  const coordinator = new Coordinator(cluster, groupId, { lane: "share state" });
   return coordinator.persist(async () => {
     const request = { groups: [{ groupId, topics: null }] };
     const group = onlyGroup(await coordinator.ask(DescribeShareGroupOffsets, request));
