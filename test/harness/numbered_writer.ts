@@ -49,7 +49,8 @@ export class NumberedWriter {
   async end(): Promise<void> {
     clearInterval(this.#timer);
     this.#child?.stdin?.end();
-    const [code] = (await once(this.#child as ChildProcess, "exit")) as [number | null];
+    const child = this.#child as ChildProcess;
+    const code = child.exitCode ?? child.signalCode ?? (await once(child, "exit"))[0];
     assert.is(code, 0, "every record is acknowledged");
   }
 
