@@ -90,7 +90,8 @@ export class SharedProcess {
   async #within(ms: number, end: Promise<number | null>): Promise<number | null> {
     const timer = setTimeout(() => {
       this.#output.stderr += `\nstopped after ${ms / 1000} s`;
-      this.#child.kill("SIGKILL");
+      this.#child.kill("SIGUSR2");
+      setTimeout(() => this.#child.kill("SIGKILL"), END_MS_MAX).unref();
     }, ms);
     const code = await end;
     clearTimeout(timer);

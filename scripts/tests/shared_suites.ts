@@ -38,6 +38,9 @@ async function runSuite(path: string): Promise<void> {
   process.channel?.ref();
 }
 
+// The runner's timeout. Unlike SIGKILL, it lets the harness kill the nodes of a hanging suite.
+process.on("SIGUSR2", () => process.exit(1));
+
 process.on("message", (path: string) => {
   if (path !== NO_MORE) return void runSuite(path);
   // A failed suite may have left nodes running. The harness kills them on exit.

@@ -78,13 +78,14 @@ test("an older client creates all five, and waits", async ({ cluster, node }) =>
   await limit(cluster, { "client-id": "old" }, { controller_mutation_rate: 10 });
   const peer = await peerOf(node, "old");
   const names = Array.from({ length: 40 }, (_, i) => `b${i}`);
+  // The throttle may be over before a busy client has read the response.
+  const beganMs = performance.now();
   const answer = await create(peer, 5, names);
   assert.ok(answer.topics.every(({ errorCode }) => errorCode === 0));
   // 120 partitions are ten more than eleven seconds' worth.
   assert.ok(answer.throttleTimeMs > 0 && answer.throttleTimeMs <= 1000, `${answer.throttleTimeMs}`);
-  const beganMs = performance.now();
   await peer.ask(ApiVersions, { version: 0, body: {} }, LATE);
-  assert.ok(performance.now() - beganMs >= answer.throttleTimeMs * 0.8);
+  assert.ok(performance.now() - beganMs >= answer.throttleTimeMs * 0.99);
   peer.close();
 });
 

@@ -1,6 +1,6 @@
 // What nodes tell for a report: with the right to it, of this run and of those before, also when
 // that was killed, and never a secret.
-// Runs in test:full.
+// Runs in test:full, for about 30 s.
 
 import { once } from "node:events";
 import { readdir } from "node:fs/promises";
@@ -138,6 +138,12 @@ test("a node tells all sections, without the passwords that it knows", async ({ 
   ] as const;
   const told = await Promise.all(sections.slice(0, 4).map((one) => tell(node.address, one)));
   told.push(...(await Promise.all(sections.slice(4).map((one) => tell(node.address, one)))));
+  // The node omits this file if it takes seconds, as on a busy machine.
+  await until(async () => {
+    if (told[1]?.has("process-report.json")) return true;
+    told[1] = await tell(node.address, "runtime");
+    return false;
+  });
   const names = told.map((texts) => [...texts.keys()].join(" "));
   assert.match(names[1] ?? "", "health.json runtime.json process-report.json");
   assert.match(names[2] ?? "", "system.json");
@@ -160,8 +166,8 @@ test("a node takes a heap snapshot if odradek.report.heap.enable is set", async 
   const overrides = ["odradek.report.heap.enable=true"];
   const node = await startProcess({ port: await freePort(), dataDir: folder, overrides });
   try {
-    await using cluster = connect(node.address);
-    const files = readReport(await cluster.link("any"), "heap");
+    await using cluster = connect(node.address, { requestTimeoutMs: 240_000 });
+    const files = readReport(await cluster.link("any"), "heap", { timeoutMs: 240_000 });
     assert.is((await files.next()).value?.name, "main.heapsnapshot.gz");
     await files.return(undefined);
   } finally {

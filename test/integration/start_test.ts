@@ -1,5 +1,5 @@
 // Starting a node: what it says when it works, and the one line with the remedy when it cannot.
-// Runs in test:full.
+// Runs in test:full, for about 50 s.
 
 import { spawn, type SpawnOptions } from "node:child_process";
 import { once } from "node:events";
