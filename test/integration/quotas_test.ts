@@ -124,7 +124,7 @@ test("followers stay in sync, however little users may send and read", async () 
   await limit(cluster, { user: null }, { producer_byte_rate: 1, consumer_byte_rate: 1 });
   const endMs = performance.now() + 2 * LAG_MS_MAX;
   let offset = -1;
-  while (performance.now() < endMs) {
+  for (let sent = 0; sent < 2 || performance.now() < endMs; sent++) {
     // Each connection is held up after its first record.
     await using one = connect(nodes.addresses);
     await using producer = new Producer(one);
