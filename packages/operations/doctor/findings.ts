@@ -38,7 +38,8 @@ const BOOTSTRAP: Readonly<Record<DeadEnd, string>> = {
     "check with odradek health",
   "no way": "check that the host is correct, its port is published, and no firewall blocks it",
   "turned away":
-    "check that security.protocol and the credentials in --command-config match this listener",
+    "check that security.protocol, ssl.truststore.location and the credentials" +
+    " in --command-config match this listener",
   "silent":
     "check whether the node is hung or overloaded: see its log, its CPU usage, and odradek " +
     "health --live on its machine",
