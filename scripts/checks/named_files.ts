@@ -7,15 +7,13 @@ const FENCED = /^```[\s\S]*?^```/gm;
 const NAMED = /`([\w@./-]+\.(?:ts|mjs|md)|[\w@./-]+\/)`/g;
 const LINKED = /\]\((?!https?:|#)([^)#]+)(?:#[^)]*)?\)/g;
 const WALK = /^### Walk: (.+)\n([\s\S]*?)(?=^#|(?![\s\S]))/gm;
-/** Optional reference data beside the repository, which a plain clone does not have. */
-const OUTSIDE = "../shared/";
 
 /** `exists` is asked for paths from the root. */
 export function checkNamedFiles(page: Source, exists: (path: string) => boolean): string[] {
   const text = page.text.replaceAll(FENCED, "");
   const missing = [...text.matchAll(NAMED), ...text.matchAll(LINKED)]
     .map(([, name = ""]) => name)
-    .filter((name) => !name.startsWith(OUTSIDE) && !placesOf(page.path, name).some(exists));
+    .filter((name) => !placesOf(page.path, name).some(exists));
   return [
     ...new Set(missing.map((name) => `${page.path}: there is no ${name}`)),
     ...checkWalks(page.path, text),

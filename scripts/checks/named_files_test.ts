@@ -28,10 +28,8 @@ test("checkNamedFiles leaves code, patterns and the web alone", () => {
   assert.equal(problemsOf("```ts\n`a/b.ts`\n```\n`*_test.ts` [k](https://kafka.apache.org/)"), []);
 });
 
-test("checkNamedFiles does not require the reference data beside the repository", () => {
-  assert.equal(problemsOf("`../shared/peers/` `../other/`"), [
-    "ARCHITECTURE.md: there is no ../other/",
-  ]);
+test("checkNamedFiles rejects a missing folder outside the repository", () => {
+  assert.equal(problemsOf("`../other/`"), ["ARCHITECTURE.md: there is no ../other/"]);
 });
 
 test("checkNamedFiles wants each file once in a walk", () => {

@@ -1,8 +1,6 @@
 // Holds the schemas against golden vectors: lines of JSON with a message, its bytes, and its bytes
 // as they are stored. Messages without a schema are counted as skipped.
 
-import { readdir, readFile } from "node:fs/promises";
-import path from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { apis } from "@odradek/protocol/messages/mod";
 import type { AnySchema } from "@odradek/protocol/schema/api";
@@ -29,13 +27,6 @@ export interface VectorResults {
   readonly skipped: Map<string, number>;
   /** One text per failed line. */
   readonly failures: string[];
-}
-
-/** Checks every line of every `.jsonl` file of a folder. */
-export async function checkVectors(folder: string): Promise<VectorResults> {
-  const names = (await readdir(folder)).filter((name) => name.endsWith(".jsonl")).sort();
-  const texts = await Promise.all(names.map((name) => readFile(path.join(folder, name), "utf8")));
-  return checkVectorLines(texts.flatMap((text) => text.split("\n")));
 }
 
 /** Empty lines are passed over. */
@@ -111,25 +102,3 @@ function checkStored(
 function show(json: JsonObject): string {
   return JSON.stringify(json).slice(0, 2000);
 }
-
-/**
- * Arguments: the folder. Ends with the line `N passed, N failed`; the exit code is 1 if a line
- * failed or if nothing was checked.
- */
-export async function main(argv: readonly string[]): Promise<void> {
-  const [folder] = argv;
-  if (folder === undefined) {
-    console.error("Usage: check_vectors FOLDER");
-    process.exitCode = 1;
-    return;
-  }
-  const { passed, failed, skipped, failures } = await checkVectors(folder);
-  for (const [name, lines] of skipped) console.log(`skipped: ${name} (${lines} lines)`);
-  for (const failure of failures.slice(0, FAILURES_SHOWN_MAX)) console.log(failure);
-  console.log(`${passed} passed, ${failed} failed`);
-  if (failed > 0 || passed === 0) process.exitCode = 1;
-}
-
-const FAILURES_SHOWN_MAX = 20;
-
-if (import.meta.main) await main(process.argv.slice(2));

@@ -2,21 +2,16 @@
 // files when it is stopped. With one reactor and with three; or against three nodes, and what they
 // are told compared with what Kafka's own nodes are told.
 
-import { existsSync } from "node:fs";
-import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { reason } from "@odradek/base";
-import { removeFolder, temporaryFolder } from "../harness/folders.ts";
-import { freePort } from "../harness/ports.ts";
-import { startProcess } from "../harness/processes.ts";
-import { KAFKA_SCRIPTS, missingKafka } from "../kafka/launcher.ts";
+import { startCluster } from "../harness/cluster.ts";
+import { ODRADEK } from "../harness/software.ts";
 import type { Bench } from "./tools/check.ts";
 import { CLIENT_CHECKS } from "./tools/client_checks.ts";
 import { checkThreeNodes } from "./tools/cluster/check.ts";
 import { FILE_CHECKS } from "./tools/file_checks.ts";
 import { checkServed } from "./tools/served.ts";
 import { SHARE_CHECKS } from "./tools/share_checks.ts";
-import { type Tools, toolsIn } from "./tools/tools.ts";
 
 interface Tally {
   passed: number;
@@ -26,54 +21,40 @@ interface Tally {
 async function main(): Promise<number> {
   const { values } = parseArgs({
     options: {
-      peers: { type: "string", default: KAFKA_SCRIPTS },
       nodes: { type: "string", default: "1" },
       reactors: { type: "string", default: "1,3" },
     },
   });
-  const script = join(values.peers, "kafka");
-  if (!existsSync(script)) {
-    console.error(missingKafka(script));
-    return 1;
-  }
   const tally: Tally = { passed: 0, failed: 0 };
-  const tools = toolsIn(values.peers);
   if (values.nodes === "3") {
-    await checkThreeNodes(tools, (name, check) => run(name, check, { title: "3 nodes", tally }));
+    await checkThreeNodes((name, check) => run(name, check, { title: "3 nodes", tally }));
   } else {
-    for (const reactors of values.reactors.split(",")) await checkNode(tools, reactors, tally);
+    for (const reactors of values.reactors.split(",")) await checkNode(reactors, tally);
   }
   console.log(`${tally.passed} passed, ${tally.failed} failed`);
   return tally.failed === 0 && tally.passed > 0 ? 0 : 1;
 }
 
-async function checkNode(tools: Tools, reactors: string, tally: Tally): Promise<void> {
-  const folder = await temporaryFolder("tools");
-  const dataDir = join(folder, "node-1", "data");
-  const port = await freePort();
-  const start = () => startProcess({ port, dataDir, overrides: [`odradek.reactors=${reactors}`] });
-  let node = await start();
-  const bench: Bench = { tools, address: node.address, port, folder, dataDir };
+async function checkNode(reactors: string, tally: Tally): Promise<void> {
+  const config = [`odradek.reactors=${reactors}`];
+  await using cluster = await startCluster({ nodes: 1, quorum: "dynamic", config });
+  const { addresses: address, folder } = cluster;
+  const bench: Bench = { cluster, address, folder, dataDir: cluster.folderOf(1) };
   const at = { title: `${reactors} ${reactors === "1" ? "reactor" : "reactors"}`, tally };
-  try {
-    for (const check of [...CLIENT_CHECKS, ...SHARE_CHECKS]) {
-      await run(check.name, () => check.run(bench), at);
-    }
-    const code = await node.stop();
-    await run(
-      "a node that is told to stop does so in order",
-      () => code === 0 ? Promise.resolve() : Promise.reject(new Error(node.output())),
-      at,
-    );
-    for (const check of FILE_CHECKS) await run(check.name, () => check.run(bench), at);
-    await run("a node that starts on what Apache Kafka has left serves every record", async () => {
-      node = await start();
-      await checkServed(bench);
-    }, at);
-  } finally {
-    await node.stop();
-    await removeFolder(folder);
+  for (const check of [...CLIENT_CHECKS, ...SHARE_CHECKS]) {
+    await run(check.name, () => check.run(bench), at);
   }
+  const { code, output } = await cluster.stop(1);
+  await run(
+    "a node that is told to stop does so in order",
+    () => code === 0 ? Promise.resolve() : Promise.reject(new Error(output)),
+    at,
+  );
+  for (const check of FILE_CHECKS) await run(check.name, () => check.run(bench), at);
+  await run("a node that starts on what Apache Kafka has left serves every record", async () => {
+    await cluster.start(1, ODRADEK);
+    await checkServed(bench);
+  }, at);
 }
 
 async function run(

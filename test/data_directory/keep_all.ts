@@ -1,13 +1,10 @@
-// The settings of a node on a directory that is years old.
+// The configuration of a node on archived data.
 
-/** The longest that a node can be told to remember a producer. */
-export const PRODUCER_IDLE_MS_MAX = 2 ** 31 - 1;
-
-/** Nothing may expire, and nothing be cleaned, while we look. */
+/** Nothing expires or is compacted while a test reads it. */
 export const KEEP_ALL: readonly string[] = [
   "log.retention.ms=-1",
-  `producer.id.expiration.ms=${PRODUCER_IDLE_MS_MAX}`,
-  "log.cleaner.backoff.ms=3600000",
+  "producer.id.expiration.ms=2147483647",
+  "log.cleaner.enable=false",
   "offsets.retention.minutes=2147483647",
   "transaction.max.timeout.ms=2147483647",
 ];

@@ -93,6 +93,7 @@ export class TestCluster extends ClusterLayout implements AsyncDisposable {
       await runCommand(command, [
         ...[...args, "format", "--cluster-id", CLUSTER_ID, "--config", this.fileOf(id)],
         ...(isVoter ? ["--initial-controllers", initial.join()] : []),
+        ...(this.specOf(id).isObserver ? ["--no-initial-controllers"] : []),
         ...(release === undefined ? [] : ["--release-version", release]),
         ...(isSecure ? SCRAM_CREDENTIALS.flatMap((user) => ["--add-scram", user]) : []),
       ]);

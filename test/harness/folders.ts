@@ -8,6 +8,9 @@ import { fileURLToPath } from "node:url";
 /** The root of this checkout. */
 export const root: string = fileURLToPath(new URL("../..", import.meta.url));
 
+/** Recorded data; see its README. */
+export const FIXTURES: string = join(root, "test/fixtures");
+
 /** Downloads that later runs reuse. It can be deleted between runs. */
 export const CACHE: string = join(
   process.env["XDG_CACHE_HOME"] || join(homedir(), ".cache"),

@@ -10,6 +10,8 @@ export interface NodeSpec {
   readonly id?: number;
   /** Default: both roles. */
   readonly role?: "broker" | "controller";
+  /** A controller that is not among the initial voters. */
+  readonly isObserver?: boolean;
   /** Default: loopback. */
   readonly host?: string;
   /** A command prefix, such as one that enters a network namespace. */
@@ -65,7 +67,9 @@ export class ClusterLayout {
   }
 
   get controllers(): number[] {
-    return this.ids.filter((id) => this.specOf(id).role !== "broker");
+    return this.ids.filter(
+      (id) => this.specOf(id).role !== "broker" && !this.specOf(id).isObserver,
+    );
   }
 
   /** The bootstrap servers. */

@@ -18,7 +18,8 @@ export const TEST_REACTORS = process.env["ODRADEK_TEST_REACTORS"] ?? "1";
 
 /** Long enough for a JVM on a busy machine. */
 const READY_MS_MAX = 180_000;
-const READY_LINE = / ready in \d+ ms on /;
+/** The duration is negative if a test has set the clock back. */
+const READY_LINE = / ready in -?\d+ ms on /;
 
 export interface NodeProcess {
   readonly pid: number;

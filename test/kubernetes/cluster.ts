@@ -5,13 +5,13 @@ import { spawnSync } from "node:child_process";
 import { constants, rmSync } from "node:fs";
 import { access, readFile } from "node:fs/promises";
 import { delimiter, join, resolve } from "node:path";
-import { fileURLToPath } from "node:url";
 import { removeFolder, temporaryFolder } from "../harness/folders.ts";
 import { freePorts } from "../harness/ports.ts";
 import { runCommand } from "../harness/run_command.ts";
 import { makeImage } from "./image.ts";
 
-const TOOL = fileURLToPath(new URL("../../../shared/tools/kubernetes", import.meta.url));
+/** The program that runs a local cluster; test/README.md describes its commands. */
+const TOOL = process.env["ODRADEK_TEST_KUBERNETES"] ?? "";
 /** The number of consecutive ports that the API server and its backends use. */
 const PORTS = 4;
 /** Within these it has to be possible to delete what a check has made. */
@@ -58,7 +58,7 @@ export class Cluster implements AsyncDisposable {
     await access(TOOL, constants.X_OK).catch(() => {
       throw new Error(
         "Needs Kubernetes: set KUBECONFIG, and ODRADEK_TEST_IMAGE to an image repository that " +
-          "its cluster can pull from (see test/README.md)",
+          "its cluster can pull from; or ODRADEK_TEST_KUBERNETES (see test/README.md)",
       );
     });
     const isOwn = folder === undefined;

@@ -1,8 +1,7 @@
 // Descriptions as Kafka gives them: held against what its tools printed, where that lies beside the
 // repository, and against what was seen of Kafka 4.3 otherwise.
 
-import { existsSync, readFileSync } from "node:fs";
-import { requiring } from "@odradek/base/testing/requirements";
+import { readFileSync } from "node:fs";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { BROKER_CONFIGS } from "./catalogue.ts";
@@ -19,7 +18,7 @@ import { configOf, ResolvedConfig } from "./resolved_config.ts";
 import { parseProperties } from "./sources/properties.ts";
 
 const test = suite("configs/describe");
-const OUTPUT = new URL("../../../../shared/reference/tool-output/", import.meta.url);
+const OUTPUT = new URL("../../../test/fixtures/kafka/tools/", import.meta.url);
 
 const NAMES: Readonly<Record<number, string>> = {
   [CONFIG_SOURCES.topic]: "DYNAMIC_TOPIC_CONFIG",
@@ -35,8 +34,9 @@ function printed({ name, value, sensitive, synonyms }: DescribedConfig): string 
   return `  ${name}=${value} sensitive=${sensitive} synonyms={${chain}}`;
 }
 
-function linesOf(file: string): string[] {
-  const text = readFileSync(new URL(file, OUTPUT), "utf8");
+function linesOf(step: string): string[] {
+  const steps = readFileSync(new URL("session.txt", OUTPUT), "utf8").split(/^== /m);
+  const text = steps.find((one) => one.startsWith(`${step}\n`)) ?? "";
   return text.split("\n").filter((line) => line.startsWith("  "));
 }
 
@@ -58,18 +58,16 @@ function brief(described: readonly DescribedConfig[], name: string): unknown[] {
 
 const withMinIsr = { cluster: map({ "min.insync.replicas": "1" }), broker: map({}) };
 
-const recordedTest = requiring(test, existsSync(OUTPUT), "recorded output of Kafka's tools");
-
-recordedTest("describeTopic gives every line that Kafka's tool printed", () => {
+test("describeTopic gives every line that Kafka's tool printed", () => {
   const config = configOf({}).withDynamic(withMinIsr);
   const overrides = map({ "max.message.bytes": "2000000", "retention.ms": "3600000" });
   const lines = describeTopic(overrides, config).map(printed);
-  const expected = linesOf("kafka-configs-describe-topic-all.txt");
+  const expected = linesOf("kafka-configs-describe-topic-all");
   assert.ok(expected.length > 30);
   for (const line of expected) assert.ok(lines.includes(line), line);
 });
 
-recordedTest("describeBroker gives every line that Kafka's tool printed", () => {
+test("describeBroker gives every line that Kafka's tool printed", () => {
   const file = parseProperties(readFileSync(new URL("server.properties", OUTPUT), "utf8"));
   const settings = [...file, { name: "broker.id", text: "1" }]
     .map((setting) => [setting.name, { ...setting, origin: "file" }] as const);
@@ -78,7 +76,7 @@ recordedTest("describeBroker gives every line that Kafka's tool printed", () => 
     broker: map({ "log.cleaner.threads": "2" }),
   });
   const lines = describeBroker(config).map(printed);
-  const expected = linesOf("kafka-configs-describe-broker-all.txt");
+  const expected = linesOf("kafka-configs-describe-broker-all");
   assert.ok(expected.length > 300);
   const missing = expected.filter((line) => !lines.includes(line))
     .map((line) => line.trim().split("=")[0]);

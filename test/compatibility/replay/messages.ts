@@ -1,115 +1,85 @@
-// Converts a scenario's requests to messages, and responses to JSON that can be compared.
+// Encodes a scenario's requests, and decodes responses to JSON.
 
-import { buildBatch, CODECS, readBatches, readRecords } from "@odradek/protocol";
+import { RequestHeader, ResponseHeader } from "@odradek/protocol/header";
 import { apis } from "@odradek/protocol/messages/mod";
-import { fromJson, type Json, type JsonObject, toJson } from "@odradek/protocol/schema/json";
+import { type Json, type JsonObject, toJson } from "@odradek/protocol/schema/json";
 import type { AnyApi, Shape } from "@odradek/protocol/schema/mod";
+import { Reader } from "@odradek/protocol/wire/reader";
+import { describeBatches, encodeBatches } from "./batches.ts";
 
 export interface Call {
   readonly api: AnyApi;
   readonly version: number;
-}
-
-interface RecordFields {
-  readonly key?: string;
-  readonly value?: string | null;
-  readonly headers?: readonly (readonly [string, string])[];
-}
-
-interface BatchFields {
-  readonly records: readonly (string | RecordFields)[];
-  readonly compression?: (typeof CODECS)[number];
-  readonly timestamp?: number;
-  readonly transactional?: boolean;
-  readonly producerId?: string;
-  readonly producerEpoch?: number;
-  readonly baseSequence?: number;
+  /** Undefined after a raw frame. */
+  readonly correlationId?: number;
 }
 
 interface NestedType {
+  readonly kind: string;
   readonly shape?: Shape;
   readonly element?: NestedType;
 }
 
-/** Parses `Name:version`. */
+const UNSUPPORTED_VERSION = 35;
+
+export function apiNamed(name: string | undefined): AnyApi | undefined {
+  return [...apis.values()].find((one) => one.name === name);
+}
+
+/** Parses `Name:version`. Default: the latest version. */
 export function callOf(text: string): Call {
   const [name, version] = text.split(":");
-  const api = [...apis.values()].find((one) => one.name === name);
-  if (api === undefined || version === undefined) {
-    throw new Error(`Invalid request ${text}: expected a macro, or API:VERSION`);
+  const api = apiNamed(name);
+  if (api === undefined) throw new Error(`Invalid request ${text}: expected a macro or an API`);
+  return { api, version: Number(version ?? api.versions[1]) };
+}
+
+/** An unsupported version is encoded like the nearest supported one. */
+export function nearest({ api: { versions }, version }: Call): number {
+  return Math.min(Math.max(version, versions[0]), versions[1]);
+}
+
+export function encodeRequest(call: Required<Call>, clientId: string, body: unknown): Buffer {
+  const { api, version, correlationId } = call;
+  const header = { requestApiKey: api.key, requestApiVersion: version, correlationId, clientId };
+  return Buffer.concat([
+    RequestHeader.encode(header, api.requestHeaderVersion(nearest(call))),
+    api.request.encode(body as never, nearest(call)),
+  ]);
+}
+
+/** Adds defaults, drops the fields that the version lacks, and gives records the time `now`. */
+export function draftOf(
+  { kind, shape, element }: NestedType,
+  json: Json,
+  at: { now: number; version: number },
+): unknown {
+  if (json === null) return null;
+  if (element !== undefined) return (json as Json[]).map((one) => draftOf(element, one, at));
+  if (kind === "records") return encodeBatches(json, at.now);
+  if (kind === "bytes") return Buffer.from(`${json}`, "base64");
+  if (kind === "int64") return BigInt(`${json}`);
+  if (kind === "string") return `${json}`;
+  if (shape === undefined) return /int|float/.test(kind) ? Number(json) : json;
+  const draft = Object.entries(shape).map(([name, field]) => [name, field.defaultValue]);
+  for (const [name, value] of Object.entries(json)) {
+    if (shape[name] === undefined) throw new Error(`Unknown field ${name}`);
+    if (!shape[name].has(at.version)) continue;
+    draft.push([name, draftOf(shape[name].type as NestedType, value, at)]);
   }
-  return { api, version: Number(version) };
+  return Object.fromEntries(draft);
 }
 
-/** Omitted fields take their defaults, and records take `timestamp` unless they have one. */
-export function requestOf({ api, version }: Call, fields: Json, timestamp: number): never {
-  const encoded = mapRecords(fields, (records) => {
-    const batch = (Array.isArray(records) ? { records } : records) as unknown as BatchFields;
-    return Buffer.from(batchOf({ timestamp, ...batch })).toString("base64");
+export function decodeResponse(call: Call, frame: Buffer): JsonObject {
+  const { api } = call;
+  const isFallback = api.name === "ApiVersions" && frame.readInt16BE(4) === UNSUPPORTED_VERSION;
+  const version = isFallback ? 0 : nearest(call);
+  const reader = new Reader(frame);
+  const { correlationId } = ResponseHeader.read(reader, api.responseHeaderVersion(version));
+  if (correlationId !== (call.correlationId ?? correlationId)) return { wrongCorrelationId: true };
+  const json = toJson(api.response, api.response.read(reader, version) as object, version);
+  return JSON.parse(JSON.stringify({ ...json, trailingBytes: reader.remaining }), (name, value) => {
+    if (name === "authBytes") return atob(value);
+    return name === "records" && value ? describeBatches(Buffer.from(value, "base64")) : value;
   });
-  return withDefaults(api.request.type, fromJson(api.request, encoded, version)) as never;
-}
-
-export function responseOf({ api, version }: Call, response: object): JsonObject {
-  const json = toJson(api.response, response, version);
-  return mapRecords(json, (records) => records && batchesOf(records as string)) as JsonObject;
-}
-
-function withDefaults({ shape, element }: NestedType, value: unknown): unknown {
-  if (value === null) return null;
-  if (element !== undefined) return (value as unknown[]).map((one) => withDefaults(element, one));
-  if (shape === undefined) return value;
-  return Object.fromEntries(
-    Object.entries(shape).map(([name, field]) => {
-      const given = (value as Record<string, unknown>)[name];
-      const type = field.type as NestedType;
-      return [name, given === undefined ? field.defaultValue : withDefaults(type, given)];
-    }),
-  );
-}
-
-function mapRecords(json: Json, convert: (records: Json) => Json): Json {
-  if (json === null || typeof json !== "object") return json;
-  if (Array.isArray(json)) return json.map((one: Json) => mapRecords(one, convert));
-  return Object.fromEntries(
-    Object.entries(json).map(([name, value]) => [
-      name,
-      name === "records" ? convert(value) : mapRecords(value, convert),
-    ]),
-  );
-}
-
-function batchOf(batch: BatchFields): Uint8Array {
-  const bytes = (text: string | null = null): Uint8Array | null =>
-    text === null ? null : Buffer.from(text);
-  const records = batch.records
-    .map((record): RecordFields => (typeof record === "string" ? { value: record } : record))
-    .map(({ key, value, headers = [] }) => ({
-      key: bytes(key),
-      value: bytes(value),
-      headers: headers.map(([name, text]) => ({ key: name, value: bytes(text) })),
-    }));
-  return buildBatch(records, {
-    ...batch,
-    codec: CODECS.indexOf(batch.compression ?? "none"),
-    isTransactional: batch.transactional ?? false,
-    producerId: Number(batch.producerId ?? -1),
-  });
-}
-
-/** A record is `OFFSET:KEY=VALUE`, followed by its headers in parentheses. */
-function batchesOf(base64: string): Json {
-  const text = (bytes: Uint8Array | null): string =>
-    bytes === null ? "null" : Buffer.from(bytes).toString();
-  return Array.from(readBatches(Buffer.from(base64, "base64")), (batch) => ({
-    baseOffset: batch.baseOffset,
-    lastOffset: batch.lastOffset,
-    codec: batch.codec,
-    transactional: batch.isTransactional,
-    records: Array.from(readRecords(batch), ({ offset, key, value, headers }) => {
-      if (batch.isControl) return `${offset}:${key?.[3] === 1 ? "COMMIT" : "ABORT"}`;
-      const rest = headers.map((header) => `(${header.key}=${text(header.value)})`).join("");
-      return `${offset}:${key === null ? "" : `${text(key)}=`}${text(value)}${rest}`;
-    }).join(" "),
-  }));
 }

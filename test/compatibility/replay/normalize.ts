@@ -7,46 +7,83 @@ export interface RunValues {
   readonly run: string;
   /** Variable names by the values that were captured in them, such as topic ids. */
   readonly captured: ReadonlyMap<string, string>;
-  /** Drops the groups of other scenarios. */
-  readonly isOwnOnly: boolean;
+  readonly api: string;
+  /** The value of `$now`. */
+  readonly now: number;
+  /** The modifiers of the same names. */
+  readonly own?: string;
+  readonly ordered?: string;
 }
 
-const IGNORED = /^(throttleTimeMs|errorMessage|\w+ErrorMessage|clusterId)$/;
-const ADDRESS = /^(host|clientHost|port)$/;
-const UUID = /^[\w-]{22}$/;
+/** Patterns for `Api.field`. */
+const anyOf = (patterns: string): RegExp => new RegExp(`(${patterns.split(/\s+/).join("|")})$`);
+const IGNORED = anyOf(String.raw`throttleTimeMs [eE]rrorMessage statusDetail CreateTopics\.configs
+  ApiVersions\.(\w+Features\w*|zkMigrationReady)`);
+/** Only the presence of a value is compared. */
+const MASKED = anyOf(String.raw`(?<!Acls)\.host \.port clientHost clusterId topicId [pP]roducerId
+  sessionId logDir DirectoryId tokenId hmac (total|usable)Bytes last(Fetch|CaughtUp)Timestamp
+  DescribeQuorum\.(highWatermark|logEndOffset)`);
 const ZERO_UUID = "A".repeat(22);
-/** Arrays whose order is part of the protocol. */
-const ORDERED = /^(records|acquiredRecords|stateBatches)$/;
-/** The fields by which other arrays are sorted. */
-const IDENTITY = ["groupId", "memberId", "name", "topicName", "topicId", "partitionIndex"];
+const HOUR_MS = 3_600_000;
+/** Arrays of structs whose order is part of the protocol. */
+const ORDERED = /^(records|acquiredRecords|stateBatches|before)$/;
+/** Arrays of strings that Kafka keeps in a hash set. */
+const SETS = /^(mechanisms|subscribedTopicNames)$/;
+const NAMES = ["name", "topic", "topicName", "groupId", "transactionalId", "resourceName"];
+/** The fields by which other arrays of structs are sorted. */
+const IDENTITY = [...NAMES, "memberId", "topicId", "partitionIndex", "index"];
 
 /** Zero, false and empty values are omitted, so that recordings stay small. Null is kept. */
 export function normalize(value: Json, values: RunValues, name = ""): Json {
-  if (ADDRESS.test(name) && ![-1, 0, ""].includes(value as string)) return `<${name}>`;
-  if (typeof value === "string") return normalizeString(value, values, name);
-  if (value === null || typeof value !== "object") return value;
+  if (value === null) return value;
+  if (typeof value !== "object") return normalizeScalar(value, values, name);
   if (!Array.isArray(value)) {
     return Object.fromEntries(
       Object.entries(value)
-        .filter(([key]) => !IGNORED.test(key))
+        .filter(([key]) => !IGNORED.test(`${values.api}.${key}`))
         .map(([key, field]) => [key, normalize(field, values, key)] as const)
         .filter(([, field]) => !isEmpty(field)),
     );
   }
+  if (name === "apiKeys" && value.length > 1) return "<table>";
   const elements = value
     .map((element: Json) => normalize(element, values, name))
-    .filter((element) => !values.isOwnOnly || JSON.stringify(element).includes("$run"));
-  if (ORDERED.test(name)) return elements;
+    .filter((element) => !values.own || isOwn(element as JsonObject));
+  const isSet = SETS.test(name) || (typeof value[0] === "object" && !ORDERED.test(name));
+  if (values.ordered || !isSet) return elements;
   return elements.sort((a, b) => sortKey(a).localeCompare(sortKey(b), "en", { numeric: true }));
 }
 
-function normalizeString(value: string, { run, captured }: RunValues, name: string): string {
-  if (value === ZERO_UUID) return "";
-  let text = value.replaceAll(run, "$run");
-  for (const [id, variable] of captured) {
-    if (UUID.test(id)) text = text.replaceAll(id, `$${variable}`);
+function isOwn(element: JsonObject): boolean {
+  const names = NAMES.map((field) => element[field]).join("");
+  return names === "" || names.includes("$run");
+}
+
+function normalizeScalar(value: Json, values: RunValues, name: string): Json {
+  const { api, run, now, captured } = values;
+  let text = `${value}`;
+  if (text === ZERO_UUID) return "";
+  if (text === "-1" || isEmpty(value)) return value;
+  if (MASKED.test(`${api}.${name}`)) {
+    return captured.has(text) ? `$${captured.get(text)}` : `<${name}>`;
   }
-  return name === "topicId" && UUID.test(text) ? "<topicId>" : text;
+  if (typeof value !== "string") return value;
+  if (name === "authBytes") return text.replace(/\b([rsv])=[^,]+/g, "$1=<>");
+  const hours = (ms: number): string => `<${Math.min(1000, Math.round(ms / HOUR_MS))} h>`;
+  if (name === "sessionLifetimeMs") return hours(Number(text));
+  if (api.includes("Token") && name.includes("Timestamp")) return hours(Number(text) - Date.now());
+  for (const [id, variable] of captured) {
+    if (id.length >= ZERO_UUID.length) text = text.replaceAll(id, `$${variable}`);
+  }
+  return text
+    .replaceAll(run, "$run")
+    .replace(/\w{8}(-\w{4}){3}-\w{12}/g, "<uuid>")
+    .replace(/^[\w-]{22}$/, (id) => (name === "memberId" ? "<uuid>" : id))
+    .replace(/\b\d{13}\b/g, (ms) => {
+      if (Math.abs(Number(ms) - Date.now()) < HOUR_MS / 2) return "<now>";
+      const delta = Number(ms) - now;
+      return Math.abs(delta) > 100 * HOUR_MS ? ms : `$now${delta > 0 ? "+" : ""}${delta || ""}`;
+    });
 }
 
 function isEmpty(value: Json): boolean {

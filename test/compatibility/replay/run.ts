@@ -1,50 +1,65 @@
 // Runs a scenario against one broker, and collects the normalized responses.
 
-import { randomBytes } from "node:crypto";
-import { readFile } from "node:fs/promises";
-import { reason, systemClock } from "@odradek/base";
-import { Peer, tcpTransport } from "@odradek/network";
+import { hash } from "node:crypto";
+import { globSync, readFileSync } from "node:fs";
+import { dirname } from "node:path";
+import { reason } from "@odradek/base";
 import type { Json, JsonObject } from "@odradek/protocol/schema/json";
-import { callOf, requestOf, responseOf } from "./messages.ts";
+import { freePort } from "../../harness/ports.ts";
+import { USERS } from "../../harness/security.ts";
+import { authenticate } from "./authenticate.ts";
+import { ScenarioConnection } from "./connection.ts";
+import { callOf, draftOf, nearest } from "./messages.ts";
 import { normalize } from "./normalize.ts";
-import { expand, type Macro, parseScenario, parseValue, pick, type Statement } from "./syntax.ts";
+import { SCENARIO_FOLDER, type ScenarioSet } from "./sets.ts";
+import {
+  expand,
+  holds,
+  loopValues,
+  type Macro,
+  parseScenario,
+  parseValue,
+  pick,
+  type Statement,
+  wordsOf,
+} from "./syntax.ts";
 
-export interface Target {
-  readonly address: string;
+export interface Target extends AsyncDisposable {
+  readonly set: ScenarioSet;
+  /** The PLAINTEXT listener's port on loopback. */
+  readonly port: number;
   /** Lets time pass for the broker: a real pause, or a step of a test clock. */
   advance(ms: number): Promise<void>;
 }
 
 export interface Step {
   readonly case: string;
-  /** The line of the scenario. */
-  readonly line: string;
+  readonly api: string;
   readonly response: Json;
 }
 
 /** The words before a request. */
-interface Modifiers {
-  connection?: string;
-  do?: string;
-  own?: string;
-  send?: string;
-  timed?: string;
-  within?: string;
-  until?: string;
-}
+type Modifiers = Partial<Record<Flag | "@" | "user" | "until" | ValueWord, string>>;
+type Flag = "do" | "own" | "send" | "ordered";
+type ValueWord = "timed" | "within" | "as" | "cut" | "pad";
 
-const MODIFIER = /^(?:@(\w+)|(do|own|send)|(timed|within) (\d+)|(until) (\S+ \S+ \S+)) /;
+const MODIFIER =
+  /^(?:(@)(\S+)|(do|own|send|ordered)|(timed|within|as|cut|pad) (\S+)|(until) (\S+ \S+ \S+)) +/;
 const RETRY_MS = 100;
 const ATTEMPTS_MAX = 300;
-const RESPONSE_TIMEOUT_S = 30;
 const HOUR_MS = 3_600_000;
 
-export async function runScenario(name: string, target: Target): Promise<Step[]> {
-  const file = new URL(`../scenarios/${name}.scn`, import.meta.url);
-  const sources = [new URL("prelude.scn", file), file].map((url) => readFile(url, "utf8"));
-  const run = new ScenarioRun(target);
+export async function runScenario(name: string, target: Target, attempt = 1): Promise<Step[]> {
+  const [common, ...own] = ["prelude", `${dirname(name)}/prelude`, name]
+    .flatMap((one) => globSync(`${one}.scn`, { cwd: SCENARIO_FOLDER }))
+    .map((file) => readFileSync(`${SCENARIO_FOLDER}/${file}`, "utf8"));
+  // Uses up producer id 0, which looks like an absent value.
+  const setup = ["producer", "$node = 1", `$closedPort = ${await freePort()}`, target.set.setup];
+  // Not random, because the hash of a name selects its coordinator partition.
+  const id = hash("sha1", `${target.set.name} ${name} ${attempt}`).slice(0, 8);
+  const run = new ScenarioRun(target, `r${id}`);
   try {
-    await run.block(parseScenario((await Promise.all(sources)).join("\n")));
+    await run.block(parseScenario([common, ...setup, ...own].join("\n")));
     return run.steps;
   } finally {
     run.close();
@@ -54,36 +69,34 @@ export async function runScenario(name: string, target: Target): Promise<Step[]>
 class ScenarioRun {
   readonly steps: Step[] = [];
   readonly #target: Target;
-  readonly #run = `r${randomBytes(4).toString("hex")}`;
+  readonly #run: string;
   readonly #timestamp = Date.now() - HOUR_MS;
-  readonly #variables = new Map<string, Json>([
-    ["run", this.#run],
-    ["now", this.#timestamp],
-  ]);
+  readonly #variables = new Map<string, Json>([["now", this.#timestamp]]);
   readonly #captured = new Map<string, string>();
   readonly #macros = new Map<string, Macro>();
-  readonly #peers = new Map<string, Peer>();
-  /** The response that each connection awaits after `send`. */
-  readonly #pending = new Map<string, Promise<JsonObject>>();
+  readonly #connections = new Map<string, ScenarioConnection>();
+  /** The listener, the certificate and the credentials with which each connection is opened. */
+  readonly #identities = new Map<string, readonly string[]>();
+  readonly #loops: string[] = [];
   #lastResponse: JsonObject = {};
   #case = "setup";
-  #line = "";
 
-  constructor(target: Target) {
+  constructor(target: Target, run: string) {
+    this.#run = run;
+    this.#variables.set("run", run);
     this.#target = target;
   }
 
-  async block(statements: readonly Statement[], suffix = ""): Promise<void> {
+  async block(statements: readonly Statement[]): Promise<void> {
     for (const statement of statements) {
       if (typeof statement !== "string") {
-        for (const value of statement.values) {
-          this.#variables.set(statement.variable, value);
-          await this.block(statement.body, ` [${statement.variable}=${value}]`);
-        }
+        const [keyword, ...words] = wordsOf(this.#interpolate(statement.head));
+        const [body = [], otherwise = []] = statement.bodies;
+        if (keyword === "for") await this.#loop(words, body);
+        else await this.block(holds(words) ? body : otherwise);
       } else if (statement.startsWith("== ")) {
-        this.#case = `${statement.slice("== ".length)}${suffix}`;
+        this.#case = this.#interpolate(statement.slice("== ".length));
       } else {
-        this.#line = statement;
         await this.#statement(statement, {}).catch((cause: unknown) => {
           throw new Error(`${this.#case}: ${statement}: ${reason(cause)}`, { cause });
         });
@@ -92,15 +105,25 @@ class ScenarioRun {
   }
 
   close(): void {
-    for (const peer of this.#peers.values()) peer.destroy();
+    for (const connection of this.#connections.values()) connection.close();
+  }
+
+  async #loop([variable = "", , ...words]: string[], body: readonly Statement[]): Promise<void> {
+    for (const value of loopValues(words)) {
+      this.#variables.set(variable, value);
+      this.#loops.push(`${variable}=${value}`);
+      await this.block(body);
+      this.#loops.pop();
+    }
   }
 
   async #statement(text: string, modifiers: Modifiers): Promise<void> {
     if (this.#define(text)) return;
-    const [prefix, connection, flag, key, value, until, condition] = MODIFIER.exec(text) ?? [];
+    const [prefix, key = "", argument = key] = MODIFIER.exec(text)?.filter(Boolean) ?? [];
     if (prefix !== undefined) {
-      const added = { [flag ?? key ?? until ?? "connection"]: value ?? condition ?? connection };
-      if (flag !== undefined) added[flag] = flag;
+      const value = this.#interpolate(argument);
+      const added =
+        key === "as" && value.endsWith(":") ? { user: value.slice(0, -1) } : { [key]: value };
       return await this.#statement(text.slice(prefix.length), { ...modifiers, ...added });
     }
     const [word = ""] = text.split(" ", 1);
@@ -108,8 +131,9 @@ class ScenarioRun {
     const macro = this.#macros.get(word);
     if (macro === undefined) return await this.#command(word, rest, modifiers);
     const parts = expand(macro, rest);
+    const inherited = modifiers["@"] && !modifiers.user ? { "@": modifiers["@"] } : {};
     for (const [i, part] of parts.entries()) {
-      await this.#statement(part, i === parts.length - 1 ? modifiers : {});
+      await this.#statement(part, i === parts.length - 1 ? modifiers : inherited);
     }
   }
 
@@ -122,87 +146,97 @@ class ScenarioRun {
       this.#macros.set(name, { parameters, body });
     } else if (variable !== undefined) {
       const isCapture = value.startsWith(".");
-      const result = isCapture ? pick(this.#lastResponse, value) : this.#fill(parseValue(value));
+      const result = isCapture
+        ? pick(this.#lastResponse, this.#interpolate(value))
+        : this.#fill(parseValue(value));
       this.#variables.set(variable, result);
-      if (isCapture) this.#captured.set(String(result), variable);
+      if (isCapture && /(Id|hmac|leader)$/.test(value))
+        this.#captured.set(String(result), variable);
     }
     return head !== undefined || variable !== undefined;
   }
 
   async #command(word: string, rest: string, modifiers: Modifiers): Promise<void> {
-    const { connection = "main", until, timed } = modifiers;
-    if (word === "sleep") return await this.#target.advance(Number(rest) * 1000);
-    if (word === "close") {
-      this.#peers.get(connection)?.destroy();
-      this.#peers.delete(connection);
-      return;
+    const { user, "@": name = user ?? "main" } = modifiers;
+    const words = wordsOf(this.#interpolate(rest));
+    if (word === "sleep") return await this.#target.advance(Number(words[0]) * 1000);
+    if (word === "open") this.#identities.set(name, words);
+    if (word === "open" || word === "close") return this.#disconnect(name);
+    if (user !== undefined && `${this.#identities.get(name)}` !== `${identityOf(user)}`) {
+      this.#identities.set(name, identityOf(user));
+      this.#disconnect(name);
     }
-    if (word === "receive") return this.#add(await this.#receive(connection, modifiers), modifiers);
-    const send = await this.#sender(connection, word, rest);
-    if (modifiers.send !== undefined) return void this.#pending.set(connection, send());
-    const beganMs = performance.now();
-    let response = await send();
-    if (timed !== undefined) {
+    const connection = await this.#connect(name);
+    if (word === "raw" || word === "frame") {
+      return connection[word](Buffer.from(words.join(""), "hex"));
+    }
+    if (word === "receive" && rest !== "") connection.pending.push(callOf(words.join()));
+    const api = connection.pending[0]?.api.name ?? this.#interpolate(word).replace(/:.*/, "");
+    const actions: Record<string, () => Promise<JsonObject>> = {
+      login: () => authenticate(connection, words),
+      receive: () => connection.receive(Number(modifiers.within) || undefined),
+      expect: () => connection.receive(Number(words[1] ?? (words[0] === "close" ? 5 : 1))),
+    };
+    const response = await (actions[word]?.() ??
+      this.#request(connection, [word, rest], modifiers));
+    if (response?.["connection"] === "closed") this.#disconnect(name);
+    if (response !== undefined) this.#add(api, response, modifiers);
+  }
+
+  async #request(
+    connection: ScenarioConnection,
+    [word, fields]: [string, string],
+    modifiers: Modifiers,
+  ): Promise<JsonObject | undefined> {
+    const { until, timed, within, send } = modifiers;
+    const call = callOf(this.#interpolate(word));
+    const json = this.#fill(parseValue(fields || "{}"));
+    const body = draftOf(call.api.request.type, json, {
+      now: this.#timestamp,
+      version: nearest(call),
+    });
+    const [path = "", ...condition] = until?.split(" ") ?? [];
+    for (let attempt = 1; ; attempt++) {
+      const beganMs = performance.now();
+      connection.send(call, body, modifiers);
+      if (send || connection.pending.length === 0) return undefined;
+      const response = await connection.receive(Number(within) || undefined);
       const isFaster = performance.now() - beganMs < Number(timed);
-      response = { ...response, took: `${isFaster ? "less" : "more"} than ${timed} ms` };
-    }
-    for (let attempt = 1; until !== undefined && !this.#holds(until, response); attempt++) {
-      if (attempt === ATTEMPTS_MAX) {
+      const took = `${isFaster ? "less" : "more"} than ${timed} ms`;
+      if (!until || holds([`${pick(response, path)}`, ...condition])) {
+        return timed ? { ...response, took } : response;
+      }
+      if (attempt >= Math.max(ATTEMPTS_MAX, (Number(within ?? 0) * 1000) / RETRY_MS)) {
         throw new Error(`Gave up waiting for ${until}: ${JSON.stringify(response)}`);
       }
       await this.#target.advance(RETRY_MS);
-      response = await send();
     }
-    this.#add(response, modifiers);
   }
 
-  async #sender(name: string, word: string, fields: string): Promise<() => Promise<JsonObject>> {
-    const call = callOf(this.#interpolate(word));
-    const body = requestOf(call, this.#fill(parseValue(fields)), this.#timestamp);
-    const peer = await this.#connect(name);
-    const timeoutMs = RESPONSE_TIMEOUT_S * 1000;
-    return () =>
-      peer.ask(call.api, { version: call.version, body }, { timeoutMs }).then(
-        (response) => responseOf(call, response),
-        (error: unknown) => ({ connection: peer.isOpen ? reason(error) : "closed" }),
-      );
+  async #connect(name: string): Promise<ScenarioConnection> {
+    const known = this.#connections.get(name);
+    if (known !== undefined) return known;
+    const [listener, certificate, credentials] = this.#identities.get(name) ?? [];
+    const connection = new ScenarioConnection(this.#target.port, listener, certificate);
+    this.#connections.set(name, connection);
+    const response = credentials && (await authenticate(connection, [credentials]));
+    if (response && response["errorCode"] !== 0) this.#add("login", response, {});
+    return connection;
   }
 
-  async #connect(name: string): Promise<Peer> {
-    const known = this.#peers.get(name);
-    if (known?.isOpen) return known;
-    const [host = "", port] = this.#target.address.split(":");
-    const socket = await tcpTransport().connect({ host, port: Number(port) });
-    const peer = new Peer(socket, { clock: systemClock, clientId: "compare" });
-    this.#peers.set(name, peer);
-    return peer;
+  #disconnect(name: string): void {
+    this.#connections.get(name)?.close();
+    this.#connections.delete(name);
   }
 
-  #receive(connection: string, { within }: Modifiers): Promise<JsonObject> {
-    const pending = this.#pending.get(connection);
-    if (pending === undefined) throw new Error(`No request is in flight on ${connection}`);
-    this.#pending.delete(connection);
-    return new Promise((resolve) => {
-      const timeoutMs = Number(within ?? RESPONSE_TIMEOUT_S) * 1000;
-      const timer = systemClock.schedule(timeoutMs, () => resolve({ connection: "no response" }));
-      void pending.then(resolve).finally(() => timer.cancel());
-    });
-  }
-
-  #holds(condition: string, response: JsonObject): boolean {
-    const [path = "", operator, wanted] = this.#interpolate(condition).split(" ");
-    const found = pick(response, path);
-    if (operator === "==") return String(found) === wanted;
-    if (operator === ">") return Number(found) > Number(wanted);
-    throw new Error(`Invalid operator ${operator}: expected == or >`);
-  }
-
-  #add(response: JsonObject, modifiers: Modifiers): void {
+  #add(api: string, response: JsonObject, modifiers: Modifiers): void {
     this.#lastResponse = response;
     if (modifiers.do !== undefined) return;
-    const isOwnOnly = modifiers.own !== undefined;
-    const normalized = normalize(response, { run: this.#run, captured: this.#captured, isOwnOnly });
-    this.steps.push({ case: this.#case, line: this.#line, response: normalized });
+    const run = this.#run;
+    const values = { ...modifiers, api, run, now: this.#timestamp, captured: this.#captured };
+    const title = this.#case + (this.#loops.length > 0 ? ` [${this.#loops.join(", ")}]` : "");
+    const normalized = normalize(response, values);
+    this.steps.push({ case: title.replaceAll(run, "$run"), api, response: normalized });
   }
 
   #fill(value: Json): Json {
@@ -219,7 +253,10 @@ class ScenarioRun {
   }
 
   #interpolate(text: string): string {
-    return text.replace(/\$(\w+)/g, (_, name: string) => String(this.#valueOf(name)));
+    return text.replace(
+      /\$(?:(\w+)|\{(\w+)\})/g,
+      (_, bare, braced) => `${this.#valueOf(bare ?? braced)}`,
+    );
   }
 
   #valueOf(name: string): Json {
@@ -227,4 +264,10 @@ class ScenarioRun {
     if (value === undefined) throw new Error(`Unknown variable $${name}`);
     return value;
   }
+}
+
+/** A user is a name for PLAIN, `MECHANISM:USER:SECRET`, or the name of a certificate. */
+function identityOf(user: string): string[] {
+  if (user in USERS) return ["sasl", "", `PLAIN:${user}:${USERS[user as keyof typeof USERS]}`];
+  return user.includes(":") ? ["sasl", "", user] : ["ssl", user];
 }

@@ -1,48 +1,73 @@
 // Parses the scenario language, which test/compatibility/README.md describes.
 
 import type { Json } from "@odradek/protocol/schema/json";
+import { apiNamed } from "./messages.ts";
 
-export type Statement = string | Loop;
+export type Statement = string | Block;
 
-export interface Loop {
-  readonly variable: string;
-  readonly values: readonly (string | number)[];
-  readonly body: readonly Statement[];
+/** A `for` or an `if`, which may have a second body after `else`. */
+export interface Block {
+  readonly head: string;
+  readonly bodies: Statement[][];
 }
 
 const QUOTED = /"(?:\\.|[^"\\])*"/;
-const QUOTED_OR_WORD = new RegExp(`${QUOTED.source}|[$A-Za-z_][\\w$.+-]*`, "g");
+const QUOTED_OR_WORD = new RegExp(`${QUOTED.source}|\\b\\d[\\d.e]*|[$A-Za-z_][\\w$.+-]*`, "g");
 
 export function parseScenario(source: string): Statement[] {
-  const blocks: Statement[][] = [[]];
-  for (const line of source.split("\n").map((one) => one.trim())) {
-    if (line === "" || line.startsWith("#") || line.startsWith("area ")) continue;
-    const [, variable, values = ""] = /^for (\w+) in (.+)$/.exec(line) ?? [];
-    if (variable !== undefined) {
-      const body: Statement[] = [];
-      blocks.at(-1)?.push({ variable, values: loopValues(values), body });
-      blocks.push(body);
-    } else if (line === "end") blocks.pop();
-    else blocks.at(-1)?.push(line);
+  const blocks: Statement[][][] = [[[]]];
+  let line = "";
+  for (const part of source.split("\n").filter((one) => !/^\s*(#|$)/.test(one))) {
+    line = `${line} ${part.trim()}`.trim();
+    // A statement continues while a bracket is open.
+    const bare = line.replace(QUOTED_OR_WORD, "");
+    if (bare.split(/[{[]/).length > bare.split(/[}\]]/).length) continue;
+    const body = blocks.at(-1)?.at(-1);
+    if (/^(for|if) /.test(line)) {
+      const bodies: Statement[][] = [[]];
+      body?.push({ head: line, bodies });
+      blocks.push(bodies);
+    } else if (line === "else") blocks.at(-1)?.push([]);
+    else if (line === "end") blocks.pop();
+    else body?.push(line);
+    line = "";
   }
-  const [statements, unclosed] = blocks;
-  if (statements === undefined || unclosed !== undefined) {
-    throw new Error("Invalid scenario: each `for` needs one `end`");
-  }
-  return statements;
+  if (blocks.length !== 1 || line !== "") throw new Error("Unbalanced `end` or bracket");
+  return blocks.flat(2);
 }
 
-function loopValues(text: string): (string | number)[] {
-  const [, first, last] = /^(\d+)-(\d+)$/.exec(text) ?? [];
-  if (first === undefined) return text.split(" ");
-  return Array.from({ length: Number(last) - Number(first) + 1 }, (_, i) => Number(first) + i);
+/** Splits at spaces outside double quotes. */
+export function wordsOf(text: string): string[] {
+  return (text.match(/"[^"]*"|\S+/g) ?? []).map((word) => word.replaceAll('"', ""));
+}
+
+/** The words are values, a range, or an API with an optional range of its versions. */
+export function loopValues(words: readonly string[]): (string | number)[] {
+  const versions = apiNamed(words[0])?.versions;
+  const range = /^(\d+)-(\d+)$/.exec(words.at(-1) ?? "");
+  if (!versions && !range)
+    return words.map((one) => (/^-?\d{1,15}$/.test(one) ? Number(one) : one));
+  const first = Math.max(versions?.[0] ?? 0, Number(range?.[1] ?? 0));
+  const last = Math.min(versions?.[1] ?? Infinity, Number(range?.[2] ?? Infinity));
+  return Array.from({ length: last - first + 1 }, (_, i) => first + i);
+}
+
+export function holds([left, operator = "", right]: readonly string[]): boolean {
+  if (operator === "==" || operator === "!=") return (left === right) === (operator === "==");
+  if (!/^[<>]=?$/.test(operator)) throw new Error(`Invalid operator ${operator}`);
+  return operator.includes("<=>"[Math.sign(Number(left) - Number(right)) + 1] ?? "NaN");
 }
 
 /** Parses JSON in which words and variables need no quotes. */
 export function parseValue(text: string): Json {
   const quote = (word: string): string =>
-    /^(".*|true|false|null)$/.test(word) ? word : JSON.stringify(word);
-  return JSON.parse(text.replace(QUOTED_OR_WORD, quote)) as Json;
+    /^(["\d].*|true|false|null)$/.test(word) ? word : JSON.stringify(word);
+  return JSON.parse(
+    text.replace(QUOTED_OR_WORD, quote),
+    (_, value, context?: { source?: string }) =>
+      // A number would lose digits of a large int64.
+      /^-?\d{16,}$/.test(context?.source ?? "") ? context?.source : value,
+  );
 }
 
 export interface Macro {

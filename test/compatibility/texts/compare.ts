@@ -1,9 +1,8 @@
 // A recording and what we say, line by line, after all that may differ has been taken into account.
 
 import { DIFFERENCES, type Difference, namesOf } from "./differences.ts";
-import { asOnOneNode, normal } from "./normal.ts";
+import { normal } from "./normal.ts";
 import type { Recording, Text } from "./recording.ts";
-import type { Place } from "./session.ts";
 import { VIEWS } from "./views.ts";
 
 export function differencesOf(name: string): Difference[] {
@@ -18,17 +17,16 @@ interface Comparison {
   readonly name: string;
   readonly recording: Recording;
   readonly said: Text;
-  readonly place: Place;
   /** What is said without the words of a difference. */
   readonly saidPlainly?: Text | undefined;
 }
 
 /** What is wrong; empty: nothing. */
-export function problemsOf({ name, recording, said, place, saidPlainly }: Comparison): string[] {
+export function problemsOf({ name, recording, said, saidPlainly }: Comparison): string[] {
   const view = VIEWS[name] ?? ((text: Text) => text);
   const problems: string[] = [];
-  let theirs = normal(asOnOneNode(recording.text), place);
-  let ours = normal(said, place);
+  let theirs = normal(recording.text);
+  let ours = normal(said);
   for (const { ours: what, rewrite, without, words } of differencesOf(name)) {
     const before = view(theirs);
     if (rewrite !== undefined) theirs = rewrite(theirs, shortOf(name));
@@ -36,13 +34,14 @@ export function problemsOf({ name, recording, said, place, saidPlainly }: Compar
       problems.push(`is no difference any more: ${what}`);
     }
     for (const beginning of without ?? []) {
-      const of = ({ out }: Text) => out.filter((line) => line.startsWith(beginning)).join("\n");
+      const of = ({ out, err }: Text) =>
+        [...out, ...err].filter((line) => line.startsWith(beginning)).join("\n");
       if (of(theirs) === of(ours)) problems.push(`does not differ in "${beginning.trim()}"`);
       theirs = left(theirs, beginning);
       ours = left(ours, beginning);
     }
     if (words !== undefined && saidPlainly !== undefined) {
-      const plain = view(normal(saidPlainly, place));
+      const plain = view(normal(saidPlainly));
       if (isSame(plain, view(ours))) problems.push(`needs no ${words.join(" ")} any more`);
     }
   }
@@ -50,7 +49,8 @@ export function problemsOf({ name, recording, said, place, saidPlainly }: Compar
 }
 
 function left({ out, err, code }: Text, beginning: string): Text {
-  return { out: out.filter((line) => !line.startsWith(beginning)), err, code };
+  const isKept = (line: string): boolean => !line.startsWith(beginning);
+  return { out: out.filter(isKept), err: err.filter(isKept), code };
 }
 
 function isSame(a: Text, b: Text): boolean {

@@ -66,7 +66,7 @@ const OWN_WORDS: Readonly<Record<string, readonly (readonly [RegExp, string])[]>
   ],
   "console-consumer-no-broker": [
     [/^Processed .*$/, ""],
-    [/^.*Timeout.*$/, "Cannot connect to localhost:9999: refused"],
+    [/^.*Timeout.*$/, "Cannot connect to localhost:19094: refused"],
   ],
   "consumer-groups-delete-active": [[
     /org\.apache\S+: .*$/,
@@ -85,11 +85,11 @@ const OWN_WORDS: Readonly<Record<string, readonly (readonly [RegExp, string])[]>
   "reassign-partitions-bad": [[/^(Error: )org\.apache\S+: /, "$1"], [/^(?!Error: ).*$/, ""]],
   "dump-log-missing": [[
     /^For input string: .*$/,
-    'Cannot use "/tmp/kraft-logs/orders-0/nosuch.log": its name does not begin with an offset',
+    'Cannot use "LOG_DIR/orders-0/nosuch.log": its name does not begin with an offset',
   ]],
   "storage-format-bad-uuid": [[
     /^Invalid cluster.id in: .*$/,
-    'Log directory "/tmp/kraft-logs" belongs to cluster AAAAAAAAAAAAAAAAAAAAAA, this node to ' +
+    'Log directory "LOG_DIR" belongs to cluster AAAAAAAAAAAAAAAAAAAAAA, this node to ' +
     "not-a-uuid: set cluster.id to AAAAAAAAAAAAAAAAAAAAAA, or log.dirs to another directory",
   ]],
 };
@@ -106,16 +106,6 @@ function ownWords({ out, err, code }: Text, file: string): Text {
   const results = change(out);
   return { out: results.some((line) => line !== "") ? results : [], err: change(err), code };
 }
-
-const BROKER_SETTINGS = namesOf(`allow.everyone.if.no.acl.found sasl.enabled.mechanisms
-  errors.deadletterqueue.auto.create.topics.enable
-  errors.deadletterqueue.topic.name.prefix group.streams.assignors
-  group.streams.rack.aware.assignment.tags group.streams.topology.description.plugin.class
-  log.remote.copy.lag.bytes log.remote.copy.lag.ms max.decompressed.message.bytes
-  sasl.oauthbearer.allow.unverified.audience
-  sasl.oauthbearer.allow.unverified.issuer`);
-const OTHER_APIS = namesOf(`UnregisterController TxnOffsetCommit
-  StreamsGroupHeartbeat StreamsGroupDescribe StreamsGroupTopologyDescriptionUpdate`);
 
 const UNLISTED = /^console-consumer-N(?: |$)|'console-consumer-N'/;
 
@@ -194,10 +184,10 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     ours: "If no broker responds, the command warns after a second and fails after 30 s.",
-    reason: "Kafka's tool retries until it is stopped.",
+    reason: "Kafka's tool logs every attempt for a minute.",
     files: "topics-list-broker-down",
     rewrite: () => ({
-      out: ["Error while executing topic command : Cannot connect to localhost:9092: refused"],
+      out: ["Error while executing topic command : Cannot connect to localhost:19092: refused"],
       err: [],
       code: 1,
     }),
@@ -211,37 +201,37 @@ export const DIFFERENCES: readonly Difference[] = [
     ),
   },
   {
-    ours: "`--at-min-isr-partitions` lists every partition.",
-    reason: "The check runs one node; the recorded topics had three replicas.",
-    files: "topics-at-min-isr",
-    rewrite: ({ out, err, code }) => ({
-      out: [
-        ...out,
-        ...["orders 0", "orders 1", "orders 2", "placed 1"].map((name) =>
-          `\tTopic: ${name.replace(" ", "\tPartition: ")}\tLeader: 1\tReplicas: 1\tIsr: 1` +
-          "\tElr: \tLastKnownElr: "
-        ),
-      ],
-      err,
-      code,
-    }),
-  },
-  {
     ours: "`print.epoch` shows the leader epoch of the record's batch.",
     reason: "Kafka's tool prints `NOT_PRESENT`, although the batch has it.",
     files: "console-consumer-all-fields",
     rewrite: linesOf((line) => line.replace("Epoch:NOT_PRESENT", "Epoch:0")),
   },
   {
-    ours: "LEADER-EPOCH shows the epoch that was committed with the offset.",
-    reason: "Kafka's tool prints `-`, although the offset has it.",
-    files: "consumer-groups-describe-live-verbose",
-    rewrite: linesOf((line) => line.replace(/( \d {10})- /, "$10 ")),
+    ours: "`storage format` warns about `allow.everyone.if.no.acl.found=true`.",
+    reason: "Any client could then act as a broker.",
+    files: `storage-format storage-format-no-mode storage-format-again storage-format-bad-uuid
+      storage-format-ignore-formatted`,
+    without: ["authorizer.class.name="],
+  },
+  {
+    ours: "A share partition has a start offset and a lag from its first fetch.",
+    reason: "Kafka's tool prints `-` until the broker has stored the start offset.",
+    files: "share-groups-describe",
+    rewrite: linesOf((line) => line.replace(/ - +-( *)$/, " 0 0$1")),
+  },
+  {
+    ours: "A new cluster has the metadata version of Kafka 4.3.",
+    reason: "That is the default; `features upgrade` raises it.",
+    files: "storage-format storage-version-mapping features-describe features-downgrade-dry-run",
+    rewrite: linesOf((line) =>
+      line.replace(/(?<!MaxVersion: )4\.4-IV2/, "4.3-IV0").replace("version=33", "version=30")
+        .replace("share.version=2", "share.version=1").replace("from 33", "from 30")
+    ),
   },
   {
     ours: "The formatter for `__consumer_offsets` prints one line for each record.",
     reason: "Kafka's JSON documents follow each other without a line break, which is hard to " +
-      "split. The recorded session also had groups of the newer protocol.",
+      "split.",
     files: "console-consumer-offsets-formatter",
     rewrite: ({ out, err, code }) => ({
       out: out.join("").replaceAll("}{", "}\n{").split("\n").filter((line) =>
@@ -254,61 +244,22 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     ours: "A consumer without `--group` leaves no group behind.",
     reason: "It joins no group and commits nothing.",
-    files: `consumer-groups-list consumer-groups-list-state consumer-groups-list-type
-      consumer-groups-describe-all`,
+    files: "consumer-groups-list consumer-groups-list-state consumer-groups-list-type",
     rewrite: withoutUnlisted,
   },
   {
-    ours: "Output includes the settings, features and versions of Kafka 4.4.",
-    reason: "The recordings come from Kafka 4.3.",
-    files: "features-bad features-describe broker-api-versions",
-    rewrite: linesOf((line) =>
-      line.replace("versions 7-30", "versions 7-33")
-        .replace(/(metadata\.version .*MaxVersion: )4\.3-IV0/, "$14.4-IV2")
-        .replace(/(share\.version .*MaxVersion: )1(.*Level: )1/, "$12$22")
-        .replace("DeleteGroups(42): 0 to 2 [usable: 2]", "DeleteGroups(42): 0 to 3 [usable: 3]")
-        .replace(/^\tDeleteShareGroupOffsets\(92\).*\]$/, "$&,")
-        .replace("ApiVersions(18): 0 to 4 [usable: 4]", "ApiVersions(18): 0 to 5 [usable: 5]")
-    ),
-  },
-  {
-    ours: "Settings of Kafka 4.4 are shown.",
-    reason: "The recordings come from Kafka 4.3.",
-    files: "configs-describe-topic-all",
-    without: [
-      "  errors.deadletterqueue.group.enable=",
-      "  max.decompressed.message.bytes=",
-      "  remote.copy.lag.bytes=",
-      "  remote.copy.lag.ms=",
-    ],
-  },
-  {
-    ours: "Settings of Kafka 4.4 and Odradek's own are shown; no SASL mechanism is on by default.",
-    reason: "The recordings come from Kafka 4.3. GSSAPI, Kafka's default mechanism, is not " +
-      "supported.",
+    ours: "Odradek's own settings are shown; no SASL mechanism is on by default.",
+    reason: "GSSAPI, Kafka's default mechanism, is not supported.",
     files: "configs-describe-broker-all",
-    without: [...BROKER_SETTINGS.map((name) => `  ${name}=`), "  odradek."],
+    without: ["  allow.everyone.if.no.acl.found=", "  sasl.enabled.mechanisms=", "  odradek."],
   },
   {
-    ours: "The APIs and versions of Kafka 4.4 are listed.",
-    reason: "The recordings come from Kafka 4.3.",
-    files: "broker-api-versions",
-    without: OTHER_APIS.map((name) => `\t${name}(`),
-  },
-  {
-    ours: "Every partition already has its preferred leader.",
-    reason: "The check runs one node; the recorded cluster had lost a broker before.",
-    files: "leader-election-all leader-election-topic",
-    rewrite: ({ out, err, code }, file) => {
-      if (file.endsWith("all")) {
-        const nothing = "Every partition is led by its preferred replica: no election was needed";
-        return { out: [], err: [nothing], code };
-      }
-      const led = out.map((line) =>
-        line.replace(/^Success.*\) /, "Valid replica already elected ")
-      );
-      return { out: led, err, code };
-    },
+    ours: "An election for all partitions reports if none was needed.",
+    reason: "Kafka's tool prints nothing.",
+    files: "leader-election-all",
+    rewrite: errorsOf(() => [
+      "Every partition is led by its preferred replica: no election was needed",
+    ]),
   },
   {
     ours: "`storage format` does not print the bootstrap records.",
@@ -329,7 +280,7 @@ export const DIFFERENCES: readonly Difference[] = [
 ];
 
 /** Describing has a blank line before each group, also on standard error. */
-function withoutUnlisted({ out, err, code }: Text): Text {
+export function withoutUnlisted({ out, err, code }: Text): Text {
   const keep = (lines: readonly string[]) => {
     const blocks: string[][] = [[]];
     for (const line of lines.filter((one) => !UNLISTED.test(one))) {

@@ -1,10 +1,15 @@
-// What one of Kafka's tools was asked and has said: a file of the reference's tool-output. Its form
-// is the command line, standard output, standard error where there was any, and the exit status.
+// Reads and writes the transcript of Kafka's tools. Each step has `== NAME`, `$ COMMAND`, standard
+// output, standard error and the exit status. A step `+NAME` is an action of `session.ts`.
 
-import { readFile } from "node:fs/promises";
+import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { FIXTURES } from "../../harness/folders.ts";
 
-/** Of a tool or of a command of ours; lines without their ends. */
+/** The transcript, and the files that its commands read. */
+export const TOOL_FIXTURES: string = join(FIXTURES, "kafka/tools");
+const TRANSCRIPT = join(TOOL_FIXTURES, "session.txt");
+
+/** The output lines and the exit status of a command. */
 export interface Text {
   readonly out: readonly string[];
   readonly err: readonly string[];
@@ -12,35 +17,44 @@ export interface Text {
 }
 
 export interface Recording {
-  /** The tool's name, and its arguments. */
-  readonly words: readonly string[];
-  /** The file that was its standard input. */
-  readonly inputFile?: string | undefined;
+  readonly name: string;
+  readonly command: string;
   readonly text: Text;
 }
 
-/** Of `folder/name.txt`. */
-export async function readRecording(folder: string, name: string): Promise<Recording> {
-  const [first = "", ...rest] = (await readFile(join(folder, `${name}.txt`), "utf8")).split("\n");
-  const [command = "", inputFile] = first.replace(/^\$ /, "").split(" < ");
-  const end = rest.findLastIndex((line) => line.startsWith("--- exit "));
-  const said = rest.slice(0, end);
-  const errorsFrom = said.indexOf("--- stderr");
-  return {
-    words: wordsOf(command),
-    inputFile,
-    text: {
-      out: errorsFrom === -1 ? said : said.slice(0, errorsFrom),
-      err: errorsFrom === -1 ? [] : said.slice(errorsFrom + 1),
-      code: Number(rest[end]?.replace("--- exit ", "")),
-    },
-  };
+export async function readRecordings(): Promise<Recording[]> {
+  const [, ...steps] = (await readFile(TRANSCRIPT, "utf8")).split(/^== /m);
+  return steps.map((step) => {
+    const [head = "", errors = "", code] = step.split(/^--- (?:stderr\n|exit )/m);
+    const [name = "", command = "", ...out] = linesOf(head);
+    const text = { out, err: linesOf(errors), code: Number(code) };
+    return { name, command: command.slice("$ ".length), text };
+  });
 }
 
-/** As a shell cuts it: at blanks, but not within quotes. Tabs are part of a word. */
-function wordsOf(command: string): string[] {
-  const words = command.match(/(?:'[^']*'|[^' ])+/g) ?? [];
-  return words.map((word) => word.replaceAll("'", ""));
+export async function writeRecordings(recordings: readonly Recording[]): Promise<void> {
+  const lines = recordings.flatMap(({ name, command, text: { out, err, code } }) => {
+    if (name.startsWith("+")) return `== ${name}`;
+    // Usage texts are Kafka's documentation, and stack frames are not compared.
+    const usage = err.findIndex((line) => /^Option +Description/.test(line));
+    const errors = (usage < 0 ? err : err.slice(0, usage + 1)).filter(
+      (one) => !/^\t+at /.test(one),
+    );
+    return [
+      `== ${name}\n$ ${command}`,
+      ...withoutRepeats(out, /^(baseOffset:|\|) /),
+      "--- stderr",
+      ...withoutRepeats(errors, /^\[.*\] WARN /),
+      `--- exit ${code}`,
+    ];
+  });
+  await writeFile(TRANSCRIPT, `${lines.join("\n")}\n`);
+}
+
+/** Drops the matching lines that differ from an earlier one only in their numbers. */
+function withoutRepeats(lines: readonly string[], pattern: RegExp): string[] {
+  const forms = lines.map((line) => line.replaceAll(/\b\d+/g, "N"));
+  return lines.filter((line, i) => !pattern.test(line) || forms.indexOf(forms[i] ?? "") === i);
 }
 
 export function linesOf(output: string): string[] {

@@ -1,7 +1,6 @@
 // The part of docs/reference/tool_output.md that the check holds true.
 
 import { DIFFERENCES, namesOf } from "./differences.ts";
-import { LATER } from "./later.ts";
 
 const BEGIN = "<!-- texts: written by scripts/run.ts check-texts --write -->";
 const END = "<!-- end of texts -->";
@@ -29,12 +28,6 @@ function tables(equal: number): string {
     ...DIFFERENCES.map(({ ours, reason, files }) =>
       `| ${ours} | ${reason.replaceAll("|", "\\|")} | ${toolsOf(files)} |`
     ),
-    "",
-    "These recordings are not compared:",
-    "",
-    "| feature | tools |",
-    "|---|---|",
-    ...Object.entries(LATER).map(([part, names]) => `| ${part} | ${toolsOf(names)} |`),
     "",
   ].join("\n");
 }

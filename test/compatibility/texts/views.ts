@@ -1,5 +1,6 @@
 // In which way the texts of a file are looked at, where lines or figures of a run are its own.
 
+import { withoutUnlisted } from "./differences.ts";
 import type { Text } from "./recording.ts";
 
 type View = (text: Text) => Text;
@@ -68,12 +69,15 @@ export const VIEWS: Readonly<Record<string, View>> = {
   "kafka-share-groups-describe": figures,
   "kafka-get-offsets-max-timestamp": figures,
   "kafka-get-offsets-all": figures,
+  // Sizes depend on the time between the records of a batch.
   "kafka-log-dirs": figures,
+  "kafka-log-dirs-broker": figures,
   "kafka-consumer-groups-list": unordered,
   "kafka-consumer-groups-list-state": narrow,
   "kafka-consumer-groups-list-type": narrow,
   "kafka-consumer-groups-describe-all": (text) => {
-    const { out, err, code } = unordered(text);
+    // Kafka deletes the groups of console consumers after some minutes.
+    const { out, err, code } = unordered(withoutUnlisted(text));
     return { out, err: [...err].sort(), code };
   },
   "kafka-metadata-quorum-replication": figures,
@@ -82,7 +86,8 @@ export const VIEWS: Readonly<Record<string, View>> = {
   "kafka-transactions-describe": figures,
   // A row comes for each producer.
   "kafka-transactions-describe-producers": forms,
-  "kafka-producer-perf-test": figures,
+  // A slow run also prints its progress.
+  "kafka-producer-perf-test": (text) => figures({ ...text, out: text.out.slice(-1) }),
   "kafka-producer-perf-test-old-flag": forms,
   "kafka-consumer-perf-test": figures,
   // A row comes for each interval, and there may be none.

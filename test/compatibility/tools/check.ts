@@ -1,14 +1,12 @@
 // One thing that is to be seen with somebody else's tool, and where.
 
-import type { Tools } from "./tools.ts";
+import type { TestCluster } from "../../harness/cluster.ts";
 
 export interface Bench {
-  readonly tools: Tools;
-  /** `127.0.0.1:port` of the node. */
+  /** It has one node. */
+  readonly cluster: TestCluster;
   readonly address: string;
-  /** Of the node, the controller's is ten further on. */
-  readonly port: number;
-  /** Folder of the reference's script for a cluster: of its node 1, `dataDir` is the directory. */
+  /** For the files of a check. */
   readonly folder: string;
   readonly dataDir: string;
 }

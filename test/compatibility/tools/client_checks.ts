@@ -6,7 +6,7 @@ import * as assert from "uvu/assert";
 import { recordsIn } from "../../harness/log_files.ts";
 import { type Bench, type Check, lines } from "./check.ts";
 import { watched } from "./log_watch.ts";
-import type { Ended } from "./tools.ts";
+import { type Ended, tools } from "./tools.ts";
 
 const CODECS = ["none", "gzip", "snappy", "lz4", "zstd"];
 
@@ -51,26 +51,26 @@ export const CLIENT_CHECKS: readonly Check[] = [
           const records = Array.from({ length: 50 }, (_, n) => `${n}:${codec} ${partition} ${n}`);
           const idempotent = ["-X", `enable.idempotence=${i % 2 === 0}`];
           const args = ["-P", ...at, "-p", `${partition}`, "-K:", "-z", codec, ...idempotent];
-          await succeeds(bench.tools.kcat(args, `${records.join("\n")}\n`));
+          await succeeds(tools.kcat(args, `${records.join("\n")}\n`));
           sent.push(...records.map((record) => `${partition}:${record}`));
         }
       }
       const format = ["-f", "%p:%k:%s\n"];
       const read = await succeeds(
-        bench.tools.kcat(["-C", ...at, "-o", "beginning", "-e", "-q", ...format]),
+        tools.kcat(["-C", ...at, "-o", "beginning", "-e", "-q", ...format]),
       );
       assert.equal(lines(read.output).sort(), sent.sort());
       const query = ["-Q", "-b", bench.address, "-t", `${topic}:1:-1`];
-      const ends = await succeeds(bench.tools.kcat(query));
+      const ends = await succeeds(tools.kcat(query));
       assert.is(ends.output.trim(), `${topic} [1] offset 250`);
-      const listed = await succeeds(bench.tools.kcat(["-L", "-b", bench.address]));
+      const listed = await succeeds(tools.kcat(["-L", "-b", bench.address]));
       assert.match(listed.output, `broker 1 at ${bench.address} (controller)`);
       assert.match(listed.output, `topic "${topic}" with 2 partitions:`);
     },
   },
   {
     name: "kafka-console-producer writes, and kafka-console-consumer reads one partition",
-    run: async ({ tools, address }) => {
+    run: async ({ address }) => {
       const at = ["--bootstrap-server", address, "--topic", "console"];
       const parse = ["--reader-property", "parse.key=true", "--reader-property", "key.separator=:"];
       // The topic is made by this first use of its name.
@@ -91,7 +91,7 @@ export const CLIENT_CHECKS: readonly Check[] = [
   {
     name: "kafka-producer-perf-test writes, and the log has the bytes of its records at any time",
     run: async (bench) => {
-      const { tools, address, dataDir } = bench;
+      const { address, dataDir } = bench;
       const made = ["--create", "--topic", "perf", "--config", "segment.bytes=1048576"];
       await succeeds(topics(bench, ...made));
       const folder = join(dataDir, "perf-0");
@@ -108,7 +108,7 @@ export const CLIENT_CHECKS: readonly Check[] = [
   },
   {
     name: "kafka-get-offsets tells where logs begin and end",
-    run: async ({ tools, address }) => {
+    run: async ({ address }) => {
       const at = ["--bootstrap-server", address];
       const get = async (...args: string[]): Promise<string[]> =>
         lines((await succeeds(tools.kafka("kafka-get-offsets", [...at, ...args]))).output).sort();
@@ -122,7 +122,7 @@ export const CLIENT_CHECKS: readonly Check[] = [
   },
 ];
 
-function topics({ tools, address }: Bench, ...args: readonly string[]): Promise<Ended> {
+function topics({ address }: Bench, ...args: readonly string[]): Promise<Ended> {
   return tools.kafka("kafka-topics", ["--bootstrap-server", address, ...args]);
 }
 

@@ -5,15 +5,17 @@ import { readdir, readFile, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import * as assert from "uvu/assert";
 import { recordsIn } from "../../harness/log_files.ts";
-import { type Bench, type Check, lines, WRITTEN } from "./check.ts";
+import { KAFKA } from "../../harness/software.ts";
+import { type Check, lines, WRITTEN } from "./check.ts";
 import { checkServed } from "./served.ts";
+import { tools } from "./tools.ts";
 
 export const FILE_CHECKS: readonly Check[] = [
   {
     name: "kafka-dump-log reads logs and indexes without an error line",
     run: async (bench) => {
       const files = await filesOf(bench.dataDir, /^(?!__)/, /\.(log|index|timeindex)$/);
-      const { printed, odd } = await dumped(bench, files, []);
+      const { printed, odd } = await dumped(files, []);
       assert.equal(odd, []);
       const sections = sectionsOf(printed);
       assert.is(sections.size, files.length);
@@ -33,7 +35,7 @@ export const FILE_CHECKS: readonly Check[] = [
     run: async (bench) => {
       const files = await filesOf(bench.dataDir, /^perf-0$/, /\.(index|timeindex)$/);
       for (const flag of ["--index-sanity-check", "--verify-index-only"]) {
-        const { printed } = await dumped(bench, files, [flag]);
+        const { printed } = await dumped(files, [flag]);
         assert.equal(printed.filter((line) => !SANE.test(line)), [], flag);
       }
       const sizes = await Promise.all(files.map(async (path) => (await stat(path)).size));
@@ -46,7 +48,7 @@ export const FILE_CHECKS: readonly Check[] = [
       const decoder = ["--cluster-metadata-decoder"];
       const kinds = /\.(log|checkpoint|.*index)$/;
       const files = await filesOf(bench.dataDir, /^__cluster_metadata-0$/, kinds);
-      const { printed, odd } = await dumped(bench, files, decoder);
+      const { printed, odd } = await dumped(files, decoder);
       assert.equal(odd, []);
       const records = printed.filter((line) => line.startsWith("| offset: "));
       const types = records.filter((line) => !CONTROL.test(line)).map((line) =>
@@ -83,7 +85,7 @@ export const FILE_CHECKS: readonly Check[] = [
   },
   {
     name: "kafka-storage knows whose the directory is",
-    run: async ({ tools, folder, dataDir }) => {
+    run: async ({ folder, dataDir }) => {
       const properties = join(folder, "info.properties");
       await writeFile(properties, INFO_PROPERTIES.replace("DIRECTORY", dataDir));
       const info = await tools.kafka("kafka-storage", ["info", "-c", properties]);
@@ -98,16 +100,14 @@ export const FILE_CHECKS: readonly Check[] = [
   {
     name: "Apache Kafka starts on the directory, finds nothing to mend and serves every record",
     run: async (bench) => {
-      const { tools, folder, port } = bench;
-      const started = await tools.peer(["start", "--port", `${port}`, "--dir", folder]);
+      await bench.cluster.start(1, KAFKA);
       try {
-        assert.is(started.code, 0, started.errors);
         await checkServed(bench);
-        const log = await readFile(join(folder, "node-1", "server.log"), "utf8");
+        const log = bench.cluster.outputOf(1);
         const complaints = lines(log).filter((line) => COMPLAINT.test(line));
         assert.equal(complaints.filter((line) => !NO_COMPLAINT.test(line)), []);
       } finally {
-        await tools.peer(["stop", "--dir", folder]);
+        await bench.cluster.stop(1);
       }
     },
   },
@@ -180,7 +180,6 @@ export async function filesOf(dataDir: string, folder: RegExp, file: RegExp): Pr
 
 /** `odd`: lines on which a dump of sound files has no right to be. */
 export async function dumped(
-  { tools }: Pick<Bench, "tools">,
   files: readonly string[],
   flags: readonly string[],
 ): Promise<{ readonly printed: string[]; readonly odd: string[] }> {

@@ -3,6 +3,7 @@
 
 import { reason } from "@odradek/base";
 import { scanLog, segmentsIn } from "../../harness/log_files.ts";
+import { pause } from "../../harness/wait.ts";
 
 export interface Watched {
   /** Different sizes that the log was seen with. */
@@ -26,7 +27,7 @@ export async function watched(folder: string, load: Promise<unknown>): Promise<W
     } catch (error) {
       problems.push(reason(error));
     }
-    await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
+    await pause(LOOK_MS);
   }
   return { sizes: sizes.size, problems };
 }

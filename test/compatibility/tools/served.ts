@@ -2,9 +2,10 @@
 
 import * as assert from "uvu/assert";
 import { type Bench, lines, WRITTEN } from "./check.ts";
+import { tools } from "./tools.ts";
 
 /** Rejects if a partition has more records, or fewer. */
-export async function checkServed({ tools, address }: Bench): Promise<void> {
+export async function checkServed({ address }: Bench): Promise<void> {
   for (const [topic, counts] of Object.entries(WRITTEN)) {
     const at = ["-C", "-b", address, "-t", topic, "-o", "beginning", "-e", "-q"];
     const { output } = await tools.kcat([...at, "-f", "%p\n"]);

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import * as assert from "uvu/assert";
 import { type Bench, type Check, lines } from "./check.ts";
 import { succeeds } from "./client_checks.ts";
-import type { Ended } from "./tools.ts";
+import { type Ended, tools } from "./tools.ts";
 
 const GROUP = ["--group", "workers"];
 const TOPIC = ["--topic", "jobs"];
@@ -44,7 +44,7 @@ export const SHARE_CHECKS: readonly Check[] = [
   {
     name: "kafka-share-groups describes a member, and cannot delete its group",
     run: async (bench) => {
-      const { tools, address } = bench;
+      const { address } = bench;
       const args = ["--bootstrap-server", address, ...GROUP, ...TOPIC];
       const running = tools.kafkaUntil(/^last$/m, "kafka-console-share-consumer", args);
       try {
@@ -106,7 +106,7 @@ export const SHARE_CHECKS: readonly Check[] = [
   },
 ];
 
-function tool({ tools, address }: Bench, name: string, args: readonly string[]): Promise<Ended> {
+function tool({ address }: Bench, name: string, args: readonly string[]): Promise<Ended> {
   return succeeds(tools.kafka(name, ["--bootstrap-server", address, ...args]));
 }
 
@@ -124,7 +124,7 @@ async function consume(
   return rowsOf(await tool(bench, "kafka-console-share-consumer", [...args, ...flags]));
 }
 
-async function produce({ tools, address }: Bench, ...values: readonly string[]): Promise<void> {
+async function produce({ address }: Bench, ...values: readonly string[]): Promise<void> {
   await succeeds(tools.kcat(["-P", "-b", address, "-t", "jobs"], `${values.join("\n")}\n`));
 }
 

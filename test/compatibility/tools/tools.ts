@@ -1,17 +1,10 @@
-// The tools of other people as child processes: kcat, and those of Kafka by way of the reference's
-// script. What they say is kept, and one that hangs is ended.
+// Runs kcat and Kafka's command-line tools, and collects their output.
 
 import { spawn } from "node:child_process";
-import { join } from "node:path";
+import { kafkaTool } from "../../harness/java/kafka.ts";
 
-/** A virtual machine starts slowly on a busy machine. */
+/** A JVM starts slowly on a busy machine. */
 const TOOL_MS_MAX = 240_000;
-
-/** Of the script: machines that start quickly, since that is most of what they do. */
-const QUICK = {
-  KAFKA_TOOL_OPTS: "-Xmx256M -XX:+UseSerialGC -XX:TieredStopAtLevel=1",
-  KAFKA_HEAP_OPTS: "-Xms256M -Xmx512M",
-};
 
 export interface Ended {
   readonly code: number | null;
@@ -20,40 +13,18 @@ export interface Ended {
   readonly errors: string;
 }
 
-export interface Tools {
-  /** One of Kafka's, by its usual name. */
-  kafka(name: string, args: readonly string[], input?: string): Promise<Ended>;
-  /** The same, of one that does not end by itself: it is told to when its output looks so. */
-  kafkaUntil(seen: RegExp, name: string, args: readonly string[]): Promise<Ended>;
-  kcat(args: readonly string[], input?: string): Promise<Ended>;
-  /** The script that runs Apache Kafka itself. */
-  peer(args: readonly string[]): Promise<Ended>;
-}
+export const tools = {
+  kafka: (name: string, args: readonly string[], input = ""): Promise<Ended> =>
+    run(kafkaTool(name, args), input),
+  /** Interrupts the tool when its output matches. */
+  kafkaUntil: (until: RegExp, name: string, args: readonly string[]): Promise<Ended> =>
+    run(kafkaTool(name, args), "", until),
+  kcat: (args: readonly string[], input = ""): Promise<Ended> => run(["kcat", [...args]], input),
+};
 
-/** `peers` is the folder with the reference's scripts. */
-export function toolsIn(peers: string): Tools {
-  const kafka = join(peers, "kafka");
-  return {
-    kafka: (name, args, input) => ended(kafka, ["tool", name, ...args], { input }),
-    kafkaUntil: (until, name, args) => ended(kafka, ["tool", name, ...args], { until }),
-    kcat: (args, input) => ended("kcat", args, { input }),
-    peer: (args) => ended(kafka, args, {}),
-  };
-}
-
-interface Told {
-  readonly input?: string | undefined;
-  readonly until?: RegExp;
-}
-
-function ended(
-  command: string,
-  args: readonly string[],
-  { input = "", until }: Told,
-): Promise<Ended> {
+function run([command, args]: [string, string[]], input: string, until?: RegExp): Promise<Ended> {
   return new Promise((resolve, reject) => {
-    const env = { ...QUICK, ...process.env };
-    const child = spawn(command, args, { env, timeout: TOOL_MS_MAX, killSignal: "SIGKILL" });
+    const child = spawn(command, args, { timeout: TOOL_MS_MAX, killSignal: "SIGKILL" });
     let [output, errors] = ["", ""];
     child.stdout.on("data", (chunk: Buffer) => {
       output += chunk.toString();

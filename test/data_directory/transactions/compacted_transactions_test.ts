@@ -6,7 +6,7 @@ import { Admin, type Cluster, connect, OFFSET_TIMES, Producer, unwrap } from "@o
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { fetchLog, recordsOf } from "../partition_log.ts";
-import { waitForEnds } from "./transaction_facts.ts";
+import { waitForEnds } from "./written_transactions.ts";
 import { removeFolder, temporaryFolder } from "../../harness/folders.ts";
 import { freePort } from "../../harness/ports.ts";
 import { startProcess } from "../../harness/processes.ts";
@@ -38,7 +38,7 @@ test("readers get to the end of a compacted topic that ends with a marker", asyn
     // The cleaner marks a marker that is obsolete, and removes it when it comes again.
     for (let round = 0; round < ROUNDS; round++) {
       await write(cluster);
-      assert.equal(await waitForEnds(new Admin(cluster)), []);
+      await waitForEnds(new Admin(cluster));
       const endOffset = await end(cluster);
       await waitForCleaner(cluster, endOffset);
       for (const isolationLevel of ["read_uncommitted", "read_committed"] as const) {

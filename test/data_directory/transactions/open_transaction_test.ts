@@ -1,36 +1,21 @@
 // A transaction that a producer has left open in Kafka's data directory, ended by it on a node.
 
-import { existsSync } from "node:fs";
-import { fileURLToPath } from "node:url";
-import { requiring } from "@odradek/base/testing/requirements";
 import { Admin, type Cluster, connect, OFFSET_TIMES, unwrap } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { removeFolder, temporaryFolder } from "../../harness/folders.ts";
-import { freePort } from "../../harness/ports.ts";
-import { startProcess } from "../../harness/processes.ts";
-import { nameOf } from "../expected.ts";
-import { unpack } from "../files.ts";
-import { KEEP_ALL } from "../keep_all.ts";
+import { openArchive } from "../archives.ts";
+import { nameOf } from "../partition_contents.ts";
 import { fetchLog, recordsOf } from "../partition_log.ts";
 import { endLeftOpen } from "./written_transactions.ts";
-
-const ARCHIVE = fileURLToPath(
-  new URL(
-    "../../../../shared/reference/kafka-data-dir/kafka-data-dir-clean.tar.gz",
-    import.meta.url,
-  ),
-);
 
 const ID = "od-tx-open";
 const GROUP = "od-g-txn";
 /** It has records of the open transaction, and behind them some of others that have ended. */
 const PLACE = { topic: "od-txn", partition: 1 };
-const FIRST_OFFSET = 38;
+const FIRST_OFFSET = 45;
 const BEHIND = ["after open, committed 0", "after open, committed 1"];
 
 const test = suite("Kafka's open transactions");
-const referenceTest = requiring(test, existsSync(ARCHIVE), "Kafka's data directories");
 
 for (const { isCommit, seen, offsets } of [
   {
@@ -40,33 +25,16 @@ for (const { isCommit, seen, offsets } of [
   },
   { isCommit: false, seen: BEHIND, offsets: { "od-keys-0": 11 } },
 ]) {
-  referenceTest(`its producer ${isCommit ? "commits" : "aborts"} it`, async () => {
-    await onArchive(async (cluster) => {
-      assert.is(await stableEnd(cluster), FIRST_OFFSET);
-      await endLeftOpen(cluster, ID, isCommit);
-      assert.equal(await committedValues(cluster), seen);
-      const committed = await new Admin(cluster).listGroupOffsets(GROUP);
-      const found = committed.map((one) => [nameOf(one), one.offset] as const);
-      assert.equal(Object.fromEntries(found.sort()), offsets);
-    });
+  test(`its producer ${isCommit ? "commits" : "aborts"} it`, async () => {
+    await using node = await openArchive("kafka/directories/clean");
+    await using cluster = connect(node.addresses);
+    assert.is(await stableEnd(cluster), FIRST_OFFSET);
+    await endLeftOpen(cluster, ID, isCommit);
+    assert.equal(await committedValues(cluster), seen);
+    const committed = await new Admin(cluster).listGroupOffsets(GROUP);
+    const found = committed.map((one) => [nameOf(one), one.offset] as const);
+    assert.equal(Object.fromEntries(found.sort()), offsets);
   });
-}
-
-async function onArchive(use: (cluster: Cluster) => Promise<void>): Promise<void> {
-  const folder = await temporaryFolder("open-transaction");
-  try {
-    const dataDir = await unpack(ARCHIVE, folder);
-    const node = await startProcess({ port: await freePort(), dataDir, overrides: KEEP_ALL });
-    const cluster = connect(node.address);
-    try {
-      await use(cluster);
-    } finally {
-      cluster.close();
-      await node.stop();
-    }
-  } finally {
-    await removeFolder(folder);
-  }
 }
 
 async function stableEnd(cluster: Cluster): Promise<number> {

@@ -4,8 +4,7 @@
 import { Admin, type Cluster, connect, Producer, unwrap } from "@odradek/client";
 import { throwIfRefused } from "@odradek/client/refused";
 import { EndTxn } from "@odradek/protocol/messages/end_txn";
-import { nameOf } from "../expected.ts";
-import { waitForEnds } from "./transaction_facts.ts";
+import { until } from "../../harness/wait.ts";
 
 const TOPIC = "transactions";
 const ROUNDS = 20;
@@ -68,17 +67,11 @@ export async function endLeftOpen(
     committed,
   });
   throwIfRefused(answer.errorCode);
-  const ending = await waitForEnds(admin);
-  if (ending.length > 0) throw new Error(`Transactions do not end: ${ending.join(", ")}`);
+  await waitForEnds(admin);
 }
 
-/** All transactional ids, in JSON each, with what their coordinators know of them. */
-export async function seeTransactions(cluster: Cluster): Promise<string[]> {
-  const admin = new Admin(cluster);
-  const ids = (await admin.listTransactions()).map(({ transactionalId }) => transactionalId);
-  const described = await admin.describeTransactions(ids.sort());
-  return ids.map((id) => {
-    const { coordinator: _, partitions, ...known } = unwrap(described.get(id));
-    return JSON.stringify({ ...known, partitions: partitions.map(nameOf).sort() });
-  });
+/** Waits until the markers of all committed and aborted transactions are written. */
+export async function waitForEnds(admin: Admin): Promise<void> {
+  const states = ["PrepareCommit", "PrepareAbort"];
+  await until(async () => (await admin.listTransactions({ states })).length === 0);
 }

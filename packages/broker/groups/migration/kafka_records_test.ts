@@ -1,5 +1,5 @@
 // The records of an upgrade and a downgrade, compared with those that Kafka 4.4 wrote for the last
-// two cases of `test/compatibility/scenarios/consumer_group_migration.scn`.
+// two cases of `test/compatibility/scenarios/groups/consumer_group_migration.scn`.
 
 import { readFileSync } from "node:fs";
 import { uuidFromBytes } from "@odradek/base";

@@ -3,67 +3,54 @@
 // meant to differ; and the metadata logs that are left must be sound for Kafka's tool.
 
 import * as assert from "uvu/assert";
-import { removeFolder, temporaryFolder } from "../../../harness/folders.ts";
+import { formatCluster, type TestCluster } from "../../../harness/cluster.ts";
 import { freePorts } from "../../../harness/ports.ts";
+import { KAFKA, ODRADEK } from "../../../harness/software.ts";
 import { lines } from "../check.ts";
 import { dumped, filesOf } from "../file_checks.ts";
-import type { Tools } from "../tools.ts";
 import { DIFFERENCES } from "./differences.ts";
-import { kafkaNodes, ourNodes, type ToolNodes } from "./nodes.ts";
-import { ALONE, dataDirOf, format, FOURTH, NODES, type Place } from "./place.ts";
-import { askAll } from "./questions.ts";
+import { askAll, askOfOneAlone } from "./questions.ts";
 import { Session } from "./session.ts";
 
 /** Carries out a check, and tells how it ended. */
 export type Run = (name: string, check: () => Promise<void>) => Promise<void>;
 
-/** Nodes, and the one after the last broker; each with its controller ten further on. */
-const PORTS = ALONE;
+const CONFIG = [
+  "auto.leader.rebalance.enable=false",
+  "metadata.log.max.record.bytes.between.snapshots=2000",
+];
+const CONTROLLER = { role: "controller" } as const;
+const CLUSTERS = [
+  // An older release, so that there is something to upgrade to.
+  [askAll, { nodes: [{}, {}, {}, { ...CONTROLLER, isObserver: true }], release: "4.2-IV1" }],
+  [askOfOneAlone, { nodes: [CONTROLLER] }],
+] as const;
 
-export async function checkThreeNodes(tools: Tools, run: Run): Promise<void> {
-  const port = await freePorts(PORTS);
+export async function checkThreeNodes(run: Run): Promise<void> {
+  const port = await freePorts(4);
   const ours = new Map<string, string>();
   const theirs = new Map<string, string>();
-  await withFolder(async (folder) => {
-    const place = { folder, port };
-    await run("Kafka's tools are answered by our nodes", async () => {
-      await ask(tools, { place, nodesAt: ourNodes, texts: ours });
-    });
-    await run("kafka-dump-log --cluster-metadata-decoder reads their logs and snapshots", () =>
-      checkMetadataFiles(tools, place));
-  });
-  await withFolder((folder) =>
-    run("Kafka's tools are answered by Kafka's nodes", async () => {
-      const nodesAt = (place: Place) => kafkaNodes(place, tools);
-      await ask(tools, { place: { folder, port }, nodesAt, texts: theirs });
-    })
-  );
+  for (const [software, texts] of [
+    [ODRADEK, ours],
+    [KAFKA, theirs],
+  ] as const) {
+    for (const [commands, options] of CLUSTERS) {
+      await using nodes = await formatCluster({
+        ...options,
+        software: KAFKA,
+        port,
+        config: CONFIG,
+      });
+      await run(`Kafka's tools run against ${software.name}, nodes ${nodes.ids}`, () =>
+        commands(new Session(nodes, software, texts)),
+      );
+      if (software === KAFKA) continue;
+      await run("kafka-dump-log reads their metadata files", () => checkMetadataFiles(nodes));
+    }
+  }
   for (const [name, text] of theirs) {
     await run(`the same is said: ${name}`, () => Promise.resolve(compare(name, ours, text)));
   }
-}
-
-async function withFolder(use: (folder: string) => Promise<void>): Promise<void> {
-  const folder = await temporaryFolder("tools");
-  try {
-    await use(folder);
-  } finally {
-    await removeFolder(folder);
-  }
-}
-
-async function ask(
-  tools: Tools,
-  { place, nodesAt, texts }: {
-    readonly place: Place;
-    readonly nodesAt: (place: Place) => ToolNodes | Promise<ToolNodes>;
-    /** What was said is added. */
-    readonly texts: Map<string, string>;
-  },
-): Promise<void> {
-  await format(place, tools);
-  await using nodes = await nodesAt(place);
-  await askAll(new Session(nodes, tools, texts));
 }
 
 function compare(name: string, ours: ReadonlyMap<string, string>, text: string): void {
@@ -77,17 +64,23 @@ function compare(name: string, ours: ReadonlyMap<string, string>, text: string):
 }
 
 /** What every controller has of its own; the fourth one began with a snapshot of the leader's. */
-async function checkMetadataFiles(tools: Tools, place: Place): Promise<void> {
-  for (const id of [...NODES, FOURTH, ALONE]) {
+async function checkMetadataFiles(nodes: TestCluster): Promise<void> {
+  for (const id of nodes.ids) {
     const files = await filesOf(
-      dataDirOf(place, id),
+      nodes.folderOf(id),
       /^__cluster_metadata-0$/,
       /\.(log|checkpoint|.*index)$/,
     );
     const snapshots = files.filter((path) => !/0{20}-0{10}\.checkpoint$/.test(path)).length;
-    assert.ok(snapshots > 1 || id === ALONE, `snapshots of node ${id}: ${lines(files.join("\n"))}`);
-    const { printed, odd } = await dumped({ tools }, files, ["--cluster-metadata-decoder"]);
+    assert.ok(
+      snapshots > 1 || nodes.ids.length === 1,
+      `snapshots of node ${id}: ${lines(files.join("\n"))}`,
+    );
+    const { printed, odd } = await dumped(files, ["--cluster-metadata-decoder"]);
     assert.equal(odd, []);
-    assert.ok(printed.some((line) => line.includes("KRaftVoters")), `voters of node ${id}`);
+    assert.ok(
+      printed.some((line) => line.includes("KRaftVoters")),
+      `voters of node ${id}`,
+    );
   }
 }

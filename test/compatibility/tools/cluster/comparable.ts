@@ -2,7 +2,6 @@
 // where the cluster is. What is left is the same for ours and for Apache Kafka's.
 
 import type { Ended } from "../tools.ts";
-import type { Place } from "./place.ts";
 
 const CHANGES: readonly (readonly [RegExp, string])[] = [
   [/(?<![\w.-])(?=[\w-]*[A-Z\d])[\w-]{22}(?![\w(-])/g, "ID"],
@@ -19,7 +18,7 @@ const CHANGES: readonly (readonly [RegExp, string])[] = [
   [/\(org\.apache\.kafka\.[\w.$]+\)$/gm, ""],
 ];
 
-export function comparable({ code, output, errors }: Ended, { folder }: Place): string {
+export function comparable({ code, output, errors }: Ended, folder: string): string {
   const text = [
     output,
     "--- stderr\n",

@@ -9,27 +9,7 @@ export interface Difference {
   readonly to: string;
 }
 
-const NEWER = "our nodes know the features of Kafka 4.4, and the Kafka beside them is 4.3";
-
 export const DIFFERENCES: readonly Difference[] = [
-  {
-    because: NEWER,
-    of: /^(?:its )?features\b/,
-    from: /4\.3-IV0 {10}FinalizedVersionLevel/g,
-    to: "UNKNOWN 33       FinalizedVersionLevel",
-  },
-  {
-    because: NEWER,
-    of: /^(?:its )?features\b/,
-    from: /(share\.version .*SupportedMaxVersion: )1/g,
-    to: "$12",
-  },
-  {
-    because: NEWER,
-    of: /^a level that is not there$/,
-    from: /versions 7-30/g,
-    to: "versions 7-33",
-  },
   {
     because: "we warn of partitions whose only replica is on the broker",
     of: /^3 is unregistered$/,

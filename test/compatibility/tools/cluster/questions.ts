@@ -2,11 +2,14 @@
 // come and go, while a node is away, and when leaders are elected.
 
 import type { DescribedPartition } from "@odradek/client";
-import { ALONE, brokersOf, controllerPortOf, fileOf, FOURTH, NODES } from "./place.ts";
+import { NODES } from "../../../harness/cluster.ts";
 import type { Session, Words } from "./session.ts";
 
+/** The controller that joins later. */
+const FOURTH = 4;
+
 export async function askAll(session: Session): Promise<void> {
-  await session.nodes.start(...NODES);
+  await session.start(...NODES);
   await session.untilQuorum(({ voters }) => voters.length === NODES.length);
   await askOfTopics(session);
   await askOfNodes(session);
@@ -15,8 +18,7 @@ export async function askAll(session: Session): Promise<void> {
   await askOfVoters(session);
   await askWithoutOne(session);
   await askOfElections(session);
-  await session.nodes.stop(...NODES);
-  await askOfOneAlone(session);
+  await Promise.all(NODES.map((id) => session.nodes.stop(id)));
 }
 
 /** The preferred leader of each partition comes first. */
@@ -56,7 +58,7 @@ async function askOfTopics(session: Session): Promise<void> {
   await session.ask("log directories of a stranger", [...logDirs, "--broker-list", "9"]);
   await session.askUntil(/max lag/, "replicas are verified", [
     "kafka-replica-verification",
-    ...["--broker-list", brokersOf(session.place)],
+    ...["--broker-list", session.nodes.addresses],
     ...["--topics-include", "single|pair", "--report-interval-ms", "500"],
   ]);
 }
@@ -140,11 +142,11 @@ async function askOfConfigs(session: Session): Promise<void> {
 }
 
 async function askOfVoters(session: Session): Promise<void> {
-  const { nodes, place, atControllers, atBrokers } = session;
+  const { nodes, atControllers, atBrokers } = session;
   const quorum: Words = ["kafka-metadata-quorum", ...atControllers];
   const status: Words = ["kafka-metadata-quorum", ...atBrokers, "describe", "--status"];
-  const file = ["--command-config", fileOf(place, FOURTH)];
-  await nodes.start(FOURTH);
+  const file = ["--command-config", nodes.fileOf(FOURTH)];
+  await session.start(FOURTH);
   const directory = await session.caughtUp(FOURTH);
   await session.ask("a fourth controller follows", status);
   await session.ask("its addition, tried", [...quorum, ...file, "add-controller", "--dry-run"]);
@@ -173,7 +175,7 @@ async function askWithoutOne(session: Session): Promise<void> {
     "kafka-cluster",
     ...["list-endpoints", ...atBrokers, "--include-fenced-brokers"],
   ]);
-  await nodes.start(3);
+  await session.start(3);
   await session.untilInSync();
   await describe(session, "3 is back");
 }
@@ -199,13 +201,13 @@ async function askOfElections(session: Session): Promise<void> {
   const producer: Words = ["kafka-console-producer", ...atBrokers, "--topic", "risk"];
   await ask("a record at risk", producer, "one\n");
   await nodes.kill(3);
-  await nodes.start(2);
+  await session.start(2);
   await session.untilTopics((first) => isLeaderless(first.get("risk")));
   await ask("preferred, without a leader", elect("preferred", ...of("risk")));
   await ask("unclean, without a replica", elect("unclean", ...of("single")));
   await ask("unclean, without a leader", elect("unclean", ...of("risk")));
   await ask("topics, after an unclean election", topics(session, "--describe"));
-  await nodes.start(3);
+  await session.start(3);
   await session.untilInSync();
   await ask("topics, with all again", topics(session, "--describe"));
 }
@@ -214,12 +216,12 @@ function isLeaderless(partition: DescribedPartition | undefined): boolean {
   return partition !== undefined && partition.leader === undefined;
 }
 
-async function askOfOneAlone(session: Session): Promise<void> {
-  await session.nodes.start(ALONE);
-  const at = ["--bootstrap-controller", `127.0.0.1:${controllerPortOf(session.place, ALONE)}`];
+export async function askOfOneAlone(session: Session): Promise<void> {
+  await session.start(1);
+  const at = session.atControllers;
   const quorum: Words = ["kafka-metadata-quorum", ...at, "describe"];
   await session.ask("one that stands alone", [...quorum, "--status"]);
   await session.ask("its replicas", [...quorum, "--replication"]);
   await session.ask("its features", ["kafka-features", ...at, "describe"]);
-  await session.nodes.stop(ALONE);
+  await session.nodes.stop(1);
 }

@@ -1,0 +1,70 @@
+// Everything that clients can read from one partition.
+
+import { hash } from "node:crypto";
+import { Admin, type Cluster, OFFSET_TIMES, type TopicPartition, unwrap } from "@odradek/client";
+import type { IsolationLevel } from "@odradek/client/consumer/record";
+import { OffsetForLeaderEpoch } from "@odradek/protocol/messages/offset_for_leader_epoch";
+import { abortedAt, fetchLog, recordsOf } from "./partition_log.ts";
+
+export function nameOf({ topic, partition }: TopicPartition): string {
+  return `${topic}-${partition}`;
+}
+
+export async function partitionContents(
+  cluster: Cluster,
+  partition: TopicPartition,
+  sinceMs: number,
+): Promise<object> {
+  const admin = new Admin(cluster);
+  const recorded = (ms: number): number | string => (ms > sinceMs ? "later" : ms);
+  const find = async (timestamp: number, isolationLevel: IsolationLevel = "read_uncommitted") => {
+    const query = { ...partition, timestamp };
+    return unwrap((await admin.listOffsets([query], { isolationLevel })).get(query));
+  };
+  const { offset: from } = await find(OFFSET_TIMES.earliest);
+  const read = async (isolationLevel: IsolationLevel) => {
+    const { offset: to } = await find(OFFSET_TIMES.latest, isolationLevel);
+    const log = await fetchLog(cluster, { ...partition, from, to, isolationLevel });
+    return { ...log, to, records: recordsOf(log, from) };
+  };
+  const [all, committed] = [await read("read_uncommitted"), await read("read_committed")];
+  const batches = all.batches.filter((batch) => batch.maxTimestamp <= sinceMs);
+  const times = all.records.map((record) => record.timestamp).filter((ms) => ms <= sinceMs);
+  const samples = [0, times.length >> 1, times.length - 1].map((i) => times[i] ?? 0);
+  const queries = [OFFSET_TIMES["max-timestamp"], ...samples, ...samples.map((ms) => ms + 1)];
+  // A fetch reports an aborted transaction up to its marker, and not after it.
+  const markers = committed.batches.filter((batch) => batch.isControl);
+  const offsets = [from, ...markers.flatMap((marker) => [marker.baseOffset, marker.nextOffset])];
+  const producers = unwrap((await admin.describeProducers([partition])).get(partition));
+  return {
+    logStartOffset: from,
+    highWatermark: all.to,
+    lastStableOffset: committed.to,
+    recordCount: all.records.length,
+    committedCount: committed.records.length,
+    batchesSha256: hash("sha256", Buffer.concat(batches.map((batch) => batch.bytes))),
+    offsetsForTimes: await Array.fromAsync(queries, async (query) => {
+      const { offset, timestamp } = await find(query);
+      return [query, offset, recorded(timestamp)];
+    }),
+    aborted: await Array.fromAsync(new Set(offsets), async (offset) => {
+      const found = offset < committed.to ? await abortedAt(cluster, { ...partition, offset }) : [];
+      // Kafka also lists transactions that begin after the last stable offset.
+      const stable = found.filter((one) => one.firstOffset < committed.to);
+      return `${offset}: ${stable.map((one) => `${one.producerId}@${one.firstOffset}`).sort()}`;
+    }),
+    epochEnds: await Array.fromAsync(new Set(batches.map((batch) => batch.leaderEpoch)), (epoch) =>
+      endOfEpoch(cluster, partition, epoch),
+    ),
+    producers: producers
+      .map((one) => ({ ...one, lastTimestamp: recorded(one.lastTimestamp) }))
+      .sort((a, b) => a.producerId - b.producerId),
+  };
+}
+
+async function endOfEpoch(cluster: Cluster, leaderOf: TopicPartition, leaderEpoch: number) {
+  const topics = [{ ...leaderOf, partitions: [{ partition: leaderOf.partition, leaderEpoch }] }];
+  const response = await cluster.ask({ leaderOf }, OffsetForLeaderEpoch, { topics });
+  const end = response.topics[0]?.partitions[0];
+  return [leaderEpoch, end?.leaderEpoch, Number(end?.endOffset)];
+}
