@@ -23,10 +23,32 @@ test("every task has a unique name and an existing module, and is listed", () =>
   }
 });
 
+test("every task without Docker or Kubernetes has a smoke run, or says why not", () => {
+  const missing = TASKS.filter(({ smoke, needs = [] }) => {
+    if (smoke === undefined) return !needs.includes("Docker") && !needs.includes("Kubernetes");
+    if ("coveredBy" in smoke) return !existsSync(join(root, smoke.coveredBy));
+    return ("runs" in smoke ? smoke.runs : smoke.impossible).length === 0;
+  });
+  assert.equal(
+    missing.map(({ name }) => name),
+    [],
+  );
+});
+
+test("the scheduled jobs run new seeds and the planted bugs of every simulation", () => {
+  const help = script("simulate.ts", "--help").stdout;
+  const simulations: string[] = help.split("\nMODE")[0]?.match(/(?<=^ {2})--\w+/gm) ?? [];
+  assert.ok(simulations.includes("--cluster"), help);
+  const jobs = script("tasks/scheduled.ts").stdout;
+  for (const flag of simulations) {
+    assert.match(jobs, new RegExp(`"simulate ${flag} --seeds \\d+ --from \\d+"`));
+    assert.match(jobs, `"simulate ${flag} --planted"`);
+  }
+});
+
 test("--help comes from the table unless the module has its own", () => {
   assert.match(script("run.ts", "clients", "--help").stdout, /clients \[--only .*\[CLIENT …\]/);
   assert.match(script("bench.ts", "--help").stdout, "--quick");
-  assert.match(script("simulate.ts", "--help").stdout, "--cluster");
 });
 
 test("an unknown task is an error", () => {
