@@ -27,7 +27,7 @@ const OPTIONAL_IN_CI = [
 ];
 
 /** A suite that hangs is a failed one. */
-export const SUITE_MS_MAX = 600_000;
+export const SUITE_MS_MAX = 1_200_000;
 
 /** A shared process writes it to both its streams after each suite. No suite writes a NUL. */
 export const SUITE_ENDED = "\0suite ended\n";

@@ -1,7 +1,7 @@
 // Drives every page and action of the console in Chromium, on one cluster of three nodes. The tests
 // share the cluster and run in order.
 // Runs in its own process, which it exits.
-// Runs in test:full, for about 90 s.
+// Runs in test:full, for about 200 s.
 
 import { readFile } from "node:fs/promises";
 import { type Cluster, unwrap } from "@odradek/client";
