@@ -31,12 +31,12 @@ export const COMPATIBILITY_TASKS: readonly Task[] = [
   },
   {
     name: "record-fixtures",
-    purpose: "Records test/fixtures from Kafka",
+    purpose: "Records test/fixtures from Kafka, or the data of a release",
     module: "test/fixtures/record.ts",
-    usage: "[configs] [directories] [responses] [tools]",
+    usage: "[configs] [directories] [responses] [tools] [--release VERSION [--checkout DIR]]",
     needs: ["Kafka"],
     smoke: { runs: ["configs"], seconds: 10 },
-    scheduled: ["directories tools"],
+    scheduled: ["directories tools --release next"],
   },
   {
     name: "check-data-dir",

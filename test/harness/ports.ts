@@ -21,12 +21,18 @@ export function freePort(): Promise<number> {
 export async function freePorts(count: number): Promise<number> {
   for (;;) {
     const first = RANGE.from + Math.floor(Math.random() * (RANGE.to - RANGE.from));
-    const brokers = Array.from({ length: count }, (_, i) => first + i);
-    const ports = [...new Set([...brokers, ...brokers.map((port) => port + CONTROLLER_OFFSET)])];
-    const locks = await Promise.all(ports.map(lock));
-    if (locks.every(Boolean) && (await Promise.all(ports.map(isFree))).every(Boolean)) return first;
-    for (const held of locks) held?.close();
+    if (await reservePorts(first, count)) return first;
   }
+}
+
+/** Reserves given ports in the same way. Returns false if one is in use. */
+export async function reservePorts(first: number, count: number): Promise<boolean> {
+  const brokers = Array.from({ length: count }, (_, i) => first + i);
+  const ports = [...new Set([...brokers, ...brokers.map((port) => port + CONTROLLER_OFFSET)])];
+  const locks = await Promise.all(ports.map(lock));
+  if (locks.every(Boolean) && (await Promise.all(ports.map(isFree))).every(Boolean)) return true;
+  for (const held of locks) held?.close();
+  return false;
 }
 
 /** The UDP port with the same number is a lock that the kernel releases when its owner exits. */

@@ -1,0 +1,36 @@
+// Data stored by a release opens whole in this version.
+// Runs in test:full.
+
+import assert from "node:assert/strict";
+import { globSync } from "node:fs";
+import { connect, Producer } from "@odradek/client";
+import { suite } from "uvu";
+import { openArchive, readArchived } from "../data_directory/archives.ts";
+import { assertSameContents, readContents } from "../data_directory/contents.ts";
+import { endLeftOpen } from "../data_directory/transactions/written_transactions.ts";
+import { FIXTURES } from "../harness/folders.ts";
+import { eventually } from "../harness/wait.ts";
+import { readSchemas, releaseLayout } from "./layout.ts";
+
+const test = suite("released/data");
+
+const archives = globSync("released/*.tar.gz", { cwd: FIXTURES });
+assert.ok(archives.length > 0);
+
+for (const name of archives.map((path) => path.replace(".tar.gz", ""))) {
+  test(`${name} has its recorded contents, and accepts writes`, async () => {
+    const { contents, ...options } = await readArchived(name);
+    await using cluster = await openArchive(name, await releaseLayout(options.has));
+    // High watermarks are behind until the followers have fetched.
+    await eventually(async () => {
+      const found = await readContents(cluster.addresses, options);
+      assertSameContents({ ...found, ...(await readSchemas(options.has)) }, contents);
+    });
+    await using client = connect(cluster.addresses);
+    await using producer = new Producer(client);
+    assert.equal((await producer.send({ topic: "od-plain", value: "new" })).offset, 585);
+    if (options.has.transactions) await endLeftOpen(client, "od-tx-open", true);
+  });
+}
+
+test.run();
