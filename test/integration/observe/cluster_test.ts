@@ -185,7 +185,7 @@ test("the commands work with one node down", async () => {
   assert.match(await apply("brokers: [{id: 3}]"), "line 1: broker 3 is down");
   assert.match(
     await odradek("consume --topic load --tail 3"),
-    /^([xy]+\n){3}Processed a total of 3/,
+    /^((x+|load-\d+ +)\n){3}Processed a total of 3/,
   );
   assert.is(load.failed, 0);
 });
