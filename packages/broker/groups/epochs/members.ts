@@ -3,7 +3,7 @@
 
 import { Refusal } from "@odradek/protocol/refusal";
 import type { CommitOffsetsCommand } from "../commands.ts";
-import { DecisionDraft } from "../decision_draft.ts";
+import type { DecisionDraft } from "../decision_draft.ts";
 import { groupSetting } from "../settings.ts";
 import { type EpochGroup, type EpochGroupRef, type MemberEpochs, staticMember } from "./group.ts";
 import { memberTombstones } from "./records.ts";

@@ -7,7 +7,7 @@
 
 import { runInline, type Steps } from "@odradek/base/steps";
 import type { GroupRecord } from "@odradek/protocol/schemas/group/mod";
-import { DecisionDraft } from "../decision_draft.ts";
+import type { DecisionDraft } from "../decision_draft.ts";
 import { groupSetting } from "../settings.ts";
 import type { AssignmentJob, TargetChange, TargetsComputedCommand } from "./commands.ts";
 import type { EpochGroup, EpochGroupRef } from "./group.ts";
