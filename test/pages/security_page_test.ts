@@ -1,5 +1,6 @@
 // Runs the recipes of docs/secure/security.md and docs/secure/tls.md as written, each in an empty
-// directory. Runs in test:full.
+// directory.
+// Runs in test:full.
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";

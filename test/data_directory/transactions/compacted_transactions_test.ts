@@ -1,5 +1,6 @@
 // A compacted topic that ends with the marker of a transaction: records and markers before it go,
 // and readers still get to the end of the log.
+// Runs in test:full.
 
 import { sleep, systemClock } from "@odradek/base";
 import { Admin, type Cluster, connect, OFFSET_TIMES, Producer, unwrap } from "@odradek/client";
