@@ -50,7 +50,9 @@ export async function openArchive(name: string, more: ClusterOptions = {}): Prom
     `NODE_OPTIONS=--import=data:text/javascript,${encodeURIComponent(clock)}`,
   ];
   await using cleanup = new AsyncDisposableStack();
-  const config = [...ARCHIVE_CONFIG, ...AUTHORIZER];
+  // Producers use the real time, which is in the nodes' future.
+  const anyTimestamp = `log.message.timestamp.after.max.ms=${2n ** 63n - 1n}`;
+  const config = [...ARCHIVE_CONFIG, ...AUTHORIZER, anyTimestamp];
   const options = { nodes: Array(nodes).fill({ through }), config, ...more };
   const cluster = cleanup.use(await formatCluster({ quorum: "dynamic", ...options }));
   await unpack(join(FIXTURES, `${name}.tar.gz`), cluster.folder);
