@@ -9,7 +9,7 @@ export interface Target {
   readonly partitions: number;
 }
 
-/** Of one fetch in a history. */
+/** The most records in one fetch event of a history. */
 const FETCHED_MAX = 500;
 
 /** Reads every partition from its beginning to its end. Returns how many records there are. */
