@@ -4,6 +4,7 @@
 import { Fault, reason, sleep, unlessAborted } from "@odradek/base";
 import type { Cluster } from "@odradek/client";
 import { mayRetry } from "@odradek/client/refused";
+import type { Unknown } from "./snapshot/unknown.ts";
 
 export type ProgressUnit = "bytes" | "partitions" | "nodes";
 
@@ -31,6 +32,10 @@ export interface OperationPlan {
   readonly warnings: readonly string[];
   /** Reasons why the plan must not be executed. */
   readonly obstacles: readonly string[];
+  /** The cluster that the plan was made for. */
+  readonly clusterId?: string | null;
+  /** What the plan could not take into account. Each entry is also an obstacle or a warning. */
+  readonly unknown?: readonly Unknown[];
 }
 
 /** An expected failure of an operation. The message states the cause and the remedy. */

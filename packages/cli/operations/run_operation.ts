@@ -88,6 +88,7 @@ export async function runPlanned<Plan extends OperationPlan, Base extends object
   };
   try {
     plan = await command.plan(context);
+    if (!isJson && plan.clusterId) terminal.print(`Cluster: ${plan.clusterId}`);
     if (!isJson) command.printDetails?.(plan, terminal);
     const status = showPlan(plan, { flags, terminal });
     if (status === undefined) {

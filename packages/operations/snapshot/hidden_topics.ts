@@ -1,0 +1,85 @@
+// Detects topics that the user may not describe. Metadata omits them without an error.
+
+import type { Cluster } from "@odradek/client";
+import type { Link } from "@odradek/client/cluster/link";
+import { BrokerRefused, throwIfRefused } from "@odradek/client/refused";
+import { CONFIG_RESOURCE } from "@odradek/metadata";
+import { errors } from "@odradek/protocol/errors";
+import { ListConfigResources } from "@odradek/protocol/messages/list_config_resources";
+import { Metadata } from "@odradek/protocol/messages/metadata";
+import { counted } from "../texts.ts";
+import type { Unknown } from "./unknown.ts";
+
+/** Kafka 4.1 (KIP-1142). */
+const LISTS_TOPICS_SINCE = 1;
+/** Stands for the topics that no ACL names. */
+const PROBE = "odradek-permission-probe";
+const REMEDY = "Grant this user Describe on all topics";
+
+/**
+ * Returns one entry if topics are or may be hidden, and none if the user sees all. The result is
+ * exact with DescribeConfigs on the cluster. `visible`, a recent listing, saves a request.
+ */
+export function findHiddenTopics(
+  cluster: Cluster,
+  visible: readonly { readonly name: string }[] = [],
+): Promise<Unknown[]> {
+  return cluster.persist(async () => {
+    const link = await cluster.link("any");
+    const all = await listAllTopics(link);
+    if (all === undefined) return await inferFromAcls(cluster);
+    const names = await confirmHidden(link, all.difference(namesOf(visible)));
+    const message = `This user may not describe ${counted("topic", names)}. ${REMEDY}`;
+    return names.length === 0 ? [] : [hidden(message, names)];
+  });
+}
+
+function hidden(message: string, names: readonly string[] = []): Unknown {
+  return { subject: "topics", cause: "permission", names, message };
+}
+
+function namesOf(topics: readonly { readonly name: string | null }[]): Set<string | null> {
+  return new Set(topics.map(({ name }) => name));
+}
+
+/** ListConfigResources ignores topic ACLs. Returns undefined if it is unsupported or denied. */
+async function listAllTopics(link: Link): Promise<Set<string> | undefined> {
+  if ((link.versionOf(ListConfigResources) ?? 0) < LISTS_TOPICS_SINCE) return undefined;
+  const { errorCode, configResources } = await link.ask(ListConfigResources, {
+    resourceTypes: [CONFIG_RESOURCE.topic],
+  });
+  if (errorCode === errors.CLUSTER_AUTHORIZATION_FAILED.code) return undefined;
+  throwIfRefused(errorCode);
+  return new Set(configResources.map(({ resourceName }) => resourceName));
+}
+
+/** Rules out creations and deletions: a hidden topic exists before and after Metadata omits it. */
+async function confirmHidden(link: Link, candidates: Set<string>): Promise<string[]> {
+  if (candidates.size === 0) return [];
+  const { topics } = await link.ask(Metadata, { topics: null });
+  const omitted = candidates.difference(namesOf(topics));
+  if (omitted.size === 0) return [];
+  return [...omitted.intersection((await listAllTopics(link)) ?? omitted)].sort();
+}
+
+/** Brokers authorize a name whether or not the topic exists, so one name tests each pattern. */
+async function inferFromAcls(cluster: Cluster): Promise<Unknown[]> {
+  const names = new Set([PROBE]);
+  try {
+    for (const acl of await cluster.admin.describeAcls({ resourceType: "topic" })) {
+      if (acl.patternType === "prefixed") names.add(acl.resourceName + PROBE);
+      else if (acl.resourceName !== "*") names.add(acl.resourceName);
+    }
+  } catch (error) {
+    if (!(error instanceof BrokerRefused)) throw error;
+    if (error.error === "SECURITY_DISABLED") return [];
+    if (error.error !== "CLUSTER_AUTHORIZATION_FAILED") throw error;
+    return [hidden(`ACLs may hide topics from this user. ${REMEDY} and on the cluster`)];
+  }
+  const { topics } = await cluster.ask("any", Metadata, {
+    topics: [...names].map((name) => ({ name })),
+    allowAutoTopicCreation: false,
+  });
+  const isDenied = topics.some((one) => one.errorCode === errors.TOPIC_AUTHORIZATION_FAILED.code);
+  return isDenied ? [hidden(`ACLs may hide topics from this user. ${REMEDY}`)] : [];
+}
