@@ -13,7 +13,8 @@ interface Task {
 
 /** A clock that a test can advance. Several brokers can share one. */
 export class TestClock implements Clock {
-  /** How far it is ahead of the machine's clock. */
+  readonly #source: Omit<Clock, "soon">;
+  /** How far it is ahead of its source. */
   #aheadMs = 0;
   readonly #tasks = new Set<Task>();
   /** Tasks of `soon` that have not run. */
@@ -21,12 +22,17 @@ export class TestClock implements Clock {
   #passing: Promise<void> = Promise.resolve();
   #isPassing = false;
 
+  /** `source` is the time that passes between advances. Default: the machine's. */
+  constructor(source: Omit<Clock, "soon"> = MACHINE_TIME) {
+    this.#source = source;
+  }
+
   now(): number {
-    return Math.floor(Date.now() + this.#aheadMs);
+    return Math.floor(this.#source.now() + this.#aheadMs);
   }
 
   monotonic(): number {
-    return performance.now() + this.#aheadMs;
+    return this.#source.monotonic() + this.#aheadMs;
   }
 
   schedule(ms: number, run: () => void): Timer {
@@ -89,7 +95,7 @@ export class TestClock implements Clock {
   }
 
   #wait(task: Task): void {
-    task.timer = systemTimer(task.dueMs - this.monotonic(), () => this.#run(task));
+    task.timer = this.#source.schedule(task.dueMs - this.monotonic(), () => this.#run(task));
   }
 
   /** The task that is due first. */
@@ -116,8 +122,9 @@ export class TestClock implements Clock {
   }
 }
 
-/** A timer that keeps no process alive. */
-const systemTimer = scheduleBy({
-  setTimeout: (task, ms) => setTimeout(task, ms).unref(),
-  clearTimeout,
-});
+/** Its timers do not keep the process alive. */
+const MACHINE_TIME: Omit<Clock, "soon"> = {
+  now: () => Date.now(),
+  monotonic: () => performance.now(),
+  schedule: scheduleBy({ setTimeout: (task, ms) => setTimeout(task, ms).unref(), clearTimeout }),
+};

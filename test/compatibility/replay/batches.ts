@@ -1,7 +1,7 @@
 // Builds the record batches of a scenario, including invalid ones, and describes fetched batches.
 
 import { hash } from "node:crypto";
-import { CODECS, readBatches, readRecords } from "@odradek/protocol";
+import { CODECS, type LogRecord, readBatches, readRecords } from "@odradek/protocol";
 import { compress } from "@odradek/protocol/records/compression";
 import type { Json, JsonObject } from "@odradek/protocol/schema/json";
 import { crc32c } from "@odradek/protocol/wire/crc32c";
@@ -78,6 +78,16 @@ function varint(value: number): Uint8Array {
   return writer.finishWhole();
 }
 
+/** The size of an uncompressed batch follows from its records, so only a deviation is recorded. */
+function minimalSize(records: readonly LogRecord[]): number {
+  const like = (bytes: Uint8Array | null): Json => bytes && { size: bytes.length };
+  const equivalent = records.map(({ key, value, headers, timestamp }) => ({
+    ...{ key: like(key), value: like(value), timestamp },
+    headers: headers.map((header) => [header.key, like(header.value)]),
+  }));
+  return encodeBatches(equivalent, 0).length;
+}
+
 /** A record is `OFFSET:KEY=VALUE`, followed by its headers in parentheses. */
 export function describeBatches(bytes: Uint8Array): Json {
   const text = (value: Uint8Array | null): string => {
@@ -101,6 +111,7 @@ export function describeBatches(bytes: Uint8Array): Json {
       ...(producerId !== -1 && { producerId, producerEpoch, baseSequence: batch.baseSequence }),
       logAppendTime: batch.timestampType === "LogAppendTime",
       corrupt: view.readUInt32BE(17) !== crc32c(view.subarray(21)) >>> 0,
+      excessBytes: CODECS[codec] === "none" ? view.length - minimalSize(records) : 0,
       times: times.join(" "),
       records: lines.join(" "),
     };

@@ -3,6 +3,7 @@
 
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
+import { systemClock } from "@odradek/base";
 import { startCluster } from "../../harness/cluster.ts";
 import { FIXTURES } from "../../harness/folders.ts";
 import { KAFKA, type Software } from "../../harness/software.ts";
@@ -26,7 +27,13 @@ function fileOf(set: ScenarioSet, scenario: string): string {
 export async function startTarget(set: ScenarioSet, software: Software): Promise<Target> {
   const node = await startCluster({ ...set, software, nodes: 1, quorum: "dynamic" });
   const stop = () => node[Symbol.asyncDispose]();
-  return { set, port: node.portOf(1), advance: pause, [Symbol.asyncDispose]: stop };
+  return {
+    set,
+    port: node.portOf(1),
+    clock: systemClock,
+    advance: pause,
+    [Symbol.asyncDispose]: stop,
+  };
 }
 
 export async function recordSet(set: ScenarioSet, scenarios = scenariosOf(set)): Promise<void> {

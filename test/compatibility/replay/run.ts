@@ -3,7 +3,7 @@
 import { hash } from "node:crypto";
 import { globSync, readFileSync } from "node:fs";
 import { dirname } from "node:path";
-import { reason } from "@odradek/base";
+import { type Clock, reason } from "@odradek/base";
 import type { Json, JsonObject } from "@odradek/protocol/schema/json";
 import { freePort } from "../../harness/ports.ts";
 import { USERS } from "../../harness/security.ts";
@@ -28,6 +28,8 @@ export interface Target extends AsyncDisposable {
   readonly set: ScenarioSet;
   /** The PLAINTEXT listener's port on loopback. */
   readonly port: number;
+  /** The broker's clock. */
+  readonly clock: Clock;
   /** Lets time pass for the broker: a real pause, or a step of a test clock. */
   advance(ms: number): Promise<void>;
 }
@@ -197,11 +199,11 @@ class ScenarioRun {
     });
     const [path = "", ...condition] = until?.split(" ") ?? [];
     for (let attempt = 1; ; attempt++) {
-      const beganMs = performance.now();
+      const beganMs = this.#target.clock.monotonic();
       connection.send(call, body, modifiers);
       if (send || connection.pending.length === 0) return undefined;
       const response = await connection.receive(Number(within) || undefined);
-      const isFaster = performance.now() - beganMs < Number(timed);
+      const isFaster = this.#target.clock.monotonic() - beganMs < Number(timed);
       const took = `${isFaster ? "less" : "more"} than ${timed} ms`;
       if (!until || holds([`${pick(response, path)}`, ...condition])) {
         return timed ? { ...response, took } : response;

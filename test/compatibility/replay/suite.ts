@@ -2,11 +2,11 @@
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { startBrokerWith } from "../../../packages/testing/compose_broker.ts";
 import { ODRADEK } from "../../harness/software.ts";
+import { startEmbedded } from "./embedded.ts";
 import { recordingOf, replay, startTarget } from "./recordings.ts";
 import type { Target } from "./run.ts";
-import { type ScenarioSet, SETS, scenariosOf } from "./sets.ts";
+import { SETS, scenariosOf } from "./sets.ts";
 
 export function testSets(names: RegExp): void {
   for (const set of SETS.filter(({ name }) => names.test(name))) {
@@ -23,18 +23,4 @@ export function testSets(names: RegExp): void {
     }
     test.run();
   }
-}
-
-async function startEmbedded(set: ScenarioSet): Promise<Target> {
-  const config = Object.fromEntries(set.config.map((line) => line.split("=")));
-  // Fetches must wait as long as they do on a node.
-  const broker = await startBrokerWith({ config }, (endpoint) => endpoint);
-  // An embedded broker's timers do not keep the process alive.
-  const keepAlive = setInterval(() => undefined, 60_000);
-  return {
-    set,
-    port: Number(broker.address.split(":")[1]),
-    advance: (ms) => broker.clock.advance(ms),
-    [Symbol.asyncDispose]: () => broker.close().finally(() => clearInterval(keepAlive)),
-  };
 }
