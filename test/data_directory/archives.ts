@@ -42,7 +42,11 @@ export async function readArchived(name: string): Promise<Archived> {
 }
 
 /** The nodes' clocks continue from the recording, so producers and transactions never expire. */
-export async function openArchive(name: string, more: ClusterOptions = {}): Promise<TestCluster> {
+export async function openArchive(
+  name: string,
+  more: ClusterOptions = {},
+  beforeStart?: (cluster: TestCluster) => void,
+): Promise<TestCluster> {
   const { nodes, sinceMs } = await readArchived(name);
   const clock = `const now = Date.now; Date.now = () => now() + ${sinceMs - Date.now()};`;
   const through = [
@@ -56,6 +60,7 @@ export async function openArchive(name: string, more: ClusterOptions = {}): Prom
   const options = { nodes: Array(nodes).fill({ through }), config, ...more };
   const cluster = cleanup.use(await formatCluster({ quorum: "dynamic", ...options }));
   await unpack(join(FIXTURES, `${name}.tar.gz`), cluster.folder);
+  beforeStart?.(cluster);
   await cluster.startAll();
   cleanup.move();
   return cluster;

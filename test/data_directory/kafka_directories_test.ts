@@ -2,6 +2,8 @@
 // Runs in test:full, for about 15 s.
 
 import assert from "node:assert/strict";
+import { cpSync, globSync } from "node:fs";
+import { join } from "node:path";
 import { Admin, Consumer, unwrap } from "@odradek/client";
 import { suite } from "uvu";
 import type { TestCluster } from "../harness/cluster.ts";
@@ -16,12 +18,24 @@ for (const kind of ["clean", "unclean", "torn"]) {
   test(`a node returns what Kafka returned for the ${kind} directory`, async () => {
     const [name, isSecure] = [`kafka/directories/${kind}`, kind === "clean"];
     const { contents, ...options } = await readArchived(name);
-    await using node = await openArchive(name, { isSecure });
+    await using node = await openArchive(name, { isSecure }, addLeftovers);
     const found = await readContents(node.addresses, options);
     assertSameContents({ ...found, segments: segmentsOf(node.folderOf(1)) }, contents);
+    assert.deepEqual(globSync("od-deleted-0/*.deleted", { cwd: node.folderOf(1) }), []);
     if (isSecure) await checkAlice(node, contents);
     assert.equal((await node.stop(1)).code, 0);
   });
+}
+
+/** Adds what Kafka leaves behind if it stops before a delayed deletion. */
+function addLeftovers(node: TestCluster): void {
+  const copy = (from: string, to: string) =>
+    cpSync(join(node.folderOf(1), from), join(node.folderOf(1), to), { recursive: true });
+  copy("od-idem-0", `od-gone-0.${"a".repeat(32)}-delete`);
+  for (const suffix of ["log", "index", "timeindex"]) {
+    const file = `${"0".repeat(20)}.${suffix}`;
+    copy(`od-idem-0/${file}`, `od-deleted-0/${file}.deleted`);
+  }
 }
 
 async function checkAlice(node: TestCluster, contents: Contents): Promise<void> {
