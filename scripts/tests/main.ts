@@ -9,7 +9,7 @@ import { root, sources } from "../checks/sources.ts";
 import { bundleNodes } from "./bundled_nodes.ts";
 import { cpuMsOf, cpuMsOfExitedChild } from "./cpu_time.ts";
 import { count, type Outcome, SUITE_MS_MAX, skipSummary, unexpectedSkips } from "./outcome.ts";
-import { parseSelection, type Selection, selectSuites } from "./selection.ts";
+import { isLoadTest, parseSelection, type Selection, selectSuites } from "./selection.ts";
 import { SharedProcess } from "./shared_process.ts";
 
 const CHECKS = ["types", "layers", "style", "lint", "configs", "prose/main"]
@@ -19,6 +19,7 @@ const EXTRA_WORKERS = { fast: 1, slow: 2 };
 /** In the head comment of a suite that measures or alters its process. The others share a few. */
 const OWN_PROCESS_MARKER = /^\/\/ Runs in its own process\b/m;
 const SLOWEST_SHOWN = 10;
+const EXCERPT_LENGTH = 1000;
 
 async function main(selection: Selection): Promise<void> {
   const { patterns, isSlow } = selection;
@@ -35,7 +36,9 @@ async function main(selection: Selection): Promise<void> {
   const alone = new Set([...CHECKS, ...isolated.map(({ path }) => path)]);
   const mayStartNodes = suites.some((path) => path.startsWith("test/"));
   const removeBundle = mayStartNodes ? await bundleNodes() : undefined;
-  const queue = [...(patterns.length === 0 && !isSlow ? CHECKS : []), ...suites];
+  const loadTests = new Set(found.flat().filter(isLoadTest).map(({ path }) => path));
+  const pooled = suites.filter((path) => !loadTests.has(path));
+  const queue = [...(patterns.length === 0 && !isSlow ? CHECKS : []), ...pooled];
   const outcomes: Outcome[] = [];
   const take = (outcome: Outcome | undefined): void => {
     if (outcome === undefined) return;
@@ -61,6 +64,7 @@ async function main(selection: Selection): Promise<void> {
   };
   const length = availableParallelism() + EXTRA_WORKERS[isSlow ? "slow" : "fast"];
   await Promise.all(Array.from({ length }, worker));
+  for (const path of suites) if (loadTests.has(path)) take(await runAlone(path));
   await removeBundle?.();
   if (outcomes.length > SLOWEST_SHOWN) showSlowest(outcomes);
   console.log(`Total: ${formatTimes({ ms: performance.now(), cpuMs: cpuMsOf(process.pid) })}`);
@@ -92,7 +96,10 @@ function summarize(outcomes: readonly Outcome[]): never {
     outcomes.reduce((all, outcome) => all + outcome[what], 0);
   const [passed, failed, skipped] = [sum("passed"), sum("failed"), sum("skipped")];
   for (const outcome of outcomes) {
-    if (outcome.failed > 0) console.log(`failed: ${outcome.path}`);
+    if (outcome.failed === 0) continue;
+    // CI services truncate the middle of a long log.
+    if (outcomes.length > SLOWEST_SHOWN) console.log(outcome.output.slice(0, EXCERPT_LENGTH));
+    console.log(`failed: ${outcome.path}`);
   }
   if (skipped > 0) {
     console.log(`${skipped} skipped (see test/README.md):`);

@@ -4,20 +4,33 @@ import type { Source } from "../checks/sources.ts";
 
 /** The duration is optional. It makes a long suite start early, to keep all cores busy. */
 const SLOW_MARKER = /^(?:\/\/.*\n)*?\/\/ Runs in test:full(?:, for about (\d+) s)?\.\n/;
+const LOAD_MARKER = /^(?:\/\/.*\n)*?\/\/ Runs alone, as a load test\.\n/;
+const FLAGS = { slow: "--slow", noLoad: "--no-load-tests" };
 
 export interface Selection {
   /** Selects the slow suites instead of the others. */
   readonly isSlow: boolean;
+  readonly omitsLoadTests: boolean;
   /** If there are any, they select the suites whose path contains one of them, slow or not. */
   readonly patterns: readonly string[];
 }
 
 export function parseSelection(args: readonly string[]): Selection {
-  return { isSlow: args.includes("--slow"), patterns: args.filter((arg) => arg !== "--slow") };
+  return {
+    isSlow: args.includes(FLAGS.slow),
+    omitsLoadTests: args.includes(FLAGS.noLoad),
+    patterns: args.filter((arg) => !Object.values(FLAGS).includes(arg)),
+  };
+}
+
+/** A load test saturates two cores. Beside other suites, its nodes would miss their heartbeats. */
+export function isLoadTest({ text }: Source): boolean {
+  return LOAD_MARKER.test(text);
 }
 
 /** Returns the longest suites first: by stated duration, then `test/` before `packages/`. */
-export function selectSuites(suites: readonly Source[], { isSlow, patterns }: Selection): string[] {
+export function selectSuites(suites: readonly Source[], selection: Selection): string[] {
+  const { isSlow, omitsLoadTests, patterns } = selection;
   const seconds = ({ text }: Source): number => Number(SLOW_MARKER.exec(text)?.[1] ?? 0);
   return suites
     .filter(({ path, text }) =>
@@ -25,6 +38,7 @@ export function selectSuites(suites: readonly Source[], { isSlow, patterns }: Se
         ? patterns.some((pattern) => path.includes(pattern))
         : SLOW_MARKER.test(text) === isSlow,
     )
+    .filter((one) => !(omitsLoadTests && isLoadTest(one)))
     .sort((a, b) => seconds(b) - seconds(a) || b.path.localeCompare(a.path))
     .map(({ path }) => path);
 }

@@ -21,4 +21,13 @@ test("a pattern selects slow suites too", () => {
   assert.equal(select("fast", "slower"), ["slower", "fast"]);
 });
 
+test("a load test is omitted only on request", () => {
+  const suites = [
+    { path: "load", text: "// Runs in test:full.\n// Runs alone, as a load test.\n" },
+  ];
+  assert.equal(selectSuites(suites, parseSelection(["--slow"])), ["load"]);
+  const omitting = parseSelection(["--slow", "--no-load-tests"]);
+  assert.equal(selectSuites([...suites, ...SUITES], omitting), ["slower", "slow"]);
+});
+
 test.run();

@@ -23,25 +23,26 @@ async function main(): Promise<number> {
     options: {
       nodes: { type: "string", default: "1" },
       reactors: { type: "string", default: "1,3" },
+      quick: { type: "boolean", default: false },
     },
   });
   const tally: Tally = { passed: 0, failed: 0 };
   if (values.nodes === "3") {
     await checkThreeNodes((name, check) => run(name, check, { title: "3 nodes", tally }));
   } else {
-    for (const reactors of values.reactors.split(",")) await checkNode(reactors, tally);
+    for (const count of values.reactors.split(",")) await checkNode(count, tally, values.quick);
   }
   console.log(`${tally.passed} passed, ${tally.failed} failed`);
   return tally.failed === 0 && tally.passed > 0 ? 0 : 1;
 }
 
-async function checkNode(reactors: string, tally: Tally): Promise<void> {
+async function checkNode(reactors: string, tally: Tally, isQuick: boolean): Promise<void> {
   const config = [`odradek.reactors=${reactors}`];
   await using cluster = await startCluster({ nodes: 1, quorum: "dynamic", config });
   const { addresses: address, folder } = cluster;
   const bench: Bench = { cluster, address, folder, dataDir: cluster.folderOf(1) };
   const at = { title: `${reactors} ${reactors === "1" ? "reactor" : "reactors"}`, tally };
-  for (const check of [...CLIENT_CHECKS, ...SHARE_CHECKS]) {
+  for (const check of [...CLIENT_CHECKS, ...(isQuick ? [] : SHARE_CHECKS)]) {
     await run(check.name, () => check.run(bench), at);
   }
   const { code, output } = await cluster.stop(1);
@@ -50,6 +51,7 @@ async function checkNode(reactors: string, tally: Tally): Promise<void> {
     () => code === 0 ? Promise.resolve() : Promise.reject(new Error(output)),
     at,
   );
+  if (isQuick) return;
   for (const check of FILE_CHECKS) await run(check.name, () => check.run(bench), at);
   await run("a node that starts on what Apache Kafka has left serves every record", async () => {
     await cluster.start(1, ODRADEK);

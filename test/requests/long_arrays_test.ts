@@ -1,5 +1,6 @@
 // Every array of every API that a node process advertises, at its limit and above it.
-// Runs in test:full, for about 300 s.
+// Runs in test:full.
+// Runs alone, as a load test.
 
 import { requiring } from "@odradek/base/testing/requirements";
 import { DescribeConfigs } from "@odradek/protocol/messages/describe_configs";

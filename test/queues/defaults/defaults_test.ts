@@ -1,6 +1,7 @@
 // A queue with default options and configs on three nodes, under kills of its workers, a poison job
 // and an outage of the handlers' dependency.
 // Runs in test:full.
+// Runs alone, as a load test.
 
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
