@@ -17,6 +17,7 @@ import { ColdBytes, warmFor, withoutBlocking } from "./reading/cold.ts";
 import { abortedBetween, bytesBetween, readSlice, readTail } from "./reading/lookups.ts";
 import type { LogSlice, ReadRequest } from "./reads.ts";
 import { deleteRemovedFiles, expired, removeExpired, removeFirst } from "./removal.ts";
+import type { RetentionDeletion } from "./retention.ts";
 import { roll } from "./rolling.ts";
 import { ClosedSegment } from "./scrub/closed_segment.ts";
 import { type Ahead, isOverdue, mustRoll } from "./segments/roll.ts";
@@ -289,8 +290,8 @@ export class PartitionLog {
   }
 
   /** Applies retention, which may roll the log. Nothing may be appended until it resolves. */
-  removeExpired(highWatermark: number): Promise<void> {
-    return removeExpired(this.#core, highWatermark);
+  removeExpired(highWatermark: number, deleted?: (one: RetentionDeletion) => void): Promise<void> {
+    return removeExpired(this.#core, highWatermark, deleted);
   }
 
   /** Removes the first segments, but never the active one, and none during a rewrite. */

@@ -2,7 +2,12 @@
 // sync needs them, and removed after a while.
 
 import type { LogCore } from "./core.ts";
-import { expiredSegments } from "./retention.ts";
+import {
+  expiredSegments,
+  expiryReason,
+  type RetentionDeletion,
+  type RetentionTerms,
+} from "./retention.ts";
 import { roll } from "./rolling.ts";
 import type { Segment } from "./segments/segment.ts";
 import { doomSegments, isUntimed, modifiedTimes } from "./segments/segment_files.ts";
@@ -29,44 +34,72 @@ function expiredBy(
   core: LogCore,
   highWatermark: number,
 ): readonly Segment[] {
+  return expiredSegments(core.segments, termsOf(times, core, highWatermark));
+}
+
+function termsOf(
+  times: ReadonlyMap<number, number>,
+  core: LogCore,
+  highWatermark: number,
+): RetentionTerms {
   const { clock } = core;
-  return expiredSegments(core.segments, {
+  return {
     limits: core.config.retention,
     startOffset: core.startOffset,
     endOffset: core.endOffset,
     highWatermark,
     now: clock.now(),
     modifiedMs: ({ baseOffset }) => times.get(baseOffset) ?? clock.now(),
-  });
+  };
 }
 
 /** As `PartitionLog.removeExpired`. Each removal is decided in the turn that applies it. */
-export function removeExpired(core: LogCore, highWatermark: number): Promise<void> {
+export function removeExpired(
+  core: LogCore,
+  highWatermark: number,
+  deleted?: (deletion: RetentionDeletion) => void,
+): Promise<void> {
   return core.tasks.run("retention", async (signal) => {
     const { files, directory, segments } = core;
     const hasUntimed = segments.some(isUntimed);
     const times = hasUntimed ? await modifiedTimes(files, directory, segments) : NO_TIMES;
     if (signal.aborted) return;
-    const found = expiredBy(times, core, highWatermark);
-    // The closed segments go first, because a roll needs free space.
-    removeFirst(core, found);
-    if (found.at(-1) !== core.list.active) return;
-    await roll(core, core.endOffset);
-    if (!signal.aborted) removeFirst(core, expiredBy(times, core, highWatermark));
+    const terms = termsOf(times, core, highWatermark);
+    const found = expiredSegments(core.segments, terms);
+    const reason = expiryReason(core.segments, terms);
+    const firstOffset = core.list.startOffset;
+    const total = { segments: 0, bytes: 0, firstOffset, lastOffset: firstOffset };
+    const remove = (expiring: readonly Segment[]): void => {
+      for (const { sizeBytes } of removeFirst(core, expiring)) {
+        total.segments++;
+        total.bytes += sizeBytes;
+        total.lastOffset = core.list.startOffset - 1;
+      }
+    };
+    try {
+      // The closed segments go first, because a roll needs free space.
+      remove(found);
+      if (found.at(-1) !== core.list.active) return;
+      await roll(core, core.endOffset);
+      if (!signal.aborted) remove(expiredBy(times, core, highWatermark));
+    } finally {
+      if (total.segments > 0) deleted?.({ reason, ...total });
+    }
   });
 }
 
-/** As `PartitionLog.removeFirst`. */
-export function removeFirst(core: LogCore, segments: readonly Segment[]): void {
-  if (core.tasks.isRewriting) return;
+/** As `PartitionLog.removeFirst`. Returns the removed segments. */
+export function removeFirst(core: LogCore, segments: readonly Segment[]): readonly Segment[] {
+  if (core.tasks.isRewriting) return [];
   const removed = core.list.removeFirst(segments);
-  if (removed.length === 0) return;
+  if (removed.length === 0) return removed;
   core.advanceStart(core.list.startOffset);
   let doomed: readonly string[] = [];
   core.durability.beforeSync(async () => {
     doomed = await doom(core, removed);
   });
   core.durability.afterSync(() => close(core, removed, doomed));
+  return removed;
 }
 
 /** Closes and deletes segments that have left the log. No sync may be in progress. */

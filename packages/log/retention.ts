@@ -22,6 +22,15 @@ export interface RetentionTerms {
   readonly modifiedMs: (segment: Segment) => number;
 }
 
+/** What one pass of retention has deleted. */
+export interface RetentionDeletion {
+  readonly reason: string;
+  readonly segments: number;
+  readonly bytes: number;
+  readonly firstOffset: number;
+  readonly lastOffset: number;
+}
+
 type Rule = (segment: Segment, next: Segment | undefined) => boolean;
 
 /**
@@ -32,12 +41,26 @@ export function expiredSegments(
   segments: readonly Segment[],
   terms: RetentionTerms,
 ): readonly Segment[] {
-  const { limits } = terms;
-  const rules: Rule[] = [(_, next) => (next?.baseOffset ?? Infinity) <= terms.startOffset];
-  if (limits !== undefined && limits.bytes >= 0) rules.push(tooMuch(segments, limits.bytes));
-  if (limits !== undefined && limits.ms >= 0) rules.push(tooOld(terms, limits.ms));
-  const count = rules.reduce((most, rule) => Math.max(most, prefix(segments, terms, rule)), 0);
-  return segments.slice(0, count);
+  return segments.slice(0, Math.max(...Object.values(expiredCounts(segments, terms))));
+}
+
+/** The number of leading segments that each rule deletes. */
+function expiredCounts(segments: readonly Segment[], terms: RetentionTerms) {
+  const { ms = -1, bytes = -1 } = terms.limits ?? {};
+  const isBelowStart: Rule = (_, next) => (next?.baseOffset ?? Infinity) <= terms.startOffset;
+  return {
+    start: prefix(segments, terms, isBelowStart),
+    bytes: bytes < 0 ? 0 : prefix(segments, terms, tooMuch(segments, bytes)),
+    ms: ms < 0 ? 0 : prefix(segments, terms, tooOld(terms, ms)),
+  };
+}
+
+/** The rule that deletes all of `expiredSegments`, such as `retention.ms=1000`. */
+export function expiryReason(segments: readonly Segment[], terms: RetentionTerms): string {
+  const { start, bytes, ms } = expiredCounts(segments, terms);
+  const { limits, startOffset } = terms;
+  if (start >= Math.max(bytes, ms)) return `log start offset ${startOffset}`;
+  return bytes > ms ? `retention.bytes=${limits?.bytes}` : `retention.ms=${limits?.ms}`;
 }
 
 /** How many segments go by one rule. */

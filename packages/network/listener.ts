@@ -12,6 +12,7 @@ import {
   type Timer,
   type Transport,
 } from "@odradek/base";
+import { auditAuthentication } from "./audit/event.ts";
 import type { Admission, Entrance } from "./bounds/admission.ts";
 import type { Level } from "./bounds/byte_budget.ts";
 import { RareLines } from "./bounds/rare_lines.ts";
@@ -22,12 +23,18 @@ import type { Logger } from "./logging.ts";
 import { Connection } from "./connection.ts";
 import { ANONYMOUS, type ConnectionFacts, type Principal } from "./context.ts";
 import { type ClientTotals, ClientUsage } from "./counters/client_usage.ts";
+import type { LoginResult } from "./counters/thread_counters.ts";
 import type { Dispatch } from "./dispatch.ts";
 import { SpareBuffers } from "./frames.ts";
 import { withListenerRemedy } from "./sockets/listen_failure.ts";
 import { Affinity } from "./moving/affinity.ts";
 import type { MovedConnection, MovingState, Relocation } from "./moving/relocation.ts";
-import { LoginState, type MovedLogin, type OfferedLogins } from "./security/login_state.ts";
+import {
+  type LoginAttempt,
+  LoginState,
+  type MovedLogin,
+  type OfferedLogins,
+} from "./security/login_state.ts";
 import { Handshakes } from "./security/tls/handshakes.ts";
 import type { ListenerTls } from "./security/tls/listener_tls.ts";
 
@@ -174,8 +181,9 @@ export class Listener implements Entrance {
     const { name, dispatch: { counters } } = this.#options;
     return new LoginState(offered, {
       before,
-      ended: (result, why) => {
+      ended: (result, why, attempt) => {
         counters.loggedIn(this.index, result);
+        this.#audit(remote, result, attempt);
         if (why === "") return;
         // The client controls part of this text, so its length is limited.
         const shown = why.slice(0, LOGGED_LENGTH_MAX);
@@ -185,9 +193,19 @@ export class Listener implements Entrance {
     });
   }
 
+  #audit({ host }: Pick<Address, "host">, result: LoginResult, attempt: LoginAttempt): void {
+    const { name: listener, logger } = this.#options;
+    const error = result.startsWith("successful") ? undefined : result;
+    auditAuthentication(logger.audit, { ...attempt, listener, clientAddress: host, error });
+  }
+
   #certified(socket: Socket, principal: Principal): void {
     const { login, dispatch } = this.#options;
-    if (login === undefined) dispatch.counters.loggedIn(this.index, "successful authentication");
+    if (login === undefined) {
+      const result = "successful authentication";
+      dispatch.counters.loggedIn(this.index, result);
+      this.#audit(socket.remote, result, { mechanism: "SSL", user: principal.name });
+    }
     this.#open(socket, principal);
   }
 
@@ -195,6 +213,7 @@ export class Listener implements Entrance {
   #turnedAway({ remote: { host } }: Socket, cause: unknown): void {
     const { name, shared, dispatch } = this.#options;
     dispatch.counters.loggedIn(this.index, "failed authentication");
+    this.#audit({ host }, "failed authentication", { mechanism: "SSL", user: undefined });
     shared?.admission.left(this, host);
     const text = `Closing a connection from ${host} on ${name}: ${reason(cause)}`;
     this.#lines.write("handshake", { level: "info", fields: { client: host }, text });

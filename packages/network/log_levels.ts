@@ -13,6 +13,8 @@ const PACKAGES = ["broker", "controller"] as const;
 export const REQUEST_LOGGER = "requests";
 /** The logger of denied operations, at "info", and allowed ones, at "debug". */
 export const ACCESS_LOGGER = "authorizer";
+/** The logger of administrative changes and of deletions by retention, at "info". */
+export const AUDIT_LOGGER = "audit";
 /** What people know who have run Kafka. */
 const KAFKA_NAMES: ReadonlyMap<string, string> = new Map([
   ["kafka.server", "broker"],
@@ -47,7 +49,7 @@ export class LogLevels {
   }
 
   static of(threads: readonly string[], root: LogLevelName): LogLevels {
-    const own = [ROOT_LOGGER, ...PACKAGES, REQUEST_LOGGER, ACCESS_LOGGER];
+    const own = [ROOT_LOGGER, ...PACKAGES, REQUEST_LOGGER, ACCESS_LOGGER, AUDIT_LOGGER];
     const names = [...own, ...KAFKA_NAMES.keys(), ...threads];
     const bytes = (LEVELS_AT + names.length) * Int32Array.BYTES_PER_ELEMENT;
     const levels = new LogLevels({ names, memory: new SharedArrayBuffer(bytes) });

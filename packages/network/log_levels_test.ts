@@ -35,6 +35,7 @@ test("LogLevels.levelOf a thread is that of its package, which has Kafka's name 
     "controller=debug",
     "requests=info",
     "authorizer=info",
+    "audit=info",
     "kafka.server=warn",
     "kafka.controller=debug",
     "kafka.request.logger=info",

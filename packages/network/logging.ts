@@ -7,6 +7,8 @@ import { createRequire } from "node:module";
 import { systemClock } from "@odradek/base";
 import { onOneLine } from "@odradek/base/texts/one_line";
 import type pino from "pino";
+import { AuditLog, auditMessage } from "./audit/audit_log.ts";
+import type { AuditTrail } from "./audit/event.ts";
 import { RareLines } from "./bounds/rare_lines.ts";
 import { Repeats } from "./bounds/repeats.ts";
 import { LineQueue } from "./output/line_queue.ts";
@@ -16,6 +18,7 @@ import type { AccessLines } from "./security/access_log.ts";
 import { LogOutput, putTo, STANDARD_ERROR, STANDARD_OUTPUT, tell } from "./log_output.ts";
 import {
   ACCESS_LOGGER,
+  AUDIT_LOGGER,
   LOG_LEVEL_NAMES,
   type LogLevelName,
   LogLevels,
@@ -32,6 +35,8 @@ export interface Logger extends Pick<pino.Logger, LineLevel> {
   readonly requests?: RequestLines;
   /** Absent: denials are not logged. */
   readonly access?: AccessLines;
+  /** Absent: nothing is audited. */
+  readonly audit?: AuditTrail;
 }
 
 /**
@@ -55,6 +60,8 @@ export interface LoggingOptions {
   readonly kept?: KeptLogState;
   /** The memory of `queuedLogOutput`. Absent: the thread writes to the output itself. */
   readonly output?: SharedArrayBuffer | undefined;
+  /** The memory of the audit file's `LineQueue`. Absent: there is no audit file. */
+  readonly auditQueue?: SharedArrayBuffer | undefined;
   /** Whether lines of level info are kept even if they are not written. Default: false. */
   readonly keepsInfo?: boolean;
 }
@@ -82,6 +89,7 @@ export function createLogger(options: LoggingOptions): Logger {
   };
   const repeats = new Repeats(systemClock);
   let access: AccessLines | undefined;
+  const audit = auditLog(options, (lost) => log("warn")({ lost }, lostText(lost)));
   /** What is wrong is often wrong for long. What has changed is told each time. */
   const logOnce = (name: "error" | "warn"): pino.LogFn => {
     const write = log(name);
@@ -101,11 +109,40 @@ export function createLogger(options: LoggingOptions): Logger {
     debug: log("debug"),
     trace: log("trace"),
     requests: requestLines(options),
+    audit,
     // Only nodes with an authorizer ask for them.
     get access() {
-      return (access ??= accessLines(options));
+      return (access ??= accessLines(options, audit));
     },
   };
+}
+
+/**
+ * Audit lines stay out of the kept log, since a report must not show configs that its user may not
+ * describe. They bypass the library, so that the first change does not wait for it to load.
+ */
+function auditLog(options: LoggingOptions, resumed: (lost: number) => void): AuditTrail {
+  const { node, thread, format, output: queue, auditQueue } = options;
+  const file = auditQueue && new LineQueue(auditQueue);
+  const time = (): string => new Date(systemClock.now()).toISOString();
+  let output: LogOutput | LineQueue | undefined;
+  let isOn = true;
+  void new LogLevels(options.levels).follow(AUDIT_LOGGER, (level) => {
+    isOn = isWithin("info", level);
+  });
+  return new AuditLog({
+    clock: systemClock,
+    writeFile:
+      file && ((event) => file.write(`${JSON.stringify({ time: time(), node, ...event })}\n`)),
+    writeLine(event) {
+      if (!isOn) return;
+      output ??= queue === undefined ? directOutput(options, resumed) : new LineQueue(queue);
+      const head = { level: "info", time: time(), node, thread, logger: AUDIT_LOGGER };
+      const msg = auditMessage(event, format === "text");
+      const line = `${JSON.stringify({ ...head, ...event, msg })}\n`;
+      output.write(format === "text" ? asText(line) : line);
+    },
+  });
 }
 
 /** Under a level of their own: whoever wants them wants little else. */
@@ -128,7 +165,7 @@ function requestLines(options: LoggingOptions): RequestLines {
  * Under a level of their own, since audit tools want them whatever else is logged. Of what clients
  * are denied a line is kept now and then.
  */
-function accessLines(options: LoggingOptions): AccessLines {
+function accessLines(options: LoggingOptions, audit: AuditTrail): AccessLines {
   let level: LogLevelName = "info";
   let opened: pino.Logger | undefined;
   let kept: RareLines | undefined;
@@ -139,6 +176,7 @@ function accessLines(options: LoggingOptions): AccessLines {
   };
   const lines = {
     isDebugOn: false,
+    audit,
     write(name: "info" | "debug", text: string): void {
       opened ??= open(options, level, { logger: ACCESS_LOGGER });
       opened[name](text);

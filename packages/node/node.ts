@@ -28,12 +28,15 @@ import {
   type Logger,
   queuedLogOutput,
 } from "@odradek/network";
+import { AUDIT_LOGGER } from "@odradek/network/log_levels";
+import { lineQueueMemory } from "@odradek/network/output/line_queue";
 import { tuneCollector } from "./collector.ts";
 import { composeNode } from "./compose.ts";
 import { type Hosts, memoryBytes, reactorCount } from "./hosts.ts";
 import type { HttpServices } from "./http/http_services.ts";
 import { configuredServices } from "./http/services.ts";
 import { reserveSharedPorts } from "./shared_ports.ts";
+import type { AuditFile } from "./logging/audit_file.ts";
 import { followLevelsFile } from "./logging/levels_file.ts";
 import { LogWriters } from "./logging/log_writers.ts";
 import { standstills } from "./metrics/health.ts";
@@ -141,10 +144,14 @@ async function startConfigured(
   const loggers = new LogLevels(logging.levels);
   const levels = await followLevelsFile(node.logging.levelsFile, { loggers, files, logger });
   const locked = (): void => KeptLog.of(logging.kept).begin();
+  const startAudit = await loadAuditFile(node, options);
   const prepared = await prepare(node, { ports, reactors, logger, locked });
+  const audit = startAudit?.();
+  options.writers.audit = audit?.writer;
   const { brokers, controllers } = prepared.places;
   const reservation = await reserveSharedPorts(brokers);
   const told = toldOf(node, prepared, { hosts: options.hosts, reactors });
+  told.metrics.audit = audit;
   const taken = [...brokers, ...controllers].map(({ address }) => address.port);
   const served = node.roles.broker ? brokers : controllers;
   const addresses = served.map(({ address }) => addressText(address));
@@ -169,6 +176,7 @@ async function startConfigured(
     stop: async () => {
       told.metrics.become("stopping");
       await stop();
+      audit?.recordStop();
       told.metrics.close();
       await reports.close();
       await http?.close();
@@ -177,6 +185,17 @@ async function startConfigured(
       reservation[Symbol.dispose]();
     },
   };
+}
+
+/** Validates the settings. Undefined: the node has no audit file, and does not load its modules. */
+async function loadAuditFile(
+  node: NodeConfig,
+  { logging: { auditQueue: memory }, logger }: Configured,
+): Promise<(() => AuditFile) | undefined> {
+  if (memory === undefined) return undefined;
+  const loaded = await import("./logging/audit_file.ts");
+  const options = loaded.auditFileOptions(node, { memory, logger });
+  return () => new loaded.AuditFile(options);
 }
 
 /** Undefined: the node has no HTTP service, and does not load their modules. */
@@ -263,11 +282,13 @@ function loggingOf(
     [...threadNames(reactors), ...configuredServices(node).map(({ name }) => name)],
     logging.rootLevel ?? (isTerminal ? "warn" : "info"),
   );
+  if (isTerminal && logging.rootLevel === undefined) levels.set(AUDIT_LOGGER, "info");
   for (const [name, level] of logging.loggers) levels.set(name, level);
   // A terminal shows what somebody must know; whoever looks for a fault later wants more.
   const keepsInfo = isTerminal && logging.rootLevel === undefined;
   const output = queuedLogOutput(nodeId, format);
-  const shared = { levels: levels.state, kept, output: output?.memory };
+  const auditQueue = node.config.value("odradek.audit.log.dir") ? lineQueueMemory() : undefined;
+  const shared = { levels: levels.state, kept, output: output?.memory, auditQueue };
   return {
     logging: { node: nodeId, format, keepsInfo, ...shared },
     writers: new LogWriters(KeptLog.of(kept), output?.writer),

@@ -26,7 +26,7 @@ export interface RegistryOptions {
   readonly ignoresUnsupported?: boolean;
   readonly clock: Clock;
   readonly random: Random;
-  readonly logger: Pick<Logger, "info" | "warn" | "error">;
+  readonly logger: Pick<Logger, "info" | "warn" | "error" | "audit">;
   /** Called when a claim that `verify` has confirmed may have become false. */
   readonly invalidate?: () => void;
 }
@@ -48,6 +48,7 @@ export class SchemaRegistry implements HttpApp {
       ...options,
       analyzer,
       inputPolicy,
+      audit: options.logger.audit,
       store: new SchemaStore({ ...options, changed }),
     };
   }

@@ -109,6 +109,13 @@ groups:
         annotations:
           summary: Listener {{ $labels.listener }} of {{ $labels.broker }} cannot load its new keystore or truststore
           description: It keeps the old one, or rejects connections if it has none. The node's log has the cause. Fix it before a restart, or the node may not start.
+      - alert: AuditFileFailing
+        expr: odradek_audit_file_failing > 0 or increase(odradek_audit_events_dropped_total[10m]) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: The audit file of {{ $labels.broker }} cannot be written, or lacks events
+          description: The node keeps serving, and drops events when its queue is full. Its log has the cause.
       - alert: SaslMechanismDisabled
         expr: odradek_sasl_mechanism_disabled > 0
         for: 1m

@@ -26,6 +26,7 @@ tests:
       - { series: 'odradek_raft_elections_total{cluster="c",broker="1"}', values: "1x50 2x150" }
       - { series: 'nodejs_eventloop_lag_p99_seconds{cluster="c",broker="1",thread="main"}', values: "0.01x50 0.4x6 0.01x144" }
       - { series: 'odradek_certificate_expiry_timestamp_seconds{cluster="c",broker="1"}', values: "7776000x200" }
+      - { series: 'odradek_audit_file_failing{cluster="c",broker="1"}', values: "0x200" }
       - { series: 'odradek_tls_reload_failed{cluster="c",broker="1",listener="SSL"}', values: "0x200" }
       - { series: 'odradek_sasl_mechanism_disabled{cluster="c",broker="1"}', values: "0x200" }
       - { series: 'kafka_server_socket_server_metrics_failed_authentication_total{cluster="c",broker="1",listener="CLIENTS",networkProcessor="0"}', values: "0x50 20x150" }

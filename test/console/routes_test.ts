@@ -243,7 +243,7 @@ test("a session ends with its user, and a host ACL excludes the user", async ({
   const guest = await ConsoleClient.signedIn(url, "guest", PASSWORDS.guest);
   await guest.post("session.close", {});
   assert.is((await guest.post("topics.list", {})).status, 401);
-  const logged = /"user":"User:admin","address":"127.0.0.1","change":"delete user dana"/;
+  const logged = /"principal":"User:admin","address":"127.0.0.1",.*"change":"delete user dana"/;
   await until("the change is logged", () => logged.test(node.output()));
   assert.not.match(node.output(), /dana-password|admin-secret/);
 });

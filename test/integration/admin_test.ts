@@ -150,6 +150,7 @@ test("configs of loggers change what a node writes, until it stops", async (hous
   assert.is(lines[0], "Dynamic configs for broker-logger 1 are:");
   const levels = lines.slice(1, -1).map((line) => /^ {2}(\S+=[A-Z]+) /.exec(line)?.[1]);
   assert.equal(levels, [
+    "audit=ERROR",
     "authorizer=ERROR",
     "broker=ERROR",
     "controller=ERROR",

@@ -4,6 +4,7 @@
 import type { Clock } from "@odradek/base";
 import type { ClusterImage } from "@odradek/metadata";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
+import type { AuditTrail } from "@odradek/network/audit/event";
 import type { BrokerLinks } from "../broker_links.ts";
 import type { TransactionCounts } from "../figures/transaction_figures.ts";
 import type { Partition } from "../partitions/partition.ts";
@@ -20,6 +21,7 @@ export interface DriverServices {
   readonly shareState: ShareStateClient;
   readonly counts: TransactionCounts;
   readonly warn: (message: string, error: unknown) => void;
+  readonly audit?: AuditTrail | undefined;
 }
 
 /** The term of one coordinator: the time from loading its state until it drops the state. */
@@ -34,9 +36,13 @@ export interface Driver<T extends FoldTypes> {
   /**
    * Carries out an effect, and resolves with a command that tells the coordinator the result. It
    * may be called again for the same effect: after a rejection, after a restart of the coordinator,
-   * or on another broker. `partition` has the coordinator's log.
+   * or on another broker. `partition` has the coordinator's log. Undefined: it has no result.
    */
-  carryOut(effect: T["effect"], term: CoordinatorTerm, partition: Partition): Promise<T["command"]>;
+  carryOut(
+    effect: T["effect"],
+    term: CoordinatorTerm,
+    partition: Partition,
+  ): Promise<T["command"] | undefined>;
 }
 
 /** The driver of a fold without effects. */

@@ -5,6 +5,7 @@ import { assert, type Clock, type Fault, type PartitionRef, type Uuid } from "@o
 import type { ClusterImage } from "@odradek/metadata";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
 import { Refusal } from "@odradek/protocol/refusal";
+import type { AuditTrail } from "@odradek/network/audit/event";
 import type { BrokerLinks } from "../broker_links.ts";
 import { TransactionCounts } from "../figures/transaction_figures.ts";
 import type { Partition } from "../partitions/partition.ts";
@@ -38,6 +39,7 @@ export interface OwnCoordinatorsOptions {
   /** Counts the transactions that coordinators here end. */
   readonly counts?: TransactionCounts;
   readonly warn: (message: string, error: unknown) => void;
+  readonly audit?: AuditTrail | undefined;
   /** Reports a fault of a coordinator's log. */
   readonly logFailed?: (partition: Partition, fault: Fault) => void;
 }
@@ -63,7 +65,8 @@ export class OwnCoordinators implements CoordinatorService {
       kinds.map(({ topic, settings }) => [topic.name, liveSettings(config, settings)]),
     );
     const image = (): ClusterImage => this.#metadata.newest;
-    const services = { config, clock, links, shareState: options.shareState, counts, warn, image };
+    const { shareState, audit } = options;
+    const services = { config, clock, links, shareState, counts, warn, audit, image };
     this.#drivers = new Map(kinds.map((kind) => [kind.topic.name, kind.driver(services)]));
   }
 

@@ -8,6 +8,7 @@ import type { LeaveGroupResponse } from "@odradek/protocol/messages/leave_group"
 import type { ListGroupsResponse } from "@odradek/protocol/messages/list_groups";
 import type { SyncGroupResponse } from "@odradek/protocol/messages/sync_group";
 import type { ErrorName } from "@odradek/protocol/errors";
+import type { StoredOffset } from "./offsets/offset_table.ts";
 import type { ProducerTransaction } from "../coordinators/fold.ts";
 import type { ClassicRequestCommand, ClassicTimerCommand } from "./classic/commands.ts";
 import type {
@@ -161,6 +162,13 @@ export type GroupCommand =
 export type GroupEffect =
   | { readonly type: "computeTargets"; readonly job: AssignmentJob }
   | ShareEffect
+  /** Audits the deletion once it is committed. */
+  | {
+      readonly type: "offsetsExpired";
+      readonly groupId: string;
+      readonly retentionMs: number;
+      readonly offsets: readonly StoredOffset[];
+    }
   /** Decides a command once this decision is committed, which lets other requests run. */
   | { readonly type: "decideLater"; readonly command: GroupCommand };
 

@@ -1,17 +1,19 @@
 // Carries out the effects of group coordinators: work that is too long for one decision.
 
+import { expiryEvent } from "../audit/offset_expiry.ts";
 import type { Driver, DriverServices } from "../coordinators/driver.ts";
 import { Slices } from "../slices.ts";
 import type { GroupTypes } from "./fold.ts";
 import { computeTargets } from "./group_types.ts";
 import { describeFailure, runStateOperation } from "./share/state/driver.ts";
 
-type GroupDriverServices = Pick<DriverServices, "clock" | "shareState" | "warn">;
+type GroupDriverServices = Pick<DriverServices, "clock" | "shareState" | "warn" | "audit">;
 
 export function groupDriver(services: GroupDriverServices): Driver<GroupTypes> {
   const { clock, warn } = services;
   return {
     async carryOut(effect, { signal }) {
+      if (effect.type === "offsetsExpired") return void services.audit?.record(expiryEvent(effect));
       const slices = new Slices(clock, signal);
       // An effect can begin inside a decision, whose response should not wait for it.
       await slices.pause();

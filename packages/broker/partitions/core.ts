@@ -6,6 +6,7 @@ import { assert, type Clock, type NodeId, type Uuid } from "@odradek/base";
 import type { PartitionLog } from "@odradek/log";
 import { inSyncMinOf, type PartitionImage } from "@odradek/metadata";
 import type { FsyncPolicy, TopicConfig } from "@odradek/metadata/configs/mod";
+import type { AuditTrail } from "@odradek/network/audit/event";
 import type { Traffic } from "../figures/traffic.ts";
 import { Activity } from "./activity.ts";
 import type { Moment } from "./replica/in_sync.ts";
@@ -21,6 +22,7 @@ export interface PartitionSurroundings {
   readonly clock: Clock;
   /** Undefined in tests without other brokers. */
   readonly cluster: ReplicaCluster | undefined;
+  readonly audit?: AuditTrail | undefined;
 }
 
 export interface CoreOptions {
@@ -111,6 +113,10 @@ export class PartitionCore implements Mobility {
   /** As in `PartitionSurroundings`. */
   get cluster(): ReplicaCluster | undefined {
     return this.#surroundings.cluster;
+  }
+
+  get audit(): AuditTrail | undefined {
+    return this.#surroundings.audit;
   }
 
   get isGone(): boolean {

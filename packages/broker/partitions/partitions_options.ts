@@ -4,6 +4,7 @@ import type { NodeId, PartitionRef, Random, Uuid } from "@odradek/base";
 import type { OpenContext } from "@odradek/log";
 import type { FsyncPolicy, ResolvedConfig } from "@odradek/metadata/configs/mod";
 import type { UsageTable } from "@odradek/network";
+import type { AuditTrail } from "@odradek/network/audit/event";
 import type { CheckpointEntry } from "../checkpoint_files.ts";
 import type { Drops, LogDirectories } from "./log_directories.ts";
 import type { Partition } from "./partition.ts";
@@ -21,6 +22,8 @@ export interface PartitionsOptions {
   readonly random: Random;
   /** Logs what could not be used on disk. The other partitions go on. */
   readonly warn: (message: string, error: unknown) => void;
+  /** Records deletions by retention. */
+  readonly audit?: AuditTrail | undefined;
   /** Logs the progress of a start. */
   readonly tell?: (line: string) => void;
   /** Told how many logs are still to be opened or created. */

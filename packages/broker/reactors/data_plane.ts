@@ -222,6 +222,7 @@ export class DataPlane {
         random,
         warn,
         tell,
+        audit: diagnostics.logger.audit,
         opening: (left) => {
           if (diagnostics.counters !== undefined) diagnostics.counters.logsToOpen = left;
         },

@@ -92,6 +92,7 @@ export class Reactor {
       clock,
       ...confirming,
       warn,
+      audit: logger.audit,
       logFailed: (partition, fault) =>
         this.#data.partitions.failed(partition, fault, "coordinator"),
     });

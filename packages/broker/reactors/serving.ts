@@ -18,6 +18,7 @@ import {
   withTokens,
 } from "@odradek/network";
 import { LargeRequests } from "@odradek/network/bounds/large_requests";
+import { auditedOnBroker } from "../audit/endpoints.ts";
 import { LoadReporter } from "../balancing/load_reporter.ts";
 import type { BrokerLinks } from "../broker_links.ts";
 import type { ControllerLink } from "../controller_link.ts";
@@ -244,11 +245,8 @@ export class Serving {
       main: { fatal, tellReport },
       shared,
     } = reactor;
-    const {
-      node: { nodeId },
-      clusterId,
-      directories,
-    } = broker;
+    const { clusterId, directories } = broker;
+    const { nodeId, interBrokerListener } = broker.node;
     const { logger, loggers, counters } = reactor.diagnostics;
     const image = () => metadata.image;
     const hooks = this.#makeHooks();
@@ -288,7 +286,8 @@ export class Serving {
       bounds: this.#bounds,
       tellReport,
     });
-    const endpoints = reactor.interpose === undefined ? own : own.map(reactor.interpose);
+    const all = auditedOnBroker(own, { image, logger, interBrokerListener });
+    const endpoints = reactor.interpose === undefined ? all : all.map(reactor.interpose);
     const { connectionEnded } = this.shareSessions;
     const limits = { quotas: this.#quotas, largeRequests: new LargeRequests(this.#bounds, clock) };
     return new Dispatch({ endpoints, hooks, logger, fatal, counters, connectionEnded, ...limits });

@@ -23,7 +23,7 @@ exec node "$0" "$@"
 
 import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { availableParallelism, homedir } from "node:os";
-import { dirname, join } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { checkArguments } from "./arguments.mjs";
 import { logDirs } from "./log_dirs.mjs";
@@ -47,9 +47,10 @@ function main() {
   const ofStart = argumentsOfStart(args);
   if (ofStart !== undefined && !isCluster(ofStart)) {
     // The node would first start its threads, and this launcher would create default directories.
-    const { problem } = readSettings(ofStart, process.env);
+    const { problem, values } = readSettings(ofStart, process.env);
     if (problem !== undefined) throw new Error(problem);
     flags.push(...permissions([...logDirs(ofStart, process.env), cache]));
+    flags.push(...auditPermissions(values.get("odradek.audit.log.dir")));
   }
   const configuredReactors = ofStart === undefined ? "" : reactors(ofStart);
   const script = isSource ? source : join(here, "..", "dist", "bundle", "cli", "main.js");
@@ -131,6 +132,17 @@ function permissions(dirs) {
     "--disable-warning=SecurityWarning",
     "--disable-warning=ExperimentalWarning",
   ];
+}
+
+/**
+ * The node creates the audit directory itself, with private permissions.
+ * @param {string | undefined} configured
+ */
+function auditPermissions(configured) {
+  if (!configured) return [];
+  const dir = resolve(configured);
+  makeDirectory(dirname(dir));
+  return [`--allow-fs-write=${dir}`, `--allow-fs-write=${dir}/*`];
 }
 
 /**

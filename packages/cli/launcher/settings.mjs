@@ -59,6 +59,7 @@ const OF_LAUNCHER = [
   "log.dirs",
   "log.dir",
   "metadata.log.dir",
+  "odradek.audit.log.dir",
   "odradek.reactors",
   "odradek.metrics.listener",
 ];

@@ -12,6 +12,7 @@ import {
   jsonResponse,
 } from "@odradek/http";
 import { loadAssets, type WebAssets } from "./assets.ts";
+import { auditEventOf } from "./audit.ts";
 import { type ApiFailure, httpErrorOf, PermissionDenied } from "./failures.ts";
 import { checkApiRequest, checkHost, checkOrigin, securityHeaders } from "./guards.ts";
 import { name, object, optional, text } from "./input.ts";
@@ -169,21 +170,20 @@ class ConsoleApp implements HttpApp {
     const { nodeId, logger } = this.#context;
     const { tasks } = this.#sessions;
     const context = { session, cluster, readings, tasks, options, nodeId, signal };
-    let outcome = "failed";
+    let output: unknown;
+    let failure: unknown;
     try {
       const max = route.concurrencyMax ?? Infinity;
-      const output = await this.#limited(route, max, () => route.run(input, context));
-      outcome = "done";
+      output = await this.#limited(route, max, () => route.run(input, context));
       return output ?? {};
     } catch (error) {
       const needed = route.needs?.(input) ?? [];
-      throw httpErrorOf(error, () => needed.map((acl) => this.#grant(user, acl)));
+      failure = httpErrorOf(error, () => needed.map((acl) => this.#grant(user, acl)));
+      throw failure;
     } finally {
-      if (route.change !== undefined) {
-        readings.invalidate();
-        const change = route.change(input, context);
-        logger.info({ user, address, change, outcome }, `Console change ${outcome}: ${call}`);
-      }
+      if (route.change !== undefined) readings.invalidate();
+      const event = auditEventOf(route, { call, input, context, address, output, failure });
+      if (event !== undefined) logger.audit?.record(event);
     }
   }
 

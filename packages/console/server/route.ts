@@ -34,6 +34,8 @@ export interface ApiRoute<Input, Output> {
    * contain secrets or the contents of records.
    */
   readonly change?: (input: Input, context: RouteContext) => string;
+  /** Marks a route that exports records, and describes the export for the audit log. */
+  exported?(input: Input, output: NoInfer<Output> | undefined): Record<string, unknown>;
   /** Limits the calls in flight over all sessions, if one call needs much memory. */
   readonly concurrencyMax?: number;
   run(input: Input, context: RouteContext): Promise<Output>;

@@ -15,6 +15,7 @@ import {
   type RareLines,
   SASL_ENDPOINTS,
   type TellReport,
+  THIS_BROKER,
   type ThreadCounters,
   type ThreadTls,
 } from "@odradek/network";
@@ -22,6 +23,7 @@ import type { LargeRequests } from "@odradek/network/bounds/large_requests";
 import { CreateTopics } from "@odradek/protocol/messages/create_topics";
 import { Envelope } from "@odradek/protocol/messages/envelope";
 import { BrokerLoad } from "@odradek/protocol/messages/odradek/broker_load";
+import { auditedOnController } from "../audit/endpoints.ts";
 import type { ClusterBalancer } from "../balancer/balancer.ts";
 import type { Fencing } from "../sessions/fencing.ts";
 import type { Controller } from "../controller.ts";
@@ -92,7 +94,7 @@ export interface ControllerServices {
 
 /** What is served to everybody who connects. */
 export function controllerDispatch(services: ControllerServices): Dispatch {
-  const endpoints = publicEndpoints(services);
+  const endpoints = auditedOnController(services, publicEndpoints(services));
   return dispatchOf(services, [...endpoints, versionsEndpoint(services, endpoints)]);
 }
 
@@ -137,7 +139,9 @@ export function localDispatch(services: ControllerServices, active: ActiveContro
   // These may be large or slow, so they do not share the connection of the heartbeats.
   const isOfClient = ({ api }: Endpoint): boolean =>
     api === Envelope || api === CreateTopics || api === BrokerLoad;
-  const endpoints = served.map((one) => relayed(one, active, isOfClient(one)));
+  const endpoints = auditedOnController(services, served, THIS_BROKER).map((one) =>
+    relayed(one, active, isOfClient(one)),
+  );
   return dispatchOf({ ...services, hooks }, endpoints);
 }
 
@@ -188,8 +192,8 @@ function ofClients(services: ControllerServices, isForwarded = false): Endpoint[
 function ofBrokers(services: ControllerServices, hooks: Hooks): Endpoint[] {
   const { controller, sessions, logger } = services;
   const tokens = delegationTokenEndpoints({ ...services, isForwarded: true });
-  const endpoints = [...ofClients(services, true), ...tokens].map(handedOn);
-  const handed = dispatchOf(services, endpoints);
+  const endpoints = auditedOnController(services, [...ofClients(services, true), ...tokens]);
+  const handed = dispatchOf(services, endpoints.map(handedOn));
   return [
     envelopeEndpoint(handed, hooks),
     brokerRegistrationEndpoint(controller, sessions, { hooks, logger }),

@@ -48,6 +48,11 @@ export class LineQueue {
     Atomics.notify(cells, LENGTH);
   }
 
+  /** Lines that were dropped since the last `take`. */
+  get lost(): number {
+    return Atomics.load(this.#cells, LOST);
+  }
+
   /** Empties the queue. */
   take(): QueuedLines {
     const cells = this.#cells;

@@ -4,12 +4,15 @@
 import { hostText } from "@odradek/base/texts/ip_address";
 import { onOneLine } from "@odradek/base/texts/one_line";
 import { ACL_OPERATIONS, aclCodeName } from "@odradek/protocol/acls";
+import { actorOf, type AuditTrail } from "../audit/event.ts";
 import type { ConnectionFacts, Operation, Resource } from "../context.ts";
 
 /** Where the lines go: denials at level info, permissions at level debug. */
 export interface AccessLines {
   /** Whether permissions are logged. There are very many. */
   readonly isDebugOn: boolean;
+  /** Also receives the denials. */
+  readonly audit?: AuditTrail;
   write(level: "info" | "debug", text: string): void;
 }
 
@@ -17,6 +20,7 @@ export interface AccessLines {
 interface LoggedRequest {
   readonly connection: Pick<ConnectionFacts, "principal" | "clientAddress">;
   readonly api: string;
+  readonly clientId?: string | null;
 }
 
 interface Access<Decision> {
@@ -52,8 +56,22 @@ export class AccessLog<Decision extends { readonly isAllowed: boolean }> {
     for (const { access, count } of this.#waiting.values()) {
       const level = access.decision.isAllowed ? "debug" : "info";
       this.#lines.write(level, this.#lineOf(access, count));
+      if (!access.decision.isAllowed) this.#auditDenial(access);
     }
     this.#waiting.clear();
+  }
+
+  #auditDenial({ context, operation, resource: { type, name } }: Access<Decision>): void {
+    const { audit } = this.#lines;
+    if (audit?.hasFile !== true) return;
+    audit.record({
+      kind: "denial",
+      api: context.api,
+      ...actorOf(context.connection),
+      clientId: context.clientId,
+      outcome: "failure",
+      resources: [{ type, name, values: { operation } }],
+    });
   }
 
   #lineOf({ context, operation, resource, decision }: Access<Decision>, count: number): string {

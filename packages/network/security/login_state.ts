@@ -49,7 +49,14 @@ export interface LoginStart {
   /** The authentication state that a connection brings from another thread. */
   readonly before?: MovedLogin | undefined;
   /** Called when an authentication completes. `why`: the cause of a failure, without secrets. */
-  readonly ended?: (result: LoginResult, why: string) => void;
+  readonly ended?: (result: LoginResult, why: string, attempt: LoginAttempt) => void;
+}
+
+export interface LoginAttempt {
+  /** Empty if the client has not chosen an enabled one. */
+  readonly mechanism: string;
+  /** After a failure, the name that the client has claimed. */
+  readonly user: string | undefined;
 }
 
 /** Less than that after the last one, a further login is refused. */
@@ -154,8 +161,9 @@ export class LoginState {
 
   /** The connection closes without a response. `why`: empty if the cause is logged elsewhere. */
   turnedAway(why = ""): void {
-    if (this.isOver) this.#ended?.("expired", why);
-    else this.#ended?.(this.#isRepeated ? "failed reauthentication" : "failed authentication", why);
+    const failure = this.#isRepeated ? "failed reauthentication" : "failed authentication";
+    const user = this.#exchange?.user?.slice(0, USER_SHOWN_MAX) ?? this.#user;
+    this.#ended?.(this.isOver ? "expired" : failure, why, { mechanism: this.#mechanism, user });
   }
 
   /** Fails the authentication. Resolves after the delay that slows down password guessing. */
@@ -174,7 +182,7 @@ export class LoginState {
 
   #finish({ user, lifetimeMs = Number.POSITIVE_INFINITY }: LoggedIn): void {
     const result = this.#isRepeated ? "successful reauthentication" : "successful authentication";
-    this.#ended?.(result, "");
+    this.#ended?.(result, "", { mechanism: this.#mechanism, user });
     const { mechanisms, clock } = this.#offered;
     const sessionMsMax = mechanisms.get(this.#mechanism)?.sessionMsMax || Number.POSITIVE_INFINITY;
     this.#expiresAtMs = clock.monotonic() + Math.max(0, Math.min(lifetimeMs, sessionMsMax));

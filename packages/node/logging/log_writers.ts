@@ -1,10 +1,12 @@
-// The writers of a node's log on its main thread: one for the server log on disk, and one for the
-// output if that is a file or a terminal.
+// The writers of a node's log on its main thread: one for the server log on disk, one for the
+// output if that is a file or a terminal, and one for the audit file.
 
 import { exitImmediately } from "@odradek/log/native/process/exit";
 import type { KeptLog, QueueWriter } from "@odradek/network";
 
 export class LogWriters {
+  /** Set once the node writes an audit file. */
+  audit: QueueWriter | undefined;
   readonly #kept: KeptLog;
   readonly #output: QueueWriter | undefined;
 
@@ -30,6 +32,6 @@ export class LogWriters {
   }
 
   get #all(): QueueWriter[] {
-    return [this.#kept.writer, this.#output].filter((writer) => writer !== undefined);
+    return [this.#kept.writer, this.#output, this.audit].filter((writer) => writer !== undefined);
   }
 }

@@ -18,6 +18,7 @@ import type { TrafficReport } from "@odradek/protocol/messages/odradek/traffic_r
 import { descriptorsMax } from "../resources.ts";
 import type { StartProgress } from "../state/state_listener.ts";
 import type { Watchdog } from "../watchdog/watchdog.ts";
+import { auditFamilies, type AuditFileStatus } from "./families/audit.ts";
 import { brokerFamilies, type BrokerState } from "./families/broker.ts";
 import {
   certificateFamilies,
@@ -100,6 +101,8 @@ export interface NodeMetricsOptions {
 
 export class NodeMetrics {
   readonly history: RequestHistory;
+  /** Undefined: the node has no audit file. */
+  audit: AuditFileStatus | undefined;
   readonly #options: NodeMetricsOptions;
   readonly #requests = new Windows();
   readonly #lags = new Windows();
@@ -242,6 +245,7 @@ export class NodeMetrics {
       }),
       ...syncFamilies(this.#syncs(), this.#syncWindows, nowMs),
       ...await diskFamilies(),
+      ...auditFamilies(this.audit),
       ...this.#watchdog === undefined ? [] : stallFamilies(this.#watchdog.stalls),
       ...await this.#brokerFamilies(),
       ...await this.#http?.families() ?? [],

@@ -3,11 +3,13 @@
 import type { Clock } from "@odradek/base";
 import { VERSION } from "@odradek/base/version";
 import { type HttpError, type HttpRequest, type HttpResponse, Router } from "@odradek/http";
+import type { AuditTrail } from "@odradek/network/audit/event";
 import { Analysis } from "../analysis/analysis.ts";
 import type { Analyzer } from "../analysis/analyzer.ts";
 import { RegistryError } from "../errors.ts";
 import { contextNamed, DEFAULT_CONTEXT } from "../model/subject.ts";
 import type { SchemaStore } from "../store/store.ts";
+import { auditedHandler } from "./audit.ts";
 import { type ApiCall, type RegistryRoute, BareSchema, LazyList } from "./call.ts";
 import type { InputPolicy } from "./input_policy.ts";
 import { readQuery } from "./inputs.ts";
@@ -24,6 +26,7 @@ export interface ApiOptions {
   readonly inputPolicy: InputPolicy;
   readonly clock: Clock;
   readonly sizeBytesMax: number;
+  readonly audit: AuditTrail | undefined;
 }
 
 export const ROUTER: Router<RegistryRoute> = new Router<RegistryRoute>({
@@ -44,16 +47,19 @@ const STREAMED = { entriesMin: 1000, chunkLength: 64 * 1024 };
 
 export async function handleRequest(
   request: HttpRequest,
-  { clusterId, access, store, analyzer, inputPolicy, clock, sizeBytesMax }: ApiOptions,
+  { clusterId, access, store, analyzer, inputPolicy, clock, sizeBytesMax, audit }: ApiOptions,
 ): Promise<HttpResponse> {
   const principal = await access.authenticate(request);
   const { context, segments } = splitContext(request.segments);
   const { route, handler, params } = ROUTER.match({ method: request.method, segments });
-  const [handle, ...parameters] = handler;
+  const [unaudited, ...parameters] = handler;
   const reportUnsupported = inputPolicy.reporterFor(route);
   const query = readQuery(request, parameters, reportUnsupported);
   const { clientAddress } = request;
-  const permissions = new Permissions(access, { principal, clientAddress, api: route });
+  const caller = { principal, clientAddress, api: route };
+  const permissions = new Permissions(access, caller);
+  const handle =
+    audit && request.method !== "GET" ? auditedHandler(unaudited, caller, audit) : unaudited;
   const run = analyzer.runnerFor(`${principal.name} ${clientAddress}`, () => request.signal);
   const analysis = new Analysis(analyzer, run);
   const result = await handle({

@@ -22,7 +22,7 @@ export interface ApiCall {
   /** From the path prefix `/contexts/.ctx`, or the default context. */
   readonly context: string;
   readonly permissions: Permissions;
-  readonly store: SchemaStore;
+  readonly store: Pick<SchemaStore, "read" | "readImmutable" | "write">;
   readonly analysis: Analysis;
   /** The limit of `RegistryState.sizeBytes`. */
   readonly sizeBytesMax: number;

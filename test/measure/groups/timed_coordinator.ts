@@ -76,6 +76,7 @@ export class TimedCoordinator {
   }
 
   #carryOut(effect: GroupEffect): GroupCommand {
+    if (effect.type === "offsetsExpired") throw new Error("Offsets expired during the measurement");
     if (effect.type === "decideLater") return effect.command;
     if (effect.type === "changeShareState") {
       const { operation } = effect;

@@ -1,6 +1,7 @@
 // Simulated brokers with an authorizer, whose own principal is not a super user.
 
 import { type AclText, aclOf } from "@odradek/metadata/testing/acls";
+import type { AuditTrail } from "@odradek/network/audit/event";
 import { CreateAcls } from "@odradek/protocol/messages/create_acls";
 import * as assert from "uvu/assert";
 import { House } from "../../simulation/node/house.ts";
@@ -36,9 +37,10 @@ export async function allow(admin: Client, ...texts: readonly AclText[]): Promis
 }
 
 /** A second broker in the world of the first, known by its address alone. */
-export async function startSecond({ world }: House): Promise<House> {
+export async function startSecond({ world }: House, audit?: AuditTrail): Promise<House> {
   const house = new House({
     world,
+    audit,
     name: SECOND,
     settings: {
       ...settingsOf(SECOND),

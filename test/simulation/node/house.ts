@@ -4,6 +4,7 @@
 import type { Files } from "@odradek/base";
 import { Cluster } from "@odradek/client";
 import { SimulatedDisk } from "@odradek/log/testing/simulated_disk";
+import type { AuditTrail } from "@odradek/network/audit/event";
 import { transcriptLogger } from "../world/log_lines.ts";
 import { Process } from "../world/process.ts";
 import { World } from "../world/world.ts";
@@ -16,6 +17,7 @@ export interface HouseOptions {
   /** The host of the node, which other houses of the same world can reach. Default: `HOST`. */
   readonly name?: string;
   readonly world?: World;
+  readonly audit?: AuditTrail | undefined;
   readonly settings?: Readonly<Record<string, string | number>>;
   /** The disk as the node finds it. */
   readonly over?: (files: Files, world: World) => Files;
@@ -44,7 +46,7 @@ export class House {
   /** Another process over what is on the disk. */
   async start(): Promise<SimulatedNode> {
     const { world } = this;
-    const { over = (files) => files, settings = {} } = this.#options;
+    const { over = (files) => files, settings = {}, audit } = this.#options;
     const isDeviceHung = (path: string): boolean => this.disk.faults.isHung(path);
     const process = new Process({
       isDeviceHung,
@@ -57,7 +59,7 @@ export class House {
     this.#process = process;
     this.node = await this.within(START_MS_MAX, startNode(process, {
       properties: propertiesOf(settings),
-      logger: transcriptLogger(world, process),
+      logger: { ...transcriptLogger(world, process), ...(audit && { audit }) },
       fatal: (error) => (this.fatal = error),
     }));
     return this.node;

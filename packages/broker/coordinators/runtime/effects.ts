@@ -45,8 +45,9 @@ export class Effects<T extends FoldTypes> {
         return true;
       },
     );
+    if (command === undefined) return;
     await this.#untilDone(
-      () => decide(command as T["command"]),
+      () => decide(command),
       (error) => {
         if (error instanceof Refusal) return true;
         warn(`Bug after a coordinator operation: ${reason(error)}`, error);

@@ -30,9 +30,12 @@ export function decideExpire(draft: DecisionDraft, { groupId }: Chore<"expire">)
   const group = draft.group(groupId);
   if (group === undefined) return;
   if (group.type === "share") return maintainShareGroup(draft, group);
-  const given = { now: draft.now, retentionMs: draft.settings.retentionMs };
-  for (const one of expiredOffsets(group, offsetsOf(draft.state, groupId), given)) {
-    draft.write(offsetTombstone(groupId, one));
+  const { retentionMs } = draft.settings;
+  const stored = offsetsOf(draft.state, groupId);
+  const offsets = expiredOffsets(group, stored, { now: draft.now, retentionMs });
+  for (const one of offsets) draft.write(offsetTombstone(groupId, one));
+  if (offsets.length > 0) {
+    draft.effects.push({ type: "offsetsExpired", groupId, retentionMs, offsets });
   }
   if (!draft.state.offsets.has(groupId) && typeOf(group).mayExpire(group)) draft.releaseId(groupId);
   else if (group.type !== "classic") restartEpochs(draft, group);

@@ -52,7 +52,7 @@ export class PartitionOpener {
     this.#options = options;
     this.#parts = parts;
     const { nodeId, fsync, context, cluster } = options;
-    this.#surroundings = { nodeId, fsync, clock: context.clock, cluster };
+    this.#surroundings = { nodeId, fsync, clock: context.clock, cluster, audit: options.audit };
   }
 
   /**

@@ -1,6 +1,7 @@
 // Removes records from the beginning of a partition, because a client deletes them or the topic's
 // retention does not keep them. `partition.ts` calls these functions.
 
+import type { RetentionDeletion } from "@odradek/log/retention";
 import { Refusal } from "@odradek/protocol/refusal";
 import { checkLeader } from "../replica/checks.ts";
 import type { PartitionCore } from "../core.ts";
@@ -53,8 +54,16 @@ function removeExpired(core: PartitionCore): Promise<void> | undefined {
 function removeInTurn(core: PartitionCore): Promise<void> {
   return core.activity.writes.take(async () => {
     if (core.isGone) return;
-    await core.log.removeExpired(core.highWatermark).finally(() => core.wakeAll());
+    await core.log
+      .removeExpired(core.highWatermark, (deletion) => auditDeletion(core, deletion))
+      .finally(() => core.wakeAll());
   });
+}
+
+function auditDeletion(core: PartitionCore, deletion: RetentionDeletion): void {
+  const { audit, topic: name, partition } = core;
+  const resources = [{ type: "Topic", name, partition, values: { ...deletion } }];
+  audit?.record({ kind: "retention", api: "DeleteSegments", outcome: "success", resources });
 }
 
 /** As `Partition.closeOverdue`. */

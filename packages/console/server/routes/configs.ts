@@ -3,6 +3,7 @@
 import { type ConfigEntry, unwrap } from "@odradek/client";
 import { HIDDEN } from "@odradek/metadata/configs/parse";
 import { mayBeSecretName } from "@odradek/metadata/configs/redaction/stray_lines";
+import { shownConfigName, shownConfigValue } from "@odradek/metadata/configs/redaction/audit_view";
 import { name, nullable, object, oneOf, text } from "../input.ts";
 import { PAGING, pageOf } from "../paging.ts";
 import { type NeededAcl, route } from "../route.ts";
@@ -43,8 +44,10 @@ const listConfigs = route({
 const alterConfig = route({
   input: object({ ...RESOURCE, key: text(1000, 1), value: nullable(text(10_000)) }),
   needs: (input) => aclFor("AlterConfigs", input),
-  change: (input) =>
-    `${input.value === null ? "reset" : "set"} ${input.key} of ${input.type} ${input.name}`,
+  change({ key, value, ...resource }) {
+    const config = `${shownConfigName(key)} of ${resource.type} ${resource.name}`;
+    return value === null ? `reset ${config}` : `set ${config} to ${shownConfigValue(key, value)}`;
+  },
   async run({ key, value, ...resource }, { cluster }) {
     const change = {
       ...resource,

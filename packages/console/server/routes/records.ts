@@ -146,6 +146,9 @@ const exportRecords = route({
     const lines = records.map((record) => (isCsv ? csvLine : jsonLine)(input.topic, record));
     return { text: header + lines.join(""), count: records.length, remaining };
   },
+  exported: ({ format, partition, filter }, output) => {
+    return { format, partition, isFiltered: filter !== undefined, records: output?.count };
+  },
 });
 
 const tailRecords = route({

@@ -172,6 +172,13 @@ export const OWN = table({
     "Bytes of unread responses at which a node stops processing a connection's requests."),
   "odradek.connection.stalled.max.ms": long(600_000, { min: 1 },
     "Time, in ms, after which a connection is closed if its client reads no responses."),
+  "odradek.audit.log.dir": string(null, {},
+    "Directory for numbered JSON audit files, outside the log directories. Without it, changes " +
+      "are recorded only in the server log."),
+  "odradek.audit.log.file.bytes": long(104_857_600, { min: 1024 },
+    "Size, in bytes, after which the next audit file is started."),
+  "odradek.audit.log.max.files": int(10, { min: 2 },
+    "Number of audit files that a node keeps. It deletes the oldest."),
   "odradek.log.format": string(null, { oneOf: ["json", "text"] },
     "Format of the server log. Defaults to text on a terminal and json otherwise."),
   "odradek.log.levels.file": string(null, {},

@@ -28,6 +28,7 @@ import {
   type Resource,
   withTokens,
 } from "@odradek/network";
+import { auditAuthentication } from "@odradek/network/audit/event";
 import { AccessLog } from "@odradek/network/security/access_log";
 import { offeredLogins } from "@odradek/network/security/sasl/server/offered_logins";
 import { subjectOf } from "@odradek/network/security/tls/distinguished_name";
@@ -90,9 +91,21 @@ export class NodeAccess implements AppAccess {
   }
 
   async signIn(secret: UserSecret, request: Pick<HttpRequest, "clientAddress">): Promise<SignedIn> {
-    if (this.#signIns !== undefined)
-      return await this.#signIns.verify(secret, request.clientAddress);
-    throw new HttpError(401, `Listener ${this.#options.listener.security.name} does not use SASL`);
+    const { listener, logger } = this.#options;
+    if (this.#signIns === undefined) {
+      throw new HttpError(401, `Listener ${listener.security.name} does not use SASL`);
+    }
+    const client = { listener: "HTTP", clientAddress: request.clientAddress };
+    try {
+      const signedIn = await this.#signIns.verify(secret, request.clientAddress);
+      const { mechanism } = signedIn.credentials;
+      auditAuthentication(logger.audit, { ...client, mechanism, user: signedIn.principal.name });
+      return signedIn;
+    } catch (error) {
+      const user = "username" in secret ? secret.username : undefined;
+      auditAuthentication(logger.audit, { ...client, user, error: "failed authentication" });
+      throw error;
+    }
   }
 
   async authenticate(request: HttpRequest): Promise<Principal> {
@@ -143,6 +156,13 @@ export class NodeAccess implements AppAccess {
     }
     if (this.#tls.mapping === undefined) return ANONYMOUS;
     const name = this.#tls.mapping(subjectOf(certificate));
+    auditAuthentication(this.#options.logger.audit, {
+      listener: "HTTP",
+      clientAddress: request.clientAddress,
+      mechanism: "SSL",
+      user: name,
+      error: name === undefined ? "failed authentication" : undefined,
+    });
     if (name !== undefined) return { type: "User", name };
     throw new HttpError(401, "No rule in ssl.principal.mapping.rules matches the certificate");
   }

@@ -1,0 +1,56 @@
+// An offset reset is the same request as the commit of a consumer that assigns its own partitions.
+// They differ only in their pattern: such a consumer keeps advancing the same partitions on one
+// connection.
+
+import type { ConnectionFacts, RequestContext } from "@odradek/network";
+import type { OffsetCommit, OffsetCommitRequest } from "@odradek/protocol/messages/offset_commit";
+import type { ResponseDraft } from "@odradek/protocol/schema/mod";
+
+/** The first commits of a run are audited, since an operator may correct a reset. */
+const AUDITED_COMMITS = 3;
+/** A longer pause ends a run. */
+const PAUSE_MS_MAX = 120_000;
+/** Characters of the keys of one connection: about 20,000 partitions. */
+const KEYS_LENGTH_MAX = 1 << 20;
+
+interface CommitRun {
+  readonly offset: bigint;
+  readonly atMs: number;
+  readonly count: number;
+}
+
+interface ConnectionRuns {
+  readonly byPartition: Map<string, CommitRun>;
+  keysLength: number;
+}
+
+const runsByConnection = new WeakMap<ConnectionFacts, ConnectionRuns>();
+
+/** Remembers the stored offsets, and returns whether there are some and all continue a run. */
+export function isConsumerProgress(
+  { groupId, topics }: OffsetCommitRequest,
+  response: ResponseDraft<typeof OffsetCommit>,
+  { connection, receivedAtMs: atMs }: RequestContext,
+): boolean {
+  let runs = runsByConnection.get(connection);
+  if (runs === undefined || runs.keysLength > KEYS_LENGTH_MAX) {
+    runs = { byPartition: new Map(), keysLength: 0 };
+    runsByConnection.set(connection, runs);
+  }
+  // The response lists the partitions in the order of the request.
+  const results = response.topics.flatMap(({ partitions }) => partitions).values();
+  let shortest: number | undefined;
+  for (const { name, topicId, partitions } of topics) {
+    for (const { partitionIndex, committedOffset: offset } of partitions) {
+      if (results.next().value?.errorCode !== 0) continue;
+      const key = `${name || topicId} ${partitionIndex} ${groupId}`;
+      const last = runs.byPartition.get(key);
+      if (last === undefined) runs.keysLength += key.length;
+      const continues = last && offset >= last.offset && atMs - last.atMs <= PAUSE_MS_MAX;
+      const count = continues ? last.count + 1 : 1;
+      runs.byPartition.set(key, { offset, atMs, count });
+      shortest = Math.min(shortest ?? count, count);
+    }
+  }
+  return (shortest ?? 0) > AUDITED_COMMITS;
+}
