@@ -18,7 +18,7 @@ test("LogLevels.levelOf is a logger's own level, or that of all", () => {
   levels.set("root", "error");
   levels.set("quorum", undefined);
   assert.equal(["main", "quorum"].map((name) => levels.levelOf(name)), ["error", "error"]);
-  const own = ["root", "broker", "controller", "requests", "authorizer"];
+  const own = ["root", "broker", "controller", "requests", "authorizer", "audit"];
   const kafkas = ["server", "controller", "request.logger", "authorizer.logger"];
   assert.equal(levels.names, [...own, ...kafkas.map((name) => `kafka.${name}`), "main", "quorum"]);
 });
