@@ -32,6 +32,7 @@ import {
   type Logger,
   type NodeBounds,
   nodeRoute,
+  RareLines,
   type TellReport,
   type ThreadCounters,
   ThreadTls,
@@ -103,7 +104,7 @@ export interface ControllerIdentity {
 const NO_CHANGE = { records: [], reply: undefined } as const;
 
 export function makeController(
-  { node, clusterId, clock, random, followers, fatal }: MetadataReplicaOptions,
+  { node, clusterId, clock, random, followers, fatal, logger, counters }: MetadataReplicaOptions,
   identity: ControllerIdentity,
   {
     bootstrap,
@@ -115,6 +116,7 @@ export function makeController(
 ): Controller {
   const { config, nodeId: controllerId } = node;
   const registration = { controllerId, ...identity, features: registeredFeatures() };
+  const lines = new RareLines(clock, logger);
   return new Controller({
     nodeId: controllerId,
     clusterId,
@@ -124,6 +126,10 @@ export function makeController(
     followers,
     fatal,
     activity,
+    onViolation: ({ kind, message }) => {
+      counters?.violatedPolicy();
+      lines.write(kind, { level: "warn", fields: {}, text: `Rejected a change: ${message}` });
+    },
     claims: [
       (next) => (bootstrap.needsRepair ? decideBootstrapRepair(next) : NO_CHANGE),
       (next) => decideBootstrap(next, bootstrap.formatted),

@@ -23,6 +23,7 @@ import {
   recordVersion,
 } from "@odradek/metadata";
 import { LiveConfig, type ResolvedConfig } from "@odradek/metadata/configs/mod";
+import type { GuardViolation } from "@odradek/metadata/guards/check";
 import { readBatches } from "@odradek/protocol/records/batch";
 import type { RecordDraft } from "@odradek/protocol/records/builder";
 import { Refusal } from "@odradek/protocol/refusal";
@@ -65,6 +66,8 @@ export interface ControllerOptions {
   readonly fatal: (error: unknown) => void;
   /** Told when this node becomes the active controller, and when it is it no more. */
   readonly activity: (isActive: boolean) => void;
+  /** Called for each change that a guard rejects. */
+  readonly onViolation?: (violation: GuardViolation) => void;
 }
 
 /** What `next` was when so much had been appended. */
@@ -164,7 +167,8 @@ export class Controller implements Committed {
     this.#config.follow(this.#next.image);
     const config = this.#config.current;
     const given: Circumstances = { now, random, config, clusterId, nextOffset };
-    const { records, reply } = decision(this.#next.image, given);
+    const { records, reply, violations = [] } = decision(this.#next.image, given);
+    for (const violation of violations) this.#options.onViolation?.(violation);
     if (records.length === 0) await quorum.whenCurrent(nextOffset);
     else await this.#append(quorum, records, now);
     return reply;

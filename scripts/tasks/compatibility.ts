@@ -40,6 +40,14 @@ export const COMPATIBILITY_TASKS: readonly Task[] = [
     scheduled: ["directories tools --release next"],
   },
   {
+    name: "check-guards",
+    purpose: "Checks that each guard and topic policy stops Kafka's tools",
+    module: "test/compatibility/check_guards.ts",
+    usage: "[--first-only]",
+    needs: ["Kafka"],
+    smoke: { runs: ["--first-only"], seconds: 6 },
+  },
+  {
     name: "check-data-dir",
     purpose: "Runs kafka-acls and kafka-configs against a node on Kafka's data directory",
     module: "test/data_directory/check_data_dir.ts",

@@ -279,6 +279,7 @@ export class Serving {
       hooks,
       quotas: this.#quotas,
       loggers,
+      counters,
       logger,
       logDirs: { all: directories, space: (path: string) => files.space(path) },
       clock,

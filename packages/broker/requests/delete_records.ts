@@ -3,6 +3,7 @@
 import { safeInteger } from "@odradek/base";
 import { type ClusterImage, CONFIG_RESOURCE, configKey } from "@odradek/metadata";
 import { topicConfig } from "@odradek/metadata/configs/mod";
+import { checkTopicChanges, GuardViolation } from "@odradek/metadata/guards/check";
 import { type Endpoint, endpoint, type RequestContext } from "@odradek/network";
 import { errors } from "@odradek/protocol/errors";
 import {
@@ -16,7 +17,10 @@ import { callPartitions, perTopic } from "./per_partition.ts";
 import type { Services } from "./services.ts";
 import { isInternalTopic, withPartition, resolveTopic } from "./topics.ts";
 
-type DeleteRecordsServices = Pick<Services, "clock" | "image" | "partitions" | "hooks" | "config">;
+type DeleteRecordsServices = Pick<
+  Services,
+  "clock" | "image" | "partitions" | "hooks" | "config" | "logger" | "counters"
+>;
 
 export function deleteRecordsEndpoint(services: DeleteRecordsServices): Endpoint {
   return endpoint(DeleteRecords, {
@@ -68,12 +72,21 @@ async function handleDeleteRecords(
 
 /** What is compacted keeps the newest record of every key: its beginning cannot be cut off. */
 function checkDeletable(
-  { config }: DeleteRecordsServices,
+  { config, logger, counters }: DeleteRecordsServices,
   image: ClusterImage,
   name: string,
 ): void {
   if (isInternalTopic(name)) {
     throw new Refusal("INVALID_TOPIC_EXCEPTION", `Clients cannot delete records of ${name}`);
+  }
+  try {
+    checkTopicChanges(name, [{ kind: "deleteRecords" }], config);
+  } catch (error) {
+    if (!(error instanceof GuardViolation)) throw error;
+    counters?.violatedPolicy();
+    // The response has no error message, so only the log can name the rule.
+    logger.warn(`Rejected a change: ${error.message}`);
+    throw error;
   }
   const overrides = image.configs.get(configKey(CONFIG_RESOURCE.topic, name)) ?? new Map();
   const { cleanup } = topicConfig(overrides, config);

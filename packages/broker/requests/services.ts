@@ -10,6 +10,7 @@ import type {
   LogLevels,
   TellReport,
   ThreadBounds,
+  ThreadCounters,
 } from "@odradek/network";
 import type { BrokerLinks } from "../broker_links.ts";
 import type { Coordinators } from "../coordinators/coordinators.ts";
@@ -65,6 +66,7 @@ export interface Services {
   readonly quotas?: ClientQuotas;
   readonly loggers: LogLevels;
   readonly logger: Pick<Logger, "warn">;
+  readonly counters?: Pick<ThreadCounters, "violatedPolicy"> | undefined;
   readonly logDirs: LogDirs;
   readonly clock: Clock;
   readonly random: Random;

@@ -11,7 +11,7 @@ import {
 } from "@odradek/metadata";
 import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
 
-const KEY = "odradek.balancing.state";
+export const LEDGER_KEY = "odradek.balancing.state";
 const RATES = ["leader.replication.throttled.rate", "follower.replication.throttled.rate"];
 const SOURCES = "leader.replication.throttled.replicas";
 const DESTINATIONS = "follower.replication.throttled.replicas";
@@ -33,7 +33,7 @@ export class Ledger {
 
   constructor(image: ClusterImage) {
     this.#image = image;
-    this.#entries = new Set(this.#list(CLUSTER, KEY));
+    this.#entries = new Set(this.#list(CLUSTER, LEDGER_KEY));
   }
 
   get isEmpty(): boolean {
@@ -76,7 +76,7 @@ export class Ledger {
       this.#set(CLUSTER, rate, isMoving ? [`${bytesPerSecond}`] : []);
       if (isMoving) this.#entries.add(`${rate}=${bytesPerSecond}`);
     }
-    this.#set(CLUSTER, KEY, [...this.#entries]);
+    this.#set(CLUSTER, LEDGER_KEY, [...this.#entries]);
     return [...this.#changes.values()]
       .filter((change) => change.value !== (this.#stored(change, change.name) ?? null))
       .map((change) => ({ type: "ConfigRecord", ...change }));

@@ -29,6 +29,7 @@ import {
   topicDefinition,
   validateTopicConfigs,
 } from "@odradek/metadata/configs/mod";
+import { GuardViolation } from "@odradek/metadata/guards/check";
 import { errors } from "@odradek/protocol/errors";
 import type {
   IncrementalAlterConfigsResponse,
@@ -45,6 +46,8 @@ import {
 } from "./compatible_configs.ts";
 import { checkCordon } from "./cordoned.ts";
 import { keepsEligible } from "./election_rules.ts";
+import { checkClusterState, withClusterState } from "./guards/cluster_state.ts";
+import { checkInheritedConfigs, checkTopicConfigs } from "./guards/topic_configs.ts";
 import { IN_SYNC_MIN } from "./in_sync_default.ts";
 
 export type AlterConfigsReply = IncrementalAlterConfigsResponse["responses"][number];
@@ -81,6 +84,7 @@ export function decideAlterConfigs(
   { config }: Circumstances,
 ): MetadataDecision<readonly AlterConfigsReply[]> {
   const records: MetadataRecordDraft[] = [];
+  const violations: GuardViolation[] = [];
   const isRepeated = repeatedAmong(command.resources);
   const reply = command.resources.map((resource): AlterConfigsReply => {
     try {
@@ -95,13 +99,14 @@ export function decideAlterConfigs(
       return outcome(resource, errors.NONE.code, null);
     } catch (error) {
       if (!(error instanceof Refusal)) throw error;
+      if (error instanceof GuardViolation && !command.validateOnly) violations.push(error);
       return outcome(resource, error.code, error.message);
     }
   });
   if (records.length > BATCH_RECORDS_MAX) {
     throw new Refusal("POLICY_VIOLATION", "Unable to perform excessively large batch operation.");
   }
-  return { records, reply };
+  return { records, reply, violations };
 }
 
 export function refusedResource(resource: Resource, { code, message }: Refusal): AlterConfigsReply {
@@ -125,25 +130,41 @@ function alterOne(
   const { resourceType, resourceName } = resource;
   const rules = rulesOf(resourceType, config);
   const present = image.configs.get(configKey(resourceType, resourceName)) ?? new Map();
+  const alterations = command.isReplacement
+    ? []
+    : readAlterations(resource.configs as readonly RequestedAlteration[]);
   const settings = command.isReplacement
-    ? readReplacement(resource.configs)
-    : altered(readAlterations(resource.configs as readonly RequestedAlteration[]), {
-      ...rules,
-      present,
-    });
+    ? replaced(resource, present)
+    : altered(alterations, { ...rules, present });
   rules.checkName(resourceName, image);
   const check = (some: Configs): void => rules.check(some, resourceName);
   check(withoutLegacy(settings, present, check));
   const records = recordsBetween(resource, present, settings);
   checkReadableByKafka(records);
+  const change = { name: resourceName, before: present, after: settings };
   if (resourceType === CONFIG_RESOURCE.broker) {
     checkNewBrokerValues(records, config);
     const { isForwarded = false } = command;
     checkCordon(image, { before: present, after: settings, isForwarded });
+    const editedLists = alterations
+      .filter(({ operation }) => operation === "append" || operation === "subtract")
+      .map(({ name }) => name);
+    checkClusterState({ ...change, editedLists }, config);
+    checkInheritedConfigs(image, change, config);
   }
-  if (resourceType === CONFIG_RESOURCE.topic) checkTieredStorageKept(present, settings);
+  if (resourceType === CONFIG_RESOURCE.topic) {
+    checkTieredStorageKept(present, settings);
+    checkTopicConfigs(change, config);
+  }
   if (resourceType === CONFIG_RESOURCE.group) checkExtensions(image, records);
   return records;
+}
+
+function replaced(resource: AlteredResource, present: Configs): Configs {
+  const configs = readReplacement(resource.configs);
+  const { resourceType, resourceName } = resource;
+  const isClusterWide = resourceType === CONFIG_RESOURCE.broker && resourceName === "";
+  return isClusterWide ? withClusterState(configs, present) : configs;
 }
 
 function recordsBetween(

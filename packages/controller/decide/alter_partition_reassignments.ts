@@ -8,6 +8,7 @@ import {
   type TopicImage,
   topicNamed,
 } from "@odradek/metadata";
+import { checkTopicChanges, GuardViolation } from "@odradek/metadata/guards/check";
 import { errors } from "@odradek/protocol/errors";
 import type {
   AlterPartitionReassignmentsRequest,
@@ -37,6 +38,7 @@ export function decideAlterPartitionReassignments(
 ): MetadataDecision<readonly Answer[]> {
   const ground = { image: next, config };
   const records: MetadataRecordDraft[] = [];
+  const violations: GuardViolation[] = [];
   const reply = topics.map(({ name, partitions }) => ({
     name,
     partitions: partitions.map((one) => {
@@ -47,18 +49,19 @@ export function decideAlterPartitionReassignments(
         const replicas = one.replicas as NodeId[] | null;
         const target = replicas === null
           ? cancelled(ground, found)
-          : reassigned(next, partition, { replicas, mayChangeCount });
+          : reassigned(ground, found, { replicas, mayChangeCount });
         const rules = electionRules(ground, topic, partition);
         const record = partitionChange(topic.id, partition, { target, rules });
         if (record !== undefined) records.push(record);
         return { partitionIndex, errorCode: errors.NONE.code, errorMessage: null };
       } catch (error) {
         if (!(error instanceof Refusal)) throw error;
+        if (error instanceof GuardViolation) violations.push(error);
         return { partitionIndex, errorCode: error.code, errorMessage: error.message };
       }
     }),
   }));
-  return { records, reply };
+  return { records, reply, violations };
 }
 
 interface Found {
@@ -75,8 +78,8 @@ function find(image: ClusterImage, name: string, { partitionIndex }: Reassignmen
 }
 
 function reassigned(
-  image: ClusterImage,
-  { replicas, adding }: PartitionImage,
+  { image, config }: ElectionGround,
+  { topic, partition: { replicas, adding } }: Found,
   { replicas: target, mayChangeCount }: {
     readonly replicas: readonly NodeId[];
     readonly mayChangeCount: boolean;
@@ -88,6 +91,8 @@ function reassigned(
     const why = `The replication factor would change from ${count} to ${target.length}`;
     throw new Refusal("INVALID_REPLICATION_FACTOR", why);
   }
+  const change = { kind: "replicas", before: count, after: target.length } as const;
+  checkTopicChanges(topic.name, [change], config);
   const removing = replicas.filter((id) => !target.includes(id));
   return {
     replicas: [...target, ...removing],

@@ -2,6 +2,7 @@
 
 import type { NodeId } from "@odradek/base";
 import { type ClusterImage, type TopicImage, topicNamed } from "@odradek/metadata";
+import { checkTopicChanges, GuardViolation } from "@odradek/metadata/guards/check";
 import { errors } from "@odradek/protocol/errors";
 import type {
   CreatePartitionsRequest,
@@ -32,6 +33,7 @@ export function decideCreatePartitions(
   circumstances: Circumstances,
 ): MetadataDecision<readonly Enlarged[]> {
   const records: MetadataRecordDraft[] = [];
+  const violations: GuardViolation[] = [];
   const named = Map.groupBy(request.topics, ({ name }) => name);
   const reply = [...named].map(([name, [topic, ...more]]): Enlarged => {
     try {
@@ -45,13 +47,14 @@ export function decideCreatePartitions(
       return { name, errorCode: errors.NONE.code, errorMessage: null };
     } catch (error) {
       if (!(error instanceof Refusal)) throw error;
+      if (error instanceof GuardViolation && !request.validateOnly) violations.push(error);
       return refusedEnlargement(name, error);
     }
   });
   if (records.length > BATCH_RECORDS_MAX) {
     throw new Refusal("POLICY_VIOLATION", "Unable to perform excessively large batch operation.");
   }
-  return { records, reply };
+  return { records, reply, violations };
 }
 
 export function refusedEnlargement(name: string, { code, message }: Refusal): Enlarged {
@@ -69,6 +72,8 @@ function enlarge(
     throw new Refusal("UNKNOWN_TOPIC_OR_PARTITION", message);
   }
   const additional = countOfNew(topic, requested);
+  const counts = { before: topic.partitions.length, after: requested.count };
+  checkTopicChanges(topic.name, [{ kind: "partitions", ...counts }], circumstances.config);
   return replicasOfNew(image, topic, { requested, additional, circumstances }).map((replicas, i) =>
     newPartitionRecord(image, {
       topicId: topic.id,

@@ -11,6 +11,7 @@ import {
   recordVersion,
 } from "@odradek/metadata";
 import { validateTopicConfigs } from "@odradek/metadata/configs/mod";
+import { GuardViolation } from "@odradek/metadata/guards/check";
 import type {
   CreateTopicsRequest,
   CreateTopicsResponse,
@@ -20,8 +21,9 @@ import { Refusal } from "@odradek/protocol/refusal";
 import type { MetadataRecord, MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
 import { placeReplicas } from "../placement.ts";
 import { ChangeBudget } from "./change_budget.ts";
-import { checkReadableByKafka } from "./compatible_configs.ts";
+import { checkReadableByKafka, type Configs } from "./compatible_configs.ts";
 import { BATCH_RECORDS_MAX, type Circumstances, type MetadataDecision } from "./decision.ts";
+import { checkNewTopic, withRequiredConfigs } from "./guards/topic_configs.ts";
 import { assignedReplicas } from "./manual_assignment.ts";
 import { newPartitionRecord, placeableBrokers } from "./new_partitions.ts";
 import { newTopicConfigs } from "./new_topic_configs.ts";
@@ -47,6 +49,7 @@ export function decideCreateTopics(
   const topics = [...times.values()].flatMap(([first]) => first ?? []);
   checkTotal(topics, circumstances);
   const records: MetadataRecordDraft[] = [];
+  const violations: GuardViolation[] = [];
   const reply: Created[] = [];
   let image = next;
   for (const topic of topics) {
@@ -63,13 +66,14 @@ export function decideCreateTopics(
       for (const record of made.records) image = applyRecord(image, complete(record, image));
     } catch (error) {
       if (!(error instanceof Refusal)) throw error;
+      if (error instanceof GuardViolation && !request.validateOnly) violations.push(error);
       reply.push(refusedTopic(topic.name, error));
     }
   }
   if (records.length > BATCH_RECORDS_MAX) {
     throw new Refusal("POLICY_VIOLATION", "Unable to perform excessively large batch operation.");
   }
-  return { records, reply };
+  return { records, reply, violations };
 }
 
 export function refusedTopic(name: string, { code, message }: Refusal): Created {
@@ -118,17 +122,21 @@ function makeTopic(
   topic: Requested,
   circumstances: Circumstances,
 ): { records: MetadataRecordDraft[]; reply: Created } {
-  const settings = new Map(topic.configs.map(({ name, value }) => [name, value]));
-  const refused = validateTopicConfigs(settings, circumstances.config);
+  const { config } = circumstances;
+  const requested = new Map(topic.configs.map(({ name, value }) => [name, value]));
+  const refused = validateTopicConfigs(requested, config);
   if (refused !== undefined) throw new Refusal(refused.error, refused.message);
   checkReadableByKafka(topic.configs);
   const replicas = topic.assignments.length > 0
     ? assignedReplicas(image, topic)
     : placedReplicas(image, topic, circumstances);
+  const configs = withRequiredConfigs(topic.name, requested as Configs, config);
+  const counts = { partitions: replicas.length, replicas: replicas[0]?.length ?? 0 };
+  checkNewTopic({ name: topic.name, ...counts, configs }, config);
   const topicId = randomUuid(circumstances.random);
   const records: MetadataRecordDraft[] = [
     { type: "TopicRecord", name: topic.name, topicId },
-    ...[...settings].map(([name, value]): MetadataRecordDraft => ({
+    ...[...configs].map(([name, value]): MetadataRecordDraft => ({
       type: "ConfigRecord",
       resourceType: CONFIG_RESOURCE.topic,
       resourceName: topic.name,
@@ -144,9 +152,9 @@ function makeTopic(
     topicId,
     errorCode: errors.NONE.code,
     errorMessage: null,
-    numPartitions: replicas.length,
-    replicationFactor: replicas[0]?.length ?? 0,
-    configs: newTopicConfigs(settings as Map<string, string>, circumstances.config),
+    numPartitions: counts.partitions,
+    replicationFactor: counts.replicas,
+    configs: newTopicConfigs(configs, config),
   };
   return { records, reply };
 }

@@ -5,6 +5,7 @@
 import type { Random } from "@odradek/base";
 import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
+import type { GuardViolation } from "@odradek/metadata/guards/check";
 
 /**
  * Of one batch, which is in the log as a whole or not at all. More records than that are cut: only
@@ -15,6 +16,8 @@ export const BATCH_RECORDS_MAX = 10_000;
 export interface MetadataDecision<Reply> {
   readonly records: readonly MetadataRecordDraft[];
   readonly reply: Reply;
+  /** The changes that guards rejected, to be logged and counted. A dry run has none. */
+  readonly violations?: readonly GuardViolation[];
 }
 
 /** What a decision may look at beside the image. */

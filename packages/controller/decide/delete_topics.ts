@@ -2,6 +2,7 @@
 
 import { type Uuid, ZERO_UUID } from "@odradek/base";
 import { type ClusterImage, topicNamed } from "@odradek/metadata";
+import { checkTopicChanges, GuardViolation } from "@odradek/metadata/guards/check";
 import type {
   DeleteTopicsRequest,
   DeleteTopicsResponse,
@@ -10,7 +11,7 @@ import { errors } from "@odradek/protocol/errors";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
 import { ChangeBudget } from "./change_budget.ts";
-import type { MetadataDecision } from "./decision.ts";
+import type { Circumstances, MetadataDecision } from "./decision.ts";
 
 type Deleted = DeleteTopicsResponse["responses"][number];
 
@@ -35,12 +36,14 @@ interface Wanted {
 export function decideDeleteTopics(
   next: ClusterImage,
   { request, rightsOn, budget = ChangeBudget.unlimited() }: DeleteTopicsCommand,
+  { config }: Pick<Circumstances, "config">,
 ): MetadataDecision<readonly Deleted[]> {
   const wanted: Wanted[] = [
     ...request.topicNames.map((name) => ({ name, topicId: ZERO_UUID })),
     ...request.topics,
   ];
   const records: MetadataRecordDraft[] = [];
+  const violations: GuardViolation[] = [];
   const reply: Deleted[] = [];
   const given = {
     names: counted(wanted.flatMap(({ name }) => (name === null ? [] : [name]))),
@@ -51,17 +54,19 @@ export function decideDeleteTopics(
     try {
       const { id, name, partitions } = find(next, one, given);
       if (!rightsOn(name).mayDelete) throw new Refusal("TOPIC_AUTHORIZATION_FAILED");
+      checkTopicChanges(name, [{ kind: "delete" }], config);
       budget.take(partitions.length);
       records.push({ type: "RemoveTopicRecord", topicId: id });
       reply.push({ name, topicId: id, errorCode: errors.NONE.code, errorMessage: null });
     } catch (error) {
       if (!(error instanceof Refusal)) throw error;
+      if (error instanceof GuardViolation) violations.push(error);
       const isDenied = error.error === "TOPIC_AUTHORIZATION_FAILED";
       const name = isDenied ? one.name ?? visibleName(next, one.topicId, given) : one.name;
       reply.push({ ...one, name, errorCode: error.code, errorMessage: error.message });
     }
   }
-  return { records, reply };
+  return { records, reply, violations };
 }
 
 /** How often each name is given, and each id without a name. */

@@ -5,6 +5,7 @@ import { imageOf, topicRecords, uuidOf } from "@odradek/metadata/testing/image_o
 import { errorName } from "@odradek/protocol/errors";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { circumstances } from "../testing/circumstances.ts";
 import { decideDeleteTopics, type TopicRights } from "./delete_topics.ts";
 
 const test = suite("decideDeleteTopics");
@@ -23,7 +24,7 @@ const ALL: TopicRights = { mayDescribe: true, mayDelete: true };
 function decided(topics: { name: string | null; topicId: Uuid }[], rights = ALL) {
   const request = { topics, topicNames: [], timeoutMs: 1000 };
   const command = { request, rightsOn: () => rights };
-  const { records, reply } = decideDeleteTopics(image, command);
+  const { records, reply } = decideDeleteTopics(image, command, circumstances());
   return {
     deleted: records.map((record) => record.type === "RemoveTopicRecord" && record.topicId),
     answers: reply.map((one) => [one.name, one.topicId, errorName(one.errorCode ?? 0)]),

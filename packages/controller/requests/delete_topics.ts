@@ -29,7 +29,7 @@ export function deleteTopicsEndpoint(
       const { reply: responses, throttleTimeMs } = await changes.decide(
         context,
         THROTTLES_SINCE,
-        (next, _, budget) => decideDeleteTopics(next, { request, rightsOn, budget }),
+        (next, given, budget) => decideDeleteTopics(next, { request, rightsOn, budget }, given),
       );
       return { responses, throttleTimeMs };
     },

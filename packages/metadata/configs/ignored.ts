@@ -93,13 +93,13 @@ export const REFUSED: readonly RefusedKey[] = [
     name: "create.topic.policy.class.name",
     refuses: isSet,
     reason: "Java classes cannot be loaded, so the policy would not be applied",
-    remedy: "remove the key",
+    remedy: "remove the key, and use odradek.topic.policies",
   },
   {
     name: "alter.config.policy.class.name",
     refuses: isSet,
     reason: "Java classes cannot be loaded, so the policy would not be applied",
-    remedy: "remove the key",
+    remedy: "remove the key, and use odradek.topic.policies",
   },
   {
     name: "principal.builder.class",

@@ -22,6 +22,9 @@ test("matchesAny lets * stand for anything, at either end or between", () => {
     ["ssl.*manager.algorithm", "ssl.manager.algorithm", true],
     ["ab*bc", "abc", false],
     ["ab*bc", "abbc", true],
+    ["*.*.v*", "shop.orders.v1", true],
+    ["*.*.v*", "shop.v1", false],
+    ["a*b*b", "ab", false],
   ];
   for (const [pattern, name, expect] of table) {
     assert.is(matchesAny([pattern], name), expect, `${pattern} ${name}`);

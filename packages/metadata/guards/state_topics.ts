@@ -42,7 +42,11 @@ const STATE_TOPICS: ReadonlyMap<string, StateTopic> = new Map([
   [SCHEMAS_TOPIC, { holds: "the registry's schemas", requiredConfigs: COMPACTED }],
 ]);
 
-const SIZE_LIMITS = ["max.message.bytes", "max.decompressed.message.bytes"];
+const SIZE_LIMITS = [
+  "max.message.bytes",
+  "max.decompressed.message.bytes",
+  "internal.segment.bytes",
+];
 /** Just below the default of every Kafka release. */
 const SIZE_LIMIT_MIN = 1_000_000;
 const APPLICATION_FEATURES = [

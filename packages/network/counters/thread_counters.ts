@@ -9,7 +9,8 @@ import { RequestCounters } from "./request_counters.ts";
 const LISTENERS_MAX = 60;
 
 const [BEAT_MS, BUGS, IS_WATCHED, DENIALS, LOGS_TO_OPEN] = [0, 1, 2, 3, 4];
-const [DISABLED_MECHANISMS, FAILED_KEY_REFRESHES, WRONG_NODES, COLLECTIONS_AT] = [5, 6, 7, 8];
+const [DISABLED_MECHANISMS, FAILED_KEY_REFRESHES, WRONG_NODES, POLICY_VIOLATIONS] = [5, 6, 7, 8];
+const COLLECTIONS_AT = 9;
 /** Kinds of collections of garbage, as Prometheus' client names them. */
 export const COLLECTIONS = ["minor", "major", "incremental", "weakcb"] as const;
 /** Of each how many there were, and how many ms they took. */
@@ -92,6 +93,15 @@ export class ThreadCounters {
 
   get denials(): number {
     return this.#cell(DENIALS);
+  }
+
+  /** Counts a change that a guard or a topic policy has rejected. */
+  violatedPolicy(): void {
+    this.#add(POLICY_VIOLATIONS);
+  }
+
+  get policyViolations(): number {
+    return this.#cell(POLICY_VIOLATIONS);
   }
 
   /** Counts an outgoing connection that has reached the wrong node. */

@@ -206,6 +206,8 @@ class Comparison {
         !wanted.has(key) &&
         config.get(key) !== null &&
         !isOperationalKey(key) &&
+        // Pruning the policies would unprotect the topics that the same run deletes.
+        key !== "odradek.topic.policies" &&
         // With eligible leader replicas, the controller sets this key and rejects its removal.
         !(type === "broker" && name === "" && key === "min.insync.replicas"),
     );

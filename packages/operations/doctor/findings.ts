@@ -81,6 +81,8 @@ function commonTopicFindings(
           hop: "groups",
           ...uncreatable("__consumer_offsets", offsets, "offsets.topic.replication.factor"),
         };
+  // A policy may forbid the probe's name or the default settings, which is not a fault.
+  if (name === undefined && named?.error === "POLICY_VIOLATION") return [groups];
   if (named !== undefined) {
     const what = name ?? "a topic with default settings";
     return [groups, { hop, ...uncreatable(what, named, "default.replication.factor") }];
@@ -101,6 +103,7 @@ function uncreatable(
   const remedies: Readonly<Record<string, string>> = {
     INVALID_REPLICATION_FACTOR: `start more brokers, or set ${key} to the number of brokers`,
     INVALID_TOPIC_EXCEPTION: "choose another name: '.' and '_' collide in metric names",
+    POLICY_VIOLATION: "create it with a name and settings that the policy allows",
   };
   const fault = `${topic} cannot be created: ${why}`;
   return { fault, remedy: remedies[error] ?? "see the log of the active controller" };

@@ -1,6 +1,7 @@
 // What Odradek may have stored or started that Kafka cannot take over.
 
 import { unicodeSpaceProblem } from "@odradek/metadata";
+import { POLICIES_KEY } from "@odradek/metadata/guards/policies";
 import { counted, nodeNames } from "../texts.ts";
 import type { MigrationFacts, ResourceConfigs } from "./facts.ts";
 import { type MigrationFinding, mergedFindings } from "./finding.ts";
@@ -9,7 +10,9 @@ import { type MigrationFinding, mergedFindings } from "./finding.ts";
 const NEW_TOPIC_KEYS = /^(?:errors\.deadletterqueue\.|remote\.copy\.lag\.|max\.decompressed\.)/;
 
 export function rollbackFindings(facts: MigrationFacts): MigrationFinding[] {
-  return [...unreadableFindings(facts), ...balancingFindings(facts), ...ignoredFindings(facts)];
+  return [unreadableFindings, balancingFindings, policyFindings, ignoredFindings].flatMap((rule) =>
+    rule(facts),
+  );
 }
 
 /** Releases up to 0.2.0 stored such values. */
@@ -47,6 +50,17 @@ function balancingFindings({ nodes }: MigrationFacts): MigrationFinding[] {
     return [{ code: "balancing", nodes: [], message, remedy }];
   });
   return mergedFindings(findings);
+}
+
+function policyFindings({ nodes }: MigrationFacts): MigrationFinding[] {
+  const hasPolicies = nodes.some(
+    ({ details }) =>
+      details?.dynamicConfigs.get(POLICIES_KEY) ?? details?.staticConfigs.get(POLICIES_KEY),
+  );
+  if (!hasPolicies) return [];
+  const message = `Kafka does not enforce ${POLICIES_KEY}`;
+  const remedy = "Protect the topics with ACLs or policy classes";
+  return [{ code: "odradek-config", nodes: [], message, remedy }];
 }
 
 function ignoredFindings({ groupConfigs, topicConfigs }: MigrationFacts): MigrationFinding[] {

@@ -125,6 +125,13 @@ test("a rollback waits for a value that Kafka cannot parse, and warns of new con
   assert.match(warnings[0]?.message ?? "", "1 topic (dlq)");
 });
 
+test("a rollback warns that topic policies end", () => {
+  const configs = { "odradek.topic.policies": "*:deletion=deny" };
+  const nodes = [1, 2, 3].map((id) => nodeWith(id, { software: "odradek", configs }));
+  const status = JSON.stringify(migrationStatus(factsWith({ nodes }), "kafka"));
+  assert.match(status, "Kafka does not enforce odradek.topic.policies");
+});
+
 test("a rollback waits until continuous balancing is off and has finished", () => {
   const reasonsWith = (dynamic: Record<string, string>): string => {
     const configs = { "odradek.balancing.enable": "true" };

@@ -231,13 +231,32 @@ test("--prune spares system topics unless its prefix names them, and the balance
     await bench.execute("topics: [{name: _schemas}, {name: __plugin}, {name: _other}]");
     // The balancer itself would remove an entry that names a partition, within seconds.
     const state = "odradek.balancing.state=kept";
+    const exempt = "odradek.guards.exempt=odradek.balancing.state";
+    await bench.run("configs", "--alter", "--broker-defaults", "--add-config", exempt);
     await bench.run("configs", "--alter", "--broker-defaults", "--add-config", state);
+    await bench.run(
+      "configs",
+      "--alter",
+      "--broker-defaults",
+      "--delete-config",
+      "odradek.guards.exempt",
+    );
     assert.not.match(await bench.run("export"), "balancing");
     await bench.execute("topics: []\nbrokers: []", "--prune");
     assert.is(await bench.run("topics", "--list"), "__plugin\n_schemas\n");
     assert.match(await bench.run("configs", "--describe", "--broker-defaults"), state);
     await bench.execute("topics: []", "--prune", "__");
     assert.is(await bench.run("topics", "--list"), "_schemas\n");
+  }));
+
+test("--prune cannot remove a topic together with its deletion protection", () =>
+  withBench(async (bench) => {
+    await bench.execute("topics: [{name: kept}]");
+    const policies = "odradek.topic.policies=[k*:deletion=deny,k*:partitions=..3]";
+    await bench.run("configs", "--alter", "--broker-defaults", "--add-config", policies);
+    const text = await bench.apply("topics: []\nbrokers: []", "--prune", "--execute");
+    assert.match(text, /kept is protected from deletion.*exit 1\n$/s, text);
+    assert.is(await bench.run("topics", "--list"), "kept\n");
   }));
 
 test("a change that fails prevents deletions", () =>

@@ -9,6 +9,7 @@ import * as assert from "uvu/assert";
 import { RegistryClient } from "./registry_client.ts";
 
 const VALUES = { "confluent.value.schema.validation": true };
+const UNGUARDED = { "odradek.guards.exempt": "_schemas" };
 const [A, B] = [record("shop.A"), record("shop.B")];
 
 function framed(id: number, size = 3): Uint8Array {
@@ -135,6 +136,7 @@ test("the registry rejects a _schemas that could lose ids (Confluent 299)", asyn
   for (const [problem, topic] of Object.entries(topics)) {
     await using broker = await startBroker({
       registry: true,
+      config: UNGUARDED,
       topics: [{ name: "_schemas", ...topic }],
     });
     const { body } = await new RegistryClient(broker.registryUrl).send("GET /subjects");
@@ -146,7 +148,7 @@ test("the registry rejects a _schemas that could lose ids (Confluent 299)", asyn
 });
 
 test("the registry follows what clients write to _schemas, and its deletion", async () => {
-  await using broker = await startBroker({ registry: true });
+  await using broker = await startBroker({ registry: true, config: UNGUARDED });
   await using cluster = broker.connect();
   const registry = new RegistryClient(broker.registryUrl);
   assert.is(await registry.register("a", A), 1);

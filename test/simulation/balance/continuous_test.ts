@@ -108,6 +108,7 @@ test("it is off by default, pauses for maintenance, and then fills a new broker"
   const nodes = await BalancedCluster.start(1, { racks: "aaaa" });
   await nodes.fill(numbers(8).map(striped(3, 2)), 64 * KB);
   await nodes.standsStill(3 * STABLE_MS);
+  await nodes.configure({ "odradek.guards.exempt": "odradek.maintenance.brokers" });
   await nodes.configure({ [ENABLE]: "true", "odradek.maintenance.brokers": "2" });
   await nodes.standsStill(3 * STABLE_MS);
   await nodes.configure({ "odradek.maintenance.brokers": "" });

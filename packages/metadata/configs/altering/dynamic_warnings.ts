@@ -1,8 +1,9 @@
 // Log warnings about dynamic configs that are stored but not in effect.
 
-import { brokerDefinition } from "../catalogue.ts";
+import { POLICIES_KEY } from "../../guards/policies.ts";
+import { BROKER_CONFIGS, brokerDefinition } from "../catalogue.ts";
 import { LISTENER_KEYS, listenerNames, listenerPrefixProblem } from "../node/listener_prefixes.ts";
-import { HIDDEN } from "../parse.ts";
+import { HIDDEN, parseConfig } from "../parse.ts";
 import { mayBeSecretName } from "../redaction/stray_lines.ts";
 import { meantBy } from "../resolve.ts";
 import type { ResolvedConfig } from "../resolved_config.ts";
@@ -29,7 +30,7 @@ export function dynamicConfigWarnings(
     for (const name of new Set([...current.keys(), ...(old?.keys() ?? [])])) {
       const text = current.get(name);
       if (text === old?.get(name)) continue;
-      const problem = problemOf(name, listeners);
+      const problem = problemOf(name, listeners) ?? policiesProblem(name, text);
       if (problem !== undefined) {
         if (text === undefined) continue;
         const shown = mayBeSecretName(name, text) ? HIDDEN : name;
@@ -43,6 +44,13 @@ export function dynamicConfigWarnings(
   const lines = warnings.slice(0, WARNINGS_MAX).map((line) => line());
   const more = warnings.length - lines.length;
   return more === 0 ? lines : [...lines, `${more} more dynamic configs are not in effect`];
+}
+
+/** Kafka and earlier releases store this key without validating it. */
+function policiesProblem(name: string, text = ""): (() => string) | undefined {
+  if (name !== POLICIES_KEY) return undefined;
+  const parsed = parseConfig(BROKER_CONFIGS[name], text);
+  return parsed.ok ? undefined : () => parsed.problem;
 }
 
 function problemOf(name: string, listeners: readonly string[]): (() => string) | undefined {

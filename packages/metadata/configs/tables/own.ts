@@ -2,6 +2,7 @@
 // collide; the cluster's id is the one exception, since users know it by that name.
 
 import { boolean, int, list, long, string, table } from "../definition.ts";
+import { TOPIC_POLICIES } from "../topic_policies.ts";
 import { form } from "../validity.ts";
 
 export const OWN = table({
@@ -31,6 +32,12 @@ export const OWN = table({
     { scope: "both", validity: form("a list of broker ids", /^(\d+(,\d+)*)?$/) },
     "Brokers that lead a partition only if no other replica can. `odradek maintenance` sets it. " +
       "Only the cluster-wide dynamic value has an effect."),
+  "odradek.topic.policies": list([], { scope: "both", validity: TOPIC_POLICIES },
+    "Rules for topics by name, such as `prod.*:deletion=deny` or `*:replicas=3..`. Set it for " +
+      "the whole cluster: see docs/operate/topics.md."),
+  "odradek.guards.exempt": list([], { scope: "both", entries: "not empty" },
+    "Topics and config keys to which no guard or topic policy applies; `*` stands for any " +
+      "characters. Set it for the whole cluster, and delete it after the change that needs it."),
   "odradek.reactors": int(null, { min: 1, max: 256, importance: "high" },
     "Number of reactors: threads that serve clients, each with its own partitions and " +
       "connections. Defaults to the number of cores minus one, but at most 8 and one per " +

@@ -92,10 +92,21 @@ export function connectionFamilies(
       type: "counter",
       samples: each((counters, i) => counters.loginCount(i, result)),
     })),
+    ...failureFamilies(threads),
+  ];
+}
+
+function failureFamilies(threads: readonly ListeningThread[]): Family[] {
+  return [
     counter(
       "odradek_denials_total",
       "Client operations denied by ACLs.",
       threads.reduce((sum, { counters }) => sum + counters.denials, 0),
+    ),
+    counter(
+      "odradek_policy_violations_total",
+      "Changes rejected by a guard or a topic policy.",
+      threads.reduce((sum, { counters }) => sum + counters.policyViolations, 0),
     ),
     misroutedFamily(threads.map(({ counters }) => counters.wrongNodes)),
     counter(

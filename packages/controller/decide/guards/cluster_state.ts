@@ -1,0 +1,50 @@
+// Protects the state that Odradek keeps in cluster-wide broker configs from edits by clients.
+
+import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
+import { EXEMPT_KEY, GuardViolation, isExempt } from "@odradek/metadata/guards/check";
+import { POLICIES_KEY } from "@odradek/metadata/guards/policies";
+import { MAINTENANCE_KEY } from "@odradek/metadata/maintenance";
+import { Refusal } from "@odradek/protocol/refusal";
+import { LEDGER_KEY } from "../../balancer/ledger.ts";
+import type { Configs } from "../compatible_configs.ts";
+import type { ConfigsChange } from "./topic_configs.ts";
+
+export interface BrokerConfigsChange extends ConfigsChange {
+  /** The keys that the request changes with APPEND or SUBTRACT. */
+  readonly editedLists: readonly string[];
+}
+
+const PROBLEMS = new Map([
+  [LEDGER_KEY, "only the controller may change it; odradek.balancing.enable=false stops new moves"],
+  [MAINTENANCE_KEY, "change it with `odradek maintenance`"],
+]);
+
+/**
+ * AlterConfigs deletes every key that it omits. A tool written for Kafka does not know these keys,
+ * so they stay.
+ */
+export function withClusterState(replacement: Configs, stored: Configs): Configs {
+  const kept = [...stored].filter(([key]) => PROBLEMS.has(key) || key === POLICIES_KEY);
+  return new Map([...kept, ...replacement]);
+}
+
+export function checkClusterState(change: BrokerConfigsChange, config: ResolvedConfig): void {
+  const { name, before, after, editedLists } = change;
+  if (name !== "") return checkSingleBroker(change);
+  for (const [key, remedy] of PROBLEMS) {
+    if ((before.get(key) ?? "") === (after.get(key) ?? "") || isExempt(key, config)) continue;
+    // `odradek maintenance` of every release adds or removes one id, which keeps the other marks.
+    if (key === MAINTENANCE_KEY && editedLists.includes(key)) continue;
+    const problem = `${key} holds the state of an operation in progress: ${remedy}`;
+    throw new GuardViolation(problem, { kind: key, rule: "cluster-state", subject: key });
+  }
+}
+
+/** A value for one node would apply only while that node is the active controller. */
+function checkSingleBroker({ name, before, after }: ConfigsChange): void {
+  for (const key of [POLICIES_KEY, EXEMPT_KEY]) {
+    if (!after.has(key) || after.get(key) === before.get(key)) continue;
+    const remedy = "set it for the whole cluster, with --entity-default";
+    throw new Refusal("INVALID_REQUEST", `Cannot set ${key} for broker ${name}: ${remedy}`);
+  }
+}

@@ -1,0 +1,106 @@
+// Applies the guards to the effective configs of topics: when a topic is created, when its configs
+// change, and when a broker default that it inherits changes.
+
+import { type ClusterImage, CONFIG_RESOURCE, configKey } from "@odradek/metadata";
+import {
+  inheritedOfTopic,
+  type ResolvedConfig,
+  topicDefinition,
+} from "@odradek/metadata/configs/mod";
+import { checkTopicChanges, isExempt } from "@odradek/metadata/guards/check";
+import { topicPolicies } from "@odradek/metadata/guards/policies";
+import { isStateTopic, stateTopic, type TopicChange } from "@odradek/metadata/guards/state_topics";
+import type { Configs } from "../compatible_configs.ts";
+
+/** The configs that are set for a resource, before and after a request. */
+export interface ConfigsChange {
+  readonly name: string;
+  readonly before: Configs;
+  readonly after: Configs;
+}
+
+interface NewTopic {
+  readonly name: string;
+  readonly partitions: number;
+  readonly replicas: number;
+  readonly configs: Configs;
+}
+
+/** The required configs that a state topic can inherit. Brokers ignore log.retention.bytes here. */
+const INHERITABLE_KEYS = ["cleanup.policy", "retention.ms"];
+
+/** Adds the configs that a new state topic requires, if the request omits them. */
+export function withRequiredConfigs(
+  name: string,
+  requested: Configs,
+  config: ResolvedConfig,
+): Configs {
+  const required = stateTopic(name)?.requiredConfigs;
+  if (required === undefined || isExempt(name, config)) return requested;
+  const added = [...required].filter(
+    ([key]) => INHERITABLE_KEYS.includes(key) && !requested.has(key),
+  );
+  return new Map([...requested, ...added]);
+}
+
+export function checkNewTopic(topic: NewTopic, config: ResolvedConfig): void {
+  const { name, configs } = topic;
+  const changes: TopicChange[] = [
+    { kind: "create" },
+    { kind: "partitions", after: topic.partitions },
+    { kind: "replicas", after: topic.replicas },
+  ];
+  // No broker default may prevent the creation of a state topic.
+  for (const key of isStateTopic(name) ? configs.keys() : policyKeys(config)) {
+    changes.push({ kind: "config", key, after: configs.get(key) ?? inherited(name, key, config) });
+  }
+  checkTopicChanges(name, changes, config);
+}
+
+export function checkTopicConfigs(
+  { name, before, after }: ConfigsChange,
+  config: ResolvedConfig,
+): void {
+  const changes = [...new Set([...before.keys(), ...after.keys()])].map((key) => ({
+    kind: "config" as const,
+    key,
+    before: before.get(key) ?? inherited(name, key, config),
+    after: after.get(key) ?? inherited(name, key, config),
+  }));
+  checkTopicChanges(name, changes, config);
+}
+
+/** Checks the topics that inherit a changed config of one broker, or of all if `name` is empty. */
+export function checkInheritedConfigs(
+  image: ClusterImage,
+  change: ConfigsChange,
+  config: ResolvedConfig,
+): void {
+  const resolve = (configs: Configs): ResolvedConfig =>
+    config.withDynamic(
+      change.name === ""
+        ? { ...config.dynamic, cluster: configs, broker: new Map() }
+        : { ...config.dynamic, broker: configs },
+    );
+  const [old, current] = [resolve(change.before), resolve(change.after)];
+  for (const key of new Set([...INHERITABLE_KEYS, ...policyKeys(config)])) {
+    const [before, after] = [inheritedOfTopic(key, old), inheritedOfTopic(key, current)];
+    if (before === after) continue;
+    for (const [topic] of image.topicIds) {
+      if (isStateTopic(topic) && !INHERITABLE_KEYS.includes(key)) continue;
+      if (image.configs.get(configKey(CONFIG_RESOURCE.topic, topic))?.has(key)) continue;
+      checkTopicChanges(topic, [{ kind: "config", key, before, after }], config);
+    }
+  }
+}
+
+function inherited(topic: string, key: string, config: ResolvedConfig): string | null {
+  const required = stateTopic(topic)?.requiredConfigs.get(key);
+  const isFixed = required !== undefined && !INHERITABLE_KEYS.includes(key);
+  return isFixed ? required : inheritedOfTopic(key, config);
+}
+
+function policyKeys(config: ResolvedConfig): ReadonlySet<string> {
+  const rules = topicPolicies(config).map(({ rule }) => rule);
+  return new Set(rules.filter((rule) => topicDefinition(rule) !== undefined));
+}
