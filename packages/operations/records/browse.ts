@@ -6,8 +6,16 @@ import { Fault } from "@odradek/base";
 import { type Cluster, type ConsumerRecord, OFFSET_TIMES, unwrap } from "@odradek/client";
 import { advanceWindows, type ReadWindow, type RecordState } from "./windows.ts";
 
-/** The offsets from `start` up to, but not including, `end`. */
-export type PartitionSpan = readonly [partition: number, start: number, end: number];
+/**
+ * The offsets from `start` up to, but not including, `end`. `frontier` is set by an earlier page,
+ * and lets the next one order the partitions without reading each again.
+ */
+export type PartitionSpan = readonly [
+  partition: number,
+  start: number,
+  end: number,
+  frontier?: number,
+];
 
 export interface PartitionBounds {
   readonly partition: number;
@@ -26,6 +34,11 @@ export interface BrowseRequest<Item> {
   readonly select: (record: ConsumerRecord, state: RecordState) => Promise<Item | undefined>;
   /** No further fetch starts after this many bytes or ms. */
   readonly budget: { readonly bytes: number; readonly ms: number };
+  /**
+   * Applies if the budget is spent while unread records may precede those found. "wait", the
+   * default, ends the page, which can then be empty. "return" adds those found, out of order.
+   */
+  readonly whenSpent?: "wait" | "return";
   readonly signal: AbortSignal;
 }
 
@@ -33,6 +46,8 @@ export interface BrowsedPage<Item> {
   readonly items: readonly Item[];
   /** What is neither returned nor skipped by `select`. Empty when the search is complete. */
   readonly remaining: readonly PartitionSpan[];
+  /** The number of partitions whose unread records may precede an item. Always 0 with "wait". */
+  readonly behind: number;
 }
 
 /** Finds the first offset at or after a time in each partition; -1 if there is none. */
@@ -89,12 +104,15 @@ interface Scan<Item> {
   found: Found<Item>[];
   /** The rank of the last record read. Unread records are assumed to rank after it. */
   frontier: number;
+  /** The offsets in the next window, unless the round cannot afford them. */
+  step: number;
 }
 
 const FIRST_STEP_MAX = 16;
 const RECORD_OVERHEAD_BYTES = 16;
 const STALL_MS = 10_000;
 const ROUND_BYTES = 4 << 20;
+const ROUND_PARTITIONS_MIN = 4;
 
 function sizeOf({ key, value, headers }: ConsumerRecord): number {
   const own = RECORD_OVERHEAD_BYTES + (key?.length ?? 0) + (value?.length ?? 0);
@@ -107,8 +125,8 @@ class Browser<Item> {
   readonly #scans: readonly Scan<Item>[];
   readonly #isForward: boolean;
   readonly #deadlineMs: number;
-  /** The offsets per partition in the next round. */
-  #step: number;
+  /** The number of partitions that fit into a round; undefined until the first one has ended. */
+  #width: number | undefined;
   #fetchedBytes = 0;
   #recordBytes = 0;
   #offsetsRead = 0;
@@ -119,28 +137,37 @@ class Browser<Item> {
     this.#isForward = request.order === "oldest";
     this.#deadlineMs = cluster.clock.monotonic() + request.budget.ms;
     const spans = new Map(request.spans.map((span) => [span[0], span]));
+    const count = request.spans.filter(([, start, end]) => start < end).length;
+    const step = Math.min(FIRST_STEP_MAX, 1 + Math.ceil(request.limit / count));
     this.#scans = request.bounds.flatMap(({ partition, lastStableOffset, ...log }) => {
-      const [, from = 0, to = 0] = spans.get(partition) ?? [];
+      const [, from = 0, to = 0, frontier = -Infinity] = spans.get(partition) ?? [];
       const [start, end] = [Math.max(from, log.start), Math.min(to, log.end)];
-      const scan = { partition, lastStableOffset, start, end, found: [], frontier: -Infinity };
+      const scan = { partition, lastStableOffset, start, end, found: [], frontier, step };
       return start < end ? [scan] : [];
     });
-    this.#step = Math.min(FIRST_STEP_MAX, 1 + Math.ceil(request.limit / this.#scans.length));
   }
 
   async page(): Promise<BrowsedPage<Item>> {
     const items: Item[] = [];
-    for (let rounds = 0; items.length < this.#request.limit; ) {
+    const overtaken = new Set<Scan<Item>>();
+    while (items.length < this.#request.limit) {
       const next = this.#next();
       const rank = next?.found[0]?.rank ?? Infinity;
       const behind = this.#scans.filter(
         ({ found, start, end, frontier }) => found.length === 0 && start < end && frontier <= rank,
       );
-      if (behind.length > 0 && (rounds++ === 0 || !this.#isSpent())) await this.#read(behind);
-      else if (next === undefined) break;
-      else items.push((next.found.shift() as Found<Item>).item);
+      if (behind.length > 0 && (this.#offsetsRead === 0 || !this.#isSpent())) {
+        await this.#read(this.#planRound(behind));
+        continue;
+      }
+      const preceding = behind.filter(({ frontier }) => frontier < rank);
+      if (next === undefined) break;
+      if (preceding.length > 0 && this.#request.whenSpent !== "return") break;
+      for (const scan of preceding) overtaken.add(scan);
+      items.push((next.found.shift() as Found<Item>).item);
     }
-    return { items, remaining: this.#scans.flatMap((scan) => this.#remainder(scan)) };
+    const remaining = this.#scans.flatMap((scan) => this.#remainder(scan));
+    return { items, remaining, behind: overtaken.size };
   }
 
   #next(): Scan<Item> | undefined {
@@ -150,9 +177,13 @@ class Browser<Item> {
     return best;
   }
 
-  #remainder({ partition, start, end, found: [next] }: Scan<Item>): PartitionSpan[] {
-    if (next === undefined) return start < end ? [[partition, start, end]] : [];
-    return [this.#isForward ? [partition, next.offset, end] : [partition, start, next.offset + 1]];
+  #remainder({ partition, start, end, frontier, found: [next] }: Scan<Item>): PartitionSpan[] {
+    if (next !== undefined) {
+      const [from, to] = this.#isForward ? [next.offset, end] : [start, next.offset + 1];
+      return [[partition, from, to, next.rank]];
+    }
+    if (start >= end) return [];
+    return [frontier === -Infinity ? [partition, start, end] : [partition, start, end, frontier]];
   }
 
   #isSpent(): boolean {
@@ -162,16 +193,31 @@ class Browser<Item> {
     );
   }
 
+  /** Chooses the partitions without a frontier, or else those that come next, and their steps. */
+  #planRound(behind: readonly Scan<Item>[]): Scan<Item>[] {
+    const unsampled = behind.filter(({ frontier }) => frontier === -Infinity);
+    const width = this.#width ?? ROUND_PARTITIONS_MIN;
+    const scans =
+      unsampled.length > 0
+        ? unsampled
+        : behind.toSorted((a, b) => a.frontier - b.frontier).slice(0, width);
+    const affordable = Math.floor(ROUND_BYTES / scans.length / this.#bytesPerOffset());
+    for (const scan of scans) scan.step = Math.max(1, Math.min(scan.step, affordable));
+    return scans;
+  }
+
   /** Reads one window of each partition. A window that the budget cuts short is discarded. */
   async #read(scans: readonly Scan<Item>[]): Promise<void> {
     const cluster = this.#cluster;
     const { topic, signal } = this.#request;
     const all = scans.map((scan) => this.#window(scan));
     let pending = all;
-    let bytesEach = Math.ceil(2 * this.#step * this.#bytesPerOffset());
-    // One window must complete, or a continued search would never advance.
-    const shouldStop = (): boolean =>
-      this.#isSpent() && (this.#offsetsRead > 0 || all.some(({ offset, end }) => offset >= end));
+    const step = scans.reduce((sum, scan) => sum + scan.step, 0) / scans.length;
+    let bytesEach = Math.ceil(2 * step * this.#bytesPerOffset());
+    // The first window of a call must complete, or a continued search might never advance.
+    const required = this.#offsetsRead === 0 ? all[0] : undefined;
+    const shouldStop = (next: ReadWindow | undefined): boolean =>
+      this.#isSpent() && next !== required;
     while (pending.length > 0) {
       signal.throwIfAborted();
       if (cluster.clock.monotonic() > this.#deadlineMs + STALL_MS) {
@@ -189,10 +235,10 @@ class Browser<Item> {
       for (const window of pending) if (window.offset >= window.end) window.finish();
       pending = pending.filter(({ offset, end }) => offset < end);
       bytesEach = 4 * Math.max(bytesEach, 16 << 10);
-      if (shouldStop()) break;
+      if (shouldStop(pending[0])) break;
     }
-    const affordable = ROUND_BYTES / all.length / this.#bytesPerOffset();
-    this.#step = Math.max(1, Math.floor(Math.min(4 * this.#step, affordable)));
+    const fitting = (ROUND_BYTES * all.length) / (this.#fetchedBytes + 1);
+    this.#width ??= Math.max(ROUND_PARTITIONS_MIN, Math.floor(fitting));
   }
 
   #bytesPerOffset(): number {
@@ -202,8 +248,8 @@ class Browser<Item> {
   #window(scan: Scan<Item>): ReadWindow & { finish(): void } {
     const { limit, select, budget } = this.#request;
     const isForward = this.#isForward;
-    const start = isForward ? scan.start : Math.max(scan.start, scan.end - this.#step);
-    const end = isForward ? Math.min(scan.end, scan.start + this.#step) : scan.end;
+    const start = isForward ? scan.start : Math.max(scan.start, scan.end - scan.step);
+    const end = isForward ? Math.min(scan.end, scan.start + scan.step) : scan.end;
     const found: Found<Item>[] = [];
     let frontier: number | undefined;
     let isTrimmed = false;
@@ -215,7 +261,9 @@ class Browser<Item> {
       end,
       visit: async (record, state) => {
         const { offset, timestamp } = record;
-        const rank = isForward ? timestamp : -timestamp;
+        // A frontier must survive JSON as a safe integer, whatever the producer has sent.
+        const timeMs = Math.max(-1, Math.min(timestamp, Number.MAX_SAFE_INTEGER));
+        const rank = isForward ? timeMs : -timeMs;
         if (isForward || frontier === undefined) frontier = rank;
         const bytes = sizeOf(record);
         this.#recordBytes += bytes;
@@ -231,6 +279,7 @@ class Browser<Item> {
       },
       finish: () => {
         this.#offsetsRead += end - start;
+        scan.step *= 4;
         scan.found = isForward ? found : found.reverse();
         const last = isTrimmed ? scan.found.at(-1) : undefined;
         scan.frontier = last?.rank ?? frontier ?? scan.frontier;

@@ -35,7 +35,7 @@ export interface WindowRound {
   /** The bytes to fetch for each window. */
   readonly bytesEach: number;
   /** Checked before each window: a small response can decompress to gigabytes. */
-  readonly shouldStop: () => boolean;
+  readonly shouldStop: (next: ReadWindow) => boolean;
 }
 
 /** Sends one request to each leader, and advances the windows. Returns the bytes fetched. */
@@ -70,7 +70,7 @@ export async function advanceWindows(
     if (response.responses.length === 0) continue;
     const fetchedOf = fetchedIn(response, view);
     for (const window of some) {
-      if (shouldStop()) return bytes;
+      if (shouldStop(window)) return bytes;
       const fetched = fetchedOf({ topic, partition: window.partition });
       if (fetched === undefined) throw noAnswer();
       bytes += fetched.records?.length ?? 0;

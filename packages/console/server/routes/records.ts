@@ -38,8 +38,11 @@ const TAIL_BUDGET = { bytes: 2 << 20, ms: 300 };
 
 const SPAN: InputParser<PartitionSpan> = {
   parse(value, path) {
-    const [partition = -1, start = 0, end = 0] = list(integer(), 3).parse(value, path);
-    return [partition, start, end];
+    const numbers = list(integer(Number.MIN_SAFE_INTEGER), 4).parse(value, path);
+    const [frontier] = numbers.slice(3);
+    const offsets = list(integer(), 3).parse(numbers.slice(0, 3), path);
+    const [partition = -1, start = 0, end = 0] = offsets;
+    return frontier === undefined ? [partition, start, end] : [partition, start, end, frontier];
   },
 };
 const SPANS = optional(list(SPAN, 100_000));
@@ -106,7 +109,9 @@ function selection({ topic, filter }: ScopeInput, context: RouteContext, lengthM
   return { topic, select, signal };
 }
 
-async function search(input: SearchInput, context: RouteContext, extent: typeof PAGE) {
+type SearchExtent = typeof PAGE & { readonly whenSpent?: "wait" | "return" };
+
+async function search(input: SearchInput, context: RouteContext, extent: SearchExtent) {
   const { bounds, offline } = await boundsOf(input, context);
   const spans = await spansOf(input, bounds, context);
   const page = await browse(context.cluster, {
@@ -116,19 +121,22 @@ async function search(input: SearchInput, context: RouteContext, extent: typeof 
     order: input.order,
     limit: extent.limit,
     budget: extent.budget,
+    whenSpent: extent.whenSpent ?? "wait",
   });
   // A partition that has lost its leader during the search is still to be read.
   const remaining = [...page.remaining, ...spans.filter(([one]) => offline.includes(one))];
   const unread = sizeOf(remaining);
   const progress = { read: sizeOf(spans) - unread, unread, offline: offline.length };
-  return { records: page.items, remaining, ...progress };
+  return { records: page.items, remaining, behind: page.behind, ...progress };
 }
 
 const browseRecords = route({
   input: SEARCH_INPUT,
   concurrencyMax: 12,
   needs: needsRead,
-  run: (input, context) => search(input, context, PAGE),
+  // A match could otherwise be withheld until gigabytes of other partitions have been searched.
+  run: (input, context) =>
+    search(input, context, { ...PAGE, whenSpent: input.filter === undefined ? "wait" : "return" }),
 });
 
 const exportRecords = route({
@@ -160,18 +168,25 @@ const tailRecords = route({
     const spans = bounds.map(({ partition, start, end }): PartitionSpan => {
       return [partition, position.get(partition)?.[2] ?? start, end];
     });
-    const { items, remaining } = await browse(context.cluster, {
+    const { items, remaining, behind } = await browse(context.cluster, {
       ...selection(input, context, PAGE.lengthMax),
       bounds,
       spans,
       order: "newest",
       limit: PAGE.limit,
       budget: TAIL_BUDGET,
+      whenSpent: "return",
     });
     // A partition that is offline keeps its position.
     for (const span of spans) position.set(span[0], span);
     const skipped = input.position === undefined ? 0 : sizeOf(remaining);
-    return { records: items, skipped, offline: offline.length, position: [...position.values()] };
+    return {
+      records: items,
+      skipped,
+      behind,
+      offline: offline.length,
+      position: [...position.values()],
+    };
   },
 });
 

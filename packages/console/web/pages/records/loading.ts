@@ -21,6 +21,8 @@ export interface RecordFeed {
   readonly error?: ApiError | undefined;
   /** Partitions without a leader, which could not be read. */
   readonly offline?: number;
+  /** Partitions that were not read as far as the records shown. */
+  readonly behind?: number;
 }
 
 interface PagedFeed extends RecordFeed {
@@ -55,7 +57,15 @@ export function usePages(query: RecordQuery): PagedFeed & { readonly loadMore: (
       (page) => {
         const records = [...(before.records ?? []), ...page.records].slice(-PAGED_RECORDS_MAX);
         const totals = { read: before.read + page.read, found: before.found + page.records.length };
-        show({ ...page, ...totals, records, offline: Math.max(before.offline ?? 0, page.offline) });
+        const offline = Math.max(before.offline ?? 0, page.offline);
+        // Pages are empty until the node has sampled every partition.
+        const isBusy =
+          query.filter === undefined &&
+          page.records.length === 0 &&
+          page.unread > 0 &&
+          JSON.stringify(page.remaining) !== JSON.stringify(spans);
+        show({ ...page, ...totals, records, offline, isBusy });
+        if (isBusy && !controller.signal.aborted) setNext({ key, spans: page.remaining });
       },
       (error: unknown) => show({ error: asApiError(error) }),
     );
@@ -88,6 +98,7 @@ export function useTail({ topic, partition, filter }: RecordQuery): TailFeed {
           skipped: state.skipped + tail.skipped,
           received: state.received + tail.records.length,
           offline: tail.offline,
+          behind: tail.records.length > 0 ? tail.behind : (state.behind ?? 0),
         };
       } catch (error) {
         state = { ...state, error: asApiError(error) };

@@ -18,6 +18,7 @@ import { queryOf, type RecordQuery, SearchForm } from "./search.ts";
 
 /** More does not fit into a row of a wide screen. */
 const PREVIEW_LENGTH = 200;
+const UNREAD = "could not be read this far within the limit of one request";
 
 export function Records({
   topic,
@@ -79,7 +80,7 @@ const COLUMNS: readonly TableColumn<RecordView>[] = [
 ];
 
 function feedView(
-  { records, error, offline = 0 }: RecordFeed,
+  { records, error, offline = 0, behind = 0 }: RecordFeed,
   empty: ComponentChild,
 ): ComponentChild {
   if (records === undefined) return error ? errorState(error) : loading();
@@ -88,6 +89,8 @@ function feedView(
     error && errorNotice(error),
     offline > 0 &&
       notice("warning", `${plural(offline, "partition")} without a leader could not be read.`),
+    behind > 0 &&
+      notice("warning", `Records may be missing here: ${plural(behind, "partition")} ${UNREAD}.`),
     records.length === 0
       ? empty
       : dataTable(records, { label: "records", columns: COLUMNS, keyOf }),
@@ -130,7 +133,7 @@ function Pages({ query }: { readonly query: RecordQuery }): ComponentChild {
       span({ class: "muted", role: "status" }, isBusy ? "Reading…" : summary),
       tools,
     ),
-    feedView(feed, empty),
+    feedView(feed, isBusy ? loading() : empty),
     unread > 0 && div("card-foot", muted(`${plural(unread, "offset")} left`), more),
   ];
 }
