@@ -60,6 +60,8 @@ const ASKING: readonly (readonly string[])[] = [
 ];
 const ON_FILES = [
   "certificates",
+  "profile",
+  "completion",
   "storage",
   "dump-log",
   "metadata-shell",

@@ -251,6 +251,16 @@ export const COMMANDS: readonly CommandEntry[] = [
     tools: ["kafka-cp"],
     load: async () => (await import("./commands/coordinator_partition.ts")).coordinatorPartition,
   },
+  {
+    name: "profile",
+    summary: "save the addresses and credentials of clusters under names",
+    load: async () => (await import("./commands/profile.ts")).profile,
+  },
+  {
+    name: "completion",
+    summary: "print a tab completion script for bash, zsh or fish",
+    load: async () => (await import("./commands/completion.ts")).completionOf(COMMANDS),
+  },
 ];
 
 export function commandNamed(name: string): CommandEntry | undefined {

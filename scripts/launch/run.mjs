@@ -19,6 +19,8 @@ export async function run(...leading) {
   const main = join(root, "scripts", "tasks", "main.ts");
   become(findRuntime(root), [...SOURCE_FLAGS, main, ...leading, ...process.argv.slice(2)], {
     NODE_COMPILE_CACHE: process.env["NODE_COMPILE_CACHE"] ?? compileCache(root),
+    // No test may reach the cluster of the developer's default profile.
+    ODRADEK_PROFILE: "",
     ...reactorsOfNodes(),
   });
 }

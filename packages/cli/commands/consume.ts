@@ -56,12 +56,12 @@ async function run(flags: ConsumeFlags, terminal: Terminal): Promise<void> {
   const filter = filterOf(flags, Date.now());
   const formatter = await formatterOf(flags);
   const printing = { formatter, isLenient: flags.skipMessageOnError === true, terminal };
-  const print = hasRegistry(flags)
-    ? await (await import("../schemas/decoding.ts")).decodingPrinter(flags, printing)
-    : undefined;
   const clientId = "console-consumer";
-  const { cluster, properties } = await connection({ ...flags }, { terminal, clientId });
+  const { cluster, properties, profile } = await connection({ ...flags }, { terminal, clientId });
   await using _ = cluster;
+  const print = hasRegistry(flags)
+    ? await (await import("../schemas/decoding.ts")).decodingPrinter(flags, printing, profile)
+    : undefined;
   await reach(cluster, terminal, flags.timeoutMs);
   const interruption = terminal.interruption();
   const idle = untilIdle(flags.timeoutMs);

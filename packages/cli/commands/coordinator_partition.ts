@@ -15,6 +15,7 @@ interface CoordinatorPartitionFlags {
   readonly verbose?: boolean;
   readonly json?: boolean;
   readonly bootstrapServer?: string;
+  readonly profile?: string;
 }
 
 export const coordinatorPartition: CliCommand = {
@@ -55,7 +56,7 @@ async function partitionCount(
   flags: CoordinatorPartitionFlags,
   terminal: Terminal,
 ): Promise<number> {
-  if (flags.bootstrapServer === undefined) return PARTITIONS;
+  if ((flags.bootstrapServer ?? flags.profile) === undefined) return PARTITIONS;
   const { cluster } = await connection({ ...flags }, { terminal });
   await using _ = cluster;
   return (await cluster.persist(() => cluster.topic(topic))).partitions.length;

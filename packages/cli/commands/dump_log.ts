@@ -46,7 +46,7 @@ export const dumpLog: CliCommand = {
   describe(program, terminal) {
     program
       .requiredOption(
-        "--files <a,b,…>",
+        "--files <file,…>",
         ".log, .checkpoint, .index, .timeindex, .txnindex, .snapshot",
       )
       .option("--print-data-log", "show keys and values")

@@ -15,6 +15,7 @@ interface HealthFlags {
   readonly canStop?: number;
   readonly json?: boolean;
   readonly bootstrapServer?: string;
+  readonly profile?: string;
 }
 
 /** Plain JavaScript that is not compiled: found by the package, wherever this file lies. */
@@ -47,6 +48,7 @@ export const health: CliCommand = {
       if (flags.json === true || flags.bootstrapServer !== undefined) {
         throw new Failure("--json and --bootstrap-server need --can-stop; a probe takes --url");
       }
+      if (flags.profile !== undefined) throw new Failure("--profile needs --can-stop");
       const { askHealth } = await import(LAUNCHERS) as Launchers;
       const { isWell, line } = await askHealth({
         isLive: live,

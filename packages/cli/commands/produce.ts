@@ -102,12 +102,12 @@ async function run(flags: ProduceFlags, terminal: Terminal): Promise<void> {
   }
   const clientId = "console-producer";
   const defaults = { terminal, clientId, autoCreateTopics: true };
-  const { cluster, properties } = await connection({ ...flags }, defaults);
+  const { cluster, properties, profile } = await connection({ ...flags }, defaults);
   await using _ = cluster;
   const settings = settingsOf(flags, properties);
   await reach(cluster, terminal);
   const encode = wantsEncoding(flags)
-    ? await (await import("../schemas/encoding.ts")).lineEncoder(flags)
+    ? await (await import("../schemas/encoding.ts")).lineEncoder(flags, profile)
     : undefined;
   await tellOfNewTopic(cluster, flags.topic, terminal);
   await using producer = new Producer(cluster, settings);

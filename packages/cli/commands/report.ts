@@ -18,8 +18,9 @@ export const report: CliCommand = {
     "odradek report show report-2026-12-23_04-05-06.zip",
   ],
   describe(program, terminal) {
-    addConnectionFlags(program, { withController: true });
+    addConnectionFlags(program, { withController: true, withProfile: false });
     program
+      .option("--profile [profile]", "use a saved profile; without a name, same as --cpu-profile")
       .option("--as-node [file]", "authenticate as the local node, with its server.properties")
       .option("--offline <directory...>", "read the log directories of stopped nodes directly")
       .option("--partition <topic-0...>", "include the batches in each replica's last segment")
@@ -36,7 +37,7 @@ export const report: CliCommand = {
       .option("--no-docker", "do not query Docker for the cluster's containers and their logs")
       .option("--acls", "include ACLs")
       .option("--producers", "include the producer state of each partition")
-      .option("--profile", "include a 10 s CPU profile of each node")
+      .option("--cpu-profile", "include a 10 s CPU profile of each node")
       .option("--heap", "include a heap snapshot of each node; needs --secrets=all")
       .option("--out-dir <folder>", "output directory; - for standard output", ".")
       .action((flags: ReportFlags) => orderedReport(flags, terminal));

@@ -4,9 +4,10 @@ import { COMPATIBILITY_LEVELS, isCompatibilityLevel } from "@odradek/schemas/lev
 import { type Command, InvalidArgumentError } from "commander";
 import type { CliCommand } from "../command.ts";
 import { integer } from "../flags/values.ts";
+import { PROFILE_FLAG, PROFILE_HELP, selectProfile } from "../profiles/selection.ts";
 import { DEFAULT_REGISTRY, openRegistry } from "../schemas/open_registry.ts";
 import { throwAsFailure } from "../schemas/registry_failure.ts";
-import { addRegistryFlags } from "../schemas/registry_flags.ts";
+import { addRegistryFlags, ownRegistryFlag } from "../schemas/registry_flags.ts";
 import { gatherReference, schemaTypeArgument, versionArgument } from "../schemas/schema_flags.ts";
 import {
   checkSchema,
@@ -35,9 +36,12 @@ export const schemas: CliCommand = {
     const verb = (name: string, summary: string, carryOut: SchemasVerb): Command =>
       addRegistryFlags(program.command(name), `the registry (default: ${DEFAULT_REGISTRY})`)
         .description(summary)
+        .option(PROFILE_FLAG, PROFILE_HELP)
         .option("--json", "output as JSON")
-        .action(async (flags: SchemasFlags) => {
-          const report = await carryOut(await openRegistry(flags), flags).catch(throwAsFailure);
+        .action(async (flags: SchemasFlags & { readonly profile?: string }) => {
+          const choice = { name: flags.profile, ownAddress: ownRegistryFlag(flags) };
+          const registry = await openRegistry(flags, await selectProfile(choice, terminal));
+          const report = await carryOut(registry, flags).catch(throwAsFailure);
           printReport(report, flags, terminal);
         });
     verb("list", "list the subjects, or the versions of one", listSchemas)

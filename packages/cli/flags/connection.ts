@@ -8,6 +8,14 @@ import {
 } from "@odradek/metadata/configs/security/misspelt_properties";
 import { type Command, Option } from "commander";
 import { Failure } from "../failure.ts";
+import {
+  type ConnectionProfile,
+  PROFILE_FLAG,
+  PROFILE_HELP,
+  type ProfileChoice,
+  selectProfile,
+  SERVER_VARIABLE,
+} from "../profiles/selection.ts";
 import { ProgressLine } from "../progress.ts";
 import type { Terminal } from "../terminal.ts";
 import { type IgnoredWarnings, PatientCluster } from "./patient_cluster.ts";
@@ -28,12 +36,13 @@ export interface ConnectionFlagsOptions {
   readonly withShortFlags?: boolean;
   /** --command-property takes several values, as in kafka-producer-perf-test. */
   readonly withPropertyList?: boolean;
+  /** False if the command declares --profile itself. */
+  readonly withProfile?: boolean;
 }
 
 const DEFAULT_SERVER = "localhost:9092";
 /** Of a command that waits for its cluster. */
 const CALL_TIMEOUT_MS = 30_000;
-const SERVER_VARIABLE = "ODRADEK_BOOTSTRAP_SERVER";
 
 export function addConnectionFlags(
   command: Command,
@@ -55,6 +64,7 @@ export function addConnectionFlags(
   } else {
     command.option("--command-property <key=value>", "one client property", gatherProperty);
   }
+  if (options.withProfile !== false) command.option(PROFILE_FLAG, PROFILE_HELP);
   const old = (flag: string) => command.addOption(new Option(flag).hideHelp());
   if (withBrokerList) old("--broker-list <host:port,…>");
   old("--zookeeper <address>");
@@ -69,8 +79,9 @@ export interface ConnectedCluster {
   readonly cluster: Cluster;
   /** `host:port,…` */
   readonly servers: string;
-  /** All client properties that were given. */
+  /** All client properties that were given, also by the profile. */
   readonly properties: ReadonlyMap<string, string>;
+  readonly profile?: ConnectionProfile | undefined;
 }
 
 export interface ConnectionDefaults extends ClusterSettings, IgnoredWarnings {
@@ -87,9 +98,10 @@ export async function connection(
   if (flags["zookeeper"] !== undefined) {
     throw new Failure("--zookeeper is not supported: use --bootstrap-server host:port");
   }
-  const properties = await clientProperties(flags, terminal);
-  const nearMisses = [...misspeltProperties(properties.keys()), ...misquotedProperties(properties)];
-  for (const line of nearMisses) terminal.remark(line, "warning");
+  const given = await clientProperties(flags, terminal);
+  const profile = await selectProfile(profileChoice(flags, given), terminal);
+  const properties = new Map([...(profile?.properties ?? []), ...given]);
+  warnOfNearMisses(properties, terminal);
   if (flags["bootstrapServer"] !== undefined && flags["bootstrapController"] !== undefined) {
     throw new Failure("Only one of --bootstrap-server and --bootstrap-controller can be specified");
   }
@@ -110,7 +122,34 @@ export async function connection(
     terminal: isQuiet ? { notice: () => undefined } : terminal,
     servers,
   });
-  return { cluster, servers, properties };
+  return { cluster, servers, properties, profile };
+}
+
+export function warnOfNearMisses(
+  properties: ReadonlyMap<string, string>,
+  terminal: Terminal,
+): void {
+  const nearMisses = [...misspeltProperties(properties.keys()), ...misquotedProperties(properties)];
+  for (const line of nearMisses) terminal.remark(line, "warning");
+}
+
+const ADDRESS_FLAGS = Object.entries({
+  bootstrapServer: "--bootstrap-server",
+  bootstrapController: "--bootstrap-controller",
+  brokerList: "--broker-list",
+});
+
+function profileChoice(
+  flags: Readonly<Record<string, unknown>>,
+  given: ReadonlyMap<string, string>,
+): ProfileChoice {
+  const keys = [...given.keys()];
+  const [, flag] = ADDRESS_FLAGS.find(([name]) => flags[name] !== undefined) ?? [];
+  return {
+    name: typeof flags["profile"] === "string" ? flags["profile"] : undefined,
+    ownAddress: flag ?? keys.find((key) => /^bootstrap\.(servers|controllers)$/.test(key)),
+    ownSecurity: keys.find((key) => /^(security|ssl|sasl)\./.test(key)),
+  };
 }
 
 /**

@@ -71,7 +71,7 @@ export async function readNodeProperties(
   for (const name of properties.keys()) {
     if (brokerDefinition(name)?.sensitive === true) properties.delete(name);
   }
-  return await withValues(properties, { path, environment });
+  return await resolveReferences(properties, { path, environment });
 }
 
 /**
@@ -82,10 +82,11 @@ export async function readClientProperties(
   path: string,
   environment: Environment,
 ): Promise<Map<string, string>> {
-  return await withValues(await readProperties(path), { path, environment });
+  return await resolveReferences(await readProperties(path), { path, environment });
 }
 
-async function withValues(
+/** Changes `properties` in place. `path` names their file in errors. */
+export async function resolveReferences(
   properties: Map<string, string>,
   { path, environment }: { readonly path: string; readonly environment: Environment },
 ): Promise<Map<string, string>> {

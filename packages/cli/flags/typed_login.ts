@@ -14,9 +14,12 @@ export async function withTypedPassword(
   const user = text === undefined ? undefined : userWithoutPassword(text);
   if (text === undefined || user === undefined || !terminal.isInputTyped) return properties;
   const typed = (await terminal.ask(`Password of ${user}: `, { isHidden: true })) ?? "";
-  const quoted = typed.replaceAll(/["\\]/g, "\\$&");
-  const complete = text.replace(/;\s*$/, () => ` password="${quoted}";`);
+  const complete = text.replace(/;\s*$/, () => ` password=${jaasString(typed)};`);
   return new Map([...properties, [KEY, complete]]);
+}
+
+export function jaasString(text: string): string {
+  return `"${text.replaceAll(/["\\]/g, "\\$&")}"`;
 }
 
 function userWithoutPassword(text: string): string | undefined {

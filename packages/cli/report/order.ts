@@ -34,7 +34,9 @@ export interface ReportFlags {
   readonly docker: boolean;
   readonly acls?: boolean;
   readonly producers?: boolean;
-  readonly profile?: boolean;
+  /** A saved profile. Without a value, the flag is the old spelling of --cpu-profile. */
+  readonly profile?: string | boolean;
+  readonly cpuProfile?: boolean;
   readonly heap?: boolean;
   readonly outDir: string;
 }
@@ -47,7 +49,8 @@ const STANDARD_OUTPUT = "-";
 
 export async function orderedReport(flags: ReportFlags, terminal: Terminal): Promise<void> {
   check(flags);
-  const { secrets, outDir, acls = false, producers = false, profile = false, heap = false } = flags;
+  const { secrets, outDir, acls = false, producers = false, heap = false } = flags;
+  const profile = flags.cpuProfile === true || flags.profile === true;
   const { offline = [], partition = [], namespace, cluster = "" } = flags;
   const names = namespace === undefined ? undefined : { ...flags, namespace, cluster };
   const isPiped = outDir === STANDARD_OUTPUT;
@@ -140,7 +143,7 @@ async function liveCluster(flags: ReportFlags, terminal: Terminal): Promise<Node
     const { loginAsNode } = await import("./as_node.ts");
     return await loginAsNode(asNode === true ? undefined : asNode, limits);
   }
-  const isNamed = bootstrapServer !== undefined || bootstrapController !== undefined;
+  const isNamed = typeof (bootstrapServer ?? bootstrapController ?? flags.profile) === "string";
   if (!isNamed && (offline !== undefined || namespace !== undefined)) return undefined;
   return await connection({ ...flags }, { terminal, isQuiet: true, ...limits });
 }

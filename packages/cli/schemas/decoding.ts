@@ -9,6 +9,7 @@ import {
   printRecord,
   reportUnformatted,
 } from "../console/formatters.ts";
+import type { ConnectionProfile } from "../profiles/selection.ts";
 import { openRegistry } from "./open_registry.ts";
 import { throwAsFailure } from "./registry_failure.ts";
 import type { RegistryFlags } from "./registry_flags.ts";
@@ -17,8 +18,9 @@ import type { RegistryFlags } from "./registry_flags.ts";
 export async function decodingPrinter(
   flags: RegistryFlags & FormatFlags,
   options: PrintOptions,
+  profile?: ConnectionProfile,
 ): Promise<(record: PrintedRecord) => Promise<void>> {
-  const decoder = recordDecoder(await openRegistry(flags));
+  const decoder = recordDecoder(await openRegistry(flags, profile));
   const properties = await formatterProperties(flags);
   const jsonOf = async (record: PrintedRecord, part: "key" | "value") => {
     const { topic, headers, [part]: bytes } = record;

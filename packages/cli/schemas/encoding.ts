@@ -6,6 +6,7 @@ import { SchemaRegistryError, recordEncoder, type SchemaRegistryClient } from "@
 import { SUBJECT_NOT_FOUND } from "@odradek/serdes/registry/schema_registry";
 import type { LineRecord } from "../console/line_sender.ts";
 import { Failure } from "../failure.ts";
+import type { ConnectionProfile } from "../profiles/selection.ts";
 import type { EncodingFlags } from "./encoding_flags.ts";
 import { openRegistry } from "./open_registry.ts";
 import { throwAsFailure } from "./registry_failure.ts";
@@ -17,8 +18,9 @@ type PartEncoder = (content: Content | undefined, lineNumber: number) => Content
 /** Finds or registers the schemas. The function throws Failure for a line that does not match. */
 export async function lineEncoder(
   flags: Flags,
+  profile?: ConnectionProfile,
 ): Promise<(record: LineRecord, lineNumber: number) => LineRecord> {
-  const registry = await openRegistry(flags);
+  const registry = await openRegistry(flags, profile);
   const hasKeySchema = (flags.keySchema ?? flags.keySubject ?? flags.keyMessage) !== undefined;
   const encoderOf = (part: "key" | "value"): Promise<PartEncoder> =>
     partEncoder(registry, part, flags).catch(throwAsFailure);

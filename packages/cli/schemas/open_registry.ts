@@ -8,27 +8,44 @@ import {
 } from "@odradek/serdes";
 import { Failure } from "../failure.ts";
 import { readProperties, readText } from "../flags/text_file.ts";
-import type { RegistryFlags } from "./registry_flags.ts";
+import type { ConnectionProfile } from "../profiles/selection.ts";
+import { ownRegistryFlag, type RegistryFlags } from "./registry_flags.ts";
 
 export const DEFAULT_REGISTRY = "http://localhost:8081";
 
 /** Throws Failure or Fault "configuration". */
 export async function openRegistry(
   flags: RegistryFlags & { readonly normalize?: boolean },
+  profile?: ConnectionProfile,
 ): Promise<SchemaRegistryClient> {
-  const given =
-    flags.registryConfig === undefined ? [] : await readProperties(flags.registryConfig);
+  const given = await givenProperties(flags, profile);
   // Java's serializers take these properties with a prefix, and the other clients without.
   const properties = new Map(
     [...given].map(([name, value]) => [name.replace(/^schema\.registry\./, ""), value]),
   );
-  const urls = (flags.schemaRegistry ?? properties.get("url") ?? DEFAULT_REGISTRY).split(",");
+  const ownUrl = flags.schemaRegistry === true ? undefined : flags.schemaRegistry;
+  const urls = (ownUrl ?? properties.get("url") ?? DEFAULT_REGISTRY).split(",");
   const tls = await tlsOf(properties);
   const scheme = tls === undefined ? "http" : "https";
   return schemaRegistry(
     urls.map((url) => (url.includes("://") ? url : `${scheme}://${url.trim()}`)),
     { auth: authOf(properties), tls, normalize: flags.normalize },
   );
+}
+
+/** A profile's credentials apply only to its own URL. */
+async function givenProperties(
+  flags: RegistryFlags,
+  profile: ConnectionProfile | undefined,
+): Promise<ReadonlyMap<string, string>> {
+  if (flags.registryConfig !== undefined) return await readProperties(flags.registryConfig);
+  if (profile !== undefined && ownRegistryFlag(flags) === undefined) {
+    if (profile.registry.get("schema.registry.url")) return profile.registry;
+    throw new Failure(`Profile ${profile.name} has no registry: add schema.registry.url to it`);
+  }
+  if (flags.schemaRegistry === true)
+    throw new Failure("--schema-registry needs a URL or a profile");
+  return new Map();
 }
 
 function authOf(properties: ReadonlyMap<string, string>): RegistryAuth | undefined {
