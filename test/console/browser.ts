@@ -55,11 +55,15 @@ export async function openTab(
   return { page, problems };
 }
 
+export async function submitSignIn(page: Page, user: string, password: string): Promise<void> {
+  await page.getByLabel("Username").fill(user);
+  await page.getByLabel("Password").fill(password);
+  await page.keyboard.press("Enter");
+}
+
 export async function signIn(page: Page, user: keyof typeof PASSWORDS): Promise<void> {
   await page.goto("/");
-  await page.getByLabel("Username").fill(user);
-  await page.getByLabel("Password").fill(PASSWORDS[user]);
-  await page.keyboard.press("Enter");
+  await submitSignIn(page, user, PASSWORDS[user]);
   await page.getByRole("heading", { name: "Overview" }).waitFor();
 }
 

@@ -17,19 +17,25 @@ import { type ApiFailure, httpErrorOf, PermissionDenied } from "./failures.ts";
 import { checkApiRequest, checkHost, checkOrigin, securityHeaders } from "./guards.ts";
 import { name, object, optional, text } from "./input.ts";
 import type { ConsoleOptions } from "./options.ts";
+import { type BrowserRequest, ReverseProxy } from "./reverse_proxy.ts";
 import { type ApiRoute, commandLine, type NeededAcl } from "./route.ts";
 import { ROUTES } from "./routes/mod.ts";
 import { type ConsoleSession, ConsoleSessions } from "./sessions.ts";
 
 /** The response of `session.get`, `session.open` and `session.close`. */
 export type SessionView =
-  | { readonly user: null; readonly mechanisms: readonly string[] }
+  | {
+      readonly user: null;
+      readonly mechanisms: readonly string[];
+      readonly clusterName: string | null;
+    }
   | {
       readonly user: string;
       readonly canSignOut: boolean;
       readonly isReadOnly: boolean;
       readonly nodeId: number;
       readonly clusterId: string;
+      readonly clusterName: string | null;
       readonly version: string;
       readonly connectionFlags: readonly string[];
     };
@@ -51,6 +57,7 @@ export function createConsole(context: AppContext, options: ConsoleOptions): Htt
 class ConsoleApp implements HttpApp {
   readonly #context: AppContext;
   readonly #options: ConsoleOptions;
+  readonly #proxy: ReverseProxy;
   readonly #sessions: ConsoleSessions;
   readonly #routes = new Map(Object.entries(ROUTES) as [string, ApiRoute<unknown, unknown>][]);
   readonly #callsInFlight = new WeakMap<object, number>();
@@ -59,13 +66,17 @@ class ConsoleApp implements HttpApp {
   constructor(context: AppContext, options: ConsoleOptions) {
     this.#context = context;
     this.#options = options;
-    this.#sessions = new ConsoleSessions(context);
+    this.#proxy = new ReverseProxy(options);
+    this.#sessions = new ConsoleSessions(context, this.#proxy.basePath);
   }
 
-  async handle(request: HttpRequest): Promise<HttpResponse> {
-    const { allowedHosts: names, isLoopback } = this.#options;
+  async handle(received: HttpRequest): Promise<HttpResponse> {
+    const request = this.#proxy.unwrap(received);
+    const { publicUrl } = this.#proxy;
+    const { allowedHosts, isLoopback } = this.#options;
+    const names = allowedHosts.concat(publicUrl?.hostname ?? []);
     checkHost(request, { names, allowsAddresses: !isLoopback });
-    checkOrigin(request);
+    checkOrigin(request, publicUrl);
     const isApi = request.segments[0] === "api";
     const allowed = isApi ? ["POST"] : ["GET", "HEAD"];
     if (!allowed.includes(request.method)) {
@@ -96,7 +107,7 @@ class ConsoleApp implements HttpApp {
   }
 
   async #serveFile(request: HttpRequest): Promise<HttpResponse> {
-    const { files, page, scriptHash } = await (this.#assets ??= loadAssets());
+    const { files, page, scriptHash } = await (this.#assets ??= loadAssets(this.#proxy.basePath));
     const asset = request.segments[0] === "assets" ? files.get(request.path) : page;
     if (asset === undefined) throw new HttpError(404, "No such file");
     const headers = {
@@ -112,7 +123,7 @@ class ConsoleApp implements HttpApp {
       : { status: 200, headers, body: asset.bytes };
   }
 
-  async #serveSession(call: string, request: HttpRequest): Promise<HttpResponse> {
+  async #serveSession(call: string, request: BrowserRequest): Promise<HttpResponse> {
     const sessions = this.#sessions;
     if (call === "session.close") {
       return json(this.#viewOf(undefined), { "set-cookie": sessions.signOut(request) });
@@ -139,9 +150,9 @@ class ConsoleApp implements HttpApp {
 
   #viewOf(session: ConsoleSession | undefined): SessionView {
     const { access, nodeId, clusterId } = this.#context;
-    if (session === undefined) return { user: null, mechanisms: access.mechanisms };
-    const { isReadOnly, connectionFlags } = this.#options;
-    const cluster = { nodeId, clusterId, version: VERSION, connectionFlags };
+    const { isReadOnly, connectionFlags, clusterName = null } = this.#options;
+    if (session === undefined) return { user: null, mechanisms: access.mechanisms, clusterName };
+    const cluster = { nodeId, clusterId, clusterName, version: VERSION, connectionFlags };
     return { user: session.user, canSignOut: this.#sessions.needsSignIn, isReadOnly, ...cluster };
   }
 

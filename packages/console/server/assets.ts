@@ -15,7 +15,7 @@ export interface WebAsset {
 }
 
 export interface WebAssets {
-  /** By URL path. */
+  /** By URL path, without the base path. */
   readonly files: ReadonlyMap<string, WebAsset>;
   readonly page: WebAsset;
   /** The SHA-256 of the import map, in Base64. */
@@ -31,7 +31,8 @@ const CONTENT_TYPES: Readonly<Record<string, string>> = {
 };
 const LIBRARIES = { "preact": "/assets/preact.js", "preact/hooks": "/assets/hooks.js" };
 
-export async function loadAssets(): Promise<WebAssets> {
+/** `basePath` precedes every URL in the page. */
+export async function loadAssets(basePath = ""): Promise<WebAssets> {
   const here = import.meta.url;
   const folder = new URL("../web/", here);
   const files = new Map<string, WebAsset>();
@@ -46,28 +47,42 @@ export async function loadAssets(): Promise<WebAssets> {
     const source = await readFile(new URL(import.meta.resolve(name)), "utf8");
     files.set(path, assetOf(source.replace(/\/\/# sourceMappingURL=.*/, ""), JAVASCRIPT));
   }
-  const importMap = JSON.stringify({ imports: LIBRARIES });
+  const imports = Object.entries(LIBRARIES).map(([name, path]) => [name, basePath + path]);
+  const importMap = JSON.stringify({ imports: Object.fromEntries(imports) });
   const modules = [...files].flatMap(([path, one]) => (one.contentType === JAVASCRIPT ? path : []));
-  const html = pageHtml(importMap, `/assets/main${extname(here)}`, modules);
+  const html = pageHtml({ basePath, importMap, entry: `/assets/main${extname(here)}`, modules });
   return { files, page: assetOf(html, "text/html; charset=utf-8"), scriptHash: sha256(importMap) };
 }
 
+interface PageParts {
+  readonly basePath: string;
+  readonly importMap: string;
+  readonly entry: string;
+  readonly modules: readonly string[];
+}
+
 /** Preloading saves the browser a round trip for each level of imports. */
-function pageHtml(importMap: string, entry: string, modules: readonly string[]): string {
+function pageHtml({ basePath, importMap, entry, modules }: PageParts): string {
   return `<!doctype html>
-<html lang="en">
+<html lang="en" data-base-path="${basePath}">
 <head>
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <meta name="color-scheme" content="light dark">
 <title>Odradek</title>
-<link rel="icon" href="/assets/icon.svg">
-<link rel="stylesheet" href="/assets/main.css">
+<link rel="icon" href="${basePath}/assets/icon.svg">
+<link rel="stylesheet" href="${basePath}/assets/main.css">
 <script type="importmap">${importMap}</script>
-${modules.map((path) => `<link rel="modulepreload" href="${path}">`).join("\n")}
-<script type="module" src="${entry}"></script>
+${modules.map((path) => `<link rel="modulepreload" href="${basePath}${path}">`).join("\n")}
+<script type="module" src="${basePath}${entry}"></script>
 </head>
-<body><noscript>The Odradek console needs JavaScript.</noscript></body>
+<body>
+<div id="fallback">
+<p><strong>The Odradek console has not loaded.</strong> It needs JavaScript.</p>
+<p>Behind a reverse proxy, set <code>odradek.console.public.url</code> on the node to the URL at
+which you open the console, with its scheme, port and path.</p>
+</div>
+</body>
 </html>
 `;
 }

@@ -1,6 +1,6 @@
 // Turns the errors of the client and of operations into HTTP errors.
 
-import { Fault } from "@odradek/base";
+import { Fault, Unreached } from "@odradek/base";
 import { BrokerRefused } from "@odradek/client";
 import { HttpError } from "@odradek/http";
 
@@ -22,6 +22,14 @@ export interface ApiFailure {
 
 const NOT_FOUND = ["UNKNOWN_TOPIC_OR_PARTITION", "UNKNOWN_TOPIC_ID", "GROUP_ID_NOT_FOUND"];
 
+const LISTENER_HINT =
+  "If that broker is running, set odradek.console.security.listener to a listener whose " +
+  "advertised addresses the nodes can reach";
+
+function isUnreached(error: unknown): boolean {
+  return error instanceof Unreached || (error instanceof Fault && isUnreached(error.cause));
+}
+
 export function isDenial(error: unknown): boolean {
   if (error instanceof BrokerRefused) return error.error.endsWith("_AUTHORIZATION_FAILED");
   if (error instanceof HttpError) return error.status === 403;
@@ -36,6 +44,8 @@ export function httpErrorOf(error: unknown, grants: () => readonly string[]): un
     if (NOT_FOUND.includes(error.error)) return new HttpError(404, error.message);
     return new HttpError(error.isRetriable ? 503 : 422, error.message);
   }
+  if (isUnreached(error))
+    return new HttpError(503, `${(error as Error).message}. ${LISTENER_HINT}`);
   if (error instanceof Fault)
     return new HttpError(error.kind === "network" ? 503 : 422, error.message);
   if (error instanceof Error && error.cause !== undefined && !(error instanceof HttpError)) {

@@ -19,16 +19,17 @@ export function checkHost(request: HttpRequest, { names, allowsAddresses }: Host
   const isNamed = [...LOOPBACK_NAMES, ...names].some((name) => name.toLowerCase() === host);
   const isAddress = parseIpAddress(host.replace(/^\[|\]$/g, "")) !== undefined;
   if (host !== "" && (isNamed || (allowsAddresses && isAddress))) return;
-  throw new HttpError(403, "Unknown host name: add it to odradek.console.allowed.hosts");
+  throw new HttpError(403, `Unknown host name "${host}": add it to odradek.console.allowed.hosts`);
 }
 
-/** The scheme is not compared, because a proxy may terminate TLS. */
-export function checkOrigin(request: HttpRequest): void {
+/** Only the public URL has a known scheme, because a proxy may terminate TLS. */
+export function checkOrigin(request: HttpRequest, publicUrl?: URL): void {
   const origin = request.header("origin");
+  if (origin === undefined || origin === publicUrl?.origin) return;
   const host = request.header("host")?.toLowerCase();
-  if (origin !== undefined && URL.parse(origin)?.host !== host) {
-    throw new HttpError(403, "Cross-origin requests are not allowed");
-  }
+  if (URL.parse(origin)?.host === host && host !== publicUrl?.host) return;
+  const remedy = "behind a reverse proxy, set odradek.console.public.url to the browser's URL";
+  throw new HttpError(403, `Cross-origin requests are not allowed; ${remedy}`);
 }
 
 /** Another site cannot send this content type without a CORS preflight, which is never granted. */

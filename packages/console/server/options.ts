@@ -1,5 +1,7 @@
 // The settings of the console.
 
+import type { IpNetwork } from "@odradek/base/texts/ip_address";
+
 export interface ConsoleOptions {
   /** Rejects every request that would change the cluster. */
   readonly isReadOnly: boolean;
@@ -7,6 +9,11 @@ export interface ConsoleOptions {
   readonly allowedHosts: readonly string[];
   /** Whether the listener accepts only connections from this machine. */
   readonly isLoopback: boolean;
+  /** The URL behind a reverse proxy. Its path must need no escaping in HTML or a cookie. */
+  readonly publicUrl?: string | undefined;
+  /** The peers whose `X-Forwarded-*` headers are accepted. */
+  readonly trustedProxies?: readonly IpNetwork[] | undefined;
+  readonly clusterName?: string | undefined;
   /** The flags with which the commands that the page shows connect to the cluster. */
   readonly connectionFlags: readonly string[];
 }

@@ -8,6 +8,7 @@ import type { Principal } from "@odradek/network";
 import { SessionPlans } from "./plans.ts";
 import { ClusterReadings } from "./readings.ts";
 import { SchemaAccess } from "./records/schemas.ts";
+import type { BrowserRequest } from "./reverse_proxy.ts";
 import { ConsoleTasks, type TaskOwner, type TaskStatus } from "./tasks.ts";
 
 const CLIENT_SETTINGS = {
@@ -76,11 +77,13 @@ export class ConsoleSessions {
   readonly #context: AppContext;
   /** Browsers send a host's cookies to all its ports, so nodes on one host need different names. */
   readonly #cookieName: string;
+  readonly #cookiePath: string;
   readonly #byId = new Map<string, ConsoleSession>();
   #sweep: Timer;
 
-  constructor(context: AppContext) {
+  constructor(context: AppContext, basePath = "") {
     this.#context = context;
+    this.#cookiePath = `${basePath}/api`;
     this.#cookieName = `odradek-console-${context.nodeId}-${context.address.port}`;
     this.#sweep = this.#scheduleSweep();
   }
@@ -102,7 +105,7 @@ export class ConsoleSessions {
   }
 
   /** Returns the new session and its Set-Cookie header. Throws HttpError 401, 403 or 429. */
-  async signIn(secret: UserSecret, request: HttpRequest): Promise<[ConsoleSession, string]> {
+  async signIn(secret: UserSecret, request: BrowserRequest): Promise<[ConsoleSession, string]> {
     if (!this.needsSignIn) throw new HttpError(400, "This cluster does not use authentication");
     const identity = await this.#context.access.signIn(secret, request);
     this.#checkHostRules(identity.principal);
@@ -115,13 +118,13 @@ export class ConsoleSessions {
       clientAddress: request.clientAddress,
     });
     this.#byId.set(id, session);
-    return [session, this.#cookie(id)];
+    return [session, this.#cookie(id, request)];
   }
 
   /** Returns the Set-Cookie header that removes the cookie. */
-  signOut(request: HttpRequest): string {
+  signOut(request: BrowserRequest): string {
     if (this.needsSignIn) this.#end(this.#idOf(request));
-    return `${this.#cookie("")}; Max-Age=0`;
+    return `${this.#cookie("", request)}; Max-Age=0`;
   }
 
   close(): void {
@@ -186,9 +189,10 @@ export class ConsoleSessions {
     return cookies.find((one) => one.startsWith(prefix))?.slice(prefix.length) ?? "";
   }
 
-  #cookie(id: string): string {
-    const secure = this.#context.isSecure ? "; Secure" : "";
-    return `${this.#cookieName}=${id}; Path=/api; HttpOnly; SameSite=Strict${secure}`;
+  #cookie(id: string, { isHttps }: BrowserRequest): string {
+    const secure = this.#context.isSecure || isHttps ? "; Secure" : "";
+    const attributes = `Path=${this.#cookiePath}; HttpOnly; SameSite=Strict${secure}`;
+    return `${this.#cookieName}=${id}; ${attributes}`;
   }
 
   #end(id: string): void {

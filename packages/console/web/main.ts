@@ -6,4 +6,5 @@ import { App } from "./shell/app.ts";
 import { applyStoredTheme } from "./shell/theme.ts";
 
 applyStoredTheme();
+document.getElementById("fallback")?.remove();
 render(h(App, {}), document.body);

@@ -20,7 +20,7 @@ export function openConsole(context: AppContext, node: NodeConfig): HttpApp {
   yieldToOthers(NICENESS);
   if (!runInBackground()) context.logger.debug("Cannot schedule the console as background work");
   const { config, advertised } = node;
-  const { address = context.address } = readConsoleListener(node) ?? {};
+  const { address = context.address, publicUrl, trustedProxies } = readConsoleListener(node) ?? {};
   return createConsole(context, {
     isReadOnly: config.value("odradek.console.read.only"),
     isLoopback: isLoopback(address.host),
@@ -28,6 +28,9 @@ export function openConsole(context: AppContext, node: NodeConfig): HttpApp {
       ...config.value("odradek.console.allowed.hosts"),
       ...[address, ...advertised].map((one) => one.host),
     ],
+    publicUrl,
+    trustedProxies,
+    clusterName: config.value("odradek.cluster.name") || undefined,
     connectionFlags: connectionFlagsOf(node),
   });
 }
@@ -38,8 +41,14 @@ export function connectionFlagsOf(node: NodeConfig): string[] {
   const alike = node.advertised.filter((one) => !one.isController && one.protocol === protocol);
   // The console may use the inter-broker listener, which users often cannot reach.
   const forClients = alike.filter((one) => one.name !== node.interBrokerListener);
+  // A container advertises a published port on loopback, for the clients on its host.
+  const published = forClients.find(
+    (one) =>
+      isLoopback(one.host) &&
+      node.listeners.some((bound) => bound.name === one.name && isWildcard(bound.host)),
+  );
   const { host = "", port = 9092 } =
-    forClients.find((one) => one.name === name) ?? forClients[0] ?? alike[0] ?? {};
+    published ?? forClients.find((one) => one.name === name) ?? forClients[0] ?? alike[0] ?? {};
   const server = addressText({ host: isWildcard(host) ? "localhost" : host, port });
   const security = protocol === "PLAINTEXT" ? [] : ["--command-config", "client.properties"];
   return ["--bootstrap-server", server, ...security];

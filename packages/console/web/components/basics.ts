@@ -2,7 +2,7 @@
 
 import type { ComponentChild, VNode } from "preact";
 import { useEffect } from "preact/hooks";
-import { activeSession } from "../lib/api.ts";
+import { activeSession, setTitle } from "../lib/api.ts";
 import {
   a,
   button,
@@ -22,7 +22,7 @@ import {
   section,
   span,
 } from "../lib/dom.ts";
-import { setParams } from "../lib/router.ts";
+import { currentPath, setParams } from "../lib/router.ts";
 import { type IconName, icon } from "./icons.ts";
 
 export type Tone = "neutral" | "accent" | "good" | "warning" | "bad";
@@ -120,7 +120,7 @@ export function tabs(
   items: readonly (readonly [text: string, href: string])[],
 ): VNode {
   const tab = ([text, href]: readonly [string, string]): VNode =>
-    a({ href, "aria-current": href === location.pathname ? "page" : undefined }, text);
+    a({ href, "aria-current": href === currentPath() ? "page" : undefined }, text);
   return nav({ "class": "tabs", "aria-label": label }, items.map(tab));
 }
 
@@ -148,7 +148,7 @@ interface PageHead {
 
 function Heading({ title, description, parent, badges, actions }: PageHead): VNode {
   useEffect(() => {
-    document.title = `${title} · Odradek`;
+    setTitle(title);
   }, [title]);
   return header(
     "page-head",

@@ -6,6 +6,7 @@ import type { SessionView } from "../../server/app.ts";
 import type { ApiFailure } from "../../server/failures.ts";
 import type { ParsedBy } from "../../server/input.ts";
 import type { ConsoleRoutes } from "../../server/routes/mod.ts";
+import { withBasePath } from "./base_path.ts";
 import { SharedValue, useShared } from "./store.ts";
 
 export type RouteName = keyof ConsoleRoutes;
@@ -45,6 +46,18 @@ export function activeSession(): ActiveSession {
   return session.value as ActiveSession;
 }
 
+/** Rejects if a reverse proxy responds in place of the node, whose own errors are JSON. */
+async function fetchFromNode(name: string, request: RequestInit): Promise<Response> {
+  const response = await fetch(withBasePath(`/api/${name}`), request);
+  const isJson = response.headers.get("content-type")?.startsWith("application/json");
+  if (response.status >= 502 && !isJson) throw new Error(response.statusText);
+  return response;
+}
+
+export function setTitle(title: string): void {
+  document.title = [title, session.value?.clusterName, "Odradek"].filter(Boolean).join(" · ");
+}
+
 export function refreshAll(): void {
   revision.set(revision.value + 1);
 }
@@ -52,7 +65,7 @@ export function refreshAll(): void {
 async function post(name: string, input: unknown, signal?: AbortSignal): Promise<unknown> {
   const headers = { "content-type": "application/json" };
   const request = { method: "POST", headers, body: JSON.stringify(input), signal: signal ?? null };
-  const response = await fetch(`/api/${name}`, request).catch(() => {
+  const response = await fetchFromNode(name, request).catch(() => {
     if (!signal?.aborted) unreachableSinceMs.set(unreachableSinceMs.value ?? Date.now());
     throw new ApiError(0, { message: "The node that serves this console is not responding" });
   });

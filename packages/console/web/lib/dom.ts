@@ -1,6 +1,7 @@
 // Element constructors, in place of JSX. Children that are strings always become text nodes.
 
 import { type ComponentChild, createElement, Fragment, type JSX, type VNode } from "preact";
+import { withBasePath } from "./base_path.ts";
 
 type Elements = JSX.IntrinsicElements;
 
@@ -27,7 +28,18 @@ export function fragment(...children: ComponentChild[]): VNode {
   return createElement(Fragment, null, ...children) as VNode;
 }
 
-export const a = tag<Elements["a"]>("a");
+/** An element whose attribute `key` may hold a path of the console. */
+function linkingTag<Props extends object>(name: string, key: keyof Props): Tag<Props> {
+  const create = tag<Props>(name);
+  return (attributes, ...children) => {
+    if (typeof attributes === "string") return create(attributes, ...children);
+    const url = attributes[key];
+    const isPath = typeof url === "string" && url.startsWith("/");
+    return create(isPath ? { ...attributes, [key]: withBasePath(url) } : attributes, ...children);
+  };
+}
+
+export const a = linkingTag<Elements["a"]>("a", "href");
 export const aside = tag<Elements["aside"]>("aside");
 export const button = tag<Elements["button"]>("button");
 export const circle = tag<Elements["circle"]>("circle");
@@ -42,7 +54,7 @@ export const h1 = tag<Elements["h1"]>("h1");
 export const h2 = tag<Elements["h2"]>("h2");
 export const h3 = tag<Elements["h3"]>("h3");
 export const header = tag<Elements["header"]>("header");
-export const img = tag<Elements["img"]>("img");
+export const img = linkingTag<Elements["img"]>("img", "src");
 export const input = tag<Elements["input"]>("input");
 export const kbd = tag<Elements["kbd"]>("kbd");
 export const label = tag<Elements["label"]>("label");

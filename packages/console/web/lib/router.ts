@@ -1,31 +1,37 @@
 // Keeps the view in the URL: the page in its path, and searches, orders and filters in its query.
 
+import { withBasePath, withoutBasePath } from "./base_path.ts";
 import { SharedValue, useShared } from "./store.ts";
 
 type UrlParams = Readonly<Record<string, string | number | undefined>>;
 
-const current = new SharedValue(new URL(location.href));
+const current = new SharedValue(withoutBasePath(location.href));
 
-addEventListener("popstate", () => current.set(new URL(location.href)));
+addEventListener("popstate", () => current.set(withoutBasePath(location.href)));
 addEventListener("click", (event) => {
   const link = event.target instanceof Element ? event.target.closest("a") : null;
   const isModified = event.metaKey || event.ctrlKey || event.shiftKey || event.altKey;
   if (!link?.getAttribute("href")?.startsWith("/") || isModified) return;
   event.preventDefault();
-  navigate(link.href);
+  const { pathname, search } = withoutBasePath(link.href);
+  navigate(pathname + search);
 });
 
 export function useUrl(): URL {
   return useShared(current);
 }
 
-export function navigate(url: string): void {
-  history.pushState(null, "", url);
-  current.set(new URL(location.href));
+export function currentPath(): string {
+  return current.value.pathname;
+}
+
+export function navigate(path: string): void {
+  history.pushState(null, "", withBasePath(path));
+  current.set(withoutBasePath(location.href));
 }
 
 /** The current URL with these parameters changed. Undefined and "" remove one. */
-export function withParams(params: UrlParams, base: string = location.href): string {
+export function withParams(params: UrlParams, base: string = current.value.href): string {
   const url = new URL(base, location.href);
   for (const [key, value] of Object.entries(params)) {
     if (value === undefined || value === "") url.searchParams.delete(key);
@@ -36,8 +42,8 @@ export function withParams(params: UrlParams, base: string = location.href): str
 
 /** Changes parameters without adding an entry to the history. */
 export function setParams(params: UrlParams): void {
-  history.replaceState(null, "", withParams(params));
-  current.set(new URL(location.href));
+  history.replaceState(null, "", withBasePath(withParams(params)));
+  current.set(withoutBasePath(location.href));
 }
 
 /** Undefined unless the parameter is a non-negative integer. */

@@ -47,7 +47,8 @@ export function App(): VNode | null {
   return current.user === null ? h(SignIn, current) : h(Shell, { ...current, key: current.user });
 }
 
-function Sidebar({ user, canSignOut, isReadOnly, nodeId, version }: ActiveSession): VNode {
+function Sidebar(active: ActiveSession): VNode {
+  const { user, canSignOut, isReadOnly, nodeId, version, clusterId, clusterName } = active;
   const { pathname } = useUrl();
   const [isOpen, setOpen] = useState(false);
   useEffect(() => setOpen(false), [pathname]);
@@ -60,6 +61,11 @@ function Sidebar({ user, canSignOut, isReadOnly, nodeId, version }: ActiveSessio
     );
   });
   const logo = img({ src: "/assets/icon.svg", alt: "", width: 26, height: 26 });
+  const brand = span(
+    { class: "brand-text", title: `${clusterName ?? "Cluster"} (${clusterId})` },
+    span("", clusterName ?? "Odradek"),
+    span("muted", clusterId),
+  );
   const toggle = {
     "aria-label": "Menu",
     "aria-expanded": isOpen,
@@ -69,7 +75,7 @@ function Sidebar({ user, canSignOut, isReadOnly, nodeId, version }: ActiveSessio
     { "class": classes("sidebar", isOpen && "open"), "aria-label": "Sidebar" },
     div(
       "brand-row",
-      a({ class: "brand", href: "/" }, logo, "Odradek"),
+      a({ class: "brand", href: "/" }, logo, brand),
       isReadOnly && badge("Read-only"),
       button(
         { type: "button", class: "button quiet square menu", ...toggle },

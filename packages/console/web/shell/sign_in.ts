@@ -5,10 +5,15 @@ import { useEffect } from "preact/hooks";
 import { useSubmit } from "../components/dialog.ts";
 import { textField } from "../components/fields.ts";
 import { errorNotice } from "../components/states.ts";
-import { updateSession } from "../lib/api.ts";
+import { setTitle, updateSession } from "../lib/api.ts";
 import { button, classes, form, h1, img, main, p } from "../lib/dom.ts";
 
-export function SignIn({ mechanisms }: { readonly mechanisms: readonly string[] }): VNode {
+interface SignInProps {
+  readonly mechanisms: readonly string[];
+  readonly clusterName: string | null;
+}
+
+export function SignIn({ mechanisms, clusterName }: SignInProps): VNode {
   const hasTokens = mechanisms.includes("OAUTHBEARER");
   const hasPasswords = mechanisms.some((one) => one !== "OAUTHBEARER");
   const { isBusy, error, onSubmit } = useSubmit((values) => {
@@ -17,7 +22,7 @@ export function SignIn({ mechanisms }: { readonly mechanisms: readonly string[] 
     return updateSession("open", token === "" ? user : { token });
   });
   useEffect(() => {
-    document.title = "Sign in · Odradek";
+    setTitle("Sign in");
     document.querySelector("input")?.focus();
   }, []);
   const required = !(hasTokens && hasPasswords);
@@ -27,7 +32,7 @@ export function SignIn({ mechanisms }: { readonly mechanisms: readonly string[] 
     form(
       { class: "card sign-in", onSubmit },
       img({ src: "/assets/icon.svg", alt: "", width: 40, height: 40 }),
-      h1("", "Sign in to Odradek"),
+      h1("", `Sign in to ${clusterName ?? "Odradek"}`),
       p("muted", "Use your Kafka credentials. The console can do exactly what your ACLs allow."),
       hasPasswords && textField("username", "Username", { required, autoComplete: "username" }),
       hasPasswords &&

@@ -8,6 +8,9 @@ import { form } from "../validity.ts";
 export const OWN = table({
   "cluster.id": string(null, { internal: true },
     "Cluster id with which empty directories are formatted: a UUID or any other string."),
+  "odradek.cluster.name": string(null, {},
+    "Name of the cluster, such as `production`. The console shows it on every page, also before " +
+      "the sign-in. If it is unset, the console shows the cluster id."),
 
   "odradek.format.enable": boolean(true, {},
     "Whether empty log directories are formatted at startup. If false, an empty directory " +
@@ -83,15 +86,23 @@ export const OWN = table({
       "without a configuration uses 127.0.0.1:9480 and others have no console. Empty disables it."),
   "odradek.console.security.listener": string(null, {},
     "Name of the broker listener whose users sign in to the console, and through which it " +
-      "connects. If it is unset, the most secure listener is used."),
+      "connects. If it is unset, the most secure listener is used, and SCRAM users connect " +
+      "through the inter-broker listener if that has the same protocol and mechanism."),
   "odradek.console.tls.file": string(null, {},
     "PEM file with a private key and certificate chain. The console then uses HTTPS with this " +
       "certificate instead of the security listener's. It is reloaded when it changes."),
   "odradek.console.allow.insecure": boolean(false, {},
-    "Lets the console listen beyond loopback without TLS or without authentication."),
+    "Lets the console listen, or have a public URL, beyond loopback without TLS or without " +
+      "authentication."),
   "odradek.console.allowed.hosts": list([], {},
     "Host names under which browsers reach the console, besides localhost and the hosts of " +
       "this node's listeners. Requests for other names are rejected."),
+  "odradek.console.public.url": string(null, {},
+    "URL at which browsers reach the console through a reverse proxy, such as " +
+      "`https://tools.example.com/kafka`. The proxy may keep or strip the path."),
+  "odradek.console.trusted.proxies": list([], {},
+    "IP addresses and CIDR networks of reverse proxies. The console accepts `X-Forwarded-For`, " +
+      "`X-Forwarded-Host` and `X-Forwarded-Proto` only from these."),
   "odradek.console.read.only": boolean(false, {},
     "Makes the console reject every change, whatever the user's ACLs allow."),
   "odradek.schema.registry.listener": string(null,

@@ -1,4 +1,4 @@
-// Kafka clients that act for a user of an HTTP service. They connect to the security listener like
+// Kafka clients that act for a user of an HTTP service. They connect to a broker listener like
 // any other client, so ACLs, quotas and the authorizer's log apply to them.
 
 import { type Address, addressText, type Socket, type Transport, Unreached } from "@odradek/base";
@@ -26,8 +26,36 @@ export interface UserConnectorOptions {
 }
 
 export function userConnector(options: UserConnectorOptions): AppContext["connect"] {
+  const connectors = new Map<string, AppContext["connect"]>();
+  return (credentials, settings) => {
+    const name = listenerFor(credentials?.mechanism, options);
+    const connect = connectors.get(name) ?? listenerConnector(name, options);
+    connectors.set(name, connect);
+    return connect(credentials, settings);
+  };
+}
+
+/**
+ * A client listener may advertise addresses that nodes cannot reach, so the inter-broker listener
+ * is preferred if it authenticates the same user. Only SCRAM users are common to all listeners.
+ */
+export function listenerFor(
+  mechanism: string | undefined,
+  { node, listener, config }: Pick<UserConnectorOptions, "node" | "listener" | "config">,
+): string {
+  const { prefix, security } = listener;
+  const interBroker = node.listeners.find(({ name }) => name === node.interBrokerListener);
+  if (node.config.value(`${prefix}.security.listener`)) return security.name;
+  const isEquivalent =
+    interBroker?.protocol === security.protocol &&
+    mechanism?.startsWith("SCRAM-") &&
+    config().valueFor(interBroker.name, "sasl.enabled.mechanisms").includes(mechanism);
+  return isEquivalent ? interBroker.name : security.name;
+}
+
+function listenerConnector(name: string, options: UserConnectorOptions): AppContext["connect"] {
   const { node, clusterId, places, config, ports, logger } = options;
-  const { name, protocol } = options.listener.security;
+  const { protocol } = options.listener.security;
   const { advertised, bound } = ownAddresses(places, name);
   // Behind NAT, as in a container, a node cannot reach its own advertised address.
   const direct: Pick<Transport, "connect"> = {
