@@ -150,8 +150,25 @@ console:
   enabled: false
   # Rejects every change, whatever the user's ACLs allow.
   readOnly: false
-  # Host names under which browsers reach it, besides localhost and the pod's own name.
+  # Host names under which browsers reach it, besides localhost, the pod, the Service and publicUrl.
   hosts: []
+  # The name that the console shows. Default: NAMESPACE/NAME.
+  clusterName: ""
+  # The URL behind an Ingress or another proxy, such as https://tools.example.org/kafka.
+  publicUrl: ""
+  # Addresses or networks of the proxy's pods, whose X-Forwarded-* headers the console accepts.
+  trustedProxies: []
+  # With users.secret, the Service NAME-console keeps each client address on one broker.
+  service:
+    annotations: {}
+  # Routes the host and path of publicUrl to that Service. The controller must connect by HTTPS and keep
+  # a browser on one pod. The chart sets the annotations of ingress-nginx for both; add those of another.
+  ingress:
+    enabled: false
+    className: ""
+    # A TLS Secret for the host. Default: the controller's own certificate.
+    tlsSecret: ""
+    annotations: {}
 
 # ---- Monitoring ----
 

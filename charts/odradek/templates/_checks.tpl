@@ -40,6 +40,14 @@
 {{- if and $values.users.secret (not $values.tls.secret) }}
 {{- fail "users.secret needs tls.secret: without mTLS, any client could impersonate a node and bypass authentication" }}
 {{- end }}
+{{- with $values.console }}
+{{- if and (.ingress).enabled (not (and .enabled .publicUrl)) }}
+{{- fail "console.ingress needs console.enabled and console.publicUrl, such as https://kafka.example.org" }}
+{{- end }}
+{{- if and .enabled .publicUrl (not $values.users.secret) }}
+{{- fail "console.publicUrl needs users.secret: without a sign-in, everyone who reaches the URL could change the cluster" }}
+{{- end }}
+{{- end }}
 {{- with $values.outside }}
 {{- if and (has .type (list "LoadBalancer" "ClusterIP")) (not (contains "{id}" .host)) }}
 {{- fail (printf "outside.type=%s needs outside.host with {id} in it, such as kafka-{id}.example.org: each broker needs its own address" .type) }}

@@ -60,7 +60,21 @@ odradek.schema.registry.security.listener=CLIENTS
 {{- if ($values.console).enabled }}
 odradek.console.listener={{ empty $values.users.secret | ternary "127.0.0.1" "" }}:9480
 odradek.console.read.only={{ $values.console.readOnly | default false }}
-odradek.console.allowed.hosts={{ join "," $values.console.hosts }}
+{{- $name := include "odradek.name" .root }}
+{{- $namespace := .root.Release.Namespace }}
+{{- $hosts := $values.console.hosts | default list }}
+{{- if $values.users.secret }}
+{{- $service := printf "%s-console.%s" $name $namespace }}
+{{- $hosts = concat $hosts (list (print $name "-console") $service (print $service ".svc") (print $service ".svc.cluster.local")) }}
+{{- end }}
+odradek.console.allowed.hosts={{ join "," $hosts }}
+{{- with $values.console.publicUrl }}
+odradek.console.public.url={{ . }}
+{{- end }}
+{{- with $values.console.trustedProxies }}
+odradek.console.trusted.proxies={{ join "," . }}
+{{- end }}
+odradek.cluster.name={{ include "odradek.text" ($values.console.clusterName | default (print $namespace "/" $name)) }}
 {{- end }}
 {{- end }}
 {{- $hasExtraEnv := or $values.secretConfig $values.extraEnv }}

@@ -56,6 +56,27 @@ helmTest("helm lint finds nothing", () => {
   assert.match(helm(["lint", "--strict", CHART]), "0 chart(s) failed");
 });
 
+helmTest("the console has a Service with affinity and an Ingress, only with a sign-in", () => {
+  const publicUrl = "https://tools.example.org:8443/kafka";
+  const ingress = { enabled: true, tlsSecret: "tools" };
+  const values = { console: { enabled: true, publicUrl, trustedProxies: ["10.0.0.0/8"], ingress } };
+  assert.throws(() => render(values), /console.publicUrl needs users.secret/);
+  assert.throws(() => render({ ...SECURE, console: { ingress } }), /console.ingress needs/);
+  assert.not.ok(render({ console: { enabled: true } }).resources.has("Service/kafka-console"));
+  const rendered = render({ ...SECURE, ...values });
+  const service = parse(textOf(rendered, "Service/kafka-console")).spec;
+  assert.equal([service.sessionAffinity, service.ports[0].port], ["ClientIP", 9480]);
+  const { tls, rules } = parse(textOf(rendered, "Ingress/kafka-console")).spec;
+  assert.equal(tls, [{ hosts: ["tools.example.org"], secretName: "tools" }]);
+  const backend = { service: { name: "kafka-console", port: { name: service.ports[0].name } } };
+  const paths = [{ path: "/kafka", pathType: "Prefix", backend }];
+  assert.equal(rules, [{ host: "tools.example.org", http: { paths } }]);
+  const node = configOf(rendered, "kafka-node-0");
+  const listener = readConsoleListener(node);
+  assert.equal([listener?.publicUrl, listener?.trustedProxies[0]?.bits], [publicUrl, 8]);
+  assert.is(node.config.value("odradek.cluster.name"), "shop/kafka");
+});
+
 helmTest("schemaRegistry serves the registry on brokers, as securely as the client port", () => {
   assert.not.match(render({}).text, "8081");
   const rendered = render({ ...POOLS, ...SECURE, schemaRegistry: { enabled: true } });
