@@ -5,12 +5,15 @@
 #
 # The first start creates the certificates, the token and a password for the user admin in the volume
 # `secrets`, which no node mounts. Each node gets copies of the files it needs in its own volume.
+#
+# The web console is on https://localhost:9480.
+# Clients in containers of the same network use broker-1:29092 (or node-1:29092).
 
 x-secured: &secured
   depends_on: { secrets: { condition: service_completed_successfully } }
 
 x-settings: &settings
-  KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: NODES:SSL,CLIENTS:SASL_SSL,CONTROLLER:SSL
+  KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: NODES:SSL,CLIENTS:SASL_SSL,INTERNAL:SASL_SSL,CONTROLLER:SSL
   KAFKA_SSL_KEYSTORE_TYPE: PEM
   KAFKA_SSL_TRUSTSTORE_TYPE: PEM
   KAFKA_SSL_TRUSTSTORE_LOCATION: /etc/kafka/secrets/ca.pem
@@ -26,16 +29,22 @@ x-settings: &settings
 
 x-broker-settings: &broker-settings
   <<: *settings
-  KAFKA_LISTENERS: NODES://:19092,CLIENTS://:9092
+  KAFKA_LISTENERS: NODES://:19092,CLIENTS://:9092,INTERNAL://:29092
   KAFKA_INTER_BROKER_LISTENER_NAME: NODES
   KAFKA_LISTENER_NAME_NODES_SSL_CLIENT_AUTH: required
   KAFKA_LISTENER_NAME_CLIENTS_SASL_ENABLED_MECHANISMS: SCRAM-SHA-512
   KAFKA_LISTENER_NAME_CLIENTS_SCRAM___SHA___512_SASL_JAAS_CONFIG:
     org.apache.kafka.common.security.scram.ScramLoginModule required;
+  KAFKA_LISTENER_NAME_INTERNAL_SASL_ENABLED_MECHANISMS: SCRAM-SHA-512
+  KAFKA_LISTENER_NAME_INTERNAL_SCRAM___SHA___512_SASL_JAAS_CONFIG:
+    org.apache.kafka.common.security.scram.ScramLoginModule required;
+  # CLIENTS advertises ports of the host, which a container cannot reach.
+  KAFKA_ODRADEK_CONSOLE_SECURITY_LISTENER: INTERNAL
+  KAFKA_ODRADEK_CONSOLE_ALLOW_INSECURE: "false"
 
 x-combined-settings: &combined-settings
   <<: *broker-settings
-  KAFKA_LISTENERS: NODES://:19092,CLIENTS://:9092,CONTROLLER://:9093
+  KAFKA_LISTENERS: NODES://:19092,CLIENTS://:9092,INTERNAL://:29092,CONTROLLER://:9093
 
 services:
   secrets:
@@ -92,21 +101,24 @@ services:
     <<: *secured
     environment:
       <<: *broker-settings
-      KAFKA_ADVERTISED_LISTENERS: NODES://broker-1:19092,CLIENTS://127.0.0.1:9092
+      KAFKA_ADVERTISED_LISTENERS:
+        NODES://broker-1:19092,CLIENTS://127.0.0.1:9092,INTERNAL://broker-1:29092
       KAFKA_SSL_KEYSTORE_LOCATION: /etc/kafka/secrets/broker-1.pem
     volumes: ["broker-1-secrets:/etc/kafka/secrets:ro"]
   broker-2:
     <<: *secured
     environment:
       <<: *broker-settings
-      KAFKA_ADVERTISED_LISTENERS: NODES://broker-2:19092,CLIENTS://127.0.0.1:9093
+      KAFKA_ADVERTISED_LISTENERS:
+        NODES://broker-2:19092,CLIENTS://127.0.0.1:9093,INTERNAL://broker-2:29092
       KAFKA_SSL_KEYSTORE_LOCATION: /etc/kafka/secrets/broker-2.pem
     volumes: ["broker-2-secrets:/etc/kafka/secrets:ro"]
   broker-3:
     <<: *secured
     environment:
       <<: *broker-settings
-      KAFKA_ADVERTISED_LISTENERS: NODES://broker-3:19092,CLIENTS://127.0.0.1:9094
+      KAFKA_ADVERTISED_LISTENERS:
+        NODES://broker-3:19092,CLIENTS://127.0.0.1:9094,INTERNAL://broker-3:29092
       KAFKA_SSL_KEYSTORE_LOCATION: /etc/kafka/secrets/broker-3.pem
     volumes: ["broker-3-secrets:/etc/kafka/secrets:ro"]
 
@@ -114,21 +126,24 @@ services:
     <<: *secured
     environment:
       <<: *combined-settings
-      KAFKA_ADVERTISED_LISTENERS: NODES://node-1:19092,CLIENTS://127.0.0.1:9092
+      KAFKA_ADVERTISED_LISTENERS:
+        NODES://node-1:19092,CLIENTS://127.0.0.1:9092,INTERNAL://node-1:29092
       KAFKA_SSL_KEYSTORE_LOCATION: /etc/kafka/secrets/node-1.pem
     volumes: ["node-1-secrets:/etc/kafka/secrets:ro"]
   node-2:
     <<: *secured
     environment:
       <<: *combined-settings
-      KAFKA_ADVERTISED_LISTENERS: NODES://node-2:19092,CLIENTS://127.0.0.1:9093
+      KAFKA_ADVERTISED_LISTENERS:
+        NODES://node-2:19092,CLIENTS://127.0.0.1:9093,INTERNAL://node-2:29092
       KAFKA_SSL_KEYSTORE_LOCATION: /etc/kafka/secrets/node-2.pem
     volumes: ["node-2-secrets:/etc/kafka/secrets:ro"]
   node-3:
     <<: *secured
     environment:
       <<: *combined-settings
-      KAFKA_ADVERTISED_LISTENERS: NODES://node-3:19092,CLIENTS://127.0.0.1:9094
+      KAFKA_ADVERTISED_LISTENERS:
+        NODES://node-3:19092,CLIENTS://127.0.0.1:9094,INTERNAL://node-3:29092
       KAFKA_SSL_KEYSTORE_LOCATION: /etc/kafka/secrets/node-3.pem
     volumes: ["node-3-secrets:/etc/kafka/secrets:ro"]
 

@@ -8,7 +8,7 @@ export const DEPLOYMENT_TASKS: readonly Task[] = [
     purpose: "Runs the Docker commands of the manual",
     module: "test/compose/pages.ts",
     usage: "[single] [cluster] [combined] [secured]",
-    details: "Needs the ports 9090 and 9092 to 9094.",
+    details: "Needs Chromium, and the ports 9090, 9092 to 9094 and 9480 to 9482.",
     needs: ["Docker"],
   },
   {

@@ -6,6 +6,7 @@ import { removeFolder, root, temporaryFolder } from "../harness/folders.ts";
 import { quote } from "./dockerfile.ts";
 import { blocksOf, prepareFolder, runBlocks } from "../harness/page_session.ts";
 import { docker, Project } from "./project.ts";
+import { checkSecuredConsole } from "./secured_console.ts";
 
 const DOCKER_PAGE = "docs/deploy/docker.md";
 const NAME = "odradek-pages";
@@ -73,6 +74,7 @@ async function checkSecuredCluster(folder: string): Promise<void> {
   await run(folder, `${create} --command-config admin.properties\n# Created topic letters.\n`);
   const anonymous = "odradek topics --list --command-property default.api.timeout.ms=5000";
   assert.match(await run(folder, `! ${anonymous}\n`), /TLS|SSL/);
+  await checkSecuredConsole(join(folder, "admin.properties"));
 }
 
 const PARTS = new Map([

@@ -24,8 +24,8 @@ const run = promisify(execFile);
 const SECRETS = "/etc/kafka/secrets";
 const launchers = dirname(ODRADEK_COMMAND[1] ?? "");
 
-/** Ports of a container: clients, nodes, controllers, metrics. */
-const PORTS = [9092, 19092, 9093, 9404];
+/** Ports of a container: clients, nodes, controllers, metrics, internal clients. */
+const PORTS = [9092, 19092, 9093, 9404, 29092];
 
 /** The services of the default profile that use our image. */
 async function readServices(): Promise<Map<string, ComposeService>> {

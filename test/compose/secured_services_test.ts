@@ -104,4 +104,13 @@ test("each volume of secrets is declared, and has a mount point in the image", a
   }
 });
 
+test("the console uses a SASL listener that other containers can reach", () => {
+  for (const [name, { environment = {} }] of nodes) {
+    if (name.startsWith("controller")) continue;
+    const listener = environment["KAFKA_ODRADEK_CONSOLE_SECURITY_LISTENER"];
+    assert.match(`${environment["KAFKA_ADVERTISED_LISTENERS"]}`, `${listener}://${name}:`);
+    assert.match(`${environment["KAFKA_LISTENER_SECURITY_PROTOCOL_MAP"]}`, `${listener}:SASL_SSL`);
+  }
+});
+
 test.run();
