@@ -57,7 +57,8 @@ test.before(async () => {
     `url=${broker.registryUrl}\nssl.ca.location=${ca}\n${user}`,
   );
   const flags = `--bootstrap-server ${broker.address} --ca ${ca} --user alice`;
-  const secrets = `--password-file ${await file("password", PASSWORD)} --registry-config ${registry}`;
+  const password = await file("password", PASSWORD);
+  const secrets = `--password-file ${password} --registry-config ${registry}`;
   await odradek(`profile create prod ${flags} ${secrets}`);
   await odradek(`profile create typed ${flags} --ask-password`);
 });

@@ -17,7 +17,7 @@ const test = suite("shell completion");
 
 const has = (shell: string): boolean => spawnSync(shell, ["--version"]).error === undefined;
 
-/** Runs a shell on a pseudo-terminal of zsh: waits for its prompt, types, and waits for its exit. */
+/** Runs a shell on a pseudo-terminal: waits for its prompt, types, and waits for its exit. */
 const TYPIST = `zmodload zsh/zpty; zpty shell "$1"; zpty -r shell seen '*READY*'
   zpty -w shell "$2"; zpty -r shell`;
 /** Ctrl-A then turns the completed line into arguments of echo. */

@@ -10,7 +10,7 @@ export const SERVER_VARIABLE = "ODRADEK_BOOTSTRAP_SERVER";
 export const PROFILE_VARIABLE = "ODRADEK_PROFILE";
 export const REGISTRY_PREFIX = "schema.registry.";
 export const PROFILE_FLAG = "--profile <profile>";
-export const PROFILE_HELP = `use a saved profile (default: $${PROFILE_VARIABLE}, or see odradek profile)`;
+export const PROFILE_HELP = `use a saved profile (default: $${PROFILE_VARIABLE}, or profile use)`;
 
 export interface ConnectionProfile {
   readonly name: string;
