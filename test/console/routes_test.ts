@@ -431,12 +431,12 @@ test("filters find text in binary values, and an export has a budget", async (fi
       .length;
   };
   assert.equal([await matches("ALICE"), await matches("6963"), await matches("0x0161")], [8, 0, 8]);
-  const page = await admin.call("records.export", {
-    topic: "zipped",
-    order: "oldest",
-    format: "jsonl",
-    limit: 1000,
-  });
+  const input = { topic: "zipped", order: "oldest", format: "jsonl", limit: 1000 } as const;
+  let page = await admin.call("records.export", input);
+  // Pages are empty until every partition has been sampled.
+  for (let calls = 0; page.count === 0 && calls < 64; calls++) {
+    page = await admin.call("records.export", { ...input, spans: page.remaining });
+  }
   assert.ok(page.count > 0 && page.count <= 22, `${page.count} records`);
   assert.is(page.count + page.remaining.reduce((sum, [, start, end]) => sum + end - start, 0), 64);
 });
