@@ -2,10 +2,12 @@
 
 import { Fault, reason } from "@odradek/base";
 import { BrokerRefused } from "@odradek/client/refused";
+import { Unsupported } from "@odradek/protocol/schema/codec";
 import { paintHead } from "./looks.ts";
 import type { Terminal } from "./terminal.ts";
 
 export function failureText(error: unknown): string {
+  if (error instanceof Unsupported) return `Cannot encode the request: ${error.message}`;
   if (!(error instanceof Fault || error instanceof BrokerRefused)) return reason(error);
   const hint = hintOf(error);
   const text = oneLine(error.message);

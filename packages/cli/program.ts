@@ -3,6 +3,7 @@
 import { Fault } from "@odradek/base";
 import { VERSION } from "@odradek/base/version";
 import { BrokerRefused } from "@odradek/client/refused";
+import { Unsupported } from "@odradek/protocol/schema/codec";
 import { Command, CommanderError } from "commander";
 import type { CliCommand } from "./command.ts";
 import { Failure } from "./failure.ts";
@@ -86,7 +87,7 @@ function explain(error: unknown, terminal: Terminal, call: Call): number {
     else terminal.remark(error.message, "bad");
     return error.exitCode;
   }
-  if (error instanceof Fault || error instanceof BrokerRefused) {
+  if (error instanceof Fault || error instanceof BrokerRefused || error instanceof Unsupported) {
     terminal.remark(failureText(error), "bad");
     return 1;
   }

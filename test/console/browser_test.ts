@@ -196,7 +196,16 @@ test("a topic is created, configured, grown, written, exported and deleted", asy
   await page.getByRole("link", { name: "Configuration" }).click();
   await submit("Edit retention.ms", { Value: "10800000" });
   await sees("3 h", row("10800000"));
-  await submit("Reset retention.ms");
+  const shorter = await fillDialog("Edit retention.ms", { Value: "0" });
+  await button("Save", shorter).click();
+  await sees("1 of 1 record in topic scratch", shorter);
+  await button("Save", shorter).click();
+  await sees('Select "Proceed anyway"', shorter);
+  await button("Cancel", shorter).click();
+  const reset = await fillDialog("Reset retention.ms");
+  await sees("The new value of retention.ms is 604800000", reset);
+  await button("Reset", reset).click();
+  await reset.waitFor({ state: "detached" });
   await row("Override").waitFor({ state: "detached" });
 
   await page.getByRole("link", { name: "Partitions" }).click();
@@ -361,6 +370,11 @@ test("ACLs, users and quotas are added, changed and removed", async () => {
     "Resource name": "emails",
   });
   await submit("Delete: User:erin write emails");
+  const mistyped = await fillDialog("Add ACL", { "Principal": "user:zoe", "Resource name": "a" });
+  await button("Add", mistyped).click();
+  await mistyped.getByLabel("Proceed anyway").check();
+  await button("Add", mistyped).click();
+  await submit("Delete: user:zoe read a");
   await row("User:erin").waitFor({ state: "detached" });
   await page.getByRole("link", { name: "Users" }).click();
   await submit("Add user", { Name: "erin", Password: "first" });

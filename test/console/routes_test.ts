@@ -88,6 +88,7 @@ const CALLS: { readonly [Name in RouteName]: readonly [InputOf<Name>, number] } 
   "transactions.abort": [{ transactionalId }, 403],
   "schemas.list": [{}, 200],
   "schemas.describe": [{ subject: `${topic}-value` }, 403],
+  "changes.plan": [{ deleteUser: { user: "eve", mechanisms: ["SCRAM-SHA-512"] } }, 200],
   "acls.list": [{}, 403],
   "acls.create": [acl, 403],
   "acls.delete": [acl, 403],
@@ -204,6 +205,39 @@ test("a user without ACLs can read and change nothing", async ({ url, admin, clu
     async () => (await guest.post("records.browse", search)).status === 200,
   );
   assert.is((await guest.post("records.produce", CALLS["records.produce"][0])).status, 403);
+});
+
+test("risky changes need a confirmation, and a new password keeps its iterations", async ({
+  admin,
+  cluster,
+}) => {
+  const mechanism = "SCRAM-SHA-256";
+  const secret = { salt: new Uint8Array(16), saltedPassword: new Uint8Array(32) };
+  await cluster.admin.alterScramUser({
+    user: "admin",
+    set: [{ mechanism, iterations: 8192, ...secret }],
+  });
+  const described = async () =>
+    (await cluster.admin.describeScramUsers()).find(({ user }) => user === "admin");
+  await until("the credential exists", async () => (await described()) !== undefined);
+  const user = { user: "admin", mechanisms: [mechanism], password: "new" } as const;
+  assert.match(
+    (await admin.post("users.setPassword", { ...user, isNew: true })).body.toString(),
+    "already exists",
+  );
+  assert.is((await admin.post("users.setPassword", user)).status, 409);
+  assert.match((await admin.post("users.delete", user)).body.toString(), "locks out a super user");
+  await admin.call("users.setPassword", { ...user, isConfirmed: true });
+  assert.equal((await described())?.credentials, [{ mechanism, iterations: 8192 }]);
+  await admin.call("users.delete", { ...user, isConfirmed: true });
+  assert.match(
+    (await admin.post("topics.delete", { topic: "_schemas" })).body.toString(),
+    "read-only",
+  );
+  const { warnings } = await admin.call("changes.plan", {
+    createAcl: { ...acl, principal: "user:ops" },
+  });
+  assert.match(warnings.join(), "does not begin with User:");
 });
 
 test("a session ends with its user, and a host ACL excludes the user", async ({

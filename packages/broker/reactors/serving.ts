@@ -3,6 +3,7 @@
 
 import type { Socket } from "@odradek/base";
 import { hasAuthorizer, LiveAuthorizer } from "@odradek/metadata/access/live_authorizer";
+import { nodePrincipals } from "@odradek/metadata/access/principals";
 import { checkTlsKeysUsed, type ResolvedConfig } from "@odradek/metadata/configs/mod";
 import { type ClusterImage, scramLogins, shareVersion, tokenLogins } from "@odradek/metadata";
 import {
@@ -276,6 +277,7 @@ export class Serving {
       shareCoordinators: share.local,
       schemas: this.#schemas,
       sessionEndMs: shared.sessionEndMs,
+      nodePrincipals: () => nodePrincipals(broker.node),
       hooks,
       quotas: this.#quotas,
       loggers,

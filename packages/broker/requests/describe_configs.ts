@@ -1,19 +1,28 @@
 // DescribeConfigs on a broker. `resourceDescriber` builds the results.
 
+import { SENT_BYTES_MAX } from "@odradek/base/texts/size_limits.mjs";
+import { CONFIG_RESOURCE } from "@odradek/metadata";
+import { type BrokerPrincipals, PRINCIPALS_KEY } from "@odradek/metadata/access/principals";
+import { superUsersOf } from "@odradek/metadata/access/settings";
+import { CONFIG_SOURCES } from "@odradek/metadata/configs/describe";
 import { resourceDescriber, undescribed } from "@odradek/metadata/configs/mod";
-import { CLUSTER, type Endpoint, endpoint } from "@odradek/network";
-import { DescribeConfigs } from "@odradek/protocol/messages/describe_configs";
+import { CLUSTER, type Endpoint, endpoint, type RequestContext } from "@odradek/network";
+import {
+  DescribeConfigs,
+  type DescribeConfigsRequest,
+} from "@odradek/protocol/messages/describe_configs";
 import { mapInSlices } from "./long_lists.ts";
 import type { Services } from "./services.ts";
 
 type DescribeConfigsServices = Pick<
   Services,
-  "clock" | "image" | "hooks" | "config" | "nodeId" | "loggers"
+  "clock" | "image" | "hooks" | "config" | "nodeId" | "loggers" | "nodePrincipals"
 >;
 
 export function describeConfigsEndpoint(services: DescribeConfigsServices): Endpoint {
   return endpoint(DescribeConfigs, {
     async handle(request, context) {
+      if (isForPrincipals(request)) return { results: [describePrincipals(services, context)] };
       const { nodeId, config, hooks, loggers } = services;
       const describe = resourceDescriber(request, {
         nodeId,
@@ -33,4 +42,30 @@ export function describeConfigsEndpoint(services: DescribeConfigsServices): Endp
       results: resources.map((asked) => undescribed(asked, refusal)),
     }),
   });
+}
+
+function isForPrincipals({ resources }: DescribeConfigsRequest): boolean {
+  const { resourceType, resourceName, configurationKeys: keys } = resources[0] ?? {};
+  const isClusterWide = resourceType === CONFIG_RESOURCE.broker && resourceName === "";
+  const isAlone = resources.length === 1 && keys?.length === 1;
+  return isClusterWide && isAlone && keys[0] === PRINCIPALS_KEY;
+}
+
+/** `super.users` is sensitive, but Alter on the cluster already lets a user grant itself all. */
+function describePrincipals(services: DescribeConfigsServices, context: RequestContext) {
+  const { config, hooks } = services;
+  const { principal, clientAddress } = context.connection;
+  const principals = (): BrokerPrincipals => ({
+    caller: `${principal.type}:${principal.name}`,
+    host: clientAddress,
+    superUsers: superUsersOf(config),
+    nodes: services.nodePrincipals?.() ?? [],
+    isOpenWithoutAcls: config.value("allow.everyone.if.no.acl.found"),
+  });
+  const json = hooks.allows(context, "Alter", CLUSTER) ? JSON.stringify(principals()) : null;
+  const value = json !== null && Buffer.byteLength(json) <= SENT_BYTES_MAX ? json : null;
+  const entry = { name: PRINCIPALS_KEY, value, readOnly: true, isSensitive: value === null };
+  const rest = { configSource: CONFIG_SOURCES.static, synonyms: [], documentation: null };
+  const resource = { resourceType: CONFIG_RESOURCE.broker, resourceName: "" };
+  return { ...resource, errorCode: 0, errorMessage: "", configs: [{ ...entry, ...rest }] };
 }

@@ -2,6 +2,7 @@
 
 import type { Clock, DiskSpace, NodeId, Random, Uuid } from "@odradek/base";
 import type { ClusterImage } from "@odradek/metadata";
+import type { NodePrincipal } from "@odradek/metadata/access/principals";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
 import type {
   ClientQuotas,
@@ -61,6 +62,7 @@ export interface Services {
   readonly schemas?: SchemaValidation;
   /** As `SharedByReactors.sessionEndMs`. */
   readonly sessionEndMs?: (() => number) | undefined;
+  readonly nodePrincipals?: () => readonly NodePrincipal[];
   readonly hooks: Hooks;
   /** Absent: no client has a quota. */
   readonly quotas?: ClientQuotas;

@@ -1,6 +1,6 @@
 // The texts of `acls` are those that Kafka's tool was recorded with, in our order.
 
-import type { Acl, AclFilter, Admin } from "@odradek/client";
+import type { Acl, AclFilter, Admin, Cluster } from "@odradek/client";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { Failure } from "../failure.ts";
@@ -16,6 +16,23 @@ const test = suite("acls");
 /** Keeps rules as a cluster does that matches only whole names. */
 class FakeAdmin {
   acls: Required<Acl>[] = [];
+
+  /** A controller of Apache Kafka, which reports neither permissions nor principals. */
+  connection(): { admin: Admin; cluster: Cluster } {
+    const cluster = {
+      admin: this,
+      settings: { ofControllers: true },
+      route: {},
+      security: {},
+      persist: (call: () => unknown) => call(),
+      ask: () => Promise.resolve({ results: [] }),
+    } as unknown as Cluster;
+    return { admin: cluster.admin, cluster };
+  }
+
+  describeCluster(): Promise<object> {
+    return Promise.resolve({ clusterId: "c" });
+  }
 
   describeAcls(filter: AclFilter): Promise<Required<Acl>[]> {
     const wanted = Object.entries(filter).filter(([key]) => key !== "patternType");
@@ -46,7 +63,7 @@ function session() {
   const fake = new FakeAdmin();
   const said = async (flags: AclsFlags, input = ""): Promise<string> => {
     const terminal = new MemoryTerminal(input);
-    await ACTIONS[actionOf(flags)]({ admin: fake as unknown as Admin, flags, terminal });
+    await ACTIONS[actionOf(flags)]({ ...fake.connection(), flags, terminal });
     return terminal.output;
   };
   return { fake, said };
@@ -195,7 +212,7 @@ test("acls --add warns of an ACL that would never match, and adds it as Kafka do
       operation: ["Read", "Write"],
       ...more,
     };
-    await addAcls({ admin: fake as unknown as Admin, flags, terminal });
+    await addAcls({ ...fake.connection(), flags, terminal });
     assert.match(terminal.remarks.join("\n"), warning);
     assert.ok(fake.acls.length > 0);
   }

@@ -1,13 +1,14 @@
 // acls --add
 
 import { unwrap } from "@odradek/client";
-import { hostNearMiss, principalNearMiss } from "@odradek/metadata/access/near_misses";
 import { Failure } from "../failure.ts";
+import { performAssessed } from "../operations/assessed.ts";
 import type { AclsContext } from "./flags.ts";
 import { entriesOf, patternTypeOf, type ResourceEntries, upper } from "./rules.ts";
 import { entryLines, entryText, resourceText } from "./text.ts";
 
-export async function addAcls({ admin, flags, terminal }: AclsContext): Promise<void> {
+export async function addAcls(context: AclsContext): Promise<void> {
+  const { flags } = context;
   const patternType = patternTypeOf(flags);
   if (patternType !== "literal" && patternType !== "prefixed") {
     const value = `A '--resource-pattern-type' value of '${upper(patternType)}'`;
@@ -19,7 +20,17 @@ export async function addAcls({ admin, flags, terminal }: AclsContext): Promise<
       "You must specify one of: --allow-principal, --deny-principal when trying to add ACLs.",
     );
   }
-  for (const line of new Set(all.flatMap(nearMissesOf))) terminal.remark(line, "warning");
+  const createAcl = all.flatMap(({ resource, entries }) =>
+    entries.map((entry) => ({ ...resource, patternType, ...entry })),
+  );
+  await performAssessed(context, { createAcl }, () => createMissing(context, all, patternType));
+}
+
+async function createMissing(
+  { admin, flags, terminal }: AclsContext,
+  all: readonly ResourceEntries[],
+  patternType: "literal" | "prefixed",
+): Promise<void> {
   const [added, existing]: [object[], object[]] = [[], []];
   for (const { resource, entries } of all) {
     const there = new Set((await admin.describeAcls(resource)).map(entryText));
@@ -43,23 +54,4 @@ export async function addAcls({ admin, flags, terminal }: AclsContext): Promise<
     for (const outcome of created.values()) unwrap(outcome);
   }
   if (flags.json === true) terminal.print(JSON.stringify({ added, existing }));
-}
-
-/** Warnings about ACLs that Kafka stores too, but that probably never match. */
-function nearMissesOf({ resource, entries }: ResourceEntries): string[] {
-  const warning = (subject: string, problem: string | undefined): string[] =>
-    problem === undefined ? [] : [`Warning: ${subject} ${problem}`];
-  const { resourceType, resourceName: name, patternType } = resource;
-  const isWildcard = name === "*" && patternType === "literal";
-  const glob =
-    name.includes("*") && !isWildcard
-      ? "matches * literally; for a prefix, omit the * and use --resource-pattern-type prefixed"
-      : undefined;
-  return [
-    ...warning(`${resourceType} ${name}`, glob),
-    ...entries.flatMap(({ principal, host }) => [
-      ...warning(`principal ${principal}`, principalNearMiss(principal)),
-      ...warning(`host ${host}`, hostNearMiss(host)),
-    ]),
-  ];
 }

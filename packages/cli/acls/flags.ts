@@ -1,6 +1,6 @@
 // The flags of `acls`, and which of them can stand together. The texts are those of Kafka's tool.
 
-import type { Admin } from "@odradek/client";
+import type { Admin, Cluster } from "@odradek/client";
 import { Failure } from "../failure.ts";
 import type { Terminal } from "../terminal.ts";
 
@@ -25,11 +25,13 @@ export interface AclsFlags {
   readonly idempotent?: boolean;
   readonly principal?: readonly string[];
   readonly force?: boolean;
+  readonly allowLockout?: boolean;
   readonly json?: boolean;
 }
 
 /** What the actions work with. */
 export interface AclsContext {
+  readonly cluster: Cluster;
   readonly admin: Admin;
   readonly flags: AclsFlags;
   readonly terminal: Terminal;

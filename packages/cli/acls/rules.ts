@@ -2,6 +2,7 @@
 
 import type { Acl, AclFilter, AclOperation, AclPermission, AclResourceType } from "@odradek/client";
 import { PATTERN_TYPES } from "@odradek/client/admin/security/acls";
+import { RESOURCE_OPERATIONS } from "@odradek/operations/assessment/ineffective_acls";
 import { Failure } from "../failure.ts";
 import type { AclsFlags } from "./flags.ts";
 
@@ -25,36 +26,7 @@ export interface ResourceEntries {
   readonly entries: readonly AclEntry[];
 }
 
-/** What can be done with resources of a type. */
-const OPERATIONS: Readonly<Record<AclResourceType, readonly AclOperation[]>> = {
-  "topic": [
-    "all",
-    "read",
-    "write",
-    "create",
-    "delete",
-    "alter",
-    "describe",
-    "describe-configs",
-    "alter-configs",
-  ],
-  "group": ["all", "read", "delete", "describe", "describe-configs", "alter-configs"],
-  "cluster": [
-    "all",
-    "create",
-    "alter",
-    "describe",
-    "cluster-action",
-    "describe-configs",
-    "alter-configs",
-    "idempotent-write",
-  ],
-  "transactional-id": ["all", "write", "describe", "two-phase-commit"],
-  "delegation-token": ["all", "describe"],
-  "user": ["all", "create-tokens", "describe-tokens"],
-};
-
-const ALL_OPERATIONS = [...new Set(Object.values(OPERATIONS).flat())];
+const ALL_OPERATIONS = [...new Set(Object.values(RESOURCE_OPERATIONS).flat())];
 
 /** `READ` is Read and read, `IdempotentWrite` idempotent-write. */
 function sameWord(one: string, other: string): boolean {
@@ -118,9 +90,9 @@ export function entriesOf(flags: AclsFlags): ResourceEntries[] {
             ]),
           ]
         : given;
-    const others = operations.filter((one) => !OPERATIONS[resourceType].includes(one));
+    const others = operations.filter((one) => !RESOURCE_OPERATIONS[resourceType].includes(one));
     if (others.length > 0) {
-      const known = OPERATIONS[resourceType].map(upper).join(", ");
+      const known = RESOURCE_OPERATIONS[resourceType].map(upper).join(", ");
       throw new Failure(`ResourceType ${upper(resourceType)} only supports operations [${known}]`);
     }
     return operations.length === 0 ? [] : [{ resource, entries: entries(flags, operations) }];

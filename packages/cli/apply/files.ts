@@ -1,39 +1,59 @@
 // Reads the manifests and passwords that `apply` is given.
 
-import { readdir, stat } from "node:fs/promises";
 import { dirname, isAbsolute, join } from "node:path";
-import { Fault, reason } from "@odradek/base";
-import { MANIFEST_BYTES_MAX } from "@odradek/base/texts/size_limits.mjs";
+import { Fault } from "@odradek/base";
+import { MANIFEST_BYTES_MAX, sizeText } from "@odradek/base/texts/size_limits.mjs";
 import { placeholderIn } from "@odradek/metadata/configs/credentials/placeholder";
-import type { YamlFile } from "@odradek/operations/apply/files/manifest";
-import type { DeclaredUser, PasswordSource } from "@odradek/operations/apply/state";
+import { parseManifest, type YamlFile } from "@odradek/operations/apply/files/manifest";
+import { spareSkippedFile } from "@odradek/operations/apply/files/skipped";
+import { SPLIT_REMEDY } from "@odradek/operations/apply/files/yaml_tree";
+import type { DeclaredState, DeclaredUser, PasswordSource } from "@odradek/operations/apply/state";
+import { counted } from "@odradek/operations/texts";
 import { Failure } from "../failure.ts";
 import { readText } from "../flags/text_file.ts";
 import type { Terminal } from "../terminal.ts";
+import { findManifests, namesIn } from "./directories.ts";
 
-/** A directory stands for its YAML and JSON files, without those of its subdirectories. */
-export async function readManifests(paths: readonly string[]): Promise<YamlFile[]> {
+export interface ManifestFlags {
+  readonly file: readonly string[];
+  readonly recursive?: boolean;
+  readonly strimzi?: readonly string[];
+}
+
+const TOTAL_BYTES_MAX = 2 * MANIFEST_BYTES_MAX;
+
+export async function readManifests(flags: ManifestFlags): Promise<DeclaredState> {
+  const { applied, skipped } = await findManifests(flags.file, flags.recursive === true);
+  const manifest = parseManifest(await readAll(applied), flags.strimzi);
+  const names: string[] = [];
+  for (const path of skipped) {
+    if (await spareSkippedFile(manifest, () => readYaml(path))) names.push(`"${path}"`);
+  }
+  if (names.length > 0) {
+    const hint = flags.recursive === true ? "" : "; --recursive applies subdirectories";
+    const what = `skipping ${counted("file", names)}, whose resources are left unchanged`;
+    manifest.warnings.push(what + hint);
+  }
+  return manifest;
+}
+
+async function readAll(paths: readonly string[]): Promise<YamlFile[]> {
   const files: YamlFile[] = [];
-  for (const given of paths) {
-    for (const path of await filesAt(given)) {
-      files.push({ path, text: await readText(path, MANIFEST_BYTES_MAX) });
-    }
+  let bytes = 0;
+  for (const path of paths) {
+    const file = await readYaml(path);
+    files.push(file);
+    bytes += Buffer.byteLength(file.text);
+    if (bytes <= TOTAL_BYTES_MAX) continue;
+    throw new Failure(
+      `The files exceed the limit of ${sizeText(TOTAL_BYTES_MAX)}; ${SPLIT_REMEDY}`,
+    );
   }
   return files;
 }
 
-async function filesAt(path: string): Promise<string[]> {
-  const status = path === "-" ? undefined : await stat(path).catch(() => undefined);
-  if (status?.isDirectory() !== true) return [path];
-  const names = (await namesIn(path)).filter((name) => /^[^.].*\.(ya?ml|json)$/i.test(name));
-  if (names.length === 0) throw new Failure(`"${path}" contains no .yaml, .yml or .json file`);
-  return names.sort().map((name) => join(path, name));
-}
-
-function namesIn(directory: string): Promise<string[]> {
-  return readdir(directory).catch((error: unknown) => {
-    throw new Failure(`Cannot read "${directory}": ${reason(error)}`);
-  });
+async function readYaml(path: string): Promise<YamlFile> {
+  return { path, text: await readText(path, MANIFEST_BYTES_MAX) };
 }
 
 /** Passwords by user name. `directory` has a file for users whose manifest names no password. */

@@ -10,6 +10,7 @@ import { Failure } from "../failure.ts";
 import { failureText } from "../failure_text.ts";
 import { addConnectionFlags, connection } from "../flags/connection.ts";
 import { gather } from "../flags/values.ts";
+import { ALLOW_LOCKOUT } from "../operations/assessed.ts";
 import type { Terminal } from "../terminal.ts";
 
 const ACTIONS: Readonly<Record<AclsAction, (context: AclsContext) => Promise<void>>> = {
@@ -52,6 +53,7 @@ export const acls: CliCommand = {
       .option("--consumer", "Read and Describe on topics, Read on groups")
       .option("--principal <User:name>", "with --list: only ACLs of this principal", gather)
       .option("--force", "remove without confirmation")
+      .option(...ALLOW_LOCKOUT)
       .option("--json", "output as JSON");
     program.action((flags: AclsFlags) => run(flags, terminal));
   },
@@ -62,7 +64,7 @@ async function run(flags: AclsFlags, terminal: Terminal): Promise<void> {
   const { cluster } = await connection({ ...flags }, { terminal });
   await using _ = cluster;
   try {
-    await action({ admin: new Admin(cluster), flags, terminal });
+    await action({ cluster, admin: new Admin(cluster), flags, terminal });
   } catch (error) {
     // Wrong usage is told as it is, the rest on standard output, as Kafka's tool does.
     if (error instanceof Failure) throw error;

@@ -2,6 +2,7 @@
 // clients, addresses and subscriptions of client metrics (kafka-configs).
 
 import { Admin, BrokerRefused } from "@odradek/client";
+import type { OverrideOptions } from "@odradek/operations/assessment/change";
 import type { Command } from "commander";
 import type { CliCommand } from "../command.ts";
 import { alter } from "../configs/alter.ts";
@@ -19,9 +20,10 @@ import type { ConfigsContext } from "../configs/flags.ts";
 import { Failure } from "../failure.ts";
 import { addConnectionFlags, connection } from "../flags/connection.ts";
 import { readProperties } from "../flags/text_file.ts";
+import { ALLOW_DATA_LOSS, ALLOW_LOCKOUT } from "../operations/assessed.ts";
 import type { Terminal } from "../terminal.ts";
 
-interface ConfigsFlags {
+interface ConfigsFlags extends OverrideOptions {
   readonly describe?: boolean;
   readonly alter?: boolean;
   readonly all?: boolean;
@@ -69,6 +71,8 @@ export const configs: CliCommand = {
       .option("--add-config <k=v,k=[v,v]>", "configs to add; put [] around values with commas")
       .option("--add-config-file <file>", "properties file with configs to add")
       .option("--delete-config <k,k>", "configs to delete")
+      .option(...ALLOW_LOCKOUT)
+      .option(...ALLOW_DATA_LOSS)
       .option("--json", "output as JSON")
       .addHelpText("after", SCRAM_HELP);
     const flags = entityFlags(program);
@@ -111,7 +115,7 @@ async function run(
   const { cluster } = await connection({ ...flags }, { terminal });
   await using _ = cluster;
   const { ofControllers } = cluster.settings;
-  const context = { admin: new Admin(cluster), terminal, entities, flags, ofControllers };
+  const context = { cluster, admin: new Admin(cluster), terminal, entities, flags, ofControllers };
   try {
     if (changes === undefined) await describe(context);
     else await alter(context, changes);

@@ -1,5 +1,6 @@
 // odradek export: prints topics, configs, users, ACLs and quotas as YAML that `apply` reads.
 
+import { hiddenTopicsOf } from "@odradek/operations/apply/checks";
 import { exportNative, yamlText } from "@odradek/operations/apply/export_native";
 import { exportStrimzi, STRIMZI_SECTIONS } from "@odradek/operations/apply/export_strimzi";
 import { readState } from "@odradek/operations/apply/read_state";
@@ -12,6 +13,7 @@ import type { Terminal } from "../terminal.ts";
 interface ExportFlags {
   readonly only?: string;
   readonly strimzi?: string;
+  readonly allowUnknown?: boolean;
   readonly json?: boolean;
 }
 
@@ -27,6 +29,7 @@ export const exportCommand: CliCommand = {
     program
       .option("--only <section,…>", `export only these: ${SECTIONS.join(", ")}`)
       .option("--strimzi <cluster>", "print KafkaTopic and KafkaUser resources for this cluster")
+      .option("--allow-unknown", "do not mark an export that lacks topics or brokers as incomplete")
       .option("--json", "output as JSON")
       .action((flags: ExportFlags) => run(flags, terminal));
   },
@@ -37,9 +40,20 @@ async function run(flags: ExportFlags, terminal: Terminal): Promise<void> {
   const sections = sectionsOf(flags);
   const { cluster } = await connection({ ...flags }, { terminal });
   await using _ = cluster;
+  const hidden = sections.has("topics") ? await hiddenTopicsOf(cluster) : [];
   const state = await readState(cluster, { sections });
+  const incomplete: Section[] = [];
+  if (flags.allowUnknown !== true) {
+    if (hidden.length > 0) incomplete.push("topics");
+    if (state.unavailableBrokers.length > 0) incomplete.push("brokers");
+  }
   const { documents, warnings } =
-    strimzi === undefined ? exportNative(state, sections) : exportStrimzi(state, strimzi);
+    strimzi === undefined
+      ? exportNative(state, sections, incomplete)
+      : exportStrimzi(state, strimzi, incomplete);
+  for (const { message } of hidden) {
+    terminal.remark(`Warning: the export lacks hidden topics. ${message}`, "warning");
+  }
   for (const warning of warnings) terminal.remark(`Warning: ${warning}`, "warning");
   const list = { apiVersion: "v1", kind: "List", items: documents };
   if (flags.json !== true) terminal.write(yamlText(documents.length === 0 ? [list] : documents));

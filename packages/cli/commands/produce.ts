@@ -6,7 +6,7 @@ import { Option } from "commander";
 import type { CliCommand } from "../command.ts";
 import { checkFixedParts, type FixedParts, gatherHeader } from "../console/fixed_parts.ts";
 import { LineReader, lineReaderOptions } from "../console/line_reader.ts";
-import { LineSender } from "../console/line_sender.ts";
+import { LineSender, withoutTrailingBlanks } from "../console/line_sender.ts";
 import { type LineEncoding, type LineLimit, readByteLines } from "../console/lines.ts";
 import { Failure } from "../failure.ts";
 import { failureText } from "../failure_text.ts";
@@ -113,7 +113,12 @@ async function run(flags: ProduceFlags, terminal: Terminal): Promise<void> {
   await using producer = new Producer(cluster, settings);
   const sender = new LineSender({ producer, reader, encode, terminal, flags });
   const [limit, encoding] = [lineLimit(settings), lineEncoding(flags, terminal)];
-  const linesOf: ReadLines = (input) => readByteLines(input, limit, encoding);
+  const linesOf: ReadLines = (input) => {
+    const lines = readByteLines(input, limit, encoding);
+    // With a schema a blank line is an error, unless it stands for null.
+    const isBlankInvalid = encode !== undefined && readerOptions.nullMarker?.trim() !== "";
+    return isBlankInvalid && !terminal.isInputTyped ? withoutTrailingBlanks(lines) : lines;
+  };
   try {
     if (flags.value === undefined) await sendLines(terminal, sender, linesOf);
     else await sender.send(Buffer.from(flags.value));

@@ -7,6 +7,7 @@ import { Failure } from "../failure.ts";
 import { failureText } from "../failure_text.ts";
 import { addConnectionFlags, connection } from "../flags/connection.ts";
 import { gatherProperty, integer } from "../flags/values.ts";
+import { ALLOW_DATA_LOSS } from "../operations/assessed.ts";
 import type { Terminal } from "../terminal.ts";
 import { alterTopics } from "../topics/alter.ts";
 import { createTopic } from "../topics/create.ts";
@@ -53,6 +54,7 @@ export const topics: CliCommand = {
       .option("--unavailable-partitions", "only partitions without a leader")
       .option("--topics-with-overrides", "only topics with config overrides")
       .option("--partition-size-limit-per-response <n>", "partitions per request", integer)
+      .option(...ALLOW_DATA_LOSS)
       .option("--json", "output as JSON");
     program.addOption(new Option("--delete-config <name>").hideHelp());
     program.action((flags: TopicsFlags & { deleteConfig?: string }) => runTopics(flags, terminal));

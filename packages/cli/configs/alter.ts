@@ -7,6 +7,7 @@ import {
   unwrap,
 } from "@odradek/client";
 import { Failure } from "../failure.ts";
+import { performAssessed } from "../operations/assessed.ts";
 import { withoutBrackets } from "./changes.ts";
 import { type Entity, type EntityType, QUOTA_TYPES, RESOURCES, singular } from "./entity.ts";
 import type { Alterations, ConfigsContext } from "./flags.ts";
@@ -45,10 +46,11 @@ function doneLine({ type, name }: Entity): string {
 }
 
 async function alterResource(
-  { admin, entities }: ConfigsContext,
+  context: ConfigsContext,
   { additions, deletions }: Alterations,
   type: ConfigResource["type"],
 ): Promise<void> {
+  const { admin, entities } = context;
   const name = entities[0]?.name ?? "";
   if (name === "" && type !== "broker") {
     throw new Failure(`Entity type ${entities[0]?.type} has no default: specify --entity-name`);
@@ -57,7 +59,9 @@ async function alterResource(
     [...additions].map(([key, value]) => [key, withoutBrackets(value)]),
   );
   const change = { type, name, set, unset: deletions };
-  unwrap((await admin.alterConfigs([change])).get(change));
+  await performAssessed(context, { alterConfig: [change] }, async () =>
+    unwrap((await admin.alterConfigs([change])).get(change)),
+  );
 }
 
 async function alterQuotas(
@@ -102,9 +106,10 @@ function isOfScram({ additions, deletions }: Alterations): boolean {
 }
 
 async function alterScram(
-  { admin, entities, terminal }: ConfigsContext,
+  context: ConfigsContext,
   { additions, deletions }: Alterations,
 ): Promise<void> {
+  const { admin, entities, terminal } = context;
   const [{ type, name }, ...more] = entities as [Entity, ...Entity[]];
   if (type !== "users" || more.length > 0) {
     throw new Failure("SCRAM credentials require a single user, specified with --entity-name");
@@ -120,10 +125,16 @@ async function alterScram(
     const both = "Cannot alter both quota and SCRAM credential configs simultaneously";
     throw new Failure(`${both} for 'users' using --bootstrap-server.`);
   }
-  const set: ScramCredential[] = [];
-  // One after the other: each may ask for its password.
+  const credentials: (ScramCredential & { readonly password: string })[] = [];
+  // Each credential may prompt for its password, so they are read in sequence.
   for (const [mechanism, text] of additions) {
-    set.push(await scramCredential(mechanism, text, { user: name, terminal }));
+    credentials.push(await scramCredential(mechanism, text, { user: name, terminal }));
   }
-  await admin.alterScramUser({ user: name, set, unset: deletions.filter(isMechanism) });
+  const set = credentials.map(({ password: _, ...salted }) => salted);
+  const unset = deletions.filter(isMechanism);
+  const change = {
+    setCredential: credentials.map((one) => ({ ...one, user: name })),
+    deleteCredential: unset.map((mechanism) => ({ user: name, mechanism })),
+  };
+  await performAssessed(context, change, () => admin.alterScramUser({ user: name, set, unset }));
 }

@@ -30,7 +30,7 @@ export async function scramCredential(
   name: string,
   text: string,
   { user, terminal }: { readonly user: string; readonly terminal: Terminal },
-): Promise<ScramCredential> {
+): Promise<ScramCredential & { readonly password: string }> {
   if (!isMechanism(name)) throw new Failure(`${name} is not a SCRAM mechanism`);
   const { iterations, ...sources } = readSettings(name, withoutBrackets(text));
   const password = await readPassword({ ...sources, of: user }, terminal);
@@ -41,6 +41,7 @@ export async function scramCredential(
   const salting = { salt: randomSalt(systemRandom), iterations };
   return {
     mechanism: name,
+    password,
     ...salting,
     saltedPassword: saltedPassword(name, password, salting),
   };

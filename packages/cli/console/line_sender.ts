@@ -127,3 +127,17 @@ export class LineSender {
     this.#reported.add(problem);
   }
 }
+
+/** For input in which a blank line is an error: of several in a row, only the first is yielded. */
+export async function* withoutTrailingBlanks(lines: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  let blank: Buffer | undefined;
+  for await (const line of lines) {
+    if (line.every((byte) => byte === 0x20 || byte === 0x09 || byte === 0x0d)) {
+      blank ??= Buffer.from(line);
+      continue;
+    }
+    if (blank !== undefined) yield blank;
+    blank = undefined;
+    yield line;
+  }
+}

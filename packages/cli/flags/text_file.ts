@@ -7,10 +7,13 @@ import { decodeText } from "@odradek/base/texts/decode.mjs";
 import { CONFIG_FILE_BYTES_MAX } from "@odradek/base/texts/size_limits.mjs";
 import { checkSize, readFileUpTo, readStreamUpTo } from "@odradek/log/disk/size_limit";
 import { parseProperties } from "@odradek/metadata/configs/sources/properties";
+import { noteInput } from "../input/memory.ts";
 
 /** Throws Fault "configuration" if the file is unreadable, too large, or not Unicode. */
 export async function readText(path: string, bytesMax = CONFIG_FILE_BYTES_MAX): Promise<string> {
-  return await naming(path, async () => decodeText(await readBytes(path, bytesMax)));
+  const bytes = await readBytes(path, bytesMax);
+  if (bytesMax > CONFIG_FILE_BYTES_MAX) noteInput(bytes.length);
+  return await naming(path, () => decodeText(bytes));
 }
 
 /** The text of a properties file. As in Java, one that is not Unicode has one byte a character. */

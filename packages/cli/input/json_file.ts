@@ -9,6 +9,7 @@ import { readText } from "../flags/text_file.ts";
 import type { Terminal } from "../terminal.ts";
 import { excerpt } from "./excerpt.ts";
 import { type JsonPath, lineAndColumn, scanJson } from "./json_syntax.ts";
+import { hasMoreValues } from "./memory.ts";
 
 interface JsonSource {
   readonly file: string;
@@ -18,6 +19,8 @@ interface JsonSource {
 }
 
 const WARNINGS_MAX = 5;
+/** A plan with log directories for 250,000 partitions, which is the limit of a request. */
+const VALUES_MAX = 3_000_000;
 
 /** Matches wherever a number might have a fraction or an exponent. */
 const MAY_HAVE_FRACTION = /\d[.eE][\d+-]+\s*[,\]}]/;
@@ -30,6 +33,10 @@ export async function readJson(file: string): Promise<JsonValue> {
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
     throw new Fault("configuration", `Cannot read "${file}" as JSON: ${error.message}`);
+  }
+  if (hasMoreValues(text, VALUES_MAX)) {
+    const problem = `it exceeds the limit of ${VALUES_MAX} values; split it`;
+    throw new Fault("configuration", `Cannot use "${file}": ${problem}`);
   }
   // A reviver makes parsing several times slower, and hardly any file needs it.
   const value: unknown = JSON.parse(text, MAY_HAVE_FRACTION.test(text) ? onlyExact : undefined);

@@ -5,6 +5,7 @@ import { Fault } from "@odradek/base";
 import type { Cluster } from "@odradek/client";
 import { BrokerRefused } from "@odradek/client/refused";
 import type { OperationContext, OperationPlan } from "@odradek/operations/operation";
+import { Unsupported } from "@odradek/protocol/schema/codec";
 import type { Command } from "commander";
 import { Failure } from "../failure.ts";
 import { failureText } from "../failure_text.ts";
@@ -88,7 +89,8 @@ export async function runPlanned<Plan extends OperationPlan, Base extends object
   };
   try {
     plan = await command.plan(context);
-    if (!isJson && plan.clusterId) terminal.print(`Cluster: ${plan.clusterId}`);
+    const hasSteps = plan.steps.length > 0;
+    if (!isJson && hasSteps && plan.clusterId) terminal.print(`Cluster: ${plan.clusterId}`);
     if (!isJson) command.printDetails?.(plan, terminal);
     const status = showPlan(plan, { flags, terminal });
     if (status === undefined) {
@@ -103,7 +105,9 @@ export async function runPlanned<Plan extends OperationPlan, Base extends object
       finish("interrupted");
       throw new Failure(`Interrupted. ${hint}`, { exitCode: INTERRUPTED });
     }
-    const isExpected = [Fault, BrokerRefused, Failure].some((type) => error instanceof type);
+    const isExpected = [Fault, BrokerRefused, Failure, Unsupported].some(
+      (type) => error instanceof type,
+    );
     if (isExpected) finish("failed", { error: failureText(error) });
     throw error;
   }

@@ -1,12 +1,14 @@
 // Encodes the JSON lines of `produce` with registered schemas.
 
 import { isUtf8 } from "node:buffer";
+import { reason } from "@odradek/base";
 import { type Content, SchemaMismatch } from "@odradek/client";
 import { SchemaRegistryError, recordEncoder, type SchemaRegistryClient } from "@odradek/serdes";
 import { SUBJECT_NOT_FOUND } from "@odradek/serdes/registry/schema_registry";
 import type { LineRecord } from "../console/line_sender.ts";
 import { Failure } from "../failure.ts";
 import type { ConnectionProfile } from "../profiles/selection.ts";
+import { hasMoreValues } from "../input/memory.ts";
 import type { EncodingFlags } from "./encoding_flags.ts";
 import { openRegistry } from "./open_registry.ts";
 import { throwAsFailure } from "./registry_failure.ts";
@@ -14,6 +16,8 @@ import { readSchema } from "./schema_file.ts";
 
 type Flags = EncodingFlags & { readonly topic: string };
 type PartEncoder = (content: Content | undefined, lineNumber: number) => Content;
+
+const LINE_VALUES_MAX = 1_000_000;
 
 /** Finds or registers the schemas. The function throws Failure for a line that does not match. */
 export async function lineEncoder(
@@ -56,9 +60,16 @@ async function partEncoder(
     if (!isUtf8(bytes)) throw new Failure(`${what} is not valid UTF-8`);
     const json = bytes.toString();
     if (json.trim() === "") throw new Failure(`${what} is empty, which is not valid JSON`);
+    if (hasMoreValues(json, LINE_VALUES_MAX)) {
+      throw new Failure(`${what} exceeds the limit of ${LINE_VALUES_MAX} JSON values; split it`);
+    }
     try {
       return encoder.encode(json);
     } catch (error) {
+      // Parsers and validators are recursive, and some wrap the RangeError.
+      if (reason(error).includes("Maximum call stack size")) {
+        throw new Failure(`${what} is nested too deeply; use at most 1000 levels`);
+      }
       if (!(error instanceof SchemaMismatch)) throw error;
       throw new Failure(
         `${what} does not match version ${version.version} of ${subject}: ${error.message}`,

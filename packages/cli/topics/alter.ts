@@ -2,6 +2,7 @@
 
 import { BrokerRefused, type TopicView, unwrap } from "@odradek/client";
 import { Failure } from "../failure.ts";
+import { performAssessed } from "../operations/assessed.ts";
 import { parseAssignment } from "./assignment.ts";
 import type { TopicsContext } from "./flags.ts";
 import { selectTopics } from "./select.ts";
@@ -19,7 +20,10 @@ export async function alterTopics(context: TopicsContext): Promise<void> {
     const { changeReplicationFactor } = await import("./replication_factor.ts");
     await changeReplicationFactor(context, names);
   }
-  if (partitions !== undefined) await addPartitions(context, selected, partitions);
+  if (partitions !== undefined) {
+    const change = { addPartitions: names.map((name) => ({ name, partitions })) };
+    await performAssessed(context, change, () => addPartitions(context, selected, partitions));
+  }
   if (flags.json !== true) return;
   const altered = names.map((name) => ({ name, partitions, replicationFactor }));
   terminal.print(JSON.stringify({ altered }));

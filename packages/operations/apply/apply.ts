@@ -2,6 +2,8 @@
 
 import { unlessAborted } from "@odradek/base";
 import type { Cluster } from "@odradek/client";
+import type { Consequence, InheritedValue } from "../assessment/change.ts";
+import { checkPassword } from "../assessment/passwords.ts";
 import {
   type OperationContext,
   OperationFailed,
@@ -9,24 +11,20 @@ import {
   waitUntil,
 } from "../operation.ts";
 import { counted } from "../texts.ts";
-import {
-  type ApplyAction,
-  type ResourceChange,
-  type DifferenceOptions,
-  differenceOf,
-  type FieldChange,
-} from "./difference.ts";
-import { checkPassword } from "./passwords.ts";
+import type { ApplyAction, FieldChange, ResourceChange } from "./actions.ts";
+import { type ApplyCheckOptions, checkApply } from "./checks.ts";
+import { type DifferenceOptions, differenceOf } from "./difference.ts";
 import { readState } from "./read_state.ts";
 import { type Rejection, sendRequests } from "./requests.ts";
 import type { ClusterState, DeclaredState, UserState } from "./state.ts";
 
-export type ApplyOptions = Omit<DifferenceOptions, "changedPasswords">;
+export type ApplyOptions = Omit<DifferenceOptions, "changedPasswords"> & ApplyCheckOptions;
 
 export interface ApplyPlan extends OperationPlan {
   readonly changes: readonly ResourceChange[];
   /** The deletions that only `prune` performs. */
   readonly kept: readonly ResourceChange[];
+  readonly consequences: readonly Consequence[];
 }
 
 /** The requests contain passwords, so they are not part of the plan. */
@@ -47,6 +45,7 @@ export async function prepareApply(
   const selection = {
     sections: manifest.sections,
     declared: manifest.resources,
+    withAccess: manifest.ownedUsers.size > 0,
   };
   const state = await unlessAborted(readState(cluster, selection), signal);
   const { changed, unknown } = await unlessAborted(
@@ -55,17 +54,27 @@ export async function prepareApply(
   );
   const difference = differenceOf(manifest, state, { ...options, changedPasswords: changed });
   const { actions, kept } = difference;
+  const checks = await unlessAborted(
+    checkApply(cluster, { manifest, state, actions }, options),
+    signal,
+  );
+  const inherited = Map.groupBy(checks.inherited, ({ type, name }) => `${type} ${name}`);
   const rejections = await sendRequests(cluster, actions, { validateOnly: true, signal });
   const changes = actions.map(({ change }) => change);
   const plan: ApplyPlan = {
-    steps: changes.map(changeText),
+    clusterId: checks.clusterId,
+    steps: changes.map((change) => changeText(change, inherited.get(subjectOf(change)))),
     warnings: [
       ...manifest.warnings,
-      ...keptWarnings(kept),
+      ...checks.warnings,
+      ...keptWarnings("--prune would delete", kept),
+      ...keptWarnings("outside the prefix of --prune, KafkaUsers keep", difference.outOfScope),
       ...prefixWarnings(options, [manifest, state]),
       ...passwordWarnings(unknown),
     ],
-    obstacles: [...difference.obstacles, ...rejections.map(rejectionText)],
+    obstacles: [...difference.obstacles, ...rejections.map(rejectionText), ...checks.obstacles],
+    unknown: checks.unknown,
+    consequences: checks.consequences,
     changes,
     kept,
   };
@@ -160,21 +169,24 @@ function prefixWarnings(
   return [`no name begins with "${prune.prefix}": --prune takes a prefix, not a pattern or a file`];
 }
 
-function keptWarnings(kept: readonly ResourceChange[]): string[] {
+function keptWarnings(lead: string, kept: readonly ResourceChange[]): string[] {
   if (kept.length === 0) return [];
   const names = kept.map((change) =>
     change.action === "delete"
       ? subjectOf(change)
       : `${change.fields.map(({ name }) => name).join(" and ")} of ${subjectOf(change)}`,
   );
-  return [`--prune would delete ${counted("undeclared item", names)}`];
+  return [`${lead} ${counted("undeclared item", names)}`];
 }
 
 /** Names the line of the config key that the broker's message mentions, if there is one. */
 function rejectionText({ action: { change, declared }, error }: Rejection): string {
   const words = new Set(error.message.match(/[\w-]+(\.[\w-]+)*/g));
-  const [, keyOrigin] = [...(declared?.keyOrigins ?? [])].find(([key]) => words.has(key)) ?? [];
-  const origin = keyOrigin ?? declared?.origin;
+  const index = [...(declared?.config?.keys() ?? [])].findIndex((key) => words.has(key));
+  const origin = declared?.origin.replace(
+    /\d+$/,
+    (line) => `${declared.keyLines?.[index] ?? line}`,
+  );
   const text = `cannot ${change.action} ${subjectOf(change)}: ${error.message}`;
   return origin === undefined ? text : `${origin}: ${text}`;
 }
@@ -185,11 +197,15 @@ function subjectOf({ kind, name }: ResourceChange): string {
 
 const VERBS = { create: "Create", alter: "Alter", delete: "Delete" } as const;
 
-function changeText(change: ResourceChange): string {
+function changeText(change: ResourceChange, inherited: readonly InheritedValue[] = []): string {
   const { action, kind, fields } = change;
   const text = `${VERBS[action]} ${subjectOf(change)}`;
   if (action === "delete" && kind === "topic") return `${text}, with all its records`;
-  const fieldText = ({ name, from, to }: FieldChange): string =>
-    action === "create" ? `${name}=${to}` : `${name} ${from ?? "(unset)"} -> ${to ?? "(unset)"}`;
+  const fieldText = ({ name, from, to }: FieldChange): string => {
+    if (action === "create") return `${name}=${to}`;
+    const value = inherited.find(({ key }) => key === name)?.value;
+    const unset = value ? `(unset) [inherits ${value}]` : "(unset)";
+    return `${name} ${from ?? "(unset)"} -> ${to ?? unset}`;
+  };
   return fields.length === 0 ? text : `${text}: ${fields.map(fieldText).join(", ")}`;
 }

@@ -1,13 +1,6 @@
 // Compares a manifest with a cluster. The result is a list of changes, each with the requests that
 // perform it. Pure.
 
-import type {
-  ConfigChange,
-  NewPartitions,
-  NewTopic,
-  QuotaChange,
-  ScramMechanism,
-} from "@odradek/client";
 import {
   brokerDefinition,
   clientMetricsDefinition,
@@ -15,7 +8,9 @@ import {
   topicDefinition,
 } from "@odradek/metadata/configs/catalogue";
 import { HIDDEN, parseConfig } from "@odradek/metadata/configs/parse";
+import { isStateTopic } from "@odradek/metadata/guards/state_topics";
 import { SCRAM_ITERATIONS } from "@odradek/network/security/sasl/scram";
+import type { ApplyAction, FieldChange, ResourceChange } from "./actions.ts";
 import {
   type AclState,
   aclKey,
@@ -30,55 +25,16 @@ import {
   quotaKey,
   quotaLabel,
   type ResourceState,
+  resourceLabel,
   type UserState,
 } from "./state.ts";
-
-export interface FieldChange {
-  readonly name: string;
-  /** Null if the field is not set. Secrets appear as `[hidden]`. */
-  readonly from: string | null;
-  readonly to: string | null;
-}
-
-/** One difference as users see it. It contains no secrets. */
-export interface ResourceChange {
-  readonly action: "create" | "alter" | "delete";
-  readonly kind: ConfiguredType | "user" | "acl" | "quota";
-  readonly name: string;
-  readonly fields: readonly FieldChange[];
-}
-
-export interface PasswordCredential {
-  readonly user: string;
-  readonly mechanism: ScramMechanism;
-  readonly iterations: number;
-  readonly password: string;
-}
-
-/** The argument of each kind of request. */
-export interface Requests {
-  readonly createTopic: NewTopic;
-  readonly addPartitions: NewPartitions;
-  readonly alterConfig: ConfigChange;
-  readonly alterQuota: QuotaChange;
-  readonly setCredential: PasswordCredential;
-  readonly createAcl: AclState;
-  readonly deleteTopic: string;
-  readonly deleteCredential: Pick<PasswordCredential, "user" | "mechanism">;
-  readonly deleteAcl: AclState;
-}
-
-export interface ApplyAction {
-  readonly change: ResourceChange;
-  readonly requests: { readonly [K in keyof Requests]?: readonly Requests[K][] };
-  /** The entry of the manifest; undefined for a resource that is pruned. */
-  readonly declared?: Pick<DeclaredResource, "origin"> & Partial<DeclaredResource>;
-}
 
 export interface StateDifference {
   readonly actions: ApplyAction[];
   /** The deletions that only `prune` performs. */
   readonly kept: ResourceChange[];
+  /** What a KafkaUser no longer declares, but the prefix of `prune` excludes. */
+  readonly outOfScope: ResourceChange[];
   /** Differences that `apply` cannot resolve. */
   readonly obstacles: string[];
 }
@@ -115,14 +71,14 @@ const DEFINITIONS = {
 } as const;
 
 class Comparison {
-  readonly difference: StateDifference = { actions: [], kept: [], obstacles: [] };
+  readonly difference: StateDifference = { actions: [], kept: [], outOfScope: [], obstacles: [] };
   readonly #options: DifferenceOptions;
 
   constructor(options: DifferenceOptions) {
     this.#options = options;
   }
 
-  resources({ resources, unmanagedTopics }: DeclaredState, state: ClusterState): void {
+  resources({ resources, unmanagedTopics, spared }: DeclaredState, state: ClusterState): void {
     const keyOf = ({ type, name }: ResourceState): string => `${type}:${name}`;
     const undeclared = new Map(state.resources.map((one) => [keyOf(one), one]));
     for (const wanted of resources) {
@@ -138,6 +94,7 @@ class Comparison {
     for (const current of undeclared.values()) {
       const { type, name } = current;
       if (!this.#isInScope(type === "broker" ? "" : name)) continue;
+      if (spared.has(resourceLabel(current))) continue;
       if (type !== "topic") this.#unsetKeys(current, new Map());
       else if (!state.internalTopics.has(name) && !unmanagedTopics.has(name)) {
         if (isSystemTopic(name) && this.#options.prune?.prefix.startsWith("_") !== true) continue;
@@ -179,7 +136,7 @@ class Comparison {
     };
     const change = changeOf("alter", wanted, fields);
     if (fields.length > 0) this.difference.actions.push({ change, requests, declared: wanted });
-    this.#unsetKeys(current, wanted.config);
+    if (type !== "topic" || !isStateTopic(name)) this.#unsetKeys(current, wanted.config);
   }
 
   /** Undefined if the topic needs no more partitions. Reports sizes that cannot be applied. */
@@ -225,7 +182,16 @@ class Comparison {
       if (current !== undefined) this.#deleteCredentials(current, wanted);
     }
     for (const current of undeclared.values()) {
-      if (this.#isInScope(current.name)) this.#deleteCredentials(current, undefined);
+      const { name } = current;
+      if (manifest.unmanagedUsers.has(name) || manifest.spared.has(`user ${name}`)) continue;
+      if (manifest.sections.has("users") && this.#isInScope(name)) {
+        this.#deleteCredentials(current, undefined);
+      } else if (manifest.ownedUsers.has(name)) {
+        // A KafkaUser cannot express other mechanisms, so they stay.
+        const others = [...current.credentials].filter(([one]) => one !== "SCRAM-SHA-512");
+        const rest = others.length === 0 ? undefined : { name, credentials: new Map(others) };
+        this.#deleteCredentials(current, rest, this.#isInScope(name));
+      }
     }
   }
 
@@ -258,7 +224,11 @@ class Comparison {
     });
   }
 
-  #deleteCredentials({ name, credentials }: UserState, wanted: UserState | undefined): void {
+  #deleteCredentials(
+    { name, credentials }: UserState,
+    wanted: UserState | undefined,
+    isInScope = true,
+  ): void {
     const extra = [...credentials].filter(([one]) => wanted?.credentials.has(one) !== true);
     if (extra.length === 0) return;
     const fields = wanted
@@ -267,6 +237,7 @@ class Comparison {
     this.#prune(
       { action: wanted ? "alter" : "delete", kind: "user", name, fields },
       { deleteCredential: extra.map(([mechanism]) => ({ user: name, mechanism })) },
+      isInScope,
     );
   }
 
@@ -295,14 +266,18 @@ class Comparison {
     }
     for (const acl of acls) {
       const name = acl.resourceType === "cluster" ? "" : acl.resourceName;
-      if (wanted.has(aclKey(acl)) || !this.#isInScope(name)) continue;
+      const [key, user] = [aclKey(acl), /^User:(.*)/s.exec(acl.principal)?.[1] ?? ""];
+      if (wanted.has(key) || manifest.spared.has(key) || manifest.unmanagedUsers.has(user))
+        continue;
+      const isOwned = manifest.ownedUsers.has(user) && isStrimziAcl(acl);
+      if (!isOwned && !(manifest.sections.has("acls") && this.#isInScope(name))) continue;
       const change: ResourceChange = {
         action: "delete",
         kind: "acl",
         name: aclLabel(acl),
         fields: [],
       };
-      this.#prune(change, { deleteAcl: [acl] });
+      this.#prune(change, { deleteAcl: [acl] }, this.#isInScope(name));
     }
   }
 
@@ -326,11 +301,17 @@ class Comparison {
     }
     for (const current of undeclared.values()) {
       const { user, "client-id": clientId, ip } = current.entity;
-      if (this.#isInScope(user ?? clientId ?? ip ?? "")) this.#unsetLimits(current, undefined);
+      if (manifest.unmanagedUsers.has(user ?? "") || manifest.spared.has(quotaKey(current)))
+        continue;
+      const isInScope = this.#isInScope(user ?? clientId ?? ip ?? "");
+      const isOwned = manifest.ownedUsers.has(user ?? "") && clientId === undefined;
+      if (isOwned || (manifest.sections.has("quotas") && isInScope)) {
+        this.#unsetLimits(current, undefined, isInScope);
+      }
     }
   }
 
-  #unsetLimits(current: QuotaState, wanted: QuotaState | undefined): void {
+  #unsetLimits(current: QuotaState, wanted: QuotaState | undefined, isInScope = true): void {
     const { entity, limits } = current;
     const unset = [...limits.keys()].filter((key) => wanted?.limits.has(key) !== true);
     if (unset.length === 0) return;
@@ -338,6 +319,7 @@ class Comparison {
     this.#prune(
       { action: wanted ? "alter" : "delete", kind: "quota", name: quotaLabel(current), fields },
       { alterQuota: [{ entity, unset }] },
+      isInScope,
     );
   }
 
@@ -345,15 +327,20 @@ class Comparison {
     return name.startsWith(this.#options.prune?.prefix ?? "");
   }
 
-  #prune(change: ResourceChange, requests: ApplyAction["requests"]): void {
-    if (this.#options.prune === undefined) this.difference.kept.push(change);
+  #prune(change: ResourceChange, requests: ApplyAction["requests"], isInScope = true): void {
+    if (!isInScope) this.difference.outOfScope.push(change);
+    else if (this.#options.prune === undefined) this.difference.kept.push(change);
     else this.difference.actions.push({ change, requests });
   }
 }
 
 /** Topics of the schema registry and of plugins, which Metadata does not mark as internal. */
 function isSystemTopic(name: string): boolean {
-  return name === "_schemas" || name.startsWith("__");
+  return isStateTopic(name) || name.startsWith("__");
+}
+
+function isStrimziAcl({ resourceType }: AclState): boolean {
+  return resourceType !== "delegation-token" && resourceType !== "user";
 }
 
 function changeOf(

@@ -29,7 +29,11 @@ export interface Export {
 }
 
 /** The result is sorted, so that two exports of the same state are identical. */
-export function exportNative(state: ClusterState, sections: ReadonlySet<Section>): Export {
+export function exportNative(
+  state: ClusterState,
+  sections: ReadonlySet<Section>,
+  incomplete: readonly Section[],
+): Export {
   const warnings = state.unavailableBrokers.map(
     (id) => `broker ${id} is down, so its dynamic config is not exported`,
   );
@@ -44,7 +48,8 @@ export function exportNative(state: ClusterState, sections: ReadonlySet<Section>
   if (sections.has("quotas")) {
     document.quotas = sortedBy(state.quotas, quotaKey).flatMap((one) => quotaEntry(one, warnings));
   }
-  return { documents: [document], warnings };
+  // The mark keeps `apply --prune` from deleting what the export could not read.
+  return { documents: [{ ...(incomplete.length > 0 && { incomplete }), ...document }], warnings };
 }
 
 /** Sorted by name, without internal topics. */

@@ -10,7 +10,7 @@ import {
   type Export,
   resourcesOf,
 } from "./export_native.ts";
-import { STRIMZI_QUOTAS, STRIMZI_RESOURCES } from "./files/strimzi.ts";
+import { INCOMPLETE_ANNOTATION, STRIMZI_QUOTAS, STRIMZI_RESOURCES } from "./files/strimzi.ts";
 import { type ClusterState, quotaLabel, type Section, sortedBy } from "./state.ts";
 
 /** The sections that these resources can express. */
@@ -27,11 +27,22 @@ interface UserSpec {
 }
 
 /** `cluster` is the name of Strimzi's Kafka resource. */
-export function exportStrimzi(state: ClusterState, cluster: string): Export {
+export function exportStrimzi(
+  state: ClusterState,
+  cluster: string,
+  incomplete: readonly Section[],
+): Export {
+  const mark = incomplete.includes("topics") && {
+    annotations: { [INCOMPLETE_ANNOTATION]: "true" },
+  };
   const resource = (kind: string, name: string, spec: object): object => ({
     apiVersion: API_VERSION,
     kind,
-    metadata: { name, labels: { "strimzi.io/cluster": cluster } },
+    metadata: {
+      name,
+      labels: { "strimzi.io/cluster": cluster },
+      ...(kind === "KafkaTopic" && mark),
+    },
     spec,
   });
   const topics = resourcesOf(state, "topic").map((topic) => {

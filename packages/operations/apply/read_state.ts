@@ -24,6 +24,8 @@ import {
 
 export interface StateSelection {
   readonly sections: ReadonlySet<Section>;
+  /** Also reads users, ACLs and quotas, as far as the caller may describe them. */
+  readonly withAccess?: boolean;
   /**
    * Limits the configs that are read to those of these resources, so that the caller needs no
    * permissions on others. Default: those of all resources except internal topics.
@@ -58,12 +60,20 @@ export async function readState(
       ? await readListed(cluster, "client-metrics", selection)
       : []),
   ];
+  const deniedSections: Section[] = [];
+  const read = async <T>(section: Section, call: () => Promise<T>): Promise<T | undefined> => {
+    if (sections.has(section)) return await call();
+    if (selection.withAccess !== true) return undefined;
+    return await call().catch((error: unknown) => {
+      deniedSections.push(section);
+      return ignoring("CLUSTER_AUTHORIZATION_FAILED")(error);
+    });
+  };
   return {
-    users: sections.has("users") ? await readUsers(cluster) : [],
-    acls: sections.has("acls")
-      ? await admin.describeAcls().catch(ignoring("SECURITY_DISABLED"))
-      : undefined,
-    quotas: sections.has("quotas") ? await readQuotas(cluster) : [],
+    users: (await read("users", () => readUsers(cluster))) ?? [],
+    acls: await read("acls", () => admin.describeAcls().catch(ignoring("SECURITY_DISABLED"))),
+    quotas: (await read("quotas", () => readQuotas(cluster))) ?? [],
+    deniedSections,
     // Topics come last: without a quorum, the request for reassignments blocks its connection.
     resources: [...(await readTopics(cluster, topics, selection)), ...others],
     internalTopics: new Set(topics.filter((one) => one.isInternal).map(({ name }) => name)),

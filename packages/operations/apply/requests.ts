@@ -8,7 +8,7 @@ import {
   type Outcome,
 } from "@odradek/client";
 import { randomSalt, saltedPassword } from "@odradek/network/security/sasl/scram";
-import type { ApplyAction, PasswordCredential, Requests } from "./difference.ts";
+import type { ApplyAction, PasswordCredential, Requests } from "./actions.ts";
 
 export interface Rejection {
   readonly action: ApplyAction;

@@ -76,6 +76,8 @@ export interface ClusterState {
   readonly internalTopics: ReadonlySet<string>;
   /** Registered brokers whose configuration could not be read. */
   readonly unavailableBrokers: readonly number[];
+  /** The optional sections that the user may not describe. */
+  readonly deniedSections: readonly Section[];
 }
 
 export type PasswordSource =
@@ -89,8 +91,8 @@ export type Declared<T> = T & { readonly origin: string };
 
 export interface DeclaredResource extends Declared<ResourceState> {
   readonly config: ReadonlyMap<string, string>;
-  /** The origin of each key in `config`. */
-  readonly keyOrigins: ReadonlyMap<string, string>;
+  /** The line of each key in `config`, in the same order. */
+  readonly keyLines: readonly number[];
 }
 
 export interface DeclaredUser extends Declared<UserState> {
@@ -107,6 +109,18 @@ export interface DeclaredState {
   readonly quotas: Declared<QuotaState>[];
   /** Topics that are neither changed nor pruned. */
   readonly unmanagedTopics: Set<string>;
+  /** Users whose credentials, ACLs and quotas are not pruned. */
+  readonly unmanagedUsers: Set<string>;
+  /** The names of KafkaUsers. What those can express is pruned, whatever the sections. */
+  readonly ownedUsers: Set<string>;
+  /** What skipped files declare: by `resourceLabel`, `aclKey`, `quotaKey`, or as `user NAME`. */
+  readonly spared: Set<string>;
+  /** The errors of skipped input, whose declarations are therefore unknown. */
+  readonly unreadable: string[];
+  /** The sections that an export marked as incomplete, with the origin of the mark. */
+  readonly incomplete: Map<"topics" | "brokers", string>;
+  /** The values of the label `strimzi.io/cluster`; empty if the user selected clusters. */
+  readonly strimziClusters: Set<string>;
   readonly warnings: string[];
 }
 

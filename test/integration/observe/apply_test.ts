@@ -1,12 +1,9 @@
 // odradek apply and odradek export, against embedded brokers with an authorizer.
 
-import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { inTemporaryDirectory } from "@odradek/log/testing/temporary";
-import { startBroker, type TestBroker } from "@odradek/testing";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { textOf } from "../../harness/commands.ts";
+import { withBench } from "./apply_bench.ts";
 
 const test = suite("odradek apply and export");
 
@@ -48,63 +45,6 @@ quotas:
 `;
 
 const NOTHING = "Nothing to do.\n";
-
-class Bench {
-  readonly broker: TestBroker;
-  readonly folder: string;
-
-  constructor(broker: TestBroker, folder: string) {
-    this.broker = broker;
-    this.folder = folder;
-  }
-
-  /** Runs a command as the superuser. Paths in its output are relative to the folder. */
-  async run(...args: string[]): Promise<string> {
-    const client = ["--command-config", join(this.folder, "client.properties")];
-    const text = await textOf(...args, ...client, "--bootstrap-server", this.broker.address);
-    return text.replaceAll(`${this.folder}/`, "");
-  }
-
-  async apply(content: string | Uint8Array, ...flags: string[]): Promise<string> {
-    await writeFile(join(this.folder, "a.yaml"), content);
-    return await this.run("apply", "-f", join(this.folder, "a.yaml"), ...flags);
-  }
-
-  async execute(content: string | Uint8Array, ...flags: string[]): Promise<void> {
-    const text = await this.apply(content, ...flags, "--execute");
-    assert.match(text, /Done\.\n(Warning: --prune.*\n)?$/, text);
-  }
-
-  async canAuthenticate(username: string, password: string): Promise<boolean> {
-    await using kafka = this.broker.connect({
-      sasl: { mechanism: "SCRAM-SHA-512", username, password },
-    });
-    return await kafka.admin.listTopics().then(Boolean, () => false);
-  }
-}
-
-function withBench<T>(body: (bench: Bench) => Promise<T>): Promise<T> {
-  return inTemporaryDirectory(async (folder) => {
-    await using broker = await startBroker({
-      sasl: { users: { admin: "admin-secret" } },
-      config: {
-        "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-        "super.users": "User:ANONYMOUS;User:admin",
-      },
-    });
-    const module = "org.apache.kafka.common.security.scram.ScramLoginModule";
-    const properties = [
-      "security.protocol=SASL_PLAINTEXT",
-      "sasl.mechanism=SCRAM-SHA-512",
-      `sasl.jaas.config=${module} required username="admin" password="admin-secret";`,
-    ];
-    await writeFile(join(folder, "client.properties"), properties.join("\n"));
-    await mkdir(join(folder, "passwords"));
-    await writeFile(join(folder, "passwords/alice"), "alice-secret\r\n");
-    await writeFile(join(folder, "passwords/bob"), "bob-secret");
-    return await body(new Bench(broker, folder));
-  });
-}
 
 test("apply acts only with --execute, and a second run finds no difference", () =>
   withBench(async (bench) => {

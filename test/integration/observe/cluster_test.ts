@@ -181,7 +181,8 @@ test("the commands work with one node down", async () => {
   );
   const [exported = "", warning] = (await odradek("export")).split("Warning: ");
   assert.is(warning, "broker 3 is down, so its dynamic config is not exported\n");
-  assert.is(await apply(exported, "--prune"), "Nothing to do.\n");
+  const unseen = "Warning: The configs of 1 unavailable broker (3) were not compared";
+  assert.is(await apply(exported, "--prune"), `Nothing to do.\n${unseen}\n`);
   assert.match(await apply("brokers: [{id: 3}]"), "line 1: broker 3 is down");
   assert.match(
     await odradek("consume --topic load --tail 3"),

@@ -125,17 +125,7 @@ export function createAcls<A extends Acl>(
   checkArray("acls", acls);
   for (const acl of acls) checkOptions<AclFilter>(acl, NEW_NAMES, cluster);
   const ask = async (items: readonly A[]) => {
-    const { results } = await cluster.ask("any", CreateAcls, {
-      creations: items.map(({ patternType = "literal", host = "*", ...acl }) => ({
-        resourceType: RESOURCE_TYPES[acl.resourceType],
-        resourceName: acl.resourceName,
-        resourcePatternType: PATTERN_TYPES[patternType],
-        principal: acl.principal,
-        host,
-        operation: OPERATIONS[acl.operation],
-        permissionType: PERMISSIONS[acl.permission],
-      })),
-    });
+    const { results } = await cluster.ask("any", CreateAcls, { creations: items.map(aclCodes) });
     return new Map(
       items.map((item, i): [A, Outcome<true>] => {
         const result = results[i];
@@ -175,6 +165,19 @@ export function deleteAcls<F extends AclFilter>(
     );
   };
   return settle(cluster, { items: filters, ask, passes: isNotYetDone });
+}
+
+/** An ACL with the protocol's numbers. */
+export function aclCodes({ patternType = "literal", host = "*", ...acl }: Acl) {
+  return {
+    resourceType: RESOURCE_TYPES[acl.resourceType],
+    resourceName: acl.resourceName,
+    resourcePatternType: PATTERN_TYPES[patternType],
+    principal: acl.principal,
+    host,
+    operation: OPERATIONS[acl.operation],
+    permissionType: PERMISSIONS[acl.permission],
+  };
 }
 
 function numbersOf(filter: AclFilter) {

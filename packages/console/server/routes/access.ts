@@ -1,29 +1,14 @@
 // Lists and changes ACLs, SCRAM users and quotas.
 
 import { BrokerRefused, type QuotaEntity, type QuotaFilter, unwrap } from "@odradek/client";
-import { ACL_OPERATION_NAMES } from "@odradek/client/admin/security/acls";
+import { HttpError } from "@odradek/http";
 import { randomSalt, SCRAM_ITERATIONS, saltedPassword } from "@odradek/network/security/sasl/scram";
-import { list, name, nullable, object, oneOf, optional, positive, text } from "../input.ts";
+import { flag, name, nullable, object, optional, positive, text } from "../input.ts";
 import { PAGING, pageOf } from "../paging.ts";
 import { route } from "../route.ts";
+import { ACL_INPUT, CONFIRMATION, checkChange, PASSWORD_INPUT, USER_INPUT } from "./assessment.ts";
 
-const ACL = object({
-  principal: name,
-  host: text(100, 1),
-  permission: oneOf(["allow", "deny"]),
-  operation: oneOf(ACL_OPERATION_NAMES),
-  resourceType: oneOf([
-    "topic",
-    "group",
-    "cluster",
-    "transactional-id",
-    "delegation-token",
-    "user",
-  ]),
-  patternType: oneOf(["literal", "prefixed"]),
-  resourceName: name,
-});
-const MECHANISM = oneOf(["SCRAM-SHA-256", "SCRAM-SHA-512"]);
+const ACL = object({ ...ACL_INPUT, ...CONFIRMATION });
 
 const listAcls = route({
   input: object(PAGING),
@@ -44,8 +29,10 @@ const createAcl = route({
   input: ACL,
   needs: () => [["Alter", "cluster"]],
   change: (acl) => `create ACL ${JSON.stringify(acl)}`,
-  async run(acl, { cluster }) {
+  async run({ isConfirmed, ...acl }, { cluster }) {
+    const result = await checkChange(cluster, { createAcl: acl }, isConfirmed);
     unwrap((await cluster.admin.createAcls([acl])).get(acl));
+    return result;
   },
 });
 
@@ -53,7 +40,8 @@ const deleteAcl = route({
   input: ACL,
   needs: () => [["Alter", "cluster"]],
   change: (acl) => `delete ACL ${JSON.stringify(acl)}`,
-  async run(acl, { cluster }) {
+  async run({ isConfirmed, ...acl }, { cluster }) {
+    await checkChange(cluster, { deleteAcl: acl }, isConfirmed);
     unwrap((await cluster.admin.deleteAcls([acl])).get(acl));
   },
 });
@@ -66,13 +54,20 @@ const listUsers = route({
 });
 
 const setPassword = route({
-  input: object({ user: name, mechanisms: list(MECHANISM, 2), password: text(1000, 1) }),
+  input: object({ ...PASSWORD_INPUT, ...CONFIRMATION, isNew: optional(flag) }),
   needs: () => [["Alter", "cluster"]],
   change: ({ user }) => `set the password of ${user}`,
-  async run({ user, mechanisms, password }, { cluster }) {
+  async run({ user, mechanisms, password, isNew, isConfirmed }, { cluster }) {
+    const existing = (await cluster.admin.describeScramUsers()).find((one) => one.user === user);
+    if (isNew === true && existing !== undefined) {
+      throw new HttpError(409, `User ${user} already exists; use Set password to change it`);
+    }
+    await checkChange(cluster, { setPassword: { user, mechanisms, password } }, isConfirmed);
     // Kafka rejects a request that changes one user twice.
     for (const mechanism of mechanisms) {
-      const salting = { salt: randomSalt(cluster.random), iterations: SCRAM_ITERATIONS.min };
+      const { iterations = SCRAM_ITERATIONS.min } =
+        existing?.credentials.find((one) => one.mechanism === mechanism) ?? {};
+      const salting = { salt: randomSalt(cluster.random), iterations };
       const salted = saltedPassword(mechanism, password, salting);
       const set = [{ mechanism, ...salting, saltedPassword: salted }];
       await cluster.admin.alterScramUser({ user, set });
@@ -81,10 +76,11 @@ const setPassword = route({
 });
 
 const deleteUser = route({
-  input: object({ user: name, mechanisms: list(MECHANISM, 2) }),
+  input: object({ ...USER_INPUT, ...CONFIRMATION }),
   needs: () => [["Alter", "cluster"]],
   change: ({ user }) => `delete user ${user}`,
-  async run({ user, mechanisms }, { cluster }) {
+  async run({ user, mechanisms, isConfirmed }, { cluster }) {
+    await checkChange(cluster, { deleteUser: { user, mechanisms } }, isConfirmed);
     for (const mechanism of mechanisms)
       await cluster.admin.alterScramUser({ user, unset: [mechanism] });
   },

@@ -4,9 +4,10 @@ import { type ConfigEntry, unwrap } from "@odradek/client";
 import { HIDDEN } from "@odradek/metadata/configs/parse";
 import { mayBeSecretName } from "@odradek/metadata/configs/redaction/stray_lines";
 import { shownConfigName, shownConfigValue } from "@odradek/metadata/configs/redaction/audit_view";
-import { name, nullable, object, oneOf, text } from "../input.ts";
+import { name, object, oneOf } from "../input.ts";
 import { PAGING, pageOf } from "../paging.ts";
 import { type NeededAcl, route } from "../route.ts";
+import { CONFIG_INPUT, CONFIRMATION, checkChange, configChangeOf } from "./assessment.ts";
 
 const RESOURCE = { type: oneOf(["topic", "broker"]), name };
 /** By Kafka's number of the source. */
@@ -42,18 +43,17 @@ const listConfigs = route({
 });
 
 const alterConfig = route({
-  input: object({ ...RESOURCE, key: text(1000, 1), value: nullable(text(10_000)) }),
+  input: object({ ...CONFIG_INPUT, ...CONFIRMATION }),
   needs: (input) => aclFor("AlterConfigs", input),
   change({ key, value, ...resource }) {
     const config = `${shownConfigName(key)} of ${resource.type} ${resource.name}`;
     return value === null ? `reset ${config}` : `set ${config} to ${shownConfigValue(key, value)}`;
   },
-  async run({ key, value, ...resource }, { cluster }) {
-    const change = {
-      ...resource,
-      ...(value === null ? { unset: [key] } : { set: { [key]: value } }),
-    };
+  async run({ isConfirmed, ...input }, { cluster }) {
+    const result = await checkChange(cluster, { alterConfig: input }, isConfirmed);
+    const change = configChangeOf(input);
     unwrap((await cluster.admin.alterConfigs([change])).get(change));
+    return result;
   },
 });
 

@@ -1,6 +1,7 @@
 // All routes of the API, by name.
 
 import { ACCESS_ROUTES } from "./access.ts";
+import { ASSESSMENT_ROUTES } from "./assessment.ts";
 import { BROKER_ROUTES } from "./brokers.ts";
 import { CLIENT_ROUTES } from "./clients.ts";
 import { CONFIG_ROUTES } from "./configs.ts";
@@ -28,6 +29,7 @@ export const ROUTES = {
   ...TRANSACTION_ROUTES,
   ...SCHEMA_ROUTES,
   ...ACCESS_ROUTES,
+  ...ASSESSMENT_ROUTES,
 };
 
 export type ConsoleRoutes = typeof ROUTES;

@@ -2,6 +2,8 @@
 
 import { keyOf } from "@odradek/base";
 import { type PartitionView, type TopicView, unwrap } from "@odradek/client";
+import { HttpError } from "@odradek/http";
+import { isStateTopic } from "@odradek/metadata/guards/state_topics";
 import { readBounds } from "@odradek/operations/records/browse";
 import { sumOfRates, type TrafficRates } from "@odradek/operations/traffic/rates";
 import { flag, integer, list, name, object, optional, text } from "../input.ts";
@@ -119,7 +121,11 @@ const describeTopic = route({
   async run({ topic }, context) {
     const [view, rowsOf] = await Promise.all([topicNamed(context, topic), partitionRows(context)]);
     const partitions = rowsOf(view);
-    return { ...summaryOf(view, partitions), heat: heatOf(partitions, 128) };
+    return {
+      ...summaryOf(view, partitions),
+      heat: heatOf(partitions, 128),
+      isReadOnly: isStateTopic(topic),
+    };
   },
 });
 
@@ -160,11 +166,18 @@ const createTopic = route({
   },
 });
 
+/** The controller's guard may be turned off, or missing while it runs an earlier release. */
+function rejectStateTopic(topic: string): void {
+  if (!isStateTopic(topic)) return;
+  throw new HttpError(422, `Topic ${topic} is internal, and read-only here; use odradek topics`);
+}
+
 const addPartitions = route({
   input: object({ topic: name, partitions: PARTITION_COUNT }),
   needs: ({ topic }) => [["Alter", "topic", topic]],
   change: ({ topic, partitions }) => `grow topic ${topic} to ${partitions} partitions`,
   async run({ topic, partitions }, { cluster }) {
+    rejectStateTopic(topic);
     const request = { name: topic, partitions };
     unwrap((await cluster.admin.createPartitions([request])).get(request));
   },
@@ -175,6 +188,7 @@ const deleteTopic = route({
   needs: ({ topic }) => [["Delete", "topic", topic]],
   change: ({ topic }) => `delete topic ${topic}`,
   async run({ topic }, { cluster }) {
+    rejectStateTopic(topic);
     unwrap((await cluster.admin.deleteTopics([topic])).get(topic));
   },
 });

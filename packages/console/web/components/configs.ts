@@ -4,8 +4,8 @@ import type { VNode } from "preact";
 import { call, type OutputOf, useQuery } from "../lib/api.ts";
 import { div, span } from "../lib/dom.ts";
 import { bytes, duration } from "../lib/format.ts";
+import { showAssessedForm } from "./assessed_dialog.ts";
 import { action, badge, clipped, muted } from "./basics.ts";
-import { showForm } from "./dialog.ts";
 import { textField } from "./fields.ts";
 import { emptyState } from "./states.ts";
 import { actionsColumn, pagedList, usePaging } from "./table.ts";
@@ -32,7 +32,7 @@ function valueCell(entry: Entry): VNode {
 }
 
 function edit(resource: ConfigsProps, { key, value, documentation, isSensitive }: Entry): void {
-  showForm({
+  showAssessedForm({
     title: `Edit ${key}`,
     description: documentation,
     fields: textField("value", "Value", {
@@ -40,26 +40,32 @@ function edit(resource: ConfigsProps, { key, value, documentation, isSensitive }
       type: isSensitive ? "password" : "text",
     }),
     submitText: "Save",
-    async submit(values) {
-      await call("configs.alter", { ...resource, key, value: values.text("value") });
+    change: (values) => ({ alterConfig: { ...resource, key, value: values.text("value") } }),
+    async submit(values, isConfirmed) {
+      await call("configs.alter", { ...resource, key, value: values.text("value"), isConfirmed });
       return `Saved ${key}`;
     },
   });
 }
 
 function reset(resource: ConfigsProps, { key }: Entry): void {
-  showForm({
+  showAssessedForm({
     title: `Reset ${key}`,
     description: `This removes the override, so the ${resource.type} uses the default again.`,
     submitText: "Reset",
-    async submit() {
-      await call("configs.alter", { ...resource, key, value: null });
+    change: { alterConfig: { ...resource, key, value: null } },
+    async submit(_, isConfirmed) {
+      await call("configs.alter", { ...resource, key, value: null, isConfirmed });
       return `Reset ${key}`;
     },
   });
 }
 
-export function Configs({ type, name }: ConfigsProps): VNode {
+export function Configs({
+  type,
+  name,
+  isReadOnly,
+}: ConfigsProps & { readonly isReadOnly?: boolean }): VNode {
   const resource = { type, name };
   const paging = usePaging("rank");
   const query = useQuery("configs.list", { ...resource, ...paging });
@@ -88,7 +94,7 @@ export function Configs({ type, name }: ConfigsProps): VNode {
         cell: ({ isOverride, source }) =>
           isOverride ? badge("Override", "accent") : muted(source),
       },
-      actionsColumn(buttons),
+      ...(isReadOnly ? [] : [actionsColumn(buttons)]),
     ],
   });
 }

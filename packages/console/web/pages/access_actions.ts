@@ -1,5 +1,6 @@
 // The dialogs that change ACLs, users and quotas.
 
+import { showAssessedForm } from "../components/assessed_dialog.ts";
 import { type FormValues, showForm } from "../components/dialog.ts";
 import { fieldRow, numberField, selectField, textField } from "../components/fields.ts";
 import { call, type InputOf, type OutputOf } from "../lib/api.ts";
@@ -56,7 +57,7 @@ function aclOf(values: FormValues): AclInput {
 }
 
 export function createAcl(): void {
-  showForm({
+  showAssessedForm({
     title: "Add ACL",
     fields: [
       textField("principal", "Principal", { required: true, placeholder: "User:alice" }),
@@ -78,8 +79,9 @@ export function createAcl(): void {
       }),
     ],
     submitText: "Add",
-    async submit(values) {
-      await call("acls.create", aclOf(values));
+    change: (values) => ({ createAcl: aclOf(values) }),
+    async submit(values, isConfirmed) {
+      await call("acls.create", { ...aclOf(values), isConfirmed });
       return "Added the ACL";
     },
   });
@@ -88,13 +90,14 @@ export function createAcl(): void {
 export function deleteAcl(acl: AclInput): void {
   const { permission, principal, operation, resourceType, resourceName } = acl;
   const resource = `${resourceType} ${resourceName}`;
-  showForm({
+  showAssessedForm({
     title: "Delete ACL",
     description: `${sentence(permission)} ${principal} to ${operation} ${resource}`,
     submitText: "Delete ACL",
     isDangerous: true,
-    async submit() {
-      await call("acls.delete", acl);
+    change: { deleteAcl: acl },
+    async submit(_, isConfirmed) {
+      await call("acls.delete", { ...acl, isConfirmed });
       return "Deleted the ACL";
     },
   });
@@ -106,7 +109,14 @@ function mechanismsOf({ credentials }: UserRow) {
 
 /** An existing user's password is replaced for all its mechanisms, so the old one stops working. */
 export function setPassword(existing?: UserRow): void {
-  showForm({
+  const inputOf = (values: FormValues) => ({
+    user: existing?.user ?? values.text("user"),
+    mechanisms: existing
+      ? mechanismsOf(existing)
+      : [values.choice<(typeof MECHANISMS)[number]>("mechanism")],
+    password: values.text("password"),
+  });
+  showAssessedForm({
     title: existing ? `Set the password of ${existing.user}` : "Add user",
     fields: [
       !existing &&
@@ -121,25 +131,25 @@ export function setPassword(existing?: UserRow): void {
       }),
     ],
     submitText: "Save",
-    async submit(values) {
-      const user = existing?.user ?? values.text("user");
-      const mechanisms = existing
-        ? mechanismsOf(existing)
-        : [values.choice<(typeof MECHANISMS)[number]>("mechanism")];
-      await call("users.setPassword", { user, mechanisms, password: values.text("password") });
-      return `Saved user ${user}`;
+    change: (values) => (existing ? { setPassword: inputOf(values) } : {}),
+    async submit(values, isConfirmed) {
+      const input = inputOf(values);
+      await call("users.setPassword", { ...input, isNew: !existing, isConfirmed });
+      return `Saved user ${input.user}`;
     },
   });
 }
 
 export function deleteUser(row: UserRow): void {
-  showForm({
+  const input = { user: row.user, mechanisms: mechanismsOf(row) };
+  showAssessedForm({
     title: `Delete ${row.user}`,
     description: "The user can no longer authenticate. Its ACLs and quotas are kept.",
     submitText: "Delete user",
     isDangerous: true,
-    async submit() {
-      await call("users.delete", { user: row.user, mechanisms: mechanismsOf(row) });
+    change: { deleteUser: input },
+    async submit(_, isConfirmed) {
+      await call("users.delete", { ...input, isConfirmed });
       return `Deleted user ${row.user}`;
     },
   });

@@ -25,7 +25,7 @@ const TONES = { "ok": "good", "under-replicated": "warning", "offline": "bad" } 
 export function TopicPage({ topic, tab }: { readonly topic: string; readonly tab: string }): VNode {
   const query = useQuery("topics.describe", { topic });
   const { data } = query;
-  const actions = data && [
+  const actions = data?.isReadOnly === false && [
     action("Delete", () => deleteTopic(topic), { kind: "danger" }),
     action("Produce", () => produceRecord(topic, data.partitions), {
       kind: "primary",
@@ -41,6 +41,8 @@ export function TopicPage({ topic, tab }: { readonly topic: string; readonly tab
   return page(
     { title: topic, parent: ["Topics", "/topics"], badges: data && topicBadges(data), actions },
     loaded(query, (described) => [
+      described.isReadOnly &&
+        muted("This topic holds the cluster's own state, so it is read-only."),
       totals(described),
       tabs("Topic", links),
       content(described, tab),
@@ -66,10 +68,10 @@ function totals(topic: Described): VNode {
 }
 
 function content(described: Described, tab: string): ComponentChild {
-  const { topic, partitions } = described;
+  const { topic, partitions, isReadOnly } = described;
   if (tab === "partitions") return h(Partitions, described);
   if (tab === "groups") return h(GroupList, { topic });
-  if (tab === "configuration") return h(Configs, { type: "topic", name: topic });
+  if (tab === "configuration") return h(Configs, { type: "topic", name: topic, isReadOnly });
   return h(Records, { topic, partitions });
 }
 
@@ -95,7 +97,8 @@ function partitionColumns(topic: string): TableColumn<Row>[] {
   ];
 }
 
-function Partitions({ topic, partitions, replicationFactor, heat }: Described): ComponentChild {
+function Partitions(described: Described): ComponentChild {
+  const { topic, partitions, replicationFactor, heat, isReadOnly } = described;
   const paging = usePaging("partition");
   const query = useQuery("topics.partitions", { topic, ...paging });
   const aside = muted(heat.measure === "sizeBytes" ? "By size" : "By records per second");
@@ -107,7 +110,7 @@ function Partitions({ topic, partitions, replicationFactor, heat }: Described): 
   const tools = div(
     "row",
     action("Change replication factor", () => changeReplicationFactor(topic, replicationFactor)),
-    action("Add partitions", () => addPartitions(topic, partitions)),
+    !isReadOnly && action("Add partitions", () => addPartitions(topic, partitions)),
   );
   const empty = emptyState("topics", "No partitions");
   return [

@@ -1,6 +1,7 @@
 // The dialogs that create, grow and delete topics, and the guide for an empty cluster.
 
 import type { VNode } from "preact";
+import { showAssessedForm } from "../components/assessed_dialog.ts";
 import { action } from "../components/basics.ts";
 import { commandBlock } from "../components/code.ts";
 import { showForm } from "../components/dialog.ts";
@@ -76,12 +77,14 @@ export function addPartitions(topic: string, current: number): void {
 }
 
 export function deleteTopic(topic: string): void {
-  showForm({
+  showAssessedForm({
     title: `Delete ${topic}`,
     description: "This permanently deletes the topic and all its records.",
     fields: textField("confirmation", "Type the name of the topic to confirm", { required: true }),
     submitText: "Delete topic",
     isDangerous: true,
+    hasConfirmation: true,
+    change: { deleteTopic: topic },
     async submit(values) {
       if (values.text("confirmation") !== topic) throw new Error(`The name must be ${topic}`);
       await call("topics.delete", { topic });

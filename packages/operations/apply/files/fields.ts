@@ -2,27 +2,36 @@
 
 import type { AclOperation } from "@odradek/client";
 import { ACL_OPERATION_NAMES } from "@odradek/client/admin/security/acls";
-import { type DeclaredResource, operationName } from "../state.ts";
+import { type DeclaredResource, type DeclaredState, operationName } from "../state.ts";
+import { SPLIT_REMEDY } from "./yaml_tree.ts";
 import type { YamlValue } from "./yaml_value.ts";
 
 const PARTITIONS_MAX = 2 ** 31 - 1;
 const REPLICAS_MAX = 2 ** 15 - 1;
+const NO_CONFIG = { config: new Map<string, string>(), keyLines: [] };
+/** Limits the memory of a plan. Each operation of an ACL counts. */
+const DECLARATIONS_MAX = 150_000;
+
+/** Call it after adding `entry` to `manifest`. */
+export function checkDeclarationCount(entry: YamlValue, manifest: DeclaredState): void {
+  const { resources, users, acls, quotas } = manifest;
+  if (resources.length + users.length + acls.length + quotas.length <= DECLARATIONS_MAX) return;
+  entry.fail(`the files exceed the limit of ${DECLARATIONS_MAX} resources; ${SPLIT_REMEDY}`);
+}
 
 /** The value of a config key is a scalar, or a list that is joined with commas. */
 export function configOf(
   config: YamlValue | undefined,
-): Pick<DeclaredResource, "config" | "keyOrigins"> {
+): Pick<DeclaredResource, "config" | "keyLines"> {
   const entries = [...(config?.mapping() ?? [])];
-  const textOf = (value: YamlValue): string =>
-    Array.isArray(value.content)
-      ? value
-          .list()
-          .map((one) => one.string())
-          .join(",")
-      : value.string();
+  if (entries.length === 0) return NO_CONFIG;
+  const textOf = (value: YamlValue): string => {
+    const parts = Array.isArray(value.content) ? value.list() : [value];
+    return value.with(parts.map((one) => one.string()).join(",")).string();
+  };
   return {
     config: new Map(entries.map(([key, value]) => [key, textOf(value)])),
-    keyOrigins: new Map(entries.map(([key, value]) => [key, value.origin])),
+    keyLines: entries.map(([, value]) => value.line),
   };
 }
 
@@ -37,5 +46,6 @@ export function topicSizeOf(
 }
 
 export function operationsOf(operations: YamlValue): AclOperation[] {
-  return operations.oneOrMore().map((one) => one.oneOf(ACL_OPERATION_NAMES, operationName));
+  const all = operations.oneOrMore().map((one) => one.oneOf(ACL_OPERATION_NAMES, operationName));
+  return [...new Set(all)];
 }

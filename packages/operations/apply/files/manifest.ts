@@ -3,16 +3,23 @@
 import { Fault } from "@odradek/base";
 import { type Declared, type DeclaredState, quotaLabel, resourceLabel } from "../state.ts";
 import { readNative } from "./native.ts";
-import { readStrimzi } from "./strimzi.ts";
-import { invalidAt, parseYaml, type YamlValue } from "./yaml_value.ts";
+import { StrimziReader } from "./strimzi.ts";
+import { YamlReader } from "./yaml_tree.ts";
+import { invalidAt } from "./yaml_value.ts";
 
 export interface YamlFile {
   readonly path: string;
   readonly text: string;
 }
 
-/** Throws Fault "configuration" for the first error, with its file and line. */
-export function parseManifest(files: readonly YamlFile[]): DeclaredState {
+/**
+ * Throws Fault "configuration" for the first error, with its file and line. `strimziClusters`
+ * selects Kubernetes resources by their label `strimzi.io/cluster`.
+ */
+export function parseManifest(
+  files: readonly YamlFile[],
+  strimziClusters?: readonly string[],
+): DeclaredState {
   const manifest: DeclaredState = {
     sections: new Set(),
     resources: [],
@@ -20,21 +27,28 @@ export function parseManifest(files: readonly YamlFile[]): DeclaredState {
     acls: [],
     quotas: [],
     unmanagedTopics: new Set(),
+    unmanagedUsers: new Set(),
+    ownedUsers: new Set(),
+    spared: new Set(),
+    unreadable: [],
+    incomplete: new Map(),
+    strimziClusters: new Set(),
     warnings: [],
   };
-  const kubernetes: YamlValue[] = [];
+  const yaml = new YamlReader();
+  const strimzi = new StrimziReader(manifest, strimziClusters);
   for (const { path, text } of files) {
-    const documents = parseYaml(text, path);
-    // An empty file is usually the result of a failed command, and --prune must not act on it.
-    if (documents.length === 0)
-      throw new Fault("configuration", `Cannot use "${path}": it is empty`);
-    for (const document of documents) {
+    let isEmpty = true;
+    for (const document of yaml.documents(text, path)) {
+      isEmpty = false;
       const keys = document.mapping();
-      if (keys.has("kind") || keys.has("apiVersion")) kubernetes.push(document);
+      if (keys.has("kind") || keys.has("apiVersion")) strimzi.read(document);
       else readNative(document, path, manifest);
     }
+    // An empty file is usually the result of a failed command, and --prune must not act on it.
+    if (isEmpty) throw new Fault("configuration", `Cannot use "${path}": it is empty`);
   }
-  readStrimzi(kubernetes, manifest);
+  strimzi.finish();
   checkUnique(manifest.resources, resourceLabel);
   // Brokers validate each new topic by itself, so they would report this only at its creation.
   checkUnique(

@@ -192,4 +192,72 @@ test("Strimzi's resources become topics, users, ACLs and quotas", () => {
   assert.equal(warnings, ['"a.yaml", line 33: ignoring a resource of kind Kafka']);
 });
 
+test("unquoted scalars and nulls of Kubernetes documents are read as kubectl does", () => {
+  const given =
+    "6.048e+08, 1_000, 0x10, 010, -1, 9223372036854775807, yes, Off, '1e3', !!str no, 0.10";
+  const spec = `{partitions: 1e1, replicas: null, config: {a: [${given}], b: }}`;
+  const [topic] = parse(`{kind: KafkaTopic, metadata: {name: no}, spec: ${spec}}`).resources;
+  assert.equal([topic?.name, topic?.partitions, topic?.replicationFactor], ["no", 10, undefined]);
+  const expected = "604800000,1000,16,8,-1,9223372036854775807,true,false,1e3,no,0.1";
+  assert.equal([...(topic?.config ?? [])], [["a", expected]]);
+});
+
+test("resources that Strimzi would not apply are skipped with a warning, and not pruned", () => {
+  const [own, paused] = [
+    "labels: {strimzi.io/cluster: c}",
+    "strimzi.io/pause-reconciliation: True",
+  ];
+  const text = [
+    `{kind: KafkaTopic, metadata: {name: a, ${own}, annotations: {${paused}}}}`,
+    `{kind: KafkaTopic, metadata: {name: b, ${own}, deletionTimestamp: now}}`,
+    `{kind: KafkaTopic, metadata: {name: c, ${own}}, apiVersion: example.com/v1}`,
+    "{kind: KafkaTopic, metadata: {name: d, labels: {strimzi.io/cluster: other}}}",
+    `{kind: KafkaUser, metadata: {name: u, ${own}, annotations: {${paused}}}}`,
+    "{kind: Template, objects: [{kind: KafkaTopic, metadata: {name: e}}]}",
+    `{kind: List, items: [{kind: List, items: [{kind: KafkaTopic, metadata: {name: f, ${own}}}]}]}`,
+  ].join("\n---\n");
+  const found = parseManifest([{ path: "a.yaml", text }], ["c"]);
+  assert.equal(
+    found.resources.map(({ name }) => name),
+    ["f"],
+  );
+  assert.equal([...found.unmanagedTopics, ...found.unmanagedUsers], [..."abcdu", "CN=u"]);
+  assert.equal([found.warnings.length, found.unreadable.length], [6, 1]);
+  assert.equal([...parse(text).strimziClusters], ["other", "c"]);
+});
+
+test("a user gets the Secret of its own namespace", () => {
+  const secret = (space: string): string =>
+    `\n---\n{kind: Secret, metadata: {name: a, namespace: ${space}}, ` +
+    `stringData: {password: ${space}}}`;
+  const file = (space: string): string =>
+    `kind: KafkaUser\nmetadata: {name: a, namespace: ${space}}\n` +
+    `spec: {authentication: {type: scram-sha-512}}${secret("prod")}${secret("test")}`;
+  assert.equal(parse(file("prod")).users[0]?.password, { text: "prod" });
+  assert.is(parse(file("other")).users[0]?.password, undefined);
+  assert.match(errorOf(file("null")), "line 7: Secret a is already declared");
+});
+
+test("a list that is parsed in batches keeps its order, lines, anchors and errors", () => {
+  const entries = Array.from({ length: 800 }, (_, i) => `{name: t${i}, config: *shared}`);
+  const head = "groups: [{name: g, config: &shared {a: b}}]\ntopics:";
+  for (const list of [`\n- ${entries.join(" # c\n- ")}`, ` [\n ${entries.join(" , # c\n ")}]`]) {
+    const found = parse(head + list).resources.slice(0, -1);
+    assert.equal(
+      found.map(({ name, origin, config }) => `${name} ${origin} ${config.get("a")}`),
+      entries.map((_, i) => `t${i} "a.yaml", line ${i + 3} b`),
+    );
+    assert.match(errorOf(head + list.replace("t100,", "t100,,")), "line 103: Unexpected ,");
+  }
+});
+
+test("input beyond a limit is rejected with the limit", () => {
+  assert.match(errorOf("[".repeat(100_000)), "limit of 64 levels");
+  assert.match(errorOf("- ".repeat(100_000)), "limit of 64 levels");
+  const half = "é".repeat(10_000);
+  assert.match(errorOf(`topics:\n- {name: a, config: {b: [${half}, ${half}]}}`), /line 2.*32767/);
+  const doubling = Array.from({ length: 30 }, (_, i) => `- &a${i + 1} [*a${i}, *a${i}]`);
+  assert.match(errorOf(["- &a0 x", ...doubling].join("\n")), "limit of 1000000 values");
+});
+
 test.run();

@@ -18,7 +18,7 @@ import {
   type QuotaState,
   SECTIONS,
 } from "../state.ts";
-import { configOf, operationsOf, topicSizeOf } from "./fields.ts";
+import { checkDeclarationCount, configOf, operationsOf, topicSizeOf } from "./fields.ts";
 import type { YamlValue } from "./yaml_value.ts";
 
 const MECHANISMS = Object.keys(SCRAM_MECHANISMS) as ScramMechanism[];
@@ -35,7 +35,10 @@ const IP_LIMITS = ["connection_creation_rate"];
 
 /** Adds the contents of a document to `manifest`. */
 export function readNative(document: YamlValue, file: string, manifest: DeclaredState): void {
-  const sections = document.fields(SECTIONS);
+  const sections = document.fields([...SECTIONS, "incomplete"]);
+  for (const one of sections.incomplete?.list() ?? []) {
+    manifest.incomplete.set(one.oneOf(["topics", "brokers"]), one.origin);
+  }
   for (const section of SECTIONS) {
     // A key without a list is an error: with --prune, a truncated file would delete everything.
     const entries = sections[section]?.list();
@@ -46,6 +49,7 @@ export function readNative(document: YamlValue, file: string, manifest: Declared
       else if (section === "acls") manifest.acls.push(...aclsOf(entry));
       else if (section === "quotas") manifest.quotas.push(quotaOf(entry));
       else manifest.resources.push(resourceOf(entry, section));
+      checkDeclarationCount(entry, manifest);
     }
   }
 }

@@ -7,9 +7,17 @@ import {
   CLUSTER_RESOURCE,
   type Declared,
   type DeclaredState,
-  type PasswordSource,
 } from "../state.ts";
-import { configOf, operationsOf, topicSizeOf } from "./fields.ts";
+import { checkDeclarationCount, configOf, operationsOf, topicSizeOf } from "./fields.ts";
+import {
+  kindOf,
+  metadataOf,
+  nameOf,
+  resourcesIn,
+  withJsonScalars,
+  withoutNulls,
+} from "./kubernetes.ts";
+import { passwordOfUser, type SecretsByName } from "./secrets.ts";
 import type { YamlValue } from "./yaml_value.ts";
 
 /** The fields of a KafkaUser's quotas, with Kafka's keys. */
@@ -22,62 +30,127 @@ export const STRIMZI_QUOTAS = {
 
 export const STRIMZI_RESOURCES = ["topic", "group", "cluster", "transactionalId"] as const;
 
-/** Adds the Kubernetes resources of all files to `manifest`. */
-export function readStrimzi(documents: readonly YamlValue[], manifest: DeclaredState): void {
-  const resources = documents.flatMap((document) =>
-    kindOf(document).endsWith("List") ? document.required("items").list() : [document],
-  );
-  const secrets = new Map(
-    resources.filter((one) => kindOf(one) === "Secret").map((one) => [nameOf(one), one]),
-  );
-  for (const resource of resources) {
-    const kind = kindOf(resource);
-    if (kind === "KafkaTopic") readTopic(resource, manifest);
-    else if (kind === "KafkaUser") readUser(resource, secrets, manifest);
-    else if (kind !== "Secret") {
-      // With --prune, ignoring a misspelled kind would delete its topic or user.
-      const similar = similarName(kind, ["KafkaTopic", "KafkaUser"]);
-      if (similar !== undefined)
-        resource.required("kind").fail(`unknown kind ${kind}; use ${similar}`);
-      manifest.warnings.push(`${resource.origin}: ignoring a resource of kind ${kind}`);
+/** Marks the KafkaTopics of an export that lacks hidden topics. */
+export const INCOMPLETE_ANNOTATION = "odradek/incomplete-export";
+
+const KINDS = ["KafkaTopic", "KafkaUser"];
+const RESOURCE_FIELDS = ["apiVersion", "kind", "metadata", "spec", "status"];
+
+/** Adds the Kubernetes resources of all files to a manifest. */
+export class StrimziReader {
+  readonly #manifest: DeclaredState;
+  readonly #clusters: readonly string[] | undefined;
+  readonly #secrets: YamlValue[] = [];
+  /** Users are read last, because their Secrets may follow them. */
+  readonly #users: YamlValue[] = [];
+
+  constructor(manifest: DeclaredState, clusters: readonly string[] | undefined) {
+    this.#manifest = manifest;
+    this.#clusters = clusters;
+  }
+
+  read(document: YamlValue): void {
+    for (const resource of resourcesIn(document)) {
+      const kind = kindOf(resource);
+      if (kind === "Secret") this.#secrets.push(resource);
+      else if (KINDS.includes(kind)) this.#readManaged(resource);
+      else ignoreKind(resource, this.#manifest);
     }
+  }
+
+  finish(): void {
+    const secrets = Map.groupBy(this.#secrets, nameOf);
+    for (const user of this.#users) {
+      readUser(withoutNulls(user), secrets, this.#manifest);
+      checkDeclarationCount(user, this.#manifest);
+    }
+  }
+
+  #readManaged(resource: YamlValue): void {
+    const manifest = this.#manifest;
+    const isTopic = kindOf(resource) === "KafkaTopic";
+    const cluster = metadataOf(resource, "labels", "strimzi.io/cluster");
+    const isSelected = this.#clusters?.includes(cluster ?? "") ?? true;
+    const why = isSelected ? reasonToSkip(resource) : "--strimzi does not select its cluster";
+    if (why !== undefined) {
+      const subject = `${kindOf(resource)} ${nameOf(resource)}`;
+      manifest.warnings.push(`${resource.origin}: skipping ${subject}, because ${why}`);
+    }
+    const managed = metadataOf(resource, "annotations", "strimzi.io/managed");
+    if (why !== undefined || (isTopic && managed?.toLowerCase() === "false")) {
+      if (isTopic) manifest.unmanagedTopics.add(topicNameOf(resource));
+      else for (const name of userNamesOf(resource)) manifest.unmanagedUsers.add(name);
+      return;
+    }
+    resource.fields(RESOURCE_FIELDS);
+    if (cluster && this.#clusters === undefined) manifest.strimziClusters.add(cluster);
+    if (isTopic) readTopic(withoutNulls(resource), manifest);
+    else this.#users.push(resource);
   }
 }
 
-function kindOf(resource: YamlValue): string {
-  return resource.required("kind").string();
+/** Why Strimzi's operators would not apply the resource. */
+function reasonToSkip(resource: YamlValue): string | undefined {
+  const version = resource.optional("apiVersion")?.string();
+  if (version?.includes("/") && !version.startsWith("kafka.strimzi.io/")) {
+    return `its apiVersion ${version} is not in the group kafka.strimzi.io`;
+  }
+  if (metadataOf(resource, "deletionTimestamp")) return "it has a deletionTimestamp";
+  const pause = "strimzi.io/pause-reconciliation";
+  const isPaused = metadataOf(resource, "annotations", pause)?.toLowerCase() === "true";
+  return isPaused ? `it has the annotation ${pause}` : undefined;
 }
 
-function nameOf(resource: YamlValue): string {
-  return resource.required("metadata").required("name").nonEmptyString();
+function ignoreKind(resource: YamlValue, manifest: DeclaredState): void {
+  const kind = kindOf(resource);
+  // With --prune, ignoring a misspelled kind would delete its topic or user.
+  const similar = similarName(kind, KINDS);
+  if (similar !== undefined) resource.required("kind").fail(`unknown kind ${kind}; use ${similar}`);
+  manifest.warnings.push(`${resource.origin}: ignoring a resource of kind ${kind}`);
+  if (!embedsResources(resource)) return;
+  manifest.unreadable.push(`${resource.origin}: this ${kind} contains topics or users; render it`);
 }
 
-const RESOURCE_FIELDS = ["apiVersion", "kind", "metadata", "spec", "status"];
+/** Whether a wrapper, such as OpenShift's Template, has a KafkaTopic or KafkaUser inside. */
+function embedsResources({ content }: YamlValue): boolean {
+  if (content === null || typeof content === "string") return false;
+  const kind = content instanceof Map && content.has("metadata") && content.get("kind")?.content;
+  return KINDS.includes(kind) || [...content.values()].some(embedsResources);
+}
+
+/** The KafkaTopics of other operators have `spec.name`. */
+function topicNameOf(resource: YamlValue): string {
+  const spec = resource.optional("spec");
+  const name = spec?.optional("topicName") ?? spec?.optional("name");
+  return name?.nonEmptyString() ?? nameOf(resource);
+}
+
+/** A KafkaUser owns both names, so a change of its authentication revokes the old one. */
+function userNamesOf(resource: YamlValue): string[] {
+  return [nameOf(resource), `CN=${nameOf(resource)}`];
+}
 
 function readTopic(resource: YamlValue, manifest: DeclaredState): void {
-  resource.fields(RESOURCE_FIELDS);
+  const { origin } = resource;
   const spec = resource.optional("spec");
-  const fields = spec?.fields(["topicName", "partitions", "replicas", "config"]) ?? {};
-  const name = fields.topicName?.nonEmptyString() ?? nameOf(resource);
-  const annotations = resource.required("metadata").optional("annotations");
-  if (annotations?.optional("strimzi.io/managed")?.string() === "false") {
-    manifest.unmanagedTopics.add(name);
-    return;
+  const fields =
+    spec && withJsonScalars(spec).fields(["topicName", "partitions", "replicas", "config"]);
+  if (metadataOf(resource, "annotations", INCOMPLETE_ANNOTATION) === "true") {
+    manifest.incomplete.set("topics", origin);
   }
   manifest.sections.add("topics");
   manifest.resources.push({
     type: "topic",
-    name,
-    ...topicSizeOf(fields.partitions, fields.replicas),
-    ...configOf(spec?.optional("config")),
-    origin: resource.origin,
+    name: topicNameOf(resource),
+    ...topicSizeOf(fields?.partitions, fields?.replicas),
+    ...configOf(fields?.config),
+    origin,
   });
+  checkDeclarationCount(resource, manifest);
 }
 
-type Secrets = ReadonlyMap<string, YamlValue>;
-
-function readUser(resource: YamlValue, secrets: Secrets, manifest: DeclaredState): void {
-  resource.fields(RESOURCE_FIELDS);
+function readUser(resource: YamlValue, secrets: SecretsByName, manifest: DeclaredState): void {
+  for (const owned of userNamesOf(resource)) manifest.ownedUsers.add(owned);
   const { origin } = resource;
   const spec = resource.optional("spec");
   spec?.fields(["authentication", "authorization", "quotas", "template"]);
@@ -87,9 +160,10 @@ function readUser(resource: YamlValue, secrets: Secrets, manifest: DeclaredState
   const name = type?.startsWith("tls") === true ? `CN=${nameOf(resource)}` : nameOf(resource);
   if (type === "tls") {
     manifest.warnings.push(`${origin}: no certificate is issued for ${name}`);
-  } else if (type === "scram-sha-512" && authentication !== undefined) {
+  } else if (type === "scram-sha-512") {
     manifest.sections.add("users");
-    const password = passwordOf(authentication, name, secrets);
+    const text = passwordOfUser(resource, secrets, manifest.warnings);
+    const password = text === undefined ? undefined : { text };
     const credentials = new Map([["SCRAM-SHA-512" as const, undefined]]);
     manifest.users.push({ name, credentials, password, origin });
   }
@@ -103,7 +177,7 @@ function readUser(resource: YamlValue, secrets: Secrets, manifest: DeclaredState
   }
   const quotas = spec?.optional("quotas");
   if (quotas !== undefined) {
-    const fields = quotas.fields(Object.keys(STRIMZI_QUOTAS));
+    const fields = withJsonScalars(quotas).fields(Object.keys(STRIMZI_QUOTAS));
     const limits = Object.entries(STRIMZI_QUOTAS).flatMap(([field, key]) => {
       const value = fields[field]?.positiveNumber();
       return value === undefined ? [] : [[key, value] as const];
@@ -115,27 +189,6 @@ function readUser(resource: YamlValue, secrets: Secrets, manifest: DeclaredState
       origin: quotas.origin,
     });
   }
-}
-
-/** Without a reference, the password is in the Secret that Strimzi names after the user. */
-function passwordOf(
-  authentication: YamlValue,
-  user: string,
-  secrets: Secrets,
-): PasswordSource | undefined {
-  const { password } = authentication.fields(["type", "password"]);
-  const reference = password?.required("valueFrom").required("secretKeyRef");
-  const secret = secrets.get(reference?.required("name").string() ?? user);
-  if (secret === undefined) return undefined;
-  const key = reference?.required("key").string() ?? "password";
-  const plain = secret.optional("stringData")?.optional(key);
-  if (plain !== undefined) return { text: plain.nonEmptyString() };
-  const encoded =
-    secret.optional("data")?.optional(key) ?? secret.fail(`the Secret has no key ${key}`);
-  const base64 = encoded.nonEmptyString().replaceAll(/\s/g, "");
-  const text = Buffer.from(base64, "base64").toString();
-  const isValid = Buffer.from(text).toString("base64") === base64;
-  return isValid ? { text } : encoded.fail(`${key} is not a base64-encoded UTF-8 string`);
 }
 
 function aclsOf(rule: YamlValue, principal: string): Declared<AclState>[] {

@@ -3,18 +3,10 @@
 
 import { Fault } from "@odradek/base";
 import { onOneLine } from "@odradek/base/texts/one_line";
+import { excessText, SENT_BYTES_MAX } from "@odradek/base/texts/size_limits.mjs";
 import { normalized, similarName } from "@odradek/client/options/similar_name";
-import {
-  isAlias,
-  isMap,
-  isScalar,
-  isSeq,
-  LineCounter,
-  parseAllDocuments,
-  type YAMLMap,
-} from "yaml";
 
-type Content = string | null | readonly YamlValue[] | ReadonlyMap<string, YamlValue>;
+export type YamlContent = string | null | readonly YamlValue[] | ReadonlyMap<string, YamlValue>;
 
 const QUOTED_LENGTH_MAX = 60;
 /** Values in which a typing error can turn a password into a string or a key. */
@@ -22,24 +14,42 @@ const MAY_BE_SECRET = new Set(["the document", "users", "an entry of users", "da
 
 /** Every method throws Fault "configuration", with the file and line, for an unexpected value. */
 export class YamlValue {
-  /** Such as `"topics.yaml", line 4`. */
-  readonly origin: string;
+  /** The part of `origin` that all values of a file share. */
+  readonly source: string;
+  readonly line: number;
   /** The key of this value, for messages. */
   readonly name: string;
-  readonly content: Content;
+  readonly content: YamlContent;
+  /** Whether it is a scalar without quotes. */
+  readonly isPlain: boolean;
 
-  constructor(origin: string, name: string, content: Content) {
-    this.origin = origin;
-    this.name = name;
-    this.content = content;
+  constructor(fields: Pick<YamlValue, "source" | "line" | "name" | "content" | "isPlain">) {
+    this.source = fields.source;
+    this.line = fields.line;
+    this.name = fields.name;
+    this.content = fields.content;
+    this.isPlain = fields.isPlain;
+  }
+
+  /** Such as `"topics.yaml", line 4`. */
+  get origin(): string {
+    return this.source + this.line;
+  }
+
+  with(content: YamlContent): YamlValue {
+    return new YamlValue({ ...this, content });
   }
 
   fail(problem: string): never {
     throw invalidAt(this.origin, problem);
   }
 
+  /** A string that fits into a request. */
   string(): string {
-    return typeof this.content === "string" ? this.content : this.#expected("a string");
+    if (typeof this.content !== "string") return this.#expected("a string");
+    const bytes = Buffer.byteLength(this.content);
+    if (bytes <= SENT_BYTES_MAX) return this.content;
+    return this.fail(`${this.name} is too long: ${excessText(bytes, SENT_BYTES_MAX)}`);
   }
 
   nonEmptyString(): string {
@@ -117,88 +127,13 @@ export function invalidAt(origin: string, problem: string): Fault {
   return new Fault("configuration", `Cannot use ${origin}: ${problem}`);
 }
 
-function shown(content: Content): string {
+function shown(content: YamlContent): string {
   if (content === null) return "empty";
   if (typeof content === "string") return quoted(content);
   return Array.isArray(content) ? "a list" : "a mapping";
 }
 
-function quoted(text: string): string {
+export function quoted(text: string): string {
   const rest = text.length > QUOTED_LENGTH_MAX ? "…" : "";
   return `"${onOneLine(text.slice(0, QUOTED_LENGTH_MAX))}${rest}"`;
-}
-
-/** The documents of a file that are not empty. Throws Fault "configuration" for invalid YAML. */
-export function parseYaml(text: string, file: string): YamlValue[] {
-  const lineCounter = new LineCounter();
-  // Files that were concatenated have a byte order mark at the start of each part.
-  const source = text.replaceAll(/\r\n?/g, "\n").replaceAll(/^\uFEFF/gm, "");
-  const documents = parseAllDocuments(source, {
-    schema: "failsafe",
-    lineCounter,
-    // Pretty errors quote the source, which may contain passwords.
-    prettyErrors: false,
-    uniqueKeys: false,
-  });
-  const originAt = (offset: number): string =>
-    `"${file}", line ${lineCounter.linePos(offset).line}`;
-  return documents.flatMap(({ errors: [error], contents }) => {
-    if (error !== undefined) {
-      // Some messages end with a colon and the offending token.
-      throw invalidAt(originAt(error.pos[0]), onOneLine(error.message.replace(/\b: .*/s, "")));
-    }
-    const value = new TreeBuilder(originAt).build(contents, "the document");
-    return value.content === null ? [] : [value];
-  });
-}
-
-/** Converts one document. Aliases share the content of their anchor, and are never expanded. */
-class TreeBuilder {
-  readonly #originAt: (offset: number) => string;
-  readonly #anchors = new Map<string, Content>();
-
-  constructor(originAt: (offset: number) => string) {
-    this.#originAt = originAt;
-  }
-
-  /** `located` is the node whose line the value gets: in a mapping, its key. */
-  build(node: unknown, name: string, located = node): YamlValue {
-    const origin = this.#originAt((located as { range?: number[] } | null)?.range?.[0] ?? 0);
-    if (isAlias(node)) {
-      const content = this.#anchors.get(node.source);
-      if (content !== undefined) return new YamlValue(origin, name, content);
-      throw invalidAt(origin, "this alias has no anchor; quote a string that begins with *");
-    }
-    const content = this.#contentOf(node, name);
-    const { anchor, tag = "tag:" } = (node ?? {}) as { anchor?: string; tag?: string };
-    if (!tag.startsWith("tag:")) {
-      throw invalidAt(origin, "tags are not supported; quote a string that begins with !");
-    }
-    if (anchor !== undefined) this.#anchors.set(anchor, content);
-    return new YamlValue(origin, name, content);
-  }
-
-  #contentOf(node: unknown, name: string): Content {
-    if (isMap(node)) return this.#mappingOf(node);
-    if (isSeq(node)) return node.items.map((item) => this.build(item, `an entry of ${name}`));
-    if (!isScalar(node)) return null;
-    const text = node.source ?? "";
-    return node.type === "PLAIN" && /^(|~|null|Null|NULL)$/.test(text) ? null : text;
-  }
-
-  #mappingOf({ items }: YAMLMap): Map<string, YamlValue> {
-    const own = new Map<string, YamlValue>();
-    const merged: YamlValue[] = [];
-    for (const { key, value } of items) {
-      const name = this.build(key, "a key").string();
-      const entry = this.build(value, name, key);
-      if (name === "<<") merged.push(...entry.oneOrMore());
-      else if (own.has(name)) entry.fail(`the key ${quoted(name)} is repeated`);
-      else own.set(name, entry);
-    }
-    for (const [name, entry] of merged.flatMap((one) => [...one.mapping()])) {
-      if (!own.has(name)) own.set(name, entry);
-    }
-    return own;
-  }
 }

@@ -43,7 +43,9 @@ export const CLIENT_MECHANISMS = [
 /** How to log in with them. Throws Fault "configuration" if something is missing or unknown. */
 export function saslLogin(credentials: SaslCredentials, random: Random): SaslLogin {
   const { mechanism } = credentials;
-  return { mechanism, begin: exchangeOf(credentials, random), random };
+  const isToken = mechanism === "OAUTHBEARER" || credentials.isDelegationToken === true;
+  const username = !isToken && "username" in credentials ? credentials.username : undefined;
+  return { mechanism, username, begin: exchangeOf(credentials, random), random };
 }
 
 function exchangeOf(credentials: SaslCredentials, random: Random): () => ClientExchange {

@@ -18,6 +18,8 @@ export interface ClientExchange {
 export interface SaslLogin {
   /** As SaslHandshake names it, such as SCRAM-SHA-512. */
   readonly mechanism: string;
+  /** Undefined if a token determines the principal. */
+  readonly username?: string | undefined;
   /** Begins an exchange with the node at this address: a new one for each login. */
   readonly begin: (to: Address) => ClientExchange;
   /** Spreads logins that are repeated, so that not all come at the same time. */

@@ -1,0 +1,26 @@
+// Limits the memory of the commands that parse large input.
+
+import { setFlagsFromString } from "node:v8";
+
+const LARGE_BYTES = 1024 * 1024;
+let totalBytes = 0;
+
+/** On a large machine, V8 lets its heap grow to four times the live data between collections. */
+export function noteInput(bytes: number): void {
+  const wasSmall = totalBytes < LARGE_BYTES;
+  totalBytes += bytes;
+  if (wasSmall && totalBytes >= LARGE_BYTES) setFlagsFromString("--heap-growing-percent=25");
+}
+
+/** Whether JSON has more than `max` values. Parsed, two characters can take 100 bytes. */
+export function hasMoreValues(json: string, max: number): boolean {
+  if (json.length <= max) return false;
+  let [values, isInString] = [0, false];
+  for (let i = 0; i < json.length && values <= max; i++) {
+    const character = json[i];
+    if (character === "\\") i++;
+    else if (character === '"') isInString = !isInString;
+    else if (!isInString && (character === "," || character === "[" || character === "{")) values++;
+  }
+  return values > max;
+}

@@ -1,0 +1,50 @@
+// Assesses the changes of the commands that mirror Kafka's tools. These print no plan, so the
+// assessment goes to standard error.
+
+import type { Cluster } from "@odradek/client";
+import {
+  judgeConsequences,
+  type OverrideOptions,
+  type ProposedChange,
+} from "@odradek/operations/assessment/change";
+import { Failure } from "../failure.ts";
+import type { Terminal } from "../terminal.ts";
+
+export const ALLOW_LOCKOUT = [
+  "--allow-lockout",
+  "proceed even if you, a super user or the nodes lose access",
+] as const;
+
+export const ALLOW_DATA_LOSS = [
+  "--allow-data-loss",
+  "proceed even if a reset config expires records, or an unprotected internal topic breaks",
+] as const;
+
+interface AssessedContext {
+  readonly cluster: Cluster;
+  readonly flags: OverrideOptions;
+  readonly terminal: Terminal;
+}
+
+/** Calls `perform`, unless the change needs an override that the flags lack. */
+export async function performAssessed(
+  { cluster, flags, terminal }: AssessedContext,
+  change: ProposedChange,
+  perform: () => Promise<unknown>,
+): Promise<void> {
+  const { assessChange } = await import("@odradek/operations/assessment/assess");
+  const assessment = await assessChange(cluster, change, { isPreview: false });
+  const { warnings, obstacles } = judgeConsequences(assessment.consequences, flags);
+  for (const obstacle of obstacles) terminal.remark(`Error: ${obstacle}`, "bad");
+  if (obstacles.length > 0) {
+    throw new Failure(`Nothing was changed in cluster ${assessment.clusterId}.`);
+  }
+  // The request is sent despite a missing permission, so that the broker's error is the result.
+  await perform().catch((error: unknown) => {
+    for (const line of assessment.missingPermissions) terminal.notice(line);
+    throw error;
+  });
+  for (const warning of [...warnings, ...assessment.unknown.map(({ message }) => message)]) {
+    terminal.remark(`Warning: ${warning}`, "warning");
+  }
+}

@@ -1,0 +1,96 @@
+// A form that shows the consequences of its change, and requires a confirmation if there are any.
+
+import type { ComponentChild, VNode } from "preact";
+import { useLayoutEffect, useState } from "preact/hooks";
+import { call, type InputOf, type OutputOf, refreshAll } from "../lib/api.ts";
+import { div, form, h, input, label, p } from "../lib/dom.ts";
+import {
+  closeDialog,
+  dialogFoot,
+  type FormValues,
+  Modal,
+  showDialog,
+  toast,
+  useSubmit,
+} from "./dialog.ts";
+import { errorNotice, loading, notice } from "./states.ts";
+
+type Change = InputOf<"changes.plan">;
+
+interface AssessedFormOptions {
+  readonly title: string;
+  readonly description?: string | undefined;
+  readonly fields?: ComponentChild;
+  readonly submitText: string;
+  readonly isDangerous?: boolean;
+  /** Whether `fields` already has a confirmation. */
+  readonly hasConfirmation?: boolean;
+  /** A change that does not depend on the fields is assessed when the dialog opens. */
+  readonly change: Change | ((values: FormValues) => Change);
+  /** Returns the message to show afterwards. */
+  submit(values: FormValues, isConfirmed: boolean): Promise<string>;
+}
+
+/** `key` identifies the change, so that a confirmation does not carry over to an edited form. */
+type Shown = OutputOf<"changes.plan"> & { readonly key: string };
+
+function assessmentView(shown: Shown, hasConfirmation = false): ComponentChild {
+  const { key, clusterId, inherited, warnings, missingPermissions } = shown;
+  const box = input({ key, type: "checkbox", name: "isConfirmed" });
+  return [
+    inherited.map((one) => p("", `The new value of ${one.key} is ${one.value || "empty"}.`)),
+    missingPermissions.map((text) => notice("error", text)),
+    warnings.map((text) => notice("warning", `${text.charAt(0).toUpperCase()}${text.slice(1)}.`)),
+    p("muted", `Cluster: ${clusterId}`),
+    warnings.length > 0 && !hasConfirmation && label("check", box, "Proceed anyway"),
+  ];
+}
+
+function AssessedDialog(options: AssessedFormOptions): VNode {
+  const { title, description, fields, change, hasConfirmation } = options;
+  const [controller] = useState(() => new AbortController());
+  const [shown, setShown] = useState<Shown>();
+  const [isLoading, setLoading] = useState(typeof change !== "function");
+  const assess = async (proposed: Change): Promise<Shown> => {
+    const assessment = await call("changes.plan", proposed, controller.signal);
+    return { ...assessment, key: JSON.stringify(proposed) };
+  };
+  useLayoutEffect(() => {
+    // If this fails, submitting assesses the change again and shows the error.
+    if (typeof change !== "function") {
+      void assess(change)
+        .then(setShown, () => undefined)
+        .finally(() => setLoading(false));
+    }
+    return () => controller.abort();
+  }, []);
+  const { isBusy, error, onSubmit } = useSubmit(async (values) => {
+    const proposed = typeof change === "function" ? change(values) : change;
+    const hasWarned = shown?.key === JSON.stringify(proposed) && shown.warnings.length > 0;
+    if (!hasWarned) {
+      const latest = await assess(proposed);
+      setShown(latest.warnings.length > 0 ? latest : undefined);
+      if (latest.warnings.length > 0) return;
+    } else if (hasConfirmation !== true && !values.isChecked("isConfirmed")) {
+      throw new Error('Select "Proceed anyway" to make this change');
+    }
+    toast.set(await options.submit(values, hasWarned));
+    if (!controller.signal.aborted) closeDialog();
+    refreshAll();
+  });
+  const body = div(
+    { "class": "dialog-body", "aria-live": "polite" },
+    description && p("muted", description),
+    fields,
+    isLoading && loading("Assessing the change"),
+    shown && assessmentView(shown, hasConfirmation),
+    error && errorNotice(error),
+  );
+  const isDangerous = options.isDangerous || Boolean(shown?.warnings.length);
+  const foot = dialogFoot(options.submitText, { isDangerous, isBusy, isDisabled: isLoading });
+  return h(Modal, { title }, form({ onSubmit }, body, foot));
+}
+
+export function showAssessedForm(options: AssessedFormOptions): void {
+  showDialog(h(AssessedDialog, options));
+}

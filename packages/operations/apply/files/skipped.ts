@@ -1,0 +1,35 @@
+// Protects from --prune what the files declare that `apply` found but does not apply.
+
+import { Fault } from "@odradek/base";
+import { aclKey, type DeclaredState, quotaKey, resourceLabel, SECTIONS } from "../state.ts";
+import { parseManifest, type YamlFile } from "./manifest.ts";
+
+/** Other YAML and JSON files, such as CI workflows, need not be valid manifests. */
+const MAY_DECLARE = new RegExp(
+  `Kafka(Topic|User)|(^|[{,])[ \\t]*["']?(${SECTIONS.join("|")})["']?[ \\t]*:`,
+  "m",
+);
+
+/** Returns whether the file may be a manifest. `read` throws Fault if it is unreadable. */
+export async function spareSkippedFile(
+  manifest: DeclaredState,
+  read: () => Promise<YamlFile>,
+): Promise<boolean> {
+  const { spared, unmanagedTopics, unmanagedUsers } = manifest;
+  try {
+    const file = await read();
+    if (!MAY_DECLARE.test(file.text)) return false;
+    const skipped = parseManifest([file]);
+    for (const one of skipped.resources) spared.add(resourceLabel(one));
+    for (const { name } of skipped.users) spared.add(`user ${name}`);
+    for (const one of skipped.acls) spared.add(aclKey(one));
+    for (const one of skipped.quotas) spared.add(quotaKey(one));
+    for (const name of skipped.unmanagedTopics) unmanagedTopics.add(name);
+    for (const name of skipped.unmanagedUsers) unmanagedUsers.add(name);
+    for (const problem of skipped.unreadable) manifest.unreadable.push(problem);
+  } catch (error) {
+    if (!(error instanceof Fault)) throw error;
+    manifest.unreadable.push(error.message);
+  }
+  return true;
+}

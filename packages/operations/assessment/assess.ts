@@ -1,0 +1,109 @@
+// Assesses a change before it is made, for the commands, `apply` and the console. It changes
+// nothing, and reads only what the kinds of requests in the change require.
+
+import type { Cluster } from "@odradek/client";
+import { isStateTopic, stateTopicProblem } from "@odradek/metadata/guards/state_topics";
+import { aclLockouts, isClusterAcl } from "./acl_lockouts.ts";
+import type { ChangeAssessment, ChangeFindings, ProposedChange } from "./change.ts";
+import { assessCredentials } from "./credentials.ts";
+import { readBrokerResets, readTransitions, type TopicTransition } from "./effective_configs.ts";
+import { assessDeletions, assessExpiry } from "./expiry.ts";
+import { ineffectiveAcls } from "./ineffective_acls.ts";
+import { permissionObstacles, type RequiredPermission } from "./permissions.ts";
+import { hasGuards, readPrincipals, unlessRejected } from "./reads.ts";
+
+export interface AssessOptions {
+  /** Adds what matters only to a user who has yet to decide, such as a deleted topic's size. */
+  readonly isPreview: boolean;
+}
+
+export async function assessChange(
+  cluster: Cluster,
+  change: ProposedChange,
+  { isPreview }: AssessOptions,
+): Promise<ChangeAssessment> {
+  const { alterConfig = [], deleteTopic = [] } = change;
+  const findings: ChangeFindings = { consequences: [], inherited: [], unknown: [] };
+  const { clusterId } = await cluster.admin.describeCluster();
+  const missingPermissions = await permissionObstacles(cluster, requiredPermissions(change));
+  await assessAccess(cluster, change, findings);
+  // Controllers serve neither topic metadata nor offsets.
+  if (!cluster.settings.ofControllers) {
+    const transitions = await readTransitions(cluster, alterConfig, findings);
+    const problems = await stateTopicProblems(cluster, change, transitions);
+    // A cluster with guards rejects these changes itself, and has its own override.
+    const needsOverride = problems.length > 0 && !(await hasGuards(cluster));
+    for (const message of problems) {
+      findings.consequences.push({ kind: "data-loss", needsOverride, message });
+    }
+    await assessExpiry(
+      cluster,
+      transitions.filter(({ topic }) => !isStateTopic(topic)),
+      findings,
+    );
+    if (isPreview) {
+      await assessDeletions(cluster, deleteTopic, findings);
+      await readBrokerResets(cluster, alterConfig, findings);
+    }
+  }
+  return { clusterId, missingPermissions, ...findings };
+}
+
+function requiredPermissions(change: ProposedChange): RequiredPermission[] {
+  const { addPartitions = [], deleteTopic = [], alterConfig = [], alterQuota = [] } = change;
+  const { setCredential, deleteCredential, createAcl, deleteAcl } = change;
+  const required: RequiredPermission[] = [];
+  for (const { name } of addPartitions) required.push({ operation: "Alter", topic: name });
+  for (const topic of deleteTopic) required.push({ operation: "Delete", topic });
+  for (const { type, name } of alterConfig) {
+    if (type === "group") continue;
+    required.push({ operation: "AlterConfigs", topic: type === "topic" ? name : undefined });
+  }
+  if (alterQuota.length > 0) required.push({ operation: "AlterConfigs" });
+  if ([setCredential, deleteCredential, createAcl, deleteAcl].some((list) => list?.length)) {
+    required.push({ operation: "Alter" });
+  }
+  return required;
+}
+
+async function assessAccess(
+  cluster: Cluster,
+  change: ProposedChange,
+  findings: ChangeFindings,
+): Promise<void> {
+  const { createAcl = [], deleteAcl = [], setCredential = [], deleteCredential = [] } = change;
+  const changesClusterAcls = createAcl.some(isClusterAcl) || deleteAcl.some(isClusterAcl);
+  const needsPrincipals =
+    changesClusterAcls ||
+    setCredential.length + deleteCredential.length > 0 ||
+    createAcl.some(({ permission }) => permission === "deny");
+  const principals = needsPrincipals ? await readPrincipals(cluster) : undefined;
+  const { consequences } = findings;
+  for (const one of ineffectiveAcls(createAcl, principals?.superUsers ?? []))
+    consequences.push(one);
+  if (principals === undefined) return;
+  await assessCredentials(cluster, change, { principals, findings });
+  if (!changesClusterAcls) return;
+  const current = await unlessRejected(cluster.admin.describeAcls({ resourceType: "cluster" }));
+  if (current !== undefined) consequences.push(...aclLockouts(current, change, principals));
+}
+
+async function stateTopicProblems(
+  cluster: Cluster,
+  { deleteTopic = [], addPartitions = [] }: ProposedChange,
+  transitions: readonly TopicTransition[],
+): Promise<string[]> {
+  const problems = deleteTopic.map((name) => stateTopicProblem(name, { kind: "delete" }));
+  for (const { name, partitions: after } of addPartitions.filter((one) => isStateTopic(one.name))) {
+    const topic = (await cluster.admin.listTopics()).find((one) => one.name === name);
+    const before = topic?.partitions.length ?? after;
+    if (after > before)
+      problems.push(stateTopicProblem(name, { kind: "partitions", before, after }));
+  }
+  for (const { topic, configs } of transitions) {
+    for (const [key, values] of configs) {
+      problems.push(stateTopicProblem(topic, { kind: "config", key, ...values }));
+    }
+  }
+  return [...new Set(problems)].filter((problem) => problem !== undefined);
+}
