@@ -8,7 +8,7 @@ import { Refusal } from "@odradek/protocol/refusal";
 import type { Principal, RequestContext } from "../context.ts";
 import type { Endpoint } from "../endpoint.ts";
 import type { Logger } from "../logging.ts";
-import { actorOf, type AuditEvent, type AuditOutcome, type AuditResource } from "./event.ts";
+import { actorOf, type AuditEvent, type AuditOutcome } from "./event.ts";
 import type { AuditRule, AuditView, ChangedResource } from "./rule.ts";
 
 export type AuditRules = Readonly<Partial<Record<ApiName, AuditRule>>>;
@@ -97,21 +97,25 @@ function summarize(
   all: Iterable<ChangedResource>,
   topLevelCode: number,
 ): Pick<AuditEvent, "outcome" | "error" | "resources" | "omitted"> {
-  const lists: Record<"success" | "unknown" | "failure", AuditResource[]> = {
+  const lists: Record<"success" | "unknown" | "failure", ChangedResource[]> = {
     success: [],
     unknown: [],
     failure: [],
   };
   let omitted = 0;
-  for (const { type, name, partition, errorCode, values } of all) {
-    const error = nameOf(errorCode || topLevelCode);
-    const list = lists[outcomeOf(error)];
+  const errorOf = (one?: ChangedResource) => nameOf(one?.errorCode || topLevelCode);
+  for (const resource of all) {
+    const list = lists[outcomeOf(errorOf(resource))];
     if (list.length >= RESOURCES_MAX) omitted++;
-    else list.push({ type, name, partition, error, values: values?.() });
+    else list.push(resource);
   }
   const failed = [...lists.unknown, ...lists.failure];
-  const error = nameOf(topLevelCode) ?? (failed[0]?.error as ErrorName | undefined);
-  const resources = [...lists.success, ...failed];
+  const error = nameOf(topLevelCode) ?? errorOf(failed[0]);
+  // The view describes a limited number of configs, so successes must get their values first.
+  const resources = [...lists.success, ...failed].map((one) => {
+    const { type, name, partition, values } = one;
+    return { type, name, partition, error: errorOf(one), values: values?.() };
+  });
   // An empty request needs no permission, so it must be rate limited like a failure.
   if (resources.length === 0 && error === undefined) return { outcome: "failure", error: "EMPTY" };
   const outcome = error !== undefined && lists.success.length > 0 ? "partial" : outcomeOf(error);

@@ -201,6 +201,17 @@ test("a deletion among thousands of invalid names is listed first", async () => 
   assert.is(resources.length + omitted, topicNames.length);
 });
 
+test("rejected entries do not displace the values of a config change", async () => {
+  const filler = Array.from({ length: 200 }, (_, i) => ({ name: `no.key${i}`, value: "1" }));
+  const resources = Array.from({ length: 30 }, (_, i) => {
+    return { resourceType: 2, resourceName: `missing-${i}`, configs: filler };
+  });
+  const configs = [{ name: "segment.ms", value: "7654321" }];
+  resources.push({ resourceType: 2, resourceName: NAMES.topic, configs });
+  const event = await eventOf(AlterConfigs, 2, { resources, validateOnly: false });
+  assert.match(JSON.stringify(event.resources?.[0]), "7654321");
+});
+
 test("ACLs, users and tokens are named, without their secrets", async () => {
   const [created] = await changesOf(() => allow(admin, "Allow User:carl Read Topic t"));
   const any = { resourceTypeFilter: 1, resourceNameFilter: null, hostFilter: null, operation: 1 };
