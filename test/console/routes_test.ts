@@ -316,14 +316,18 @@ test("invalid input is rejected with its path", async ({ admin }) => {
   assert.is((await admin.post("topics.create", { topic: "a b", configs: [] })).status, 422);
 });
 
-async function allKeys(client: ConsoleClient, input: InputOf<"records.browse">): Promise<string[]> {
-  const keys: string[] = [];
+async function allRecords(client: ConsoleClient, input: InputOf<"records.browse">) {
+  const records = [];
   for (let spans = input.spans; spans?.length !== 0; ) {
     const page = await client.call("records.browse", { ...input, spans });
-    keys.push(...page.records.map(({ key }) => key?.text ?? ""));
+    records.push(...page.records);
     spans = page.remaining;
   }
-  return keys;
+  return records;
+}
+
+async function allKeys(client: ConsoleClient, input: InputOf<"records.browse">): Promise<string[]> {
+  return (await allRecords(client, input)).map(({ key }) => key?.text ?? "");
 }
 
 test("pages contain every record once, in the order of time", async ({ admin }) => {
@@ -386,7 +390,7 @@ test("records that are larger than a fetch are paged and truncated", async ({ ad
       timestamp: BASE_MS + i,
     });
   }
-  const { records } = await admin.call("records.browse", { topic: "large", order: "newest" });
+  const records = await allRecords(admin, { topic: "large", order: "newest" });
   assert.equal(
     records.map(({ key, value }) => `${key?.text} ${value?.text.length}`),
     [5, 4, 3, 2, 1, 0].map((i) => `${i} 400`),

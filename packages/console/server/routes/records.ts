@@ -131,12 +131,14 @@ async function search(input: SearchInput, context: RouteContext, extent: SearchE
 }
 
 const browseRecords = route({
-  input: SEARCH_INPUT,
+  input: object({ ...SEARCH, limit: optional(integer(1, PAGE.limit)) }),
   concurrencyMax: 12,
   needs: needsRead,
-  // A match could otherwise be withheld until gigabytes of other partitions have been searched.
-  run: (input, context) =>
-    search(input, context, { ...PAGE, whenSpent: input.filter === undefined ? "wait" : "return" }),
+  run({ limit = PAGE.limit, ...input }, context) {
+    // A match could otherwise be withheld until gigabytes of other partitions have been searched.
+    const whenSpent = input.filter === undefined ? "wait" : "return";
+    return search(input, context, { ...PAGE, limit, whenSpent });
+  },
 });
 
 const exportRecords = route({

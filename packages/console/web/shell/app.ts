@@ -65,6 +65,7 @@ function Sidebar(active: ActiveSession): VNode {
     { class: "brand-text", title: `${clusterName ?? "Cluster"} (${clusterId})` },
     span("", clusterName ?? "Odradek"),
     span("muted", clusterId),
+    isReadOnly && badge("Read-only"),
   );
   const toggle = {
     "aria-label": "Menu",
@@ -76,7 +77,6 @@ function Sidebar(active: ActiveSession): VNode {
     div(
       "brand-row",
       a({ class: "brand", href: "/" }, logo, brand),
-      isReadOnly && badge("Read-only"),
       button(
         { type: "button", class: "button quiet square menu", ...toggle },
         icon(isOpen ? "close" : "menu"),

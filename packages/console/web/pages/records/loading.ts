@@ -8,6 +8,7 @@ import type { RecordQuery } from "./search.ts";
 
 type Spans = OutputOf<"records.browse">["remaining"];
 
+const PAGE_RECORDS = 50;
 const PAGED_RECORDS_MAX = 500;
 const TAIL_RECORDS_MAX = 100;
 const TAIL_EVERY_MS = 1000;
@@ -53,15 +54,17 @@ export function usePages(query: RecordQuery): PagedFeed & { readonly loadMore: (
     };
     if (spans === undefined) setNext(undefined);
     show({ isBusy: true });
-    call("records.browse", { ...query, spans }, controller.signal).then(
+    const isFiltered = query.filter !== undefined;
+    const limit = PAGE_RECORDS - (isFiltered ? 0 : before.found % PAGE_RECORDS);
+    call("records.browse", { ...query, spans, limit }, controller.signal).then(
       (page) => {
         const records = [...(before.records ?? []), ...page.records].slice(-PAGED_RECORDS_MAX);
         const totals = { read: before.read + page.read, found: before.found + page.records.length };
         const offline = Math.max(before.offline ?? 0, page.offline);
-        // Pages are empty until the node has sampled every partition.
+        // A response is short, or even empty, if the node has spent its budget.
         const isBusy =
-          query.filter === undefined &&
-          page.records.length === 0 &&
+          !isFiltered &&
+          page.records.length < limit &&
           page.unread > 0 &&
           JSON.stringify(page.remaining) !== JSON.stringify(spans);
         show({ ...page, ...totals, records, offline, isBusy });
