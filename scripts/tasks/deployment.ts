@@ -1,4 +1,4 @@
-// Tasks that test the Compose files, the Helm chart and Strimzi.
+// Tasks that test the Compose files, a reverse proxy, the Helm chart and Strimzi.
 
 import type { Task } from "./task.ts";
 
@@ -28,6 +28,14 @@ export const DEPLOYMENT_TASKS: readonly Task[] = [
     purpose: "Runs the nodes of docker-compose.secure.yml as processes, without Docker",
     module: "test/compose/secured_processes.ts",
     smoke: { runs: [""], seconds: 50 },
+  },
+  {
+    name: "console-nginx",
+    purpose: "Uses the console behind nginx, with TLS and a subpath",
+    module: "test/console/nginx.ts",
+    needs: ["Chromium", "nginx"],
+    smoke: { impossible: "it starts a node and a browser, and has no smaller size" },
+    scheduled: [""],
   },
   {
     name: "kubernetes-chart",

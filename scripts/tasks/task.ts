@@ -7,6 +7,7 @@ export type Requirement =
   | "Python"
   | "Go"
   | "Chromium"
+  | "nginx"
   | "strace"
   | "GNU time"
   | "Prometheus"

@@ -21,7 +21,11 @@ test("a session has a secure cookie, and a foreign origin is rejected", async ()
   await writeFile(file, `${key}\n${cert}`);
   const port = await freePorts(2);
   const listeners = [`PLAINTEXT://127.0.0.1:${port}`, `USERS://127.0.0.1:${port + 1}`];
-  const overrides = [...securedSettings(listeners), `odradek.console.tls.file=${file}`];
+  const overrides = [
+    ...securedSettings(listeners),
+    `odradek.console.tls.file=${file}`,
+    "odradek.console.public.url=https://tools.example.com/kafka",
+  ];
   const node = await startProcess({ port, dataDir: join(folder, "data"), overrides });
   cleanup.defer(() => node.kill());
   const url = consoleUrlOf(node.output());
@@ -29,12 +33,16 @@ test("a session has a secure cookie, and a foreign origin is rejected", async ()
 
   const client = new ConsoleClient(url, cert);
   assert.is((await client.send("/")).status, 200);
+  const page = (await client.send("/kafka/topics")).body.toString();
+  assert.match(page, '"/kafka/assets/main.css"');
+  assert.not.match(page, '"/assets/');
+  assert.match((await client.send("/kafka/assets/main.css")).headers["content-type"] ?? "", "css");
   assert.is((await client.post("topics.list", {})).status, 401);
   const { origin } = new URL(url);
   const user = { username: "admin", password: PASSWORDS.admin };
   const [cookie = ""] =
     (await client.post("session.open", user, { origin })).headers["set-cookie"] ?? [];
-  assert.match(cookie, /; HttpOnly; SameSite=Strict; Secure$/);
+  assert.match(cookie, /; Path=\/kafka\/api; HttpOnly; SameSite=Strict; Secure$/);
   client.cookie = cookie.split(";")[0] ?? "";
   assert.is((await client.post("topics.list", {}, { origin })).status, 200);
   const foreign = { origin: "https://example.com" };

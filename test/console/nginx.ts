@@ -1,14 +1,10 @@
 // The console in Chromium behind nginx, with TLS and a subpath, as the manual configures both.
-// Runs in its own process.
-// Runs in test:full.
 
-import { spawn, spawnSync } from "node:child_process";
+import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { requiring } from "@odradek/base/testing/requirements";
 import type { Page } from "playwright-core";
-import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { selfSigned } from "../../packages/testing/security/certificate.ts";
 import { removeFolder, temporaryFolder } from "../harness/folders.ts";
@@ -18,9 +14,6 @@ import { startProcess } from "../harness/processes.ts";
 import { eventually, until } from "../harness/wait.ts";
 import { LAPTOP, launchBrowser, openTab, submitSignIn } from "./browser.ts";
 import { ConsoleClient, consoleUrlOf, PASSWORDS, securedSettings } from "./secured.ts";
-
-const test = suite("the console behind nginx");
-const nginxTest = requiring(test, spawnSync("nginx", ["-v"]).error === undefined, "nginx");
 
 /** The browser is on loopback too, so it can act as an outer proxy that forwards this client. */
 const CLIENT = "192.0.2.7";
@@ -46,6 +39,7 @@ async function startNginx(
   await writeFile(join(folder, "nginx.conf"), config);
   await using cleanup = new AsyncDisposableStack();
   const nginx = spawn("nginx", ["-p", folder, "-c", "nginx.conf"], { stdio: "inherit" });
+  await once(nginx, "spawn");
   const exited = once(nginx, "exit");
   cleanup.defer(async () => {
     nginx.kill("SIGKILL");
@@ -76,7 +70,7 @@ async function checkNavigation(page: Page, publicUrl: string): Promise<void> {
   );
 }
 
-nginxTest("a user signs in at a deep link, navigates, and sees what is wrong", async () => {
+async function checkBehindNginx(): Promise<void> {
   await using cleanup = new AsyncDisposableStack();
   const folder = cleanup.adopt(await temporaryFolder("console-nginx"), removeFolder);
   const port = await freePorts(4);
@@ -118,6 +112,7 @@ nginxTest("a user signs in at a deep link, navigates, and sees what is wrong", a
     problems.filter((problem) => !problem.includes(wrongOrigin)),
     [],
   );
-});
+}
 
-test.run();
+await checkBehindNginx();
+console.log("ok   fallback text, sign-in at a deep link, navigation, client address, outage");
