@@ -1,4 +1,5 @@
 // CLI profiles: their files, their use with a secured broker, and where their credentials go.
+// Runs in test:full.
 
 import { once } from "node:events";
 import { chmod, stat, writeFile } from "node:fs/promises";
