@@ -29,6 +29,7 @@ type Columns = readonly (Column | undefined)[];
 
 /** The data starts within this many non-empty rows. */
 const HEAD_ROWS = 20;
+const OFFSETS_MAX = 500_000;
 const PARTITION_MAX = 2 ** 31 - 1;
 const DEFAULT_ORDER: readonly Column[] = ["group", "topic", "partition", "offset"];
 const HEADER_NAMES: Readonly<Record<Column, RegExp>> = {
@@ -51,6 +52,9 @@ export function parseOffsetsCsv(text: string): OffsetsTable {
       columns ??= defaultColumns(row);
       const earlier = addRow(rows, readRow(row, columns));
       if (earlier !== undefined) overridden.push(earlier);
+      if (rows.size + overridden.length > OFFSETS_MAX) {
+        fail(row, `the file exceeds the limit of ${OFFSETS_MAX} offsets; split it`);
+      }
       continue;
     }
     columns = headerColumns(row);

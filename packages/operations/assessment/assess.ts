@@ -6,11 +6,12 @@ import { isStateTopic, stateTopicProblem } from "@odradek/metadata/guards/state_
 import { aclLockouts, isClusterAcl } from "./acl_lockouts.ts";
 import type { ChangeAssessment, ChangeFindings, ProposedChange } from "./change.ts";
 import { assessCredentials } from "./credentials.ts";
-import { readBrokerResets, readTransitions, type TopicTransition } from "./effective_configs.ts";
+import { readBrokerResets, readTransitions } from "./effective_configs.ts";
 import { assessDeletions, assessExpiry } from "./expiry.ts";
 import { ineffectiveAcls } from "./ineffective_acls.ts";
 import { permissionObstacles, type RequiredPermission } from "./permissions.ts";
 import { hasGuards, readPrincipals, unlessRejected } from "./reads.ts";
+import type { TopicTransition } from "./tightening.ts";
 
 export interface AssessOptions {
   /** Adds what matters only to a user who has yet to decide, such as a deleted topic's size. */

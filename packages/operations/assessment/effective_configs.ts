@@ -15,18 +15,7 @@ import { findHiddenTopics } from "../snapshot/hidden_topics.ts";
 import { counted } from "../texts.ts";
 import type { ChangeFindings } from "./change.ts";
 import { ifAvailable } from "./reads.ts";
-
-export interface ConfigTransition {
-  readonly before: string | null;
-  readonly after: string | null;
-  /** Whether the new value is an inherited one, which the change does not state. */
-  readonly isReset: boolean;
-}
-
-export interface TopicTransition {
-  readonly topic: string;
-  readonly configs: ReadonlyMap<string, ConfigTransition>;
-}
+import { type ConfigTransition, type TopicTransition, tighteningOf } from "./tightening.ts";
 
 const RETENTION_KEYS = ["retention.ms", "retention.bytes", "cleanup.policy"];
 const TOPICS_PER_REQUEST = 500;
@@ -43,12 +32,12 @@ export async function readTransitions(
     (one) => one.type,
   );
   const byTopic = Map.groupBy(ofTopics, ({ name }) => name);
-  const listed = ofBrokers.length === 0 ? undefined : await cluster.admin.listTopics();
+  const keys = [...new Set([...RETENTION_KEYS, ...ofTopics.flatMap(keysOf)])];
+  const needsDefaults = ofBrokers.length > 0 || ofTopics.some(({ unset }) => unset?.length);
+  const brokers = needsDefaults ? await readBrokers(cluster, ofBrokers, keys) : [NO_BROKER];
+  const listed = brokers.some(mayTighten) ? await cluster.admin.listTopics() : undefined;
   if (listed !== undefined) findings.unknown.push(...(await findHiddenTopics(cluster, listed)));
   const names = listed?.map(({ name }) => name) ?? [...byTopic.keys()];
-  const keys = [...new Set([...RETENTION_KEYS, ...ofTopics.flatMap(keysOf)])];
-  const needsDefaults = listed !== undefined || ofTopics.some(({ unset }) => unset?.length);
-  const brokers = needsDefaults ? await readBrokers(cluster, ofBrokers, keys) : [NO_BROKER];
   const transitions: TopicTransition[] = [];
   for await (const [topic, entries] of describeTopics(cluster, { names, keys }, findings)) {
     for (const { defaults, changes: inherited } of brokers) {
@@ -120,6 +109,17 @@ interface BrokerDefaults {
 
 const NO_BROKER: BrokerDefaults = { defaults: undefined, changes: [] };
 
+/** Whether the changes of a broker can affect the records of any topic, whatever its overrides. */
+function mayTighten({ defaults, changes }: BrokerDefaults): boolean {
+  if (defaults === undefined) return changes.length > 0;
+  const inherited = (name: string) =>
+    transitionOf({ name, value: null, synonyms: [] }, changes, defaults);
+  const { before, after } = inherited("cleanup.policy");
+  const configs = new Map(RETENTION_KEYS.map((key) => [key, inherited(key)]));
+  configs.set("cleanup.policy", { before: "delete", after: "delete", isReset: false });
+  return before !== after || tighteningOf(configs) !== undefined;
+}
+
 function changesAt(changes: readonly ConfigChange[], id: string): ConfigChange[] {
   return changes.filter(({ name }) => name === "" || name === id);
 }
@@ -146,7 +146,7 @@ async function readBrokers(
 }
 
 function transitionOf(
-  { name: key, value, synonyms }: ConfigEntry,
+  { name: key, value, synonyms }: Pick<ConfigEntry, "name" | "value" | "synonyms">,
   changes: readonly ConfigChange[],
   defaults: readonly Synonym[] | undefined,
 ): ConfigTransition {

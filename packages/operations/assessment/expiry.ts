@@ -3,14 +3,8 @@
 import type { Cluster } from "@odradek/client";
 import { counted, durationText } from "../texts.ts";
 import type { ChangeFindings } from "./change.ts";
-import type { TopicTransition } from "./effective_configs.ts";
 import { countRecords, type ExpiryLimits } from "./record_counts.ts";
-
-/** The limits that become stricter; the others are Infinity. */
-interface Tightening extends ExpiryLimits {
-  readonly startsCompaction: boolean;
-  readonly isReset: boolean;
-}
+import { type Tightening, type TopicTransition, tighteningOf } from "./tightening.ts";
 
 export async function assessExpiry(
   cluster: Cluster,
@@ -19,20 +13,22 @@ export async function assessExpiry(
 ): Promise<void> {
   const tightened = new Map<string, Tightening>();
   for (const [topic, some] of Map.groupBy(transitions, (one) => one.topic)) {
-    const all = some.flatMap((one) => tighteningOf(one) ?? []);
+    const all = some.flatMap((one) => tighteningOf(one.configs) ?? []);
     const [strictest] = all.sort((a, b) => a.ms - b.ms || a.bytes - b.bytes);
     if (strictest !== undefined) tightened.set(topic, strictest);
   }
   const counts = await countRecords(cluster, tightened);
   const names: string[] = [];
   for (const [topic, limits] of tightened) {
-    const { total = 0, expired = 0, isComplete = false } = counts.get(topic) ?? {};
+    const { total = 0, expired = 0, isComplete = false, lacksSizes } = counts.get(topic) ?? {};
     const report = (message: string): void => {
       findings.consequences.push({ kind: "data-loss", needsOverride: limits.isReset, message });
     };
     const records = `${recordsText(total)} in topic ${topic}`;
     if (!isComplete) names.push(topic);
-    if (expired > 0) report(`With ${limitsText(limits)}, about ${expired} of ${records} expire`);
+    const lead = `With ${limitsText(limits)}`;
+    if (lacksSizes) report(`${lead}, up to ${records} expire; its size could not be read`);
+    else if (expired > 0) report(`${lead}, about ${expired} of ${records} expire`);
     if (limits.startsCompaction && total > 0) {
       report(`Compaction keeps only the latest record of each key, of about ${records}`);
     }
@@ -40,7 +36,7 @@ export async function assessExpiry(
   if (names.length === 0) return;
   const message =
     `An unknown number of records expire in ${counted("topic", names)}: a leader is ` +
-    "unavailable, or you lack Describe on the topic or the cluster";
+    "unavailable, or you lack Describe on the topic";
   findings.unknown.push({ subject: "topics", cause: "response", names, message });
 }
 
@@ -57,29 +53,6 @@ export async function assessDeletions(
     const message = `Deleting topic ${topic} deletes ${records}`;
     consequences.push({ kind: "data-loss", needsOverride: false, message });
   }
-}
-
-function tighteningOf({ configs }: TopicTransition): Tightening | undefined {
-  const policy = configs.get("cleanup.policy");
-  const has = (side: "before" | "after", name: string): boolean =>
-    policy?.[side]?.includes(name) === true;
-  const stricter = (key: string): number => {
-    const [before = Infinity, after = Infinity] = (["before", "after"] as const).map((side) => {
-      const text = configs.get(key)?.[side] ?? "";
-      return has(side, "delete") && /^\s*\+?\d+\s*$/.test(text) ? Number(text) : Infinity;
-    });
-    return after < before ? after : Infinity;
-  };
-  const [ms, bytes] = [stricter("retention.ms"), stricter("retention.bytes")];
-  const startsCompaction = has("after", "compact") && !has("before", "compact");
-  if (ms === Infinity && bytes === Infinity && !startsCompaction) return undefined;
-  const causes = [
-    ms < Infinity && configs.get("retention.ms"),
-    bytes < Infinity && configs.get("retention.bytes"),
-    (startsCompaction || !has("before", "delete")) && policy,
-  ];
-  const isReset = causes.some((one) => one !== false && one?.isReset);
-  return { ms, bytes, startsCompaction, isReset };
 }
 
 function limitsText({ ms, bytes }: ExpiryLimits): string {

@@ -17,6 +17,8 @@ export interface RecordCount {
   expired: number;
   /** False if a partition could not be read. */
   isComplete: boolean;
+  /** Whether `expired` ignores the size limit. Sizes need Describe on the cluster. */
+  lacksSizes: boolean;
 }
 
 type LimitedPartition = TopicPartition & ExpiryLimits;
@@ -31,7 +33,7 @@ export async function countRecords(
   const all = (await cluster.admin.listTopics()).flatMap(({ name: topic, partitions }) => {
     const limit = limits.get(topic);
     if (limit === undefined) return [];
-    const count = { total: 0, expired: 0, isComplete: true };
+    const count = { total: 0, expired: 0, isComplete: true, lacksSizes: false };
     counts.set(topic, count);
     return partitions.map(({ partition, leader }) => ({
       topic,
@@ -47,7 +49,8 @@ export async function countRecords(
     for (const [i, { count }] of some.entries()) {
       count.total += found?.[i]?.total ?? 0;
       count.expired += found?.[i]?.expired ?? 0;
-      count.isComplete &&= found?.[i]?.isComplete === true;
+      count.isComplete &&= found?.[i] !== undefined;
+      count.lacksSizes ||= found?.[i]?.lacksSizes === true;
     }
   });
   await Promise.all(reads);
@@ -58,7 +61,7 @@ async function countAt(
   cluster: Cluster,
   leader: number,
   partitions: readonly LimitedPartition[],
-): Promise<(RecordCount | undefined)[]> {
+): Promise<(Omit<RecordCount, "isComplete"> | undefined)[]> {
   const offsetsAt = async (timeOf: (one: LimitedPartition) => number) => {
     const queries = partitions.map((one) => ({ ...one, timestamp: timeOf(one) }));
     const found = await askLeaderForOffsets(cluster, queries, { leader });
@@ -78,7 +81,7 @@ async function countAt(
     const size = total === 0 || one.bytes === Infinity ? 0 : sizes?.get(keyOf(one));
     const byTime = kept < 0 ? total : Math.min(total, kept - start);
     const bySize = size ? Math.ceil(total * (1 - one.bytes / size)) : 0;
-    return { total, expired: Math.max(0, byTime, bySize), isComplete: size !== undefined };
+    return { total, expired: Math.max(0, byTime, bySize), lacksSizes: size === undefined };
   });
 }
 
