@@ -9,7 +9,10 @@ let totalBytes = 0;
 export function noteInput(bytes: number): void {
   const wasSmall = totalBytes < LARGE_BYTES;
   totalBytes += bytes;
-  if (wasSmall && totalBytes >= LARGE_BYTES) setFlagsFromString("--heap-growing-percent=25");
+  if (!wasSmall || totalBytes < LARGE_BYTES) return;
+  setFlagsFromString("--heap-growing-percent=25");
+  // The young generation would otherwise grow to over 100 MB.
+  setFlagsFromString("--semi-space-growth-factor=1");
 }
 
 /** Whether JSON has more than `max` values. Parsed, two characters can take 100 bytes. */

@@ -3,6 +3,9 @@
 import type { TopicPartition } from "@odradek/base";
 import type { JsonValue } from "./json_file.ts";
 
+/** The most that one request can have. */
+const PARTITIONS_MAX = 250_000;
+
 /** Throws Fault "configuration" unless the version is 1 or absent. */
 export function checkVersion(document: JsonValue): void {
   const version = document.field("version").optional;
@@ -17,6 +20,7 @@ export function readPartitionList<T extends TopicPartition>(
   const list = document.field("partitions");
   const seen = new Map<string, JsonValue>();
   const partitions = list.map((entry) => {
+    if (seen.size === PARTITIONS_MAX) list.reject(`at most ${PARTITIONS_MAX} partitions; split it`);
     const one = read(entry);
     const name = `${one.topic}-${one.partition}`;
     const first = seen.get(name);

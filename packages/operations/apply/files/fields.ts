@@ -9,13 +9,14 @@ import type { YamlValue } from "./yaml_value.ts";
 const PARTITIONS_MAX = 2 ** 31 - 1;
 const REPLICAS_MAX = 2 ** 15 - 1;
 const NO_CONFIG = { config: new Map<string, string>(), keyLines: [] };
-/** Limits the memory of a plan. Each operation of an ACL counts. */
-const DECLARATIONS_MAX = 150_000;
+/** Limits the memory of a plan. Each operation of an ACL counts as half a resource. */
+const DECLARATIONS_MAX = 100_000;
 
 /** Call it after adding `entry` to `manifest`. */
 export function checkDeclarationCount(entry: YamlValue, manifest: DeclaredState): void {
   const { resources, users, acls, quotas } = manifest;
-  if (resources.length + users.length + acls.length + quotas.length <= DECLARATIONS_MAX) return;
+  const count = resources.length + users.length + acls.length / 2 + quotas.length;
+  if (count <= DECLARATIONS_MAX) return;
   entry.fail(`the files exceed the limit of ${DECLARATIONS_MAX} resources; ${SPLIT_REMEDY}`);
 }
 
