@@ -131,6 +131,7 @@ export class LineSender {
 /** For input in which a blank line is an error: of several in a row, only the first is yielded. */
 export async function* withoutTrailingBlanks(lines: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   let blank: Buffer | undefined;
+  let hasContent = false;
   for await (const line of lines) {
     if (line.every((byte) => byte === 0x20 || byte === 0x09 || byte === 0x0d)) {
       blank ??= Buffer.from(line);
@@ -138,6 +139,9 @@ export async function* withoutTrailingBlanks(lines: AsyncIterable<Buffer>): Asyn
     }
     if (blank !== undefined) yield blank;
     blank = undefined;
+    hasContent = true;
     yield line;
   }
+  // Input that is only blank usually comes from an unset variable, so it stays an error.
+  if (blank !== undefined && !hasContent) yield blank;
 }
