@@ -45,8 +45,8 @@ export function operationBits(
     .reduce((bits, operation) => bits | (1 << ACL_OPERATIONS[operation]), 0);
 }
 
-/** The bit field of the cluster: empty for a client that may not describe the cluster. */
+/** Empty without Describe. That is not logged as a denial: clients query it to avoid denials. */
 export function clusterOperationBits(hooks: Hooks, context: RequestContext): number {
-  if (!hooks.authorize(context, "Describe", CLUSTER)) return 0;
+  if (!hooks.allows(context, "Describe", CLUSTER)) return 0;
   return operationBits(CLUSTER_OPERATIONS, (one) => hooks.allows(context, one, CLUSTER));
 }

@@ -38,6 +38,20 @@ export interface OperationPlan {
   readonly unknown?: readonly Unknown[];
 }
 
+export interface PreviewOptions {
+  /** Whether the plan is only printed, which a read-only user may do. */
+  readonly isPreview?: boolean | undefined;
+}
+
+export function withMissingPermissions<Plan extends OperationPlan>(
+  plan: Plan,
+  missing: readonly string[],
+  { isPreview = false }: PreviewOptions,
+): Plan {
+  const list = isPreview ? "warnings" : "obstacles";
+  return { ...plan, [list]: [...plan[list], ...missing] };
+}
+
 /** An expected failure of an operation. The message states the cause and the remedy. */
 export class OperationFailed extends Fault {
   constructor(message: string, options?: ErrorOptions) {

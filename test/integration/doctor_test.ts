@@ -44,7 +44,7 @@ test("doctor finds nothing where nothing is wrong", async ({ nodes }) => {
   assert.equal(await examine(good), [
     0,
     `bootstrap ${good}: ok\ncontrollers: ok\nnode 2 at ${good}: ok\n` +
-    "groups: ok\nnew topics: ok\n",
+    "groups: ok\nnew topics: ok\npartitions: ok\n",
   ]);
 });
 
@@ -61,7 +61,7 @@ test("doctor names a port that is not published", async ({ nodes }) => {
   await advertise(nodes, `127.0.0.1:${await freePorts(1)}`);
   const [code, text] = await examine(nodes.addressOf(GOOD));
   assert.is(code, 1);
-  assert.match(text, /^node 3 at 127\.0\.0\.1:\d+: connection refused\n {2}publish this port/m);
+  assert.match(text, /^node 3 at 127\.0\.0\.1:\d+: connection refused\n {2}start .* publish this/m);
 });
 
 test("doctor names two nodes with one address", async ({ nodes }) => {

@@ -14,6 +14,7 @@ import { addMoveFlags, type MoveFlags, moveOptions, positiveInteger } from "../b
 import { printLoads, printMoves } from "../balance/plan_table.ts";
 import type { CliCommand } from "../command.ts";
 import { Failure } from "../failure.ts";
+import { addAllowUnknownFlag } from "../flags/allow_unknown.ts";
 import { integer } from "../flags/values.ts";
 import {
   addOperationFlags,
@@ -29,6 +30,7 @@ interface BalanceFlags extends OperationFlags, MoveFlags {
   readonly goals?: readonly GoalName[];
   readonly tolerance?: number;
   readonly maxDiskUsage?: number;
+  readonly allowUnknown?: boolean;
   readonly verbose?: boolean;
   readonly cancel?: boolean;
 }
@@ -50,7 +52,7 @@ export const balance: CliCommand = {
       .option("--goals <list>", `some of ${GOALS.join(",")} (default: all)`, goalList)
       .option("--tolerance <percent>", "allowed deviation from the mean (default: 10)", fraction)
       .option("--max-disk-usage <percent>", "relieve fuller volumes (default: 85)", fraction);
-    addMoveFlags(program)
+    addAllowUnknownFlag(addMoveFlags(program))
       .option("--verbose", "list every move")
       .addOption(new Option("--cancel", "cancel all moves in progress").conflicts(PLANNING))
       .action((flags: BalanceFlags) => run(flags, terminal));
@@ -81,13 +83,13 @@ async function run(flags: BalanceFlags, terminal: Terminal): Promise<void> {
 }
 
 async function readPlan(context: OperationContext, flags: BalanceFlags): Promise<RebalancePlan> {
-  const { topic, replicationFactor, goals, tolerance, maxDiskUsage } = flags;
+  const { topic, replicationFactor, goals, tolerance, maxDiskUsage, allowUnknown } = flags;
   const { admin } = context.cluster;
   const selected =
     topic === undefined ? undefined : await selectTopics({ admin, flags: { topic } });
   const topics = selected?.map(({ name }) => name);
   const options = { topics, replicationFactor, goals, tolerance, maxDiskUsage };
-  return await readRebalancePlan(context, options);
+  return await readRebalancePlan(context, { ...options, allowUnknown, isPreview: !flags.execute });
 }
 
 function goalList(text: string): GoalName[] {

@@ -5,12 +5,13 @@ import { Admin } from "@odradek/client";
 import { Option } from "commander";
 import type { CliCommand } from "../command.ts";
 import { Failure } from "../failure.ts";
+import { addAllowUnknownFlag } from "../flags/allow_unknown.ts";
 import { addConnectionFlags, connection } from "../flags/connection.ts";
 import { integer } from "../flags/values.ts";
 import { type Cell, printTable, type TableRow } from "../groups/table.ts";
 import type { Terminal } from "../terminal.ts";
 import { showApiVersions } from "./api_versions.ts";
-import { unregister, type UnregisterFlags } from "./cluster/unregister.ts";
+import { checkUnknown, unregister, type UnregisterFlags } from "./cluster/unregister.ts";
 
 interface ClusterFlags extends UnregisterFlags {
   /** The old spelling of --command-config. */
@@ -33,7 +34,7 @@ export const cluster: CliCommand = {
     };
     verb("cluster-id", "show the cluster id", showId)
       .option("--json", "output as JSON");
-    verb("unregister", "unregister a permanently removed broker", unregister)
+    addAllowUnknownFlag(verb("unregister", "unregister a permanently removed broker", unregister))
       .requiredOption("-i, --id <node>", "the broker id", integer)
       .option("--force", "unregister it although it has the last replica of a partition")
       .option("--json", "output as JSON");
@@ -54,6 +55,7 @@ async function run(flags: ClusterFlags, terminal: Terminal, carryOut: Verb): Pro
     { terminal },
   );
   await using _ = reached;
+  if (carryOut === unregister) await checkUnknown(reached, flags, terminal);
   await carryOut(new Admin(reached), flags, terminal);
 }
 

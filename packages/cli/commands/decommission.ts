@@ -2,13 +2,17 @@
 
 import { executeCancel, planCancel } from "@odradek/operations/decommission/cancel";
 import { executeDecommission } from "@odradek/operations/decommission/execute";
-import { type DecommissionPlan, planDecommission } from "@odradek/operations/decommission/plan";
+import {
+  checkedDecommissionPlan,
+  type DecommissionPlan,
+} from "@odradek/operations/decommission/plan";
 import { type ClusterNode, clusterNodes } from "@odradek/operations/restart/plan";
 import { readSnapshot } from "@odradek/operations/snapshot/read";
 import { sizeText } from "@odradek/operations/texts";
 import { Option } from "commander";
 import { addMoveFlags, type MoveFlags, moveOptions } from "../balance/flags.ts";
 import type { CliCommand } from "../command.ts";
+import { addAllowUnknownFlag } from "../flags/allow_unknown.ts";
 import { nodeIdArgument } from "../flags/values.ts";
 import { printTable } from "../groups/table.ts";
 import { commandFor, runNodeCommand } from "../operations/node_command.ts";
@@ -21,6 +25,7 @@ import type { Terminal } from "../terminal.ts";
 
 interface DecommissionFlags extends OperationFlags, MoveFlags {
   readonly force?: boolean;
+  readonly allowUnknown?: boolean;
   readonly run?: string;
   readonly cancel?: boolean;
 }
@@ -30,7 +35,7 @@ export const decommission: CliCommand = {
   hasProgress: true,
   examples: ["odradek decommission 4", "odradek decommission 4 --throttle 100MB --execute"],
   describe(program, terminal) {
-    addMoveFlags(addOperationFlags(program))
+    addAllowUnknownFlag(addMoveFlags(addOperationFlags(program)))
       .argument("<id>", "the node id", nodeIdArgument)
       .option("--run <command>", "shell command that stops node {id} on {host} once it is empty")
       .option("--force", "accept the risks that the plan names, such as fewer racks")
@@ -44,22 +49,34 @@ export const decommission: CliCommand = {
 };
 
 function remove(id: number, flags: DecommissionFlags, terminal: Terminal): Promise<void> {
-  const { force, run: template } = flags;
+  const { force, allowUnknown, run: template } = flags;
+  const request = { id, force, allowUnknown };
   return runOperation(flags, terminal, {
     async plan({ cluster, signal }) {
       const snapshot = await readSnapshot(cluster, { signal });
       const node = clusterNodes(snapshot).find((one) => one.id === id);
       // An unusable command must fail now, not after the replicas have moved.
       if (template !== undefined && node !== undefined) commandFor(template, node);
-      return planDecommission(snapshot, { id, force });
+      return await checkedDecommissionPlan(cluster, snapshot, {
+        ...request,
+        isPreview: !flags.execute,
+      });
     },
     printDetails,
-    execute(_, context) {
+    async execute(_, context) {
       const stop =
         template === undefined
           ? undefined
           : (node: ClusterNode) => runNodeCommand(commandFor(template, node), context.signal);
-      return executeDecommission(context, { id, force, stop, ...moveOptions(flags) });
+      try {
+        return await executeDecommission(context, { ...request, stop, ...moveOptions(flags) });
+      } catch (error) {
+        const message =
+          `Node ${id} may still be cordoned. Run the command again to resume, or undo it with ` +
+          `odradek decommission ${id} --cancel --execute`;
+        if (!context.signal.aborted) context.report({ type: "warning", message });
+        throw error;
+      }
     },
     resumeHint:
       "Reassignments in progress continue. Run the command again to resume, or with --cancel.",

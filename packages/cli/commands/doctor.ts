@@ -3,6 +3,7 @@
 
 import type { CliCommand } from "../command.ts";
 import type { Finding } from "@odradek/operations/doctor/findings";
+import { partitionFindings } from "@odradek/operations/doctor/partitions";
 import { ANSWER_MS_MAX, goTheWay, wayFindings } from "@odradek/operations/doctor/way";
 import { Failure } from "../failure.ts";
 import { addConnectionFlags, connection } from "../flags/connection.ts";
@@ -22,10 +23,14 @@ async function run(flags: Readonly<Record<string, unknown>>, terminal: Terminal)
   const { cluster, servers } = await connection(flags, {
     terminal,
     requestTimeoutMs: ANSWER_MS_MAX,
+    callTimeoutMs: 2 * ANSWER_MS_MAX,
+    isQuiet: true,
   });
+  await using _ = cluster;
   const topic = typeof flags["topic"] === "string" ? flags["topic"] : undefined;
   const settings = { ...cluster.settings, ...cluster.route };
-  const findings = wayFindings(await goTheWay(servers, { settings, topic }), topic);
+  const way = await goTheWay(servers, { settings, topic });
+  const findings = [...wayFindings(way, topic), ...(await partitionFindings(cluster, way))];
   const faults = findings.filter(({ fault }) => fault !== null);
   if (flags["json"] === true) {
     terminal.print(JSON.stringify({ hops: findings }));
@@ -34,7 +39,8 @@ async function run(flags: Readonly<Record<string, unknown>>, terminal: Terminal)
   if (faults.length > 0) throw new Failure("");
 }
 
-function printFinding({ hop, fault, remedy }: Finding, terminal: Terminal): void {
-  terminal.print(`${hop}: ${fault === null ? "ok" : terminal.paint("bad", fault)}`);
+function printFinding({ hop, fault, remedy, notChecked }: Finding, terminal: Terminal): void {
+  const passed = notChecked ? terminal.paint("warning", `not checked: ${notChecked}`) : "ok";
+  terminal.print(`${hop}: ${fault === null ? passed : terminal.paint("bad", fault)}`);
   if (remedy !== null) terminal.print(`  ${remedy}`);
 }

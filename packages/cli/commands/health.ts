@@ -5,6 +5,7 @@
 import { Option } from "commander";
 import type { CliCommand } from "../command.ts";
 import { Failure } from "../failure.ts";
+import { addAllowUnknownFlag } from "../flags/allow_unknown.ts";
 import { addConnectionFlags } from "../flags/connection.ts";
 import { nodeIdArgument } from "../flags/values.ts";
 import { checkCanStop } from "../operations/can_stop.ts";
@@ -13,6 +14,7 @@ interface HealthFlags {
   readonly live?: boolean;
   readonly url?: string;
   readonly canStop?: number;
+  readonly allowUnknown?: boolean;
   readonly json?: boolean;
   readonly bootstrapServer?: string;
   readonly profile?: string;
@@ -37,6 +39,7 @@ export const health: CliCommand = {
       .option("--url <host:port>", "address to query (default: odradek.metrics.listener)");
     const canStop = new Option("--can-stop <id>", "check that a node can stop without an outage");
     program.addOption(canStop.argParser(nodeIdArgument).conflicts(["live", "ready", "url"]));
+    addAllowUnknownFlag(program);
     addConnectionFlags(program);
     program.option("--json", "with --can-stop: output as JSON");
     program.action(async (properties: string | undefined, flags: HealthFlags) => {

@@ -7,6 +7,7 @@ import {
 } from "@odradek/operations/maintenance/maintenance";
 import { readSnapshot } from "@odradek/operations/snapshot/read";
 import type { CliCommand } from "../command.ts";
+import { addAllowUnknownFlag } from "../flags/allow_unknown.ts";
 import { addConnectionFlags, connection } from "../flags/connection.ts";
 import { nodeIdArgument } from "../flags/values.ts";
 import { printTable } from "../groups/table.ts";
@@ -15,9 +16,11 @@ import {
   type OperationFlags,
   runOperation,
 } from "../operations/run_operation.ts";
+import { warnOfUnknown } from "../operations/unknown.ts";
 import type { Terminal } from "../terminal.ts";
 
 interface MaintenanceFlags extends OperationFlags {
+  readonly allowUnknown?: boolean;
   readonly force?: boolean;
 }
 
@@ -30,13 +33,14 @@ export const maintenance: CliCommand = {
       addOperationFlags(program.command(name).description(description))
         .argument("<id>", "the broker id", nodeIdArgument)
         .action((id: number, flags: MaintenanceFlags) => {
-          const request = { id, isOn: name === "on", force: flags.force };
+          const { force, allowUnknown } = flags;
+          const request = { id, isOn: name === "on", force, allowUnknown };
           return runOperation(flags, terminal, {
             plan: (context) => readMaintenancePlan(context, request),
             execute: (plan, context) => executeMaintenance(context, plan),
           });
         });
-    verb("on", "move leadership off a broker and keep it off").option(
+    addAllowUnknownFlag(verb("on", "move leadership off a broker and keep it off")).option(
       "--force",
       "continue although the broker cannot stop, or another is in maintenance",
     );
@@ -57,7 +61,9 @@ async function showStatus(flags: OperationFlags, terminal: Terminal): Promise<vo
   const brokers = snapshot.brokers.map(({ id, state, isInMaintenance }) => {
     return { id, state, isInMaintenance, leaders: counts[id] ?? 0 };
   });
-  if (flags.json === true) return terminal.print(JSON.stringify({ brokers }));
+  const { unknown = [] } = snapshot;
+  warnOfUnknown(unknown, terminal);
+  if (flags.json === true) return terminal.print(JSON.stringify({ brokers, unknown }));
   const columns = ["BROKER", "STATE", "MAINTENANCE", "LEADERS"].map((title) => {
     return { title, width: title.length, isRagged: title === "LEADERS" };
   });

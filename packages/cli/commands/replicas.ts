@@ -8,11 +8,13 @@ import {
   type TopicView,
   unwrap,
 } from "@odradek/client";
+import { findHiddenTopics } from "@odradek/operations/snapshot/hidden_topics";
 import type { CliCommand } from "../command.ts";
 import { Failure } from "../failure.ts";
 import { addConnectionFlags, connection } from "../flags/connection.ts";
 import { topicPattern } from "../flags/topic_pattern.ts";
 import { integer } from "../flags/values.ts";
+import { warnOfUnknown } from "../operations/unknown.ts";
 import { type Difference, firstDifference } from "../replicas/compare.ts";
 import { batchPieces, recordPieces } from "../replicas/pieces.ts";
 import type { Terminal } from "../terminal.ts";
@@ -59,6 +61,7 @@ async function run(flags: VerifyFlags, terminal: Terminal): Promise<void> {
     ? () => true
     : topicPattern(flags.topicsInclude);
   const topics = (await admin.listTopics()).filter(({ name }) => matches(name));
+  warnOfUnknown(await findHiddenTopics(cluster, topics), terminal);
   if (topics.length === 0) throw new Failure("No topics found: --topics-include matches none");
   const verified: Verified[] = [];
   for (const topic of topics) {

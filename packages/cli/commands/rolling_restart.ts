@@ -6,6 +6,7 @@ import { readSnapshot } from "@odradek/operations/snapshot/read";
 import { positiveInteger } from "../balance/flags.ts";
 import type { CliCommand } from "../command.ts";
 import { Failure } from "../failure.ts";
+import { addAllowUnknownFlag } from "../flags/allow_unknown.ts";
 import { nodeIdList } from "../flags/values.ts";
 import { commandFor, runNodeCommand } from "../operations/node_command.ts";
 import {
@@ -19,6 +20,7 @@ interface RestartFlags extends OperationFlags {
   readonly run: string;
   readonly nodes?: readonly number[];
   readonly allowDowntime?: boolean;
+  readonly allowUnknown?: boolean;
   readonly timeout: number;
 }
 
@@ -29,7 +31,7 @@ export const rollingRestart: CliCommand = {
   hasProgress: true,
   examples: ["odradek rolling-restart --run ./restart-node-{id}.sh --execute"],
   describe(program, terminal) {
-    addOperationFlags(program)
+    addAllowUnknownFlag(addOperationFlags(program))
       .requiredOption("--run <command>", "shell command that restarts node {id} on {host}")
       .option("--nodes <id,…>", "restart only these nodes (default: all that are up)", nodeIdList)
       .option("--allow-downtime", "accept outages caused by too few replicas or voters")
@@ -39,7 +41,7 @@ export const rollingRestart: CliCommand = {
 };
 
 async function restartNodes(flags: RestartFlags, terminal: Terminal): Promise<void> {
-  const { run: template, allowDowntime, timeout } = flags;
+  const { run: template, allowDowntime, allowUnknown, timeout } = flags;
   let roll: RollingRestart | undefined;
   const resumeHint = (): string => {
     const remaining = roll?.remaining;
@@ -65,6 +67,7 @@ async function restartNodes(flags: RestartFlags, terminal: Terminal): Promise<vo
         restart: (node) => runNodeCommand(commandFor(template, node), context.signal),
         timeoutMs: 1000 * timeout,
         allowDowntime,
+        allowUnknown,
       });
       try {
         return await roll.run();

@@ -84,9 +84,9 @@ async function printOnce(
   });
   const sample = sortedSample(measured, sort);
   if (json) {
-    const { clusterId, timeMs, notes } = sample;
+    const { clusterId, timeMs, notes, unknown } = sample;
     const rows = Object.fromEntries(tables.map((name) => [name, sample[name]?.slice(0, limit)]));
-    return terminal.print(JSON.stringify({ clusterId, timeMs, notes, ...rows }));
+    return terminal.print(JSON.stringify({ clusterId, timeMs, notes, unknown, ...rows }));
   }
   const options = { view, limit, width: Infinity, height: Infinity, paint: terminal.paint };
   for (const line of frameLines(sample, options)) terminal.print(line);

@@ -5,6 +5,7 @@ import { Option } from "commander";
 import type { CliCommand } from "../command.ts";
 import { Failure } from "../failure.ts";
 import { failureText } from "../failure_text.ts";
+import { addAllowUnknownFlag } from "../flags/allow_unknown.ts";
 import { addConnectionFlags, connection } from "../flags/connection.ts";
 import { gatherProperty, integer } from "../flags/values.ts";
 import { ALLOW_DATA_LOSS } from "../operations/assessed.ts";
@@ -56,6 +57,7 @@ export const topics: CliCommand = {
       .option("--partition-size-limit-per-response <n>", "partitions per request", integer)
       .option(...ALLOW_DATA_LOSS)
       .option("--json", "output as JSON");
+    addAllowUnknownFlag(program);
     program.addOption(new Option("--delete-config <name>").hideHelp());
     program.action((flags: TopicsFlags & { deleteConfig?: string }) => runTopics(flags, terminal));
   },

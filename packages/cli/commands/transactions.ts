@@ -4,10 +4,12 @@
 import { systemClock } from "@odradek/base";
 import { VERSION } from "@odradek/base/version";
 import { Admin } from "@odradek/client";
+import { findHiddenTopics } from "@odradek/operations/snapshot/hidden_topics";
 import { type Command, Option } from "commander";
 import type { CliCommand } from "../command.ts";
 import { addConnectionFlags, connection } from "../flags/connection.ts";
 import { integer } from "../flags/values.ts";
+import { warnOfUnknown } from "../operations/unknown.ts";
 import type { Terminal } from "../terminal.ts";
 import { abortTransaction } from "../transactions/abort.ts";
 import type { TransactionsFlags, TransactionsVerb } from "../transactions/context.ts";
@@ -91,4 +93,7 @@ async function run(
   const { cluster } = await connection({ ...flags }, { terminal });
   await using _ = cluster;
   await carryOut({ admin: new Admin(cluster), flags, terminal, now: () => systemClock.now() });
+  if (carryOut === findHanging && flags.topic === undefined) {
+    warnOfUnknown(await findHiddenTopics(cluster), terminal);
+  }
 }

@@ -6,11 +6,12 @@ import { isKnownNode } from "@odradek/operations/snapshot/snapshot";
 import { Failure } from "../failure.ts";
 import { connection } from "../flags/connection.ts";
 import type { Terminal } from "../terminal.ts";
+import { warnOfUnknown } from "./unknown.ts";
 
 /** Throws Failure if the node cannot stop. */
 export async function checkCanStop(
   id: number,
-  flags: { readonly json?: boolean },
+  flags: { readonly json?: boolean; readonly allowUnknown?: boolean },
   terminal: Terminal,
 ): Promise<void> {
   const { cluster } = await connection({ ...flags }, { terminal });
@@ -19,12 +20,16 @@ export async function checkCanStop(
   if (snapshot.quorum !== null && !isKnownNode(snapshot, id)) {
     throw new Failure(`There is no node ${id}: odradek quorum describe --status lists the nodes`);
   }
-  const verdict = canStop(snapshot, id);
-  if (flags.json === true) terminal.print(JSON.stringify({ node: id, ...verdict }));
+  const verdict = canStop(snapshot, id, flags);
+  const { unknown = [] } = snapshot;
+  if (flags.json === true) terminal.print(JSON.stringify({ node: id, ...verdict, unknown }));
   if (verdict.canStop) {
+    warnOfUnknown(unknown, terminal);
     if (flags.json !== true) terminal.print(`Node ${id} can stop.`);
     return;
   }
   const reasons = verdict.reasons.map(({ message }) => `\n  ${message}`).join("");
-  throw new Failure(`Node ${id} cannot stop:${reasons}`, { to: "stdout" });
+  const isOnlyUnknown = verdict.reasons.every(({ kind }) => kind === "unknown");
+  const hint = isOnlyUnknown ? "\nUse --allow-unknown to check only what is known." : "";
+  throw new Failure(`Node ${id} cannot stop:${reasons}${hint}`, { to: "stdout" });
 }

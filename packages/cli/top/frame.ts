@@ -20,7 +20,8 @@ export interface FrameOptions extends TopTableOptions {
 
 export function frameLines(sample: TopSample, options: FrameOptions): string[] {
   const { view, limit, height, paint } = options;
-  const lines = [summaryOf(sample), ...sample.notes.map((note) => paint("warning", note))];
+  const notes = [...(sample.unknown ?? []).map(({ message }) => message), ...sample.notes];
+  const lines = [summaryOf(sample), ...notes.map((note) => paint("warning", note))];
   // Among several tables, an empty one is left out.
   const tables = tablesOf(view).filter((name) => view !== "all" || countOf(sample, name) > 0);
   // A table also needs a blank line and its titles.
@@ -55,11 +56,13 @@ function fairShares(wanted: readonly number[], total: number): number[] {
   return shares;
 }
 
-function summaryOf({ timeMs, brokers }: TopSample): string {
+function summaryOf({ timeMs, brokers, partitions }: TopSample): string {
+  const offline = partitions.filter(({ leader }) => leader === null).length;
   const live = brokers.filter(({ state }) => state === "live").length;
   const { recordsInRate: records, bytesInRate, bytesOutRate } = sumOfRates(brokers);
   return [
     `${new Date(timeMs).toTimeString().slice(0, 8)}  ${live} of ${brokers.length} brokers live`,
+    ...(offline === 0 ? [] : [`${offline} partition${offline === 1 ? "" : "s"} offline`]),
     ...(records === null ? [] : [`${Math.round(records).toLocaleString("en-US")} records/s`]),
     ...(bytesInRate === null ? [] : [`${sizeText(bytesInRate)}/s in`]),
     ...(bytesOutRate === null ? [] : [`${sizeText(bytesOutRate)}/s out`]),

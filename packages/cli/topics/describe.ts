@@ -9,6 +9,7 @@ import {
   type Reassignment,
 } from "@odradek/client";
 import { ELIGIBLE_LEADERS } from "@odradek/metadata/features";
+import { readUnknown, warnOfUnknown } from "../operations/unknown.ts";
 import type { TopicsContext, TopicsFlags } from "./flags.ts";
 import {
   headerLine,
@@ -23,6 +24,9 @@ import { selectTopics } from "./select.ts";
 export async function describeTopics(context: TopicsContext): Promise<void> {
   const { admin, flags, terminal } = context;
   const names = (await selectTopics(context)).map(({ name }) => name);
+  const isHealthCheck = flags.unavailablePartitions || flags.underReplicatedPartitions ||
+    flags.underMinIsrPartitions || flags.atMinIsrPartitions;
+  if (isHealthCheck) warnOfUnknown(await readUnknown(context.cluster), terminal);
   const pageSize = flags.partitionSizeLimitPerResponse;
   const described = await admin.describeTopics(names, { pageSize });
   const configs = await configsOf(context, names);

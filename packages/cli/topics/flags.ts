@@ -25,6 +25,7 @@ export interface TopicsFlags {
   readonly topicsWithOverrides?: boolean;
   readonly partitionSizeLimitPerResponse?: number;
   readonly allowDataLoss?: boolean;
+  readonly allowUnknown?: boolean;
   readonly json?: boolean;
 }
 

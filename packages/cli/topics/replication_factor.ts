@@ -9,9 +9,10 @@ import type { TopicsContext } from "./flags.ts";
 const INTERRUPTED = 130;
 
 export async function changeReplicationFactor(
-  { cluster, flags: { replicationFactor = 0, json = false }, terminal }: TopicsContext,
+  { cluster, flags, terminal }: TopicsContext,
   topics: readonly string[],
 ): Promise<void> {
+  const { replicationFactor = 0, json = false, allowUnknown } = flags;
   if (replicationFactor < 1) {
     throw new Failure(`Invalid replication factor ${replicationFactor}: expected at least 1`);
   }
@@ -20,10 +21,16 @@ export async function changeReplicationFactor(
   const { report } = display;
   const context = { cluster, signal: terminal.interruption(), report };
   try {
-    const plan = await readRebalancePlan(context, { topics, replicationFactor, goals: [] });
+    const plan = await readRebalancePlan(context, {
+      topics,
+      replicationFactor,
+      goals: [],
+      allowUnknown,
+    });
     if (plan.obstacles.length > 0) throw new Failure(plan.obstacles.join("; "));
     for (const message of plan.warnings) report({ type: "warning", message });
-    const { moved } = await executeMoves(context, plan.moves);
+    if (plan.steps.length > 0) report({ type: "step", message: `Cluster: ${plan.clusterId}` });
+    const { moved } = await executeMoves(context, plan.moves, { topics });
     if (moved > 0)
       report({ type: "step", message: `Replication factor is now ${replicationFactor}` });
   } catch (error) {

@@ -9,11 +9,16 @@ import type {
   ListedGroup,
   TopicView,
 } from "@odradek/client";
+import { BrokerRefused } from "@odradek/client/refused";
 import type { ReportFinding } from "@odradek/operations/diagnosis/finding";
 import { checkAvailability, checkInDepth } from "@odradek/operations/diagnosis/live";
 import { GroupLagMeter, type GroupRow } from "@odradek/operations/groups/lag_meter";
+import { readAccess } from "@odradek/operations/snapshot/access";
+import { findHiddenTopics } from "@odradek/operations/snapshot/hidden_topics";
+import { ReachabilityProbe } from "@odradek/operations/snapshot/reachability";
 import { ifResponding, readSnapshot } from "@odradek/operations/snapshot/read";
 import type { ClusterSnapshot } from "@odradek/operations/snapshot/snapshot";
+import type { Unknown } from "@odradek/operations/snapshot/unknown";
 import { type HistoryPoint, readHistory } from "@odradek/operations/traffic/history";
 import { type ClusterTraffic, TrafficMeter } from "@odradek/operations/traffic/measure";
 import { SCHEMAS_TOPIC } from "@odradek/protocol/messages/odradek/schema_log";
@@ -29,6 +34,12 @@ const STATE_MS = 4000;
 const TREND_SAMPLES_MAX = 60;
 const METER_RETRY_MS = 10_000;
 const UNREACHABLE_MS = 2000;
+const NO_COORDINATOR: Unknown = {
+  subject: "groups",
+  cause: "response",
+  names: [],
+  message: "Groups may be missing, because __consumer_offsets has offline partitions",
+};
 
 /** Brokers do not mark the registry's topic as internal, but no application has created it. */
 function markInternal(topic: TopicView): TopicView {
@@ -48,6 +59,10 @@ export class ClusterReadings implements Disposable {
   readonly history: CachedReading<readonly HistoryPoint[]>;
   readonly availability: CachedReading<readonly ReportFinding[]>;
   readonly diagnosis: CachedReading<readonly ReportFinding[]>;
+  /** The brokers and the quorum, if they do not respond. */
+  readonly unreachable: CachedReading<readonly Unknown[]>;
+  readonly #hiddenTopics: CachedReading<readonly Unknown[]>;
+  readonly #probe: ReachabilityProbe;
   readonly #cluster: Cluster;
   #trafficMeter: TrafficMeter;
   #meterRenewalMs = 0;
@@ -57,20 +72,56 @@ export class ClusterReadings implements Disposable {
   constructor(cluster: Cluster) {
     const { admin, clock } = cluster;
     const every = <T>(ms: number, read: () => Promise<T>) => new CachedReading(clock, ms, read);
+    // Brokers log each denial, so a request that would be denied is not sent.
+    const requiring =
+      <T>(operation: "Describe" | "DescribeConfigs", read: () => Promise<T>) =>
+      async () => {
+        if ((await readAccess(cluster))(operation)) return await read();
+        throw new BrokerRefused("CLUSTER_AUTHORIZATION_FAILED");
+      };
     this.#cluster = cluster;
+    this.#probe = new ReachabilityProbe(cluster);
     this.#trafficMeter = new TrafficMeter(cluster);
     this.#lagMeter = new GroupLagMeter(cluster);
     this.nodes = every(STATE_MS, () => admin.describeCluster({ includeFenced: true }));
     this.topics = every(STATE_MS, async () => (await admin.listTopics()).map(markInternal));
-    this.quorum = every(STATE_MS, () => admin.describeQuorum());
-    this.sizes = every(8000, () => this.#readSizes());
+    this.quorum = every(
+      STATE_MS,
+      requiring("Describe", () => admin.describeQuorum()),
+    );
+    this.sizes = every(
+      8000,
+      requiring("Describe", () => this.#readSizes()),
+    );
     this.snapshot = every(STATE_MS, () => readSnapshot(cluster));
     this.groups = every(STATE_MS, () => admin.listGroups());
     this.lags = every(STATE_MS, () => this.#readLags());
     this.traffic = every(2000, () => this.#measureTraffic());
-    this.history = every(5000, () => readHistory(cluster));
+    this.history = every(
+      5000,
+      requiring("DescribeConfigs", () => readHistory(cluster)),
+    );
     this.availability = every(12_000, () => checkAvailability(cluster));
     this.diagnosis = every(120_000, () => checkInDepth(cluster));
+    this.unreachable = every(STATE_MS, async () =>
+      this.#probe.read((await this.nodes.get()).nodes),
+    );
+    this.#hiddenTopics = every(STATE_MS, async () =>
+      findHiddenTopics(cluster, await this.topics.get(), { isPolled: true }),
+    );
+  }
+
+  /** What `nodes` and `topics` omit, or may show out of date. */
+  async unknown(): Promise<Unknown[]> {
+    return (await Promise.all([this.unreachable.get(), this.#hiddenTopics.get()])).flat();
+  }
+
+  /** The same for `groups` and `lags`. */
+  async unknownOfGroups(): Promise<Unknown[]> {
+    const [unknown, topics] = await Promise.all([this.unknown(), this.topics.get()]);
+    const offsets = topics.find(({ name }) => name === "__consumer_offsets");
+    const isOffline = offsets?.partitions.some(({ leader }) => leader === undefined);
+    return [...unknown, ...this.#lagMeter.unknown, ...(isOffline ? [NO_COORDINATOR] : [])];
   }
 
   /** Drops the readings that a change made through the console can outdate. */
@@ -81,6 +132,7 @@ export class ClusterReadings implements Disposable {
   }
 
   [Symbol.dispose](): void {
+    this.#probe[Symbol.dispose]();
     this.#trafficMeter[Symbol.dispose]();
   }
 

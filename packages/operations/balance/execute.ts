@@ -6,9 +6,9 @@ import { BrokerRefused, type Reassignment, unwrap } from "@odradek/client";
 import type { PartitionMove } from "@odradek/metadata/balancing/types";
 import { type OperationContext, OperationFailed, waitUntil } from "../operation.ts";
 import { partitionName } from "../snapshot/snapshot.ts";
-import { counted, sizeText } from "../texts.ts";
+import { counted, nodeNames, sizeText } from "../texts.ts";
 import { CopyProgress } from "./copy_progress.ts";
-import { electPreferred, readAssignments, readLiveBrokers } from "./requests.ts";
+import { electPreferred, readAssignments, readLiveBrokers, readResponding } from "./requests.ts";
 import { StartPace } from "./start_pace.ts";
 import { type Copying, isDeleted, Throttles } from "./throttles.ts";
 
@@ -17,12 +17,15 @@ export interface ExecuteMovesOptions {
   readonly throttleBytesPerSecond?: number | undefined;
   /** The replicas that one broker receives at a time. Default: 4. */
   readonly concurrency?: number | undefined;
+  /** The topics whose reassignments and throttles it adopts. Default: all. */
+  readonly topics?: readonly string[] | undefined;
 }
 
 export const DEFAULT_THROTTLE = 50 * 1024 * 1024;
 export const DEFAULT_CONCURRENCY = 4;
 /** A move below this size takes only a part of a broker's slot. */
 const SMALL = { bytes: 1024 * 1024, slots: 1 / 8 };
+const RENEW_THROTTLE_MS = 5000;
 const STARTS_PER_POLL = 200;
 /** How long a broker that receives replicas may be down: enough for a restart. */
 export const DOWN_TIMEOUT_MS = 120_000;
@@ -47,7 +50,7 @@ export async function executeMoves(
   options: ExecuteMovesOptions = {},
 ): Promise<{ readonly moved: number }> {
   const { throttleBytesPerSecond: rate = DEFAULT_THROTTLE } = options;
-  const throttles = await waitUntil(context, () => Throttles.read(context.cluster));
+  const throttles = await waitUntil(context, () => Throttles.read(context.cluster, options.topics));
   if (moves.length > 0) {
     const limit = rate === 0 ? "unthrottled" : `throttled to ${sizeText(rate)}/s per broker`;
     const count = `${moves.length} partition${moves.length === 1 ? "" : "s"}`;
@@ -95,6 +98,7 @@ class Execution {
   readonly #waiting: Map<string, PartitionMove>;
   readonly #started = new Map<string, Started>();
   readonly #downSinceMs = new Map<number, number>();
+  #renewedMs = -Infinity;
 
   constructor(
     context: OperationContext,
@@ -117,7 +121,7 @@ class Execution {
     if (isBetweenRounds && !this.#pace.isDue(cluster.clock.monotonic())) return false;
     const live = await readLiveBrokers(cluster);
     const listed = await cluster.admin.listReassignments("all");
-    this.#adopt(listed);
+    this.#adopt(listed.filter(({ topic }) => this.#throttles.owns(topic)));
     await this.#finish(new Set(listed.map(partitionName)));
     signal.throwIfAborted();
     if (this.#waiting.size + this.#started.size === 0) {
@@ -165,14 +169,13 @@ class Execution {
 
   async #start(live: ReadonlySet<number>): Promise<void> {
     const { cluster, signal } = this.#context;
-    const { throttleBytesPerSecond = DEFAULT_THROTTLE } = this.#options;
-    const batch = await this.#stillValid(this.#nextBatch(live));
+    const batch = await this.#stillSafe(await this.#stillValid(this.#nextBatch(live)), live);
     const names = new Set(batch.map(partitionName));
     const others = this.#copying().filter((one) => !names.has(partitionName(one)));
     const copying = [...others, ...batch].filter((one) => one.destinations.length > 0);
     if (copying.length > 0) {
       await this.#throttles.list(copying);
-      await this.#throttles.limit(live, throttleBytesPerSecond);
+      await this.#limit(live, batch.length > 0);
     }
     signal.throwIfAborted();
     const requests = batch.map((started) => ({ ...started, replicas: started.target, started }));
@@ -187,6 +190,41 @@ class Execution {
         this.#fail(started, outcome.message);
       }
     }
+  }
+
+  async #limit(live: ReadonlySet<number>, isStarting: boolean): Promise<void> {
+    const { cluster, report } = this.#context;
+    if (isStarting || cluster.clock.monotonic() - this.#renewedMs >= RENEW_THROTTLE_MS) {
+      await this.#throttles.renew(live);
+      this.#renewedMs = cluster.clock.monotonic();
+    }
+    const { throttleBytesPerSecond: rate } = this.#options;
+    const isDefault = rate === undefined;
+    const kept = await this.#throttles.limit(live, rate ?? DEFAULT_THROTTLE, { isDefault });
+    if (kept.length === 0) return;
+    const message = `Keeping the existing throttle of ${sizeText(Math.min(...kept))}/s instead`;
+    report({ type: "step", message });
+  }
+
+  /**
+   * Drops the moves that would delete a working replica and keep one that is down. The controller
+   * completes a move without a destination at once, from an ISR that may still list a dead broker.
+   */
+  async #stillSafe(batch: readonly Started[], live: ReadonlySet<number>): Promise<Started[]> {
+    const shrinks = ({ sources, destinations, target }: Started): boolean =>
+      destinations.length === 0 && target.length < sources.length;
+    const brokers = new Set(batch.filter(shrinks).flatMap(({ sources }) => sources));
+    const up = await readResponding(this.#context.cluster, brokers.intersection(live));
+    return batch.filter((one) => {
+      const down = shrinks(one) ? one.target.filter((id) => !up.has(id)) : [];
+      const dropsWorking = one.sources.some((id) => up.has(id) && !one.target.includes(id));
+      if (down.length === 0 || (!dropsWorking && down.length < one.target.length)) return true;
+      this.#fail(
+        one,
+        `no response from ${nodeNames(down)}, which would keep a replica; plan again`,
+      );
+      return false;
+    });
   }
 
   #nextBatch(live: ReadonlySet<number>): Started[] {

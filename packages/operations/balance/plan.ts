@@ -10,20 +10,24 @@ import {
   type BrokerAvailability,
   type DirectoryMove,
   GOALS,
+  type PartitionMove,
 } from "@odradek/metadata/balancing/types";
 import { brokerSpace } from "@odradek/metadata/balancing/volumes";
+import type { RequiredPermission } from "../assessment/permissions.ts";
 import type { OperationPlan } from "../operation.ts";
 import {
   type BrokerSnapshot,
   type ClusterSnapshot,
+  overridableUnknown,
   type PartitionSnapshot,
   partitionName,
   targetReplicas,
 } from "../snapshot/snapshot.ts";
+import { type UnknownOptions, withUnknown } from "../snapshot/unknown.ts";
 import { counted, nodeNames, percent, sizeText } from "../texts.ts";
 import { DIRECTORY_THROTTLE_RATE } from "./throttles.ts";
 
-export interface RebalanceOptions extends BalanceOptions {
+export interface RebalanceOptions extends BalanceOptions, UnknownOptions {
   /** Bytes written per second, by partition name. Default: no traffic. */
   readonly rates?: ReadonlyMap<string, number> | undefined;
   /** Whether topics have lists of throttled replicas, which an interrupted run leaves behind. */
@@ -36,6 +40,8 @@ export interface RebalancePlan extends OperationPlan, BalancePlan {
   /** Partitions that stay where they are, but are not led by their preferred leader. */
   readonly elections: readonly TopicPartition[];
   readonly bytesToCopy: number;
+  /** The selected topics; undefined for all. */
+  readonly topics?: readonly string[] | undefined;
   /** The brokers whose throttle for moves between log directories is removed at the end. */
   readonly directoryThrottles: readonly number[];
 }
@@ -60,9 +66,14 @@ export function planRebalance(snapshot: ClusterSnapshot, options: RebalanceOptio
     .map(({ topic, partition }) => ({ topic, partition }));
   const bytesToCopy = bytesOf(plan.moves) + bytesOf(plan.directoryMoves);
   const directoryThrottles = goals.includes("disks") ? (options.directoryThrottles ?? []) : [];
-  return {
+  const unknown = overridableUnknown(snapshot).filter(
+    ({ cause, names }) => cause !== "permission" || !topics || names.some((one) => topics.has(one)),
+  );
+  const known = {
+    clusterId: snapshot.clusterId,
+    topics: options.topics,
     steps: [
-      ...stepsOf(snapshot, { ...plan, elections }, options),
+      ...stepsOf({ ...snapshot, partitions: selected }, { ...plan, elections }, options),
       ...directoryThrottleSteps(directoryThrottles),
     ],
     warnings: [
@@ -75,6 +86,24 @@ export function planRebalance(snapshot: ClusterSnapshot, options: RebalanceOptio
     bytesToCopy,
     directoryThrottles,
   };
+  return withUnknown(known, unknown, options);
+}
+
+/** Throttles are configs of the brokers, and of each topic that a new or adopted move copies. */
+export function movePermissions(
+  moves: readonly PartitionMove[],
+  adoptable: readonly PartitionSnapshot[],
+): RequiredPermission[] {
+  const copied = [
+    ...moves.filter(({ from, to }) => to.some((id) => !from.includes(id))),
+    ...adoptable.filter(({ adding }) => adding.length > 0),
+  ];
+  const topics = new Set(copied.map(({ topic }) => topic));
+  const throttled = topics.size > 0 ? [undefined, ...topics] : [];
+  return [
+    { operation: "Alter" },
+    ...throttled.map((topic) => ({ operation: "AlterConfigs", topic }) as const),
+  ];
 }
 
 export function directoryThrottleSteps(brokers: readonly number[]): string[] {
@@ -102,6 +131,8 @@ export function balanceInputOf(
   { brokers, partitions }: ClusterSnapshot,
   rates?: ReadonlyMap<string, number>,
 ): BalanceInput {
+  // A dead broker stays in the ISR until it is fenced.
+  const down = new Set(brokers.filter(({ state }) => state !== "live").map(({ id }) => id));
   return {
     brokers: brokers.map((broker) => ({
       id: broker.id,
@@ -113,7 +144,7 @@ export function balanceInputOf(
       topic: one.topic,
       partition: one.partition,
       replicas: targetReplicas(one),
-      isr: one.leader === null ? [] : one.isr,
+      isr: one.leader === null ? [] : one.isr.filter((id) => !down.has(id)),
       isReassigning: isReassigning(one),
       sizeBytes: one.sizeBytes,
       bytesPerSecond: rates?.get(partitionName(one)) ?? 0,

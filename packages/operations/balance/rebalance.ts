@@ -2,9 +2,17 @@
 
 import { type TopicPartition, unlessAborted } from "@odradek/base";
 import type { DirectoryMove } from "@odradek/metadata/balancing/types";
-import type { OperationContext, OperationPlan } from "../operation.ts";
+import { permissionObstacles } from "../assessment/permissions.ts";
+import { NO_ACTIVE_CONTROLLER } from "../health/can_stop.ts";
+import {
+  type OperationContext,
+  type OperationPlan,
+  type PreviewOptions,
+  withMissingPermissions,
+} from "../operation.ts";
 import { readSnapshot } from "../snapshot/read.ts";
-import { liveBrokerIds, partitionName } from "../snapshot/snapshot.ts";
+import { liveBrokerIds, overridableUnknown, partitionName } from "../snapshot/snapshot.ts";
+import { withUnknown } from "../snapshot/unknown.ts";
 import { counted } from "../texts.ts";
 import { measureTraffic } from "../traffic/measure.ts";
 import {
@@ -17,6 +25,7 @@ import { cancelMoves, executeMoves, type ExecuteMovesOptions } from "./execute.t
 import {
   directoryMovesInFlight,
   directoryThrottleSteps,
+  movePermissions,
   planRebalance,
   type RebalanceOptions,
   type RebalancePlan,
@@ -26,15 +35,21 @@ import { readDirectoryThrottles, Throttles } from "./throttles.ts";
 
 export async function readRebalancePlan(
   { cluster, signal }: OperationContext,
-  options: RebalanceOptions,
+  options: RebalanceOptions & PreviewOptions,
 ): Promise<RebalancePlan> {
-  const { isInherited: isThrottled } = await unlessAborted(Throttles.read(cluster), signal);
+  const { isThrottled } = await unlessAborted(Throttles.read(cluster, options.topics), signal);
   const hasTraffic = options.goals?.includes("traffic") ?? true;
   const busy = hasTraffic ? (await measureTraffic(cluster, { signal })).partitions : [];
   const rates = new Map(busy.map((one) => [partitionName(one), one.bytesInRate ?? 0]));
   const snapshot = await readSnapshot(cluster, { signal });
+  if (snapshot.quorum === null) return planRebalance(snapshot, options);
   const directoryThrottles = await readDirectoryThrottles(cluster, liveBrokerIds(snapshot));
-  return planRebalance(snapshot, { ...options, rates, isThrottled, directoryThrottles });
+  const plan = planRebalance(snapshot, { ...options, rates, isThrottled, directoryThrottles });
+  if (plan.steps.length === 0) return plan;
+  const topics = options.topics && new Set(options.topics);
+  const selected = snapshot.partitions.filter(({ topic }) => topics?.has(topic) ?? true);
+  const missing = await permissionObstacles(cluster, movePermissions(plan.moves, selected));
+  return withMissingPermissions(plan, missing, options);
 }
 
 export async function executeRebalance(
@@ -45,7 +60,7 @@ export async function executeRebalance(
   const { cluster, signal } = context;
   await unlessAborted(electPreferred(cluster, plan.elections), signal);
   await unlessAborted(preferDirectories(cluster, plan.directoryMoves), signal);
-  const { moved } = await executeMoves(context, plan.moves, options);
+  const { moved } = await executeMoves(context, plan.moves, { ...options, topics: plan.topics });
   const movedBetweenDirectories = await executeDirectoryMoves(
     context,
     plan.directoryMoves,
@@ -63,6 +78,10 @@ export interface CancelPlan extends OperationPlan {
 export async function readCancelPlan({ cluster, signal }: OperationContext): Promise<CancelPlan> {
   const snapshot = await readSnapshot(cluster, { signal });
   const directoryMoves = directoryMovesInFlight(snapshot);
+  const common = { clusterId: snapshot.clusterId, warnings: [], directoryMoves };
+  if (snapshot.quorum === null) {
+    return { ...common, steps: [], obstacles: [NO_ACTIVE_CONTROLLER], directoryThrottles: [] };
+  }
   const directoryThrottles = await readDirectoryThrottles(cluster, liveBrokerIds(snapshot));
   const steps: string[] = [];
   const add = (what: string, some: readonly TopicPartition[]): void => {
@@ -72,7 +91,8 @@ export async function readCancelPlan({ cluster, signal }: OperationContext): Pro
   add("log directory move", directoryMoves);
   if ((await Throttles.read(cluster)).isInherited) steps.push("Remove the replication throttles");
   steps.push(...directoryThrottleSteps(directoryThrottles));
-  return { steps, warnings: [], obstacles: [], directoryMoves, directoryThrottles };
+  const plan = { ...common, steps, obstacles: [], directoryThrottles };
+  return withUnknown(plan, overridableUnknown(snapshot), { allowUnknown: true });
 }
 
 export async function executeCancel(

@@ -4,6 +4,7 @@ import type { TopicPartition } from "@odradek/base";
 import { type Cluster, type DescribedLogDir, unwrap } from "@odradek/client";
 import { logDirsOf } from "@odradek/client/admin/log_dirs";
 import { DescribeLogDirs } from "@odradek/protocol/messages/describe_log_dirs";
+import { ifResponding } from "../snapshot/read.ts";
 import { partitionName } from "../snapshot/snapshot.ts";
 import { isDeleted } from "./throttles.ts";
 
@@ -11,6 +12,16 @@ const PARTITIONS_PER_REQUEST = 500;
 
 export async function readLiveBrokers({ admin }: Cluster): Promise<Set<number>> {
   return new Set((await admin.describeCluster()).nodes.map(({ id }) => id));
+}
+
+/** The brokers among these that respond now. */
+export async function readResponding(
+  cluster: Cluster,
+  ids: Iterable<number>,
+): Promise<Set<number>> {
+  const probe = async (id: number): Promise<number[]> =>
+    (await ifResponding(cluster, readLogDirs(cluster, id, []))) ? [id] : [];
+  return new Set((await Promise.all(Array.from(ids, probe))).flat());
 }
 
 /** The replicas by partition name. The partitions of deleted topics are missing. */

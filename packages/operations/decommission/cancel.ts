@@ -4,7 +4,13 @@ import { unwrap } from "@odradek/client";
 import { cancelMoves } from "../balance/execute.ts";
 import { NO_ACTIVE_CONTROLLER } from "../health/can_stop.ts";
 import type { OperationContext, OperationPlan } from "../operation.ts";
-import { brokerOf, type ClusterSnapshot, partitionName } from "../snapshot/snapshot.ts";
+import {
+  brokerOf,
+  type ClusterSnapshot,
+  overridableUnknown,
+  partitionName,
+} from "../snapshot/snapshot.ts";
+import { withUnknown } from "../snapshot/unknown.ts";
 import { waitForSnapshot } from "../snapshot/wait.ts";
 import { counted } from "../texts.ts";
 import { CORDON_KEY } from "./execute.ts";
@@ -34,7 +40,9 @@ export function planCancel(snapshot: ClusterSnapshot, id: number): DecommissionC
   const warnings = isDown
     ? [`Broker ${id} is down: to uncordon it, start it and cancel again`]
     : [];
-  return { id, isCordoned, reassignments, steps, warnings, obstacles };
+  const { clusterId } = snapshot;
+  const plan = { clusterId, id, isCordoned, reassignments, steps, warnings, obstacles };
+  return withUnknown(plan, overridableUnknown(snapshot), { allowUnknown: true });
 }
 
 export async function executeCancel(

@@ -140,7 +140,7 @@ class Decommission {
     const isStopped = (snapshot: ClusterSnapshot): boolean =>
       (brokerOf(snapshot, id)?.state ?? "fenced") === "fenced";
     const snapshot = await waitForSnapshot(this.#context, (one) =>
-      isStopped(one) ? undefined : canStop(one, id).reasons[0]?.message,
+      isStopped(one) ? undefined : canStop(one, id, this.#options).reasons[0]?.message,
     );
     if (isStopped(snapshot)) return;
     const { stop } = this.#options;

@@ -1,23 +1,27 @@
 // Plans the removal of a node, running or dead: its replicas, its vote and its registration.
 
+import type { Cluster } from "@odradek/client";
 import { DEFAULT_MAX_DISK_USAGE } from "@odradek/metadata/balancing/layout";
 import type { BalancePlan, DirectoryMove, PartitionMove } from "@odradek/metadata/balancing/types";
 import { brokerSpace } from "@odradek/metadata/balancing/volumes";
-import { planDrain } from "../balance/plan.ts";
+import { permissionObstacles } from "../assessment/permissions.ts";
+import { movePermissions, planDrain } from "../balance/plan.ts";
 import { healthyVoters, majorityOf, NO_ACTIVE_CONTROLLER } from "../health/can_stop.ts";
-import type { OperationPlan } from "../operation.ts";
+import { type OperationPlan, type PreviewOptions, withMissingPermissions } from "../operation.ts";
 import {
   brokerOf,
   type ClusterSnapshot,
+  overridableUnknown,
   partitionName,
   type PartitionSnapshot,
   voterOf,
 } from "../snapshot/snapshot.ts";
+import { type UnknownOptions, withUnknown } from "../snapshot/unknown.ts";
 import { counted, nodeNames, percent, sizeText } from "../texts.ts";
 
-export interface DecommissionRequest {
+export interface DecommissionRequest extends UnknownOptions {
   readonly id: number;
-  /** Accepts fewer racks, nearly full disks, a static voter and replicas of hidden topics. */
+  /** Accepts fewer racks, nearly full disks, a static voter and replicas of deleted topics. */
   readonly force?: boolean | undefined;
 }
 
@@ -49,7 +53,32 @@ export function hostedBy({ partitions }: ClusterSnapshot, id: number): Partition
   return partitions.filter(({ replicas }) => replicas.includes(id));
 }
 
+/** Also checks the user's permissions, so that a run does not fail after it has set the cordon. */
+export async function checkedDecommissionPlan(
+  cluster: Cluster,
+  snapshot: ClusterSnapshot,
+  request: DecommissionRequest & PreviewOptions,
+): Promise<DecommissionPlan> {
+  const plan = planDecommission(snapshot, request);
+  if (plan.steps.length === 0) return plan;
+  const broker = brokerOf(snapshot, request.id);
+  const cordons = broker?.state === "live" && !broker.isCordoned;
+  const missing = await permissionObstacles(cluster, [
+    ...movePermissions(plan.moves, snapshot.partitions),
+    ...(cordons ? [{ operation: "AlterConfigs" } as const] : []),
+  ]);
+  return withMissingPermissions(plan, missing, request);
+}
+
 export function planDecommission(
+  snapshot: ClusterSnapshot,
+  request: DecommissionRequest,
+): DecommissionPlan {
+  const plan = { clusterId: snapshot.clusterId, ...planFromKnown(snapshot, request) };
+  return withUnknown(plan, overridableUnknown(snapshot), request);
+}
+
+function planFromKnown(
   snapshot: ClusterSnapshot,
   { id, force = false }: DecommissionRequest,
 ): DecommissionPlan {
@@ -128,7 +157,10 @@ function checkHiddenTopics(snapshot: ClusterSnapshot, id: number): Checks {
   const risk =
     `Broker ${id} stores ${partitionsText(hidden)} that would not move: their topics are being ` +
     "deleted, or you lack the Describe permission on them";
-  return { warnings: [], obstacles: [], risks: hidden.length > 0 ? [risk] : [] };
+  const found = hidden.length > 0 ? [risk] : [];
+  // If topics are known to be hidden, `allowUnknown` alone decides.
+  const isExplained = snapshot.unknown?.some(({ subject }) => subject === "topics");
+  return { warnings: isExplained ? found : [], obstacles: [], risks: isExplained ? [] : found };
 }
 
 function checkRacks({ brokers }: ClusterSnapshot, moves: readonly PartitionMove[]): Checks {

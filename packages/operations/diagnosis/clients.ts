@@ -147,7 +147,7 @@ export const deniedClients: Rule = (facts) =>
       subject: principal,
       fault: `${requests} from ${host} ${count === 1 ? "was" : "were"} denied: ${rights}`,
       sinceMs: lines[0]?.timeMs ?? null,
-      remedy: `to grant access: odradek acls --add ${rule}`,
+      remedy: `if this user should have access: odradek acls --add ${rule}`,
       files: [...new Set(lines.map(({ file }) => file))],
     };
   });

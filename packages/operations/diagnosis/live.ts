@@ -1,7 +1,7 @@
 // Diagnoses a running cluster without writing a report: the same steps collect the files in
-// memory, and the same rules judge them. A step that fails only leaves its files out.
+// memory, and the same rules judge them. A step that fails leaves its files out.
 
-import { addressText, unlessAborted } from "@odradek/base";
+import { addressText, reason, unlessAborted } from "@odradek/base";
 import { VERSION } from "@odradek/base/version";
 import type { Cluster } from "@odradek/client";
 import { clusterSteps } from "./collect/cluster_steps.ts";
@@ -19,6 +19,7 @@ import type { ReportFinding, Rule } from "./finding.ts";
 import { offline, underMinIsr, underReplicated } from "./partitions.ts";
 import { quorum, unreachable } from "./reach.ts";
 import { RULES } from "./rules.ts";
+import { unchecked } from "./unchecked.ts";
 
 const AVAILABILITY_RULES: readonly Rule[] = [
   unreachable,
@@ -26,6 +27,7 @@ const AVAILABILITY_RULES: readonly Rule[] = [
   offline,
   underMinIsr,
   underReplicated,
+  unchecked,
 ];
 /** The steps that those rules need, as `section/name`. */
 const AVAILABILITY_STEPS = [
@@ -45,7 +47,7 @@ export async function checkAvailability(cluster: Cluster): Promise<ReportFinding
       ({ section, name }) => AVAILABILITY_STEPS.includes(`${section}/${name}`),
     ),
   );
-  return AVAILABILITY_RULES.flatMap((rule) => rule(facts));
+  return [...AVAILABILITY_RULES.flatMap((rule) => rule(facts)), ...failedSteps(facts, "topics/")];
 }
 
 /**
@@ -62,7 +64,16 @@ export async function checkInDepth(cluster: Cluster): Promise<ReportFinding[]> {
     ...nodeSteps(live, ["log", "system"]),
   ]);
   const rules = Object.values(RULES).filter((rule) => !AVAILABILITY_RULES.includes(rule));
-  return rules.flatMap((rule) => rule(facts));
+  return [...rules.flatMap((rule) => rule(facts)), ...failedSteps(facts, "groups/")];
+}
+
+/** A report lists its missing files. Here they become a finding. */
+function failedSteps({ manifest }: ReportFacts, folder: string): ReportFinding[] {
+  const failed = manifest.files.find(({ file }) => file === folder);
+  if (failed === undefined) return [];
+  const [subject, fault] = [folder.slice(0, -1), `not checked: ${failed.error}`];
+  const remedy = `check ${failed.source} with odradek doctor`;
+  return [{ severity: "warning", subject, fault, sinceMs: null, remedy, files: [] }];
 }
 
 async function collectFacts(
@@ -85,11 +96,14 @@ async function collectFacts(
     const { signal } = timeout;
     try {
       await unlessAborted(step.collect(save, signal, ignore), signal);
+    } catch (thrown) {
+      const error = signal.aborted ? `no response within ${step.limitMs / 1000} s` : reason(thrown);
+      files.push({ file: step.folder, source: step.source, bytes: 0, tookMs: 0, error });
     } finally {
       timer.cancel();
     }
   };
-  await Promise.allSettled(stepsOf(await reachCluster(cluster, servers)).map(run));
+  await Promise.all(stepsOf(await reachCluster(cluster, servers)).map(run));
   const manifest: Manifest = {
     version: 1,
     odradek: VERSION,

@@ -15,6 +15,7 @@ import { clocks, disks, limits } from "./machines.ts";
 import { offline, underMinIsr, underReplicated } from "./partitions.ts";
 import { quorum, unreachable } from "./reach.ts";
 import { differentSettings } from "./settings.ts";
+import { unchecked, unreadGroups } from "./unchecked.ts";
 import { lostVoters } from "./voters.ts";
 
 /** What is upstream of other faults comes first. */
@@ -49,6 +50,8 @@ export const RULES: Readonly<Record<string, Rule>> = {
   metBounds,
   differentSettings,
   loggedErrors,
+  unchecked,
+  unreadGroups,
 };
 
 /** Errors first. Pure. */

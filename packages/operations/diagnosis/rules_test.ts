@@ -4,6 +4,7 @@ import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import type { NodeVisit } from "../doctor/findings.ts";
 import type { DeadEnd } from "../doctor/visit.ts";
+import { unresponsiveBroker } from "../snapshot/unknown.ts";
 import type { ContainerFacts } from "./facts/containers.ts";
 import type { ReportFacts } from "./facts/facts.ts";
 import { runOf } from "./facts/runs.ts";
@@ -66,6 +67,12 @@ const inPod = ({ node, visit }: NodeVisit, deadEnd: DeadEnd): NodeVisit => {
 
 /** The rule, what is wrong, and what it says. */
 const CASES: readonly (readonly [rule: string, Partial<ReportFacts>, expected: RegExp])[] = [
+  ["unchecked", { unknown: [unresponsiveBroker(2)] }, /not checked: Broker 2 does not respond/],
+  [
+    "unreadGroups",
+    { groups: HEALTHY.groups.map((one) => ({ ...one, offsets: null })) },
+    /the offsets of 1 group \(g\) could not be read/,
+  ],
   [
     "unreachable",
     {

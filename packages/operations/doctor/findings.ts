@@ -2,16 +2,18 @@
 // and what to set. Pure.
 
 import { type Address, addressText } from "@odradek/base";
-import type { DeadEnd, KnownNode, Visit } from "./visit.ts";
+import { CONTROLLERS_DENIED, type DeadEnd, type KnownNode, type Visit } from "./visit.ts";
 import type { TopicTrouble, WantedTopics } from "./wanted_topics.ts";
 
 export interface Finding {
   /** `bootstrap 127.0.0.1:9092`, `node 1 at broker-1:9092`, `controllers`. */
   readonly hop: string;
-  /** null: it works. */
+  /** Null if no fault was found. */
   readonly fault: string | null;
   /** null: there is none. */
   readonly remedy: string | null;
+  /** Why the hop could not be checked, or only in part. */
+  readonly notChecked?: string;
 }
 
 const LOOPBACK = /^(localhost|127\..*|::1)$/;
@@ -51,6 +53,7 @@ const BOOTSTRAP: Readonly<Record<DeadEnd, string>> = {
 export function controllerFinding(trouble: string | undefined): Finding {
   const hop = "controllers";
   if (trouble === undefined) return well(hop);
+  if (trouble === CONTROLLERS_DENIED) return notChecked(hop, trouble);
   return {
     hop,
     fault: `the brokers cannot reach an active controller: ${trouble}`,
@@ -62,37 +65,47 @@ export function controllerFinding(trouble: string | undefined): Finding {
 
 /** `name`: of the topic that was asked for, if one was. */
 export function topicFindings(wanted: WantedTopics, name: string | undefined): Finding[] {
-  const findings = commonTopicFindings(wanted, name);
+  const findings = [groupsFinding(wanted), topicFinding(wanted, name)];
   if (wanted.shareState === undefined) return findings;
   const key = "share.coordinator.state.topic.replication.factor";
   const problem = uncreatable("__share_group_state", wanted.shareState, key);
   return [...findings, { hop: "share groups", ...problem }];
 }
 
-function commonTopicFindings(
-  { offsets, named, isThere, isAutomatic }: WantedTopics,
+function groupsFinding({ offsets, unchecked }: WantedTopics): Finding {
+  const hop = "groups";
+  if (offsets === undefined) return unchecked ? notChecked(hop, unchecked) : well(hop);
+  return { hop, ...uncreatable("__consumer_offsets", offsets, "offsets.topic.replication.factor") };
+}
+
+function topicFinding(
+  { named, isThere, isAutomatic, access, unchecked }: WantedTopics,
   name: string | undefined,
-): Finding[] {
+): Finding {
   const hop = name === undefined ? "new topics" : `topic ${name}`;
-  const groups =
-    offsets === undefined
-      ? well("groups")
-      : {
-          hop: "groups",
-          ...uncreatable("__consumer_offsets", offsets, "offsets.topic.replication.factor"),
-        };
   // A policy may forbid the probe's name or the default settings, which is not a fault.
-  if (name === undefined && named?.error === "POLICY_VIOLATION") return [groups];
+  if (name === undefined && named?.error === "POLICY_VIOLATION") {
+    return notChecked(hop, "a policy restricts them, so name one with --topic");
+  }
+  if (access === "none") {
+    const remedy =
+      `odradek acls --add --allow-principal User:NAME --topic ${name} with --producer, or with ` +
+      "--consumer --group GROUP";
+    return { hop, fault: "this user lacks the Describe permission on it", remedy };
+  }
+  if (access === "describe") return notChecked(hop, "this user lacks Read and Write on it");
   if (named !== undefined) {
     const what = name ?? "a topic with default settings";
-    return [groups, { hop, ...uncreatable(what, named, "default.replication.factor") }];
+    return { hop, ...uncreatable(what, named, "default.replication.factor") };
   }
-  if (name === undefined || isThere || isAutomatic) return [groups, well(hop)];
-  const remedy = `odradek topics --create --topic ${name}, or set auto.create.topics.enable`;
-  return [
-    groups,
-    { hop, fault: "the topic does not exist, and automatic topic creation is disabled", remedy },
-  ];
+  if (isThere) return well(hop);
+  if (name !== undefined && !isAutomatic) {
+    const remedy = `odradek topics --create --topic ${name}, or set auto.create.topics.enable`;
+    const fault = "the topic does not exist, and automatic topic creation is disabled";
+    return { hop, fault, remedy };
+  }
+  if (unchecked === undefined) return well(hop);
+  return notChecked(hop, name === undefined ? unchecked : `it does not exist, and ${unchecked}`);
 }
 
 function uncreatable(
@@ -102,6 +115,7 @@ function uncreatable(
 ): Omit<Finding, "hop"> {
   const remedies: Readonly<Record<string, string>> = {
     INVALID_REPLICATION_FACTOR: `start more brokers, or set ${key} to the number of brokers`,
+    TOPIC_AUTHORIZATION_FAILED: "create it as another user, or grant this one Create on it",
     INVALID_TOPIC_EXCEPTION: "choose another name: '.' and '_' collide in metric names",
     POLICY_VIOLATION: "create it with a name and settings that the policy allows",
   };
@@ -149,7 +163,9 @@ function nodeRemedy({ id, host }: KnownNode, deadEnd: DeadEnd, reached: Address)
     const why = isElsewhere ? `${host} refers to the client's own machine: ` : "";
     return `${why}${advertise(id)} a host that clients can reach, such as ${reached.host}`;
   }
-  const publish = `publish this port (-p, or ports: in a compose file) if node ${id} is running`;
+  const publish =
+    `start node ${id} if it is down; otherwise publish this port ` +
+    "(-p, or ports: in a compose file)";
   const isHostRight = host === reached.host;
   const other = isHostRight ? "the published port" : `the correct host if ${host} is wrong`;
   return `${publish}, or ${advertise(id)} ${other}`;
@@ -194,4 +210,8 @@ function faultOf(deadEnd: DeadEnd, { address: { host }, why }: Visit): string {
   return faults[deadEnd];
 }
 
-const well = (hop: string): Finding => ({ hop, fault: null, remedy: null });
+export function notChecked(hop: string, why: string): Finding {
+  return { ...well(hop), notChecked: why };
+}
+
+export const well = (hop: string): Finding => ({ hop, fault: null, remedy: null });

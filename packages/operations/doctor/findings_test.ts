@@ -64,7 +64,7 @@ test("topicFindings say which topic cannot be made, and what to set", () => {
     );
   assert.equal(told({}), ["groups: null null", "new topics: null null"]);
   const forbidden = { named: { error: "POLICY_VIOLATION", why: "the name is not allowed" } };
-  assert.equal(told(forbidden), ["groups: null null"]);
+  assert.equal(told(forbidden), told({}));
   assert.match(told(forbidden, "t").join(), /not allowed create it with a name and settings/);
   const cases: readonly (readonly [string | undefined, RegExp])[] = [
     [told({ offsets: few })[0], /^groups: __consumer_offsets cannot be created: only 1 broker/],

@@ -1,14 +1,14 @@
 // One address, as a client of this machine finds it: how far one gets, and what is told there.
 
-import { type Address, METADATA_TOPIC, reason, systemClock } from "@odradek/base";
+import { type Address, reason, systemClock } from "@odradek/base";
 import { Link, type LinkOptions } from "@odradek/client/cluster/link";
-import { isTurnedAway, throwIfRefused } from "@odradek/client/refused";
+import { BrokerRefused, isTurnedAway, throwIfRefused } from "@odradek/client/refused";
 import type { NodeRoute } from "@odradek/network/outgoing/dial";
 import { RequestTimeout } from "@odradek/network/outgoing/peer_faults";
 import { errors } from "@odradek/protocol/errors";
 import { DescribeCluster } from "@odradek/protocol/messages/describe_cluster";
 import { DescribeConfigs } from "@odradek/protocol/messages/describe_configs";
-import { DescribeQuorum } from "@odradek/protocol/messages/describe_quorum";
+import { checkQuorum } from "../snapshot/reachability.ts";
 
 /** Where the way to an address ends. */
 export type DeadEnd =
@@ -80,25 +80,22 @@ export async function visit(
   }
 }
 
-/** Undefined: a controller leads, and the broker reaches it. Else why not. */
+/** The result of `controllerTrouble` for a user who may not describe the quorum. */
+export const CONTROLLERS_DENIED = "this user lacks Describe on the cluster";
+
+/** Why the broker reports no active controller; undefined if it does. */
 export async function controllerTrouble(
   address: Address,
   settings: VisitSettings,
 ): Promise<string | undefined> {
   try {
     const link = await openLink(address, settings);
-    try {
-      const topics = [{ topicName: METADATA_TOPIC, partitions: [{ partitionIndex: 0 }] }];
-      const answer = await link.ask(DescribeQuorum, { topics });
-      throwIfRefused(answer.errorCode, answer.errorMessage);
-      const quorum = answer.topics[0]?.partitions[0];
-      throwIfRefused(quorum?.errorCode ?? 0, quorum?.errorMessage ?? null);
-      return (quorum?.leaderId ?? -1) < 0 ? "no controller is the leader" : undefined;
-    } finally {
-      link.close();
-    }
+    await checkQuorum(link).finally(() => link.close());
+    return undefined;
   } catch (error) {
-    return reason(error);
+    const isDenied =
+      error instanceof BrokerRefused && error.error === "CLUSTER_AUTHORIZATION_FAILED";
+    return isDenied ? CONTROLLERS_DENIED : reason(error);
   }
 }
 

@@ -7,10 +7,17 @@ import {
   controllerFinding,
   type Finding,
   nodeFindings,
+  notChecked,
   type NodeVisit,
   topicFindings,
 } from "./findings.ts";
-import { controllerTrouble, type Visit, visit, type VisitSettings } from "./visit.ts";
+import {
+  CONTROLLERS_DENIED,
+  controllerTrouble,
+  type Visit,
+  visit,
+  type VisitSettings,
+} from "./visit.ts";
 import { type WantedTopics, wantedTopics } from "./wanted_topics.ts";
 
 /** Limit of each answer. A slower node is no use to a client either. */
@@ -44,8 +51,12 @@ export async function goTheWay(servers: string, { settings, topic }: WayOptions)
   ]);
   const good = nodes.find(({ visit: { deadEnd, isMeant } }) => isMeant && deadEnd === undefined);
   const wanted =
-    good && trouble === undefined ? await wantedTopics(good.node, settings, topic) : undefined;
+    good && !isQuorumLost(trouble) ? await wantedTopics(good.node, settings, topic) : undefined;
   return { bootstraps, nodes, controllerTrouble: trouble, wanted };
+}
+
+export function isQuorumLost(trouble: Way["controllerTrouble"]): boolean {
+  return trouble !== undefined && trouble !== CONTROLLERS_DENIED;
 }
 
 /** The bootstrap that has told of the cluster. */
@@ -61,6 +72,8 @@ export function wayFindings(way: Way, topic?: string): Finding[] {
     ...findings,
     controllerFinding(way.controllerTrouble),
     ...nodeFindings(way.nodes, reached),
-    ...(way.wanted === undefined ? [] : topicFindings(way.wanted, topic)),
+    ...(way.wanted === undefined
+      ? [notChecked(topic === undefined ? "new topics" : `topic ${topic}`, "no response")]
+      : topicFindings(way.wanted, topic)),
   ];
 }

@@ -3,6 +3,7 @@
 import { safeInteger } from "@odradek/base";
 import { BrokerRefused, type Cluster, type ListedGroup } from "@odradek/client";
 import { throwIfRefused } from "@odradek/client/refused";
+import { errors } from "@odradek/protocol/errors";
 import { ListGroups } from "@odradek/protocol/messages/list_groups";
 import { OffsetFetch } from "@odradek/protocol/messages/offset_fetch";
 import { kindOf, readPositions } from "./kinds.ts";
@@ -18,8 +19,15 @@ const BATCHED_SINCE = 8;
 const VERSION_MAX = 9;
 const GROUPS_PER_REQUEST = 200;
 
-/** Throws Fault "network", and BrokerRefused if the broker cannot list its groups. */
-export async function groupsAt(cluster: Cluster, node: number): Promise<CommittedGroup[]> {
+/**
+ * Throws Fault "network", and BrokerRefused if the broker cannot list its groups. Adds the groups
+ * that the user may not describe to `denied`, and does not request the offsets of those in it.
+ */
+export async function groupsAt(
+  cluster: Cluster,
+  node: number,
+  denied = new Set<string>(),
+): Promise<CommittedGroup[]> {
   const link = await cluster.link({ node });
   const listed = await link.ask(ListGroups, {});
   throwIfRefused(listed.errorCode);
@@ -29,7 +37,8 @@ export async function groupsAt(cluster: Cluster, node: number): Promise<Committe
     .map(({ groupId, groupState, groupType }) => ({ groupId, state: groupState, type: groupType }));
   const isBatched = (link.versionOf(OffsetFetch, VERSION_MAX) ?? 0) >= BATCHED_SINCE;
   const progress = new Map<string, readonly GroupPosition[] | undefined>();
-  const batched = isBatched ? groups.filter((one) => kindOf(one) !== "share") : [];
+  const allowed = groups.filter(({ groupId }) => !denied.has(groupId));
+  const batched = isBatched ? allowed.filter((one) => kindOf(one) !== "share") : [];
   for (let at = 0; at < batched.length; at += GROUPS_PER_REQUEST) {
     const some = batched.slice(at, at + GROUPS_PER_REQUEST);
     const request = { groups: some.map(({ groupId }) => ({ groupId, topics: null })) };
@@ -44,18 +53,20 @@ export async function groupsAt(cluster: Cluster, node: number): Promise<Committe
             offset: safeInteger(one.committedOffset),
           })),
       );
+      if (errorCode === errors.GROUP_AUTHORIZATION_FAILED.code) denied.add(groupId);
       progress.set(groupId, errorCode === 0 ? offsets : undefined);
     }
   }
-  const single = groups.filter(({ groupId }) => !progress.has(groupId));
+  const single = allowed.filter(({ groupId }) => !progress.has(groupId));
   await Promise.all(
-    single.map(async (group) =>
-      progress.set(group.groupId, await readPositions(cluster.admin, group).catch(unlessRejected)),
-    ),
+    single.map(async (group) => {
+      try {
+        progress.set(group.groupId, await readPositions(cluster.admin, group));
+      } catch (error) {
+        if (!(error instanceof BrokerRefused)) throw error;
+        if (error.error === "GROUP_AUTHORIZATION_FAILED") denied.add(group.groupId);
+      }
+    }),
   );
   return groups.map((group) => ({ ...group, progress: progress.get(group.groupId) }));
-}
-
-function unlessRejected(error: unknown): undefined {
-  if (!(error instanceof BrokerRefused)) throw error;
 }

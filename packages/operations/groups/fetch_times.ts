@@ -13,6 +13,7 @@ import { errors } from "@odradek/protocol/errors";
 import { Fetch } from "@odradek/protocol/messages/fetch";
 import { findRecordTime } from "@odradek/protocol/records/decoding/record_time";
 import { Malformed } from "@odradek/protocol/wire/malformed";
+import { missingPermissions } from "../assessment/permissions.ts";
 import { type Position, positionKey, type RecordTimes } from "./record_times.ts";
 
 interface Search extends Position {
@@ -32,9 +33,14 @@ const TIMEOUT_MS = 5000;
  */
 export async function fetchRecordTimes(
   cluster: Cluster,
-  positions: readonly Position[],
+  wanted: readonly Position[],
   bytesMax: number,
 ): Promise<RecordTimes> {
+  // A denied fetch would be logged, and become a finding.
+  const required = wanted.map(({ topic }) => ({ operation: "Read", topic }) as const);
+  const denied = new Set((await missingPermissions(cluster, required)).map(({ topic }) => topic));
+  const positions = wanted.filter(({ topic }) => !denied.has(topic));
+  if (positions.length === 0) return new Map();
   for (const { topic } of positions) cluster.use(topic);
   await cluster.refresh();
   const { topics } = cluster.view;

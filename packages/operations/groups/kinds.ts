@@ -1,6 +1,13 @@
 // Selects the APIs for a group's type. Classic and consumer groups use the same ones.
 
-import { type Admin, BrokerRefused, type GroupOffset, type ListedGroup } from "@odradek/client";
+import { keyOf } from "@odradek/base";
+import {
+  type Admin,
+  BrokerRefused,
+  type GroupOffset,
+  type ListedGroup,
+  type TopicView,
+} from "@odradek/client";
 import { placeName } from "../texts.ts";
 import type { GroupPosition } from "./lag.ts";
 
@@ -30,6 +37,22 @@ export async function readPositions(admin: Admin, group: TypedGroup): Promise<Gr
   return offsets.map(({ topic, partition, startOffset, lag, error }) => {
     return { topic, partition, offset: startOffset, shareLag: lag, error: error?.message };
   });
+}
+
+/** Adds the other partitions of the group's topics, which may have unread records. */
+export function withUncommitted(
+  positions: readonly GroupPosition[],
+  topics: ReadonlyMap<string, TopicView>,
+): GroupPosition[] {
+  const committed = new Set(positions.map(keyOf));
+  const all = [...new Set(positions.map(({ topic }) => topic))].flatMap((topic) =>
+    (topics.get(topic)?.partitions ?? []).map(({ partition }) => ({
+      topic,
+      partition,
+      offset: null,
+    })),
+  );
+  return [...positions, ...all.filter((one) => !committed.has(keyOf(one)))];
 }
 
 /** Creates the group if it is missing. Throws BrokerRefused for the first rejected partition. */

@@ -2,8 +2,11 @@
 
 import type { Cluster } from "@odradek/client";
 import { ifResponding } from "../snapshot/read.ts";
+import type { Unknown } from "../snapshot/unknown.ts";
+import { nodeNames } from "../texts.ts";
 import { type CommittedGroup, groupsAt } from "./committed.ts";
 import { fetchRecordTimes } from "./fetch_times.ts";
+import { kindOf, withUncommitted } from "./kinds.ts";
 import { lagAt, type PartitionLag, withRecordAges } from "./lag.ts";
 import { sampleEndOffsets } from "./log_offsets.ts";
 import { type Position, RecordTimeCache } from "./record_times.ts";
@@ -15,40 +18,59 @@ export interface GroupRow extends Omit<CommittedGroup, "progress">, LagTrend {
   readonly lag: number | null;
   /** The age of the oldest record that the group has not committed. */
   readonly lagSeconds: number | null;
-  /** False if some partitions could not be read, so that both lags may be higher. */
+  /** False if some partitions are unreadable or have records but no offset: lags may be higher. */
   readonly isComplete: boolean;
 }
 
 /** The record bytes that one reading fetches, for their timestamps. */
 const FETCHED_BYTES_MAX = 32 * 1024 * 1024;
+/** Brokers log each denial, so the offsets of a denied group are requested only this often. */
+const DENIED_RETRY_MS = 10 * 60_000;
 
 export class GroupLagMeter {
   readonly #cluster: Cluster;
   readonly #times = new RecordTimeCache();
   readonly #trends = new LagTrends();
+  readonly #denied = new Set<string>();
+  #deniedUntilMs = 0;
+  #silentCoordinators: readonly number[] = [];
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
+  }
+
+  /** The groups that the last reading could not list. */
+  get unknown(): Unknown[] {
+    const ids = this.#silentCoordinators;
+    const message = `The groups of ${nodeNames(ids)} could not be listed. Run odradek doctor`;
+    return ids.length === 0 ? [] : [{ subject: "groups", cause: "response", names: [], message }];
   }
 
   /** Rates need an earlier call. The groups of a coordinator that is down are missing. */
   async read(): Promise<GroupRow[]> {
     const cluster = this.#cluster;
     const nodes = await cluster.persist(() => cluster.nodes());
+    if (cluster.clock.monotonic() >= this.#deniedUntilMs) {
+      this.#denied.clear();
+      this.#deniedUntilMs = cluster.clock.monotonic() + DENIED_RETRY_MS;
+    }
     const byNode = await Promise.all(
-      nodes.map(({ id }) => ifResponding(cluster, groupsAt(cluster, id))),
+      nodes.map(({ id }) => ifResponding(cluster, groupsAt(cluster, id, this.#denied))),
     );
+    this.#silentCoordinators = nodes.filter((_, i) => !byNode[i]).map(({ id }) => id);
     // While a coordinator hands over, two brokers can list a group.
     const listed = byNode.flatMap((some) => some ?? []);
     const groups = [...new Map(listed.map((one) => [one.groupId, one])).values()];
     const atMs = cluster.clock.monotonic();
+    for (const { topic } of groups.flatMap(({ progress = [] }) => progress)) cluster.use(topic);
+    await cluster.persist(() => cluster.refresh());
     // A share group has no start offset in a partition until its first fetch.
-    const positions = groups.map(({ progress = [] }) =>
-      progress.filter(({ offset, error }) => offset !== null || error !== undefined),
+    const positions = groups.map(({ progress = [], ...group }) =>
+      kindOf(group) === "share"
+        ? progress.filter(({ offset, error }) => offset !== null || error !== undefined)
+        : withUncommitted(progress, cluster.view.topics),
     );
     const all = positions.flat();
-    for (const { topic } of all) cluster.use(topic);
-    await cluster.persist(() => cluster.refresh());
     const ends = await sampleEndOffsets(cluster, all, { topics: cluster.view.topics.values() });
     const read = (some: readonly Position[]) => fetchRecordTimes(cluster, some, FETCHED_BYTES_MAX);
     const lags = await withRecordAges(
@@ -70,7 +92,8 @@ export class GroupLagMeter {
       topics: [...new Set(all.map(({ topic }) => topic))].sort(),
       lag: known.length > 0 ? lag : null,
       lagSeconds: ages.length > 0 ? ages.reduce((a, b) => Math.max(a, b)) / 1000 : null,
-      isComplete: progress !== undefined && all.every(({ lagMs }) => lagMs !== null),
+      isComplete:
+        progress !== undefined && all.every((one) => one.lagMs !== null || one.endOffset === 0),
       ...this.#trends.add(group.groupId, { atMs, partitions: known.length, position, lag }),
     };
   }

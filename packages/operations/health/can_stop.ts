@@ -4,14 +4,16 @@ import {
   brokerOf,
   type ClusterSnapshot,
   liveBrokerIds,
+  overridableUnknown,
   partitionName,
   type PartitionSnapshot,
   voterOf,
 } from "../snapshot/snapshot.ts";
+import type { UnknownOptions } from "../snapshot/unknown.ts";
 import { counted, nodeNames } from "../texts.ts";
 
 export interface StopObstacle {
-  readonly kind: "quorum" | "leader" | "min.insync.replicas";
+  readonly kind: "quorum" | "leader" | "min.insync.replicas" | "unknown";
   readonly message: string;
   /** The affected partitions, as `topic-0`. */
   readonly partitions: readonly string[];
@@ -24,9 +26,21 @@ export interface StopVerdict {
   readonly reasons: readonly StopObstacle[];
 }
 
-export function canStop(snapshot: ClusterSnapshot, id: number): StopVerdict {
-  const reasons = [...quorumObstacles(snapshot, id), ...partitionObstacles(snapshot, id)];
+export function canStop(
+  snapshot: ClusterSnapshot,
+  id: number,
+  { allowUnknown = false }: UnknownOptions = {},
+): StopVerdict {
+  const reasons = knownStopObstacles(snapshot, id);
+  for (const { message } of allowUnknown ? [] : overridableUnknown(snapshot, [id])) {
+    reasons.push({ kind: "unknown", message, partitions: [], isPermanent: false });
+  }
   return { canStop: reasons.length === 0, reasons };
+}
+
+/** For plans, which list the unknown parts once for all their nodes. */
+export function knownStopObstacles(snapshot: ClusterSnapshot, id: number): StopObstacle[] {
+  return [...quorumObstacles(snapshot, id), ...partitionObstacles(snapshot, id)];
 }
 
 /** The ids of the voters that are caught up. One whose broker is down is about to fall behind. */

@@ -3,21 +3,23 @@
 
 import { type Cluster, unwrap } from "@odradek/client";
 import { MAINTENANCE_KEY } from "@odradek/metadata/maintenance";
-import { canStop, NO_ACTIVE_CONTROLLER } from "../health/can_stop.ts";
+import { knownStopObstacles, NO_ACTIVE_CONTROLLER } from "../health/can_stop.ts";
 import type { OperationContext, OperationPlan } from "../operation.ts";
 import { readSnapshot } from "../snapshot/read.ts";
 import {
   brokerOf,
   type ClusterSnapshot,
   liveBrokerIds,
+  overridableUnknown,
   partitionName,
   type PartitionSnapshot,
 } from "../snapshot/snapshot.ts";
+import { type UnknownOptions, withUnknown } from "../snapshot/unknown.ts";
 import { waitForSnapshot } from "../snapshot/wait.ts";
 import { counted, nodeNames } from "../texts.ts";
 import { dueElections, electPreferredLeaders, leaderCounts, maintenanceIds } from "./leaders.ts";
 
-export interface MaintenanceRequest {
+export interface MaintenanceRequest extends UnknownOptions {
   readonly id: number;
   readonly isOn: boolean;
   /** Turns maintenance on although the broker cannot stop, or another one is in maintenance. */
@@ -40,6 +42,7 @@ export async function readMaintenancePlan(
 ): Promise<MaintenancePlan> {
   const snapshot = await readSnapshot(cluster, { withSizes: false, signal });
   const plan = planMaintenance(snapshot, request);
+  if (snapshot.quorum === null) return plan;
   const unsupported = request.isOn ? await brokersWithoutMaintenance(cluster, snapshot) : [];
   if (unsupported.length === 0) return plan;
   const obstacle =
@@ -66,7 +69,9 @@ export function planMaintenance(
   request: MaintenanceRequest,
 ): MaintenancePlan {
   const { id, isOn } = request;
+  const { clusterId } = snapshot;
   const blocked = (obstacle: string) => ({
+    clusterId,
     id,
     isOn,
     steps: [],
@@ -77,7 +82,10 @@ export function planMaintenance(
     return blocked(`There is no broker ${id}: odradek maintenance status lists the brokers`);
   }
   if (snapshot.quorum === null) return blocked(NO_ACTIVE_CONTROLLER);
-  return { id, isOn, ...(isOn ? planOn(snapshot, request) : planOff(snapshot, id)) };
+  const plan = isOn ? planOn(snapshot, request) : planOff(snapshot, id);
+  return withUnknown({ clusterId, id, isOn, ...plan }, overridableUnknown(snapshot), {
+    allowUnknown: !isOn || request.allowUnknown,
+  });
 }
 
 function planOn(snapshot: ClusterSnapshot, { id, force }: MaintenanceRequest): OperationPlan {
@@ -88,7 +96,7 @@ function planOn(snapshot: ClusterSnapshot, { id, force }: MaintenanceRequest): O
     ...(isMarked ? [] : [`Put broker ${id} into maintenance mode`]),
     ...(moving.length === 0 ? [] : [`Move the leadership of ${partitionsText(moving)} away`]),
   ];
-  const { reasons } = canStop(snapshot, id);
+  const reasons = knownStopObstacles(snapshot, id);
   const others = marked.filter((other) => other !== id);
   const risks = [
     ...(others.length === 0 ? [] : [`Maintenance mode is already on for ${nodeNames(others)}`]),

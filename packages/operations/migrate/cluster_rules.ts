@@ -44,12 +44,16 @@ export function downtimeFindings({ snapshot, nodes }: MigrationFacts): Migration
   return nodes.flatMap(({ id }) =>
     canStop(snapshot, id)
       .reasons.filter(({ isPermanent }) => isPermanent)
-      .map(({ kind, message }) => ({
-        code: "downtime",
-        nodes: [id],
-        message,
-        remedy: `${DOWNTIME_REMEDIES[kind]}, or accept an outage while the node restarts`,
-      })),
+      .flatMap(({ kind, message }) =>
+        kind === "unknown"
+          ? []
+          : {
+              code: "downtime",
+              nodes: [id],
+              message,
+              remedy: `${DOWNTIME_REMEDIES[kind]}, or accept an outage while the node restarts`,
+            },
+      ),
   );
 }
 

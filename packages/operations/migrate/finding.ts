@@ -19,6 +19,7 @@ export const SEVERITIES = {
   reassignment: "blocker",
   "voter-lag": "blocker",
   "no-quorum": "blocker",
+  "hidden-topics": "blocker",
   downtime: "warning",
   "topic-config": "warning",
   "node-config": "warning",

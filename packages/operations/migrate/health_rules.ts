@@ -10,6 +10,7 @@ export function healthFindings(facts: MigrationFacts): MigrationFinding[] {
   return [
     ...downBrokers(facts),
     ...quorumFindings(snapshot),
+    ...hiddenTopics(snapshot),
     ...partitionFindings(snapshot),
     ...directoryFindings(snapshot),
   ];
@@ -39,6 +40,13 @@ function quorumFindings({ quorum }: ClusterSnapshot): MigrationFinding[] {
   const message = `Not all voters have caught up with the active controller: ${nodeNames(lagging)}`;
   const remedy = "Start them, and wait until `odradek quorum describe --replication` shows no lag";
   return [{ code: "voter-lag", nodes: [], message, remedy }];
+}
+
+function hiddenTopics({ unknown = [] }: ClusterSnapshot): MigrationFinding[] {
+  const remedy = "Run the command as a user who may describe all topics and their configs";
+  return unknown
+    .filter(({ cause }) => cause === "permission")
+    .map(({ message }) => ({ code: "hidden-topics", nodes: [], message, remedy }));
 }
 
 function partitionFindings({ partitions }: ClusterSnapshot): MigrationFinding[] {

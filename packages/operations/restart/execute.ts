@@ -12,7 +12,7 @@ import { counted } from "../texts.ts";
 import type { ClusterNode, RestartRequest } from "./plan.ts";
 import { ProcessWatch } from "./process_watch.ts";
 
-export interface RestartOptions extends Pick<RestartRequest, "allowDowntime"> {
+export interface RestartOptions extends Pick<RestartRequest, "allowDowntime" | "allowUnknown"> {
   /** Restarts a node. It may resolve before the node has stopped. */
   readonly restart: (node: ClusterNode) => Promise<void>;
   /** The limit of each wait: until a node can stop, has stopped, and is in sync again. */
@@ -67,9 +67,11 @@ export class RollingRestart {
     this.#context.signal.throwIfAborted();
     this.#step(`Restarting node ${id}`);
     await restart(node);
-    const timeoutMessage =
-      `Node ${id} has not stopped ${timeoutMs / 1000} s after the command succeeded: ` +
-      "check that the command restarts this node";
+    const after = `${timeoutMs / 1000} s after the command succeeded`;
+    const timeoutMessage = (): string =>
+      watch?.isConnected === false
+        ? `Node ${id} has not started ${after}: see its log`
+        : `Node ${id} has not stopped ${after}: check that the command restarts this node`;
     const hasExited = async (): Promise<true | undefined> =>
       (watch?.hasExited ?? true) || undefined;
     await waitUntil(this.#context, hasExited, { timeoutMs, timeoutMessage });
@@ -84,7 +86,7 @@ export class RollingRestart {
     const { allowDowntime = false, timeoutMs } = this.#options;
     let isReported = false;
     const pending = (snapshot: ClusterSnapshot): string | undefined => {
-      const obstacles = canStop(snapshot, id)
+      const obstacles = canStop(snapshot, id, this.#options)
         .reasons.filter(({ isPermanent }) => !(isPermanent && allowDowntime))
         .map(({ message }) => message)
         .join(". ");

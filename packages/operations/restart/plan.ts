@@ -2,12 +2,18 @@
 
 import { type Address, addressText } from "@odradek/base";
 import { parseNamedAddress } from "@odradek/metadata/configs/mod";
-import { canStop, healthyVoters, NO_ACTIVE_CONTROLLER } from "../health/can_stop.ts";
+import { healthyVoters, knownStopObstacles, NO_ACTIVE_CONTROLLER } from "../health/can_stop.ts";
 import type { OperationPlan } from "../operation.ts";
-import { brokerOf, type ClusterSnapshot, voterOf } from "../snapshot/snapshot.ts";
+import {
+  brokerOf,
+  type ClusterSnapshot,
+  overridableUnknown,
+  voterOf,
+} from "../snapshot/snapshot.ts";
+import { type UnknownOptions, withUnknown } from "../snapshot/unknown.ts";
 import { nodeNames } from "../texts.ts";
 
-export interface RestartRequest {
+export interface RestartRequest extends UnknownOptions {
   /** Default: all nodes that are running. */
   readonly nodes?: readonly number[] | undefined;
   /** Accepts the outages that a healthy cluster cannot avoid, such as of a single replica. */
@@ -48,9 +54,9 @@ export function clusterNodes(snapshot: ClusterSnapshot): ClusterNode[] {
 }
 
 export function planRestart(snapshot: ClusterSnapshot, request: RestartRequest): RestartPlan {
-  const { quorum } = snapshot;
+  const { clusterId, quorum } = snapshot;
   if (quorum === null) {
-    return { nodes: [], steps: [], warnings: [], obstacles: [NO_ACTIVE_CONTROLLER] };
+    return { clusterId, nodes: [], steps: [], warnings: [], obstacles: [NO_ACTIVE_CONTROLLER] };
   }
   const all = clusterNodes(snapshot);
   const isNode = (id: number): boolean => all.some((node) => node.id === id);
@@ -74,7 +80,7 @@ export function planRestart(snapshot: ClusterSnapshot, request: RestartRequest):
     }
   }
   for (const { id } of nodes.filter(({ isUp }) => isUp)) {
-    for (const { message, isPermanent } of canStop(snapshot, id).reasons) {
+    for (const { message, isPermanent } of knownStopObstacles(snapshot, id)) {
       const risk = `Node ${id} cannot stop safely. ${message}`;
       if (isPermanent && request.allowDowntime === true) warnings.push(risk);
       else if (isPermanent) obstacles.push(`${risk}. Use --allow-downtime to accept this`);
@@ -83,7 +89,8 @@ export function planRestart(snapshot: ClusterSnapshot, request: RestartRequest):
     }
   }
   const steps = nodes.map((node) => restartStep(node, quorum.leaderId));
-  return { nodes, steps, warnings, obstacles };
+  const unknown = overridableUnknown(snapshot, request.nodes);
+  return withUnknown({ clusterId, nodes, steps, warnings, obstacles }, unknown, request);
 }
 
 function restartStep(

@@ -5,9 +5,12 @@ import type { Link } from "@odradek/client/cluster/link";
 import { BrokerRefused, throwIfRefused } from "@odradek/client/refused";
 import { CONFIG_RESOURCE } from "@odradek/metadata";
 import { errors } from "@odradek/protocol/errors";
+import { DescribeAcls } from "@odradek/protocol/messages/describe_acls";
 import { ListConfigResources } from "@odradek/protocol/messages/list_config_resources";
 import { Metadata } from "@odradek/protocol/messages/metadata";
+import { missingPermissions } from "../assessment/permissions.ts";
 import { counted } from "../texts.ts";
+import { accessAt } from "./access.ts";
 import type { Unknown } from "./unknown.ts";
 
 /** Kafka 4.1 (KIP-1142). */
@@ -15,23 +18,48 @@ const LISTS_TOPICS_SINCE = 1;
 /** Stands for the topics that no ACL names. */
 const PROBE = "odradek-permission-probe";
 const REMEDY = "Grant this user Describe on all topics";
+const UNVERIFIED =
+  "ACLs may hide topics from this user. Checking that needs Describe and DescribeConfigs on the " +
+  "cluster";
 
 /**
  * Returns one entry if topics are or may be hidden, and none if the user sees all. The result is
  * exact with DescribeConfigs on the cluster. `visible`, a recent listing, saves a request.
+ * With `isPolled` it avoids requests that brokers would log as denied.
  */
 export function findHiddenTopics(
   cluster: Cluster,
   visible: readonly { readonly name: string }[] = [],
+  { isPolled = false } = {},
 ): Promise<Unknown[]> {
   return cluster.persist(async () => {
     const link = await cluster.link("any");
-    const all = await listAllTopics(link);
-    if (all === undefined) return await inferFromAcls(cluster);
+    const may = await accessAt(link);
+    if (!may(isPolled ? "DescribeConfigs" : "Describe")) return [hidden(UNVERIFIED)];
+    const all = may("DescribeConfigs") ? await listAllTopics(link) : undefined;
+    if (all === undefined) {
+      return link.versionOf(DescribeAcls) === undefined ? [] : await inferFromAcls(cluster);
+    }
     const names = await confirmHidden(link, all.difference(namesOf(visible)));
     const message = `This user may not describe ${counted("topic", names)}. ${REMEDY}`;
     return names.length === 0 ? [] : [hidden(message, names)];
   });
+}
+
+/** Returns one entry if the user may not read the configs of some of these topics. */
+export async function findHiddenConfigs(
+  cluster: Cluster,
+  topics: readonly { readonly name: string }[],
+): Promise<Unknown[]> {
+  const missing = await missingPermissions(
+    cluster,
+    topics.map(({ name }) => ({ operation: "DescribeConfigs", topic: name })),
+  );
+  const names = missing.flatMap(({ topic }) => topic ?? []);
+  const message =
+    `This user may not read min.insync.replicas of ${counted("topic", names)}. ` +
+    "Grant this user DescribeConfigs on all topics";
+  return names.length === 0 ? [] : [{ subject: "configs", cause: "permission", names, message }];
 }
 
 function hidden(message: string, names: readonly string[] = []): Unknown {
@@ -74,7 +102,7 @@ async function inferFromAcls(cluster: Cluster): Promise<Unknown[]> {
     if (!(error instanceof BrokerRefused)) throw error;
     if (error.error === "SECURITY_DISABLED") return [];
     if (error.error !== "CLUSTER_AUTHORIZATION_FAILED") throw error;
-    return [hidden(`ACLs may hide topics from this user. ${REMEDY} and on the cluster`)];
+    return [hidden(UNVERIFIED)];
   }
   const { topics } = await cluster.ask("any", Metadata, {
     topics: [...names].map((name) => ({ name })),

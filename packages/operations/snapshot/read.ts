@@ -14,6 +14,8 @@ import { logDirsOf } from "@odradek/client/admin/log_dirs";
 import { BrokerRefused, mayRetry } from "@odradek/client/refused";
 import { MAINTENANCE_KEY, parseBrokerIds } from "@odradek/metadata/maintenance";
 import { DescribeLogDirs } from "@odradek/protocol/messages/describe_log_dirs";
+import { findHiddenConfigs, findHiddenTopics } from "./hidden_topics.ts";
+import { RESPONSE_TIMEOUT_MS } from "./reachability.ts";
 import type {
   BrokerSnapshot,
   ClusterSnapshot,
@@ -21,6 +23,7 @@ import type {
   PartitionSnapshot,
   QuorumSnapshot,
 } from "./snapshot.ts";
+import { NO_QUORUM, unresponsiveBroker } from "./unknown.ts";
 
 export interface ReadSnapshotOptions {
   /** Whether to list the replicas of each log directory. Default: true. */
@@ -28,14 +31,12 @@ export interface ReadSnapshotOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** The time after which a broker or the active controller counts as unreachable. */
-const RESPONSE_TIMEOUT_MS = 5000;
 /** The default of `controller.quorum.fetch.timeout.ms`. */
 const VOTER_LAG_MS_MAX = 2000;
 const TOPICS_PER_REQUEST = 500;
 const MIN_ISR = "min.insync.replicas";
 
-/** Requires Describe and DescribeConfigs on the cluster and on its topics. */
+/** Requires Describe and DescribeConfigs on the cluster. Topics without them are `unknown`. */
 export function readSnapshot(
   cluster: Cluster,
   { withSizes = true, signal }: ReadSnapshotOptions = {},
@@ -60,7 +61,9 @@ async function read(cluster: Cluster, withSizes: boolean): Promise<ClusterSnapsh
       })),
   );
   const topics = await admin.listTopics();
-  const minIsr = await readMinIsr(cluster, topics);
+  const hiddenTopics = await findHiddenTopics(cluster, topics);
+  const hiddenConfigs = await findHiddenConfigs(cluster, topics);
+  const minIsr = await readMinIsr(cluster, topics, hiddenConfigs[0]?.names ?? []);
   // These come last: without a quorum, a forwarded request blocks its connection.
   const quorum = await ifResponding(cluster, admin.describeQuorum());
   const reassignments = quorum === undefined ? [] : await admin.listReassignments("all");
@@ -69,6 +72,14 @@ async function read(cluster: Cluster, withSizes: boolean): Promise<ClusterSnapsh
     brokers,
     partitions: partitionsOf(topics, { brokers, minIsr, reassignments }),
     quorum: quorum === undefined ? null : quorumOf(quorum),
+    unknown: [
+      ...(quorum === undefined ? [NO_QUORUM] : []),
+      ...brokers.flatMap(({ id, state }) =>
+        state === "unreachable" ? unresponsiveBroker(id) : [],
+      ),
+      ...hiddenTopics,
+      ...hiddenConfigs,
+    ],
   };
 }
 
@@ -131,9 +142,11 @@ function unlessRetriable(error: unknown): undefined {
 /** By topic name. A topic that was deleted meanwhile is missing. */
 async function readMinIsr(
   { admin }: Cluster,
-  topics: readonly TopicView[],
+  all: readonly TopicView[],
+  denied: readonly string[],
 ): Promise<Map<string, number>> {
-  const values = new Map<string, number>();
+  const values = new Map(denied.map((name) => [name, 1]));
+  const topics = all.filter(({ name }) => !values.has(name));
   for (let at = 0; at < topics.length; at += TOPICS_PER_REQUEST) {
     const resources = topics
       .slice(at, at + TOPICS_PER_REQUEST)

@@ -2,6 +2,7 @@
 
 import type { TopicPartition, Uuid } from "@odradek/base";
 import type { DescribedReplica } from "@odradek/client";
+import { type Unknown, unresponsiveIds } from "./unknown.ts";
 
 export interface ClusterSnapshot {
   readonly clusterId: string | null;
@@ -11,6 +12,8 @@ export interface ClusterSnapshot {
   readonly partitions: readonly PartitionSnapshot[];
   /** Null if no active controller responded. */
   readonly quorum: QuorumSnapshot | null;
+  /** What could not be read. Absent or empty if the snapshot is complete. */
+  readonly unknown?: readonly Unknown[];
 }
 
 export interface BrokerSnapshot {
@@ -48,7 +51,7 @@ export interface PartitionSnapshot extends TopicPartition {
   /** The replicas that a reassignment in progress adds and removes. */
   readonly adding: readonly number[];
   readonly removing: readonly number[];
-  /** The effective `min.insync.replicas`, which is at most the replication factor. */
+  /** The effective `min.insync.replicas`, at most the replication factor; 1 if unknown. */
   readonly minInSyncReplicas: number;
   /** The size of the largest replica on a live broker; 0 in a snapshot without sizes. */
   readonly sizeBytes: number;
@@ -75,6 +78,19 @@ export interface VoterSnapshot {
   readonly caughtUpAtMs: number | null;
   /** Each as `CONTROLLER://host:port`. */
   readonly endpoints: readonly string[];
+}
+
+/**
+ * The unknown parts that `allowUnknown` accepts; a lost quorum is always an obstacle. The brokers
+ * in `stopping` need not respond, since a hung broker is a reason for a restart.
+ */
+export function overridableUnknown(
+  { unknown = [] }: ClusterSnapshot,
+  stopping: readonly number[] = [],
+): Unknown[] {
+  return unknown.filter(
+    (one) => one.cause !== "quorum" && !unresponsiveIds([one]).some((id) => stopping.includes(id)),
+  );
 }
 
 export function partitionName({ topic, partition }: TopicPartition): string {

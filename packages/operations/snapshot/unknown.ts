@@ -15,6 +15,33 @@ export interface UnknownOptions {
   readonly allowUnknown?: boolean | undefined;
 }
 
+export const NO_QUORUM: Unknown = {
+  subject: "quorum",
+  cause: "quorum",
+  names: [],
+  message:
+    "No active controller responds, so leaders and ISRs may be out of date. Start a majority " +
+    "of the controllers",
+};
+
+export const QUORUM_DENIED: Unknown = {
+  subject: "quorum",
+  cause: "permission",
+  names: [],
+  message: "This user may not describe the controller quorum. That needs Describe on the cluster",
+};
+
+export function unresponsiveBroker(id: number): Unknown {
+  const message =
+    `Broker ${id} does not respond and is not fenced, so the state of its replicas is unknown. ` +
+    "Check it with odradek doctor";
+  return { subject: "brokers", cause: "response", names: [`${id}`], message };
+}
+
+export function unresponsiveIds(unknown: readonly Unknown[]): number[] {
+  return unknown.flatMap(({ subject, names }) => (subject === "brokers" ? names.map(Number) : []));
+}
+
 type PlanChecks = Readonly<Record<"warnings" | "obstacles", readonly string[]>>;
 
 /** Adds each unknown part to a plan: as an obstacle, or with `allowUnknown` as a warning. */

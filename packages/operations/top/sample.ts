@@ -5,6 +5,9 @@ import { keyOf, unlessAborted } from "@odradek/base";
 import type { Cluster } from "@odradek/client";
 import type { ClientTraffic } from "@odradek/protocol/messages/odradek/traffic_report";
 import { type GroupRow, GroupLagMeter } from "../groups/lag_meter.ts";
+import { findHiddenTopics } from "../snapshot/hidden_topics.ts";
+import { ReachabilityProbe } from "../snapshot/reachability.ts";
+import type { Unknown } from "../snapshot/unknown.ts";
 import { type BrokerTraffic, type ClusterTraffic, TrafficMeter } from "../traffic/measure.ts";
 import { type PartitionRates, type TrafficRates, sumOfRates } from "../traffic/rates.ts";
 
@@ -32,6 +35,8 @@ export interface TopSample {
   /** Epoch ms at the end of the window. */
   readonly timeMs: number;
   readonly notes: readonly string[];
+  /** What the tables omit, or may show out of date. */
+  readonly unknown?: readonly Unknown[];
   readonly brokers: readonly BrokerRow[];
   readonly topics: readonly TopicRow[];
   readonly partitions: readonly PartitionRow[];
@@ -49,11 +54,13 @@ export interface SampleOptions {
 export class TopSampler implements Disposable {
   readonly #cluster: Cluster;
   readonly #traffic: TrafficMeter;
+  readonly #probe: ReachabilityProbe;
   #lags: GroupLagMeter | undefined;
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
     this.#traffic = new TrafficMeter(cluster);
+    this.#probe = new ReachabilityProbe(cluster);
   }
 
   /** Lag is read outside the window, so that the fetches for it do not appear as traffic. */
@@ -65,14 +72,23 @@ export class TopSampler implements Disposable {
     }
     const traffic = await this.#traffic.measure({ windowMs, signal });
     const timeMs = this.#cluster.clock.now();
-    const groups = this.#lags && (await unlessAborted(this.#lags.read(), signal));
+    const [groups, silent, hidden] = await unlessAborted(
+      Promise.all([
+        this.#lags?.read(),
+        this.#probe.read(traffic.brokers),
+        findHiddenTopics(this.#cluster, traffic.topics, { isPolled: true }),
+      ]),
+      signal,
+    );
+    const unknown = [...silent, ...hidden, ...(this.#lags?.unknown ?? [])];
     const { clusterId, notes, clients } = traffic;
     const brokers = brokerRows(traffic);
-    return { clusterId, timeMs, notes, brokers, ...topicRows(traffic), groups, clients };
+    return { clusterId, timeMs, notes, unknown, brokers, ...topicRows(traffic), groups, clients };
   }
 
   [Symbol.dispose](): void {
     this.#traffic[Symbol.dispose]();
+    this.#probe[Symbol.dispose]();
   }
 }
 

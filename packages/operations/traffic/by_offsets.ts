@@ -5,6 +5,7 @@ import { BrokerRefused, type Cluster, type TopicView } from "@odradek/client";
 import { logDirsOf } from "@odradek/client/admin/log_dirs";
 import { DescribeLogDirs } from "@odradek/protocol/messages/describe_log_dirs";
 import { endOffsetsAt } from "../groups/log_offsets.ts";
+import { accessAt } from "../snapshot/access.ts";
 import type { BrokerReading, PartitionRates } from "./rates.ts";
 
 export interface ByOffsetsOptions {
@@ -24,10 +25,11 @@ export async function measureByOffsets(
       .filter(({ leader }) => leader === node)
       .map(({ partition }) => ({ topic, partition })),
   );
+  const may = await accessAt(await cluster.link({ node }));
   const read = async () => {
     const [ends, sizes] = await Promise.all([
       endOffsetsAt(cluster, node, led),
-      sizesAt(cluster, node),
+      may("Describe") ? sizesAt(cluster, node) : undefined,
     ]);
     return { ends, sizes, atMs: cluster.clock.monotonic() };
   };

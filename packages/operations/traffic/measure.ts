@@ -10,6 +10,7 @@ import {
   TRAFFIC_FILE,
   type TrafficReport,
 } from "@odradek/protocol/messages/odradek/traffic_report";
+import { accessAt } from "../snapshot/access.ts";
 import { ifResponding } from "../snapshot/read.ts";
 import { measureByOffsets } from "./by_offsets.ts";
 import { type BrokerReading, type PartitionRates, type TrafficRates, sumOfRates } from "./rates.ts";
@@ -117,6 +118,10 @@ export class TrafficMeter implements Disposable {
     const lack = this.#lacks.get(node);
     if (typeof lack === "string") return undefined;
     const link = await this.#cluster.link({ node, lane: this.#lane });
+    if (lack === undefined && !(await accessAt(link))("DescribeConfigs")) {
+      this.#lacks.set(node, NO_PERMISSION);
+      return undefined;
+    }
     const options = { windowMs, timeoutMs: windowMs + GRACE_MS, signal };
     try {
       for await (const { name, bytes } of readReport(link, "traffic", options)) {

@@ -33,7 +33,7 @@ test("maintenance, a roll, a decommission and a lost quorum keep every record", 
     assert.is(await odradek("health --can-stop 1"), "Node 1 can stop.\n");
     assert.match(await odradek("health --can-stop 8"), /^There is no node 8.*\nexit 1\n$/);
 
-    assert.match(await odradek("maintenance on 2"), /^Plan:\n.*Add --execute/s);
+    assert.match(await odradek("maintenance on 2"), /^Cluster: \S+\nPlan:\n.*Add --execute/s);
     assert.match(await odradek("maintenance status"), /^2 +live +off +1$/m);
     assert.match(await odradek("maintenance on 2 --execute"), /broker 2: 0\nDone\.\n$/);
     assert.match(await odradek("maintenance status"), /^2 +live +on +0$/m);

@@ -182,4 +182,33 @@ test("a topic that is deleted during its moves ends them without an error", asyn
   assert.equal((await planOf(nodes)).steps, []);
 });
 
+test("a run for another topic keeps the throttle, and a removed rate is set again", async () => {
+  const nodes = await grownCluster(8);
+  const { admin } = nodes.cluster;
+  await nodes.run(admin.createTopics([{ name: "other", replicas: [[1]] }]));
+  const move = { topic: TOPIC, partition: 0, from: [1, 2], to: [1, 4], bytes: MB };
+  const running = executeMoves(nodes.context(), [move], { throttleBytesPerSecond: 32 * KB });
+  await nodes.pass(2000);
+  const before = await nodes.throttles(ALL);
+  const other = { topic: "other", partition: 0, from: [1], to: [1, 3], bytes: 0 };
+  await nodes.run(executeMoves(nodes.context(), [other], { topics: ["other"] }));
+  assert.equal(await nodes.throttles(ALL), before);
+  const unset = ["follower.replication.throttled.rate"];
+  await nodes.run(admin.alterConfigs([{ type: "broker", name: "3", unset }]));
+  await nodes.pass(6000);
+  assert.equal(await nodes.throttles(ALL), before);
+  await nodes.run(running);
+  assert.equal(await nodes.throttles(ALL), []);
+});
+
+test("a replica is not dropped in favor of one that has died since the plan", async () => {
+  const nodes = await grownCluster(9);
+  await nodes.verify();
+  nodes.crash(2, { isLost: true });
+  const move = { topic: TOPIC, partition: 0, from: [1, 2], to: [2], bytes: 0 };
+  const outcome = await nodes.run(messageOf(executeMoves(nodes.context(), [move])));
+  assert.match(outcome, "no response from node 2, which would keep a replica");
+  assert.equal((await nodes.snapshot()).partitions[0]?.replicas, [1, 2]);
+});
+
 test.run();

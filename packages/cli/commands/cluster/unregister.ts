@@ -1,17 +1,39 @@
 // odradek cluster unregister, and its guards against stranded replicas and votes.
 
 import { Fault, reason } from "@odradek/base";
-import type { Admin } from "@odradek/client";
+import type { Admin, Cluster } from "@odradek/client";
 import { BrokerRefused } from "@odradek/client/refused";
 import { strandedReplicas } from "@odradek/operations/decommission/unregister_check";
+import { NO_QUORUM, unresponsiveIds, withUnknown } from "@odradek/operations/snapshot/unknown";
 import { counted } from "@odradek/operations/texts";
 import { Failure } from "../../failure.ts";
+import { readUnknown, warnOfUnknown } from "../../operations/unknown.ts";
 import type { Terminal } from "../../terminal.ts";
 
 export interface UnregisterFlags {
   readonly id?: number;
   readonly force?: boolean;
+  readonly allowUnknown?: boolean;
   readonly json?: boolean;
+}
+
+/**
+ * Throws Failure if a last replica could go unnoticed. `force` accepts the loss of one anyway.
+ * Controllers list no topics, which `replicaWarnings` reports.
+ */
+export async function checkUnknown(
+  cluster: Cluster,
+  { id = -1, force, allowUnknown = force }: UnregisterFlags,
+  terminal: Terminal,
+): Promise<void> {
+  if (cluster.settings.ofControllers) return;
+  const unknown = (await readUnknown(cluster)).filter(
+    (one) => !unresponsiveIds([one]).includes(id),
+  );
+  if (unknown.includes(NO_QUORUM)) throw new Failure(NO_QUORUM.message);
+  const { obstacles } = withUnknown({ warnings: [], obstacles: [] }, unknown, { allowUnknown });
+  if (obstacles.length > 0) throw new Failure(obstacles.join("\n"));
+  warnOfUnknown(unknown, terminal);
 }
 
 export async function unregister(

@@ -110,6 +110,7 @@ const listBrokers = route({
     return {
       brokers: snapshot.brokers.map((broker) => brokerRow(broker, snapshot, traffic)),
       controllers,
+      unknown: snapshot.unknown ?? [],
       moves: moves.slice(0, MOVES_MAX),
       moveCount: moves.length,
     };
@@ -137,7 +138,8 @@ const listReplicas = route({
           role: roleOf(one, broker),
         };
       });
-    return pageOf(rows, paging, (row) => [partitionName(row), row.role]);
+    const page = pageOf(rows, paging, (row) => [partitionName(row), row.role]);
+    return { ...page, unknown: snapshot.unknown ?? [] };
   },
 });
 

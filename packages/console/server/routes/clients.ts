@@ -27,6 +27,7 @@ const listClients = route({
     const bytesRate = rows.reduce((sum, one) => sum + one.bytesRate, 0);
     return {
       ...page,
+      unknown: await readings.unreachable.get(),
       bytesRate,
       isMeasured: traffic?.brokers.some(({ source }) => source === "counters") === true,
     };

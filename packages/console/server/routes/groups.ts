@@ -3,7 +3,12 @@
 import { type Admin, type ListedGroup, unwrap } from "@odradek/client";
 import { HttpError } from "@odradek/http";
 import { fetchRecordTimes } from "@odradek/operations/groups/fetch_times";
-import { describeAnyGroup, readPositions } from "@odradek/operations/groups/kinds";
+import {
+  describeAnyGroup,
+  kindOf,
+  readPositions,
+  withUncommitted,
+} from "@odradek/operations/groups/kinds";
 import { lagAt, withRecordAges } from "@odradek/operations/groups/lag";
 import { sampleEndOffsets } from "@odradek/operations/groups/log_offsets";
 import { name, object, oneOf, optional } from "../input.ts";
@@ -22,7 +27,7 @@ const UNMEASURED = {
   lagRate: null,
   consumeRate: null,
   catchUpSeconds: null,
-  isComplete: true,
+  isComplete: false,
   trend: [],
 } satisfies Omit<GroupWithTrend, "groupId" | "state" | "type">;
 
@@ -91,7 +96,7 @@ const listGroups = route({
     const rows = page.rows.map(({ topics, ...row }) => {
       return { ...row, topics: topics.slice(0, TOPICS_SHOWN), topicCount: topics.length };
     });
-    return { ...page, rows };
+    return { ...page, rows, unknown: await context.readings.unknownOfGroups() };
   },
 });
 
@@ -106,7 +111,8 @@ const describeGroup = route({
     ]);
     const measured = { ...UNMEASURED, ...lags?.get(groupId), ...group };
     const shown = members.slice(0, MEMBERS_MAX);
-    return { ...measured, coordinator, members: shown, memberCount: members.length };
+    const unknown = await context.readings.unknown();
+    return { ...measured, unknown, coordinator, members: shown, memberCount: members.length };
   },
 });
 
@@ -115,8 +121,12 @@ const listOffsets = route({
   needs: needsDescribe,
   async run({ groupId, ...paging }, context) {
     const { cluster, readings } = context;
-    const offsets = await readPositions(cluster.admin, await groupNamed(context, groupId));
-    const ends = await sampleEndOffsets(cluster, offsets, { topics: await readings.topics.get() });
+    const group = await groupNamed(context, groupId);
+    const committed = await readPositions(cluster.admin, group);
+    const topics = await readings.topics.get();
+    const byName = new Map(topics.map((one) => [one.name, one]));
+    const offsets = kindOf(group) === "share" ? committed : withUncommitted(committed, byName);
+    const ends = await sampleEndOffsets(cluster, offsets, { topics });
     const all = offsets.map((one) => lagAt(one, ends));
     const page = pageOf(all, paging, ({ topic, partition }) => [`${topic}-${partition}`]);
     const aged = await withRecordAges(
@@ -127,7 +137,7 @@ const listOffsets = route({
     const rows = aged.flat().map(({ topic, partition, offset, endOffset, lag, lagMs }) => {
       return { topic, partition, offset, endOffset, lag, lagSeconds: lagMs && lagMs / 1000 };
     });
-    return { ...page, rows };
+    return { ...page, rows, unknown: await readings.unknown() };
   },
 });
 

@@ -1,6 +1,7 @@
 // Plans balancing, maintenance and decommissioning with the code of the commands, and runs the
 // previewed plans of all routes as tasks.
 
+import { planRebalance } from "@odradek/operations/balance/plan";
 import {
   executeCancel,
   executeRebalance,
@@ -9,7 +10,7 @@ import {
 } from "@odradek/operations/balance/rebalance";
 import * as recommission from "@odradek/operations/decommission/cancel";
 import { executeDecommission } from "@odradek/operations/decommission/execute";
-import { planDecommission } from "@odradek/operations/decommission/plan";
+import { checkedDecommissionPlan } from "@odradek/operations/decommission/plan";
 import {
   executeMaintenance,
   readMaintenancePlan,
@@ -53,14 +54,20 @@ function throttleOf(mebibytes: number | undefined) {
   };
 }
 
+function unknownFlag(allowUnknown: boolean | undefined): string[] {
+  return allowUnknown ? ["--allow-unknown"] : [];
+}
+
 const planBalance = route({
   input: object({
     throttle: THROTTLE,
+    allowUnknown: optional(flag),
     resize: optional(object({ topic: name, replicationFactor: integer(1, 2 ** 15 - 1) })),
   }),
   needs: () => INSPECT_CLUSTER,
-  async run({ throttle, resize }, context) {
+  async run({ throttle, resize, allowUnknown }, context) {
     const scope = {
+      allowUnknown,
       topics: resize && [resize.topic],
       replicationFactor: resize?.replicationFactor,
     };
@@ -73,7 +80,22 @@ const planBalance = route({
       : [];
     const task: PreparedTask = {
       title: resize ? `Change the replication factor of ${resize.topic}` : "Balance the cluster",
-      command: commandLine(context.options, ["balance", ...factor, ...words, "--execute"]),
+      command: commandLine(context.options, [
+        "balance",
+        ...factor,
+        ...words,
+        ...unknownFlag(allowUnknown),
+        "--execute",
+      ]),
+      async replan() {
+        const snapshot = await readSnapshot(context.cluster, { withSizes: false });
+        const { obstacles } = planRebalance(snapshot, {
+          topics: scope.topics,
+          goals: [],
+          allowUnknown,
+        });
+        return { warnings: [], obstacles };
+      },
       run: (running) => executeRebalance(running, plan, options),
     };
     return { ...previewOf(plan, task, context), brokers: plan.brokers };
@@ -102,16 +124,20 @@ const planCancelMoves = route({
 });
 
 const planMaintenanceMode = route({
-  input: object({ id: int32, isOn: flag, force: optional(flag) }),
+  input: object({ id: int32, isOn: flag, force: optional(flag), allowUnknown: optional(flag) }),
   needs: () => INSPECT_CLUSTER,
   async run(request, context) {
-    const { id, isOn, force } = request;
+    const { id, isOn, force, allowUnknown } = request;
     const replan = () => readMaintenancePlan(planning(context), request);
     const plan = await replan();
     const words = ["maintenance", isOn ? "on" : "off", id, ...(isOn && force ? ["--force"] : [])];
     const task: PreparedTask = {
       title: `${isOn ? "Start" : "End"} maintenance of broker ${id}`,
-      command: commandLine(context.options, [...words, "--execute"]),
+      command: commandLine(context.options, [
+        ...words,
+        ...unknownFlag(isOn && allowUnknown),
+        "--execute",
+      ]),
       replan,
       run: (running) => executeMaintenance(running, plan),
     };
@@ -120,21 +146,34 @@ const planMaintenanceMode = route({
 });
 
 const planRemoval = route({
-  input: object({ id: int32, throttle: THROTTLE, force: optional(flag) }),
+  input: object({
+    id: int32,
+    throttle: THROTTLE,
+    force: optional(flag),
+    allowUnknown: optional(flag),
+  }),
   needs: () => INSPECT_CLUSTER,
-  async run({ id, throttle, force }, context) {
-    const replan = async () => planDecommission(await readSnapshot(context.cluster), { id, force });
+  async run({ throttle, ...request }, context) {
+    const { id, force, allowUnknown } = request;
+    const { cluster } = context;
+    const replan = async () =>
+      checkedDecommissionPlan(cluster, await readSnapshot(cluster), request);
     const plan = await replan();
     // The task would end when the node stops, before it could unregister it.
     const own = `Node ${id} serves this console: use another node's console, or the command`;
     const obstacles = id === context.nodeId ? [own, ...plan.obstacles] : plan.obstacles;
     const { words, options } = throttleOf(throttle);
-    const flags = [...words, ...(force ? ["--force"] : []), "--execute"];
+    const flags = [
+      ...words,
+      ...(force ? ["--force"] : []),
+      ...unknownFlag(allowUnknown),
+      "--execute",
+    ];
     const task: PreparedTask = {
       title: `Decommission node ${id}`,
       command: commandLine(context.options, ["decommission", id, ...flags]),
       replan,
-      run: (running) => executeDecommission(running, { id, force, ...options }),
+      run: (running) => executeDecommission(running, { ...request, ...options }),
     };
     return previewOf({ ...plan, obstacles }, task, context);
   },

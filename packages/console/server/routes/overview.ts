@@ -1,6 +1,9 @@
 // The routes of the overview. Each panel has its own, so a missing permission or a slow broker
 // affects only that panel.
 
+import { HttpError } from "@odradek/http";
+import { findingOfUnknown } from "@odradek/operations/diagnosis/unchecked";
+import { unresponsiveIds } from "@odradek/operations/snapshot/unknown";
 import { sumOfRates } from "@odradek/operations/traffic/rates";
 import { integer, object, text } from "../input.ts";
 import { INSPECT_CLUSTER, route } from "../route.ts";
@@ -12,25 +15,29 @@ const SUGGESTIONS = 8;
 const summary = route({
   input: NO_INPUT,
   async run(_, { readings }) {
-    const [{ nodes }, topics, traffic, lags] = await Promise.all([
+    const [{ nodes }, topics, traffic, lags, unknown] = await Promise.all([
       readings.nodes.get(),
       readings.topics.get(),
       readings.traffic.within(0),
       readings.lags.within(0),
+      readings.unknownOfGroups(),
     ]);
+    const silent = unresponsiveIds(unknown);
     const partitions = topics.flatMap((topic) => topic.partitions);
     const own = new Set(topics.filter((one) => !one.isInternal).map(({ name }) => name));
     const busy = traffic?.partitions.filter(({ topic }) => own.has(topic));
     const byTopic = Map.groupBy(busy ?? [], ({ topic }) => topic);
     return {
+      unknown,
       brokers: nodes.length,
-      liveBrokers: nodes.filter(({ isFenced }) => !isFenced).length,
+      liveBrokers: nodes.filter(({ id, isFenced }) => !isFenced && !silent.includes(id)).length,
       topics: own.size,
       partitions: partitions.length,
       offline: partitions.filter(({ leader }) => leader === undefined).length,
       underReplicated: partitions.filter((one) => one.inSyncReplicas.length < one.replicas.length)
         .length,
       groups: lags?.size ?? null,
+      incompleteGroups: [...(lags?.values() ?? [])].filter(({ isComplete }) => !isComplete).length,
       rates: busy === undefined ? null : sumOfRates(busy),
       busiestTopics: Array.from(byTopic, ([topic, some]) => ({ topic, ...sumOfRates(some) }))
         .filter(({ recordsInRate }) => recordsInRate)
@@ -53,11 +60,14 @@ const findings = route({
   async run(_, { readings }) {
     // The checks leave out what they may not read, which would look like a healthy cluster.
     await readings.history.get();
-    const [availability, diagnosis] = await Promise.all([
+    const [availability, diagnosis, unknown] = await Promise.all([
       readings.availability.get(),
       readings.diagnosis.within(0),
+      readings.unknown(),
     ]);
-    const all = [...availability, ...(diagnosis ?? [])]
+    // The checks say more, but are repeated less often.
+    const current = availability.length > 0 ? availability : unknown.map(findingOfUnknown);
+    const all = [...current, ...(diagnosis ?? [])]
       .map(({ files: _files, ...finding }) => finding)
       .sort((a, b) => Number(b.severity === "error") - Number(a.severity === "error"));
     return {
@@ -81,6 +91,8 @@ const quorum = route({
   input: NO_INPUT,
   needs: () => [["Describe", "cluster"]],
   async run(_, { readings }) {
+    const lost = (await readings.unreachable.get()).find(({ cause }) => cause === "quorum");
+    if (lost !== undefined) throw new HttpError(503, lost.message);
     const { leaderId, leaderEpoch, highWatermark, voters, observers } = await readings.quorum.get();
     const nowMs = Math.max(0, ...voters.map(({ caughtUpAtMs = 0 }) => caughtUpAtMs));
     const members = voters.map(({ id, endOffset, fetchedAtMs }) => ({

@@ -5,12 +5,13 @@ import { type PartitionView, type TopicView, unwrap } from "@odradek/client";
 import { HttpError } from "@odradek/http";
 import { isStateTopic } from "@odradek/metadata/guards/state_topics";
 import { readBounds } from "@odradek/operations/records/browse";
+import { unresponsiveIds } from "@odradek/operations/snapshot/unknown";
 import { sumOfRates, type TrafficRates } from "@odradek/operations/traffic/rates";
 import { flag, integer, list, name, object, optional, text } from "../input.ts";
 import { PAGING, pageOf } from "../paging.ts";
 import { type RouteContext, route } from "../route.ts";
 
-export type PartitionHealth = "ok" | "under-replicated" | "offline";
+export type PartitionHealth = "ok" | "under-replicated" | "offline" | "unknown";
 
 /** One cell of a heat strip. On a large topic it stands for several partitions, by the worst. */
 export interface HeatCell {
@@ -34,17 +35,25 @@ export async function topicNamed(
   return await cluster.topic(topic);
 }
 
-function healthOf({ leader, replicas, inSyncReplicas }: PartitionView): PartitionHealth {
+function healthOf(
+  { leader, replicas, inSyncReplicas }: PartitionView,
+  isInDoubt: (broker: number) => boolean,
+): PartitionHealth {
   if (leader === undefined) return "offline";
+  if (inSyncReplicas.some(isInDoubt)) return "unknown";
   return inSyncReplicas.length < replicas.length ? "under-replicated" : "ok";
 }
 
 /** Returns a function that joins a topic's partitions with their sizes and rates. */
 async function partitionRows({ readings }: RouteContext) {
-  const [sizes, traffic] = await Promise.all([
+  const [sizes, traffic, unreachable] = await Promise.all([
     readings.sizes.within(100),
     readings.traffic.within(0),
+    readings.unreachable.get(),
   ]);
+  const silent = unresponsiveIds(unreachable);
+  const isQuorumLost = unreachable.some(({ cause }) => cause === "quorum");
+  const isInDoubt = (id: number): boolean => isQuorumLost || silent.includes(id);
   const rates = new Map(traffic?.partitions.map((one) => [keyOf(one), one]));
   // Without the brokers' counters, only the growth of offsets is known.
   const idle = traffic?.notes.length ? { ...UNKNOWN, recordsInRate: 0 } : IDLE;
@@ -56,7 +65,14 @@ async function partitionRows({ readings }: RouteContext) {
       const { recordsInRate, bytesInRate, bytesOutRate } = rates.get(key) ?? unlisted;
       const sizeBytes = sizes?.get(key) ?? null;
       const load = { sizeBytes, recordsInRate, bytesInRate, bytesOutRate };
-      return { partition, leader, replicas, inSyncReplicas, health: healthOf(view), ...load };
+      return {
+        partition,
+        leader,
+        replicas,
+        inSyncReplicas,
+        health: healthOf(view, isInDoubt),
+        ...load,
+      };
     });
 }
 
@@ -72,6 +88,7 @@ function summaryOf({ name: topic, isInternal }: TopicView, partitions: JoinedPar
     partitions: partitions.length,
     replicationFactor: partitions[0]?.replicas.length ?? 0,
     offline: count("offline"),
+    unknownPartitions: count("unknown"),
     underReplicated: count("under-replicated"),
     sizeBytes: sizes.length === 0 ? null : sizes.reduce((sum, bytes) => sum + bytes, 0),
     ...sumOfRates(partitions),
@@ -90,7 +107,7 @@ function heatOf(partitions: JoinedPartitions, cellsMax: number) {
       first,
       last: first + some.length - 1,
       value: Math.max(...some.map((one) => one[measure] ?? 0)),
-      health: has("offline") ?? has("under-replicated") ?? "ok",
+      health: has("offline") ?? has("unknown") ?? has("under-replicated") ?? "ok",
     });
   }
   return { measure, cells };
@@ -111,7 +128,7 @@ const listTopics = route({
       });
     const page = pageOf(all, input, ({ topic }) => [topic]);
     const rows = page.rows.map(({ joined, ...row }) => ({ ...row, heat: heatOf(joined, 24) }));
-    return { ...page, rows };
+    return { ...page, rows, unknown: await context.readings.unknown() };
   },
 });
 
@@ -135,7 +152,10 @@ const listPartitions = route({
   async run({ topic, ...paging }, context) {
     const [view, rowsOf] = await Promise.all([topicNamed(context, topic), partitionRows(context)]);
     const page = pageOf(rowsOf(view), paging, ({ partition, health }) => [`${partition}`, health]);
-    const partitions = page.rows.flatMap((one) => (one.leader === null ? [] : one.partition));
+    const silent = unresponsiveIds(await context.readings.unreachable.get());
+    const partitions = page.rows.flatMap(({ leader, partition }) =>
+      leader === null || silent.includes(leader) ? [] : partition,
+    );
     const bounds = await readBounds(context.cluster, { topic, partitions });
     const rows = page.rows.map((row) => {
       const { start = null, end = null } =

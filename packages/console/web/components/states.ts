@@ -43,6 +43,21 @@ export function errorState(error: ApiError): VNode {
   return div({ role: "alert" }, content);
 }
 
+/** The part of a response that lists what the node could not read. */
+export interface Incomplete {
+  readonly unknown?: readonly { readonly message: string }[];
+}
+
+export function unknownNotice({ unknown = [] }: Incomplete = {}): ComponentChild {
+  return (
+    unknown.length > 0 &&
+    notice(
+      "warning",
+      unknown.map(({ message }) => p("", `${message}.`)),
+    )
+  );
+}
+
 /** Renders the data of a query. After a transient error the last data stays, with a warning. */
 export function loaded<T>(
   { data, error }: QueryState<T>,
@@ -52,5 +67,5 @@ export function loaded<T>(
   // The shell has one banner for a node that does not respond.
   const stale =
     error && error.status !== 0 && notice("warning", `Showing earlier data. ${error.message}`);
-  return fragment(stale, render(data));
+  return fragment(stale, render(data), error && span({ class: "outdated", hidden: true }));
 }

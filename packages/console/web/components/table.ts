@@ -25,7 +25,7 @@ import { count } from "../lib/format.ts";
 import { integerParam, setParams, useUrl } from "../lib/router.ts";
 import { iconButton } from "./basics.ts";
 import { icon } from "./icons.ts";
-import { emptyState, loaded } from "./states.ts";
+import { emptyState, type Incomplete, loaded, unknownNotice } from "./states.ts";
 
 export interface TableColumn<Row> {
   readonly title: string;
@@ -156,13 +156,18 @@ interface ListOptions<Row> extends TableOptions<Row> {
   readonly empty: ComponentChild;
 }
 
-export function pagedList<Row>(query: QueryState<RowPage<Row>>, options: ListOptions<Row>): VNode {
+export function pagedList<Row>(
+  query: QueryState<RowPage<Row> & Incomplete>,
+  options: ListOptions<Row>,
+): VNode {
   const { search = "" } = options.paging;
   const noMatch = emptyState("search", "No matches", `Nothing here contains “${search}”.`);
+  const unknown = unknownNotice(query.data);
+  const empty = unknown ? emptyState("search", `No ${options.label} are visible`) : options.empty;
   const body = (found: RowPage<Row>): ComponentChild => {
-    if (found.total === 0) return search === "" ? options.empty : noMatch;
+    if (found.total === 0) return search === "" ? empty : noMatch;
     return fragment(dataTable(found.rows, options), pager(found));
   };
   const searchBox = h(SearchBox, { text: `Search ${options.label}`, value: search });
-  return section("card", div("toolbar", searchBox, options.tools), loaded(query, body));
+  return section("card", div("toolbar", searchBox, options.tools), unknown, loaded(query, body));
 }

@@ -40,6 +40,11 @@ export const session = new SharedValue<SessionView | undefined>(undefined);
 export const unreachableSinceMs = new SharedValue<number | undefined>(undefined);
 /** Incremented after a change, which makes every query on the page load again. */
 const revision = new SharedValue(0);
+/** The wait after which the data on the page counts as out of date. */
+const OVERDUE_MS = 10_000;
+/** The wait after which a query is sent again, since its connection may be dead. */
+const QUERY_TIMEOUT_MS = 60_000;
+let responseCount = 0;
 
 /** Only for components that are rendered after the sign-in. */
 export function activeSession(): ActiveSession {
@@ -69,6 +74,7 @@ async function post(name: string, input: unknown, signal?: AbortSignal): Promise
     if (!signal?.aborted) unreachableSinceMs.set(unreachableSinceMs.value ?? Date.now());
     throw new ApiError(0, { message: "The node that serves this console is not responding" });
   });
+  responseCount++;
   if (unreachableSinceMs.value !== undefined) unreachableSinceMs.set(undefined);
   if (response.ok) return await response.json();
   throw new ApiError(response.status, await response.json().catch(() => ({})));
@@ -105,6 +111,18 @@ export async function poll(task: () => Promise<void>, everyMs: number, signal: A
   }
 }
 
+/** A frozen node keeps its connections open, so its requests neither fail nor complete. */
+function whenOverdue(report: (error: ApiError) => void, signal: AbortSignal) {
+  const [sentMs, countBefore] = [Date.now(), responseCount];
+  return setTimeout(() => {
+    if (signal.aborted) return;
+    const isSilent = responseCount === countBefore;
+    if (isSilent) unreachableSinceMs.set(unreachableSinceMs.value ?? sentMs);
+    const message = `No response for ${OVERDUE_MS / 1000} seconds; still waiting`;
+    report(new ApiError(isSilent ? 0 : 504, { message }));
+  }, OVERDUE_MS);
+}
+
 export interface QueryState<T> {
   /** The last result. It outlives a transient error and a change of the input. */
   readonly data?: T | undefined;
@@ -123,8 +141,13 @@ export function useQuery<Name extends RouteName>(
     const polling = new AbortController();
     const { signal } = controller;
     const load = async (): Promise<void> => {
+      const watchdog = whenOverdue(
+        (error) => setState((last) => (last.data ? { ...last, error } : last)),
+        signal,
+      );
       try {
-        const data = await call(name, input, signal);
+        const timeout = AbortSignal.timeout(QUERY_TIMEOUT_MS);
+        const data = await call(name, input, AbortSignal.any([signal, timeout]));
         if (!signal.aborted) setState({ data });
       } catch (thrown) {
         const error = asApiError(thrown);
@@ -132,6 +155,8 @@ export function useQuery<Name extends RouteName>(
         if (error.status === 403) polling.abort();
         if (!signal.aborted)
           setState(({ data }) => ({ error, data: error.isTransient ? data : undefined }));
+      } finally {
+        clearTimeout(watchdog);
       }
     };
     void poll(load, everyMs, AbortSignal.any([signal, polling.signal]));

@@ -17,7 +17,7 @@ import { div, h, span } from "../lib/dom.ts";
 import { byteRate, bytes, count, plural } from "../lib/format.ts";
 import { topicUrl } from "../lib/router.ts";
 import { brokerActions } from "./broker_actions.ts";
-import { brokerBadges, ROLE_TEXTS, replicaCount, stopVerdict } from "./brokers.ts";
+import { brokerBadges, ROLE_TEXTS, replicaCount, stopVerdict, useBrokers } from "./brokers.ts";
 
 type Broker = OutputOf<"brokers.list">["brokers"][number];
 type Directory = Broker["directories"][number];
@@ -26,7 +26,7 @@ type Directory = Broker["directories"][number];
 const CROWDED = 0.85;
 
 export function BrokerPage({ id, tab }: { readonly id: number; readonly tab: string }): VNode {
-  const query = useQuery("brokers.list", {});
+  const query = useBrokers();
   const broker = query.data?.brokers.find((one) => one.id === id);
   const description =
     broker &&

@@ -2,6 +2,7 @@
 
 import type { ComponentChild, VNode } from "preact";
 import { action, muted } from "../components/basics.ts";
+import type { FormValues } from "../components/dialog.ts";
 import { checkField, fieldRow, numberField } from "../components/fields.ts";
 import { showPlan } from "../components/plan_dialog.ts";
 import { dataTable, type TableColumn } from "../components/table.ts";
@@ -14,6 +15,17 @@ type Change = BalancePreview["brokers"][number];
 
 function throttleField(): VNode {
   return numberField("throttle", "Throttle, MiB/s per broker", { min: 0, placeholder: "50" });
+}
+
+function unknownField(): VNode {
+  return checkField(
+    "allowUnknown",
+    "Proceed even if topics are hidden or a broker does not respond",
+  );
+}
+
+function moveInput(values: FormValues) {
+  return { throttle: values.number("throttle"), allowUnknown: values.isChecked("allowUnknown") };
 }
 
 function loadTable({ brokers, steps }: BalancePreview): ComponentChild {
@@ -46,11 +58,10 @@ export function balance(): void {
     title: "Balance the cluster",
     description:
       "Evens out replicas, leaders and traffic across racks, brokers and log directories.",
-    fields: fieldRow(throttleField()),
+    fields: [fieldRow(throttleField()), unknownField()],
     executeText: "Start balancing",
     details: loadTable,
-    plan: (values, signal) =>
-      call("brokers.planBalance", { throttle: values.number("throttle") }, signal),
+    plan: (values, signal) => call("brokers.planBalance", moveInput(values), signal),
   });
 }
 
@@ -63,12 +74,12 @@ export function changeReplicationFactor(topic: string, current: number): void {
   showPlan({
     title: "Change replication factor",
     description: `Adds or removes replicas of ${topic}, and spreads them across racks.`,
-    fields: fieldRow(factor, throttleField()),
+    fields: [fieldRow(factor, throttleField()), unknownField()],
     executeText: "Start moving",
     details: loadTable,
     plan(values, signal) {
       const resize = { topic, replicationFactor: values.number("factor") ?? current };
-      return call("brokers.planBalance", { resize, throttle: values.number("throttle") }, signal);
+      return call("brokers.planBalance", { resize, ...moveInput(values) }, signal);
     },
   });
 }
@@ -90,10 +101,22 @@ function maintenance(id: number, isOn: boolean): void {
     description: isOn
       ? "Moves leadership off the broker and keeps it off, so that it can stop without a pause."
       : "Lets the broker lead its partitions again.",
-    fields: isOn && checkField("force", "Continue even if the broker cannot stop safely"),
+    fields: isOn && [
+      checkField("force", "Continue even if the broker cannot stop safely"),
+      unknownField(),
+    ],
     executeText: verb,
     plan: (values, signal) =>
-      call("brokers.planMaintenance", { id, isOn, force: values.isChecked("force") }, signal),
+      call(
+        "brokers.planMaintenance",
+        {
+          id,
+          isOn,
+          force: values.isChecked("force"),
+          allowUnknown: values.isChecked("allowUnknown"),
+        },
+        signal,
+      ),
   });
 }
 
@@ -104,11 +127,12 @@ export function decommission(id: number): void {
     fields: [
       fieldRow(throttleField()),
       checkField("force", "Accept the risks that the plan names"),
+      unknownField(),
     ],
     executeText: "Decommission",
     isDangerous: true,
     plan(values, signal) {
-      const options = { throttle: values.number("throttle"), force: values.isChecked("force") };
+      const options = { ...moveInput(values), force: values.isChecked("force") };
       return call("brokers.planDecommission", { id, ...options }, signal);
     },
   });

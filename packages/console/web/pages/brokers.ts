@@ -15,9 +15,9 @@ import {
 } from "../components/basics.ts";
 import { meter } from "../components/graphics.ts";
 import { icon } from "../components/icons.ts";
-import { loaded } from "../components/states.ts";
+import { loaded, unknownNotice } from "../components/states.ts";
 import { actionsColumn, dataTable, type TableColumn } from "../components/table.ts";
-import { type OutputOf, useQuery } from "../lib/api.ts";
+import { type OutputOf, type QueryState, useQuery } from "../lib/api.ts";
 import { div, h2, h3, p, section, span, strong } from "../lib/dom.ts";
 import { byteRate, bytes, count, plural } from "../lib/format.ts";
 import { balance, brokerActions, cancelMoves, decommission } from "./broker_actions.ts";
@@ -131,7 +131,7 @@ function replicaMap({ brokers }: Listed): ComponentChild {
   ];
 }
 
-function movesCard({ moves, moveCount }: Listed): VNode {
+function movesCard({ moves, moveCount, unknown }: Listed): VNode {
   const columns: TableColumn<Listed["moves"][number]>[] = [
     { title: "Partition", class: "fill", cell: ({ name }) => clipped(name) },
     { title: "Replicas", cell: ({ from, to }) => span("", muted(`${from} → `), to) },
@@ -150,7 +150,7 @@ function movesCard({ moves, moveCount }: Listed): VNode {
   return card(
     { title: "Moves in progress", aside },
     moveCount === 0
-      ? p("card-note", "No replica is moving.")
+      ? p("card-note", unknown.length > 0 ? "No move is visible." : "No replica is moving.")
       : dataTable(moves, { label: "moves", columns }),
   );
 }
@@ -183,8 +183,18 @@ function controllersCard({ controllers }: Listed): VNode {
   );
 }
 
+/** No node is safe to stop on the basis of earlier data. */
+export function useBrokers(everyMs?: number): QueryState<Listed> {
+  const { data, error } = useQuery("brokers.list", {}, everyMs);
+  if (data === undefined || error === undefined) return { data, error };
+  const stopObstacles = ["The current state of the cluster is unknown"];
+  const brokers = data.brokers.map((one) => ({ ...one, stopObstacles }));
+  const controllers = data.controllers.map((one) => ({ ...one, stopObstacles }));
+  return { data: { ...data, brokers, controllers }, error };
+}
+
 export function BrokersPage(): VNode {
-  const query = useQuery("brokers.list", {}, 2000);
+  const query = useBrokers(2000);
   return page(
     {
       title: "Brokers",
@@ -192,6 +202,7 @@ export function BrokersPage(): VNode {
       actions: query.data && action("Balance", balance, { kind: "primary", icon: "balance" }),
     },
     loaded(query, (listed) => [
+      unknownNotice(listed),
       replicaMap(listed),
       movesCard(listed),
       listed.controllers.length > 0 && controllersCard(listed),

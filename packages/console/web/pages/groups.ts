@@ -25,10 +25,13 @@ export function groupState(state: string): VNode {
 }
 
 export function trendText(
-  row: Pick<Row, "lag" | "lagSeconds" | "lagRate" | "consumeRate" | "catchUpSeconds">,
+  row: Pick<
+    Row,
+    "lag" | "lagSeconds" | "lagRate" | "consumeRate" | "catchUpSeconds" | "isComplete"
+  >,
 ): VNode {
   const { lag, lagSeconds, lagRate, consumeRate, catchUpSeconds } = row;
-  if (lag === 0) return muted("Up to date");
+  if (lag === 0) return muted(row.isComplete ? "Up to date" : "Unknown");
   if (lag === null || lagRate === null) return muted("");
   if ((lagSeconds ?? Infinity) < KEEPING_UP_SECONDS) return muted("Keeping up");
   if (catchUpSeconds !== null) return span("text-good", `Caught up in ${duration(catchUpSeconds)}`);
@@ -52,7 +55,7 @@ const COLUMNS: readonly TableColumn<Row>[] = [
   {
     ...numberColumn("Lag", "lag"),
     cell: ({ lag, isComplete }) =>
-      span(lag ? "" : "muted", lag && !isComplete ? "≥ " : "", count(lag)),
+      span(lag ? "" : "muted", lag !== null && !isComplete ? "≥ " : "", count(lag)),
   },
   numberColumn("Behind by", "lagSeconds", { format: duration }),
   {

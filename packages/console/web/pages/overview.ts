@@ -14,7 +14,7 @@ import {
 import { Chart } from "../components/chart.ts";
 import { meter, sparkline } from "../components/graphics.ts";
 import { icon } from "../components/icons.ts";
-import { emptyState, loaded } from "../components/states.ts";
+import { emptyState, loaded, unknownNotice } from "../components/states.ts";
 import { activeSession, type OutputOf, useQuery } from "../lib/api.ts";
 import { a, div, h, li, p, section, span, strong, ul } from "../lib/dom.ts";
 import { byteRate, count, duration, milliseconds, plural, rate, sentence } from "../lib/format.ts";
@@ -37,25 +37,41 @@ const RANGES = [
 
 export function OverviewPage(): VNode {
   const summary = useQuery("overview.summary", {}, 2000);
+  const isCurrent = summary.error === undefined;
+  const isComplete = isCurrent && summary.data?.unknown.length === 0;
   return page(
     { title: "Overview", description: ["Cluster ", span("mono", activeSession().clusterId)] },
-    summary.data?.topics === 0 && section("card", firstRecordGuide()),
+    summary.data?.topics === 0 &&
+      summary.data.unknown.length === 0 &&
+      section("card", firstRecordGuide()),
     h(FindingsCard, {}),
-    loaded(summary, totals),
+    unknownNotice(summary.data),
+    loaded(summary, (data) => totals(data, isCurrent)),
     h(History, {}),
     div(
       "columns three",
-      card({ title: "Busiest topics" }, loaded(summary, busiestTopics)),
-      card({ title: "Groups furthest behind" }, loaded(summary, laggingGroups)),
+      card(
+        { title: "Busiest topics" },
+        loaded(summary, (data) => busiestTopics(data, isComplete)),
+      ),
+      card(
+        { title: "Groups furthest behind" },
+        loaded(summary, (data) => laggingGroups(data, isComplete)),
+      ),
       h(Quorum, {}),
     ),
   );
 }
 
-function totals(summary: Summary): VNode {
-  const { brokers, liveBrokers, offline, underReplicated, rates } = summary;
+function totals(summary: Summary, isCurrent: boolean): VNode {
+  const { brokers, liveBrokers, offline, underReplicated } = summary;
+  const rates = isCurrent ? summary.rates : null;
   const down = brokers - liveBrokers;
-  let replication = status("All in sync", "good");
+  const unknown = status("Unknown", "warning");
+  const isComplete = isCurrent && summary.unknown.every(({ subject }) => subject === "groups");
+  const atLeast = summary.unknown.some(({ subject }) => subject === "topics") ? "≥ " : "";
+  const allLive = isCurrent ? status("All live", "good") : unknown;
+  let replication = isComplete ? status("All in sync", "good") : unknown;
   if (underReplicated > 0)
     replication = status(`${count(underReplicated)} under-replicated`, "warning");
   if (offline > 0) replication = status(`${count(offline)} offline`, "bad");
@@ -63,19 +79,23 @@ function totals(summary: Summary): VNode {
     {
       label: "Brokers",
       value: count(brokers),
-      note: down > 0 ? status(`${down} down`, "bad") : status("All live", "good"),
+      note: down > 0 ? status(`${down} down`, "bad") : allLive,
     },
     {
       label: "Partitions, including internal",
-      value: count(summary.partitions),
+      value: atLeast + count(summary.partitions),
       note: replication,
     },
     {
       label: "Topics",
-      value: count(summary.topics),
+      value: atLeast + count(summary.topics),
       note: summary.groups !== null && plural(summary.groups, "group"),
     },
-    { label: "Records in", value: rate(rates?.recordsInRate), note: byteRate(rates?.bytesInRate) },
+    {
+      label: "Records in",
+      value: (rates && !isComplete ? "≥ " : "") + rate(rates?.recordsInRate),
+      note: byteRate(rates?.bytesInRate),
+    },
   ]);
 }
 
@@ -103,7 +123,9 @@ function findingItem({
 function FindingsCard(): VNode {
   const query = useQuery("overview.findings", {});
   const isExpanded = useUrl().searchParams.has("findings");
-  if (query.data?.total === 0 && !query.error?.status) {
+  if (query.data?.total === 0) {
+    if (query.error)
+      return card({ title: "Findings" }, p("card-note", `Unknown. ${query.error.message}.`));
     const checked = query.data.isComplete
       ? "Brokers, quorum, replication, disks, groups, clients and logs were checked."
       : "Brokers, quorum and replication were checked. Checking disks, groups and logs…";
@@ -184,23 +206,29 @@ function ranking(items: readonly ComponentChild[], none: string): VNode {
       );
 }
 
-function busiestTopics({ busiestTopics: topics, rates }: Summary): VNode {
+function busiestTopics({ busiestTopics: topics, rates }: Summary, isComplete: boolean): VNode {
   const most = topics[0]?.bytesInRate || 1;
   const items = topics.map(({ topic, bytesInRate }) => [
     nameLink(topic, topicUrl(topic)),
     meter((bytesInRate ?? 0) / most),
     span("amount", byteRate(bytesInRate)),
   ]);
-  return ranking(items, rates === null ? "Measuring…" : "No topic is receiving records.");
+  const none = isComplete
+    ? "No topic is receiving records."
+    : "Unknown: not all topics were measured.";
+  return ranking(items, rates === null ? "Measuring…" : none);
 }
 
-function laggingGroups({ laggingGroups: groups, groups: total }: Summary): VNode {
+function laggingGroups(summary: Summary, isComplete: boolean): VNode {
+  const { laggingGroups: groups, groups: total, incompleteGroups } = summary;
   const items = groups.map(({ groupId, lagSeconds, trend }) => [
     nameLink(groupId, groupUrl(groupId)),
     sparkline(trend),
     span("amount", duration(lagSeconds)),
   ]);
-  return ranking(items, total === null ? "Measuring…" : "No group is behind.");
+  const isKnown = isComplete && incompleteGroups === 0;
+  const none = isKnown ? "No group is behind." : "Unknown: not all lags were measured.";
+  return ranking(items, total === null ? "Measuring…" : none);
 }
 
 function Quorum(): VNode {
@@ -213,7 +241,7 @@ function Quorum(): VNode {
     return [
       span("name", `Node ${id}`),
       isLeader && badge("Leader", "accent"),
-      span("amount", state),
+      span("amount", query.error ? status("Unknown", "warning") : state),
     ];
   };
   const aside = query.data && muted(`Epoch ${query.data.leaderEpoch}`);

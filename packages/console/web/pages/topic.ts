@@ -20,7 +20,12 @@ import { topicBadges } from "./topics.ts";
 type Described = OutputOf<"topics.describe">;
 type Row = OutputOf<"topics.partitions">["rows"][number];
 
-const TONES = { "ok": "good", "under-replicated": "warning", "offline": "bad" } as const;
+const TONES = {
+  "ok": "good",
+  "under-replicated": "warning",
+  "offline": "bad",
+  "unknown": "warning",
+} as const;
 
 export function TopicPage({ topic, tab }: { readonly topic: string; readonly tab: string }): VNode {
   const query = useQuery("topics.describe", { topic });

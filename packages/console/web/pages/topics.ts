@@ -12,7 +12,8 @@ import { createTopic, firstRecordGuide } from "./topic_actions.ts";
 
 type Row = OutputOf<"topics.list">["rows"][number];
 
-export function topicBadges({ offline, underReplicated, isInternal }: Omit<Row, "heat">): VNode[] {
+export function topicBadges(row: Omit<Row, "heat">): VNode[] {
+  const { offline, underReplicated, unknownPartitions, isInternal } = row;
   const health =
     offline > 0
       ? badge(`${count(offline)} offline`, "bad")
@@ -20,6 +21,7 @@ export function topicBadges({ offline, underReplicated, isInternal }: Omit<Row, 
   return [
     ...(isInternal ? [badge("Internal")] : []),
     ...(offline + underReplicated > 0 ? [health] : []),
+    ...(unknownPartitions > 0 ? [badge(`${count(unknownPartitions)} unknown`, "warning")] : []),
   ];
 }
 

@@ -8,6 +8,7 @@ import { throwIfRefused } from "@odradek/client/refused";
 import { HIDDEN } from "@odradek/metadata/configs/parse";
 import { mayBeSecretName } from "@odradek/metadata/configs/redaction/stray_lines";
 import { DescribeConfigs } from "@odradek/protocol/messages/describe_configs";
+import { findHiddenConfigs } from "../../snapshot/hidden_topics.ts";
 import type { ReportStep } from "./step.ts";
 import { chunks, document, jsonLines } from "./lines.ts";
 import {
@@ -65,7 +66,9 @@ export function configSteps(live: LiveCluster, options: ConfigStepsOptions): Rep
       isOfBrokers: true,
       limitMs: TOPICS_LIMIT_MS,
       async collect(save) {
-        const names = (await live.topics()).map(({ name }) => name);
+        const topics = await live.topics();
+        const denied = new Set((await findHiddenConfigs(live.cluster, topics))[0]?.names);
+        const names = topics.map(({ name }) => name).filter((name) => !denied.has(name));
         await save("config/topics.jsonl", jsonLines(topicConfigs(admin, names, isBrief)));
       },
     },

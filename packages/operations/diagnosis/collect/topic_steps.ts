@@ -10,6 +10,7 @@ import {
   type TopicView,
 } from "@odradek/client";
 import { askOffsets } from "@odradek/client/consumer/offsets";
+import { findHiddenConfigs, findHiddenTopics } from "../../snapshot/hidden_topics.ts";
 import type { ReportStep } from "./step.ts";
 import { chunks, document, jsonLines } from "./lines.ts";
 import { type LiveCluster, nodeName, nodeSource, type ReportedNode } from "./live_cluster.ts";
@@ -30,7 +31,13 @@ export function topicSteps(live: LiveCluster): ReportStep[] {
       isOfBrokers: true,
       limitMs: TOPICS_LIMIT_MS,
       async collect(save) {
-        await save("topics/partitions.jsonl", jsonLines(partitions(admin, await live.topics())));
+        const topics = await live.topics();
+        await save("topics/partitions.jsonl", jsonLines(partitions(admin, topics)));
+        const unknown = [
+          ...(await findHiddenTopics(live.cluster, topics, { isPolled: true })),
+          ...(await findHiddenConfigs(live.cluster, topics)),
+        ];
+        if (unknown.length > 0) await save("topics/unknown.json", document(unknown));
       },
     },
     {

@@ -4,6 +4,7 @@
 import type { DescribedLogDir, DescribedTransaction, TopicPartition } from "@odradek/client";
 import type { GroupPosition, PartitionLag } from "../../groups/lag.ts";
 import type { Way } from "../../doctor/way.ts";
+import type { Unknown } from "../../snapshot/unknown.ts";
 import type { ReportContent } from "./content.ts";
 import { MANIFEST, type Manifest } from "./manifest.ts";
 import { type Changes, lastChanges } from "./changes.ts";
@@ -92,6 +93,8 @@ export interface ReportFacts {
   readonly way?: Way | undefined;
   readonly quorum?: ToldQuorum | undefined;
   readonly partitions: readonly ToldPartition[];
+  /** The topics and configs that the user may not read. */
+  readonly unknown?: readonly Unknown[] | undefined;
   readonly moving: readonly TopicPartition[];
   readonly offsets: readonly ToldOffsets[];
   readonly groups: readonly ToldGroup[];
@@ -147,6 +150,7 @@ export async function readFacts(content: ReportContent): Promise<ReportFacts> {
     way: (await document<{ way?: Way }>("cluster/nodes.json"))?.way,
     quorum: await document("cluster/quorum.json"),
     partitions: await lines(/^topics\/partitions\.jsonl$/),
+    unknown: await document("topics/unknown.json"),
     moving: (await document("topics/reassignments.json")) ?? [],
     offsets: await lines(/^topics\/offsets-.*\.jsonl$/),
     groups: await lines(/^groups\/groups-.*\.jsonl$/),
