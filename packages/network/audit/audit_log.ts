@@ -2,7 +2,7 @@
 // can cause without changing anything are rate limited, so that they cannot displace the others.
 
 import type { Clock } from "@odradek/base";
-import { type AuditEvent, type AuditTrail, truncated } from "./event.ts";
+import { type AuditEvent, type AuditTrail, RESOURCE_BYTES_MAX, truncated } from "./event.ts";
 
 export interface AuditLogOptions {
   readonly clock: Clock;
@@ -11,8 +11,6 @@ export interface AuditLogOptions {
   readonly writeFile: ((event: AuditEvent) => void) | undefined;
 }
 
-/** Bytes of resources in one event. Container runtimes split log lines at 16 KiB. */
-const RESOURCE_BYTES_MAX = { line: 8 << 10, file: 64 << 10, limited: 1 << 10 };
 const WINDOW_MS = 60_000;
 /** Distinct events of one kind and outcome in a window. */
 const DISTINCT_MAX = { success: 1000, failure: 100 };

@@ -14,6 +14,8 @@ import { rule } from "./rule.ts";
 
 const test = suite("AuditLog");
 const CHANGE = { kind: "change", api: "DeleteTopics", outcome: "success" } as const;
+const view = () => ({ topicName: () => undefined, configChanges: () => [] });
+const context = { connection: { principal: ANONYMOUS, clientAddress: "::1" } } as RequestContext;
 
 function open(hasFile = true) {
   const lines: AuditEvent[] = [];
@@ -79,9 +81,7 @@ test("NOT_CONTROLLER is an unknown outcome only if the node was active", async (
   const own = rule<typeof DeleteGroups>({
     resources: (_, { results }) => results.map((one) => ({ ...one, type: "Group", name: "g" })),
   });
-  const view = () => ({ topicName: () => undefined, configChanges: () => [] });
   const options = { rules: { DeleteGroups: own }, logger: { audit, error: () => undefined }, view };
-  const context = { connection: { principal: ANONYMOUS, clientAddress: "::1" } } as RequestContext;
   for (const isStandby of [true, false]) {
     const [wrapped] = audited([plain], { ...options, isStandby: () => isStandby });
     const [result] = await Promise.allSettled([wrapped?.handle({}, context)]);
@@ -92,6 +92,23 @@ test("NOT_CONTROLLER is an unknown outcome only if the node was active", async (
     );
   }
   assert.is(audited([plain], { ...options, rules: {} })[0], plain, "other APIs are not wrapped");
+});
+
+test("values are computed only for the resources that fit in an event", async () => {
+  const { audit, file } = open();
+  let calls = 0;
+  const values = () => ({ call: calls++, list: Array.from({ length: 1000 }, () => "value") });
+  const resources = () =>
+    Array.from({ length: 3000 }, () => ({ type: "Group", name: "g", values }));
+  const respond = () => ({ results: [] });
+  const [wrapped] = audited([endpoint(DeleteGroups, { handle: respond, refuse: respond })], {
+    rules: { DeleteGroups: { resources } },
+    logger: { audit, error: () => undefined },
+    view,
+  });
+  await wrapped?.handle({}, context);
+  const listed = file[0]?.resources?.length ?? 0;
+  assert.equal([calls, file[0]?.omitted], [listed + 1, 3000 - listed]);
 });
 
 test.run();

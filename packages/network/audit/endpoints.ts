@@ -8,7 +8,13 @@ import { Refusal } from "@odradek/protocol/refusal";
 import type { Principal, RequestContext } from "../context.ts";
 import type { Endpoint } from "../endpoint.ts";
 import type { Logger } from "../logging.ts";
-import { actorOf, type AuditEvent, type AuditOutcome } from "./event.ts";
+import {
+  actorOf,
+  type AuditEvent,
+  type AuditOutcome,
+  leadingResources,
+  RESOURCE_BYTES_MAX,
+} from "./event.ts";
 import type { AuditRule, AuditView, ChangedResource } from "./rule.ts";
 
 export type AuditRules = Readonly<Partial<Record<ApiName, AuditRule>>>;
@@ -102,24 +108,25 @@ function summarize(
     unknown: [],
     failure: [],
   };
-  let omitted = 0;
+  let count = 0;
   const errorOf = (one?: ChangedResource) => nameOf(one?.errorCode || topLevelCode);
   for (const resource of all) {
     const list = lists[outcomeOf(errorOf(resource))];
-    if (list.length >= RESOURCES_MAX) omitted++;
-    else list.push(resource);
+    if (list.length < RESOURCES_MAX) list.push(resource);
+    count++;
   }
   const failed = [...lists.unknown, ...lists.failure];
   const error = nameOf(topLevelCode) ?? errorOf(failed[0]);
-  // The view describes a limited number of configs, so successes must get their values first.
-  const resources = [...lists.success, ...failed].map((one) => {
+  // The iterator is lazy, because the values of each resource can be as large as the request.
+  const described = [...lists.success, ...failed].values().map((one) => {
     const { type, name, partition, values } = one;
     return { type, name, partition, error: errorOf(one), values: values?.() };
   });
+  const resources = leadingResources(described, RESOURCE_BYTES_MAX.file);
   // An empty request needs no permission, so it must be rate limited like a failure.
   if (resources.length === 0 && error === undefined) return { outcome: "failure", error: "EMPTY" };
   const outcome = error !== undefined && lists.success.length > 0 ? "partial" : outcomeOf(error);
-  return { outcome, error, resources, omitted };
+  return { outcome, error, resources, omitted: count - resources.length };
 }
 
 function nameOf(errorCode: number): ErrorName | undefined {

@@ -79,6 +79,8 @@ export function auditAuthentication(
   });
 }
 
+/** Bytes of resources in one event. Container runtimes split log lines at 16 KiB. */
+export const RESOURCE_BYTES_MAX = { line: 8192, file: 65_536, limited: 1024 } as const;
 const STRING_LENGTH_MAX = 500;
 /** Approximate size of one resource. */
 const VALUES_BYTES_MAX = 4000;
@@ -87,6 +89,17 @@ const ELLIPSIS = "…";
 /** Returns a copy that is plain JSON, with about `bytesMax` of resources, and at least one. */
 export function truncated(event: AuditEvent, bytesMax: number): AuditEvent {
   const { resources: all = [], ...head } = event;
+  const resources = leadingResources(all, bytesMax);
+  const omitted = (event.omitted ?? 0) + all.length - resources.length;
+  const fields = Object.entries(head).map(([name, value]) => [
+    name,
+    shortened(value, { left: VALUES_BYTES_MAX }),
+  ]);
+  return { ...Object.fromEntries(fields), resources, omitted: omitted || undefined };
+}
+
+/** Truncated copies of the resources that fit. It stops iterating at the first that does not. */
+export function leadingResources(all: Iterable<AuditResource>, bytesMax: number): AuditResource[] {
   const resources: AuditResource[] = [];
   let bytes = 0;
   for (const resource of all) {
@@ -95,12 +108,7 @@ export function truncated(event: AuditEvent, bytesMax: number): AuditEvent {
     if (bytes > bytesMax && resources.length > 0) break;
     resources.push(copy);
   }
-  const omitted = (event.omitted ?? 0) + all.length - resources.length;
-  const fields = Object.entries(head).map(([name, value]) => [
-    name,
-    shortened(value, { left: VALUES_BYTES_MAX }),
-  ]);
-  return { ...Object.fromEntries(fields), resources, omitted: omitted || undefined };
+  return resources;
 }
 
 function shortened(value: unknown, budget: { left: number }): unknown {
