@@ -30,6 +30,7 @@ import {
   validateTopicConfigs,
 } from "@odradek/metadata/configs/mod";
 import { GuardViolation } from "@odradek/metadata/guards/check";
+import { isKeptIfOmitted } from "@odradek/metadata/guards/kept_keys";
 import { errors } from "@odradek/protocol/errors";
 import type {
   IncrementalAlterConfigsResponse,
@@ -46,7 +47,7 @@ import {
 } from "./compatible_configs.ts";
 import { checkCordon } from "./cordoned.ts";
 import { keepsEligible } from "./election_rules.ts";
-import { checkClusterState, withClusterState } from "./guards/cluster_state.ts";
+import { checkClusterState } from "./guards/cluster_state.ts";
 import { checkInheritedConfigs, checkTopicConfigs } from "./guards/topic_configs.ts";
 import { IN_SYNC_MIN } from "./in_sync_default.ts";
 
@@ -161,10 +162,8 @@ function alterOne(
 }
 
 function replaced(resource: AlteredResource, present: Configs): Configs {
-  const configs = readReplacement(resource.configs);
-  const { resourceType, resourceName } = resource;
-  const isClusterWide = resourceType === CONFIG_RESOURCE.broker && resourceName === "";
-  return isClusterWide ? withClusterState(configs, present) : configs;
+  const kept = [...present].filter(([key]) => isKeptIfOmitted(resource, key));
+  return new Map([...kept, ...readReplacement(resource.configs)]);
 }
 
 function recordsBetween(

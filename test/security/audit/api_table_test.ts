@@ -212,6 +212,18 @@ test("rejected entries do not displace the values of a config change", async () 
   assert.match(JSON.stringify(event.resources?.[0]), "7654321");
 });
 
+test("AlterConfigs does not report the deletion of a key that it keeps", async () => {
+  const replace = (configs: { name: string; value: string }[]) => {
+    const resources = [{ resourceType: 4, resourceName: "", configs }];
+    return eventOf(AlterConfigs, 2, { resources, validateOnly: false });
+  };
+  const minIsr = { name: "min.insync.replicas", value: "1" };
+  await replace([minIsr, { name: "odradek.topic.policies", value: "kept:deletion=deny" }]);
+  const { outcome, resources } = await replace([minIsr]);
+  assert.is(outcome, "success");
+  assert.equal(resources?.[0]?.values, { configs: [{ ...minIsr, op: "set", previous: "1" }] });
+});
+
 test("ACLs, users and tokens are named, without their secrets", async () => {
   const [created] = await changesOf(() => allow(admin, "Allow User:carl Read Topic t"));
   const any = { resourceTypeFilter: 1, resourceNameFilter: null, hostFilter: null, operation: 1 };

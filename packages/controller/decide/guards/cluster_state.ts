@@ -6,7 +6,6 @@ import { POLICIES_KEY } from "@odradek/metadata/guards/policies";
 import { MAINTENANCE_KEY } from "@odradek/metadata/maintenance";
 import { Refusal } from "@odradek/protocol/refusal";
 import { LEDGER_KEY } from "../../balancer/ledger.ts";
-import type { Configs } from "../compatible_configs.ts";
 import type { ConfigsChange } from "./topic_configs.ts";
 
 export interface BrokerConfigsChange extends ConfigsChange {
@@ -18,15 +17,6 @@ const PROBLEMS = new Map([
   [LEDGER_KEY, "only the controller may change it; odradek.balancing.enable=false stops new moves"],
   [MAINTENANCE_KEY, "change it with `odradek maintenance`"],
 ]);
-
-/**
- * AlterConfigs deletes every key that it omits. A tool written for Kafka does not know these keys,
- * so they stay.
- */
-export function withClusterState(replacement: Configs, stored: Configs): Configs {
-  const kept = [...stored].filter(([key]) => PROBLEMS.has(key) || key === POLICIES_KEY);
-  return new Map([...kept, ...replacement]);
-}
 
 export function checkClusterState(change: BrokerConfigsChange, config: ResolvedConfig): void {
   const { name, before, after, editedLists } = change;

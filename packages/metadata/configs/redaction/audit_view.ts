@@ -1,6 +1,7 @@
 // The metadata that audit events add to a request: topic names, and previous config values.
 
 import type { Uuid } from "@odradek/base";
+import { isKeptIfOmitted } from "../../guards/kept_keys.ts";
 import { type ClusterImage, configKey } from "../../image.ts";
 import { clientMetricsDefinition } from "../catalogue.ts";
 import { HIDDEN, redact } from "../security/redact.ts";
@@ -27,21 +28,21 @@ const OPERATIONS = ["set", "delete", "append", "subtract"];
 const DELETE = 1;
 const BROKER_LOGGER = 8;
 const LOG_LEVEL = /^(off|fatal|error|warn|info|debug|trace)$/i;
-/** Limits of the work for one request. An event is truncated well before them. */
-const LIMITS = { keysPerResource: 200, keys: 4000, valueLength: 2000 };
+/** Limits of the work for one resource. An event is truncated well before them. */
+const LIMITS = { keys: 200, valueLength: 2000 };
 
-/** A view serves one request. */
 export function auditView(image: ClusterImage): ImageAuditView {
-  let keysLeft = LIMITS.keys;
   return {
     topicName: (id) => image.topics.get(id)?.name,
-    configChanges({ resourceType, resourceName, configs }, replaces) {
+    configChanges(resource, replaces) {
+      const { resourceType, resourceName } = resource;
+      const configs = resource.configs.slice(0, LIMITS.keys);
       const before = image.configs.get(configKey(resourceType, resourceName));
+      const names = new Set(configs.map(({ name }) => name));
       const deleted = (replaces ? [...(before?.keys() ?? [])] : [])
-        .filter((name) => !configs.some((one) => one.name === name))
+        .filter((name) => !names.has(name) && !isKeptIfOmitted(resource, name))
         .map((name): AuditedKey => ({ name, value: null, configOperation: DELETE }));
-      const shown = [...configs, ...deleted].slice(0, Math.min(LIMITS.keysPerResource, keysLeft));
-      keysLeft -= shown.length;
+      const shown = [...configs, ...deleted].slice(0, LIMITS.keys);
       return shown.map(({ name, value, configOperation = 0 }) => {
         const op = OPERATIONS[configOperation];
         const given = configOperation === DELETE ? null : value;
