@@ -3,6 +3,7 @@
 
 import { safeInteger } from "@odradek/base";
 import { CLUSTER, type Endpoint, endpoint, type RequestContext } from "@odradek/network";
+import { actorOf } from "@odradek/network/audit/event";
 import { errors } from "@odradek/protocol/errors";
 import {
   InitProducerId,
@@ -19,7 +20,8 @@ import {
   type TransactionServices,
 } from "./transaction_requests.ts";
 
-type InitProducerIdServices = TransactionServices & Pick<Services, "producerIds" | "config">;
+type InitProducerIdServices = TransactionServices &
+  Pick<Services, "producerIds" | "config" | "logger">;
 
 const FIRST_EPOCH = 0;
 
@@ -57,11 +59,18 @@ async function producerFor(
   if (timeoutMs <= 0 || timeoutMs > timeoutMaxMs) {
     throw new Refusal("INVALID_TRANSACTION_TIMEOUT");
   }
-  return await askForProducer(services, {
-    type: "initProducerId",
-    transactionalId,
-    timeoutMs,
-    expected,
+  const command = { type: "initProducerId", transactionalId, timeoutMs, expected } as const;
+  return await askForProducer(services, command, () => {
+    // A producer that names its epoch aborts its own transaction. An admin client names none.
+    if (expected !== undefined) return;
+    services.logger.audit?.record({
+      kind: "change",
+      api: InitProducerId.name,
+      ...actorOf(context.connection),
+      clientId: context.clientId,
+      outcome: "success",
+      resources: [{ type: "TransactionalId", name: transactionalId, values: { op: "abort" } }],
+    });
   });
 }
 

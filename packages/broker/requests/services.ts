@@ -67,7 +67,7 @@ export interface Services {
   /** Absent: no client has a quota. */
   readonly quotas?: ClientQuotas;
   readonly loggers: LogLevels;
-  readonly logger: Pick<Logger, "warn">;
+  readonly logger: Pick<Logger, "warn" | "audit">;
   readonly counters?: Pick<ThreadCounters, "violatedPolicy"> | undefined;
   readonly logDirs: LogDirs;
   readonly clock: Clock;

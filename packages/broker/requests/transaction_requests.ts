@@ -56,15 +56,20 @@ export async function addForProducer(
   if (error !== "NONE") throw new Refusal(error);
 }
 
-/** Sends a command, a second time with a fresh producer id if it needs one. Refuses. */
+/**
+ * Sends a command, a second time with a fresh producer id if it needs one. Throws Refusal.
+ * `onAbort` is called if InitProducerId has aborted an open transaction.
+ */
 export async function askForProducer(
   { transactions, producerIds }: Pick<Services, "transactions" | "producerIds">,
   command: InitProducerIdCommand | EndTransactionCommand,
+  onAbort?: () => void,
 ): Promise<ProducerAndEpoch> {
   const ask = (fresh?: number): Promise<ProducerReply> =>
     transactions.ask(command.transactionalId, { ...command, freshProducerId: fresh });
   let reply = await ask();
   if (reply.type === "needsProducerId") reply = await ask(await producerIds.next());
   if (reply.type === "producer") return reply;
+  if (reply.type === "busy") onAbort?.();
   throw new Refusal("CONCURRENT_TRANSACTIONS");
 }

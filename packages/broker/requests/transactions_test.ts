@@ -4,6 +4,7 @@
 import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
 import { configOf } from "@odradek/metadata/configs/mod";
 import { allowAll } from "@odradek/network";
+import type { AuditEvent } from "@odradek/network/audit/event";
 import { errorName } from "@odradek/protocol/errors";
 import { AddOffsetsToTxn } from "@odradek/protocol/messages/add_offsets_to_txn";
 import { AddPartitionsToTxn } from "@odradek/protocol/messages/add_partitions_to_txn";
@@ -36,7 +37,10 @@ function bench(reply: (command: TransactionCommand) => object, hooks = allowAll)
     asked.push(command);
     return reply(command);
   };
+  const events: AuditEvent[] = [];
+  const audit = { hasFile: false, record: (event: AuditEvent) => void events.push(event) };
   const services = {
+    logger: { warn: () => undefined, audit },
     image: () => IMAGE,
     config: configOf({}),
     clock,
@@ -45,7 +49,7 @@ function bench(reply: (command: TransactionCommand) => object, hooks = allowAll)
     producerIds: { next: async () => 77 } as unknown as Services["producerIds"],
     creation: {} as never,
   };
-  return { asked, services, clock };
+  return { asked, services, clock, events };
 }
 
 const refuse = (error: ConstructorParameters<typeof Refusal>[0]) => (): never => {
@@ -79,6 +83,20 @@ test("InitProducerId tells a producer to wait while an older transaction ends", 
   const asking = { version: 5, body: INIT };
   const { errorCode } = await answerOf(InitProducerId, initProducerIdEndpoint(services), asking);
   assert.is(errorName(errorCode), "CONCURRENT_TRANSACTIONS");
+});
+
+test("InitProducerId is audited only if it aborts another producer's transaction", async () => {
+  const auditedIds = async (reply: () => object, body = {}) => {
+    const { services, events } = bench(reply);
+    const request = { version: 5, body: { ...INIT, ...body } };
+    await answerOf(InitProducerId, initProducerIdEndpoint(services), request);
+    return events.map(({ resources }) => resources?.[0]?.name);
+  };
+  const abort = () => ({ type: "busy" });
+  assert.equal(await auditedIds(abort), ["tx"]);
+  assert.equal(await auditedIds(abort, { producerId: 5n, producerEpoch: 3 }), []);
+  assert.equal(await auditedIds(refuse("CONCURRENT_TRANSACTIONS")), []);
+  assert.equal(await auditedIds(() => ({ type: "producer", producerId: 5, epoch: 0 })), []);
 });
 
 test("InitProducerId refuses what no coordinator needs to see", async () => {

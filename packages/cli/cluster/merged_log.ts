@@ -1,10 +1,13 @@
 // One log of several nodes: each line with its node's number in front. For people only what they
 // have to know; a pipe gets everything.
 
+import { onOneLine } from "@odradek/base/texts/one_line";
+
 /** Of what a line says, as far as it matters here. */
 interface Parsed {
   readonly level: string;
   readonly msg: string;
+  readonly logger: unknown;
 }
 
 const QUIET = new Set(["trace", "debug", "info"]);
@@ -26,14 +29,16 @@ export function shownLine(node: number, line: string, isSeen: boolean): string |
   if (line === "" || saysReady(line)) return undefined;
   const parsed = isSeen ? parse(line) : undefined;
   if (parsed === undefined) return `${node} | ${line}`;
+  if (parsed.logger === "audit") return `${node} | audit: ${onOneLine(parsed.msg)}`;
   return QUIET.has(parsed.level) ? undefined : `${node} | ${parsed.level}: ${parsed.msg}`;
 }
 
 function parse(line: string): Parsed | undefined {
   if (!line.startsWith("{")) return undefined;
   try {
-    const { level, msg } = JSON.parse(line) as Partial<Parsed>;
-    return typeof level === "string" && typeof msg === "string" ? { level, msg } : undefined;
+    const { level, msg, logger } = JSON.parse(line) as Partial<Parsed>;
+    if (typeof level !== "string" || typeof msg !== "string") return undefined;
+    return { level, msg, logger };
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
     return undefined;

@@ -9,11 +9,13 @@ const test = suite("cli/cluster/merged_log");
 const ready = '{"level":"info","msg":"odradek 2 ready in 41 ms on 127.0.0.1:9093, data in d"}';
 const warning = '{"level":"warn","node":2,"msg":"No heartbeat"}';
 const info = '{"level":"info","node":2,"msg":"Formatted d"}';
+const audit = '{"level":"info","logger":"audit","msg":"DeleteGroups g: success"}';
 
 const SHOWN: readonly (readonly [string, string | undefined, string | undefined])[] = [
   ["Error: a stack", "2 | Error: a stack", "2 | Error: a stack"],
   [warning, "2 | warn: No heartbeat", `2 | ${warning}`],
   [info, undefined, `2 | ${info}`],
+  [audit, "2 | audit: DeleteGroups g: success", `2 | ${audit}`],
   ["{half", "2 | {half", "2 | {half"],
   [ready, undefined, undefined],
   ["", undefined, undefined],
