@@ -14,7 +14,7 @@ import { incompleteReplicas, truncatedReplicas, withheldReplicas } from "./lost_
 import { clocks, disks, limits } from "./machines.ts";
 import { offline, underMinIsr, underReplicated } from "./partitions.ts";
 import { quorum, unreachable } from "./reach.ts";
-import { differentSettings } from "./settings.ts";
+import { differentSettings, guardExemptions } from "./settings.ts";
 import { unchecked, unreadGroups } from "./unchecked.ts";
 import { lostVoters } from "./voters.ts";
 
@@ -49,6 +49,7 @@ export const RULES: Readonly<Record<string, Rule>> = {
   throttledClients,
   metBounds,
   differentSettings,
+  guardExemptions,
   loggedErrors,
   unchecked,
   unreadGroups,

@@ -380,6 +380,15 @@ const CASES: readonly (readonly [rule: string, Partial<ReportFacts>, expected: R
     /^client 10\.0\.0\.7: about 4 authentications of 4 users \("a", "b", "c", "d"\) failed/,
   ],
   [
+    "guardExemptions",
+    {
+      brokerSettings: new Map([
+        ["1", [{ name: "odradek.guards.exempt", value: "_schemas", source: "file" }]],
+      ]),
+    },
+    /^odradek\.guards\.exempt: no guard or topic policy protects _schemas/,
+  ],
+  [
     "differentSettings",
     {
       brokerSettings: new Map(
@@ -389,6 +398,7 @@ const CASES: readonly (readonly [rule: string, Partial<ReportFacts>, expected: R
             { name: "message.max.bytes", value: `${value}`, source: "file" },
             // Only controllers join the quorum.
             { name: "controller.quorum.auto.join.enable", value: `${i < 1}`, source: "file" },
+            { name: "odradek.audit.log.dir", value: `/audit/${i}`, source: "file" },
             { name: "odradek.console.listener", value: `:${9480 + i}`, source: "file" },
           ],
         ]),

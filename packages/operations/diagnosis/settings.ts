@@ -1,5 +1,6 @@
-// Settings that should be the same on all brokers, and are not.
+// Broker configs that differ between brokers, or that disable a guard.
 
+import { EXEMPT_KEY } from "@odradek/metadata/guards/check";
 import type { ReportFinding, Rule } from "./finding.ts";
 
 /** What each node has of its own: its place, its roles, its disks, its certificate. */
@@ -7,7 +8,7 @@ const OWN = new RegExp(
   "^(node\\.id|broker\\.id|broker\\.rack|process\\.roles|log\\.dirs?|metadata\\.log\\.dir|" +
     "(advertised\\.|controller\\.)?listener.*|advertised\\..*|.*ssl\\.(key|trust)store\\..*|" +
     "odradek\\.(reactors|metrics\\..*|format\\..*)|controller\\.quorum\\.auto\\.join\\.enable|" +
-    "odradek\\.(console\\..*|schema\\.registry\\.(listener|tls\\.file))|" +
+    "odradek\\.(audit\\.log\\.dir|console\\..*|schema\\.registry\\.(listener|tls\\.file))|" +
     "num\\..*threads.*|.*\\.(jaas\\.config|password))$",
 );
 
@@ -38,4 +39,21 @@ export const differentSettings: Rule = ({ brokerSettings }) => {
       },
     ];
   });
+};
+
+/** An exemption is meant for one change, and is easily forgotten. */
+export const guardExemptions: Rule = ({ brokerSettings }) => {
+  const found = [...brokerSettings].flatMap(([node, settings]) =>
+    settings.flatMap(({ name, value }) => (name === EXEMPT_KEY && value ? { node, value } : [])),
+  );
+  return [...Map.groupBy(found, ({ value }) => value)].map(([value, nodes]) => ({
+    severity: "warning",
+    subject: EXEMPT_KEY,
+    fault: `no guard or topic policy protects ${value}`,
+    sinceMs: null,
+    remedy:
+      "remove the key from the configuration files, or run " +
+      `odradek configs --alter --broker-defaults --delete-config ${EXEMPT_KEY}`,
+    files: nodes.map(({ node }) => `config/broker-${node}.json`),
+  }));
 };
