@@ -2,6 +2,7 @@
 // while it runs.
 // Runs in test:full.
 
+import { existsSync, readFileSync } from "node:fs";
 import { copyFile, readFile } from "node:fs/promises";
 import { join, relative } from "node:path";
 import tls from "node:tls";
@@ -56,6 +57,7 @@ test.before(async (house) => {
     dataDir: join(house.folder, "data"),
     overrides: [
       "node.id=1",
+      `odradek.audit.log.dir=${join(house.folder, "audit")}`,
       "process.roles=broker,controller",
       `controller.quorum.voters=1@127.0.0.1:${first + 1}`,
       "controller.listener.names=CONTROLLER",
@@ -120,7 +122,8 @@ test("a broker takes another store, unless its certificate has another name", as
   assert.is.not(await serialOn(port), serial);
 });
 
-test("who is denied something is named as in his certificate", async ({ ports, node }) => {
+test("the log and the audit file name a client by its certificate", async (house) => {
+  const { ports, node, folder } = house;
   const files = { readWhole: (path: string) => readFile(path) };
   const storeKeys = { store: "", password: "", keyPassword: "" };
   const material = await loadMaterial(
@@ -143,6 +146,9 @@ test("who is denied something is named as in his certificate", async ({ ports, n
   // The answer may be here before the line is.
   const line = "Principal = User:DC=example,UID=u1,1.2.840.113549.1.9.1=#1605";
   await until(() => node.output().includes(line), `"${line}" in the log`);
+  const path = join(folder, "audit", "audit-1-000000000001.jsonl");
+  const event = /"Authenticate","principal":"User:DC=example,.*"success".*"JKS","mechanism":"SSL"/;
+  await until(() => existsSync(path) && event.test(readFileSync(path, "utf8")), "the audit event");
 });
 
 async function renew({ folder }: House, name: string): Promise<void> {

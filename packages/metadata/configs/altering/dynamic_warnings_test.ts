@@ -39,4 +39,13 @@ test("a key without effect is logged when it is set and at startup", () => {
   }
 });
 
+test("an invalid policy that another release has stored is logged and ignored", () => {
+  const key = "odradek.topic.policies";
+  const [valid, invalid] = [stored({ [key]: "a:deletion=deny" }), stored({ [key]: "a:deletion" })];
+  assert.match(dynamicConfigWarnings(undefined, invalid).join(), /no effect.*PATTERN:RULE=ALLOWED/);
+  assert.equal(invalid.value(key), []);
+  assert.equal(dynamicConfigWarnings(invalid, valid), []);
+  assert.equal(dynamicConfigWarnings(invalid, stored({})), []);
+});
+
 test.run();
