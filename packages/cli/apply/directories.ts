@@ -1,8 +1,10 @@
 // Finds the manifests in the paths of `apply -f`, and the files beside them that it skips.
 
-import { readdir, realpath, stat } from "node:fs/promises";
+import { open, readdir, realpath, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { reason } from "@odradek/base";
+import { detectEncoding } from "@odradek/base/texts/decode.mjs";
+import { SECTIONS } from "@odradek/operations/apply/state";
 import { Failure } from "../failure.ts";
 
 export interface FoundManifests {
@@ -15,6 +17,12 @@ const MANIFEST = /^[^.].*\.(ya?ml|json)$/i;
 /** Also matches hidden files and names such as `topics.yaml.tpl`. */
 const POSSIBLE_MANIFEST = /\.(ya?ml|json)(\.|$)/i;
 const IGNORED_DIRECTORIES = [".git", "node_modules"];
+const FIRST_KEYS = ["apiVersion", "kind", "metadata", "incomplete", ...SECTIONS];
+const MANIFEST_START = new RegExp(`^[\\s{]*["']?(${FIRST_KEYS.join("|")})["']?[ \\t]*:`);
+const COMMENT_OR_MARKER = /^[ \t]*#.*|^---.*/gm;
+/** The front matter of a page is YAML, and may have keys such as `topics`. */
+const MARKDOWN = /\.mdx?$/i;
+const HEAD_BYTES = 16_384;
 
 /** As with kubectl, a directory includes its subdirectories only if `isRecursive`. */
 export async function findManifests(
@@ -36,7 +44,7 @@ export async function findManifests(
         if (isApplied && isRecursive && !name.startsWith(".")) await walk(path, true);
         else await walk(path, false).catch(() => skipped.push(path));
       } else if (isApplied && MANIFEST.test(name)) applied.push(path);
-      else if (POSSIBLE_MANIFEST.test(name)) skipped.push(path);
+      else if (POSSIBLE_MANIFEST.test(name) || (await startsLikeManifest(path))) skipped.push(path);
     }
   };
   for (const path of paths) {
@@ -52,6 +60,22 @@ export async function findManifests(
   const known = new Set(await Promise.all(applied.map(resolved)));
   const targets = await Promise.all(skipped.map(resolved));
   return { applied, skipped: skipped.filter((_, i) => !known.has(targets[i] ?? "")) };
+}
+
+/** Finds a manifest with a wrong or missing extension, but not a text that quotes one. */
+async function startsLikeManifest(path: string): Promise<boolean> {
+  try {
+    // Opening a named pipe would block.
+    if (MARKDOWN.test(path) || !(await stat(path)).isFile()) return false;
+    await using file = await open(path);
+    const { buffer, bytesRead } = await file.read(new Uint8Array(HEAD_BYTES));
+    const head = buffer.subarray(0, bytesRead);
+    const text = new TextDecoder(detectEncoding(head).encoding).decode(head);
+    return MANIFEST_START.test(text.replace(COMMENT_OR_MARKER, ""));
+  } catch {
+    // Nothing suggests a manifest, and another user's private key must not block --prune.
+    return false;
+  }
 }
 
 export function namesIn(directory: string): Promise<string[]> {
