@@ -35,19 +35,31 @@ export async function describeTopics(context: TopicsContext): Promise<void> {
   const topics = [...described.values()].flatMap((one) =>
     one instanceof BrokerRefused ? [] : [one]
   );
-  const moves = await movesOf(context, topics);
+  // Only this request needs an active controller. Its error must not hide the partitions, which
+  // operators need most during an outage, so it is thrown after they are printed.
+  const listing = movesOf(context, topics);
+  const moves = await listing.catch(() => undefined);
   const shown = topics.map((topic): ShownTopic => {
     const entries = configs.get(topic.name) ?? [];
     const overrides = entries.filter(({ isDefault }) => !isDefault);
     const all = topic.partitions.map((partition) => ({
       partition,
-      move: moves.get(keyOf({ topic: topic.name, partition: partition.partition })),
+      move: moves?.get(keyOf({ topic: topic.name, partition: partition.partition })),
     }));
     const placed = all.filter(partitionFilter(flags, entries));
     const [first] = all;
     const replicationFactor = first === undefined ? 0 : replicationFactorOf(first);
     return { topic, overrides, placed, replicationFactor };
   });
+  printTopics(context, shown, hasEligible);
+  await listing;
+}
+
+function printTopics(
+  { flags, terminal }: TopicsContext,
+  shown: readonly ShownTopic[],
+  hasEligible: boolean,
+): void {
   if (flags.json === true) return terminal.print(jsonOf(flags, shown));
   const { paint } = terminal;
   for (const one of shown) {

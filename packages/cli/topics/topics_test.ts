@@ -119,6 +119,15 @@ test("describeTopics goes without moves where brokers do not tell them", async (
   }
 });
 
+test("without a controller, describeTopics prints the partitions and then fails", async () => {
+  const fake = moving();
+  fake.plan("ListPartitionReassignments", "NOT_CONTROLLER", 1000);
+  const terminal = new MemoryTerminal();
+  const verb: Verb = (context) => describeTopics({ ...context, terminal });
+  assert.match(await failure(fake, verb, { topic: "moved" }), /controller/i);
+  assert.match(terminal.output, "Topic: moved\tPartition: 1\tLeader: 2");
+});
+
 test("describeTopics shows partitions alone when asked what is wrong with them", async () => {
   const fake = new FakeCluster();
   fake.addTopic("t", 2);
