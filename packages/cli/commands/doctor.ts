@@ -3,8 +3,8 @@
 
 import type { CliCommand } from "../command.ts";
 import type { Finding } from "@odradek/operations/doctor/findings";
-import { partitionFindings } from "@odradek/operations/doctor/partitions";
-import { ANSWER_MS_MAX, goTheWay, wayFindings } from "@odradek/operations/doctor/way";
+import { doctorFindings } from "@odradek/operations/doctor/partitions";
+import { ANSWER_MS_MAX, goTheWay } from "@odradek/operations/doctor/way";
 import { Failure } from "../failure.ts";
 import { addConnectionFlags, connection } from "../flags/connection.ts";
 import type { Terminal } from "../terminal.ts";
@@ -30,7 +30,7 @@ async function run(flags: Readonly<Record<string, unknown>>, terminal: Terminal)
   const topic = typeof flags["topic"] === "string" ? flags["topic"] : undefined;
   const settings = { ...cluster.settings, ...cluster.route };
   const way = await goTheWay(servers, { settings, topic });
-  const findings = [...wayFindings(way, topic), ...(await partitionFindings(cluster, way))];
+  const findings = await doctorFindings(cluster, way, topic);
   const faults = findings.filter(({ fault }) => fault !== null);
   if (flags["json"] === true) {
     terminal.print(JSON.stringify({ hops: findings }));

@@ -140,7 +140,7 @@ function unlessRetriable(error: unknown): undefined {
 }
 
 /** By topic name. A topic that was deleted meanwhile is missing. */
-async function readMinIsr(
+export async function readMinIsr(
   { admin }: Cluster,
   all: readonly TopicView[],
   denied: readonly string[],
