@@ -95,10 +95,11 @@ async function execute(
   for (const one of rejections) context.report({ type: "warning", message: rejectionText(one) });
   if (rejections.length > 0) {
     const names = rejections.map(({ action }) => subjectOf(action.change));
-    const what = `The cluster rejected ${counted("change", names)}`;
-    throw new OperationFailed(
-      `${what}. Others may have been made; apply again to see what is left`,
-    );
+    const changes = counted("change", names);
+    const what = rejections.some(({ error }) => error.error === "REQUEST_TIMED_OUT")
+      ? `The cluster did not confirm ${changes}. A change that timed out may still take effect`
+      : `The cluster rejected ${changes}. Others may have been made`;
+    throw new OperationFailed(`${what}; apply again to see what is left`);
   }
   let left: string[] = [];
   const isVisible = async (): Promise<true | undefined> => {

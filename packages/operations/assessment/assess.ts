@@ -10,6 +10,7 @@ import { readBrokerResets, readTransitions } from "./effective_configs.ts";
 import { assessDeletions, assessExpiry } from "./expiry.ts";
 import { ineffectiveAcls } from "./ineffective_acls.ts";
 import { permissionObstacles, type RequiredPermission } from "./permissions.ts";
+import { assessProtection } from "./protected_topics.ts";
 import { hasGuards, readPrincipals, unlessRejected } from "./reads.ts";
 import type { TopicTransition } from "./tightening.ts";
 
@@ -44,6 +45,7 @@ export async function assessChange(
     );
     if (isPreview) {
       await assessDeletions(cluster, deleteTopic, findings);
+      await assessProtection(cluster, deleteTopic, findings);
       await readBrokerResets(cluster, alterConfig, findings);
     }
   }

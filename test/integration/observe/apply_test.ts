@@ -1,6 +1,9 @@
 // odradek apply and odradek export, against embedded brokers with an authorizer.
 
 import { join } from "node:path";
+import { BrokerRefused } from "@odradek/client";
+import { prepareApply } from "@odradek/operations/apply/apply";
+import { parseManifest } from "@odradek/operations/apply/files/manifest";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { withBench } from "./apply_bench.ts";
@@ -194,9 +197,28 @@ test("--prune cannot remove a topic together with its deletion protection", () =
     await bench.execute("topics: [{name: kept}]");
     const policies = "odradek.topic.policies=[k*:deletion=deny,k*:partitions=..3]";
     await bench.run("configs", "--alter", "--broker-defaults", "--add-config", policies);
+    assert.match(await bench.apply("topics: []", "--prune"), "protects 1 topic (kept) from");
     const text = await bench.apply("topics: []\nbrokers: []", "--prune", "--execute");
     assert.match(text, /kept is protected from deletion.*exit 1\n$/s, text);
     assert.is(await bench.run("topics", "--list"), "kept\n");
+  }));
+
+test("a change that times out is not reported as rejected", () =>
+  withBench(async (bench) => {
+    await bench.execute("topics: [{name: old}]");
+    await using cluster = bench.broker.connect();
+    const timeout = new BrokerRefused("REQUEST_TIMED_OUT");
+    cluster.admin.deleteTopics = () => Promise.resolve(new Map([["old", timeout]]));
+    const context = { cluster, signal: new AbortController().signal, report: () => undefined };
+    const manifest = parseManifest([{ path: "a.yaml", text: "topics: []" }]);
+    const prepared = await prepareApply(context, manifest, {
+      mode: "execute",
+      prune: { prefix: "" },
+      passwords: new Map(),
+      rewritesSecrets: false,
+    });
+    const result = await prepared.execute(context).then(() => "Done", String);
+    assert.match(result, /did not confirm 1 change \(topic old\).*may still take effect/);
   }));
 
 test("a change that fails prevents deletions", () =>
