@@ -130,13 +130,18 @@ class Comparison {
     if (partitions !== undefined) {
       fields.unshift(fieldOf("partitions", current.partitions, partitions));
     }
+    const isPruned = type !== "topic" || !isStateTopic(name);
+    // A new policy must never meet an old retention limit, even if the run stops between requests.
+    const isNewPolicy = set.some(([key]) => /^(log\.)?cleanup\.policy$/.test(key));
+    const unset = [...(isNewPolicy && isPruned && this.#options.prune ? current.config.keys() : [])]
+      .filter((key) => /^(log\.)?retention\.(ms|bytes)$/.test(key) && !wanted.config.has(key));
     const requests = {
-      alterConfig: set.length === 0 ? [] : [{ type, name, set: Object.fromEntries(set) }],
+      alterConfig: set.length === 0 ? [] : [{ type, name, set: Object.fromEntries(set), unset }],
       addPartitions: partitions === undefined ? [] : [{ name, partitions }],
     };
     const change = changeOf("alter", wanted, fields);
     if (fields.length > 0) this.difference.actions.push({ change, requests, declared: wanted });
-    if (type !== "topic" || !isStateTopic(name)) this.#unsetKeys(current, wanted.config);
+    if (isPruned) this.#unsetKeys(current, wanted.config);
   }
 
   /** Undefined if the topic needs no more partitions. Reports sizes that cannot be applied. */

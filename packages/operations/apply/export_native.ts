@@ -1,5 +1,6 @@
 // Writes the state of a cluster as a manifest that `apply` reads.
 
+import { EXEMPT_KEY } from "@odradek/metadata/guards/check";
 import { Document, isScalar, visit } from "yaml";
 import {
   ACL_FIELDS,
@@ -76,6 +77,9 @@ function typed(value: string): string | number | boolean {
 function resourceEntry(resource: ResourceState, warnings: string[]): object[] {
   const { type, name, partitions, replicationFactor } = resource;
   for (const [key, value] of resource.config) {
+    if (key === EXEMPT_KEY && value) {
+      warnings.push(`${key} of ${resourceLabel(resource)} disables guards, and is not exported`);
+    }
     if (value !== null) continue;
     warnings.push(`${key} of ${resourceLabel(resource)} is sensitive, and is not exported`);
   }

@@ -1,6 +1,7 @@
 // The resources that `apply` manages, as a cluster has them and as files declare them.
 
 import type { Acl, QuotaEntity, ScramMechanism } from "@odradek/client";
+import { EXEMPT_KEY } from "@odradek/metadata/guards/check";
 
 /** The top-level keys of a manifest, in the order of an export. */
 export const SECTIONS = [
@@ -129,6 +130,7 @@ export function isOperationalKey(key: string): boolean {
   return (
     /^(leader|follower)\.replication\.throttled\.(rate|replicas)$/.test(key) ||
     key === "replica.alter.log.dirs.io.max.bytes.per.second" ||
+    key === EXEMPT_KEY ||
     key === "cordoned.log.dirs" ||
     key === "odradek.balancing.state" ||
     key === "odradek.maintenance.brokers"

@@ -20,7 +20,7 @@ import { type ConfigTransition, type TopicTransition, tighteningOf } from "./tig
 const RETENTION_KEYS = ["retention.ms", "retention.bytes", "cleanup.policy"];
 const TOPICS_PER_REQUEST = 500;
 
-/** Covers retention, resets and internal topics. A topic appears once for each changed broker. */
+/** Covers retention, resets and internal topics. A topic appears once per broker config. */
 export async function readTransitions(
   cluster: Cluster,
   changes: readonly ConfigChange[],
@@ -33,8 +33,12 @@ export async function readTransitions(
   );
   const byTopic = Map.groupBy(ofTopics, ({ name }) => name);
   const keys = [...new Set([...RETENTION_KEYS, ...ofTopics.flatMap(keysOf)])];
-  const needsDefaults = ofBrokers.length > 0 || ofTopics.some(({ unset }) => unset?.length);
-  const brokers = needsDefaults ? await readBrokers(cluster, ofBrokers, keys) : [NO_BROKER];
+  const isClusterWide =
+    ofBrokers.some(({ name }) => name === "") || ofTopics.some(({ unset }) => unset?.length);
+  const brokers =
+    isClusterWide || ofBrokers.length > 0
+      ? await readBrokers(cluster, ofBrokers, { wanted: keys, isClusterWide })
+      : [NO_BROKER];
   const listed = brokers.some(mayTighten) ? await cluster.admin.listTopics() : undefined;
   if (listed !== undefined) findings.unknown.push(...(await findHiddenTopics(cluster, listed)));
   const names = listed?.map(({ name }) => name) ?? [...byTopic.keys()];
@@ -62,7 +66,8 @@ export async function readBrokerResets(
   const ofBrokers = changes.filter(({ type }) => type === "broker");
   for (const { type, name, unset = [] } of ofBrokers) {
     if (name === "" || unset.length === 0) continue;
-    const [broker] = await readBrokers(cluster, changesAt(ofBrokers, name), unset);
+    const scope = { wanted: unset, isClusterWide: false };
+    const [broker] = await readBrokers(cluster, changesAt(ofBrokers, name), scope);
     if (broker?.defaults === undefined) continue;
     const next = changed(broker.defaults, broker.changes);
     for (const key of unset.filter((one) => brokerDefinition(one)?.sensitive === false)) {
@@ -124,11 +129,14 @@ function changesAt(changes: readonly ConfigChange[], id: string): ConfigChange[]
   return changes.filter(({ name }) => name === "" || name === id);
 }
 
-/** The changed brokers, or else any. Kafka omits `log.retention.hours` from a topic's synonyms. */
+/**
+ * The distinct configs of the changed brokers, or with `isClusterWide` of all that respond. Kafka
+ * omits `log.retention.hours` from a topic's synonyms.
+ */
 async function readBrokers(
   cluster: Cluster,
   changes: readonly ConfigChange[],
-  wanted: readonly string[],
+  { wanted, isClusterWide }: { wanted: readonly string[]; isClusterWide: boolean },
 ): Promise<BrokerDefaults[]> {
   const live = (await cluster.nodes()).map(({ id }) => `${id}`);
   const ids = new Set(changes.map(({ name }) => name).filter((name) => name !== ""));
@@ -142,7 +150,14 @@ async function readBrokers(
     const defaults = Array.isArray(entries) ? entries.flatMap((one) => one.synonyms) : undefined;
     return { defaults, changes: changesAt(changes, name) };
   };
-  return await Promise.all((ids.size > 0 ? [...ids] : [live[0] ?? ""]).map(read));
+  const others = isClusterWide ? live.filter((id) => !ids.has(id)) : [];
+  const all = await Promise.all([...ids, ...others].map(read));
+  const known = all.filter(({ defaults }, i) => i < ids.size || defaults !== undefined);
+  // If no other broker could be read, the synonyms of each topic stand for their configs.
+  if (isClusterWide && known.length === ids.size && (others.length > 0 || ids.size === 0)) {
+    known.push({ defaults: undefined, changes: changesAt(changes, "") });
+  }
+  return [...new Map(known.map((one) => [JSON.stringify(one), one])).values()];
 }
 
 function transitionOf(

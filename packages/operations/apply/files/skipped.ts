@@ -10,6 +10,9 @@ const MAY_DECLARE = new RegExp(
   "m",
 );
 
+/** A variable of a shell, Kubernetes, Helm or Jinja. A name with one is often valid YAML. */
+const VARIABLE = /\$[{(A-Za-z_]|\{\{/;
+
 /** Returns whether the file may be a manifest. `read` throws Fault if it is unreadable. */
 export async function spareSkippedFile(
   manifest: DeclaredState,
@@ -20,10 +23,17 @@ export async function spareSkippedFile(
     const file = await read();
     if (!MAY_DECLARE.test(file.text)) return false;
     const skipped = parseManifest([file]);
-    for (const one of skipped.resources) spared.add(resourceLabel(one));
-    for (const { name } of skipped.users) spared.add(`user ${name}`);
-    for (const one of skipped.acls) spared.add(aclKey(one));
-    for (const one of skipped.quotas) spared.add(quotaKey(one));
+    const keys = [
+      ...skipped.resources.map(resourceLabel),
+      ...skipped.users.map(({ name }) => `user ${name}`),
+      ...skipped.acls.map(aclKey),
+      ...skipped.quotas.map(quotaKey),
+    ];
+    for (const key of keys) spared.add(key);
+    const names = [...keys, ...skipped.unmanagedTopics, ...skipped.unmanagedUsers];
+    if (names.some((name) => VARIABLE.test(name))) {
+      manifest.unreadable.push(`"${file.path}" has a variable in a name; render it`);
+    }
     for (const name of skipped.unmanagedTopics) unmanagedTopics.add(name);
     for (const name of skipped.unmanagedUsers) unmanagedUsers.add(name);
     for (const problem of skipped.unreadable) manifest.unreadable.push(problem);

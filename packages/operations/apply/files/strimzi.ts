@@ -78,7 +78,7 @@ export class StrimziReader {
     }
     const managed = metadataOf(resource, "annotations", "strimzi.io/managed");
     if (why !== undefined || (isTopic && managed?.toLowerCase() === "false")) {
-      if (isTopic) manifest.unmanagedTopics.add(topicNameOf(resource));
+      if (isTopic) manifest.unmanagedTopics.add(topicNameOf(resource)).add(boundTopicOf(resource));
       else for (const name of userNamesOf(resource)) manifest.unmanagedUsers.add(name);
       return;
     }
@@ -125,6 +125,11 @@ function topicNameOf(resource: YamlValue): string {
   return name?.nonEmptyString() ?? nameOf(resource);
 }
 
+/** The topic that Strimzi manages for the resource. It rejects a later change of the name. */
+function boundTopicOf(resource: YamlValue): string {
+  return resource.optional("status")?.optional("topicName")?.string() || topicNameOf(resource);
+}
+
 /** A KafkaUser owns both names, so a change of its authentication revokes the old one. */
 function userNamesOf(resource: YamlValue): string[] {
   return [nameOf(resource), `CN=${nameOf(resource)}`];
@@ -137,6 +142,11 @@ function readTopic(resource: YamlValue, manifest: DeclaredState): void {
     spec && withJsonScalars(spec).fields(["topicName", "partitions", "replicas", "config"]);
   if (metadataOf(resource, "annotations", INCOMPLETE_ANNOTATION) === "true") {
     manifest.incomplete.set("topics", origin);
+  }
+  const bound = boundTopicOf(resource);
+  if (bound !== topicNameOf(resource)) {
+    manifest.unmanagedTopics.add(bound);
+    manifest.warnings.push(`${origin}: topic ${bound} of status.topicName is kept, not renamed`);
   }
   manifest.sections.add("topics");
   manifest.resources.push({
