@@ -34,6 +34,8 @@ export interface OperationPlan {
   readonly obstacles: readonly string[];
   /** The cluster that the plan was made for. */
   readonly clusterId?: string | null;
+  /** `odradek.cluster.name`. Commands add it to a plan that has steps. */
+  readonly clusterName?: string | undefined;
   /** What the plan could not take into account. Each entry is also an obstacle or a warning. */
   readonly unknown?: readonly Unknown[];
 }

@@ -37,7 +37,9 @@ export async function performAssessed(
   const { warnings, obstacles } = judgeConsequences(assessment.consequences, flags);
   for (const obstacle of obstacles) terminal.remark(`Error: ${obstacle}`, "bad");
   if (obstacles.length > 0) {
-    throw new Failure(`Nothing was changed in cluster ${assessment.clusterId}.`);
+    const names = await import("@odradek/operations/assessment/cluster_name");
+    const label = names.clusterLabel(assessment.clusterId, await names.readClusterName(cluster));
+    throw new Failure(`Nothing was changed in cluster ${label}.`);
   }
   // The request is sent despite a missing permission, so that the broker's error is the result.
   await perform().catch((error: unknown) => {

@@ -1,9 +1,10 @@
 // The flow of every command that changes a cluster by a plan: print the plan, act only with
 // --execute, show progress, stop on Ctrl-C, and print one document with --json.
 
-import { Fault } from "@odradek/base";
+import { Fault, unlessAborted } from "@odradek/base";
 import type { Cluster } from "@odradek/client";
 import { BrokerRefused } from "@odradek/client/refused";
+import { clusterLabel, readClusterName } from "@odradek/operations/assessment/cluster_name";
 import type { OperationContext, OperationPlan } from "@odradek/operations/operation";
 import { Unsupported } from "@odradek/protocol/schema/codec";
 import type { Command } from "commander";
@@ -69,7 +70,12 @@ export function executeOperation<Plan extends OperationPlan>(
   run: OperationRun,
   command: PlannedCommand<Plan>,
 ): Promise<void> {
-  return runPlanned({ cluster }, run, command);
+  const plan = async (context: OperationContext): Promise<Plan> => {
+    const made = await command.plan(context);
+    if (made.steps.length === 0 || !made.clusterId) return made;
+    return { ...made, clusterName: await unlessAborted(readClusterName(cluster), context.signal) };
+  };
+  return runPlanned({ cluster }, run, { ...command, plan });
 }
 
 /** Like `runOperation`, with `base` in place of a cluster. */
@@ -90,7 +96,9 @@ export async function runPlanned<Plan extends OperationPlan, Base extends object
   try {
     plan = await command.plan(context);
     const hasSteps = plan.steps.length > 0;
-    if (!isJson && hasSteps && plan.clusterId) terminal.print(`Cluster: ${plan.clusterId}`);
+    if (!isJson && hasSteps && plan.clusterId) {
+      terminal.print(`Cluster: ${clusterLabel(plan.clusterId, plan.clusterName)}`);
+    }
     if (!isJson) command.printDetails?.(plan, terminal);
     const status = showPlan(plan, { flags, terminal });
     if (status === undefined) {

@@ -1,5 +1,6 @@
 // topics --alter --replication-factor: adds or removes replicas, and waits until that is done.
 
+import { clusterLabel, readClusterName } from "@odradek/operations/assessment/cluster_name";
 import { executeMoves } from "@odradek/operations/balance/execute";
 import { readRebalancePlan } from "@odradek/operations/balance/rebalance";
 import { Failure } from "../failure.ts";
@@ -29,7 +30,10 @@ export async function changeReplicationFactor(
     });
     if (plan.obstacles.length > 0) throw new Failure(plan.obstacles.join("; "));
     for (const message of plan.warnings) report({ type: "warning", message });
-    if (plan.steps.length > 0) report({ type: "step", message: `Cluster: ${plan.clusterId}` });
+    if (plan.steps.length > 0) {
+      const label = clusterLabel(plan.clusterId, await readClusterName(cluster));
+      report({ type: "step", message: `Cluster: ${label}` });
+    }
     const { moved } = await executeMoves(context, plan.moves, { topics });
     if (moved > 0)
       report({ type: "step", message: `Replication factor is now ${replicationFactor}` });

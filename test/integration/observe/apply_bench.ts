@@ -63,6 +63,7 @@ export function withBench<T>(body: (bench: Bench) => Promise<T>): Promise<T> {
       sasl: { users: { admin: "admin-secret" } },
       config: {
         "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+        "odradek.cluster.name": "staging",
         "super.users": "User:ANONYMOUS;User:admin",
       },
     });

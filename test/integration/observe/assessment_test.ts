@@ -25,6 +25,7 @@ test("a lockout needs --allow-lockout, and a plan only warns of it", () =>
     await admin.execute(OPS);
     const ops = admin.as("ops");
     const plan = await ops.apply("users: []", "--prune");
+    matches(plan, /^Cluster: staging \(\S+\)\n/);
     matches(plan, /^Cluster: .*would be rejected: .*admin locks out a super user.*anyway\n$/s);
     matches(await ops.apply("users: []", "--prune", "--execute"), /your own user.*exit 1/s);
     const loses = /You \(User:ops\) lose Alter.*exit 1/s;
