@@ -6,8 +6,8 @@ import { MANIFEST_BYTES_MAX, sizeText } from "@odradek/base/texts/size_limits.mj
 import { placeholderIn } from "@odradek/metadata/configs/credentials/placeholder";
 import { parseManifest, type YamlFile } from "@odradek/operations/apply/files/manifest";
 import { spareSkippedFile } from "@odradek/operations/apply/files/skipped";
-import { SPLIT_REMEDY } from "@odradek/operations/apply/files/yaml_tree";
 import type { DeclaredState, DeclaredUser, PasswordSource } from "@odradek/operations/apply/state";
+import { exceedsLimit, LARGE_INPUT_REMEDY } from "@odradek/operations/input_limits";
 import { counted } from "@odradek/operations/texts";
 import { Failure } from "../failure.ts";
 import { readText } from "../flags/text_file.ts";
@@ -44,9 +44,9 @@ async function readAll(paths: readonly string[]): Promise<YamlFile[]> {
     const file = await readYaml(path);
     files.push(file);
     bytes += Buffer.byteLength(file.text);
-    if (bytes <= TOTAL_BYTES_MAX) continue;
+    if (!exceedsLimit(bytes, TOTAL_BYTES_MAX)) continue;
     throw new Failure(
-      `The files exceed the limit of ${sizeText(TOTAL_BYTES_MAX)}; ${SPLIT_REMEDY}`,
+      `The files exceed the limit of ${sizeText(TOTAL_BYTES_MAX)}; ${LARGE_INPUT_REMEDY}`,
     );
   }
   return files;

@@ -5,6 +5,7 @@ import { isUtf8 } from "node:buffer";
 import { JavaPattern } from "@odradek/base/patterns/java/java_pattern";
 import { PatternError } from "@odradek/base/patterns/pattern_error";
 import type { ProducerRecord } from "@odradek/client";
+import { exceedsLimit, LARGE_INPUT_REMEDY } from "@odradek/operations/input_limits";
 import { Failure } from "../failure.ts";
 import { excerpt } from "../input/excerpt.ts";
 
@@ -71,6 +72,7 @@ type Header = NonNullable<ProducerRecord["headers"]>[number];
 
 /** More than an excerpt shows. */
 const SHOWN_BYTES = 1024;
+const HEADERS_MAX = 250_000;
 
 /** Splits lines as bytes, so that keys and values need not be text. */
 export class LineReader {
@@ -134,6 +136,12 @@ export class LineReader {
   }
 
   #splitHeaders(text: string): Header[] {
+    const { headersKeySeparator } = this.#options;
+    const isLong = exceedsLimit(text.length, HEADERS_MAX);
+    if (isLong && text.split(headersKeySeparator, HEADERS_MAX + 2).length > HEADERS_MAX + 1) {
+      const problem = `Line ${this.#lineNumber} exceeds the limit of ${HEADERS_MAX} headers`;
+      throw new Failure(`${problem}; ${LARGE_INPUT_REMEDY}`);
+    }
     this.#headersPattern ??= headersPattern(this.#options);
     return this.#headersPattern.split(text).map((pair) => this.#header(pair));
   }

@@ -5,6 +5,7 @@ import { Fault } from "@odradek/base";
 import { PARTITION_FILE_BYTES_MAX } from "@odradek/base/texts/size_limits.mjs";
 import { nearest } from "@odradek/metadata/configs/nearest";
 import { problemOfTopicName } from "@odradek/metadata/topic_names";
+import { LARGE_INPUT_REMEDY } from "@odradek/operations/input_limits";
 import { readText } from "../flags/text_file.ts";
 import type { Terminal } from "../terminal.ts";
 import { excerpt } from "./excerpt.ts";
@@ -35,7 +36,7 @@ export async function readJson(file: string): Promise<JsonValue> {
     throw new Fault("configuration", `Cannot read "${file}" as JSON: ${error.message}`);
   }
   if (hasMoreValues(text, VALUES_MAX)) {
-    const problem = `it exceeds the limit of ${VALUES_MAX} values; split it`;
+    const problem = `it exceeds the limit of ${VALUES_MAX} values; ${LARGE_INPUT_REMEDY}`;
     throw new Fault("configuration", `Cannot use "${file}": ${problem}`);
   }
   // A reviver makes parsing several times slower, and hardly any file needs it.

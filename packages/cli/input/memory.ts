@@ -1,6 +1,7 @@
 // Limits the memory of the commands that parse large input.
 
 import { setFlagsFromString } from "node:v8";
+import { exceedsLimit } from "@odradek/operations/input_limits";
 
 const LARGE_BYTES = 1024 * 1024;
 let totalBytes = 0;
@@ -15,9 +16,9 @@ export function noteInput(bytes: number): void {
   setFlagsFromString("--semi-space-growth-factor=1");
 }
 
-/** Whether JSON has more than `max` values. Parsed, two characters can take 100 bytes. */
+/** Whether JSON exceeds a limit of `max` values. Parsed, two characters can take 100 bytes. */
 export function hasMoreValues(json: string, max: number): boolean {
-  if (json.length <= max) return false;
+  if (!exceedsLimit(json.length, max)) return false;
   let [values, isInString] = [0, false];
   for (let i = 0; i < json.length && values <= max; i++) {
     const character = json[i];

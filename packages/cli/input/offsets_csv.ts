@@ -2,6 +2,7 @@
 // columns are [group,]topic,partition,offset, unless a header row names them in another order.
 
 import { problemOfTopicName } from "@odradek/metadata/topic_names";
+import { exceedsLimit, LARGE_INPUT_REMEDY } from "@odradek/operations/input_limits";
 import { type CsvRow, csvRows, declaredSeparator, SEPARATORS } from "./csv.ts";
 import { excerpt } from "./excerpt.ts";
 import { spreadsheetInteger } from "./spreadsheet_integer.ts";
@@ -52,8 +53,8 @@ export function parseOffsetsCsv(text: string): OffsetsTable {
       columns ??= defaultColumns(row);
       const earlier = addRow(rows, readRow(row, columns));
       if (earlier !== undefined) overridden.push(earlier);
-      if (rows.size + overridden.length > OFFSETS_MAX) {
-        fail(row, `the file exceeds the limit of ${OFFSETS_MAX} offsets; split it`);
+      if (exceedsLimit(rows.size + overridden.length, OFFSETS_MAX)) {
+        fail(row, `the file exceeds the limit of ${OFFSETS_MAX} offsets; ${LARGE_INPUT_REMEDY}`);
       }
       continue;
     }

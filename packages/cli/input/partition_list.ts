@@ -1,6 +1,7 @@
 // What the JSON files of reassign-partitions, delete-records and leader-election have in common.
 
 import type { TopicPartition } from "@odradek/base";
+import { exceedsLimit, LARGE_INPUT_REMEDY } from "@odradek/operations/input_limits";
 import type { JsonValue } from "./json_file.ts";
 
 /** The most that one request can have. */
@@ -20,7 +21,9 @@ export function readPartitionList<T extends TopicPartition>(
   const list = document.field("partitions");
   const seen = new Map<string, JsonValue>();
   const partitions = list.map((entry) => {
-    if (seen.size === PARTITIONS_MAX) list.reject(`at most ${PARTITIONS_MAX} partitions; split it`);
+    if (exceedsLimit(seen.size + 1, PARTITIONS_MAX)) {
+      list.reject(`at most ${PARTITIONS_MAX} partitions; split it, or ${LARGE_INPUT_REMEDY}`);
+    }
     const one = read(entry);
     const name = `${one.topic}-${one.partition}`;
     const first = seen.get(name);

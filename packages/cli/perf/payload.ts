@@ -1,13 +1,9 @@
 // The values that `perf produce` sends.
 
-import { type Random, reason } from "@odradek/base";
+import type { Random } from "@odradek/base";
 import { seededRandom, systemRandom } from "@odradek/base/random";
 import { Failure } from "../failure.ts";
-import { readBytes } from "../flags/text_file.ts";
-import { transcode, withoutMark } from "../input/transcode.ts";
-
-const FILE_BYTES_MAX = 512 * 1024 * 1024;
-const PAYLOADS_MAX = 10_000_000;
+import { readPayloadFile } from "./payload_file.ts";
 
 export interface PayloadFlags {
   readonly recordSize?: number;
@@ -54,31 +50,6 @@ export function letters(length: number, random: Pick<Random, "below"> = UNSEEDED
 async function fromFile(path: string, delimiter: string, random: Random): Promise<PayloadSource> {
   const separator = Buffer.from(delimiter.replaceAll("\\n", "\n"));
   if (separator.length === 0) throw new Failure("--payload-delimiter must not be empty");
-  const content = await readPayloads(path);
-  // The end of each payload. A delimiter at the end of the file does not start another one.
-  const ends: number[] = [];
-  for (let start = 0; start < content.length; ) {
-    const found = content.indexOf(separator, start);
-    const end = found < 0 ? content.length : found;
-    if (ends.push(end) > PAYLOADS_MAX) {
-      throw new Failure(`"${path}" has more payloads than the limit of ${PAYLOADS_MAX}`);
-    }
-    start = end + separator.length;
-  }
-  if (ends.length === 0) throw new Failure(`"${path}" has no payloads`);
-  return () => {
-    const index = random.below(ends.length);
-    const previousEnd = ends[index - 1];
-    const start = previousEnd === undefined ? 0 : previousEnd + separator.length;
-    return content.subarray(start, ends[index]);
-  };
-}
-
-/** Converts UTF-16 to UTF-8, and keeps any other bytes, as `produce` does. */
-async function readPayloads(path: string): Promise<Buffer> {
-  const bytes = await readBytes(path, FILE_BYTES_MAX);
-  const chunks = await Array.fromAsync(transcode([bytes])).catch((cause: unknown) => {
-    throw new Failure(`Cannot read "${path}": ${reason(cause)}`, { cause });
-  });
-  return withoutMark(Buffer.concat(chunks));
+  const payloads = await readPayloadFile(path, separator);
+  return () => payloads.at(random.below(payloads.count));
 }

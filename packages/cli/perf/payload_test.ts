@@ -7,6 +7,7 @@ import { inTemporaryDirectory } from "@odradek/log/testing/temporary";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { payloadOf } from "./payload.ts";
+import { readPayloadFile } from "./payload_file.ts";
 
 const test = suite("perf/payload");
 
@@ -30,5 +31,15 @@ test("payloadOf repeats its values only with a seed", async () => {
   assert.is.not(await value({}), await value({}));
   assert.is(await value({ randomSeed: 0 }), await value({ randomSeed: 0 }));
 });
+
+test("a large file is read from disk, also with a delimiter between two chunks", () =>
+  inTemporaryDirectory(async (folder) => {
+    const path = join(folder, "payloads");
+    await writeFile(path, `\uFEFF${"x".repeat(2 ** 20 - 1)}---a----b`);
+    const { count, at } = await readPayloadFile(path, Buffer.from("--"), 1000);
+    assert.equal([count, at(0).length, [1, 2, 3].map(at).join()], [4, 2 ** 20 - 1, "-a,,b"]);
+    await truncate(path, 10);
+    assert.throws(() => at(3), /was truncated/);
+  }));
 
 test.run();

@@ -3,7 +3,7 @@
 import { reachedOf } from "@odradek/operations/doctor/way";
 import { Failure } from "../failure.ts";
 import type { Terminal } from "../terminal.ts";
-import { openReport, type ReportContent } from "./content.ts";
+import { type OpenedReport, openReport, type ReportContent } from "./content.ts";
 import { type ReportFacts, readFacts } from "@odradek/operations/diagnosis/facts/facts";
 import type { ReportFinding } from "@odradek/operations/diagnosis/finding";
 import { findingsOf } from "@odradek/operations/diagnosis/rules";
@@ -21,7 +21,7 @@ export async function showReport(
   flags: ShowFlags,
   terminal: Terminal,
 ): Promise<void> {
-  const content = await openReport(path);
+  const content = await openReport(path, (text) => terminal.remark(`Warning: ${text}`, "warning"));
   if (flags.file !== undefined) return await printFile(content, flags.file, terminal);
   const facts = await readFacts(content);
   const findings = findingsOf(facts);
@@ -48,9 +48,13 @@ export async function showReport(
   printWays(path, content, terminal);
 }
 
-async function printFile(content: ReportContent, name: string, terminal: Terminal): Promise<void> {
-  const text = await content.text(name);
-  if (text !== undefined) return terminal.write(text);
+async function printFile(content: OpenedReport, name: string, terminal: Terminal): Promise<void> {
+  if (content.names.includes(name)) {
+    return await content.copy(name, (chunk) => {
+      terminal.write(chunk);
+      return terminal.flush();
+    });
+  }
   const near = content.names.filter((one) => one.includes(name));
   const known = near.length === 0 ? content.names.map((one) => one.replace(/[^/]*$/, "")) : near;
   const some = [...new Set(known)].filter((one) => one !== "").slice(0, 20);

@@ -3,12 +3,13 @@
 import { isUtf8 } from "node:buffer";
 import { reason } from "@odradek/base";
 import { type Content, SchemaMismatch } from "@odradek/client";
+import { exceedsLimit, LARGE_INPUT_REMEDY } from "@odradek/operations/input_limits";
 import { SchemaRegistryError, recordEncoder, type SchemaRegistryClient } from "@odradek/serdes";
 import { SUBJECT_NOT_FOUND } from "@odradek/serdes/registry/schema_registry";
 import type { LineRecord } from "../console/line_sender.ts";
 import { Failure } from "../failure.ts";
 import type { ConnectionProfile } from "../profiles/selection.ts";
-import { hasMoreValues } from "../input/memory.ts";
+import { hasMoreValues, noteInput } from "../input/memory.ts";
 import type { EncodingFlags } from "./encoding_flags.ts";
 import { openRegistry } from "./open_registry.ts";
 import { throwAsFailure } from "./registry_failure.ts";
@@ -18,6 +19,9 @@ type Flags = EncodingFlags & { readonly topic: string };
 type PartEncoder = (content: Content | undefined, lineNumber: number) => Content;
 
 const LINE_VALUES_MAX = 1_000_000;
+const JSON_MIB_MAX = 16;
+/** A stream of shorter lines needs little memory, and is faster with the default heap. */
+const LONG_LINE_BYTES = 1024 * 1024;
 
 /** Finds or registers the schemas. The function throws Failure for a line that does not match. */
 export async function lineEncoder(
@@ -57,11 +61,16 @@ async function partEncoder(
     if (content === null || content === undefined) return null;
     const what = `The ${part} on line ${lineNumber}`;
     const bytes = Buffer.from(content);
+    if (exceedsLimit(bytes.length, JSON_MIB_MAX << 20)) {
+      throw new Failure(`${what} exceeds the limit of ${JSON_MIB_MAX} MiB; ${LARGE_INPUT_REMEDY}`);
+    }
     if (!isUtf8(bytes)) throw new Failure(`${what} is not valid UTF-8`);
+    if (bytes.length > LONG_LINE_BYTES) noteInput(bytes.length);
     const json = bytes.toString();
     if (json.trim() === "") throw new Failure(`${what} is empty, which is not valid JSON`);
     if (hasMoreValues(json, LINE_VALUES_MAX)) {
-      throw new Failure(`${what} exceeds the limit of ${LINE_VALUES_MAX} JSON values; split it`);
+      const problem = `${what} exceeds the limit of ${LINE_VALUES_MAX} JSON values`;
+      throw new Failure(`${problem}; ${LARGE_INPUT_REMEDY}`);
     }
     try {
       return encoder.encode(json);

@@ -133,8 +133,9 @@ class Comparison {
     const isPruned = type !== "topic" || !isStateTopic(name);
     // A new policy must never meet an old retention limit, even if the run stops between requests.
     const isNewPolicy = set.some(([key]) => /^(log\.)?cleanup\.policy$/.test(key));
-    const unset = [...(isNewPolicy && isPruned && this.#options.prune ? current.config.keys() : [])]
-      .filter((key) => /^(log\.)?retention\.(ms|bytes)$/.test(key) && !wanted.config.has(key));
+    const unset = [
+      ...(isNewPolicy && isPruned && this.#options.prune ? current.config.keys() : []),
+    ].filter((key) => /^(log\.)?retention\.(ms|bytes)$/.test(key) && !wanted.config.has(key));
     const requests = {
       alterConfig: set.length === 0 ? [] : [{ type, name, set: Object.fromEntries(set), unset }],
       addPartitions: partitions === undefined ? [] : [{ name, partitions }],

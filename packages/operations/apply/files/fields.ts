@@ -2,8 +2,8 @@
 
 import type { AclOperation } from "@odradek/client";
 import { ACL_OPERATION_NAMES } from "@odradek/client/admin/security/acls";
+import { exceedsLimit, LARGE_INPUT_REMEDY } from "../../input_limits.ts";
 import { type DeclaredResource, type DeclaredState, operationName } from "../state.ts";
-import { SPLIT_REMEDY } from "./yaml_tree.ts";
 import type { YamlValue } from "./yaml_value.ts";
 
 const PARTITIONS_MAX = 2 ** 31 - 1;
@@ -16,8 +16,8 @@ const DECLARATIONS_MAX = 100_000;
 export function checkDeclarationCount(entry: YamlValue, manifest: DeclaredState): void {
   const { resources, users, acls, quotas } = manifest;
   const count = resources.length + users.length + acls.length / 2 + quotas.length;
-  if (count <= DECLARATIONS_MAX) return;
-  entry.fail(`the files exceed the limit of ${DECLARATIONS_MAX} resources; ${SPLIT_REMEDY}`);
+  if (!exceedsLimit(count, DECLARATIONS_MAX)) return;
+  entry.fail(`the files exceed the limit of ${DECLARATIONS_MAX} resources; ${LARGE_INPUT_REMEDY}`);
 }
 
 /** The value of a config key is a scalar, or a list that is joined with commas. */

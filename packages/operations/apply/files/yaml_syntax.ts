@@ -15,6 +15,7 @@ import {
   type ParsedNode,
   Parser,
 } from "yaml";
+import { exceedsLimit, LARGE_INPUT_REMEDY } from "../../input_limits.ts";
 
 /** The JSON of an array of nodes. */
 type PackedNodes = string;
@@ -68,16 +69,18 @@ export class YamlSyntax {
   *#tokens(source: string): Generator<CST.Token> {
     this.#lines.addNewLine(0);
     const parser = new Parser((offset) => {
-      if (this.#lines.addNewLine(offset) <= LINES_MAX + 1) return;
-      this.#failAt(offset, `the file is longer than the limit of ${LINES_MAX} lines`);
+      if (!exceedsLimit(this.#lines.addNewLine(offset) - 1, LINES_MAX)) return;
+      const problem = `the file is longer than the limit of ${LINES_MAX} lines`;
+      this.#failAt(offset, `${problem}; ${LARGE_INPUT_REMEDY}`);
     });
     let added = 0;
     for (const lexeme of new Lexer().lex(source)) {
       const { offset, stack } = parser;
       const weight = lexeme.startsWith("#") ? 1 : lexeme.length / CHARACTERS_PER_TOKEN;
       for (let i = 0; i < weight; i++, added++) this.#held.push(offset);
-      if (this.#held.length > HELD_TOKENS_MAX) {
-        this.#failAt(offset, `this entry is larger than the limit of ${HELD_TOKENS_MAX} tokens`);
+      if (exceedsLimit(this.#held.length, HELD_TOKENS_MAX)) {
+        const problem = `this entry is larger than the limit of ${HELD_TOKENS_MAX} tokens`;
+        this.#failAt(offset, `${problem}; ${LARGE_INPUT_REMEDY}`);
       }
       yield* parser.next(lexeme);
       // The stack also has the document and a scalar.

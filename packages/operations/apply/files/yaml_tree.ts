@@ -1,5 +1,6 @@
 // Builds the values of YAML files: resolves aliases and merge keys, and limits their total size.
 
+import { exceedsLimit, LARGE_INPUT_REMEDY } from "../../input_limits.ts";
 import { unpack, type YamlNode, YamlSyntax } from "./yaml_syntax.ts";
 import { invalidAt, quoted, type YamlContent, YamlValue } from "./yaml_value.ts";
 
@@ -7,8 +8,6 @@ import { invalidAt, quoted, type YamlContent, YamlValue } from "./yaml_value.ts"
 const VALUES_MAX = 1_000_000;
 /** A longer scalar counts as several values, because each of its aliases is copied into a plan. */
 const CHARACTERS_PER_VALUE = 64;
-
-export const SPLIT_REMEDY = "apply them in several runs, each with its own prefix for --prune";
 
 /** Reads the files of one run. */
 export class YamlReader {
@@ -38,8 +37,8 @@ export class YamlReader {
       body[0] === "alias"
         ? this.#resolve(body[1], line)
         : { content: this.#contentOf(body, name), isPlain: body[0] === "plain" };
-    if (this.#values > VALUES_MAX) {
-      this.#fail(line, `the files exceed the limit of ${VALUES_MAX} values; ${SPLIT_REMEDY}`);
+    if (exceedsLimit(this.#values, VALUES_MAX)) {
+      this.#fail(line, `the files exceed the limit of ${VALUES_MAX} values; ${LARGE_INPUT_REMEDY}`);
     }
     const value = new YamlValue({ source: this.#source, line, name, content, isPlain });
     if (anchor !== undefined) this.#anchors.set(anchor, { value, size: this.#values - before });
