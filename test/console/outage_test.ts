@@ -284,10 +284,12 @@ test("a frozen node", async () => {
 test("a lost quorum", async () => {
   nodes.signal(CONTROLLER, "SIGSTOP");
   await expectReported("lost quorum").finally(() => nodes.signal(CONTROLLER, "SIGCONT"));
+  // No deletion was waiting for the controller.
+  await expectOutput("admin", "health --can-stop 4", [false, "can stop"]);
+  await expectOutput("admin", "topics --list", [false, "spare"]);
 });
 
 test("a dead node", async () => {
-  await expectOutput("admin", "health --can-stop 4", [false, "can stop"]);
   await nodes.stop(FAILING);
   for (const id of [SERVING, 4]) {
     await until(`broker ${id} knows of the fencing`, async () => {

@@ -10,7 +10,8 @@ import {
 } from "../assessment/change.ts";
 import { missingPermissions } from "../assessment/permissions.ts";
 import { findHiddenTopics } from "../snapshot/hidden_topics.ts";
-import { type Unknown, type UnknownOptions, withUnknown } from "../snapshot/unknown.ts";
+import { ReachabilityProbe } from "../snapshot/reachability.ts";
+import { NO_QUORUM, type Unknown, type UnknownOptions, withUnknown } from "../snapshot/unknown.ts";
 import { counted } from "../texts.ts";
 import type { ApplyAction, Requests } from "./actions.ts";
 import type { DifferenceOptions } from "./difference.ts";
@@ -48,6 +49,8 @@ export async function checkApply(
     judged[actions.length > 0 ? "obstacles" : "warnings"].push(message);
   }
   const pruned = actions.filter(({ declared }) => declared === undefined);
+  // A deletion that times out would be applied when the quorum returns.
+  if (pruned.length > 0 && (await isQuorumLost(cluster))) judged.obstacles.push(NO_QUORUM.message);
   const unseen = prune === undefined ? [] : await unseenResources(cluster, compared, prune.prefix);
   const unknown = [...assessment.unknown, ...unknownDeclarations(manifest, pruned)];
   const risks = withUnknown(judged, unknown, options);
@@ -62,6 +65,12 @@ export async function checkApply(
     ...withUnknown(checks, unseen, needsFullView ? options : { allowUnknown: true }),
     unknown: [...unknown, ...unseen],
   };
+}
+
+async function isQuorumLost(cluster: Cluster): Promise<boolean> {
+  using probe = new ReachabilityProbe(cluster);
+  const { nodes } = await cluster.admin.describeCluster();
+  return (await probe.read(nodes)).includes(NO_QUORUM);
 }
 
 function changeOfActions(actions: readonly ApplyAction[]) {
