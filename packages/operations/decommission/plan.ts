@@ -6,7 +6,8 @@ import type { BalancePlan, DirectoryMove, PartitionMove } from "@odradek/metadat
 import { brokerSpace } from "@odradek/metadata/balancing/volumes";
 import { permissionObstacles } from "../assessment/permissions.ts";
 import { movePermissions, planDrain } from "../balance/plan.ts";
-import { healthyVoters, majorityOf, NO_ACTIVE_CONTROLLER } from "../health/can_stop.ts";
+import { healthyVoters, NO_ACTIVE_CONTROLLER } from "../health/can_stop.ts";
+import { voterRemovalObstacle } from "../health/voter_removal.ts";
 import { type OperationPlan, type PreviewOptions, withMissingPermissions } from "../operation.ts";
 import {
   brokerOf,
@@ -204,15 +205,10 @@ function checkVote(snapshot: ClusterSnapshot, id: number): Checks {
     return { ...none, obstacles: [`Node ${id} is the only voter: add another controller first`] };
   }
   const healthy = healthyVoters(snapshot).filter((other) => other !== id);
-  const needed = majorityOf(quorum.isDynamic ? others.length : quorum.voters.length);
-  if (healthy.length < needed) {
-    const behind = others.filter((other) => !healthy.includes(other));
-    const cause = behind.length > 0 ? `; down or lagging: ${nodeNames(behind)}` : "";
-    const count = `${healthy.length} other voters are healthy (minimum: ${needed})`;
-    return { ...none, obstacles: [`The controller quorum would be lost: ${count}${cause}`] };
-  }
+  const obstacle = voterRemovalObstacle(quorum, id, healthy);
+  if (obstacle !== undefined) return { ...none, obstacles: [obstacle] };
   const warnings =
-    healthy.length === needed
+    voterRemovalObstacle(quorum, id, healthy.slice(1)) !== undefined
       ? [`Afterwards the quorum needs all of ${nodeNames(healthy)}: it tolerates no failure`]
       : [];
   const risk =

@@ -200,7 +200,12 @@ function partitionsOf(
   });
 }
 
-function quorumOf({ leaderId, voters, observers, endpoints }: DescribedQuorum): QuorumSnapshot {
+export function quorumOf({
+  leaderId,
+  voters,
+  observers,
+  endpoints,
+}: DescribedQuorum): QuorumSnapshot {
   const nowMs = Math.max(0, ...voters.map(({ caughtUpAtMs = 0 }) => caughtUpAtMs));
   return {
     leaderId,

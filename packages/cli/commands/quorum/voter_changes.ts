@@ -3,8 +3,9 @@
 
 import { join } from "node:path";
 import { isUuid, reason, type Uuid } from "@odradek/base";
-import { Admin, type VoterEndpoint } from "@odradek/client";
+import { type Cluster, type VoterEndpoint } from "@odradek/client";
 import { parseNamedAddress } from "@odradek/metadata/configs/mod";
+import { checkVoterRemoval } from "@odradek/operations/health/voter_removal";
 import type { Command } from "commander";
 import { Failure } from "../../failure.ts";
 import { connection } from "../../flags/connection.ts";
@@ -22,6 +23,7 @@ interface AddFlags {
 interface RemoveFlags {
   readonly controllerId: string;
   readonly controllerDirectoryId: string;
+  readonly force?: boolean;
   readonly unregister?: boolean;
   readonly dryRun?: boolean;
 }
@@ -39,6 +41,7 @@ export function describeRemoveController(command: Command, terminal: Terminal): 
   command
     .requiredOption("-i, --controller-id <id>", "the controller id")
     .requiredOption("-d, --controller-directory-id <id>", "the directory id of its metadata log")
+    .option("--force", "remove it even if the quorum would be lost")
     .option("--unregister", "also remove its registration")
     .option("--dry-run", "show what would be removed")
     .action((_, own: Command) => remove(own.optsWithGlobals(), terminal));
@@ -56,7 +59,7 @@ async function add(flags: AddFlags, terminal: Terminal): Promise<void> {
   const directoryId = await directoryIdOf(metadataDirectoryOf(properties));
   const endpoints = endpointsOf(properties);
   if (dryRun !== true) {
-    await changed(flags, terminal, (admin) => admin.addVoter({ id, directoryId, endpoints }));
+    await changed(flags, terminal, ({ admin }) => admin.addVoter({ id, directoryId, endpoints }));
   }
   const where = endpoints.map(({ name, host, port }) => {
     return `${name}://${host.includes(":") ? `[${host}]` : host}:${port}`;
@@ -79,13 +82,19 @@ async function remove(flags: RemoveFlags, terminal: Terminal): Promise<void> {
     );
   }
   if (dryRun !== true) {
-    await changed(flags, terminal, (admin) => admin.removeVoter({ id, directoryId }));
+    await changed(flags, terminal, async (cluster) => {
+      const obstacle = flags.force ? undefined : await checkVoterRemoval(cluster, id);
+      if (obstacle !== undefined) {
+        throw new Failure(`${obstacle}. Start or remove those voters first, or use --force`);
+      }
+      await cluster.admin.removeVoter({ id, directoryId });
+    });
   }
   const done = dryRun === true ? "DRY RUN of removing" : "Removed";
   terminal.print(`${done}  KRaft controller ${id} with directory id ${directoryId}`);
   if (flags.unregister !== true) return;
   if (dryRun === true) return terminal.print(`DRY RUN of unregistering KRaft controller ${id}`);
-  await changed(flags, terminal, (admin) => admin.unregisterController(id)).catch((error) => {
+  await changed(flags, terminal, ({ admin }) => admin.unregisterController(id)).catch((error) => {
     const remedy = `To retry, run odradek cluster unregister-controller --id ${id}`;
     throw new Failure(`Cannot unregister controller ${id}: ${reason(error)}. ${remedy}`);
   });
@@ -95,11 +104,11 @@ async function remove(flags: RemoveFlags, terminal: Terminal): Promise<void> {
 async function changed(
   flags: object,
   terminal: Terminal,
-  change: (admin: Admin) => Promise<void>,
+  change: (cluster: Cluster) => Promise<void>,
 ): Promise<void> {
   const { cluster } = await connection({ ...flags }, { terminal });
   await using _ = cluster;
-  await change(new Admin(cluster));
+  await change(cluster);
 }
 
 function controllerIdOf(properties: Properties): number {
