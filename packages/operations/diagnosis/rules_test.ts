@@ -7,18 +7,12 @@ import type { DeadEnd } from "../doctor/visit.ts";
 import { unresponsiveBroker } from "../snapshot/unknown.ts";
 import type { ContainerFacts } from "./facts/containers.ts";
 import type { ReportFacts } from "./facts/facts.ts";
-import { runOf } from "./facts/runs.ts";
 import { findingsOf, RULES } from "./rules.ts";
 import { at, HEALTHY, node, NOW_MS, offset, partition, way } from "./testing/healthy.ts";
+import { logged, run } from "./testing/logs.ts";
 
 const test = suite("report findings");
 
-const log = (...lines: readonly object[]): string =>
-  lines.map((one) => JSON.stringify(one)).join("\n");
-const run = (isRunning: boolean, ...lines: readonly object[]) => {
-  const found = runOf("nodes/2/log/current.log", log(...lines), isRunning);
-  return found === undefined ? [] : [found];
-};
 const started = { level: "info", time: at(9e5), msg: "odradek 2 ready in 9 ms" };
 const served = { ...started, msg: "odradek 2 ready in 9 ms on :9092" };
 const stopping = { level: "info", time: at(6e5), msg: "odradek 2 stops: it received SIGTERM" };
@@ -27,12 +21,6 @@ const pod = { name: "p", phase: "Running", isReady: true, sinceMs: 5, problems: 
 
 const noLeader = { askedMs: NOW_MS, trouble: "None of them leads" };
 const voters = new Map([["3", node(3, { voters: 3 })]]);
-const logged = (msg: string, agoMs: number) => ({
-  file: "nodes/3/log/current.log",
-  timeMs: NOW_MS - agoMs,
-  msg,
-  count: 1,
-});
 const ofReplica = (text: string) => logged(`Replica ${text}`, 5);
 const lostVoter = (id: number, agoMs: number) =>
   logged(`Node ${id} has another directory than the one that votes under this number`, agoMs);
