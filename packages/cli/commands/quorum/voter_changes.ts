@@ -3,7 +3,7 @@
 
 import { join } from "node:path";
 import { isUuid, reason, type Uuid } from "@odradek/base";
-import { type Cluster, type VoterEndpoint } from "@odradek/client";
+import type { Cluster, VoterEndpoint } from "@odradek/client";
 import { parseNamedAddress } from "@odradek/metadata/configs/mod";
 import { checkVoterRemoval } from "@odradek/operations/health/voter_removal";
 import type { Command } from "commander";
