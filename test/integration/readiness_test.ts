@@ -87,6 +87,10 @@ test("a node whose volume was lost is ready when its replicas are in sync again"
   await untilReasons((reasons) => reasons === "");
   const { partitions } = unwrap((await admin.describeTopics([TOPIC.name])).get(TOPIC.name));
   assert.ok(partitions.every(({ inSyncReplicas }) => inSyncReplicas.includes(LOST)));
+
+  // A follower keeps the id of its dead leader, because it cannot start a new epoch alone.
+  await Promise.all(nodes.ids.filter((id) => id !== LOST).map((id) => nodes.kill(id)));
+  await until("the quorum is lost", async () => /quorum/.test((await asked("/readyz"))[1]));
 });
 
 test.run();

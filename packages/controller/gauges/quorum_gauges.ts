@@ -10,6 +10,8 @@ import { partitionCounts } from "./partition_counts.ts";
 const GAUGES = [
   "state",
   "leaderId",
+  /** 1: no leader responds. Without a majority, `leaderId` keeps naming a dead one. */
+  "isLeaderSilent",
   "votedId",
   "epoch",
   "highWatermark",
@@ -112,6 +114,7 @@ export class QuorumGauges {
     const values: Readonly<Record<QuorumGauge, number>> = {
       state: QUORUM_STATES.indexOf(stateName(state, voters.has(self))),
       leaderId,
+      isLeaderSilent: hasLiveLeader(state) ? 0 : 1,
       votedId: votedFor?.id ?? NOBODY,
       epoch,
       highWatermark,
@@ -146,6 +149,10 @@ export class QuorumGauges {
     this.#lastLedEpoch = epoch;
     return true;
   }
+}
+
+function hasLiveLeader({ role }: State): boolean {
+  return role.name === "leader" || (role.name === "follower" && role.isHeard);
 }
 
 function stateName({ role, votedFor }: State, isVoter: boolean): QuorumStateName {

@@ -107,4 +107,11 @@ test("QuorumGauges remember that it was caught up once", () => {
   assert.is(told(initial, 7).value("wasCaughtUp"), 0, "nobody leads");
 });
 
+test("a follower that still names a dead leader reports it as silent", () => {
+  const { role } = follower();
+  const gauges = told(follower({ role: { ...role, isHeard: false } as State["role"] }));
+  assert.equal([gauges.value("leaderId"), gauges.value("isLeaderSilent")], [leaderId, 1]);
+  assert.is(told(follower()).value("isLeaderSilent"), 0);
+});
+
 test.run();

@@ -69,6 +69,7 @@ export function readiness({ isStopping, controller, broker }: Condition): Health
 function controllerReasons(gauges: NonNullable<Condition["controller"]>): string[] {
   if (gauges.state === "none") return ["controller: the metadata log is being opened"];
   if (gauges.value("leaderId") < 0) return ["controller: the quorum has no leader"];
+  if (gauges.value("isLeaderSilent") === 1) return ["controller: no quorum leader responds"];
   if (gauges.value("wasCaughtUp") === 1) return [];
   const hasAll = gauges.value("appliedEndOffset") >= gauges.value("highWatermark");
   if (gauges.value("isJoining") === 1 && hasAll) return ["controller: not among the voters yet"];
