@@ -16,7 +16,14 @@ export async function startEmbedded(set: ScenarioSet): Promise<Target> {
   const ticker = setInterval(() => void ticks.runUntil(ticks.monotonic() + TICK_MS), TICK_MS);
   const clock = new TestClock(ticks);
   // Fetches must wait as long as they do on a node.
-  const broker = await startBrokerWith({ config, clock }, (endpoint) => endpoint);
+  const broker = await startBrokerWith({ config, clock }, (endpoint) => ({
+    ...endpoint,
+    handle(request, context) {
+      // Consecutive transaction markers have distinct timestamps in the recordings.
+      ticks.jump(1);
+      return endpoint.handle(request, context);
+    },
+  }));
   const port = Number(broker.address.split(":")[1]);
   return {
     set,
