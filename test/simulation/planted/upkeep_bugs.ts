@@ -42,8 +42,8 @@ export const UPKEEP_BUGS: readonly PlantedBug[] = [
     // Retention removes segments during a round, which is then discarded.
     name: "retention_discards_compaction",
     file: "packages/log/removal.ts",
-    text: "  if (core.tasks.isRewriting) return;",
-    instead: `  if (core.tasks.isRewriting && !core.durability.isIdle) return;
+    text: "  if (core.tasks.isRewriting) return [];",
+    instead: `  if (core.tasks.isRewriting && !core.durability.isIdle) return [];
   if (segments.length > 0) core.tasks.cancel("its log has lost segments");`,
     more: [
       {
