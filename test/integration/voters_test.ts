@@ -162,8 +162,14 @@ test("a removed controller is unregistered, which needs metadata.version 4.4-IV2
   const directoryId = (await admin.describeQuorum()).voters.find(({ id }) => id === 2)?.directoryId;
   const remove = ["quorum", "remove-controller", "-i", "2", "-d", `${directoryId}`, ...at];
   assert.match(await textOf(...remove, "--unregister", "--dry-run"), "DRY RUN of unregistering");
-  const partly = await textOf(...remove, "--unregister");
-  assert.match(partly, /^Removed .*\nCannot unregister controller 2: .*4\.4-IV2.*--id 2\nexit 1/);
+  // The leader lists a new voter before that is committed, and rejects other changes until then.
+  let partly = "";
+  await until(async () => {
+    partly = await textOf(...remove, "--unregister");
+    return !/timed out waiting for .* voter change/.test(partly);
+  });
+  const expected = /^Removed .*\nCannot unregister controller 2: .*4\.4-IV2.*--id 2\nexit 1/;
+  assert.match(partly, expected, partly);
   await nodes.pop()?.stop();
   await textOf("features", "upgrade", "--release-version", "4.4", ...at);
   const unregister = ["cluster", "unregister-controller", "--id", "2", ...at];
