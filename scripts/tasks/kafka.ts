@@ -41,7 +41,7 @@ export const KAFKA_TASKS: readonly Task[] = [
       "--from starts with an older checkout of Odradek instead of Kafka. --kill-minutes adds " +
       "random kills while the cluster is mixed. --one-node stops after the first node.",
     needs: ["Kafka"],
-    smoke: { runs: ["--one-node"], seconds: 70 },
+    smoke: { runs: ["--one-node"], seconds: 70, isLoadTest: true },
     scheduled: ["--kill-minutes 10 --seed {seed}", "--voters static --signal KILL"],
   },
   {

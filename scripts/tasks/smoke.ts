@@ -22,7 +22,7 @@ function runsOf({ name, module, smoke, needs = [] }: Task) {
   else if ("impossible" in smoke) console.log(`skip ${name}: ${smoke.impossible}`);
   else if (needs.includes("root") && process.getuid?.() !== 0) {
     console.log(`skip ${name}: needs root`);
-  } else return smoke.runs.map((args) => ({ name, module, args, seconds: smoke.seconds }));
+  } else return smoke.runs.map((args) => ({ ...smoke, name, module, args }));
   return [];
 }
 
@@ -39,11 +39,11 @@ const { values, positionals } = parseArgs({
 });
 const jobs = wholeNumber("--jobs", values.jobs, 1);
 const tasks = positionals.length > 0 ? positionals.map(taskNamed) : TASKS;
-const queue = tasks.flatMap(runsOf).sort((a, b) => b.seconds - a.seconds);
-const total = queue.length;
+const runs = tasks.flatMap(runsOf).sort((a, b) => b.seconds - a.seconds);
+const total = runs.length;
 const failed: string[] = [];
 
-async function work(): Promise<void> {
+async function work(queue: typeof runs): Promise<void> {
   for (let run = queue.shift(); run !== undefined; run = queue.shift()) {
     const timeoutMs = (run.seconds * TIMEOUT.factor + TIMEOUT.marginSeconds) * 1000;
     const { isPassed, output, ms, cpuMs } = await runSmoke(run, timeoutMs);
@@ -55,7 +55,7 @@ async function work(): Promise<void> {
 }
 
 // Concurrent builds would overwrite each other's dist/ folders.
-if (queue.some(({ args }) => args.includes("--no-build"))) await build({ isChecked: true });
+if (runs.some(({ args }) => args.includes("--no-build"))) await build({ isChecked: true });
 const removeBundle = await bundleNodes();
 // The runs have their own process groups, which receive no signal from the terminal.
 for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
@@ -64,7 +64,9 @@ for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
 }
 // Keeps the compiler's CPU time out of the first run's.
 cpuMsOfExitedChild();
-await Promise.all(Array.from({ length: jobs }, work));
+await work(runs.filter(({ isLoadTest }) => isLoadTest));
+const pooled = runs.filter(({ isLoadTest }) => !isLoadTest);
+await Promise.all(Array.from({ length: jobs }, () => work(pooled)));
 await removeBundle();
 console.log(`Total: ${formatTimes(performance.now(), cpuMsOf(process.pid))}`);
 for (const title of failed) console.log(`failed: ${title}`);

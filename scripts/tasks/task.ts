@@ -24,7 +24,12 @@ export type Smoke =
    * The arguments of each short run, split at spaces, and the longest run's usual duration. `{tmp}`
    * is a temporary directory. Runs with `--no-build` share one build.
    */
-  | { readonly runs: readonly string[]; readonly seconds: number }
+  | {
+      readonly runs: readonly string[];
+      readonly seconds: number;
+      /** It saturates two cores, so it runs alone. */
+      readonly isLoadTest?: boolean;
+    }
   /** The suite or script that already runs the task's main code in CI. */
   | { readonly coveredBy: string }
   /** Why CI cannot run the task. */
