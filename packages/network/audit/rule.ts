@@ -65,12 +65,15 @@ export function* partitionResources<Partition extends PartitionResult>(
   results: readonly TopicPartitions<PartitionResult>[],
   valuesOf?: (partition: Partition) => AuditValues,
 ): Generator<ChangedResource> {
-  // A request may list a topic several times.
-  const entries = Map.groupBy(requested, ({ name }) => name);
+  // A request may list a topic several times. An array for every topic would take too much memory.
+  const lastOf = lookup(requested, ({ name }) => name);
+  const repeated = requested.filter((topic) => lastOf(topic.name) !== topic);
+  const earlier = Map.groupBy(repeated, ({ name }) => name);
   const indexes = new Map<string, (partition: number) => Partition | undefined>();
   const find = (name: string, partition: number): Partition | undefined => {
     if (!indexes.has(name)) {
-      const all = (entries.get(name) ?? []).flatMap(({ partitions }) => partitions);
+      const entries = [...(earlier.get(name) ?? []), lastOf(name)];
+      const all = entries.flatMap((topic) => topic?.partitions ?? []);
       indexes.set(
         name,
         lookup(all, ({ partitionIndex }) => partitionIndex),
