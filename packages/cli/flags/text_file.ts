@@ -1,10 +1,10 @@
 // Reads the files that flags name, up to a size limit, and decodes them however an editor, a shell
 // or a spreadsheet has saved them. `-` is standard input.
 
-import { fstatSync } from "node:fs";
+import { createReadStream, fstatSync, statSync } from "node:fs";
 import { Fault, reason } from "@odradek/base";
 import { decodeText } from "@odradek/base/texts/decode.mjs";
-import { CONFIG_FILE_BYTES_MAX } from "@odradek/base/texts/size_limits.mjs";
+import { CONFIG_FILE_BYTES_MAX, sizeText } from "@odradek/base/texts/size_limits.mjs";
 import { checkSize, readFileUpTo, readStreamUpTo } from "@odradek/log/disk/size_limit";
 import { parseProperties } from "@odradek/metadata/configs/sources/properties";
 import { noteInput } from "../input/memory.ts";
@@ -34,7 +34,7 @@ const STANDARD_INPUT = ["-", "/dev/stdin"];
 let input: Promise<Uint8Array> | undefined;
 
 /** Throws Fault "configuration" if the file, pipe or device is unreadable or too large. */
-export async function readBytes(path: string, bytesMax: number): Promise<Uint8Array> {
+async function readBytes(path: string, bytesMax: number): Promise<Uint8Array> {
   return await naming(path, () => {
     if (!STANDARD_INPUT.includes(path)) return readFileUpTo(path, bytesMax);
     const stats = fstatSync(0);
@@ -42,6 +42,22 @@ export async function readBytes(path: string, bytesMax: number): Promise<Uint8Ar
     input ??= readStreamUpTo(process.stdin, path, bytesMax);
     return input;
   });
+}
+
+/** Streams a file, pipe or device. Throws Fault "configuration" if it is too large. */
+export async function* readChunks(path: string, bytesMax: number): AsyncGenerator<Uint8Array> {
+  const isStandardInput = STANDARD_INPUT.includes(path);
+  const stats = isStandardInput ? fstatSync(0) : statSync(path);
+  if (stats.isFile()) checkSize(path, stats, bytesMax);
+  let bytes = 0;
+  for await (const chunk of isStandardInput ? process.stdin : createReadStream(path)) {
+    bytes += chunk.length;
+    if (bytes > bytesMax) {
+      const problem = `it is larger than the limit of ${sizeText(bytesMax)}`;
+      throw new Fault("configuration", `Cannot read "${path}": ${problem}`);
+    }
+    yield chunk;
+  }
 }
 
 /** Adds the name of the file to errors that lack it. */

@@ -7,7 +7,8 @@ import { detectEncoding } from "@odradek/base/texts/decode.mjs";
 import { checkSize } from "@odradek/log/disk/size_limit";
 import { exceedsLimit } from "@odradek/operations/input_limits";
 import { Failure } from "../failure.ts";
-import { readBytes } from "../flags/text_file.ts";
+import { readChunks } from "../flags/text_file.ts";
+import { type OpenFile, spool } from "../input/spool.ts";
 import { transcode, withoutMark } from "../input/transcode.ts";
 
 const FILE_BYTES_MAX = 512 * 1024 * 1024;
@@ -66,18 +67,20 @@ async function openPayloads(path: string, heldBytesMax: number): Promise<Payload
   const stats = await stat(path).catch(() => undefined);
   if (stats?.isFile() && path !== "/dev/stdin" && exceedsLimit(stats.size, heldBytesMax)) {
     checkSize(path, stats, FILE_BYTES_MAX);
-    const content = openOnDisk(path, stats.size);
-    if (content !== undefined) return content;
+    const file = { descriptor: openSync(path, "r"), size: stats.size };
+    const { encoding, content } = onDisk(path, file);
+    if (encoding === "utf-8") return content;
+    closeSync(file.descriptor);
   }
-  const chunks = await Array.fromAsync(transcode([await readBytes(path, FILE_BYTES_MAX)]));
-  const [first, ...rest] = chunks.filter(({ length }) => length > 0);
-  const whole = first !== undefined && rest.length === 0 ? first : Buffer.concat(chunks);
-  return withoutMark(Buffer.from(whole.buffer, whole.byteOffset, whole.length));
+  const copy = await spool(transcode(readChunks(path, FILE_BYTES_MAX)), heldBytesMax);
+  return "descriptor" in copy ? onDisk(path, copy).content : withoutMark(copy);
 }
 
-/** Undefined if the file needs a conversion. Otherwise it stays open until the process exits. */
-function openOnDisk(path: string, size: number): PayloadBytes | undefined {
-  const descriptor = openSync(path, "r");
+/** The file must stay open while payloads are read, which is until the process exits. */
+function onDisk(
+  path: string,
+  { descriptor, size }: OpenFile,
+): { readonly encoding: string; readonly content: PayloadBytes } {
   const read = (position: number, length: number): Buffer => {
     const bytes = Buffer.allocUnsafe(length);
     if (readSync(descriptor, bytes, 0, length, position) === length) return bytes;
@@ -85,9 +88,6 @@ function openOnDisk(path: string, size: number): PayloadBytes | undefined {
   };
   const head = read(0, Math.min(size, SCAN_BYTES));
   const { encoding, markBytes } = detectEncoding(head, { mayBeBinary: true });
-  if (encoding !== "utf-8") {
-    closeSync(descriptor);
-    return undefined;
-  }
-  return { length: size - markBytes, subarray: (from, to) => read(markBytes + from, to - from) };
+  const subarray = (start: number, end: number): Buffer => read(markBytes + start, end - start);
+  return { encoding, content: { length: size - markBytes, subarray } };
 }

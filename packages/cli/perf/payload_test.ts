@@ -1,6 +1,7 @@
 // The payload file of `perf produce`.
 
-import { truncate, writeFile } from "node:fs/promises";
+import { readdir, truncate, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { reason } from "@odradek/base";
 import { inTemporaryDirectory } from "@odradek/log/testing/temporary";
@@ -40,6 +41,21 @@ test("a large file is read from disk, also with a delimiter between two chunks",
     assert.equal([count, at(0).length, [1, 2, 3].map(at).join()], [4, 2 ** 20 - 1, "-a,,b"]);
     await truncate(path, 10);
     assert.throws(() => at(3), /was truncated/);
+  }));
+
+test("a large UTF-16 file is converted to disk, or in memory if that is not writable", () =>
+  inTemporaryDirectory(async (folder) => {
+    const path = join(folder, "payloads");
+    await writeFile(path, `\uFEFFü\n${"x".repeat(200_000)}\nlast`, "utf16le");
+    using cleanup = new DisposableStack();
+    cleanup.adopt(tmpdir(), (TMPDIR) => void Object.assign(process.env, { TMPDIR }));
+    for (const TMPDIR of [folder, join(folder, "missing")]) {
+      Object.assign(process.env, { TMPDIR });
+      const { count, at } = await readPayloadFile(path, Buffer.from("\n"), 40_000);
+      assert.equal([count, `${at(0)}`, at(1).length, `${at(2)}`], [3, "ü", 200_000, "last"]);
+      assert.is(at(0).buffer.byteLength < 200_000, TMPDIR === folder);
+    }
+    assert.equal(await readdir(folder), ["payloads"]);
   }));
 
 test.run();
