@@ -6,7 +6,7 @@
 
 import { SchemaMismatch } from "@odradek/client";
 import { InvalidRecord } from "../errors.ts";
-import { sourceJson } from "../exact_json.ts";
+import { parseInto, sourceJson } from "../exact_json.ts";
 import { describeValue, isOpaque, type Losses } from "../losses.ts";
 
 export type LargeIntegers = "auto" | "bigint" | "number";
@@ -38,16 +38,15 @@ export function parseDocument(
   }
   const isMarked = mode === "bigint" || text.endsWith(" ");
   const document = { value: null as unknown, hasBigints: false, hasLargeNumbers: false };
-  document.value = sourceJson.parse(text, function (this: object, key, value, { source }) {
-    if (typeof value !== "number" || Number.isSafeInteger(value)) return value;
+  parseInto(document, text, (source, holder, name) => {
+    const value = Number(source);
     if (!Number.isFinite(value)) {
       if (allowsInfinity) return value;
       throw new InvalidRecord("It has a number above 1.8e308");
     }
-    document.hasLargeNumbers ||= isLarge(value);
+    document.hasLargeNumbers = true;
     const digits = INTEGER.exec(source)?.[1];
     if (digits === undefined || (!isMarked && digits === String(value))) return value;
-    const [holder, name] = key === "" && source === text.trim() ? [document, "value"] : [this, key];
     bigints.set(holder, (bigints.get(holder) ?? new Map()).set(name, BigInt(digits)));
     document.hasBigints = true;
     return value;

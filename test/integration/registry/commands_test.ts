@@ -205,7 +205,7 @@ test("produce skips only trailing blank lines, and reports deep nesting", async 
   const [produce, line] = ["produce --topic blanks --value-schema ./order.avsc", '{"total":1}\n'];
   await output(setup, produce, `${line}\n \r\n`);
   assert.match((await odradek(setup, produce, `${line}\n${line}`)).errors, "line 2 is empty");
-  const deep = "[".repeat(100_000) + "]".repeat(100_000);
+  const deep = `${"[".repeat(100_000)}${2n ** 60n}${"]".repeat(100_000)}`;
   assert.match((await odradek(setup, produce, deep)).errors, "line 1 is nested too deeply");
 });
 
