@@ -28,7 +28,7 @@ export async function leaksIn(path: string): Promise<readonly string[]> {
   const content = await openReport(path);
   const leaks: string[] = [];
   for (const name of content.names) {
-    if ((await content.bytes(name))?.includes(SECRET) === true) leaks.push(name);
+    if (Buffer.concat(await Array.fromAsync(content.read(name))).includes(SECRET)) leaks.push(name);
   }
   return leaks;
 }

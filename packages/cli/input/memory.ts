@@ -18,13 +18,17 @@ export function noteInput(bytes: number): void {
 
 /** Whether JSON exceeds a limit of `max` values. Parsed, two characters can take 100 bytes. */
 export function hasMoreValues(json: string, max: number): boolean {
-  if (!exceedsLimit(json.length, max)) return false;
+  return exceedsLimit(json.length, max) && countValues(json) > max;
+}
+
+/** An upper limit: an empty array or object counts twice. */
+export function countValues(json: string): number {
   let [values, isInString] = [0, false];
-  for (let i = 0; i < json.length && values <= max; i++) {
+  for (let i = 0; i < json.length; i++) {
     const character = json[i];
     if (character === "\\") i++;
     else if (character === '"') isInString = !isInString;
     else if (!isInString && (character === "," || character === "[" || character === "{")) values++;
   }
-  return values > max;
+  return values;
 }

@@ -1,116 +1,135 @@
-// Reads the files of a report, from its zip file or from the directory it was extracted to.
+// Reads the files of a report for the diagnosis, within a memory budget, and lists those that it
+// could not read completely.
 
-import { createReadStream, openAsBlob } from "node:fs";
-import { readdir, stat } from "node:fs/promises";
-import { join, relative, sep } from "node:path";
-import { reason } from "@odradek/base";
+import { constants } from "node:buffer";
 import { sizeText } from "@odradek/base/texts/size_limits.mjs";
-import { readFileUpTo } from "@odradek/log/disk/size_limit";
-import type { ReportContent } from "@odradek/operations/diagnosis/facts/content";
+import type { LineVisitor, ReportContent } from "@odradek/operations/diagnosis/facts/content";
 import { exceedsLimit, LARGE_INPUT_REMEDY } from "@odradek/operations/input_limits";
-import {
-  BlobReader,
-  type FileEntry,
-  Uint8ArrayWriter,
-  ZipReader,
-} from "@zip.js/zip.js/index-native.js";
-import { Failure } from "../failure.ts";
-import { MANIFEST } from "@odradek/operations/diagnosis/facts/manifest";
+import { countValues, noteInput } from "../input/memory.ts";
+import { openReportFiles, type ReportFiles } from "./report_files.ts";
 
 export type { ReportContent };
 
-/** The largest file that is read into memory. */
-const FILE_BYTES_MAX = 512 << 20;
-
-/** The diagnosis reads this much of the end of a log. */
-const LOG_BYTES_MAX = 32 << 20;
-
-interface ReportFiles extends Omit<ReportContent, "text"> {
-  /** Streams one of `names`, whatever its size. */
-  copy(name: string, write: (chunk: Uint8Array) => void | Promise<void>): Promise<void>;
+export interface ReportLimits {
+  /** The longest JSON document or line, and the part of a log's end that is read. */
+  readonly textBytes: number;
+  /** The estimated memory of the parsed content of all files. */
+  readonly keptBytes: number;
+  /** What a file may keep beyond that, so that a large file does not displace the small ones. */
+  readonly reservedBytes: number;
 }
 
-export type OpenedReport = ReportFiles & ReportContent;
+const LIMITS: ReportLimits = { textBytes: 32 << 20, keptBytes: 160 << 20, reservedBytes: 1 << 20 };
+/** The memory of a parsed JSON value, in addition to its characters. */
+const VALUE_BYTES = 32;
+const LINE_FEED = 0x0a;
 
-async function readLogTail(files: ReportFiles, name: string, warn: () => void): Promise<string> {
-  const chunks: Uint8Array[] = [];
-  let [bytes, isTruncated] = [0, false];
-  await files.copy(name, (chunk) => {
-    chunks.push(chunk);
-    bytes += chunk.length;
-    while (chunks.length > 1 && exceedsLimit(bytes, LOG_BYTES_MAX)) {
-      bytes -= chunks.shift()?.length ?? 0;
-      isTruncated = true;
-    }
-    if (bytes <= FILE_BYTES_MAX) return;
-    throw new Failure(`${name} exceeds the limit of ${sizeText(FILE_BYTES_MAX)}`);
-  });
-  if (isTruncated) warn();
-  const tail = Buffer.concat(chunks);
-  return tail.toString("utf8", isTruncated ? tail.indexOf("\n") + 1 : 0);
+/** Throws Failure if `path` is not a report. */
+export async function openReport(path: string, limits = LIMITS): Promise<OpenedReport> {
+  return new OpenedReport(await openReportFiles(path), limits);
 }
 
-/** Throws Failure if `path` is not a report. `warn` is called once for each partly read log. */
-export async function openReport(
-  path: string,
-  warn?: (message: string) => void,
-): Promise<OpenedReport> {
-  const found = await stat(path).catch(() => undefined);
-  if (found === undefined) throw new Failure(`${path} does not exist`);
-  const content = found.isDirectory() ? await openFolder(path) : await openZip(path);
-  if (!content.names.includes(MANIFEST)) {
-    throw new Failure(`${path} is not an Odradek report: it has no ${MANIFEST}`);
+export class OpenedReport implements ReportContent, ReportFiles {
+  readonly names: readonly string[];
+  readonly read: ReportFiles["read"];
+  /** The reason for each file that was read in part or not at all. */
+  readonly incomplete = new Map<string, string>();
+  readonly #limits: ReportLimits;
+  #keptBytes = 0;
+
+  constructor({ names, read }: ReportFiles, limits: ReportLimits) {
+    this.names = names;
+    this.read = read;
+    this.#limits = limits;
   }
-  const truncated = new Set<string>();
-  const text = async (name: string): Promise<string | undefined> => {
-    const isLog = name.endsWith(".log") && content.names.includes(name);
-    if (!isLog) return (await content.bytes(name))?.toString();
-    return await readLogTail(content, name, () => {
-      const what = `Only the last ${sizeText(LOG_BYTES_MAX)} of ${name} are checked`;
-      if (!truncated.has(name)) warn?.(`${what}; ${LARGE_INPUT_REMEDY}`);
-      truncated.add(name);
-    });
-  };
-  return { ...content, text };
-}
 
-async function openFolder(path: string): Promise<ReportFiles> {
-  const entries = await readdir(path, { recursive: true, withFileTypes: true });
-  const names = entries
-    .filter((entry) => entry.isFile())
-    .map(({ parentPath, name }) => relative(path, join(parentPath, name)).replaceAll(sep, "/"));
-  const bytes: ReportFiles["bytes"] = async (name) => {
-    if (!names.includes(name)) return undefined;
-    const { buffer, byteOffset, length } = await readFileUpTo(join(path, name), FILE_BYTES_MAX);
-    return Buffer.from(buffer, byteOffset, length);
-  };
-  const copy: ReportFiles["copy"] = async (name, write) => {
-    for await (const chunk of createReadStream(join(path, name))) await write(chunk);
-  };
-  return { names, bytes, copy };
-}
-
-async function openZip(path: string): Promise<ReportFiles> {
-  const files = new Map<string, FileEntry>();
-  try {
-    const entries = await new ZipReader(new BlobReader(await openAsBlob(path))).getEntries();
-    for (const entry of entries) if (!entry.directory) files.set(entry.filename, entry);
-  } catch (error) {
-    throw new Failure(`${path} is not a zip file, or is truncated: ${reason(error)}`, {
-      cause: error,
-    });
-  }
-  const bytes: ReportFiles["bytes"] = async (name) => {
-    const entry = files.get(name);
-    if (entry === undefined) return undefined;
-    if (entry.uncompressedSize > FILE_BYTES_MAX) {
-      const sizes = `${entry.uncompressedSize} bytes, and the limit is ${sizeText(FILE_BYTES_MAX)}`;
-      throw new Failure(`${name} has ${sizes}; extract it from ${path} to read it`);
+  readonly text = async (name: string): Promise<string | undefined> => {
+    if (!this.names.includes(name)) return undefined;
+    const isLog = name.endsWith(".log");
+    const chunks: Uint8Array[] = [];
+    let [bytes, isTruncated] = [0, false];
+    for await (const chunk of this.read(name)) {
+      noteInput(chunk.length);
+      chunks.push(chunk);
+      bytes += chunk.length;
+      while (this.#isTooLong(bytes)) {
+        if (!isLog) return this.#noteIncomplete(name, "too large to check");
+        bytes -= chunks.shift()?.length ?? 0;
+        isTruncated = true;
+      }
     }
-    return Buffer.from(await entry.getData(new Uint8ArrayWriter()));
+    const content = Buffer.concat(chunks);
+    if (isTruncated) {
+      this.#noteIncomplete(name, `only the last ${sizeText(this.#limits.textBytes)} were checked`);
+    }
+    const text = content.toString("utf8", isTruncated ? content.indexOf(LINE_FEED) + 1 : 0);
+    if (isLog) return text;
+    const cost = memoryOf(text);
+    if (!this.#fits(cost, 0)) return this.#noteIncomplete(name, "too large to check");
+    this.#keptBytes += cost;
+    return text;
   };
-  const copy: ReportFiles["copy"] = async (name, write) => {
-    await files.get(name)?.getData(new WritableStream({ write }));
-  };
-  return { names: [...files.keys()], bytes, copy };
+
+  async lines(name: string, visit: LineVisitor): Promise<void> {
+    let keptOfFile = 0;
+    for await (const lines of this.#split(name)) {
+      for (const line of lines) {
+        // Most lines fit even if every character were a value, and need no counting.
+        const isSafe = this.#fits(2 * VALUE_BYTES * line.length, keptOfFile);
+        if (!isSafe && !this.#fits(memoryOf(line), keptOfFile)) {
+          return this.#noteIncomplete(name, "too large, so only the first lines were checked");
+        }
+        if (!visit(line)) continue;
+        const cost = memoryOf(line);
+        keptOfFile += cost;
+        this.#keptBytes += cost;
+      }
+    }
+  }
+
+  /** The non-empty lines of each chunk. Each is decoded alone: a substring retains its source. */
+  async *#split(name: string): AsyncGenerator<string[]> {
+    let parts: Uint8Array[] = [];
+    let bytes = 0;
+    const endLine = (lines: string[]): string[] => {
+      if (this.#isTooLong(bytes)) this.#noteIncomplete(name, "a line is too long to check");
+      else if (bytes > 0) lines.push(Buffer.concat(parts).toString());
+      [parts, bytes] = [[], 0];
+      return lines;
+    };
+    for await (const { buffer, byteOffset, length } of this.read(name)) {
+      noteInput(length);
+      const chunk = Buffer.from(buffer, byteOffset, length);
+      const lines: string[] = [];
+      for (let start = 0; start < chunk.length; ) {
+        const found = chunk.indexOf(LINE_FEED, start);
+        const end = found < 0 ? chunk.length : found;
+        if (found < 0 || bytes > 0) {
+          bytes += end - start;
+          if (!this.#isTooLong(bytes)) parts.push(chunk.subarray(start, end));
+          if (found >= 0) endLine(lines);
+        } else if (end > start) lines.push(chunk.toString("utf8", start, end));
+        start = end + 1;
+      }
+      yield lines;
+    }
+    yield endLine([]);
+  }
+
+  #isTooLong(bytes: number): boolean {
+    return exceedsLimit(bytes, this.#limits.textBytes) || bytes > constants.MAX_STRING_LENGTH;
+  }
+
+  #fits(cost: number, keptOfFile: number): boolean {
+    const { keptBytes, reservedBytes } = this.#limits;
+    return keptOfFile + cost <= reservedBytes || !exceedsLimit(this.#keptBytes + cost, keptBytes);
+  }
+
+  #noteIncomplete(name: string, problem: string): undefined {
+    this.incomplete.set(name, `${problem}; ${LARGE_INPUT_REMEDY}`);
+  }
+}
+
+function memoryOf(json: string): number {
+  return json.length + VALUE_BYTES * (1 + countValues(json));
 }

@@ -8,7 +8,7 @@ import { type ReportFacts, readFacts } from "@odradek/operations/diagnosis/facts
 import type { ReportFinding } from "@odradek/operations/diagnosis/finding";
 import { findingsOf } from "@odradek/operations/diagnosis/rules";
 import { durationText } from "@odradek/operations/texts";
-import type { ManifestFile } from "@odradek/operations/diagnosis/facts/manifest";
+import { MANIFEST, type ManifestFile } from "@odradek/operations/diagnosis/facts/manifest";
 
 export interface ShowFlags {
   /** One to print instead. */
@@ -21,10 +21,9 @@ export async function showReport(
   flags: ShowFlags,
   terminal: Terminal,
 ): Promise<void> {
-  const content = await openReport(path, (text) => terminal.remark(`Warning: ${text}`, "warning"));
+  const content = await openReport(path);
   if (flags.file !== undefined) return await printFile(content, flags.file, terminal);
-  const facts = await readFacts(content);
-  const findings = findingsOf(facts);
+  const { facts, findings } = await diagnose(content, path);
   const missing = missingIn(facts);
   if (flags.json === true) {
     const { createdMs, odradek, servers } = facts.manifest;
@@ -48,12 +47,37 @@ export async function showReport(
   printWays(path, content, terminal);
 }
 
+/** A file that was not read completely counts as one that was not collected completely. */
+async function diagnose(
+  content: OpenedReport,
+  path: string,
+): Promise<{ facts: ReportFacts; findings: ReportFinding[] }> {
+  try {
+    const read = await readFacts(content);
+    const unread = Array.from(content.incomplete, ([file, error]) => {
+      return { file, error, source: path, bytes: 0, tookMs: 0 };
+    });
+    const files = [...read.manifest.files, ...unread];
+    const facts = { ...read, manifest: { ...read.manifest, files } };
+    return { facts, findings: findingsOf(facts) };
+  } catch (cause) {
+    // The files are parsed without a schema.
+    if (!(cause instanceof TypeError)) throw cause;
+    const excess = content.incomplete.get(MANIFEST);
+    const problem = excess
+      ? `${MANIFEST} is ${excess}`
+      : `a file has unexpected content (${cause.message}); --file prints a file as it is`;
+    throw new Failure(`Cannot check ${path}: ${problem}`, { cause });
+  }
+}
+
 async function printFile(content: OpenedReport, name: string, terminal: Terminal): Promise<void> {
   if (content.names.includes(name)) {
-    return await content.copy(name, (chunk) => {
+    for await (const chunk of content.read(name)) {
       terminal.write(chunk);
-      return terminal.flush();
-    });
+      await terminal.flush();
+    }
+    return;
   }
   const near = content.names.filter((one) => one.includes(name));
   const known = near.length === 0 ? content.names.map((one) => one.replace(/[^/]*$/, "")) : near;

@@ -113,6 +113,10 @@ const TIMEOUT_MS_MAX = 15 * 60_000;
 
 /** Open in a partition, while their coordinator knows nothing of them (KIP-664). */
 export const hangingTransactions: Rule = ({ offsets, transactions, manifest }) => {
+  // A transaction may be in the missing part of a coordinator's list, and must not be aborted.
+  if (manifest.files.some(({ file, error }) => error && file.startsWith("groups/transactions-"))) {
+    return [];
+  }
   const expected = new Set(
     transactions.flatMap(({ producerId, partitions }) =>
       (partitions ?? []).map((place) => `${producerId} ${placeName(place)}`),

@@ -13,6 +13,7 @@ import { metricSteps } from "./collect/metric_steps.ts";
 import { nodeSteps } from "./collect/node_steps.ts";
 import type { FileContent, ReportStep, Save } from "./collect/step.ts";
 import { topicSteps } from "./collect/topic_steps.ts";
+import { contentInMemory } from "./facts/content.ts";
 import { type ReportFacts, readFacts } from "./facts/facts.ts";
 import { MANIFEST, type Manifest, type ManifestFile } from "./facts/manifest.ts";
 import type { ReportFinding, Rule } from "./finding.ts";
@@ -114,11 +115,7 @@ async function collectFacts(
     files,
   };
   contents.set(MANIFEST, Buffer.from(document(manifest)));
-  return await readFacts({
-    names: [...contents.keys()],
-    bytes: async (name) => contents.get(name),
-    text: async (name) => contents.get(name)?.toString(),
-  });
+  return await readFacts(contentInMemory(contents));
 }
 
 function ignore(): void {}

@@ -40,7 +40,7 @@ export const lostVoters: Rule = (facts) => {
     fault:
       `there is no active controller, and ${names} restarted without the voter's metadata ` +
       `directory${count}: the volume was lost or emptied`,
-    sinceMs: Math.min(...lines.map(({ timeMs }) => timeMs)),
+    sinceMs: lines.reduce((first, { timeMs }) => Math.min(first, timeMs), Infinity),
     remedy: isMost ? REMEDY_MOST : REMEDY_FEW,
     files: [...new Set(lines.map(({ file }) => file))],
   };

@@ -57,7 +57,7 @@ export function insideSteps(
         const problems: string[] = [];
         for (const pod of pods) {
           try {
-            const archive = await reportOf(pod, { kubectl, flags, signal });
+            const archive = reportOf(pod, { kubectl, flags, signal });
             return await takeOver(archive, { save, miss });
           } catch (error) {
             signal.throwIfAborted();
@@ -85,17 +85,14 @@ interface Asking extends InsideOptions {
   readonly signal: AbortSignal;
 }
 
-async function reportOf({ name, container }: Pod, asking: Asking): Promise<Uint8Array> {
+function reportOf({ name, container }: Pod, asking: Asking): AsyncIterable<Uint8Array> {
   const { kubectl, flags, signal } = asking;
   const command = [...(COMMANDS.get(container) ?? []), "--out-dir=-", ...flags];
-  const parts: Uint8Array[] = [];
-  const pieces = kubectl.read(["exec", name, `--container=${container}`, "--", ...command], signal);
-  for await (const piece of pieces) parts.push(piece);
-  return Buffer.concat(parts);
+  return kubectl.read(["exec", name, `--container=${container}`, "--", ...command], signal);
 }
 
 async function takeOver(
-  archive: Uint8Array,
+  archive: AsyncIterable<Uint8Array>,
   { save, miss }: { readonly save: Save; readonly miss: Miss },
 ): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), "odradek-report-"));
@@ -107,7 +104,7 @@ async function takeOver(
     const files = manifest?.files ?? [];
     const sources = new Map(files.map(({ file, source }) => [file, source]));
     for (const name of content.names.filter((one) => one !== MANIFEST)) {
-      await save(name, (await content.bytes(name)) ?? "", sources.get(name));
+      await save(name, content.read(name), sources.get(name));
     }
     for (const { file, error } of files) if (error !== null) miss(file, error);
   } finally {

@@ -27,12 +27,15 @@ interface ToldRecord {
 
 export async function lastChanges(content: ReportContent): Promise<Changes> {
   const changes = { leaderLost: new Map(), inSync: new Map(), fenced: new Map() };
+  const size = (): number => changes.leaderLost.size + changes.inSync.size + changes.fenced.size;
   // Each node has the same log; one may be behind.
   for (const name of content.names.filter((one) => one.endsWith("/metadata/last-records.jsonl"))) {
-    for (const line of ((await content.text(name)) ?? "").split("\n")) {
+    await content.lines(name, (line) => {
       const record = parsed<ToldRecord>(line);
+      const before = size();
       if (record !== undefined) note(record, changes);
-    }
+      return size() > before;
+    });
   }
   return changes;
 }
@@ -61,5 +64,6 @@ export function firstOf<Place>(
   times: ReadonlyMap<Place, number>,
 ): number | null {
   const known = places.map((place) => times.get(place)).filter((time) => time !== undefined);
-  return known.length < places.length || known.length === 0 ? null : Math.min(...known);
+  if (known.length < places.length || known.length === 0) return null;
+  return known.reduce((a, b) => Math.min(a, b));
 }

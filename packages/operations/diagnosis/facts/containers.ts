@@ -1,7 +1,7 @@
 // What a report holds of the containers in which a cluster runs by Docker.
 
 import { onOneLine } from "@odradek/base/texts/one_line";
-import type { ReportContent } from "./content.ts";
+import { lastLineOf, type ReportContent } from "./content.ts";
 import { parsed } from "./parsed.ts";
 import type { LogLine } from "./runs.ts";
 
@@ -59,8 +59,7 @@ export async function containerFacts(content: ReportContent): Promise<readonly C
   const told = parsed<readonly ToldContainer[]>(await content.text(CONTAINERS)) ?? [];
   return await Promise.all(
     told.map(async (one) => {
-      const log = (await content.text(containerLog(one.name))) ?? "";
-      const line = log.trimEnd().split("\n").at(-1) ?? "";
+      const line = await lastLineOf(content, containerLog(one.name));
       const { level = "error", msg = line } = parsed<Partial<LogLine>>(line) ?? {};
       return msg === "" || !/^(error|fatal)$/.test(level)
         ? one

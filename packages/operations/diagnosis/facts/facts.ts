@@ -124,10 +124,11 @@ export async function readFacts(content: ReportContent): Promise<ReportFacts> {
   const lines = async <T>(pattern: RegExp): Promise<T[]> => {
     const found: T[] = [];
     for (const name of content.names.filter((one) => pattern.test(one))) {
-      for (const line of ((await content.text(name)) ?? "").split("\n")) {
+      await content.lines(name, (line) => {
         const item = parsed<T>(line);
         if (item !== undefined) found.push(item);
-      }
+        return item !== undefined;
+      });
     }
     return found;
   };
@@ -141,12 +142,15 @@ export async function readFacts(content: ReportContent): Promise<ReportFacts> {
     // Files stand in the order in which they came.
     return new Map([...found].sort(([a], [b]) => Number(a) - Number(b)));
   };
+  // These come first, since the files about partitions can exhaust the reader's memory budget.
+  const manifest = (await document<Manifest>(MANIFEST)) as Manifest;
+  const nodes = await nodeFacts(content);
   const settings = await lines<{ topic: string; settings: ToldSetting[] }>(
     /^config\/topics\.jsonl$/,
   );
   const scramUsers = await document<readonly ToldUser[]>("config/users.json");
   return {
-    manifest: (await document<Manifest>(MANIFEST)) as Manifest,
+    manifest,
     way: (await document<{ way?: Way }>("cluster/nodes.json"))?.way,
     quorum: await document("cluster/quorum.json"),
     partitions: await lines(/^topics\/partitions\.jsonl$/),
@@ -161,7 +165,7 @@ export async function readFacts(content: ReportContent): Promise<ReportFacts> {
     lastMetadata: content.names.includes("topics/partitions.jsonl")
       ? undefined
       : await newestMetadata(await byNode(/^nodes\/(.*)\/metadata\/summary\.json$/), lines),
-    nodes: await nodeFacts(content),
+    nodes,
     scramUsers: scramUsers && new Map(scramUsers.map((one) => [one.user, one.mechanisms])),
     platformRuns: await platformRuns(content),
     logged: await loggedLines(content),

@@ -1,6 +1,6 @@
 // What a report holds of Kubernetes.
 
-import type { ReportContent } from "./content.ts";
+import { lastLineOf, type ReportContent } from "./content.ts";
 import { parsed } from "./parsed.ts";
 
 export interface ToldPod {
@@ -64,7 +64,7 @@ export async function kubernetesFacts(content: ReportContent): Promise<Kubernete
 async function lastLine(content: ReportContent, pod: string): Promise<string | undefined> {
   const logs = content.names.filter((name) => name.startsWith(`reports/logs/${pod}`));
   for (const name of logs.toSorted((a, b) => Number(b.endsWith(".0")) - Number(a.endsWith(".0")))) {
-    const line = (await content.text(name))?.trimEnd().split("\n").at(-1) ?? "";
+    const line = await lastLineOf(content, name);
     if (line !== "") return parsed<{ readonly msg?: string }>(line)?.msg ?? line;
   }
   return undefined;

@@ -1,6 +1,6 @@
 // What a report holds of each node: the runs that its log tells of, its machine, its clock.
 
-import type { ReportContent } from "./content.ts";
+import { matchingLines, type ReportContent } from "./content.ts";
 import { MANIFEST, type Manifest } from "./manifest.ts";
 import { parsed } from "./parsed.ts";
 import { type NodeRun, runsIn } from "./runs.ts";
@@ -58,7 +58,8 @@ export async function nodeFacts(content: ReportContent): Promise<ReadonlyMap<str
     const limits = (await content.text(`${folder}/system/limits`)) ?? "";
     const [, openFiles] = /^Max open files\s+(\d+)/m.exec(limits) ?? [];
     const asked = parsed<Asked>(await content.text(`${folder}/asked.json`));
-    const metrics = (await content.text(`metrics/${id}/first.txt`)) ?? "";
+    const series = [REFUSED_LOGINS, VOTERS, CERTIFICATE];
+    const metrics = (await matchingLines(content, `metrics/${id}/first.txt`, series)).join("\n");
     const [, refusedLogins] = REFUSED_LOGINS.exec(metrics) ?? [];
     const [, voters] = VOTERS.exec(metrics) ?? [];
     found.set(id, {
@@ -105,13 +106,13 @@ async function systemOf(
 async function damagedIn(content: ReportContent, names: readonly string[]): Promise<DamagedLog[]> {
   const damaged: DamagedLog[] = [];
   for (const file of names.filter((name) => /\/replicas(-\d+)?\.jsonl$/.test(name))) {
-    for (const line of ((await content.text(file)) ?? "").split("\n")) {
+    await content.lines(file, (line) => {
       const told = parsed<{ readonly replica: string; readonly problems?: string[] }>(line);
       const problem = told?.problems?.[0];
-      if (told !== undefined && problem !== undefined) {
-        damaged.push({ replica: told.replica, problem, file });
-      }
-    }
+      if (told === undefined || problem === undefined) return false;
+      damaged.push({ replica: told.replica, problem, file });
+      return true;
+    });
   }
   return damaged;
 }

@@ -1,6 +1,6 @@
 // What nodes measure of their clients' trouble, from the two samples of their metrics.
 
-import type { ReportContent } from "./content.ts";
+import { matchingLines, type ReportContent } from "./content.ts";
 
 export interface ClientSample {
   /** Its id. */
@@ -25,13 +25,8 @@ export async function clientSamples(content: ReportContent): Promise<readonly Cl
   for (const file of content.names) {
     const [, node] = /^metrics\/([^/]+)\/second\.txt$/.exec(file) ?? [];
     if (node === undefined) continue;
-    const before = new Map(
-      linesOf(await content.text(`metrics/${node}/first.txt`)).map(([series, value]) => [
-        series,
-        value,
-      ]),
-    );
-    for (const [series, value] of linesOf(await content.text(file))) {
+    const before = new Map(await readSeries(content, `metrics/${node}/first.txt`));
+    for (const [series, value] of await readSeries(content, file)) {
       const [, name = "", labels = ""] = LINE.exec(`${series} 0`) ?? [];
       samples.push({
         node,
@@ -45,12 +40,9 @@ export async function clientSamples(content: ReportContent): Promise<readonly Cl
   return samples;
 }
 
-function linesOf(text = ""): readonly (readonly [series: string, value: number])[] {
-  return text
-    .split("\n")
-    .filter((line) => NAMES.test(line))
-    .map((line) => {
-      const at = line.lastIndexOf(" ");
-      return [line.slice(0, at), Number(line.slice(at + 1))];
-    });
+async function readSeries(content: ReportContent, file: string): Promise<[string, number][]> {
+  return (await matchingLines(content, file, [NAMES])).map((line) => {
+    const at = line.lastIndexOf(" ");
+    return [line.slice(0, at), Number(line.slice(at + 1))];
+  });
 }
