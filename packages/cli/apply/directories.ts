@@ -15,7 +15,7 @@ export interface FoundManifests {
 
 const MANIFEST = /^[^.].*\.(ya?ml|json)$/i;
 /** Also matches hidden files and names such as `topics.yaml.tpl`. */
-const POSSIBLE_MANIFEST = /\.(ya?ml|json)(\.|$)/i;
+const POSSIBLE_MANIFEST = /\.(ya?ml|json)(\.|$)|^Kustomization$/i;
 const IGNORED_DIRECTORIES = [".git", "node_modules"];
 const FIRST_KEYS = ["apiVersion", "kind", "metadata", "incomplete", ...SECTIONS];
 const MANIFEST_START = new RegExp(`^[\\s{]*["']?(${FIRST_KEYS.join("|")})["']?[ \\t]*:`);

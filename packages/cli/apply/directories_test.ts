@@ -1,11 +1,12 @@
 // Which files of a directory `apply` reads, and which it protects from --prune.
 
-import { mkdtempDisposable, writeFile } from "node:fs/promises";
+import { mkdir, mkdtempDisposable, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { findManifests } from "./directories.ts";
+import { readManifests } from "./files.ts";
 
 const test = suite("findManifests");
 
@@ -29,6 +30,26 @@ test("a manifest with a wrong extension counts as skipped, and other files do no
   const { applied, skipped } = await findManifests([folder.path], false);
   const names = [applied, skipped].map((paths) => paths.map((path) => basename(path)));
   assert.equal(names, [["a.yaml"], Object.keys(misnamed)]);
+});
+
+test("a kustomization needs no kind, and what it includes is protected from --prune", async () => {
+  await using folder = await mkdtempDisposable(join(tmpdir(), "odradek-manifests-"));
+  await mkdir(join(folder.path, "base"));
+  await writeFile(join(folder.path, "a.yaml"), "topics: [{name: a}]");
+  await writeFile(join(folder.path, "base/b.yaml"), "topics: [{name: b}]");
+  const read = async (text: string) => {
+    await writeFile(join(folder.path, "kustomization.yaml"), text);
+    return await readManifests({ file: [folder.path] });
+  };
+  for (const head of ["", "apiVersion: kustomize.config.k8s.io/v1beta1", "kind: Kustomization"]) {
+    const { resources, spared, unreadable, warnings } = await read(
+      `${head}\nresources: [a.yaml, base/]`,
+    );
+    assert.equal([resources.length, [...spared], unreadable], [1, ["topic b"], []]);
+    assert.match(warnings.join(), "ignoring a resource of kind Kustomization");
+    assert.is((await read(`${head}\nresources: [.., example.com/x]`)).unreadable.length, 2);
+  }
+  assert.is((await read("topics: [{name: c}]")).resources.length, 2);
 });
 
 test.run();

@@ -1,6 +1,7 @@
 // Reads the manifests and passwords that `apply` is given.
 
-import { dirname, isAbsolute, join } from "node:path";
+import { existsSync } from "node:fs";
+import { dirname, isAbsolute, join, resolve, sep } from "node:path";
 import { Fault } from "@odradek/base";
 import { MANIFEST_BYTES_MAX, sizeText } from "@odradek/base/texts/size_limits.mjs";
 import { placeholderIn } from "@odradek/metadata/configs/credentials/placeholder";
@@ -34,7 +35,17 @@ export async function readManifests(flags: ManifestFlags): Promise<DeclaredState
     const what = `skipping ${counted("file", names)}, whose resources are left unchanged`;
     manifest.warnings.push(what + hint);
   }
+  checkIncludes(manifest, flags.file);
   return manifest;
+}
+
+/** A Kustomization's source outside the given paths, or at a URL, may declare anything. */
+function checkIncludes({ includes, unreadable }: DeclaredState, given: readonly string[]): void {
+  const roots = given.map((path) => join(resolve(path), sep));
+  for (const [path, entry] of includes) {
+    if (roots.some((root) => (path + sep).startsWith(root)) && existsSync(path)) continue;
+    unreadable.push(`${entry} was not read; render the Kustomization`);
+  }
 }
 
 async function readAll(paths: readonly string[]): Promise<YamlFile[]> {

@@ -118,6 +118,8 @@ export interface DeclaredState {
   readonly spared: Set<string>;
   /** The errors of skipped input, whose declarations are therefore unknown. */
   readonly unreadable: string[];
+  /** What Kustomizations include: the origin and the entry, by absolute path. */
+  readonly includes: Map<string, string>;
   /** The sections that an export marked as incomplete, with the origin of the mark. */
   readonly incomplete: Map<"topics" | "brokers", string>;
   /** The values of the label `strimzi.io/cluster`; empty if the user selected clusters. */

@@ -2,8 +2,9 @@
 
 import { Fault } from "@odradek/base";
 import { type Declared, type DeclaredState, quotaLabel, resourceLabel } from "../state.ts";
+import { isKustomization, readIncludes } from "./kustomization.ts";
 import { readNative } from "./native.ts";
-import { StrimziReader } from "./strimzi.ts";
+import { ignoreKind, StrimziReader } from "./strimzi.ts";
 import { YamlReader } from "./yaml_tree.ts";
 import { invalidAt } from "./yaml_value.ts";
 
@@ -31,6 +32,7 @@ export function parseManifest(
     ownedUsers: new Set(),
     spared: new Set(),
     unreadable: [],
+    includes: new Map(),
     incomplete: new Map(),
     strimziClusters: new Set(),
     warnings: [],
@@ -42,7 +44,10 @@ export function parseManifest(
     for (const document of yaml.documents(text, path)) {
       isEmpty = false;
       const keys = document.mapping();
-      if (keys.has("kind") || keys.has("apiVersion")) strimzi.read(document);
+      if (isKustomization(document, path)) {
+        ignoreKind(document, "Kustomization", manifest);
+        readIncludes(document, path, manifest);
+      } else if (keys.has("kind") || keys.has("apiVersion")) strimzi.read(document);
       else readNative(document, path, manifest);
     }
     // An empty file is usually the result of a failed command, and --prune must not act on it.

@@ -2,6 +2,7 @@
 
 import { Fault } from "@odradek/base";
 import { aclKey, type DeclaredState, quotaKey, resourceLabel, SECTIONS } from "../state.ts";
+import { KUSTOMIZATION_FILE } from "./kustomization.ts";
 import { parseManifest, type YamlFile } from "./manifest.ts";
 
 /** Other YAML and JSON files, such as CI workflows, need not be valid manifests. */
@@ -21,7 +22,7 @@ export async function spareSkippedFile(
   const { spared, unmanagedTopics, unmanagedUsers } = manifest;
   try {
     const file = await read();
-    if (!MAY_DECLARE.test(file.text)) return false;
+    if (!MAY_DECLARE.test(file.text) && !KUSTOMIZATION_FILE.test(file.path)) return false;
     const skipped = parseManifest([file]);
     const keys = [
       ...skipped.resources.map(resourceLabel),
@@ -36,6 +37,7 @@ export async function spareSkippedFile(
     }
     for (const name of skipped.unmanagedTopics) unmanagedTopics.add(name);
     for (const name of skipped.unmanagedUsers) unmanagedUsers.add(name);
+    for (const [path, entry] of skipped.includes) manifest.includes.set(path, entry);
     for (const problem of skipped.unreadable) manifest.unreadable.push(problem);
   } catch (error) {
     if (!(error instanceof Fault)) throw error;

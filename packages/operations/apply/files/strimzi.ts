@@ -54,7 +54,7 @@ export class StrimziReader {
       const kind = kindOf(resource);
       if (kind === "Secret") this.#secrets.push(resource);
       else if (KINDS.includes(kind)) this.#readManaged(resource);
-      else ignoreKind(resource, this.#manifest);
+      else ignoreKind(resource, kind, this.#manifest);
     }
   }
 
@@ -101,8 +101,7 @@ function reasonToSkip(resource: YamlValue): string | undefined {
   return isPaused ? `it has the annotation ${pause}` : undefined;
 }
 
-function ignoreKind(resource: YamlValue, manifest: DeclaredState): void {
-  const kind = kindOf(resource);
+export function ignoreKind(resource: YamlValue, kind: string, manifest: DeclaredState): void {
   // With --prune, ignoring a misspelled kind would delete its topic or user.
   const similar = similarName(kind, KINDS);
   if (similar !== undefined) resource.required("kind").fail(`unknown kind ${kind}; use ${similar}`);
