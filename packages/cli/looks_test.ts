@@ -126,8 +126,9 @@ test("describeGroups shows a bold title, and lag in yellow", async () => {
   for (const paint of [coloured, plain]) {
     const terminal = new MemoryTerminal("", { paint });
     const flags = { group: ["old"] };
-    const admin = new Admin(fake.cluster());
-    const context = { admin, flags, terminal, now: () => fake.clock.now() };
+    const cluster = fake.cluster();
+    const admin = new Admin(cluster);
+    const context = { cluster, admin, flags, terminal, now: () => fake.clock.now() };
     await fake.clock.runFor(describeGroups(context));
     texts.push([terminal.output, ...terminal.remarks].join("\n"));
   }

@@ -1,17 +1,23 @@
 // odradek delete-records: cuts off the beginning of partitions (kafka-delete-records).
 
-import { Admin, BrokerRefused, type RecordsToDelete } from "@odradek/client";
+import { Admin, BrokerRefused, type Cluster, type RecordsToDelete } from "@odradek/client";
+import { chunks } from "@odradek/operations/diagnosis/collect/lines";
+import { loadTopics } from "@odradek/operations/topic_metadata";
 import type { CliCommand } from "../command.ts";
 import { Failure } from "../failure.ts";
 import { addConnectionFlags, connection } from "../flags/connection.ts";
 import { readJson } from "../input/json_file.ts";
-import { checkVersion, readTopicPartition } from "../input/partition_list.ts";
+import { checkVersion, mapPartitions, readTopicPartition } from "../input/partition_list.ts";
+import { printJson } from "../json_output.ts";
 import type { Terminal } from "../terminal.ts";
 
 interface DeleteRecordsFlags {
   readonly offsetJsonFile: string;
   readonly json?: boolean;
 }
+
+/** The client sends a request for each partition. */
+const PARTITIONS_IN_FLIGHT = 5000;
 
 export const deleteRecords: CliCommand = {
   name: "delete-records",
@@ -34,10 +40,14 @@ async function run(flags: DeleteRecordsFlags, terminal: Terminal): Promise<void>
   const { cluster } = await connection({ ...flags }, { terminal });
   await using _ = cluster;
   const admin = new Admin(cluster);
-  await checkPartitions(admin, cuts);
+  await loadTopics(cluster, cuts);
+  checkPartitions(cluster, cuts);
   if (flags.json !== true) terminal.print("Executing records delete operation");
-  const outcomes = await admin.deleteRecords(cuts);
-  if (flags.json === true) terminal.print(jsonOf(outcomes));
+  const outcomes = new Map<RecordsToDelete, number | BrokerRefused>();
+  for (const batch of chunks(cuts, PARTITIONS_IN_FLIGHT)) {
+    for (const [cut, outcome] of await admin.deleteRecords(batch)) outcomes.set(cut, outcome);
+  }
+  if (flags.json === true) await printJson(terminal, jsonOf(outcomes));
   else terminal.print("Records delete operation completed:");
   let failures = 0;
   for (const [{ topic, partition }, outcome] of outcomes) {
@@ -51,19 +61,18 @@ async function run(flags: DeleteRecordsFlags, terminal: Terminal): Promise<void>
   if (failures > 0) throw new Failure("");
 }
 
-function jsonOf(outcomes: ReadonlyMap<RecordsToDelete, number | BrokerRefused>): string {
-  return JSON.stringify({
+function jsonOf(outcomes: ReadonlyMap<RecordsToDelete, number | BrokerRefused>): object {
+  return {
     partitions: [...outcomes].map(([{ topic, partition }, outcome]) =>
       outcome instanceof BrokerRefused
         ? { topic, partition, error: outcome.error, message: outcome.message }
         : { topic, partition, lowWatermark: outcome }
     ),
-  });
+  };
 }
 
-/** A partition that nobody knows will not come: Kafka's tool waits a minute for it. */
-async function checkPartitions(admin: Admin, cuts: readonly RecordsToDelete[]): Promise<void> {
-  const topics = new Map((await admin.listTopics()).map((topic) => [topic.name, topic]));
+/** Fails at once for an unknown partition, for which Kafka's tool waits a minute. */
+function checkPartitions({ view: { topics } }: Cluster, cuts: readonly RecordsToDelete[]): void {
   const unknown = cuts.filter(({ topic, partition }) =>
     topics.get(topic)?.partitions[partition] === undefined
   );
@@ -75,7 +84,7 @@ async function checkPartitions(admin: Admin, cuts: readonly RecordsToDelete[]): 
 async function readCuts(path: string, terminal: Terminal): Promise<RecordsToDelete[]> {
   const document = await readJson(path);
   checkVersion(document);
-  const cuts = document.field("partitions").map((entry) => ({
+  const cuts = mapPartitions(document.field("partitions"), (entry) => ({
     ...readTopicPartition(entry),
     offset: entry.field("offset").integer(),
   }));

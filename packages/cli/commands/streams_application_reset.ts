@@ -45,5 +45,5 @@ async function run(flags: ApplicationFlags, terminal: Terminal): Promise<void> {
   const { cluster } = await connection({ commandConfig: flags.configFile, ...flags }, { terminal });
   await using _ = cluster;
   const admin = new Admin(cluster);
-  await resetApplication({ admin, flags, terminal, now: () => systemClock.now() });
+  await resetApplication({ cluster, admin, flags, terminal, now: () => systemClock.now() });
 }

@@ -1,7 +1,7 @@
 // The flags of `groups`, as they come from the command line, and which of them can stand together.
 
 import { systemClock } from "@odradek/base";
-import { Admin } from "@odradek/client";
+import type { Admin, Cluster } from "@odradek/client";
 import { Failure } from "../failure.ts";
 import { connection } from "../flags/connection.ts";
 import type { Terminal } from "../terminal.ts";
@@ -40,6 +40,7 @@ export interface GroupsFlags {
 
 /** What the verbs work with. */
 export interface GroupsContext {
+  readonly cluster: Cluster;
   readonly admin: Admin;
   readonly flags: GroupsFlags;
   readonly terminal: Terminal;
@@ -57,7 +58,7 @@ export async function runGroupsAction<Flags extends GroupsFlags>(
   const settings = callTimeoutMs === undefined ? {} : { callTimeoutMs };
   const { cluster } = await connection({ ...(flags as GroupsFlags) }, { terminal, ...settings });
   await using _ = cluster;
-  await action({ admin: new Admin(cluster), flags, terminal, now: () => systemClock.now() });
+  await action({ cluster, admin: cluster.admin, flags, terminal, now: () => systemClock.now() });
 }
 
 /** The actions for groups of every type. */

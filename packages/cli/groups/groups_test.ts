@@ -48,7 +48,8 @@ interface Ran {
 async function ran(fake: FakeCluster, verb: Verb, flags: GroupsFlags): Promise<Ran> {
   const terminal = new MemoryTerminal();
   const now = (): number => fake.clock.now();
-  const context = { admin: new Admin(fake.cluster()), flags, terminal, now };
+  const cluster = fake.cluster();
+  const context = { cluster, admin: new Admin(cluster), flags, terminal, now };
   let isDone = false;
   const running = verb(context).then(() => undefined, (error: Error) => error.message)
     .finally(() => (isDone = true));

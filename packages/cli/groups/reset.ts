@@ -9,8 +9,10 @@ import {
   type ResolvedReset,
 } from "@odradek/operations/groups/reset";
 import { placeName } from "@odradek/operations/texts";
+import { loadTopics } from "@odradek/operations/topic_metadata";
 import { Failure } from "../failure.ts";
 import { showFailure } from "../failure_text.ts";
+import { printJson } from "../json_output.ts";
 import type { GroupsContext } from "./flags.ts";
 import { sortedGroups } from "./list.ts";
 import { exportText, type Planned, readOffsets } from "./reset_file.ts";
@@ -37,7 +39,7 @@ interface ResetOptions {
 export async function resetOffsets(context: GroupsContext): Promise<void> {
   const { admin, flags } = context;
   const groupIds = flags.group ?? (await sortedGroups(admin)).map(({ groupId }) => groupId);
-  showReset(context, await resetGroups(context, { type: "consumer", groupIds }));
+  await showReset(context, await resetGroups(context, { type: "consumer", groupIds }));
 }
 
 /** Plans all inactive groups before it changes one, so an invalid argument changes nothing. */
@@ -51,6 +53,7 @@ export async function resetGroups(
   }
   const { fromFile: path } = flags;
   const file = path === undefined ? undefined : await readOffsets(path, flags.group, terminal);
+  if (file && flags.group === undefined) await loadTopics(context.cluster, groupIds.flatMap(file));
   const byFlags = { to: resetTargetOf(context), topics: flags.topic?.map(parseTopicScope) };
   const errors: string[] = [];
   const plans = [];
@@ -83,15 +86,23 @@ export function resetTargetOf({ flags, now }: GroupsContext): ResetTarget {
   return flags.toOffset ?? (flags.toLatest === true ? "latest" : "earliest");
 }
 
-/** Warns of each target that is outside the log. */
+const WARNINGS_MAX = 10_000;
+
+/** Warns of targets that are outside the log. */
 export async function planReset(
-  { admin, terminal }: GroupsContext,
+  { cluster, terminal }: GroupsContext,
   group: TypedGroup,
   reset: GroupReset,
 ): Promise<Planned[]> {
-  const resets = await planGroupReset(admin, group, reset);
-  for (const text of resets.flatMap((one) => warningOf(one) ?? []))
-    terminal.remark(text, "warning");
+  const resets = await planGroupReset(cluster, group, reset);
+  let count = 0;
+  for (const one of resets) {
+    const text = warningOf(one);
+    if (text !== undefined && ++count <= WARNINGS_MAX) terminal.remark(text, "warning");
+  }
+  if (count > WARNINGS_MAX) {
+    terminal.remark(`${count - WARNINGS_MAX} more offsets are outside the log`, "warning");
+  }
   const { groupId } = group;
   return resets.map(({ topic, partition, offset }) => ({ groupId, topic, partition, offset }));
 }
@@ -117,17 +128,19 @@ const COLUMNS = [
 ];
 
 /** Throws Failure, after the output, if the outcome has errors. */
-export function showReset(
+export async function showReset(
   { flags, terminal }: GroupsContext,
   { offsets: planned, errors, hasSeveral, internalTopics }: ResetOutcome,
   print = (rows: readonly TableRow[]): void => printTable(terminal, COLUMNS, rows),
-): void {
+): Promise<void> {
   for (const error of errors) showFailure(terminal, `\nError: ${error}`, flags.json);
   if (flags.json === true) {
     const offsets = planned.map(({ groupId: group, ...rest }) => ({ group, ...rest }));
-    terminal.print(JSON.stringify({ isExecuted: flags.execute === true, offsets, internalTopics }));
-  } else if (flags.export === true) terminal.print(`${exportText(planned, hasSeveral)}\n`);
-  else {
+    await printJson(terminal, { isExecuted: flags.execute === true, offsets, internalTopics });
+  } else if (flags.export === true) {
+    for (const one of planned) terminal.print(exportText([one], hasSeveral));
+    terminal.print(planned.length === 0 ? "\n" : "");
+  } else {
     terminal.print("");
     print(planned.map((one) => [one.groupId, one.topic, one.partition, one.offset]));
   }

@@ -33,7 +33,7 @@ export function printTable(
   rows: readonly TableRow[],
 ): void {
   const widths = columns.map(({ width, isFixed = false }, i) =>
-    isFixed ? width : Math.max(width, ...rows.map((row) => textOf(row[i]).length))
+    isFixed ? width : rows.reduce((max, row) => Math.max(max, textOf(row[i]).length), width)
   );
   const padded = (row: TableRow): string[] =>
     row.map((cell, i) => {

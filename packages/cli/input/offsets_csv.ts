@@ -46,12 +46,13 @@ export function parseOffsetsCsv(text: string): OffsetsTable {
   const titles: CsvRow[] = [];
   const rows = new Map<string, OffsetRow>();
   const overridden: OffsetRow[] = [];
+  const names = new Map<string, string>();
   let columns: Columns | undefined;
   for (const row of csvRows(text, declared ?? detectSeparator(text))) {
     if (declared !== undefined && row.line === 1) continue;
     if (columns !== undefined || isData(row) || titles.length === HEAD_ROWS) {
       columns ??= defaultColumns(row);
-      const earlier = addRow(rows, readRow(row, columns));
+      const earlier = addRow(rows, readRow(row, columns, names));
       if (earlier !== undefined) overridden.push(earlier);
       if (exceedsLimit(rows.size + overridden.length, OFFSETS_MAX)) {
         fail(row, `the file exceeds the limit of ${OFFSETS_MAX} offsets; ${LARGE_INPUT_REMEDY}`);
@@ -120,7 +121,14 @@ function defaultColumns(row: CsvRow): Columns {
   return [...Array.from({ length: indent }, () => undefined), ...DEFAULT_ORDER.slice(-width)];
 }
 
-function readRow(row: CsvRow, columns: Columns): OffsetRow {
+/** One copy of each name. A substring would retain the text of the whole file. */
+function intern(names: Map<string, string>, name: string): string {
+  const copy = names.get(name) ?? Buffer.from(name).toString();
+  names.set(copy, copy);
+  return copy;
+}
+
+function readRow(row: CsvRow, columns: Columns, names: Map<string, string>): OffsetRow {
   const { cells, line } = row;
   if (cells.length > columns.length || cells.length <= columns.findLastIndex(Boolean)) {
     failShape(row, `${columns.map((column) => column ?? "").join(",")} as in the rows above`);
@@ -131,12 +139,12 @@ function readRow(row: CsvRow, columns: Columns): OffsetRow {
     if (typeof value === "number") return value;
     return fail(row, `${column} "${excerpt(cell(column))}" ${value}`);
   };
-  const topic = cell("topic").trim();
+  const topic = intern(names, cell("topic").trim());
   if (!isTopicName(topic)) {
     const expected = "1 to 249 ASCII letters, digits, '.', '_' or '-'";
     fail(row, `topic "${excerpt(topic)}" is not a topic name; expected ${expected}`);
   }
-  const groupId = columns.includes("group") ? cell("group") : undefined;
+  const groupId = columns.includes("group") ? intern(names, cell("group")) : undefined;
   if (groupId === "") fail(row, "the group is empty; name it in every row");
   const partition = integer("partition", PARTITION_MAX);
   // An offset beyond the log, such as Java's Long.MAX_VALUE, is reset to the end of the log.

@@ -13,6 +13,17 @@ export function checkVersion(document: JsonValue): void {
   if (version !== undefined && version.integer() !== 1) version.reject("1");
 }
 
+/** Throws Fault "configuration" if the list is too long. */
+export function mapPartitions<T>(list: JsonValue, read: (entry: JsonValue) => T): T[] {
+  let count = 0;
+  return list.map((entry) => {
+    if (exceedsLimit(++count, PARTITIONS_MAX)) {
+      list.reject(`at most ${PARTITIONS_MAX} partitions; split it, or ${LARGE_INPUT_REMEDY}`);
+    }
+    return read(entry);
+  });
+}
+
 /** Reads the field `partitions`. Throws Fault "configuration" if it is empty or has duplicates. */
 export function readPartitionList<T extends TopicPartition>(
   document: JsonValue,
@@ -20,10 +31,7 @@ export function readPartitionList<T extends TopicPartition>(
 ): T[] {
   const list = document.field("partitions");
   const seen = new Map<string, JsonValue>();
-  const partitions = list.map((entry) => {
-    if (exceedsLimit(seen.size + 1, PARTITIONS_MAX)) {
-      list.reject(`at most ${PARTITIONS_MAX} partitions; split it, or ${LARGE_INPUT_REMEDY}`);
-    }
+  const partitions = mapPartitions(list, (entry) => {
     const one = read(entry);
     const name = `${one.topic}-${one.partition}`;
     const first = seen.get(name);

@@ -11,6 +11,7 @@ import type { Command } from "commander";
 import { Failure } from "../failure.ts";
 import { failureText } from "../failure_text.ts";
 import { addConnectionFlags, connection } from "../flags/connection.ts";
+import { printJson } from "../json_output.ts";
 import type { Terminal } from "../terminal.ts";
 import { OperationDisplay } from "./operation_display.ts";
 
@@ -89,9 +90,9 @@ export async function runPlanned<Plan extends OperationPlan, Base extends object
   using display = new OperationDisplay(terminal, { isJson });
   const context = { ...base, signal, report: display.report };
   let plan: Plan | null = null;
-  const finish = (status: Status, fields: object = {}): void => {
+  const finish = async (status: Status, fields: object = {}): Promise<void> => {
     display.clear();
-    if (isJson) terminal.print(JSON.stringify({ status, plan, ...fields }));
+    if (isJson) await printJson(terminal, { status, plan, ...fields });
   };
   try {
     plan = await command.plan(context);
@@ -103,20 +104,20 @@ export async function runPlanned<Plan extends OperationPlan, Base extends object
     const status = showPlan(plan, { flags, terminal });
     if (status === undefined) {
       const result = await command.execute(plan, context);
-      finish("done", { result });
+      await finish("done", { result });
       if (!isJson) terminal.print("Done.");
-    } else finish(status);
+    } else await finish(status);
   } catch (error) {
     if (signal.aborted) {
       const { resumeHint = RESUME } = command;
       const hint = typeof resumeHint === "string" ? resumeHint : resumeHint();
-      finish("interrupted");
+      await finish("interrupted");
       throw new Failure(`Interrupted. ${hint}`, { exitCode: INTERRUPTED });
     }
     const isExpected = [Fault, BrokerRefused, Failure, Unsupported].some(
       (type) => error instanceof type,
     );
-    if (isExpected) finish("failed", { error: failureText(error) });
+    if (isExpected) await finish("failed", { error: failureText(error) });
     throw error;
   }
   if (plan.obstacles.length > 0) throw new Failure("Nothing was changed.");

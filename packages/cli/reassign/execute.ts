@@ -3,6 +3,7 @@
 
 import { type Admin, BrokerRefused } from "@odradek/client";
 import { Failure } from "../failure.ts";
+import { printJson } from "../json_output.ts";
 import { failed, partitionsOf, withLogDirs } from "./current.ts";
 import { directoryMoves, moveDirectories } from "./directory_moves.ts";
 import type { ReassignContext } from "./flags.ts";
@@ -29,7 +30,8 @@ export async function execute(context: ReassignContext): Promise<void> {
   const current = placementsJson(before);
   if (flags.json !== true) {
     terminal.print(`${terminal.paint("title", "Current partition replica assignment")}\n`);
-    terminal.print(`${JSON.stringify(current)}\n`);
+    await printJson(terminal, current);
+    terminal.print("");
     terminal.print("Save this to use as the --reassignment-json-file option during rollback");
   }
   await setThrottles(context, copyingOf({ wanted: placements, current: before, moving }));
@@ -47,12 +49,12 @@ export async function execute(context: ReassignContext): Promise<void> {
     replicas,
   }));
   if (flags.wait !== true) {
-    if (flags.json === true) terminal.print(JSON.stringify({ current, started }));
+    if (flags.json === true) await printJson(terminal, { current, started });
     return;
   }
   await untilMoved(context, placements);
   const verdict = await verdictOn(context, placements);
-  if (flags.json === true) terminal.print(JSON.stringify({ current, started, ...verdict }));
+  if (flags.json === true) await printJson(terminal, { current, started, ...verdict });
   refuseOthers(verdict);
 }
 

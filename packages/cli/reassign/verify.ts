@@ -2,6 +2,7 @@
 
 import { type Admin, unwrap } from "@odradek/client";
 import { Failure } from "../failure.ts";
+import { printJson } from "../json_output.ts";
 import { isMissingTopic } from "../topics/missing.ts";
 import {
   directoryMoves,
@@ -28,7 +29,7 @@ export async function verify(context: ReassignContext): Promise<void> {
   const placements = await readPlacements(flags.reassignmentJsonFile ?? "", context.terminal);
   if (flags.wait === true) await untilMoved(context, placements);
   const verdict = await verdictOn(context, placements);
-  if (flags.json === true) context.terminal.print(JSON.stringify(verdict));
+  if (flags.json === true) await printJson(context.terminal, verdict);
   if (flags.wait === true) refuseOthers(verdict);
 }
 

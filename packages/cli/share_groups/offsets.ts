@@ -10,7 +10,7 @@ export async function resetShareOffsets(context: GroupsContext): Promise<void> {
   const groupIds = context.flags.group ?? [];
   const outcome = await resetGroups(context, { type: "share", groupIds });
   if (outcome.errors.length > 0) throw new Failure(`Share group '${groupIds[0]}' is not empty.`);
-  showReset(context, outcome);
+  await showReset(context, outcome);
 }
 
 /** Throws Failure if the state of a topic could not be deleted. */

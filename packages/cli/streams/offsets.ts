@@ -40,7 +40,7 @@ export async function resetStreamsOffsets(context: StreamsContext): Promise<void
     terminal.remark(`--execute also deletes the topics ${topics.join(", ")}`, "warning");
   }
   const errors = outcome.errors.concat(undeleted.map((one) => `Cannot delete the internal ${one}`));
-  showReset(context, { ...outcome, errors, internalTopics: topics }, (rows) => {
+  await showReset(context, { ...outcome, errors, internalTopics: topics }, (rows) => {
     if (rows.length > 0) printTable(terminal, COLUMNS, rows);
   });
 }

@@ -55,20 +55,34 @@ export function withUncommitted(
   return [...positions, ...all.filter((one) => !committed.has(keyOf(one)))];
 }
 
-/** Creates the group if it is missing. Throws BrokerRefused for the first rejected partition. */
+/** More than fit in a commit with the default `message.max.bytes`. */
+const OFFSETS_PER_COMMIT = 25_000;
+
+/**
+ * Creates the group if it is missing. Offsets that do not fit in one commit are written in several.
+ * Throws BrokerRefused for the first rejected partition.
+ */
 export async function writeGroupOffsets(
   admin: Admin,
   group: TypedGroup,
   resets: readonly GroupOffset[],
 ): Promise<void> {
-  if (resets.length === 0) return;
-  const offsets = resets.map(({ topic, partition, offset }) => ({ topic, partition, offset }));
-  const outcomes =
-    kindOf(group) === "share"
-      ? await admin.alterShareGroupOffsets(group.groupId, offsets)
-      : await admin.alterGroupOffsets(group.groupId, offsets);
-  for (const [one, outcome] of outcomes) {
-    if (outcome === true) continue;
-    throw new BrokerRefused(outcome.error, `Cannot reset ${placeName(one)}: ${outcome.message}`);
+  for (let written = 0, size = OFFSETS_PER_COMMIT; written < resets.length; ) {
+    const offsets = resets
+      .slice(written, written + size)
+      .map(({ topic, partition, offset }) => ({ topic, partition, offset }));
+    const outcomes =
+      kindOf(group) === "share"
+        ? await admin.alterShareGroupOffsets(group.groupId, offsets)
+        : await admin.alterGroupOffsets(group.groupId, offsets);
+    const [one, outcome = true] = outcomes.entries().find(([, result]) => result !== true) ?? [];
+    if (one === undefined || outcome === true) written += offsets.length;
+    else if (outcome.error === "INVALID_COMMIT_OFFSET_SIZE" && offsets.length > 1) {
+      size = Math.ceil(offsets.length / 4);
+    } else {
+      const done = written === 0 ? "" : ` (the first ${written} offsets were reset)`;
+      const message = `Cannot reset ${placeName(one)}: ${outcome.message}${done}`;
+      throw new BrokerRefused(outcome.error, message);
+    }
   }
 }

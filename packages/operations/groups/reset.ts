@@ -1,9 +1,18 @@
 // Plans an offset reset for a group of any type. `writeGroupOffsets` executes the plan.
 
 import { byPartition, keyOf, type TopicPartition } from "@odradek/base";
-import { type Admin, BrokerRefused, type GroupOffset, OFFSET_TIMES, unwrap } from "@odradek/client";
+import {
+  type Admin,
+  BrokerRefused,
+  type Cluster,
+  type GroupOffset,
+  OFFSET_TIMES,
+  unwrap,
+} from "@odradek/client";
+import { chunks } from "../diagnosis/collect/lines.ts";
 import { OperationFailed } from "../operation.ts";
 import { placeName } from "../texts.ts";
+import { loadTopics } from "../topic_metadata.ts";
 import { describeAnyGroup, kindOf, readPositions, type TypedGroup } from "./kinds.ts";
 import type { GroupPosition } from "./lag.ts";
 import { consumedTopics, partitionsIn, sourceTopics, type TopicScope } from "./topics.ts";
@@ -31,6 +40,10 @@ export interface ResolvedReset extends TopicPartition {
   readonly endOffset: number;
 }
 
+const PARTITIONS_PER_REQUEST = 10_000;
+/** The time that a broker gets to learn of a new topic or partition. */
+const NEW_PARTITION_TIMEOUT_MS = 5000;
+
 /** The group's state if it prevents a reset. A missing group can be reset, which creates it. */
 export async function activeStateOf(admin: Admin, group: TypedGroup): Promise<string | undefined> {
   const outcome = await describeAnyGroup(admin, group);
@@ -41,12 +54,13 @@ export async function activeStateOf(admin: Admin, group: TypedGroup): Promise<st
 
 /** The new offsets, sorted by topic and partition. Throws OperationFailed or BrokerRefused. */
 export async function planGroupReset(
-  admin: Admin,
+  cluster: Cluster,
   group: TypedGroup,
   reset: GroupReset,
 ): Promise<ResolvedReset[]> {
+  const { admin } = cluster;
   if (kindOf(group) !== "streams")
-    return await resolve(admin, await requestsOf(admin, group, reset));
+    return await resolve(cluster, await requestsOf(admin, group, reset));
   const { groupId } = group;
   const streams = unwrap((await admin.describeStreamsGroups([groupId])).get(groupId));
   const consumed = new Set(consumedTopics(streams));
@@ -57,7 +71,7 @@ export async function planGroupReset(
   );
   const foreign = requests.find(({ topic }) => !consumed.has(topic));
   if (foreign === undefined || streams.subtopologies === null)
-    return await resolve(admin, requests);
+    return await resolve(cluster, requests);
   const problem = `Streams group '${groupId}' does not read topic ${foreign.topic}`;
   throw new OperationFailed(`${problem}: its topology reads ${[...consumed].join(", ")}`);
 }
@@ -67,7 +81,9 @@ async function requestsOf(
   group: TypedGroup,
   reset: GroupReset,
 ): Promise<ResetRequest[]> {
-  if ("offsets" in reset) return reset.offsets.map((one) => ({ ...one, to: one.offset }));
+  if ("offsets" in reset) {
+    return reset.offsets.map(({ topic, partition, offset }) => ({ topic, partition, to: offset }));
+  }
   const { to, topics } = reset;
   const isRelative = to === "current" || (typeof to === "object" && "shift" in to);
   const positions = isRelative || topics === undefined ? await readPositions(admin, group) : [];
@@ -90,7 +106,32 @@ function relativeTo(position: GroupPosition, to: RelativeTarget): AbsoluteTarget
   throw new OperationFailed(`${problem} since there is no current committed offset`);
 }
 
-async function resolve(admin: Admin, requests: readonly ResetRequest[]): Promise<ResolvedReset[]> {
+async function resolve(cluster: Cluster, requests: ResetRequest[]): Promise<ResolvedReset[]> {
+  await loadTopics(cluster, requests);
+  for (const one of requests) {
+    if (cluster.view.topics.get(one.topic)?.partitions[one.partition] !== undefined) continue;
+    try {
+      await cluster.persist(() => cluster.partition(one), { timeoutMs: NEW_PARTITION_TIMEOUT_MS });
+    } catch (error) {
+      throw error instanceof BrokerRefused ? lookupFailure(one, error) : error;
+    }
+  }
+  const batches: ResolvedReset[][] = [];
+  for (const batch of chunks(requests.sort(byPartition), PARTITIONS_PER_REQUEST)) {
+    batches.push(await resolveBatch(cluster.admin, batch));
+  }
+  return batches.flat();
+}
+
+function lookupFailure(partition: TopicPartition, cause: BrokerRefused): OperationFailed {
+  const message = `Cannot look up offsets of ${placeName(partition)}: ${cause.message}`;
+  return new OperationFailed(message, { cause });
+}
+
+async function resolveBatch(
+  admin: Admin,
+  requests: readonly ResetRequest[],
+): Promise<ResolvedReset[]> {
   const lookUp = async (timeOf: (request: ResetRequest) => number | undefined) => {
     const queries = requests.map((request) => {
       const { topic, partition } = request;
@@ -99,10 +140,10 @@ async function resolve(admin: Admin, requests: readonly ResetRequest[]): Promise
     });
     const found = await admin.listOffsets(queries.filter((query) => query !== undefined));
     return queries.map((query) => {
-      const outcome = query && found.get(query);
-      if (!(outcome instanceof BrokerRefused)) return query ? unwrap(outcome).offset : -1;
-      const message = `Cannot look up offsets of ${query?.topic}-${query?.partition}`;
-      throw new OperationFailed(`${message}: ${outcome.message}`, { cause: outcome });
+      if (query === undefined) return -1;
+      const outcome = found.get(query);
+      if (outcome instanceof BrokerRefused) throw lookupFailure(query, outcome);
+      return unwrap(outcome).offset;
     });
   };
   // ListOffsets gives negative timestamps special meanings.
@@ -111,14 +152,12 @@ async function resolve(admin: Admin, requests: readonly ResetRequest[]): Promise
   );
   const starts = await lookUp(() => OFFSET_TIMES.earliest);
   const ends = await lookUp(() => OFFSET_TIMES.latest);
-  return requests
-    .map(({ topic, partition, to }, i): ResolvedReset => {
-      const [earliest = 0, latest = 0, atTime = -1] = [starts[i], ends[i], byTime[i]];
-      let requested: number | null;
-      if (typeof to === "object") requested = atTime < 0 ? null : atTime;
-      else requested = typeof to === "number" ? to : { earliest, latest }[to];
-      const offset = Math.min(Math.max(requested ?? latest, earliest), latest);
-      return { topic, partition, offset, requested, endOffset: latest };
-    })
-    .sort(byPartition);
+  return requests.map(({ topic, partition, to }, i): ResolvedReset => {
+    const [earliest = 0, latest = 0, atTime = -1] = [starts[i], ends[i], byTime[i]];
+    let requested: number | null;
+    if (typeof to === "object") requested = atTime < 0 ? null : atTime;
+    else requested = typeof to === "number" ? to : { earliest, latest }[to];
+    const offset = Math.min(Math.max(requested ?? latest, earliest), latest);
+    return { topic, partition, offset, requested, endOffset: latest };
+  });
 }

@@ -62,7 +62,7 @@ const planReset = route({
     const current = new Map(positions.map((one) => [keyOf(one), one.offset]));
     const [to, ...targetFlags] = targetOf(input);
     const scope = await scopeOf(input, positions, context);
-    const planned = await planGroupReset(admin, group, { to, topics: scope && [scope] });
+    const planned = await planGroupReset(context.cluster, group, { to, topics: scope && [scope] });
     const resets = planned.map((reset) => {
       return { ...reset, current: current.get(keyOf(reset)) ?? null };
     });
