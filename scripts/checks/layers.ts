@@ -84,7 +84,7 @@ const LIBRARIES: Readonly<Record<string, readonly RegExp[]>> = {
   "preact": [/^packages\/console\/web\//],
   "preact/hooks": [/^packages\/console\/web\//],
   "commander": [/^packages\/cli\//],
-  "@zip.js/zip.js/index-native.js": [/^packages\/cli\/report\/(archive|content)\.ts$/],
+  "@zip.js/zip.js/index-native.js": [/^packages\/cli\/report\/(archive|report_files)\.ts$/],
   "yaml": [/^packages\/cli\/report\/(kubernetes|redaction)\//, /^packages\/operations\/apply\//],
   ...Object.fromEntries(
     ["", "/reflect", "/txtpb", "/wire", "/wkt"].map((entry) => [

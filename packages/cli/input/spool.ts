@@ -8,7 +8,7 @@ import { reason } from "@odradek/base";
 import { exceedsLimit, LARGE_INPUT_REMEDY } from "@odradek/operations/input_limits";
 import { Failure } from "../failure.ts";
 
-export interface OpenFile {
+export interface SizedFile {
   readonly descriptor: number;
   readonly size: number;
 }
@@ -17,7 +17,7 @@ export interface OpenFile {
 export async function spool(
   chunks: AsyncIterable<Uint8Array>,
   heldBytesMax: number,
-): Promise<Buffer | OpenFile> {
+): Promise<Buffer | SizedFile> {
   // The OS commits only the pages that are written.
   let held = Buffer.allocUnsafeSlow(heldBytesMax);
   let descriptor: number | undefined;

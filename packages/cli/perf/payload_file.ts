@@ -8,7 +8,7 @@ import { checkSize } from "@odradek/log/disk/size_limit";
 import { exceedsLimit } from "@odradek/operations/input_limits";
 import { Failure } from "../failure.ts";
 import { readChunks } from "../flags/text_file.ts";
-import { type OpenFile, spool } from "../input/spool.ts";
+import { type SizedFile, spool } from "../input/spool.ts";
 import { transcode, withoutMark } from "../input/transcode.ts";
 
 const FILE_BYTES_MAX = 512 * 1024 * 1024;
@@ -79,7 +79,7 @@ async function openPayloads(path: string, heldBytesMax: number): Promise<Payload
 /** The file must stay open while payloads are read, which is until the process exits. */
 function onDisk(
   path: string,
-  { descriptor, size }: OpenFile,
+  { descriptor, size }: SizedFile,
 ): { readonly encoding: string; readonly content: PayloadBytes } {
   const read = (position: number, length: number): Buffer => {
     const bytes = Buffer.allocUnsafe(length);
