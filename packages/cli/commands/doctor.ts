@@ -39,8 +39,10 @@ async function run(flags: Readonly<Record<string, unknown>>, terminal: Terminal)
   if (faults.length > 0) throw new Failure("");
 }
 
-function printFinding({ hop, fault, remedy, notChecked }: Finding, terminal: Terminal): void {
-  const passed = notChecked ? terminal.paint("warning", `not checked: ${notChecked}`) : "ok";
+function printFinding(finding: Finding, terminal: Terminal): void {
+  const { hop, fault, remedy, notChecked, warning } = finding;
+  const caveat = notChecked ? `not checked: ${notChecked}` : warning && `warning: ${warning}`;
+  const passed = caveat ? terminal.paint("warning", caveat) : "ok";
   terminal.print(`${hop}: ${fault === null ? passed : terminal.paint("bad", fault)}`);
   if (remedy !== null) terminal.print(`  ${remedy}`);
 }

@@ -1,6 +1,7 @@
 // Broker configs that differ between brokers, or that disable a guard.
 
 import { EXEMPT_KEY } from "@odradek/metadata/guards/check";
+import { EXEMPTION_REMEDY, exemptionText } from "../doctor/exemptions.ts";
 import type { ReportFinding, Rule } from "./finding.ts";
 
 /** What each node has of its own: its place, its roles, its disks, its certificate. */
@@ -49,11 +50,9 @@ export const guardExemptions: Rule = ({ brokerSettings }) => {
   return [...Map.groupBy(found, ({ value }) => value)].map(([value, nodes]) => ({
     severity: "warning",
     subject: EXEMPT_KEY,
-    fault: `no guard or topic policy protects ${value}`,
+    fault: exemptionText(value),
     sinceMs: null,
-    remedy:
-      "remove the key from the configuration files, or run " +
-      `odradek configs --alter --broker-defaults --delete-config ${EXEMPT_KEY}`,
+    remedy: EXEMPTION_REMEDY,
     files: nodes.map(({ node }) => `config/broker-${node}.json`),
   }));
 };

@@ -14,6 +14,8 @@ export interface Finding {
   readonly remedy: string | null;
   /** Why the hop could not be checked, or only in part. */
   readonly notChecked?: string;
+  /** A risk that does not affect clients, and so is not a fault. */
+  readonly warning?: string;
 }
 
 const LOOPBACK = /^(localhost|127\..*|::1)$/;

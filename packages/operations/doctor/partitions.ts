@@ -6,6 +6,7 @@ import { findHiddenConfigs, findHiddenTopics } from "../snapshot/hidden_topics.t
 import { unlessFailed } from "../snapshot/reachability.ts";
 import { readMinIsr } from "../snapshot/read.ts";
 import { counted, nodeNames, placeName } from "../texts.ts";
+import { exemptionFindings } from "./exemptions.ts";
 import { type Finding, notChecked, well } from "./findings.ts";
 import { isQuorumLost, reachedOf, type Way, wayFindings } from "./way.ts";
 
@@ -45,7 +46,8 @@ export async function doctorFindings(
       minIsr: (await readRelevantMinIsr(cluster, topics).catch(unlessFailed)) ?? new Map(),
     };
     const last = partitionProblem(HOP, facts) ?? (await checkVisibility(cluster, way, topics));
-    return [...earlier.map((one) => withPartitionProblem(one, facts, topic)), last];
+    const exemptions = await exemptionFindings(cluster, way);
+    return [...earlier.map((one) => withPartitionProblem(one, facts, topic)), last, ...exemptions];
   } catch (error) {
     unlessFailed(error);
     const fault = `cannot list the topics: ${reason(error)}`;
