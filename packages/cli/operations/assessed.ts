@@ -26,7 +26,7 @@ interface AssessedContext {
   readonly terminal: Terminal;
 }
 
-/** Calls `perform`, unless the change needs an override that the flags lack. */
+/** Shows the assessment and then calls `perform`, unless the flags lack a required override. */
 export async function performAssessed(
   { cluster, flags, terminal }: AssessedContext,
   change: ProposedChange,
@@ -41,12 +41,12 @@ export async function performAssessed(
     const label = names.clusterLabel(assessment.clusterId, await names.readClusterName(cluster));
     throw new Failure(`Nothing was changed in cluster ${label}.`);
   }
+  for (const warning of [...warnings, ...assessment.unknown.map(({ message }) => message)]) {
+    terminal.remark(`Warning: ${warning}`, "warning");
+  }
   // The request is sent despite a missing permission, so that the broker's error is the result.
   await perform().catch((error: unknown) => {
     for (const line of assessment.missingPermissions) terminal.notice(line);
     throw error;
   });
-  for (const warning of [...warnings, ...assessment.unknown.map(({ message }) => message)]) {
-    terminal.remark(`Warning: ${warning}`, "warning");
-  }
 }

@@ -63,6 +63,9 @@ test("expiring records are counted, and a reset that expires them needs --allow-
       matches(text, "1 of 1 record in topic plain");
       assert.not.match(text, "topic old");
     }
+    // The broker rejects the second key, so the warning cannot have followed the change.
+    const lower = ["--topic", "old", "--add-config", "retention.ms=86400000,nosuch=1"];
+    matches(await bench.run("configs", "--alter", ...lower), /^Warning: .*2 of 3.*\n.*nosuch/);
     const reset = ["configs", "--alter", "--topic", "old", "--delete-config", "retention.ms"];
     matches(await bench.run(...reset), /^Error: .*2 of 3.*exit 1/s);
     matches(await bench.run(...reset, "--allow-data-loss"), /^Completed.*Warning: .*2 of 3/s);
