@@ -2,6 +2,7 @@
 // clients, addresses and subscriptions of client metrics (kafka-configs).
 
 import { Admin, BrokerRefused } from "@odradek/client";
+import { checkBrokerName } from "@odradek/operations/assessment/broker_name";
 import type { OverrideOptions } from "@odradek/operations/assessment/change";
 import type { Command } from "commander";
 import type { CliCommand } from "../command.ts";
@@ -111,6 +112,10 @@ async function run(
     throw new Failure("Command must include exactly one action: --describe, --alter");
   }
   const entities = readEntities(entityFlags);
+  for (const { type, name } of entities) {
+    const resource = RESOURCES[type];
+    if (resource !== undefined) checkBrokerName({ type: resource, name: name ?? "" });
+  }
   const changes = flags.alter === true ? await changesOf(flags) : undefined;
   const { cluster } = await connection({ ...flags }, { terminal });
   await using _ = cluster;

@@ -121,8 +121,15 @@ export async function connection(
     random: systemRandom,
     terminal: isQuiet ? { notice: () => undefined } : terminal,
     servers,
+    confirmLostQuorum: isQuiet ? undefined : confirmLostQuorum,
   });
   return { cluster, servers, properties, profile };
+}
+
+/** Loads the check only when a command needs it, to keep the start of commands fast. */
+async function confirmLostQuorum(cluster: Cluster): Promise<boolean> {
+  const check = await import("@odradek/operations/snapshot/lost_quorum");
+  return await check.confirmLostQuorum(cluster);
 }
 
 export function warnOfNearMisses(

@@ -1,8 +1,10 @@
 // A cluster that says what keeps a command waiting: brokers out of reach, or a "not yet" that
 // lasts. In one line for each time of trouble; the wait goes on.
 
+import { Fault } from "@odradek/base";
 import { type CallOptions, Cluster, type ClusterOptions, type WarningCode } from "@odradek/client";
 import { BrokerRefused, mayRetry } from "@odradek/client/refused";
+import { QUORUM_LOST } from "@odradek/operations/snapshot/unknown";
 import { failureText } from "../failure_text.ts";
 import { Silence, SILENT_MS } from "../silence.ts";
 import type { Terminal } from "../terminal.ts";
@@ -16,21 +18,31 @@ export interface PatientClusterOptions extends ClusterOptions, IgnoredWarnings {
   readonly terminal: Pick<Terminal, "notice">;
   /** As they were given: `host:port,…`. */
   readonly servers: string;
+  /** Checks for a lost quorum when a call waits or times out. Default: no check. */
+  readonly confirmLostQuorum?: ((cluster: Cluster) => Promise<boolean>) | undefined;
 }
 
 /** Whatever fails is tried again sooner: who is silent for so long has got through. */
 const CALM_MS = 5000;
+/** A call that has waited this long causes a check of the quorum. */
+const QUORUM_CHECK_MS = 3000;
 
 export class PatientCluster extends Cluster {
   readonly #terminal: Pick<Terminal, "notice">;
   readonly #servers: string;
+  readonly #confirmLostQuorum: PatientClusterOptions["confirmLostQuorum"];
+  /** The check in flight, which concurrent calls share. */
+  #quorumCheck: Promise<boolean> | undefined;
+  #hasReportedQuorum = false;
   #failure: Error | undefined;
   /** Monotonic ms, as the other. */
   #failedSinceMs = Number.NEGATIVE_INFINITY;
   #failedMs = Number.NEGATIVE_INFINITY;
   #isTold = false;
 
-  constructor({ terminal, servers, ignoredWarnings, ...options }: PatientClusterOptions) {
+  constructor(
+    { terminal, servers, ignoredWarnings, confirmLostQuorum, ...options }: PatientClusterOptions,
+  ) {
     super({
       ...options,
       // `noteFailure` tells sooner who cannot be reached or refuses, and with a remedy.
@@ -41,6 +53,7 @@ export class PatientCluster extends Cluster {
     });
     this.#terminal = terminal;
     this.#servers = servers;
+    this.#confirmLostQuorum = confirmLostQuorum;
   }
 
   override async persist<T>(attempt: () => Promise<T>, options: CallOptions = {}): Promise<T> {
@@ -49,7 +62,30 @@ export class PatientCluster extends Cluster {
       return await super.persist(attempt, options);
     }
     using _ = new Silence(this.#terminal, () => this.#news(), this.clock);
-    return await super.persist(attempt, options);
+    // A caller that sets its own timeout also handles the failure.
+    if (options.timeoutMs !== undefined) return await super.persist(attempt, options);
+    const timer = this.clock.schedule(QUORUM_CHECK_MS, () => void this.#reportLostQuorum());
+    try {
+      return await super.persist(attempt, options).finally(() => timer.cancel());
+    } catch (error) {
+      if (!isUnexplained(error) || !(await this.#isQuorumLost())) throw error;
+      const message = `${error.message.replace(/\.$/, "")}. ${QUORUM_LOST}`;
+      if (error instanceof BrokerRefused) throw new BrokerRefused("REQUEST_TIMED_OUT", message);
+      throw new Fault("network", message, { cause: error });
+    }
+  }
+
+  async #isQuorumLost(): Promise<boolean> {
+    this.#quorumCheck ??= this.#confirmLostQuorum?.(this).finally(() => {
+      this.#quorumCheck = undefined;
+    });
+    return (await this.#quorumCheck) === true;
+  }
+
+  async #reportLostQuorum(): Promise<void> {
+    if (!(await this.#isQuorumLost()) || this.#hasReportedQuorum) return;
+    this.#hasReportedQuorum = true;
+    this.#terminal.notice(QUORUM_LOST);
   }
 
   override noteFailure(error: unknown): void {
@@ -88,4 +124,10 @@ export class PatientCluster extends Cluster {
     if (this.settings.ofControllers) return "";
     return `; \`odradek doctor --bootstrap-server ${this.#servers}\` diagnoses the cause`;
   }
+}
+
+/** Whether it is a timeout or a network error that does not name a lost quorum already. */
+function isUnexplained(error: unknown): error is Error {
+  if (!mayRetry(error) || error.message.includes("active controller")) return false;
+  return !(error instanceof BrokerRefused) || error.error === "REQUEST_TIMED_OUT";
 }

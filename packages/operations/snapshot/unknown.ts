@@ -24,6 +24,11 @@ export const NO_QUORUM: Unknown = {
     "of the controllers",
 };
 
+/** Explains a request that waits or has timed out. */
+export const QUORUM_LOST =
+  "The cluster has no active controller: start a majority of the controllers to restore the " +
+  "quorum. A change that was already sent may take effect then";
+
 export const QUORUM_DENIED: Unknown = {
   subject: "quorum",
   cause: "permission",
