@@ -11,6 +11,7 @@ import { addConnectionFlags, connection } from "../flags/connection.ts";
 import { integer } from "../flags/values.ts";
 import { readJson } from "../input/json_file.ts";
 import { readPartitionList, readTopicPartition } from "../input/partition_list.ts";
+import { readUnresponsive, warnOfUnknown } from "../operations/unknown.ts";
 import type { Terminal } from "../terminal.ts";
 
 export interface ElectionFlags {
@@ -57,6 +58,8 @@ async function run(flags: ElectionFlags, terminal: Terminal): Promise<void> {
   const { cluster } = await connection({ ...flags }, { terminal });
   await using _ = cluster;
   tell(await new Admin(cluster).electLeaders(flags.electionType, partitions), flags, terminal);
+  // The controller regards a leader as valid until it is fenced.
+  warnOfUnknown(await readUnresponsive(cluster), terminal);
 }
 
 /** Failure unless exactly one of the ways to name them is used. */

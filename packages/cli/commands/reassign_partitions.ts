@@ -1,10 +1,10 @@
 // odradek reassign-partitions: moves replicas of partitions to other brokers
 // (kafka-reassign-partitions).
 
-import { Admin } from "@odradek/client";
 import type { CliCommand } from "../command.ts";
 import { Failure } from "../failure.ts";
 import { failureText } from "../failure_text.ts";
+import { addAllowUnknownFlag } from "../flags/allow_unknown.ts";
 import { addConnectionFlags, connection } from "../flags/connection.ts";
 import { integer } from "../flags/values.ts";
 import { cancel } from "../reassign/cancel.ts";
@@ -18,6 +18,7 @@ import {
 } from "../reassign/flags.ts";
 import { generate } from "../reassign/generate.ts";
 import { list } from "../reassign/list.ts";
+import { findUnresponsive } from "../reassign/unresponsive.ts";
 import { verify } from "../reassign/verify.ts";
 import type { Terminal } from "../terminal.ts";
 
@@ -66,7 +67,8 @@ export const reassignPartitions: CliCommand = {
         "--replica-alter-log-dirs-throttle <bytes>",
         "with --execute: limit per broker for moves between log directories, in bytes/s",
         integer,
-      )
+      );
+    addAllowUnknownFlag(program)
       .option("--json", "output as JSON")
       .action((flags: ReassignFlags) => run(flags, terminal));
   },
@@ -78,7 +80,9 @@ async function run(flags: ReassignFlags, terminal: Terminal): Promise<void> {
   const { cluster } = await connection({ ...others }, { terminal });
   await using __ = cluster;
   try {
-    await ACTIONS[action]({ admin: new Admin(cluster), flags, terminal });
+    let probe: Promise<number[]> | undefined;
+    const unresponsive = () => (probe ??= findUnresponsive(cluster));
+    await ACTIONS[action]({ cluster, admin: cluster.admin, unresponsive, flags, terminal });
   } catch (error) {
     throw error instanceof Failure ? error : failed(failureText(error));
   }

@@ -3,10 +3,12 @@
 
 import { systemClock } from "@odradek/base";
 import { Admin } from "@odradek/client";
+import { hiddenTopicsOf } from "@odradek/operations/apply/checks";
 import { Option } from "commander";
 import type { CliCommand } from "../command.ts";
 import { addConnectionFlags, connection } from "../flags/connection.ts";
 import { addResetTargetFlags } from "../flags/reset_targets.ts";
+import { warnOfUnknown } from "../operations/unknown.ts";
 import { resetApplication } from "../streams/application/reset.ts";
 import { type ApplicationFlags, checkApplicationFlags } from "../streams/application/flags.ts";
 import type { Terminal } from "../terminal.ts";
@@ -44,6 +46,8 @@ async function run(flags: ApplicationFlags, terminal: Terminal): Promise<void> {
   checkApplicationFlags(flags);
   const { cluster } = await connection({ commandConfig: flags.configFile, ...flags }, { terminal });
   await using _ = cluster;
+  // An internal topic that is hidden from this user is not deleted.
+  warnOfUnknown(await hiddenTopicsOf(cluster, `${flags.applicationId}-`), terminal);
   const admin = new Admin(cluster);
   await resetApplication({ cluster, admin, flags, terminal, now: () => systemClock.now() });
 }

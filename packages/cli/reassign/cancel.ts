@@ -5,12 +5,14 @@ import { refuse } from "./execute.ts";
 import type { ReassignContext } from "./flags.ts";
 import { byName, nameOf, readPlacements } from "./placement.ts";
 import { clearThrottles } from "./throttles.ts";
+import { checkBrokers, requiredToCancel } from "./unresponsive.ts";
 
 export async function cancel(context: ReassignContext): Promise<void> {
   const { admin, flags, terminal } = context;
   const placements = await readPlacements(flags.reassignmentJsonFile ?? "", terminal);
-  const active = (await admin.listReassignments(placements)).sort(byName)
-    .map(({ topic, partition }) => ({ topic, partition, replicas: null }));
+  const moves = (await admin.listReassignments(placements)).sort(byName);
+  await checkBrokers(context, requiredToCancel(moves));
+  const active = moves.map(({ topic, partition }) => ({ topic, partition, replicas: null }));
   const isOne = active.length === 1;
   if (active.length > 0) {
     const outcomes = await admin.alterReassignments(active);
@@ -26,7 +28,7 @@ export async function cancel(context: ReassignContext): Promise<void> {
     terminal.print(`Successfully cancelled ${what} for: ${active.map(nameOf).join(",")}`);
   }
   // Back to where they are copied from.
-  const back = (await directoryStates(admin, directoryMoves(placements)))
+  const back = (await directoryStates(context, directoryMoves(placements)))
     .flatMap(({ future, current, ...move }) =>
       future === undefined || current === undefined ? [] : [{ ...move, path: current }]
     );

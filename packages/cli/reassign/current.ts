@@ -3,8 +3,10 @@
 import { type Admin, unwrap } from "@odradek/client";
 import { Failure } from "../failure.ts";
 import { isMissingTopic } from "../topics/missing.ts";
+import type { ReassignContext } from "./flags.ts";
 import { ANY, nameOf, type Placement } from "./placement.ts";
 import type { PlacedPartition } from "./spread.ts";
+import { liveBrokers } from "./unresponsive.ts";
 
 /** Shown among the results, as Kafka's tool does. */
 export function failed(what: string): Failure {
@@ -27,12 +29,12 @@ export async function partitionsOf(
   });
 }
 
-/** With the directories, as far as brokers that live tell them. */
+/** Adds the log directories of the replicas on live brokers. */
 export async function withLogDirs(
-  admin: Admin,
+  context: ReassignContext,
   partitions: readonly PlacedPartition[],
 ): Promise<Placement[]> {
-  const directories = await directoriesOn(admin, new Set(partitions.flatMap((p) => p.replicas)));
+  const directories = await directoriesOn(context, new Set(partitions.flatMap((p) => p.replicas)));
   return partitions.map((one) => ({
     ...one,
     logDirs: one.replicas.map((id) => directories.get(`${id} ${nameOf(one)}`) ?? ANY),
@@ -41,13 +43,13 @@ export async function withLogDirs(
 
 /** By broker and partition: `1 t-0`. */
 async function directoriesOn(
-  admin: Admin,
+  context: ReassignContext,
   ids: ReadonlySet<number>,
 ): Promise<ReadonlyMap<string, string>> {
   const found = new Map<string, string>();
-  const { nodes } = await admin.describeCluster();
-  await Promise.all(nodes.filter(({ id }) => ids.has(id)).map(async ({ id }) => {
-    for (const { path, replicas } of await admin.describeLogDirs(id)) {
+  const live = await liveBrokers(context);
+  await Promise.all(live.filter((id) => ids.has(id)).map(async (id) => {
+    for (const { path, replicas } of await context.admin.describeLogDirs(id)) {
       for (const one of replicas) if (!one.isFuture) found.set(`${id} ${nameOf(one)}`, path);
     }
   }));

@@ -1,10 +1,11 @@
 // Replicas that are to lie in a certain directory of their broker: `log_dirs` of a reassignment.
 
 import { sleep, systemClock } from "@odradek/base";
-import { type Admin, BrokerRefused, type ReplicaMove } from "@odradek/client";
+import { BrokerRefused, type ReplicaMove } from "@odradek/client";
 import { failed } from "./current.ts";
 import type { ReassignContext } from "./flags.ts";
 import { ANY, nameOf, type Placement } from "./placement.ts";
+import { liveBrokers } from "./unresponsive.ts";
 
 /** By broker, then by name. */
 export function directoryMoves(placements: readonly Placement[]): ReplicaMove[] {
@@ -23,15 +24,15 @@ export interface DirectoryState extends ReplicaMove {
 }
 
 export async function directoryStates(
-  admin: Admin,
+  context: ReassignContext,
   moves: readonly ReplicaMove[],
 ): Promise<DirectoryState[]> {
   if (moves.length === 0) return [];
-  const { nodes } = await admin.describeCluster();
+  const live = await liveBrokers(context);
   const paths = new Map<string, string>();
   const key = (node: number, name: string, isFuture: boolean) => `${node} ${name} ${isFuture}`;
-  for (const { id } of nodes.filter((node) => moves.some((move) => move.node === node.id))) {
-    for (const { path, replicas } of await admin.describeLogDirs(id)) {
+  for (const id of live.filter((node) => moves.some((move) => move.node === node))) {
+    for (const { path, replicas } of await context.admin.describeLogDirs(id)) {
       for (const one of replicas) paths.set(key(id, nameOf(one), one.isFuture), path);
     }
   }
@@ -67,7 +68,7 @@ const AGAIN_MS = 100;
  * in another directory, which causes only a warning. Only real moves are reported as started.
  */
 export async function moveDirectories(
-  { admin, flags, terminal }: ReassignContext,
+  { admin, flags, terminal }: Pick<ReassignContext, "admin" | "flags" | "terminal">,
   moves: readonly ReplicaMove[],
   before?: readonly Placement[],
 ): Promise<void> {

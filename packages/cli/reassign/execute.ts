@@ -8,7 +8,9 @@ import { failed, partitionsOf, withLogDirs } from "./current.ts";
 import { directoryMoves, moveDirectories } from "./directory_moves.ts";
 import type { ReassignContext } from "./flags.ts";
 import { byName, nameOf, type Placement, placementsJson, readPlacements } from "./placement.ts";
+import type { PlacedPartition } from "./spread.ts";
 import { copyingOf, setDirectoryThrottle, setThrottles } from "./throttles.ts";
+import { checkBrokers, requiredToExecute } from "./unresponsive.ts";
 import { untilMoved } from "./until_moved.ts";
 import { refuseOthers, verdictOn } from "./verify.ts";
 
@@ -26,7 +28,9 @@ export async function execute(context: ReassignContext): Promise<void> {
   if (flags.additional !== true && moving.length > 0) {
     throw new Failure(IS_MOVING, { to: "stdout" });
   }
-  const before = await currentOf(admin, placements);
+  const assigned = await currentOf(admin, placements);
+  await checkBrokers(context, requiredToExecute(assigned, placements));
+  const before = await withLogDirs(context, assigned);
   const current = placementsJson(before);
   if (flags.json !== true) {
     terminal.print(`${terminal.paint("title", "Current partition replica assignment")}\n`);
@@ -58,8 +62,11 @@ export async function execute(context: ReassignContext): Promise<void> {
   refuseOthers(verdict);
 }
 
-/** Failure for brokers and partitions that there are not. */
-async function currentOf(admin: Admin, placements: readonly Placement[]): Promise<Placement[]> {
+/** Throws Failure if a broker or a partition does not exist. */
+async function currentOf(
+  admin: Admin,
+  placements: readonly Placement[],
+): Promise<PlacedPartition[]> {
   const { nodes } = await admin.describeCluster();
   const known = new Set(nodes.map(({ id }) => id));
   const unknown = placements.flatMap(({ replicas }) => replicas).find((id) => !known.has(id));
@@ -70,7 +77,7 @@ async function currentOf(admin: Admin, placements: readonly Placement[]): Promis
   const names = new Set(found.map(nameOf));
   const missing = [...wanted].filter((name) => !names.has(name));
   if (missing.length > 0) throw failed(`Unable to find partition: ${missing.join(", ")}`);
-  return await withLogDirs(admin, found);
+  return found;
 }
 
 async function start(

@@ -1,10 +1,11 @@
 // The flags of `reassign-partitions`, and which of them can stand together.
 
-import type { Admin } from "@odradek/client";
+import type { Admin, Cluster } from "@odradek/client";
+import type { UnknownOptions } from "@odradek/operations/snapshot/unknown";
 import { Failure } from "../failure.ts";
 import type { Terminal } from "../terminal.ts";
 
-export interface ReassignFlags {
+export interface ReassignFlags extends UnknownOptions {
   readonly generate?: boolean;
   readonly execute?: boolean;
   readonly verify?: boolean;
@@ -26,7 +27,10 @@ export interface ReassignFlags {
 
 /** What the actions work with. */
 export interface ReassignContext {
+  readonly cluster: Cluster;
   readonly admin: Admin;
+  /** The unfenced brokers that do not respond. Only the first call probes them. */
+  readonly unresponsive: () => Promise<readonly number[]>;
   readonly flags: ReassignFlags;
   readonly terminal: Terminal;
 }

@@ -1,14 +1,18 @@
 // reassign-partitions --generate: a proposal that spreads topics over brokers. Nothing moves.
 
 import type { Admin } from "@odradek/client";
+import { findHiddenTopics } from "@odradek/operations/snapshot/hidden_topics";
+import { warnOfUnknown } from "../operations/unknown.ts";
 import { failed, partitionsOf, withLogDirs } from "./current.ts";
 import type { ReassignContext } from "./flags.ts";
 import { ANY, placementsJson, readTopics } from "./placement.ts";
 import { type Host, type PlacedPartition, spread } from "./spread.ts";
+import { checkBrokers } from "./unresponsive.ts";
 
 const NAMES_MAX = 10;
 
-export async function generate({ admin, flags, terminal }: ReassignContext): Promise<void> {
+export async function generate(context: ReassignContext): Promise<void> {
+  const { cluster, admin, flags, terminal } = context;
   const { topicsToMoveJsonFile: file, brokerList = "", disableRackAware = false } = flags;
   const ids = brokersIn(brokerList);
   const topics = file === undefined
@@ -17,7 +21,9 @@ export async function generate({ admin, flags, terminal }: ReassignContext): Pro
   const hosts = await hostsOf(admin, ids, disableRackAware);
   const partitions = await partitionsOf(admin, topics);
   checkReplicationFactors(partitions, hosts.length);
-  const current = placementsJson(await withLogDirs(admin, partitions));
+  if (file === undefined) warnOfUnknown(await findHiddenTopics(cluster), terminal);
+  await checkBrokers(context);
+  const current = placementsJson(await withLogDirs(context, partitions));
   const spreadOut = spread(await withoutLeaving(admin, partitions), hosts)
     .map((one) => ({ ...one, logDirs: one.replicas.map(() => ANY) }));
   const proposed = placementsJson(spreadOut);

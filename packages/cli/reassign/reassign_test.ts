@@ -11,6 +11,7 @@ import { directoryMoves, directoryText, moveDirectories } from "./directory_move
 import { actionOf, type ReassignFlags } from "./flags.ts";
 import { readPlacements, readTopics } from "./placement.ts";
 import { copyingOf } from "./throttles.ts";
+import { requiredToCancel, requiredToExecute } from "./unresponsive.ts";
 
 const test = suite("reassign");
 
@@ -147,5 +148,13 @@ test("readPlacements warns about unknown and repeated fields", () =>
     ]);
     assert.equal(await warningsOf(`{"current":{},"proposed":{"partitions":[${first}]}}`), []);
   }));
+
+test("only a change that deletes a replica requires brokers to respond", () => {
+  const on = (...replicas: number[]) => ({ topic: "t", partition: 0, replicas });
+  assert.equal(requiredToExecute([on(1, 2)], [on(2, 1, 3)]), []);
+  assert.equal(requiredToExecute([on(1, 2)], [on(3)]), [1, 2, 3]);
+  assert.equal(requiredToCancel([{ ...on(3, 1, 2), adding: [3], removing: [2] }]), [1, 2]);
+  assert.equal(requiredToCancel([{ ...on(1, 2), adding: [], removing: [2] }]), []);
+});
 
 test.run();

@@ -14,6 +14,7 @@ import { isMissingTopic } from "../topics/missing.ts";
 import type { ReassignContext } from "./flags.ts";
 import { nameOf } from "./placement.ts";
 import type { PlacedPartition } from "./spread.ts";
+import { liveBrokers } from "./unresponsive.ts";
 
 const OF_BROKERS = [...THROTTLE_RATES, DIRECTORY_THROTTLE_RATE];
 
@@ -42,12 +43,14 @@ export function copyingOf({ wanted, current, moving }: Moves): Copying[] {
 }
 
 export async function setThrottles(
-  { admin, flags, terminal }: ReassignContext,
+  context: ReassignContext,
   copying: readonly Copying[],
 ): Promise<void> {
+  const { admin, flags, terminal } = context;
   const { throttle = -1 } = flags;
   if (throttle < 0) return;
-  const brokers = new Set(copying.flatMap((one) => [...one.sources, ...one.destinations]));
+  const involved = new Set(copying.flatMap((one) => [...one.sources, ...one.destinations]));
+  const brokers = (await liveBrokers(context)).filter((id) => involved.has(id));
   const rates = Object.fromEntries(THROTTLE_RATES.map((name) => [name, `${throttle}`]));
   const topics = [...Map.groupBy(copying, ({ topic }) => topic)].map(([name, some]) => ({
     type: "topic" as const,
@@ -56,7 +59,7 @@ export async function setThrottles(
   }));
   const outcomes = await admin.alterConfigs([
     ...topics,
-    ...[...brokers].map((id) => ({ type: "broker" as const, name: `${id}`, set: rates })),
+    ...brokers.map((id) => ({ type: "broker" as const, name: `${id}`, set: rates })),
   ]);
   for (const outcome of outcomes.values()) unwrap(outcome);
   if (flags.json === true) return;
@@ -86,11 +89,12 @@ export async function setDirectoryThrottle(
 
 /** Clears those of the topics, and of all live brokers, since each may have taken part. */
 export async function clearThrottles(
-  { admin, flags, terminal }: ReassignContext,
+  context: ReassignContext,
   partitions: readonly PlacedPartition[],
 ): Promise<void> {
+  const { admin, flags, terminal } = context;
   if (flags.preserveThrottles === true) return;
-  const brokers = (await admin.describeCluster()).nodes.map(({ id }) => id).sort((a, b) => a - b);
+  const brokers = await liveBrokers(context);
   const topics = [...new Set(partitions.map(({ topic }) => topic))];
   if (flags.json !== true) {
     const all = (what: string, some: readonly unknown[]): string =>

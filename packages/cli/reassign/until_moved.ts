@@ -1,13 +1,14 @@
 // Waits until partitions have moved, and shows how much of them has been copied.
 
 import { sleep, systemClock } from "@odradek/base";
-import type { Admin, Reassignment } from "@odradek/client";
+import type { Reassignment } from "@odradek/client";
 import { ProgressLine } from "../progress.ts";
 import { Silence } from "../silence.ts";
 import { directoryMoves, directoryStates } from "./directory_moves.ts";
 import type { ReassignContext } from "./flags.ts";
 import { nameOf, type Placement } from "./placement.ts";
 import type { PlacedPartition } from "./spread.ts";
+import { liveBrokers } from "./unresponsive.ts";
 
 const LOOK_MS = 1000;
 
@@ -18,18 +19,19 @@ export async function untilMoved(
 ): Promise<void> {
   await untilReassigned(context, placements);
   const moves = directoryMoves(placements);
-  while ((await directoryStates(context.admin, moves)).some(({ future }) => future !== undefined)) {
+  while ((await directoryStates(context, moves)).some(({ future }) => future !== undefined)) {
     await sleep(systemClock, LOOK_MS);
   }
 }
 
 async function untilReassigned(
-  { admin, terminal }: ReassignContext,
+  context: ReassignContext,
   partitions: readonly PlacedPartition[],
 ): Promise<void> {
+  const { admin, terminal } = context;
   let moves = await admin.listReassignments(partitions);
   if (moves.length === 0) return;
-  const copies = await copiesOf(admin, moves);
+  const copies = await copiesOf(context, moves);
   const total = copies.reduce((sum, { bytes }) => sum + bytes, 0);
   using progress = new ProgressLine(terminal, { unit: "bytes", total });
   const count = `${moves.length} partition${moves.length === 1 ? "" : "s"}`;
@@ -39,7 +41,7 @@ async function untilReassigned(
     await sleep(systemClock, LOOK_MS);
     moves = await admin.listReassignments(partitions);
     // Where somebody sees it.
-    if (terminal.seesStatus) progress.reach(copiedBytes(copies, await copiesOf(admin, moves)));
+    if (terminal.seesStatus) progress.reach(copiedBytes(copies, await copiesOf(context, moves)));
   }
 }
 
@@ -52,12 +54,12 @@ interface Copy {
   readonly copiedBytes: number;
 }
 
-async function copiesOf(admin: Admin, moves: readonly Reassignment[]): Promise<Copy[]> {
+async function copiesOf(context: ReassignContext, moves: readonly Reassignment[]): Promise<Copy[]> {
   const sizes = new Map<string, number>();
-  const { nodes } = await admin.describeCluster();
+  const live = await liveBrokers(context);
   const ids = new Set(moves.flatMap(({ replicas }) => replicas));
-  await Promise.all(nodes.filter(({ id }) => ids.has(id)).map(async ({ id }) => {
-    for (const { replicas } of await admin.describeLogDirs(id)) {
+  await Promise.all(live.filter((id) => ids.has(id)).map(async (id) => {
+    for (const { replicas } of await context.admin.describeLogDirs(id)) {
       for (const one of replicas) sizes.set(`${id} ${nameOf(one)}`, one.sizeBytes);
     }
   }));

@@ -13,6 +13,7 @@ import {
 import type { ReassignContext } from "./flags.ts";
 import { byName, nameOf, type Placement, readPlacements } from "./placement.ts";
 import { clearThrottles } from "./throttles.ts";
+import { checkBrokers } from "./unresponsive.ts";
 import { untilMoved } from "./until_moved.ts";
 
 export interface MoveState {
@@ -27,6 +28,7 @@ export interface MoveState {
 export async function verify(context: ReassignContext): Promise<void> {
   const { flags } = context;
   const placements = await readPlacements(flags.reassignmentJsonFile ?? "", context.terminal);
+  await checkBrokers(context);
   if (flags.wait === true) await untilMoved(context, placements);
   const verdict = await verdictOn(context, placements);
   if (flags.json === true) await printJson(context.terminal, verdict);
@@ -46,7 +48,7 @@ export async function verdictOn(
   const { admin, flags, terminal } = context;
   const moving = await admin.listReassignments("all");
   const partitions = await statesOf(admin, placements, new Set(moving.map(nameOf)));
-  const directories = await directoryStates(admin, directoryMoves(placements));
+  const directories = await directoryStates(context, directoryMoves(placements));
   if (flags.json !== true) {
     terminal.print(terminal.paint("title", "Status of partition reassignment:"));
     for (const one of partitions) terminal.print(stateText(one));

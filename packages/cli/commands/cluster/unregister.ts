@@ -4,10 +4,10 @@ import { Fault, reason } from "@odradek/base";
 import type { Admin, Cluster } from "@odradek/client";
 import { BrokerRefused } from "@odradek/client/refused";
 import { strandedReplicas } from "@odradek/operations/decommission/unregister_check";
-import { NO_QUORUM, unresponsiveIds, withUnknown } from "@odradek/operations/snapshot/unknown";
+import { NO_QUORUM, unresponsiveIds } from "@odradek/operations/snapshot/unknown";
 import { counted } from "@odradek/operations/texts";
 import { Failure } from "../../failure.ts";
-import { readUnknown, warnOfUnknown } from "../../operations/unknown.ts";
+import { readUnknown, rejectUnknown, warnOfUnknown } from "../../operations/unknown.ts";
 import type { Terminal } from "../../terminal.ts";
 
 export interface UnregisterFlags {
@@ -31,8 +31,7 @@ export async function checkUnknown(
     (one) => !unresponsiveIds([one]).includes(id),
   );
   if (unknown.includes(NO_QUORUM)) throw new Failure(NO_QUORUM.message);
-  const { obstacles } = withUnknown({ warnings: [], obstacles: [] }, unknown, { allowUnknown });
-  if (obstacles.length > 0) throw new Failure(obstacles.join("\n"));
+  rejectUnknown(unknown, { allowUnknown });
   warnOfUnknown(unknown, terminal);
 }
 
