@@ -50,7 +50,7 @@ function row(text: string | RegExp): Locator {
 async function fillDialog(opener: string, fields: Record<string, string> = {}): Promise<Locator> {
   await button(opener).click();
   const dialog = page.getByRole("dialog");
-  await dialog.waitFor();
+  await sees(/^Cluster: shop \(\S+\)$/, dialog);
   for (const [label, value] of Object.entries(fields)) {
     const field = dialog.getByLabel(label, { exact: true });
     const isList = await field.evaluate((element) => element instanceof HTMLSelectElement);
@@ -157,6 +157,23 @@ test("the overview has charts and the quorum, and the keyboard reaches a record"
     "rgb(13, 14, 18)",
   );
   await button("Switch theme").click();
+});
+
+test("after an idle period, health is unknown until the node responds", async () => {
+  await visit(page, "/");
+  await sees("All live");
+  const held = Promise.withResolvers<void>();
+  // Every gap between two polls now looks like a minute.
+  await page.evaluate(() => {
+    let nowMs = Date.now();
+    Date.now = () => (nowMs += 60_000);
+  });
+  await page.route("**/api/overview.summary", (call) => held.promise.then(() => call.continue()));
+  await sees("Showing earlier data. Refreshing");
+  await page.getByText("All live").waitFor({ state: "detached" });
+  held.resolve();
+  await page.unrouteAll({ behavior: "wait" });
+  await page.reload();
 });
 
 test("lists are searched, sorted and paged by their URL", async () => {
@@ -396,7 +413,7 @@ test("a user without ACLs is shown the ones that are missing, and signs out", as
   await sees("acls --add --allow-principal User:guest --operation Describe --topic orders", guest);
   await button("Menu", guest).click();
   await button("Sign out", guest).click();
-  await sees("Sign in to Odradek", guest);
+  await sees("Sign in to shop", guest);
   await guest.context().close();
 });
 

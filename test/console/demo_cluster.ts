@@ -33,6 +33,7 @@ export async function startDemoCluster(): Promise<DemoCluster> {
     ]),
     `broker.rack=eu-west-1${"abca"[id - 1]}`,
     ...(id === 1 ? [`odradek.schema.registry.listener=${HOST}:${registryPort}`] : []),
+    "odradek.cluster.name=shop",
     "offsets.topic.num.partitions=6",
     "transaction.state.log.num.partitions=3",
     "share.coordinator.state.topic.num.partitions=3",

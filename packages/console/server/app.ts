@@ -13,7 +13,7 @@ import {
 } from "@odradek/http";
 import { loadAssets, type WebAssets } from "./assets.ts";
 import { auditEventOf } from "./audit.ts";
-import { type ApiFailure, httpErrorOf, PermissionDenied } from "./failures.ts";
+import { type ApiFailure, explainedErrorOf, PermissionDenied } from "./failures.ts";
 import { checkApiRequest, checkHost, checkOrigin, securityHeaders } from "./guards.ts";
 import { name, object, optional, text } from "./input.ts";
 import type { ConsoleOptions } from "./options.ts";
@@ -189,7 +189,8 @@ class ConsoleApp implements HttpApp {
       return output ?? {};
     } catch (error) {
       const needed = route.needs?.(input) ?? [];
-      failure = httpErrorOf(error, () => needed.map((acl) => this.#grant(user, acl)));
+      const grants = () => needed.map((acl) => this.#grant(user, acl));
+      failure = await explainedErrorOf(error, grants, readings);
       throw failure;
     } finally {
       if (route.change !== undefined) readings.invalidate();

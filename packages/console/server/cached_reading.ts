@@ -5,8 +5,11 @@ import type { Clock } from "@odradek/base";
 
 /** A reading is repeated no sooner than this multiple of the time that it took. */
 const DUTY_FACTOR = 5;
-/** An older value is not shown, even while the next one is slow to arrive. */
-const STALE_MS = 30_000;
+const PAUSE_MS_MAX = 10_000;
+/** An open page repeats its requests within this time. A longer gap is an idle period. */
+const POLL_MS_MAX = 5000;
+/** Without this wait, a caller that polls rarely would never get an optional value. */
+const WAIT_AFTER_IDLE_MS = 1000;
 const REFRESH_WAIT_MS = 250;
 
 interface Attempt<T> {
@@ -28,18 +31,39 @@ export class CachedReading<T> {
     this.#read = read;
   }
 
-  /** The current value, or the previous one if the refresh is slow. Errors are cached as well. */
-  async get(): Promise<T> {
-    const current = this.#current();
-    const last = this.#recent();
-    return last === undefined ? await current : await this.#race(current, REFRESH_WAIT_MS, last);
+  /** Never returns an expired value: an outage is what makes a refresh slow. Caches errors too. */
+  get(): Promise<T> {
+    const startMs = this.#clock.monotonic();
+    if (this.#attempt !== undefined && startMs < this.#attempt.expiresAtMs) {
+      return this.#attempt.result;
+    }
+    const attempt = { result: this.#read(), expiresAtMs: Infinity };
+    this.#attempt = attempt;
+    const settle = (outcome: { readonly value: T } | undefined): void => {
+      const nowMs = this.#clock.monotonic();
+      const tookMs = nowMs - startMs;
+      const pauseMs = outcome ? Math.min(DUTY_FACTOR * tookMs, PAUSE_MS_MAX) : 0;
+      attempt.expiresAtMs = nowMs + Math.max(this.#maxAgeMs, pauseMs);
+      if (this.#attempt !== attempt) return;
+      this.#last = outcome && { ...outcome, staleAtMs: attempt.expiresAtMs + POLL_MS_MAX + tookMs };
+    };
+    attempt.result.then(
+      (value) => settle({ value }),
+      () => settle(undefined),
+    );
+    return attempt.result;
   }
 
-  /** For optional parts of a page: undefined after an error, or if no value arrives in time. */
+  /**
+   * For measurements that must not delay a page: undefined after an error, or if no value arrives
+   * in time. While a page polls, the previous value bridges a refresh of the usual duration.
+   */
   async within(ms: number): Promise<T | undefined> {
     const last = this.#recent();
-    const waitMs = last === undefined ? ms : Math.min(ms, REFRESH_WAIT_MS);
-    return await this.#race<T | undefined>(this.#current(), waitMs, last).catch(() => undefined);
+    let waitMs = ms;
+    if (last !== undefined) waitMs = Math.min(ms, REFRESH_WAIT_MS);
+    else if (this.#last !== undefined) waitMs = Math.max(ms, WAIT_AFTER_IDLE_MS);
+    return await this.#race<T | undefined>(this.get(), waitMs, last).catch(() => undefined);
   }
 
   /** After a change, nothing that was read before it may be returned. */
@@ -51,27 +75,6 @@ export class CachedReading<T> {
   #recent(): T | undefined {
     const last = this.#last;
     return last !== undefined && this.#clock.monotonic() < last.staleAtMs ? last.value : undefined;
-  }
-
-  #current(): Promise<T> {
-    const startMs = this.#clock.monotonic();
-    if (this.#attempt !== undefined && startMs < this.#attempt.expiresAtMs) {
-      return this.#attempt.result;
-    }
-    const attempt = { result: this.#read(), expiresAtMs: Infinity };
-    this.#attempt = attempt;
-    const settle = (outcome: { readonly value: T } | undefined): void => {
-      const nowMs = this.#clock.monotonic();
-      const pauseMs = outcome ? Math.min(DUTY_FACTOR * (nowMs - startMs), STALE_MS / 3) : 0;
-      attempt.expiresAtMs = nowMs + Math.max(this.#maxAgeMs, pauseMs);
-      if (this.#attempt !== attempt) return;
-      this.#last = outcome && { ...outcome, staleAtMs: attempt.expiresAtMs + STALE_MS };
-    };
-    attempt.result.then(
-      (value) => settle({ value }),
-      () => settle(undefined),
-    );
-    return attempt.result;
   }
 
   async #race<V>(result: Promise<V>, ms: number, fallback: V): Promise<V> {

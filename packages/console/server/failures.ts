@@ -1,8 +1,10 @@
 // Turns the errors of the client and of operations into HTTP errors.
 
-import { Fault, Unreached } from "@odradek/base";
+import { Fault, reason, Unreached } from "@odradek/base";
 import { BrokerRefused } from "@odradek/client";
 import { HttpError } from "@odradek/http";
+import { QUORUM_LOST } from "@odradek/operations/snapshot/unknown";
+import type { ClusterReadings } from "./readings.ts";
 
 /** A broker's denial. `grants` are the commands that would add the missing ACLs. */
 export class PermissionDenied extends HttpError {
@@ -54,4 +56,16 @@ export function httpErrorOf(error: unknown, grants: () => readonly string[]): un
     if (mapped instanceof HttpError) return new HttpError(mapped.status, error.message);
   }
   return error;
+}
+
+/** Like `httpErrorOf`, but a 503 names a lost quorum as its cause. */
+export async function explainedErrorOf(
+  error: unknown,
+  grants: () => readonly string[],
+  { isQuorumLost }: ClusterReadings,
+): Promise<unknown> {
+  const mapped = httpErrorOf(error, grants);
+  if (!(mapped instanceof HttpError) || mapped.status !== 503) return mapped;
+  if (mapped.message.includes("active controller") || !(await isQuorumLost.get())) return mapped;
+  return new HttpError(503, `${reason(error)}. ${QUORUM_LOST}`);
 }

@@ -2,19 +2,16 @@
 // shared between sessions.
 
 import { keyOf } from "@odradek/base";
-import type {
-  Cluster,
-  DescribedCluster,
-  DescribedQuorum,
-  ListedGroup,
-  TopicView,
-} from "@odradek/client";
+import type { Cluster, DescribedCluster, DescribedQuorum, TopicView } from "@odradek/client";
 import { BrokerRefused } from "@odradek/client/refused";
 import type { ReportFinding } from "@odradek/operations/diagnosis/finding";
+import { findingOfUnknown } from "@odradek/operations/diagnosis/unchecked";
 import { checkAvailability, checkInDepth } from "@odradek/operations/diagnosis/live";
 import { GroupLagMeter, type GroupRow } from "@odradek/operations/groups/lag_meter";
+import { type GroupListing, listReachableGroups } from "@odradek/operations/groups/listing";
 import { readAccess } from "@odradek/operations/snapshot/access";
 import { findHiddenTopics } from "@odradek/operations/snapshot/hidden_topics";
+import { confirmLostQuorum } from "@odradek/operations/snapshot/lost_quorum";
 import { ReachabilityProbe } from "@odradek/operations/snapshot/reachability";
 import { ifResponding, readSnapshot } from "@odradek/operations/snapshot/read";
 import type { ClusterSnapshot } from "@odradek/operations/snapshot/snapshot";
@@ -53,14 +50,18 @@ export class ClusterReadings implements Disposable {
   /** The size of each partition's largest replica, by `keyOf`. */
   readonly sizes: CachedReading<ReadonlyMap<string, number>>;
   readonly snapshot: CachedReading<ClusterSnapshot>;
-  readonly groups: CachedReading<readonly ListedGroup[]>;
+  readonly groups: CachedReading<GroupListing>;
   readonly lags: CachedReading<ReadonlyMap<string, GroupWithTrend>>;
   readonly traffic: CachedReading<ClusterTraffic>;
   readonly history: CachedReading<readonly HistoryPoint[]>;
-  readonly availability: CachedReading<readonly ReportFinding[]>;
   readonly diagnosis: CachedReading<readonly ReportFinding[]>;
   /** The brokers and the quorum, if they do not respond. */
   readonly unreachable: CachedReading<readonly Unknown[]>;
+  /** Explains a failed call. Unlike `unreachable`, it works while the connections are blocked. */
+  readonly isQuorumLost: CachedReading<boolean>;
+  readonly #availability: CachedReading<readonly ReportFinding[]>;
+  /** The symptoms that the cluster had when `#availability` was read. */
+  #symptoms = "";
   readonly #hiddenTopics: CachedReading<readonly Unknown[]>;
   readonly #probe: ReachabilityProbe;
   readonly #cluster: Cluster;
@@ -94,14 +95,15 @@ export class ClusterReadings implements Disposable {
       requiring("Describe", () => this.#readSizes()),
     );
     this.snapshot = every(STATE_MS, () => readSnapshot(cluster));
-    this.groups = every(STATE_MS, () => admin.listGroups());
+    this.groups = every(STATE_MS, () => listReachableGroups(cluster));
     this.lags = every(STATE_MS, () => this.#readLags());
     this.traffic = every(2000, () => this.#measureTraffic());
     this.history = every(
       5000,
       requiring("DescribeConfigs", () => readHistory(cluster)),
     );
-    this.availability = every(12_000, () => checkAvailability(cluster));
+    this.isQuorumLost = every(STATE_MS, () => confirmLostQuorum(cluster));
+    this.#availability = every(12_000, () => checkAvailability(cluster));
     this.diagnosis = every(120_000, () => checkInDepth(cluster));
     this.unreachable = every(STATE_MS, async () =>
       this.#probe.read((await this.nodes.get()).nodes),
@@ -122,6 +124,28 @@ export class ClusterReadings implements Disposable {
     const offsets = topics.find(({ name }) => name === "__consumer_offsets");
     const isOffline = offsets?.partitions.some(({ leader }) => leader === undefined);
     return [...unknown, ...this.#lagMeter.unknown, ...(isOffline ? [NO_COORDINATOR] : [])];
+  }
+
+  /** The checks are expensive and cached for longer, but never beyond a change of symptoms. */
+  async availability(): Promise<readonly ReportFinding[]> {
+    const [{ nodes }, topics, unknown] = await Promise.all([
+      this.nodes.get(),
+      this.topics.get(),
+      this.unknown(),
+    ]);
+    const partitions = topics.flatMap((topic) => topic.partitions);
+    const symptoms = JSON.stringify([
+      unknown,
+      nodes.filter(({ isFenced }) => isFenced).length,
+      partitions.some(({ leader }) => leader === undefined),
+      partitions.some((one) => one.inSyncReplicas.length < one.replicas.length),
+    ]);
+    if (symptoms !== this.#symptoms) this.#availability.invalidate();
+    this.#symptoms = symptoms;
+    // An unresponsive node slows the checks down, which must not delay the report of that node.
+    const isSlow = unknown.some(({ cause }) => cause !== "permission");
+    const findings = await (isSlow ? this.#availability.within(0) : this.#availability.get());
+    return findings?.length ? findings : unknown.map(findingOfUnknown);
   }
 
   /** Drops the readings that a change made through the console can outdate. */

@@ -2,12 +2,11 @@
 
 import { safeInteger } from "@odradek/base";
 import { BrokerRefused, type Cluster, type ListedGroup } from "@odradek/client";
-import { throwIfRefused } from "@odradek/client/refused";
 import { errors } from "@odradek/protocol/errors";
-import { ListGroups } from "@odradek/protocol/messages/list_groups";
 import { OffsetFetch } from "@odradek/protocol/messages/offset_fetch";
 import { kindOf, readPositions } from "./kinds.ts";
 import type { GroupPosition } from "./lag.ts";
+import { listGroupsAt } from "./listing.ts";
 
 export interface CommittedGroup extends Omit<ListedGroup, "protocolType"> {
   /** Undefined if the coordinator has rejected the request. */
@@ -29,12 +28,10 @@ export async function groupsAt(
   denied = new Set<string>(),
 ): Promise<CommittedGroup[]> {
   const link = await cluster.link({ node });
-  const listed = await link.ask(ListGroups, {});
-  throwIfRefused(listed.errorCode);
-  const groups = listed.groups
+  const groups = (await listGroupsAt(cluster, node))
     // Kafka Connect and schema registries use groups only for membership.
     .filter(({ protocolType }) => ["", "consumer", "share", "streams"].includes(protocolType))
-    .map(({ groupId, groupState, groupType }) => ({ groupId, state: groupState, type: groupType }));
+    .map(({ groupId, state, type }) => ({ groupId, state, type }));
   const isBatched = (link.versionOf(OffsetFetch, VERSION_MAX) ?? 0) >= BATCHED_SINCE;
   const progress = new Map<string, readonly GroupPosition[] | undefined>();
   const allowed = groups.filter(({ groupId }) => !denied.has(groupId));

@@ -3,11 +3,11 @@
 import type { Cluster } from "@odradek/client";
 import { ifResponding } from "../snapshot/read.ts";
 import type { Unknown } from "../snapshot/unknown.ts";
-import { nodeNames } from "../texts.ts";
 import { type CommittedGroup, groupsAt } from "./committed.ts";
 import { fetchRecordTimes } from "./fetch_times.ts";
 import { kindOf, withUncommitted } from "./kinds.ts";
 import { lagAt, type PartitionLag, withRecordAges } from "./lag.ts";
+import { unlistedGroups } from "./listing.ts";
 import { sampleEndOffsets } from "./log_offsets.ts";
 import { type Position, RecordTimeCache } from "./record_times.ts";
 import { type LagTrend, LagTrends } from "./trends.ts";
@@ -41,9 +41,7 @@ export class GroupLagMeter {
 
   /** The groups that the last reading could not list. */
   get unknown(): Unknown[] {
-    const ids = this.#silentCoordinators;
-    const message = `The groups of ${nodeNames(ids)} could not be listed. Run odradek doctor`;
-    return ids.length === 0 ? [] : [{ subject: "groups", cause: "response", names: [], message }];
+    return unlistedGroups(this.#silentCoordinators);
   }
 
   /** Rates need an earlier call. The groups of a coordinator that is down are missing. */

@@ -5,6 +5,7 @@ import type { Cluster } from "@odradek/client";
 import { ACL_OPERATION_NAMES } from "@odradek/client/admin/security/acls";
 import { HttpError } from "@odradek/http";
 import { assessChange } from "@odradek/operations/assessment/assess";
+import { checkBrokerName } from "@odradek/operations/assessment/broker_name";
 import type { Consequence, ProposedChange } from "@odradek/operations/assessment/change";
 import type { Unknown } from "@odradek/operations/snapshot/unknown";
 import {
@@ -65,6 +66,7 @@ export function configChangeOf({
   value,
   ...resource
 }: NonNullable<DialogChange["alterConfig"]>) {
+  checkBrokerName(resource);
   return { ...resource, ...(value === null ? { unset: [key] } : { set: { [key]: value } }) };
 }
 

@@ -4,6 +4,7 @@ import { type ConfigEntry, unwrap } from "@odradek/client";
 import { HIDDEN } from "@odradek/metadata/configs/parse";
 import { mayBeSecretName } from "@odradek/metadata/configs/redaction/stray_lines";
 import { shownConfigName, shownConfigValue } from "@odradek/metadata/configs/redaction/audit_view";
+import { checkBrokerName } from "@odradek/operations/assessment/broker_name";
 import { name, object, oneOf } from "../input.ts";
 import { PAGING, pageOf } from "../paging.ts";
 import { type NeededAcl, route } from "../route.ts";
@@ -36,6 +37,7 @@ const listConfigs = route({
   needs: (input) => aclFor("DescribeConfigs", input),
   async run(input, { cluster }) {
     const resource = { type: input.type, name: input.name };
+    checkBrokerName(resource);
     const described = await cluster.admin.describeConfigs([resource], { withDocumentation: true });
     const rows = unwrap(described.get(resource)).map((entry) => rowOf(entry, input.type));
     return pageOf(rows, input, ({ key }) => [key]);

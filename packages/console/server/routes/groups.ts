@@ -36,23 +36,28 @@ const needsDescribe = ({ groupId }: { readonly groupId: string }): NeededAcl[] =
 ];
 
 /** The lag if it is measured in time, so that a slow measurement never delays the list. */
-async function groupRows({ readings }: RouteContext): Promise<GroupWithTrend[]> {
-  const [listed, lags] = await Promise.all([
+async function groupRows({ readings }: RouteContext) {
+  const [listing, lags, others] = await Promise.all([
     readings.groups.get(),
     readings.lags.within(LAG_WAIT_MS),
+    readings.unknownOfGroups(),
   ]);
-  return listed.map(({ groupId, state, type }) => {
+  const groups = listing.groups.map(({ groupId, state, type }): GroupWithTrend => {
     return { ...UNMEASURED, ...lags?.get(groupId), groupId, state, type: type.toLowerCase() };
   });
+  const byMessage = new Map([...others, ...listing.unknown].map((one) => [one.message, one]));
+  return { groups, unknown: [...byMessage.values()] };
 }
 
-/** Throws the broker's error if the group is hidden from the user, or else 404. */
+/** Throws the broker's error if the group is hidden from the user, or else 503 or 404. */
 export async function groupNamed(
   { cluster, readings }: RouteContext,
   groupId: string,
 ): Promise<ListedGroup> {
-  const group = (await readings.groups.get()).find((one) => one.groupId === groupId);
+  const { groups, unknown } = await readings.groups.get();
+  const group = groups.find((one) => one.groupId === groupId);
   if (group !== undefined) return { ...group, type: group.type.toLowerCase() };
+  if (unknown[0] !== undefined) throw new HttpError(503, unknown[0].message);
   await cluster.admin.listGroupOffsets(groupId);
   throw new HttpError(404, `Group "${groupId}" does not exist`);
 }
@@ -88,7 +93,8 @@ const listGroups = route({
     topic: optional(name),
   }),
   async run({ type, topic, ...paging }, context) {
-    const all = (await groupRows(context)).filter(
+    const { groups, unknown } = await groupRows(context);
+    const all = groups.filter(
       (row) =>
         (type ?? row.type) === row.type && (topic === undefined || row.topics.includes(topic)),
     );
@@ -96,7 +102,7 @@ const listGroups = route({
     const rows = page.rows.map(({ topics, ...row }) => {
       return { ...row, topics: topics.slice(0, TOPICS_SHOWN), topicCount: topics.length };
     });
-    return { ...page, rows, unknown: await context.readings.unknownOfGroups() };
+    return { ...page, rows, unknown };
   },
 });
 

@@ -2,7 +2,6 @@
 // affects only that panel.
 
 import { HttpError } from "@odradek/http";
-import { findingOfUnknown } from "@odradek/operations/diagnosis/unchecked";
 import { unresponsiveIds } from "@odradek/operations/snapshot/unknown";
 import { sumOfRates } from "@odradek/operations/traffic/rates";
 import { integer, object, text } from "../input.ts";
@@ -59,15 +58,12 @@ const findings = route({
   needs: () => INSPECT_CLUSTER,
   async run(_, { readings }) {
     // The checks leave out what they may not read, which would look like a healthy cluster.
-    await readings.history.get();
-    const [availability, diagnosis, unknown] = await Promise.all([
-      readings.availability.get(),
+    await Promise.all([readings.history.get(), readings.unknown()]);
+    const [availability, diagnosis] = await Promise.all([
+      readings.availability(),
       readings.diagnosis.within(0),
-      readings.unknown(),
     ]);
-    // The checks say more, but are repeated less often.
-    const current = availability.length > 0 ? availability : unknown.map(findingOfUnknown);
-    const all = [...current, ...(diagnosis ?? [])]
+    const all = [...availability, ...(diagnosis ?? [])]
       .map(({ files: _files, ...finding }) => finding)
       .sort((a, b) => Number(b.severity === "error") - Number(a.severity === "error"));
     return {
@@ -118,13 +114,13 @@ const search = route({
         .filter((one) => one.toLowerCase().includes(wanted))
         .sort((a, b) => a.length - b.length)
         .slice(0, SUGGESTIONS);
-    const [topics, groups] = await Promise.all([
+    const [topics, listing] = await Promise.all([
       readings.topics.get(),
       readings.groups.within(500),
     ]);
     return {
       topics: best(topics.map(({ name }) => name)),
-      groups: best((groups ?? []).map(({ groupId }) => groupId)),
+      groups: best((listing?.groups ?? []).map(({ groupId }) => groupId)),
     };
   },
 });

@@ -35,13 +35,12 @@ interface AssessedFormOptions {
 type Shown = OutputOf<"changes.plan"> & { readonly key: string };
 
 function assessmentView(shown: Shown, hasConfirmation = false): ComponentChild {
-  const { key, clusterId, inherited, warnings, missingPermissions } = shown;
+  const { key, inherited, warnings, missingPermissions } = shown;
   const box = input({ key, type: "checkbox", name: "isConfirmed" });
   return [
     inherited.map((one) => p("", `The new value of ${one.key} is ${one.value || "empty"}.`)),
     missingPermissions.map((text) => notice("error", text)),
     warnings.map((text) => notice("warning", `${text.charAt(0).toUpperCase()}${text.slice(1)}.`)),
-    p("muted", `Cluster: ${clusterId}`),
     warnings.length > 0 && !hasConfirmation && label("check", box, "Proceed anyway"),
   ];
 }

@@ -2,7 +2,7 @@
 
 import type { ComponentChild, VNode } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { type ApiError, asApiError, refreshAll } from "../lib/api.ts";
+import { type ApiError, activeSession, asApiError, refreshAll } from "../lib/api.ts";
 import { button, classes, dialog, div, form, h, h2, p } from "../lib/dom.ts";
 import { SharedValue, useShared } from "../lib/store.ts";
 import { iconButton, textButton } from "./basics.ts";
@@ -119,8 +119,10 @@ export function dialogFoot(
 ): VNode {
   const { isDangerous, isBusy, isDisabled: disabled } = state;
   const look = classes("button primary", isDangerous && "destructive", isBusy && "busy");
+  const { clusterId, clusterName } = activeSession();
   return div(
     "dialog-foot",
+    p("muted", `Cluster: ${clusterName ? `${clusterName} (${clusterId})` : clusterId}`),
     textButton("Cancel", closeDialog),
     button({ type: "submit", class: look, disabled }, text),
   );

@@ -44,6 +44,8 @@ const revision = new SharedValue(0);
 const OVERDUE_MS = 10_000;
 /** The wait after which a query is sent again, since its connection may be dead. */
 const QUERY_TIMEOUT_MS = 60_000;
+/** A poll that is this late follows an idle period: a hidden tab, or a suspended computer. */
+const IDLE_MS = 5000;
 let responseCount = 0;
 
 /** Only for components that are rendered after the sign-in. */
@@ -140,11 +142,13 @@ export function useQuery<Name extends RouteName>(
     const controller = new AbortController();
     const polling = new AbortController();
     const { signal } = controller;
+    const markOutdated = (error: ApiError): void =>
+      setState((last) => (last.data ? { ...last, error } : last));
+    let dueAtMs = Infinity;
     const load = async (): Promise<void> => {
-      const watchdog = whenOverdue(
-        (error) => setState((last) => (last.data ? { ...last, error } : last)),
-        signal,
-      );
+      const wasIdle = Date.now() - dueAtMs > IDLE_MS;
+      if (wasIdle) markOutdated(new ApiError(504, { message: "Refreshing" }));
+      const watchdog = whenOverdue(markOutdated, signal);
       try {
         const timeout = AbortSignal.timeout(QUERY_TIMEOUT_MS);
         const data = await call(name, input, AbortSignal.any([signal, timeout]));
@@ -157,6 +161,7 @@ export function useQuery<Name extends RouteName>(
           setState(({ data }) => ({ error, data: error.isTransient ? data : undefined }));
       } finally {
         clearTimeout(watchdog);
+        dueAtMs = Date.now() + everyMs;
       }
     };
     void poll(load, everyMs, AbortSignal.any([signal, polling.signal]));

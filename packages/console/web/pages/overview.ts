@@ -127,7 +127,7 @@ function FindingsCard(): VNode {
     if (query.error)
       return card({ title: "Findings" }, p("card-note", `Unknown. ${query.error.message}.`));
     const checked = query.data.isComplete
-      ? "Brokers, quorum, replication, disks, groups, clients and logs were checked."
+      ? "Brokers, quorum and replication were checked; disks, groups, clients and logs every 2 min."
       : "Brokers, quorum and replication were checked. Checking disks, groups and logs…";
     return section("card all-clear", icon("ok"), strong("", "No problems found"), muted(checked));
   }
