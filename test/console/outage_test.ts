@@ -1,11 +1,12 @@
 // No command or console route reports health or success that it could not verify. The rows of
 // outage_matrix.ts run on a secured cluster: first healthy, then in each outage.
-// Runs in test:full, for about 150 s.
+// Runs in test:full, for about 180 s.
 
 import { once } from "node:events";
 import { writeFile } from "node:fs/promises";
 import { createConnection, createServer, type Socket } from "node:net";
 import { join } from "node:path";
+import { topologyOf } from "@odradek/broker/testing/groups/streams_bench";
 import { run } from "@odradek/cli/program";
 import { COMMANDS } from "@odradek/cli/registry";
 import { leaves } from "@odradek/cli/testing/leaves";
@@ -21,8 +22,10 @@ import { CLUSTER_ID } from "../harness/layout.ts";
 import { freePort, LOOPBACK } from "../harness/ports.ts";
 import { USERS } from "../harness/security.ts";
 import { eventually, until } from "../harness/wait.ts";
+import { StreamsMember } from "../integration/group_tools/members.ts";
 import {
   COMMAND_ROWS,
+  NEVER_PASS,
   OTHER_COMMANDS,
   OTHER_ROUTES,
   OUTAGES,
@@ -42,6 +45,16 @@ const SHOWN = new RegExp(
   ].join("|"),
 );
 
+const NAMES_QUORUM = /active controller/;
+
+/** The replicas of partition 0 of each topic. */
+const PLANS = {
+  "unchanged": { solo: [3] },
+  "onto-3": { solo: [3], pair: [3] },
+  "off-3": { pair: [4, 2] },
+  "stuck": { solo: [2] },
+};
+
 type User = keyof typeof USERS;
 
 interface Outcome {
@@ -50,11 +63,21 @@ interface Outcome {
 }
 
 let nodes: TestCluster;
+/** Makes each run of a command a real change. */
+let runCount = 0;
+
+function planFlags(name: keyof typeof PLANS): string[] {
+  return ["--reassignment-json-file", join(nodes.folder, `${name}.json`)];
+}
 
 async function command(user: User, line: string, { acts = false } = {}): Promise<Outcome> {
   const values: Record<string, string | string[]> = {
     FOLDER: nodes.folder,
     MANIFEST: join(nodes.folder, "topics.yaml"),
+    DRIFT: join(nodes.folder, "drift.yaml"),
+    PLAN: planFlags(acts ? "onto-3" : "unchanged"),
+    RETENTION: `retention.ms=${86_400_000 - ++runCount}`,
+    NEW_USER: `User:user-${runCount}`,
     EXECUTE: acts ? "--execute" : [],
     FACTOR: acts ? "1" : "2",
   };
@@ -91,13 +114,14 @@ async function signIn(user: User): Promise<ConsoleClient & AsyncDisposable> {
   return Object.assign(client, { [Symbol.asyncDispose]: close });
 }
 
-function cellsOf(user: User, client: ConsoleClient) {
+function cellsOf(user: User, client: ConsoleClient, writer = client) {
   return [
     ...Object.entries(COMMAND_ROWS).map(([name, row]) => {
       return { name, row, attempt: (acts: boolean) => command(user, name, { acts }) };
     }),
     ...Object.entries(ROUTE_ROWS).map(([name, [input, row]]) => {
-      return { name, row, attempt: () => route(client, name, input) };
+      const session = ROUTES[name as keyof typeof ROUTES].change ? writer : client;
+      return { name, row, attempt: () => route(session, name, input) };
     }),
   ];
 }
@@ -105,11 +129,18 @@ function cellsOf(user: User, client: ConsoleClient) {
 /** Each row has one attempt: a slow machine can cause a failure, but no false success. */
 async function expectReported(outage: (typeof OUTAGES)[number], user: User = "admin") {
   await using client = await signIn(user);
+  // A change that waits for a controller blocks the connection of its session.
+  await using writer = await signIn(user);
   const wrong = await Promise.all(
-    cellsOf(user, client).map(async ({ name, row, attempt }) => {
+    cellsOf(user, client, writer).map(async ({ name, row, attempt }) => {
       const expected = row[OUTAGES.indexOf(outage)];
       if (expected === "-") return [];
       const { hasFailed, text } = await attempt(expected === "fails");
+      const needsCause = outage === "lost quorum" && expected === "fails";
+      // On a slow machine, the search for the cause can time out too.
+      if (needsCause && hasFailed && !NAMES_QUORUM.test(text)) {
+        await eventually(async () => assert.match((await attempt(true)).text, NAMES_QUORUM, name));
+      }
       const isReported = hasFailed || (expected === "flags" && SHOWN.test(text));
       return isReported && !text.includes("Restarting node") ? [] : [`${name}: ${text}`];
     }),
@@ -130,6 +161,16 @@ async function writeFiles(): Promise<void> {
   const timeout = "default.api.timeout.ms=8000";
   await writeFile(join(nodes.folder, "controller.client"), timeout);
   await writeFile(join(nodes.folder, "topics.yaml"), "topics: [{name: pair}, {name: solo}]");
+  await writeFile(
+    join(nodes.folder, "drift.yaml"),
+    "topics: [{name: pair, config: {flush.ms: 9}}]",
+  );
+  for (const [name, plan] of Object.entries(PLANS)) {
+    const partitions = Object.entries(plan).map(([topic, replicas]) => {
+      return { topic, partition: 0, replicas };
+    });
+    await writeFile(join(nodes.folder, `${name}.json`), JSON.stringify({ partitions }));
+  }
   for (const [user, password] of Object.entries(USERS)) {
     const lines = [
       ...[timeout, "security.protocol=SASL_PLAINTEXT", "sasl.mechanism=PLAIN"],
@@ -164,6 +205,7 @@ test.before(async () => {
   for (const line of [
     `${create} solo --replica-assignment 3`,
     `${create} pair --replica-assignment 4:3,3:4`,
+    `${create} app-store-changelog --replica-assignment 2`,
     `${create} spare --replica-assignment 2,2`,
     "acls --add --allow-principal User:alice --operation All --cluster --topic spare --group *",
     "acls --add --allow-principal User:alice --operation All --topic pair",
@@ -176,6 +218,10 @@ test.before(async () => {
     const offsets = [{ topic: "solo", partition: 0, offset: 0 }];
     (await cluster.admin.alterGroupOffsets("g", offsets)).forEach(unwrap);
   });
+  const member = new StreamsMember(cluster, "app", "member");
+  await member.heartbeat({ topology: topologyOf({ 0: { sourceTopics: ["pair"] } }) });
+  await member.commit([0, 1].map((partition) => ({ topic: "pair", partition, offset: 0 })));
+  await member.leave();
 });
 
 test.after(() => nodes[Symbol.asyncDispose]());
@@ -195,11 +241,13 @@ test("every command and route has a row, or a reason for having none", async () 
 });
 
 test("a healthy cluster passes every row", async () => {
-  // The last test unregisters a broker, and test/report/ has the report of a healthy cluster.
-  let passed = Object.keys(COMMAND_ROWS).filter((name) => /^(cluster|report) /.test(name));
   await using client = await signIn("admin");
+  await using writer = await signIn("admin");
+  const all = cellsOf("admin", client, writer).filter(({ name }) => !NEVER_PASS.test(name));
+  // test/report/ has the report of a healthy cluster.
+  let passed = Object.keys(COMMAND_ROWS).filter((name) => name.startsWith("report "));
   await eventually(async () => {
-    const cells = cellsOf("admin", client).filter(({ name }) => !passed.includes(name));
+    const cells = all.filter(({ name }) => !passed.includes(name));
     const outcomes = await Promise.all(
       cells.map(async ({ name, attempt }) => ({ name, ...(await attempt(false)) })),
     );
@@ -239,6 +287,23 @@ test("doctor tells a missing permission from a fault", async () => {
   await expectOutput("bob", "doctor --topic solo", [true, "solo: this user lacks the Describe"]);
 });
 
+test("doctor warns of an exemption from the guards", async () => {
+  const alter = "configs --alter --broker-defaults";
+  await expectOutput("admin", `${alter} --add-config odradek.guards.exempt=old`, [false, /^/]);
+  await expectOutput("admin", "doctor", [false, /guards: warning: .* old\n.*--delete-config/]);
+  await expectOutput("admin", `${alter} --delete-config odradek.guards.exempt`, [false, /^/]);
+  await expectOutput("admin", "doctor", [false, /partitions: ok\n$/]);
+});
+
+test("a broker name that is not an id is not mistaken for an outage", async () => {
+  await using client = await signIn("admin");
+  const input = { type: "broker", name: "all", key: "log.cleaner.threads", value: "2" };
+  for (const name of ["configs.list", "configs.alter"]) {
+    assert.match((await route(client, name, input)).text, "Invalid broker id");
+  }
+  await expectOutput("admin", "configs --describe --broker all", [true, 'Invalid broker id "all"']);
+});
+
 test("a connection that a load balancer closes is not a restart", async () => {
   const clients: Socket[] = [];
   await using balancer = createServer((client) => {
@@ -272,9 +337,27 @@ test("a hidden topic", async () => {
   await expectOutput("alice", "decommission 4 --allow-unknown --execute", [true, denied]);
 });
 
+/** The new replica cannot copy from the frozen leader, so the move stays in progress. */
+async function moveAndCancel(): Promise<void> {
+  const plan = planFlags("stuck").join(" ");
+  for (const action of ["--execute --additional", "--cancel"]) {
+    const line = `reassign-partitions ${action} ${plan}`;
+    await expectOutput("admin", line, [true, /Broker 3 does not respond.* Use --allow-unknown/]);
+    await expectOutput("admin", `${line} --allow-unknown`, [false, "Warning: Broker 3"]);
+  }
+}
+
+async function expectPartialGroups(): Promise<void> {
+  await using client = await signIn("admin");
+  const { unknown } = await eventually(() => client.call("groups.list", {}));
+  assert.match(JSON.stringify(unknown), /The groups of .*3.* could not be listed/);
+}
+
 test("a frozen node", async () => {
   nodes.signal(FAILING, "SIGSTOP");
-  await expectReported("frozen node").finally(() => nodes.signal(FAILING, "SIGCONT"));
+  await expectReported("frozen node")
+    .then(() => Promise.all([moveAndCancel(), expectPartialGroups()]))
+    .finally(() => nodes.signal(FAILING, "SIGCONT"));
   await expectOutput("admin", "topics --describe --topic pair", [
     false,
     /Replicas: 4,3.*Replicas: 3,4/s,
@@ -298,6 +381,8 @@ test("a dead node", async () => {
     });
   }
   await expectReported("dead node");
+  const move = `--execute --additional --throttle 1000000 --wait ${planFlags("off-3").join(" ")}`;
+  await expectOutput("admin", `reassign-partitions ${move}`, [false, "pair-0 is completed"]);
   await expectOutput("alice", "cluster unregister --id 3", [true, "--allow-unknown"]);
   await until(async () => {
     await command("alice", "cluster unregister --id 3 --allow-unknown");
