@@ -101,7 +101,7 @@ export const OTHER_COMMANDS: Readonly<Record<string, readonly string[]>> = {
   "sends the request of features upgrade": ["features downgrade", "features disable"],
 };
 
-/** These rows name something that is absent, in use or different, so they fail without an outage. */
+/** These rows name something absent, in use or different, so they fail without an outage. */
 export const NEVER_PASS =
   /^(cluster unregister|quorum remove|apply -f DRIFT|(topics|users)\.delete)/;
 

@@ -8,7 +8,7 @@ import type { ReportFinding } from "@odradek/operations/diagnosis/finding";
 import { findingOfUnknown } from "@odradek/operations/diagnosis/unchecked";
 import { checkAvailability, checkInDepth } from "@odradek/operations/diagnosis/live";
 import { GroupLagMeter, type GroupRow } from "@odradek/operations/groups/lag_meter";
-import { type GroupListing, listReachableGroups } from "@odradek/operations/groups/listing";
+import { type ReachableGroups, listReachableGroups } from "@odradek/operations/groups/listing";
 import { readAccess } from "@odradek/operations/snapshot/access";
 import { findHiddenTopics } from "@odradek/operations/snapshot/hidden_topics";
 import { confirmLostQuorum } from "@odradek/operations/snapshot/lost_quorum";
@@ -50,7 +50,7 @@ export class ClusterReadings implements Disposable {
   /** The size of each partition's largest replica, by `keyOf`. */
   readonly sizes: CachedReading<ReadonlyMap<string, number>>;
   readonly snapshot: CachedReading<ClusterSnapshot>;
-  readonly groups: CachedReading<GroupListing>;
+  readonly groups: CachedReading<ReachableGroups>;
   readonly lags: CachedReading<ReadonlyMap<string, GroupWithTrend>>;
   readonly traffic: CachedReading<ClusterTraffic>;
   readonly history: CachedReading<readonly HistoryPoint[]>;

@@ -8,12 +8,12 @@ import { ifResponding } from "../snapshot/read.ts";
 import type { Unknown } from "../snapshot/unknown.ts";
 import { nodeNames } from "../texts.ts";
 
-export interface GroupListing {
+export interface ReachableGroups {
   readonly groups: readonly ListedGroup[];
   readonly unknown: readonly Unknown[];
 }
 
-export async function listReachableGroups(cluster: Cluster): Promise<GroupListing> {
+export async function listReachableGroups(cluster: Cluster): Promise<ReachableGroups> {
   const ids = (await cluster.persist(() => cluster.nodes())).map(({ id }) => id);
   const list = (id: number) =>
     cluster.persist(() => listGroupsAt(cluster, id), { timeoutMs: RESPONSE_TIMEOUT_MS });
