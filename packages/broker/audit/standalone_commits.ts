@@ -6,6 +6,8 @@ import type { ConnectionFacts, RequestContext } from "@odradek/network";
 import type { OffsetCommit, OffsetCommitRequest } from "@odradek/protocol/messages/offset_commit";
 import type { ResponseDraft } from "@odradek/protocol/schema/mod";
 
+/** Kafka's Admin API has "adminclient" in its default client id. */
+const ADMIN_CLIENT_ID = /adminclient|^odradek-console$/i;
 /** The first commits of a run are audited, since an operator may correct a reset. */
 const AUDITED_COMMITS = 3;
 /** A longer pause ends a run. */
@@ -30,8 +32,9 @@ const runsByConnection = new WeakMap<ConnectionFacts, ConnectionRuns>();
 export function isConsumerProgress(
   { groupId, topics }: OffsetCommitRequest,
   response: ResponseDraft<typeof OffsetCommit>,
-  { connection, receivedAtMs: atMs }: RequestContext,
+  { connection, clientId, receivedAtMs: atMs }: RequestContext,
 ): boolean {
+  if (ADMIN_CLIENT_ID.test(clientId ?? "")) return false;
   let runs = runsByConnection.get(connection);
   if (runs === undefined || runs.keysLength > KEYS_LENGTH_MAX) {
     runs = { byPartition: new Map(), keysLength: 0 };
