@@ -15,6 +15,7 @@ export interface ClientOptions {
   readonly from?: string;
   /** The name of a user, which is also the password. Default: the client does not log in. */
   readonly user?: string;
+  readonly clientId?: string;
 }
 
 /** Ends each request with an error of its own after so many simulated ms. */
@@ -30,11 +31,12 @@ export class Client {
   }
 
   /** Throws Fault "network" if no process listens there. */
-  static async connect({ house, port, from = "10.0.0.9", user }: ClientOptions): Promise<Client> {
+  static async connect(options: ClientOptions): Promise<Client> {
+    const { house, port, from = "10.0.0.9", user, clientId = "client" } = options;
     const { clock, network } = house.world;
     const connecting = network.transport(from).connect({ host: house.name, port });
     const socket = await house.within(ANSWER_MS_MAX, connecting);
-    const client = new Client(house, new Peer(socket, { clock, clientId: "client" }));
+    const client = new Client(house, new Peer(socket, { clock, clientId }));
     if (user !== undefined) await client.authenticate(user);
     return client;
   }

@@ -256,6 +256,16 @@ test("offset resets are audited, but not the progress of consumers or their leav
   );
 });
 
+test("every offset reset of an admin client is audited", async () => {
+  const route = { house: first, port: CLIENTS, from: ADDRESS };
+  const client = await Client.connect({ ...route, user: "admin", clientId: "adminclient-1" });
+  const offsets = [1n, 2n, 3n, 4n, 5n];
+  const found = await changesOf(async () => {
+    for (const offset of offsets) await client.ask(OffsetCommit, 8, commitOf("orders", offset));
+  });
+  assert.is(found.length, offsets.length);
+});
+
 test("each deletion by retention is one event with its reason", async () => {
   const topics = [
     newTopic("aged", [{ name: "retention.ms", value: "1000" }]),
