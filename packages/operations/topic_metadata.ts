@@ -1,5 +1,5 @@
-// Loads the metadata of many topics at once. Left to itself, the client requests all topics that it
-// knows again for each new topic and each missing partition, which takes quadratic time.
+// Loads the metadata of many topics at once. Loaded in turn, each new or missing topic makes the
+// client request all that it knows again, which takes quadratic time.
 
 import type { Cluster } from "@odradek/client";
 

@@ -4,6 +4,7 @@ import type { TopicPartition } from "@odradek/base";
 import { DeleteGroups } from "@odradek/protocol/messages/delete_groups";
 import { ListGroups } from "@odradek/protocol/messages/list_groups";
 import { OffsetDelete } from "@odradek/protocol/messages/offset_delete";
+import { findIn } from "../cluster/answered.ts";
 import type { Connections } from "../cluster/connections.ts";
 import { Coordinator } from "../cluster/coordinator.ts";
 import {
@@ -132,10 +133,13 @@ export function deleteGroupOffsets<P extends TopicPartition>(
   return coordinator.persist(async () => {
     const answer = await coordinator.ask(OffsetDelete, { groupId, topics });
     throwIfRefused(answer.errorCode);
+    const find = findIn(
+      answer.topics.map(({ name, partitions: parts }) => ({ name, parts })),
+      ({ partitionIndex }) => partitionIndex,
+    );
     return new Map(partitions.map((which) => {
-      const told = answer.topics.find(({ name }) => name === which.topic)
-        ?.partitions.find(({ partitionIndex }) => partitionIndex === which.partition);
-      return [which, told === undefined ? noAnswer() : refusalOf(told.errorCode) ?? true];
+      const result = find(which);
+      return [which, result === undefined ? noAnswer() : refusalOf(result.errorCode) ?? true];
     }));
   });
 }

@@ -7,6 +7,7 @@ import {
 import {
   ListPartitionReassignments,
 } from "@odradek/protocol/messages/list_partition_reassignments";
+import { findIn } from "../cluster/answered.ts";
 import type { Connections } from "../cluster/connections.ts";
 import { checkOptions, type OptionNames } from "../options/check_options.ts";
 import { BrokerRefused, noAnswer, refusalOf, throwIfRefused } from "../refused.ts";
@@ -88,13 +89,14 @@ export function alterReassignments<R extends NewReassignment>(
       throw new BrokerRefused("UNSUPPORTED_VERSION", why);
     });
     throwIfRefused(answer.errorCode, answer.errorMessage);
+    const find = findIn(
+      answer.responses.map(({ name, partitions: parts }) => ({ name, parts })),
+      ({ partitionIndex }) => partitionIndex,
+    );
     return new Map(items.map((item) => {
-      const told = answer.responses.find(({ name }) => name === item.topic)
-        ?.partitions.find(({ partitionIndex }) => partitionIndex === item.partition);
-      if (told === undefined) {
-        return [item, noAnswer()];
-      }
-      return [item, refusalOf(told.errorCode, told.errorMessage) ?? true];
+      const result = find(item);
+      if (result === undefined) return [item, noAnswer()];
+      return [item, refusalOf(result.errorCode, result.errorMessage) ?? true];
     }));
   };
   return settle(cluster, { items: reassignments, ask, passes: isNotYetDone });

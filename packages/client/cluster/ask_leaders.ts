@@ -15,8 +15,10 @@ export async function askLeaders<Item extends TopicPartition, Answer>(
 ): Promise<Map<Item, Answer | BrokerRefused>> {
   const answers = new Map<Item, Answer | BrokerRefused>();
   const byLeader = new Map<number, Item[]>();
+  const errors = await loadTopics(cluster, items);
   for (const item of items) {
     try {
+      if (errors.has(item.topic)) throw errors.get(item.topic);
       const { leader } = await cluster.partition(item);
       if (leader === undefined) throw new BrokerRefused("LEADER_NOT_AVAILABLE");
       const some = byLeader.get(leader) ?? [];
@@ -33,6 +35,18 @@ export async function askLeaders<Item extends TopicPartition, Answer>(
     }),
   );
   return answers;
+}
+
+/** Returns the errors by topic. Loaded in turn, each topic would request all earlier ones again. */
+async function loadTopics(
+  cluster: Connections,
+  items: readonly TopicPartition[],
+): Promise<Map<string, unknown>> {
+  const errors = new Map<string, unknown>();
+  const names = [...new Set(items.map(({ topic }) => topic))];
+  const load = (name: string) => cluster.topic(name).catch((error) => errors.set(name, error));
+  if (names.length > 1) await Promise.all(names.map(load));
+  return errors;
 }
 
 /** As `askLeaders`, but what a leader fails with concerns only the partitions that it leads. */

@@ -67,8 +67,7 @@ export async function askLeaderForOffsets<Q extends OffsetQuery>(
   }));
   const link = await cluster.link({ node: leader });
   const version = link.versionOf(ListOffsets) ?? 0;
-  const needed = Math.max(...queries.map((one) => FIRST_VERSIONS.get(one.timestamp) ?? 0));
-  if (version < needed) {
+  if (queries.some(({ timestamp }) => version < (FIRST_VERSIONS.get(timestamp) ?? 0))) {
     const refusal = new BrokerRefused("UNSUPPORTED_VERSION");
     return new Map(queries.map((query) => [query, refusal]));
   }
