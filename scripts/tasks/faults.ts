@@ -54,11 +54,11 @@ export const FAULT_TASKS: readonly Task[] = [
     module: "test/soak/main.ts",
     usage:
       "[--minutes N | --seconds N] [--mb-per-second N] [--fault-seconds N] " +
-      "[--reactors N] [--seed N]",
+      "[--reactors N] [--seed N] [--tls]",
     details: "The default run takes 60 minutes and needs 15 GB in the temporary directory.",
     needs: ["Linux"],
     smoke: { runs: ["--seconds 42 --mb-per-second 1 --fault-seconds 4 --reactors 1"], seconds: 50 },
-    scheduled: ["--mb-per-second 5 --seed {seed}"],
+    scheduled: ["--mb-per-second 5 --seed {seed}", "--tls --mb-per-second 5 --seed {seed}"],
   },
   {
     name: "chaos",

@@ -165,7 +165,7 @@ async function run(options: Options, folder: string): Promise<string[]> {
   await using history = new HistoryRecorder(join(folder, "history.jsonl"));
   const never = Number.POSITIVE_INFINITY;
   const unlimited = { durationMs: never, faultIntervalMs: never, bytesPerSecond: 0 };
-  const soak = new Soak({ ...unlimited, seed: options.seed }, nodes.addresses, history);
+  const soak = new Soak({ ...unlimited, seed: options.seed }, nodes, history);
   soak.log(`three nodes of ${origin.name} with ${options.voters} voters run on ${nodes.addresses}`);
   try {
     await migrate(options, { soak, nodes, folder });

@@ -61,7 +61,7 @@ export async function runFaults(
 
 /** Gives the node its leaders back, so that all nodes carry the same load between faults. */
 async function rebalance(soak: Soak, node: number): Promise<void> {
-  await using cluster = connectClient(soak.addresses);
+  await using cluster = connectClient(soak);
   const target = { topic: BULK_TOPIC.name, replicas: 3, msMax: IN_SYNC_MS_MAX };
   const problems = await untilInSync(cluster.admin, target);
   for (const problem of problems) soak.fail(`node ${node} did not catch up: ${problem}`);

@@ -25,6 +25,10 @@ import { type Check, checksOf } from "./verdict.ts";
 /** For the final reads. A part that takes longer hangs, and fails the soak. */
 const FINISH_MS_MAX = 600_000;
 const ERRORS_SHOWN = 8;
+const REPLICATION_OVER_TLS = [
+  "inter.broker.listener.name=SSL",
+  "super.users=User:ANONYMOUS;User:admin;User:CN=server,O=Odradek",
+];
 
 const FLAGS = {
   minutes: { type: "string", default: "60" },
@@ -33,12 +37,13 @@ const FLAGS = {
   "fault-seconds": { type: "string", default: "180" },
   reactors: { type: "string", default: "3" },
   seed: { type: "string", default: "1" },
+  tls: { type: "boolean", default: false },
 } as const;
 
-function readArguments(args: string[]): SoakSettings & { readonly reactors: number } {
+function readArguments(args: string[]): Required<SoakSettings> & { readonly reactors: number } {
   try {
     const { values } = parseArgs({ args, options: FLAGS });
-    const number = (flag: Exclude<keyof typeof FLAGS, "seconds">): number =>
+    const number = (flag: Exclude<keyof typeof FLAGS, "seconds" | "tls">): number =>
       wholeNumber(`--${flag}`, values[flag], 1);
     return {
       durationMs: (wholeNumber("--seconds", values.seconds, 1) ?? number("minutes") * 60) * 1000,
@@ -46,6 +51,7 @@ function readArguments(args: string[]): SoakSettings & { readonly reactors: numb
       faultIntervalMs: number("fault-seconds") * 1000,
       reactors: number("reactors"),
       seed: number("seed"),
+      isSecure: values.tls,
     };
   } catch (error) {
     throw unusable(reason(error));
@@ -73,7 +79,7 @@ async function runSoak(
 ): Promise<Check[]> {
   await createTopics(nodes.addresses);
   await using recorder = new HistoryRecorder(join(folder, "history.jsonl"));
-  const soak = new Soak(settings, nodes.addresses, recorder);
+  const soak = new Soak(settings, nodes, recorder);
   const saveLog = (node: number, output: string): void =>
     appendFileSync(join(folder, `node-${node}.log`), output);
   const timeout = sleep(settings.durationMs + FINISH_MS_MAX, undefined, { ref: false });
@@ -107,7 +113,9 @@ async function main(args: string[]): Promise<number> {
   process.removeAllListeners("warning");
   const folder = await temporaryFolder("soak");
   await using nodes = await startCluster({
+    isSecure: settings.isSecure,
     config: [
+      ...(settings.isSecure ? REPLICATION_OVER_TLS : []),
       `odradek.reactors=${reactors}`,
       // The default is far above this load.
       "odradek.log.cache.eviction.bytes.per.second=500000",

@@ -3,6 +3,7 @@
 import { type Random, seededRandom } from "@odradek/base";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Timeline } from "../chaos/timeline.ts";
+import type { ClusterLayout } from "../harness/layout.ts";
 import type { HistoryRecorder } from "../history/recorder.ts";
 import { Stalls } from "./stalls.ts";
 
@@ -12,11 +13,14 @@ export interface SoakSettings {
   readonly bytesPerSecond: number;
   readonly faultIntervalMs: number;
   readonly seed: number;
+  readonly isSecure?: boolean;
 }
 
 export class Soak {
   readonly settings: SoakSettings;
   readonly addresses: string;
+  /** The SASL_SSL listeners, with `--tls`. The group load stays on plaintext, to cover both. */
+  readonly tlsAddresses: string | undefined;
   readonly history: HistoryRecorder;
   readonly random: Random;
   /** Collects client errors, which are expected during faults. */
@@ -28,9 +32,11 @@ export class Soak {
   readonly #startedMs = performance.now();
   readonly #stopping = new AbortController();
 
-  constructor(settings: SoakSettings, addresses: string, history: HistoryRecorder) {
+  constructor(settings: SoakSettings, nodes: ClusterLayout, history: HistoryRecorder) {
     this.settings = settings;
-    this.addresses = addresses;
+    this.addresses = nodes.addresses;
+    const secured = nodes.ids.map((id) => nodes.addressOf(id, "SASL_SSL"));
+    this.tlsAddresses = settings.isSecure ? secured.join() : undefined;
     this.history = history;
     this.random = seededRandom(settings.seed);
   }

@@ -44,7 +44,7 @@ export async function runBulk(soak: Soak): Promise<number> {
   const topic = new RunTopic(soak, BULK_TOPIC.name, PARTITIONS);
   await Promise.all(
     PRODUCERS.map(async (settings, number) => {
-      await using cluster = connectClient(soak.addresses);
+      await using cluster = connectClient(soak);
       const limits = { requestBytesMax: 2 * VALUE_BYTES_MAX, replicationTimeoutMs: 5000 };
       await using producer = cluster.producer({ ...settings, ...limits });
       const writers: Promise<void>[] = [];

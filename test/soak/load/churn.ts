@@ -3,12 +3,14 @@
 import { type Cluster, text, topic, unwrap } from "@odradek/client";
 import { once } from "node:events";
 import { connect } from "node:net";
-import { connectClient } from "../connection.ts";
+import tls from "node:tls";
+import { CA, connectClient } from "../connection.ts";
 import type { Soak } from "../soak.ts";
 
 const TOPIC_INTERVAL_MS = 10_000;
 const CONNECTION_INTERVAL_MS = 200;
 const RECORDS = 20;
+const secureContext = tls.createSecureContext({ ca: CA });
 const STEP_MS_MAX = 60_000;
 /** Several faults in a row may each fail one cycle. */
 const WITHOUT_CYCLE_MS_MAX = 180_000;
@@ -25,7 +27,7 @@ export async function runChurn(soak: Soak): Promise<void> {
         soak.fail(`no new topic could be used and deleted for ${WITHOUT_CYCLE_MS_MAX} ms`);
         completedMs = soak.elapsedMs;
       }
-      await using cluster = connectClient(soak.addresses);
+      await using cluster = connectClient(soak);
       await useTopic(soak, cluster, `${PREFIX}${++number}`);
       await deleteAll(cluster);
       completedMs = soak.elapsedMs;
@@ -66,18 +68,19 @@ async function deleteAll({ admin }: Cluster): Promise<void> {
 }
 
 /** Ends after a response, in the middle of a request, or with a reset. */
-async function connectOnce({ addresses, random, totals }: Soak): Promise<void> {
-  const all = addresses.split(",");
+async function connectOnce({ addresses, tlsAddresses, random, totals }: Soak): Promise<void> {
+  const all = (tlsAddresses ?? addresses).split(",");
   const [host, port] = (all[random.below(all.length)] as string).split(":");
   const signal = AbortSignal.timeout(2000);
-  const socket = connect({ host, port: Number(port) }).on("error", () => socket.destroy());
+  const tcp = connect({ host, port: Number(port) });
+  const socket = tlsAddresses ? tls.connect({ socket: tcp, host, secureContext }) : tcp;
+  socket.on("error", () => socket.destroy());
   try {
-    await once(socket, "connect", { signal });
     socket.write(REQUEST);
     await once(socket, "data", { signal });
     const ending = random.below(3);
     if (ending === 1) socket.write(REQUEST.subarray(0, 7));
-    if (ending === 2) socket.resetAndDestroy();
+    if (ending === 2) tcp.resetAndDestroy();
     totals.connections++;
   } finally {
     socket.destroy();

@@ -33,7 +33,7 @@ type Version = number | null;
 
 /** Resolves, after the final check, with the number of records that compaction has removed. */
 export async function runCompacted(soak: Soak): Promise<number> {
-  await using cluster = connectClient(soak.addresses);
+  await using cluster = connectClient(soak);
   await using producer = cluster.producer({ compression: "lz4", replicationTimeoutMs: 5000 });
   /** By key: the last acknowledged version, then later ones whose outcome is unknown. */
   const allowed = new Map<string, Version[]>();

@@ -39,7 +39,7 @@ export async function runGroup(soak: Soak): Promise<void> {
     collect(oldest);
   });
   await producer.stop();
-  const ends = await endOffsets(addresses);
+  const ends = await endOffsets(soak);
   // What is still unread after that is reported by the history checker.
   for (const untilMs = soak.elapsedMs + DRAIN_MS_MAX; soak.elapsedMs < untilMs; await sleep(200)) {
     members.forEach(collect);
@@ -48,8 +48,8 @@ export async function runGroup(soak: Soak): Promise<void> {
   await Promise.all(members.map((member) => member.stop()));
 }
 
-async function endOffsets(addresses: string): Promise<number[]> {
-  await using cluster = connectClient(addresses);
+async function endOffsets(soak: Soak): Promise<number[]> {
+  await using cluster = connectClient(soak);
   const queries = Array.from({ length: PARTITIONS }, (_, partition) => {
     return { topic: GROUP_TOPIC.name, partition, timestamp: OFFSET_TIMES.latest };
   });

@@ -116,7 +116,7 @@ export class RunTopic {
     }
     this.#stopping.abort();
     await this.#following;
-    await using cluster = connectClient(this.#soak.addresses);
+    await using cluster = connectClient(this.#soak);
     let deleted = 0;
     for (const partition of this.#partitions) {
       this.#report(partition, this.#tailReaders[partition] as Reader);
@@ -128,7 +128,7 @@ export class RunTopic {
   async #follow(): Promise<void> {
     const { signal } = this.#stopping;
     while (!signal.aborted) {
-      await using cluster = connectClient(this.#soak.addresses);
+      await using cluster = connectClient(this.#soak);
       // After an error all partitions are read again from the start; known offsets are skipped.
       const options = {
         isolationLevel: READ_COMMITTED,

@@ -16,7 +16,7 @@ export const TRANSACTIONS_TOPIC: NewTopic = { name: "transactions", partitions: 
 
 export async function runTransactions(soak: Soak, intervalMs: number = INTERVAL_MS): Promise<void> {
   const topic = new RunTopic(soak, TRANSACTIONS_TOPIC.name, PARTITIONS);
-  await using cluster = connectClient(soak.addresses);
+  await using cluster = connectClient(soak);
   const settings = { transactionalId: "soak", replicationTimeoutMs: 5000 };
   let producer = cluster.producer(settings);
   let [incarnation, number] = [1, 0];
