@@ -60,8 +60,11 @@ export interface Socket {
    * pending bytes. Returns undefined, with no effect, if it cannot be detached. Absent if the
    * transport does not support this.
    */
-  handOver?(): number | undefined;
+  handOver?(): SocketHandle | undefined;
 }
+
+/** A detached connection: its descriptor, and with TLS also the handle of its engine. */
+export type SocketHandle = number | { readonly fd: number; readonly tls: bigint };
 
 export interface Listening {
   /** The bound address: its port is the actual one, if port 0 was requested. */
@@ -93,7 +96,7 @@ export interface Transport {
    */
   connect(address: Address, signal?: AbortSignal): Promise<Socket>;
   /** Resumes a connection that a socket has handed over. Call it once per handle. */
-  takeOver?(handle: number): Socket;
+  takeOver?(handle: SocketHandle): Socket;
 }
 
 /**

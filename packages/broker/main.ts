@@ -11,8 +11,9 @@ import { windowShare } from "@odradek/log/disk/windows";
 import { nativeDecoders } from "@odradek/log/native/codecs/decoders";
 import { duplicate } from "@odradek/log/native/duplicate";
 import { threadTimes } from "@odradek/log/native/process/thread_times";
+import { nativeTls } from "@odradek/log/native/tls/engines";
 import { trimMemory } from "@odradek/log/native/trim";
-import * as nearbyPeers from "@odradek/log/native/nearby_peers";
+import * as tuning from "@odradek/log/native/nearby_peers";
 import { limitUnsent } from "@odradek/log/native/unsent";
 import type { WatchedDirectory } from "@odradek/log/watch/directory_operations";
 import { SYNCS_MAX } from "@odradek/log/watch/disk_watch";
@@ -31,9 +32,9 @@ import {
   portCalls,
   portConnector,
   startPulse,
-  tcpTransport,
   ThreadCounters,
 } from "@odradek/network";
+import { nativeTransport } from "@odradek/network/transport";
 import { Decompressor, useDecompressor } from "@odradek/protocol/records/decoding/decompressor";
 import { useKernelWarnings } from "@odradek/protocol/wire/wasm";
 import type { LogDirectory } from "./partitions/log_directories.ts";
@@ -109,6 +110,10 @@ function tuneThread(warn: (message: string) => void): void {
   omitRefusalStackTraces();
 }
 
+function reactorTransport(warn: (message: string) => void): ReturnType<typeof nativeTransport> {
+  return nativeTransport({ limitUnsent, duplicate, tuning, tls: nativeTls(warn) });
+}
+
 function host(data: ReactorThreadOptions): void {
   const { index, directories, clusterId } = data;
   const { node } = readNodeConfig(data.sources, (texts) => main.ask("lookUp", texts));
@@ -133,7 +138,7 @@ function host(data: ReactorThreadOptions): void {
       clock,
       random: systemRandom,
       jobs: disks.jobs(jobClient(data.watched, (batch) => main.ask("runJobs", batch))),
-      transport: tcpTransport(limitUnsent, duplicate, nearbyPeers),
+      transport: reactorTransport((message) => logger.warn(message)),
       lookup: lookupAddress,
     },
     main: {

@@ -5,10 +5,12 @@ import net from "node:net";
 import {
   type Address,
   addressText,
+  assert,
   Fault,
   type Listening,
   type ListenOptions,
   type Socket,
+  type SocketHandle,
   type Transport,
   Unreached,
   type UnreachedCause,
@@ -22,6 +24,7 @@ import {
   type SocketTuning,
   TcpSocket,
 } from "./sockets/tcp_socket.ts";
+import { TlsSocket } from "./sockets/tls_socket.ts";
 
 const READ_BUFFER_BYTES = 256 * 1024;
 /**
@@ -45,15 +48,31 @@ export function tcpTransport(
   duplicate?: Duplicate,
   tuning?: SocketTuning,
 ): Transport {
-  const calls = { duplicate, tuning };
+  return nativeTransport({ limitUnsent, duplicate, tuning });
+}
+
+export interface NativeCalls extends SocketCalls {
+  readonly limitUnsent?: LimitUnsent | undefined;
+}
+
+/** Like `tcpTransport`. With `tls`, TLS connections can move between threads too. */
+export function nativeTransport({ limitUnsent, ...calls }: NativeCalls): Transport {
   // Not a Buffer: `slice` of one is no copy, and what is kept of a read must be one.
   const buffer = new Uint8Array(READ_BUFFER_BYTES);
   return {
     listen: (address, accept, options) =>
       listen({ address, accept, options, buffer, limitUnsent, calls }),
-    connect: (address, signal) => connect(address, buffer, signal),
-    ...(duplicate && { takeOver: (fd: number) => adopt({ fd }, buffer, calls) }),
+    connect: (address, signal) =>
+      connect(address, new TcpSocket(buffer, { tls: calls.tls }), signal),
+    ...(calls.duplicate && { takeOver: (handle) => takeOver(handle, buffer, calls) }),
   };
+}
+
+function takeOver(handle: SocketHandle, buffer: Uint8Array, calls: SocketCalls): Socket {
+  if (typeof handle === "number") return adopt({ fd: handle }, buffer, calls);
+  const engines = calls.tls?.();
+  assert(engines !== undefined, "All threads have TLS engines if one has");
+  return new TlsSocket(adopt({ fd: handle.fd }, buffer, calls), engines.attach(handle.tls));
 }
 
 /** Wraps a connection that an application has opened itself. */
@@ -152,10 +171,9 @@ const REASONS: Readonly<Record<string, UnreachedCause>> = {
   ENOTFOUND: "no such host",
 };
 
-function connect(address: Address, buffer: Uint8Array, signal?: AbortSignal): Promise<Socket> {
+function connect(address: Address, made: TcpSocket, signal?: AbortSignal): Promise<Socket> {
   return new Promise((resolve, reject) => {
     if (signal?.aborted) return reject(signal.reason);
-    const made = new TcpSocket(buffer);
     const socket = socketTo(address, made.onread);
     if (socket instanceof Fault) return reject(socket);
     const stop = (): void => {

@@ -4,7 +4,7 @@
 
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
 
-/** From this limit on, V8 lets a heap reach four times its live size. Below, it is at most twice. */
+/** From this limit on, V8 lets a heap reach four times its live size. Below, at most twice. */
 const LARGE_HEAP_BYTES = 2 * 2 ** 30;
 
 /**

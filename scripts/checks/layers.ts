@@ -115,7 +115,7 @@ const DRIVERS: readonly RegExp[] = [
   /^packages\/log\/native\//,
   /^packages\/log\/disk\//,
   /^packages\/network\/(transport|message_ports|log_output)\.ts$/,
-  /^packages\/network\/sockets\/(tcp_socket|sliced_stream)\.ts$/,
+  /^packages\/network\/sockets\/(tcp_socket|tls_socket|sliced_stream)\.ts$/,
   /^packages\/network\/report\/kept_log(_sink)?\.ts$/,
   /^packages\/network\/output\//,
   /^packages\/http\/server\//,

@@ -1,3 +1,5 @@
+// Requests to the leaders of many topics.
+
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { BrokerRefused } from "../refused.ts";

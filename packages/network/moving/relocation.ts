@@ -1,6 +1,7 @@
 // How a connection goes on in another thread of its node. It leaves when all that was read is
 // answered, and all answers have left. What was read of the next request goes with it.
 
+import type { SocketHandle } from "@odradek/base";
 import type { ConnectionFacts } from "../context.ts";
 import type { MovedLogin } from "../security/login_state.ts";
 import type { AffinityTerms } from "./affinity.ts";
@@ -10,7 +11,7 @@ export interface MovingState {
   /** The number of the thread to which it goes. */
   readonly thread: number;
   /** What `Socket.handOver` returned. */
-  readonly handle: number;
+  readonly handle: SocketHandle;
   /** Bytes that the previous thread has read but not processed. */
   readonly received: Uint8Array;
   /** See `HeldBytes`. */

@@ -146,7 +146,7 @@ function afterHandshake(error: unknown, address: Address): unknown {
   if (code.endsWith("CERTIFICATE_REQUIRED")) {
     return new CertificateRefused(`${what}: it requires a client certificate`, { cause });
   }
-  if (code.includes("CERTIFICATE") || code.endsWith("UNKNOWN_CA")) {
+  if (/CERTIFICATE|UNKNOWN_CA|DECRYPT_ERROR/.test(code)) {
     const why = "it does not trust the certificate of this client";
     return new CertificateRefused(`${what}: ${why}`, { cause });
   }

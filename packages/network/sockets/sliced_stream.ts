@@ -4,7 +4,6 @@
 //
 // Large ranges of records go from the page cache to the socket without a copy.
 
-import { writeSync } from "node:fs";
 import net from "node:net";
 import type { Lease } from "@odradek/base";
 import { isBrokenPipe } from "./broken_pipe.ts";
@@ -16,8 +15,6 @@ const UNSLICED_BYTES_MAX = 1280 * 1024;
 export const ZERO_COPY_BYTES_MIN = 64 * 1024;
 /** Copied if `sendTo` finds the socket full, because only a write lets Node wait for it. */
 const PROBE_BYTES = 16 * 1024;
-/** Beyond this size, the stream's bookkeeping is negligible. */
-const DIRECT_BYTES_MAX = 64 * 1024;
 /** Node's name for the encoding of bytes. */
 const BUFFER = "buffer" as BufferEncoding;
 
@@ -70,22 +67,6 @@ export class SlicedStream extends net.Socket {
   /** The bytes of the current write that are not handed to the kernel yet. Node omits them. */
   get waitingBytes(): number {
     return this.#waitingBytes;
-  }
-
-  /**
-   * Writes a small response without the stream's bookkeeping, if nothing is queued before it.
-   * Returns the number of bytes that the kernel has taken. Pass the rest to `write`.
-   */
-  tryWrite(bytes: Uint8Array): number {
-    const fd = this.#fd;
-    if (bytes.length > DIRECT_BYTES_MAX || fd < 0) return 0;
-    if (this.writableLength > 0 || !this.writable) return 0;
-    try {
-      return writeSync(fd, bytes, 0, bytes.length);
-    } catch {
-      // `write` waits for a full socket, and reports a broken one.
-      return 0;
-    }
   }
 
   /** Negative for a destroyed socket, whose descriptor may belong to another one by now. */

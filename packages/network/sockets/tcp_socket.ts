@@ -1,14 +1,18 @@
 // A connection of the system as the port `Socket`: TCP, or TLS on top of it. All sockets of a
 // thread are read into one buffer: what outlives the call that hands the bytes on must be copied.
 
+import { writeSync } from "node:fs";
 import type net from "node:net";
 import type { TLSSocket } from "node:tls";
 import { type Address, assert, type Lease, type Receiver, type Socket } from "@odradek/base";
+import type { TlsEngines } from "@odradek/base/tls_engine";
 import type { TlsStream, TlsStreamOptions } from "../security/tls/tls_stream.ts";
 import { SlicedStream, withLeases } from "./sliced_stream.ts";
 
 /** More than this waiting for a client that does not read: the connection's reading pauses. */
-const BACKLOG_BYTES = 64 * 1024;
+export const BACKLOG_BYTES = 64 * 1024;
+/** Beyond this size, the stream's bookkeeping is negligible. */
+const DIRECT_BYTES_MAX = 64 * 1024;
 
 /** Returns another descriptor of an open socket; undefined: there is none to be had. */
 export type Duplicate = (fd: number) => number | undefined;
@@ -23,10 +27,11 @@ export interface SocketTuning {
   readonly limitSendBuffer?: (fd: number) => unknown;
 }
 
-/** The native calls that accepted sockets use, as far as they are available. */
+/** The native calls that sockets use, as far as they are available. */
 export interface SocketCalls {
   readonly duplicate?: Duplicate | undefined;
   readonly tuning?: SocketTuning | undefined;
+  readonly tls?: (() => TlsEngines | undefined) | undefined;
 }
 
 /** Early enough that the TCP window is still small: shrinking a buffer below it drops segments. */
@@ -154,6 +159,11 @@ export class TcpSocket implements Socket {
     return this;
   }
 
+  /** Undefined if TLS must use `cover`. */
+  get tlsEngines(): TlsEngines | undefined {
+    return this.#calls?.tls?.();
+  }
+
   get certificate(): Uint8Array | undefined {
     return this.#cover?.getPeerX509Certificate()?.raw;
   }
@@ -232,7 +242,8 @@ export class TcpSocket implements Socket {
     }
     if (parts.length === 1) {
       const part = parts[0] as Uint8Array;
-      const sent = socket instanceof SlicedStream ? socket.tryWrite(part) : 0;
+      const isDirect = socket instanceof SlicedStream && part.length <= DIRECT_BYTES_MAX;
+      const sent = isDirect ? this.tryWrite(part) : 0;
       if (sent < part.length) socket.write(sent === 0 ? part : part.subarray(sent));
     } else {
       if (this.#mayLimitSendBuffer && leases.some((lease) => lease.isBacklog)) {
@@ -247,6 +258,22 @@ export class TcpSocket implements Socket {
     if (socket.writableLength === 0) for (const lease of leases) lease.release();
     else if (leases.length > 0) this.#releaseWhenSent(socket, leases);
     return socket.writableLength <= BACKLOG_BYTES;
+  }
+
+  /**
+   * Writes to the descriptor without the stream's bookkeeping, if nothing is queued. Returns the
+   * number of bytes that the kernel has taken. Pass the rest to `write`.
+   */
+  tryWrite(bytes: Uint8Array): number {
+    const socket = this.#socket;
+    if (!socket?.writable || socket.writableLength > 0 || this.#cover !== undefined) return 0;
+    const fd = this.#fd;
+    try {
+      return fd < 0 ? 0 : writeSync(fd, bytes, 0, bytes.length);
+    } catch {
+      // `write` waits for a full socket, and reports a broken one.
+      return 0;
+    }
   }
 
   #releaseWhenSent(socket: net.Socket, leases: readonly Lease[]): void {

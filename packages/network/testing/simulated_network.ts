@@ -95,9 +95,9 @@ export class SimulatedNetwork {
       connect: (address, signal) => this.#connect(owner, address, signal),
       takeOver: (handle) => {
         this.takenOver++;
-        const socket = this.#handedOver.get(handle);
+        const socket = this.#handedOver.get(handle as number);
         assert(socket !== undefined, "A socket is taken over once", { handle });
-        this.#handedOver.delete(handle);
+        this.#handedOver.delete(handle as number);
         return socket;
       },
     };

@@ -12,7 +12,8 @@ import { copyMapped, copyThroughPipe } from "@odradek/log/native/copy";
 import { inTemporaryDirectory } from "@odradek/log/testing/temporary";
 import { localSockets } from "@odradek/network/local/sockets";
 import { acceptTls, type TlsMaterial, tlsConnecting } from "@odradek/network/security/tls/mod";
-import { tcpTransport } from "@odradek/network/transport";
+import { nativeTls } from "@odradek/log/native/tls/engines";
+import { nativeTransport } from "@odradek/network/transport";
 import { Writer } from "@odradek/protocol/wire/writer";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
@@ -86,13 +87,15 @@ async function connect(protocol: string) {
     const [client, server] = localSockets();
     return { client, server, close: () => Promise.resolve(client.destroy()) };
   }
-  const transport = tcpTransport();
+  const isTls = protocol.startsWith("TLS");
+  const engines = protocol === "TLS engine" ? nativeTls(assert.unreachable) : undefined;
+  const transport = nativeTransport({ tls: engines });
   const accepted = Promise.withResolvers<Socket>();
   const listening = await transport.listen({ host: "127.0.0.1", port: 0 }, (socket) =>
-    accepted.resolve(protocol === "TLS" ? acceptTls(socket, MATERIAL) : socket),
+    accepted.resolve(isTls ? acceptTls(socket, MATERIAL) : socket),
   );
   const tls = tlsConnecting(transport, () => ({ ...MATERIAL, checksHost: true }));
-  const client = await (protocol === "TLS" ? tls : transport).connect(listening.address);
+  const client = await (isTls ? tls : transport).connect(listening.address);
   const server = await accepted.promise;
   const close = async (): Promise<void> => {
     client.destroy();
@@ -119,7 +122,7 @@ function receive(socket: Socket): Promise<number> {
   return promise;
 }
 
-for (const protocol of ["TCP", "TLS", "local"]) {
+for (const protocol of ["TCP", "TLS", "TLS engine", "local"]) {
   for (const failure of ["never", "before the write", "while the client is slow"]) {
     // A local socket copies everything at once.
     if (protocol === "local" && failure === "while the client is slow") continue;

@@ -2,7 +2,7 @@
 // timers do not fire, its sockets are not read, and calls to it wait. Disk operations that it has
 // started still complete.
 
-import type { Clock, Receiver, Socket, Timer, Transport } from "@odradek/base";
+import type { Clock, Receiver, Socket, SocketHandle, Timer, Transport } from "@odradek/base";
 
 export class SimulatedThread {
   readonly name: string;
@@ -162,7 +162,7 @@ class ThreadSocket implements Socket {
     this.#socket.destroy(cause);
   }
 
-  handOver(): number | undefined {
+  handOver(): SocketHandle | undefined {
     const handle = this.#socket.handOver?.();
     this.#isHandedOver = handle !== undefined;
     if (this.#isHandedOver) this.#forget();

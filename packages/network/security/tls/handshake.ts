@@ -1,21 +1,24 @@
 // TLS handshakes over connections that are already open. Until one is done, nothing else reads or
 // writes the connection.
 
+import { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
-import { checkServerIdentity, connect, type TLSSocket } from "node:tls";
+import { checkServerIdentity, connect, type PeerCertificate, type TLSSocket } from "node:tls";
 import {
   type Address,
   addressText,
   type Clock,
   Fault,
-  type FaultKind,
   reason,
   type Socket,
   systemClock,
 } from "@odradek/base";
+import type { TlsEngineOptions, TlsError } from "@odradek/base/tls_engine";
 import { HAS_HANDLES, TcpSocket } from "../../sockets/tcp_socket.ts";
+import { TlsSocket } from "../../sockets/tls_socket.ts";
 import { ALERTS } from "./alert.ts";
-import { contextOf, type TlsMaterial } from "./material.ts";
+import { contextOf, engineContextOf, type TlsMaterial } from "./material.ts";
+import { pemOf } from "./stores/store.ts";
 import { TlsStream, type TlsStreamOptions } from "./tls_stream.ts";
 
 /**
@@ -34,26 +37,51 @@ export function serverOptions(material: TlsMaterial): Omit<TlsStreamOptions, "on
   };
 }
 
-/** Accepts a client. Rejects with HandshakeFailed, after which the connection is closed. */
+/** What a handshake has established about the peer. */
+interface PeerIdentity {
+  readonly certificate: X509Certificate | undefined;
+  /** OpenSSL's reason for not trusting the certificate. */
+  readonly problem: string | undefined;
+  readonly isSessionReused: boolean;
+}
+
+/**
+ * Accepts a client, and returns the socket to use from now on. Rejects with HandshakeFailed, after
+ * which the connection is closed.
+ */
 export function acceptTls(
   socket: Socket,
   material: TlsMaterial,
   clock: Pick<Clock, "now"> = systemClock,
 ): Promise<Socket> {
+  const { clientAuth } = material;
+  const problemOf = ({ certificate, problem, isSessionReused }: PeerIdentity) => {
+    // A resumed session carries the verification result of its first handshake.
+    const expiryMs = isSessionReused ? certificate?.validToDate.getTime() : undefined;
+    return expiryMs !== undefined && expiryMs < clock.now() ? "CERT_HAS_EXPIRED" : problem;
+  };
+  const rejection = (peer: PeerIdentity): string | undefined => {
+    const problem = problemOf(peer);
+    if (problem !== undefined) return `the client's certificate is not trusted (${problem})`;
+    const isMissing = peer.certificate === undefined && clientAuth === "required";
+    return isMissing ? "the client sent no certificate" : undefined;
+  };
+  const secured = underEngine(socket, material, { isServer: true, peerCertificate: clientAuth });
+  if (secured !== undefined) return engineHandshake(secured, rejection);
   const options = serverOptions(material);
   const make = (tcp: TcpSocket) => coverOf(tcp, options);
   return shakeHands(socket, { make, done: "secure" }, (stream) => {
     const certificate = stream.getPeerX509Certificate();
-    if (certificate === undefined) {
-      return material.clientAuth === "required" ? "the client sent no certificate" : undefined;
-    }
-    // A resumed session carries the verification result of its first handshake.
-    const hasExpired = stream.isSessionReused() && certificate.validToDate.getTime() < clock.now();
-    const problem = hasExpired ? "CERT_HAS_EXPIRED" : stream.certificateProblem;
-    if (problem === undefined) return undefined;
-    const { certificateExpired, certificateUnknown } = ALERTS;
-    stream.sendAlert(problem === "CERT_HAS_EXPIRED" ? certificateExpired : certificateUnknown);
-    return `the client's certificate is not trusted (${problem})`;
+    const isSessionReused = stream.isSessionReused();
+    const peer = {
+      certificate,
+      isSessionReused,
+      problem: certificate && stream.certificateProblem,
+    };
+    const problem = problemOf(peer);
+    if (problem === "CERT_HAS_EXPIRED") stream.sendAlert(ALERTS.certificateExpired);
+    else if (problem !== undefined) stream.sendAlert(ALERTS.certificateUnknown);
+    return rejection(peer);
   });
 }
 
@@ -63,38 +91,87 @@ export interface ConnectTlsOptions {
   readonly checksHost: boolean;
 }
 
-/** Begins TLS as the client. Rejects with HandshakeFailed; then the connection has ended. */
+/** Like `acceptTls`, for the client side. */
 export function connectTls(
   socket: Socket,
   material: TlsMaterial,
   { address: { host }, checksHost }: ConnectTlsOptions,
 ): Promise<Socket> {
   const secureContext = contextOf(material);
-  // An address is no name that a server could choose its certificate by (RFC 6066).
+  // Server name indication does not allow IP addresses (RFC 6066).
   const servername = isIP(host) === 0 ? host : undefined;
-  const judge = (stream: TLSSocket, problem: string | undefined): string | undefined => {
+  const rejection = (problem: string | undefined, certificate: PeerCertificate | undefined) => {
     if (problem === "INVALID_PURPOSE") {
       const remedy = "the server needs one with the extended key usage serverAuth";
       return `the server's certificate does not allow server authentication; ${remedy}`;
     }
     if (problem !== undefined) return `the server's certificate is not trusted (${problem})`;
-    const other = checksHost && checkServerIdentity(host, stream.getPeerCertificate());
-    return other ? other.message : undefined;
+    if (certificate === undefined) return "the server sent no certificate";
+    return checksHost ? checkServerIdentity(host, certificate)?.message : undefined;
   };
-  if (HAS_HANDLES) {
-    const options = { isServer: false, secureContext, servername };
-    const make = (tcp: TcpSocket) => coverOf(tcp, options);
-    const problemOf = (stream: TlsStream) => judge(stream, stream.certificateProblem);
-    return shakeHands(socket, { make, done: "secure" }, problemOf);
+  const role = { isServer: false, servername };
+  const secured = underEngine(socket, material, { ...role, peerCertificate: "required" });
+  if (secured !== undefined) {
+    return engineHandshake(secured, ({ problem, certificate }) =>
+      rejection(problem, certificate?.toLegacyObject()),
+    );
   }
-  // The certificate is judged here, as on Node.
+  if (HAS_HANDLES) {
+    const make = (tcp: TcpSocket) => coverOf(tcp, { ...role, secureContext });
+    return shakeHands(socket, { make, done: "secure" }, (stream) =>
+      rejection(stream.certificateProblem, stream.getPeerCertificate()),
+    );
+  }
+  // `rejection` verifies the certificate, as on Node.js.
   const own = { rejectUnauthorized: false, checkServerIdentity: () => undefined };
   const options = { secureContext, ...(servername !== undefined && { servername }), ...own };
   const make = (tcp: TcpSocket) =>
     tcp.coverWhole((below) => connect({ socket: below, ...options }));
-  return shakeHands(socket, { make, done: "secureConnect" }, (stream) =>
-    judge(stream, stream.authorized ? undefined : String(stream.authorizationError)),
-  );
+  return shakeHands(socket, { make, done: "secureConnect" }, (stream) => {
+    const problem = stream.authorized ? undefined : String(stream.authorizationError);
+    return rejection(problem, stream.getPeerCertificate());
+  });
+}
+
+/** Undefined if the connection has to use `node:tls`. */
+function underEngine(
+  socket: Socket,
+  material: TlsMaterial,
+  options: TlsEngineOptions,
+): TlsSocket | undefined {
+  if (!(socket instanceof TcpSocket)) return undefined;
+  // The default CAs depend on options of Node.js, such as --use-openssl-ca.
+  if (options.peerCertificate !== "none" && material.trusted === undefined) return undefined;
+  const engine = socket.tlsEngines?.create(engineContextOf(material), options);
+  return engine && new TlsSocket(socket, engine);
+}
+
+/** `rejection` returns the reason if the peer is not acceptable. */
+async function engineHandshake(
+  socket: TlsSocket,
+  rejection: (peer: PeerIdentity) => string | undefined,
+): Promise<Socket> {
+  const handshake = socket.handshake(({ peerCertificate: der, isSessionReused }) => {
+    // Given DER, X509Certificate would prefer a PEM certificate that is embedded in an extension.
+    const certificate = der && new X509Certificate(pemOf("CERTIFICATE", der));
+    const why = rejection({ certificate, isSessionReused, problem: undefined });
+    if (why !== undefined) throw failure(socket, why);
+  });
+  await handshake.catch((error: TlsError) => {
+    if (error instanceof HandshakeFailed) throw error;
+    const problem = error.certificateProblem;
+    const why = problem && rejection({ problem, certificate: undefined, isSessionReused: false });
+    throw failure(socket, why || error);
+  });
+  return socket;
+}
+
+/** A string is the reason why this side rejects the peer. */
+function failure({ remote }: Socket, cause: string | NodeJS.ErrnoException): HandshakeFailed {
+  const what = `TLS handshake failed with ${addressText(remote)}`;
+  if (typeof cause === "string") return new HandshakeFailed("configuration", `${what}: ${cause}`);
+  const kind = isOfTls(cause) ? "configuration" : "network";
+  return new HandshakeFailed(kind, `${what}: ${handshakeErrorText(cause)}`, { cause });
 }
 
 function coverOf(
@@ -121,21 +198,18 @@ function shakeHands<Stream extends TLSSocket>(
     throw new Fault("configuration", "TLS requires a TCP connection");
   }
   return new Promise((resolve, reject) => {
-    const fail = (why: string, kind: FaultKind, cause?: Error): void => {
-      const message = `TLS handshake failed with ${addressText(socket.remote)}: ${why}`;
-      reject(new HandshakeFailed(kind, message, { cause }));
-      socket.destroy(cause);
+    const fail = (cause: string | Error): void => {
+      reject(failure(socket, cause));
+      socket.destroy();
     };
     const stream = make(socket);
-    if (stream === undefined) return fail("the connection has ended", "network");
-    stream.once("error", (error: NodeJS.ErrnoException) => {
-      fail(handshakeErrorText(error), isOfTls(error) ? "configuration" : "network", error);
-    });
-    stream.once("close", () => fail("the peer closed the connection", "network"));
+    if (stream === undefined) return fail(new Error("the connection has ended"));
+    stream.once("error", fail);
+    stream.once("close", () => fail(new Error("the peer closed the connection")));
     stream.once(done, () => {
       const why = problemOf(stream);
       if (why === undefined) resolve(socket);
-      else fail(why, "configuration");
+      else fail(why);
     });
   });
 }

@@ -46,14 +46,15 @@ export class Handshakes {
   async #end(socket: Socket): Promise<void> {
     const { tls, done, failed } = this.#options;
     let outcome: Principal | Error;
+    let secured = socket;
     try {
-      const secured = await tls.accept(socket);
+      secured = await tls.accept(socket);
       outcome = tls.principalOf(secured) ?? strange(secured);
     } catch (error) {
       outcome = error as Error;
     }
     if (!this.#leave(socket)) return;
-    if (!(outcome instanceof Error)) return done(socket, outcome);
+    if (!(outcome instanceof Error)) return done(secured, outcome);
     socket.destroy();
     failed(socket, outcome);
   }

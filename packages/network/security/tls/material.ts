@@ -3,13 +3,14 @@
 // resumed.
 
 import { X509Certificate } from "node:crypto";
-import {
+import tls, {
   createSecureContext,
   getCiphers,
   type SecureContext,
   type SecureContextOptions,
 } from "node:tls";
 import { Fault, reason } from "@odradek/base";
+import type { TlsContextOptions } from "@odradek/base/tls_engine";
 
 export type ClientAuth = "required" | "requested" | "none";
 
@@ -94,6 +95,19 @@ function isSupported(suite: string): boolean {
 function noSupportedSuite(ciphers: readonly string[]): UnusableSetting {
   const remedy = "use IANA names such as TLS_AES_256_GCM_SHA384, or remove the key";
   return new UnusableSetting("ciphers", `none of ${ciphers.join(", ")} is supported; ${remedy}`);
+}
+
+const engineContexts = new WeakMap<TlsMaterial, TlsContextOptions>();
+
+/** The same settings for a TLS engine, which has no default CAs. Throws like `contextOf`. */
+export function engineContextOf(material: TlsMaterial): TlsContextOptions {
+  const known = engineContexts.get(material);
+  if (known !== undefined) return known;
+  contextOf(material);
+  const defaults = { ca: "", ciphers: tls.DEFAULT_CIPHERS };
+  const context = { ...defaults, ...contextOptions(material) } as TlsContextOptions;
+  engineContexts.set(material, context);
+  return context;
 }
 
 /** The options for Node's TLS servers. Throws UnusableSetting. */

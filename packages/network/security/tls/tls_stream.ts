@@ -5,6 +5,7 @@
 import net from "node:net";
 import { type SecureContext, TLSSocket, type TLSSocketOptions } from "node:tls";
 import { isBrokenPipe } from "../../sockets/broken_pipe.ts";
+import { NOT_TLS, NOT_TLS_ALERT } from "../../sockets/not_tls.ts";
 import { alertRecord, serverSecret } from "./alert.ts";
 import { readableSlice, slicesOf } from "./slices.ts";
 
@@ -42,15 +43,6 @@ type WrapHandle = (wrap: null, handle: unknown, hasActiveWrite: boolean) => unkn
 function lengthOf(slice: readonly Uint8Array[]): number {
   return slice.reduce((sum, { length }) => sum + length, 0);
 }
-
-/** What OpenSSL finds in clients without TLS. It closes their connections without a word. */
-const SILENT: ReadonlySet<string> = new Set([
-  "ERR_SSL_WRONG_VERSION_NUMBER",
-  "ERR_SSL_HTTP_REQUEST",
-  "ERR_SSL_HTTPS_PROXY_REQUEST",
-]);
-/** As Kafka's. Its clients take that for an answer of 352518912 bytes, and look it up. */
-const PLAIN_ALERT = new Uint8Array([21, 3, 3, 0, 2, 2, 80]);
 
 /** What Node calls the encoding of bytes. */
 const BUFFER = "buffer" as BufferEncoding;
@@ -114,7 +106,7 @@ export class TlsStream extends TLSSocket {
 
   /** Called once, when the stream ends. */
   override _destroy(error: NodeJS.ErrnoException | null, done: Written): void {
-    if (this.#isServer && SILENT.has(error?.code ?? "")) this.#sendBelow(PLAIN_ALERT);
+    if (this.#isServer && NOT_TLS.has(error?.code ?? "")) this.#sendBelow(NOT_TLS_ALERT);
     super._destroy(error, done);
   }
 

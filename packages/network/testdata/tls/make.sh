@@ -53,6 +53,10 @@ signed alice "$person/emailAddress=a@b.c/UID=u1/DC=example" basicConstraints=CA:
 signed mallory /CN=client basicConstraints=CA:FALSE stranger
 signed expired /CN=client basicConstraints=CA:FALSE ca 20210101000000Z
 
+# For another host, with the server's certificate as text in an extension.
+inner=$({ echo; openssl x509 -in server.pem; } | od -An -v -tx1 | tr -d ' \n')
+signed nested /CN=other.invalid "1.2.3.4=DER:$inner" stranger
+
 pass="-passout pass:changeit"
 openssl pkcs8 -topk8 -in server.pem $pass -out server_encrypted.pem
 openssl x509 -in server.pem >> server_encrypted.pem

@@ -12,15 +12,14 @@ import { type Address, type Clock, systemClock } from "@odradek/base";
 import pino from "pino";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { allowAll } from "../../context.ts";
-import { Dispatch } from "../../dispatch.ts";
-import { endpoint } from "../../endpoint.ts";
-import { Admission } from "../../bounds/admission.ts";
-import { ThreadBounds } from "../../bounds/thread_bounds.ts";
-import { Listener, type ListenerShare } from "../../listener.ts";
-import { Peer } from "../../peer.ts";
-import { Echo } from "../../testing/echo.ts";
-import { tcpTransport } from "../../transport.ts";
+import { allowAll } from "@odradek/network/context";
+import { Dispatch } from "@odradek/network/dispatch";
+import { endpoint } from "@odradek/network/endpoint";
+import { Admission } from "@odradek/network/bounds/admission";
+import { ThreadBounds } from "@odradek/network/bounds/thread_bounds";
+import { Listener, type ListenerShare } from "@odradek/network/listener";
+import { Peer } from "@odradek/network/peer";
+import { Echo } from "@odradek/network/testing/echo";
 import {
   type ConnectingMaterial,
   type ListenerTlsOptions,
@@ -29,9 +28,10 @@ import {
   type StoreSettings,
   tlsConnecting,
   type TlsSettings,
-} from "./mod.ts";
+} from "@odradek/network/security/tls/mod";
+import { current, TESTDATA, withEachTls } from "./transports.ts";
 
-const FOLDER = fileURLToPath(new URL("../../testdata/tls/", import.meta.url));
+const FOLDER = fileURLToPath(TESTDATA);
 const files = {
   readWhole: async (path: string) => await readFile(path),
   modifiedMs: (path: string) => statSync(path, { throwIfNoEntry: false })?.mtimeMs,
@@ -107,7 +107,7 @@ async function serve({ server, clock, shared, ...options }: Served = {}): Promis
     logger,
     ...(shared && { shared }),
   });
-  const address = await listener.listen(tcpTransport(), { host: "127.0.0.1", port: 0 });
+  const address = await listener.listen(current.transport, { host: "127.0.0.1", port: 0 });
   return {
     address,
     lines,
@@ -128,7 +128,7 @@ async function dial(
     checksHost: true,
     ...more,
   };
-  const socket = await tlsConnecting(tcpTransport(), () => material).connect(address);
+  const socket = await tlsConnecting(current.transport, () => material).connect(address);
   return new Peer(socket, { clock: systemClock, clientId: null });
 }
 
@@ -165,7 +165,8 @@ function problemOf(dialing: Promise<unknown>): Promise<string> {
   );
 }
 
-const test = suite("tls/listener");
+const all = suite("tls/listener");
+const test = withEachTls(all);
 
 test("a client is who its certificate says, or anonymous without one", async () => {
   await using open = await serve({ server: { clientAuth: "requested" } });
@@ -186,13 +187,15 @@ test("strange and expired certificates are turned away by an alert that says so"
   await using open = await serve({ server: { clientAuth: "requested" } });
   const told = async (certificate: string): Promise<string> =>
     await problemOf(principalOf(open, certificate));
-  assert.match(await told("mallory.pem"), /alert certificate unknown/);
+  const untrusted = current.hasEngines ? /alert unknown ca/ : /alert certificate unknown/;
+  assert.match(await told("mallory.pem"), untrusted);
   assert.match(await told("expired.pem"), /alert certificate expired/);
   const ciphers = ["TLS_CHACHA20_POLY1305_SHA256"];
   assert.match(await problemOf(principalOf(open, "expired.pem", { ciphers })), /expired/);
-  // There the handshake has no room for it.
+  // In TLS 1.2, node:tls cannot send the alert.
+  const expired = current.hasEngines ? /alert certificate expired/ : /closed|ended/;
   const protocols = ["TLSv1.2"];
-  assert.match(await problemOf(principalOf(open, "expired.pem", { protocols })), /closed|ended/);
+  assert.match(await problemOf(principalOf(open, "expired.pem", { protocols })), expired);
   assert.match(open.lines.join("\n"), /certificate is not trusted/);
 });
 
@@ -209,13 +212,19 @@ test("a session cannot be resumed after its client certificate has expired", asy
   first.destroy();
   nowMs = Date.UTC(2121, 0);
   const resumed = tls.connect({ ...options, session });
+  let tickets = 0;
+  resumed.on("session", () => tickets++);
   await once(resumed, "secureConnect");
   assert.ok(resumed.isSessionReused());
   // The response to this request arrives only if the listener has accepted the client.
   resumed.write(Buffer.from("000000140003000000000007ffff000477686f3f00000000", "hex"));
-  const outcome = await problemOf(once(resumed, "data"));
+  const closed = once(resumed, "close").then(() => Promise.reject(new Error("closed")));
+  const outcome = await problemOf(Promise.race([once(resumed, "data"), closed]));
   resumed.destroy();
-  assert.match(outcome, /alert certificate expired/);
+  assert.match(outcome, current.hasEngines ? /closed|ECONNRESET/ : /alert certificate expired/);
+  assert.match(open.lines.join("\n"), "not trusted (CERT_HAS_EXPIRED)");
+  // Without a new ticket, the next attempt is a full handshake, which ends with the alert.
+  assert.is(tickets, 0);
 });
 
 test("a client without a certificate is turned away if one is required", async () => {
@@ -344,6 +353,12 @@ test("tlsConnecting wants a trusted certificate with the host's name", async () 
   assert.match(await problemOf(dial(elsewhere)), /127\.0\.0\.2/);
 });
 
+test("a certificate inside an extension does not lend its host name", async () => {
+  await using open = await serve({ server: { keyStore: store("nested.pem") } });
+  const trusted = await readFile(join(FOLDER, "nested.pem"), "utf8");
+  assert.match(await problemOf(dial(open, undefined, { trusted })), "does not match");
+});
+
 test("a client names the missing usage of a server's certificate", async () => {
   const name = "rotation/client_only.pem";
   await using open = await serve({ server: { keyStore: store(name) } });
@@ -352,4 +367,4 @@ test("a client names the missing usage of a server's certificate", async () => {
   assert.match(problem, "does not allow server authentication");
 });
 
-test.run();
+all.run();

@@ -9,14 +9,15 @@ import { api, int32 } from "@odradek/protocol/schema/mod";
 import pino from "pino";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { allowAll, type RequestContext } from "../context.ts";
-import { Dispatch } from "../dispatch.ts";
-import { endpoint } from "../endpoint.ts";
-import { Listener } from "../listener.ts";
-import { listenerTls } from "../security/tls/mod.ts";
-import { TlsFiles, tlsSettings } from "../testing/tls_files.ts";
-import { tcpTransport } from "../transport.ts";
-import { EOF_GRACE_MS } from "./request_signal.ts";
+import { allowAll, type RequestContext } from "@odradek/network/context";
+import { Dispatch } from "@odradek/network/dispatch";
+import { endpoint } from "@odradek/network/endpoint";
+import { Listener } from "@odradek/network/listener";
+import { listenerTls } from "@odradek/network/security/tls/mod";
+import { TlsFiles, tlsSettings } from "@odradek/network/testing/tls_files";
+import { tcpTransport } from "@odradek/network/transport";
+import { EOF_GRACE_MS } from "@odradek/network/incoming/request_signal";
+import { reactorTransport } from "./transports.ts";
 
 const KEYS = { Produce: 0, Fetch: 1, Metadata: 3, JoinGroup: 11, CreateTopics: 19 };
 type ApiName = keyof typeof KEYS;
@@ -43,6 +44,8 @@ async function respond({ api: name, signal, connection }: RequestContext) {
 
 /** Returns a client, and the requests that the server has started when it closes the connection. */
 async function connect(protocol: string, { idleMsMax = 600_000 } = {}) {
+  const isTls = protocol.endsWith("SSL");
+  const transport = protocol === "engine SSL" ? reactorTransport() : tcpTransport();
   const started: string[] = [];
   const { promise: ended, resolve: connectionEnded } = Promise.withResolvers<unknown>();
   const endpoints = Object.entries(KEYS).map(([name, key]) =>
@@ -64,14 +67,13 @@ async function connect(protocol: string, { idleMsMax = 600_000 } = {}) {
     ...{ name: protocol, securityProtocol: protocol, clock, logger, idleMsMax },
     dispatch: new Dispatch({ endpoints, hooks: allowAll, logger, fatal, connectionEnded }),
     limits: { requestBytesMax: FRAME_BYTES, inFlightBytesMax: 5 * FRAME_BYTES },
-    tls: protocol === "SSL" ? await serverTls() : undefined,
+    tls: isTls ? await serverTls() : undefined,
   });
-  const address = await listener.listen(tcpTransport(), { host: "127.0.0.1", port: 0 });
-  const client =
-    protocol === "SSL"
-      ? tls.connect({ ...address, rejectUnauthorized: false })
-      : net.connect(address);
-  await once(client, protocol === "SSL" ? "secureConnect" : "connect");
+  const address = await listener.listen(transport, { host: "127.0.0.1", port: 0 });
+  const client = isTls
+    ? tls.connect({ ...address, rejectUnauthorized: false })
+    : net.connect(address);
+  await once(client, isTls ? "secureConnect" : "connect");
   return { client, served: ended.then(() => listener.close()).then(() => started) };
 }
 
@@ -87,7 +89,7 @@ function serverTls() {
 
 const test = suite("half-closed connections");
 
-for (const protocol of ["PLAINTEXT", "SSL"]) {
+for (const protocol of ["PLAINTEXT", "SSL", "engine SSL"]) {
   for (const count of [1, 3, 200]) {
     test(`${protocol}: ${count} rounds of requests before EOF get their responses`, async () => {
       const { client, served } = await connect(protocol);

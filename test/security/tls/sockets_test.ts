@@ -6,13 +6,18 @@ import net from "node:net";
 import { type Lease, type Receiver, type Socket, systemClock } from "@odradek/base";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { tcpTransport } from "../../transport.ts";
-import { acceptTls, HandshakeFailed, type TlsMaterial, tlsConnecting } from "./mod.ts";
+import {
+  acceptTls,
+  HandshakeFailed,
+  type TlsMaterial,
+  tlsConnecting,
+} from "@odradek/network/security/tls/mod";
+import { current, TESTDATA, withEachTls } from "./transports.ts";
 
-const test = suite("tls/stream");
+const all = suite("tls/sockets");
+const test = withEachTls(all);
 
-const text = (name: string): Promise<string> =>
-  readFile(new URL(`../../testdata/tls/${name}`, import.meta.url), "utf8");
+const text = (name: string): Promise<string> => readFile(new URL(name, TESTDATA), "utf8");
 const server = await text("server.pem");
 const MATERIAL: TlsMaterial = {
   key: server,
@@ -29,7 +34,7 @@ interface Pair extends AsyncDisposable {
 }
 
 async function connected(): Promise<Pair> {
-  const transport = tcpTransport();
+  const transport = current.transport;
   const accepted = Promise.withResolvers<Socket>();
   const listening = await transport.listen({ host: "127.0.0.1", port: 0 }, (socket) =>
     accepted.resolve(acceptTls(socket, MATERIAL)),
@@ -107,9 +112,27 @@ test("what a client does not read is pending, and its lease ends with the connec
   assert.ok(isReleased);
 });
 
+test("an owner that waits for pending bytes is released when the socket is destroyed", async () => {
+  await using pair = await connected();
+  const { far } = pair;
+  const ended = new Promise((resolve) => {
+    const ignore = () => undefined;
+    far.receive({ received: ignore, drained: ignore, ended: () => resolve(far.pendingBytes) });
+  });
+  far.write([new Uint8Array(32 * 1024 * 1024)]);
+  const bytes = new Uint8Array(0);
+  await new Promise<void>((resolve) => {
+    const release = (): void =>
+      far.pendingBytes > 0 ? void far.write([bytes], [{ bytes, release }]) : resolve();
+    release();
+    far.destroy();
+  });
+  assert.is(await ended, 0);
+});
+
 test("a client without TLS may be gone before it is told", async () => {
   const refused = Promise.withResolvers<unknown>();
-  const listening = await tcpTransport().listen({ host: "127.0.0.1", port: 0 }, (socket) => {
+  const listening = await current.transport.listen({ host: "127.0.0.1", port: 0 }, (socket) => {
     acceptTls(socket, MATERIAL).then(refused.resolve, refused.resolve);
   });
   const client = net.connect(listening.address.port, "127.0.0.1", () => {
@@ -121,4 +144,4 @@ test("a client without TLS may be gone before it is told", async () => {
   await listening.close();
 });
 
-test.run();
+all.run();
