@@ -12,7 +12,9 @@ const VARIABLE = "ODRADEK_TEST_BUNDLE";
 
 /** For all processes that are started from now on. Resolves with what removes it. */
 export async function bundleNodes(): Promise<() => Promise<void>> {
-  const home = await mkdtemp(join(tmpdir(), "odradek-bundle-"));
+  const folder = await mkdtemp(join(tmpdir(), "odradek-bundle-"));
+  // The launcher's fast module resolution applies only below a folder with this name.
+  const home = join(folder, "@odradek", "cli");
   const command = join(root, "packages", "cli");
   for (const part of ["launcher", "package.json"]) {
     await cp(join(command, part), join(home, part), { recursive: true });
@@ -21,9 +23,9 @@ export async function bundleNodes(): Promise<() => Promise<void>> {
   const setCache = `process.env.NODE_COMPILE_CACHE = ${JSON.stringify(join(home, "cache"))};\n`;
   await appendFile(join(home, "launcher", "runtime.mjs"), setCache);
   // Some suites start a node as another user.
-  await chmod(home, 0o755);
+  await chmod(folder, 0o755);
   await symlink(join(root, "node_modules"), join(home, "node_modules"));
   await bundle(home, "sources");
   process.env[VARIABLE] = home;
-  return async () => await rm(home, { recursive: true, force: true });
+  return async () => await rm(folder, { recursive: true, force: true });
 }
