@@ -6,6 +6,7 @@ import { open, readFile, rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { root, temporaryFolder } from "../../test/harness/folders.ts";
 import { cpuMsOfExitedChild } from "../tests/cpu_time.ts";
+import { TEST_FLAGS } from "../tests/node_flags.ts";
 
 export interface SmokeResult {
   readonly isPassed: boolean;
@@ -28,7 +29,7 @@ export async function runSmoke(
   await using log = await open(logPath, "a");
   const words = (args.match(/\S+/g) ?? []).map((word) => word.replace("{tmp}", folder));
   const startMs = performance.now();
-  const child = spawn(process.execPath, [...process.execArgv, resolve(root, module), ...words], {
+  const child = spawn(process.execPath, [...TEST_FLAGS, resolve(root, module), ...words], {
     cwd: root,
     detached: true,
     stdio: ["ignore", log.fd, log.fd],

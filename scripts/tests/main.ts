@@ -4,10 +4,10 @@
 import { spawn } from "node:child_process";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
-import { V8_FLAGS } from "../../packages/cli/launcher/runtime.mjs";
 import { root, sources } from "../checks/sources.ts";
 import { bundleNodes } from "./bundled_nodes.ts";
 import { cpuMsOf, cpuMsOfExitedChild } from "./cpu_time.ts";
+import { TEST_FLAGS } from "./node_flags.ts";
 import { count, type Outcome, SUITE_MS_MAX, skipSummary, unexpectedSkips } from "./outcome.ts";
 import { isLoadTest, parseSelection, type Selection, selectSuites } from "./selection.ts";
 import { SharedProcess } from "./shared_process.ts";
@@ -112,7 +112,7 @@ function summarize(outcomes: readonly Outcome[]): never {
 function runAlone(path: string): Promise<Outcome> {
   const started = performance.now();
   return new Promise((resolve) => {
-    const args = [...V8_FLAGS, "--conditions=odradek", join(root, path)];
+    const args = [...TEST_FLAGS, join(root, path)];
     const child = spawn(process.execPath, args, { cwd: root });
     let output = "";
     const take = (chunk: Buffer): void => {

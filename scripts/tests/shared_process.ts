@@ -2,9 +2,9 @@
 
 import { type ChildProcess, spawn } from "node:child_process";
 import { join } from "node:path";
-import { V8_FLAGS } from "../../packages/cli/launcher/runtime.mjs";
 import { root } from "../checks/sources.ts";
 import { cpuMsOf, cpuMsOfExitedChild } from "./cpu_time.ts";
+import { TEST_FLAGS } from "./node_flags.ts";
 import { count, NO_MORE, type Outcome, SUITE_ENDED, SUITE_MS_MAX } from "./outcome.ts";
 
 /** Modules stay loaded: so many suites later, a new process is the smaller one. */
@@ -26,8 +26,7 @@ export class SharedProcess {
   #hasDiedInSuite = false;
 
   constructor() {
-    const flags = [...V8_FLAGS, "--conditions=odradek"];
-    const args = [...flags, join(root, "scripts/tests/shared_suites.ts")];
+    const args = [...TEST_FLAGS, join(root, "scripts/tests/shared_suites.ts")];
     this.#child = spawn(process.execPath, args, {
       cwd: root,
       stdio: ["pipe", "pipe", "pipe", "ipc"],

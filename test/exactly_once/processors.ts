@@ -32,7 +32,7 @@ export async function runProcessors(options: ProcessorKillOptions): Promise<stri
     // A request that timed out on a slow machine has been retried.
     if (outcome instanceof BrokerRefused && outcome.error !== "TOPIC_ALREADY_EXISTS") throw outcome;
   }
-  const command = [process.execPath, "--conditions=odradek", PROGRAM, nodes.addresses];
+  const command = [process.execPath, ...process.execArgv, PROGRAM, nodes.addresses];
   const programs = [
     new RestartedProgram({ name: "the static member", command: [...command, "static"] }),
     new RestartedProgram({ name: "the dynamic member", command }),

@@ -25,7 +25,7 @@ export class Workers {
   readonly #activeAt: number[];
 
   constructor({ count, addresses, folder, history }: WorkersOptions) {
-    const command = [process.execPath, "--conditions=odradek", PROGRAM, addresses, folder];
+    const command = [process.execPath, ...process.execArgv, PROGRAM, addresses, folder];
     this.#history = history;
     // Each program listens for the exit of this process.
     process.setMaxListeners(process.getMaxListeners() + count);

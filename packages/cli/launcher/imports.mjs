@@ -32,6 +32,8 @@ registerHooks({
     if (!specifier.startsWith(OWN) || isPlain) return next(specifier, context);
     const end = specifier.indexOf("/", OWN.length);
     const name = end < 0 ? specifier : specifier.slice(0, end);
+    // This package exports no main module.
+    if (name === `${OWN}cli`) return next(specifier, context);
     let main = packages.get(name);
     if (main === undefined) packages.set(name, main = next(name, context).url);
     if (end < 0) return found(main);

@@ -51,7 +51,7 @@ class Workers {
 
   #start(): void {
     const path = fileURLToPath(new URL("worker.ts", import.meta.url));
-    const args = ["--conditions=odradek", path, ...this.#args];
+    const args = [...process.execArgv, path, ...this.#args];
     const child = spawn(process.execPath, args, { stdio: "inherit" });
     this.#running.add(child);
     child.on("close", () => {

@@ -30,7 +30,7 @@ export async function startRegistry(cache: string): Promise<Registry> {
   const config = join(cache, "verdaccio.json");
   await writeFile(config, JSON.stringify(configuration(storage, others)));
   const args = ["--config", config, "--listen", `127.0.0.1:${port}`];
-  const child = fork(program, args, { stdio: ["ignore", "ignore", "pipe", "ipc"] });
+  const child = fork(program, args, { execArgv: [], stdio: ["ignore", "ignore", "pipe", "ipc"] });
   await started(child);
   return {
     url: `http://127.0.0.1:${port}/`,

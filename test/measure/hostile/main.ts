@@ -136,7 +136,7 @@ function judge(rows: readonly Row[], quietMs: number): number {
 
 function enemies(task: readonly string[]): Promise<string> {
   const module = fileURLToPath(new URL("enemies.ts", import.meta.url));
-  const child = spawn(process.execPath, ["--conditions=odradek", module, ...task], {
+  const child = spawn(process.execPath, [...process.execArgv, module, ...task], {
     stdio: ["ignore", "pipe", "inherit"],
   });
   let output = "";
