@@ -1,12 +1,14 @@
 // Headless Chromium for the console's tests, screenshots and measurements.
 
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
-import axe from "axe-core";
+import type axe from "axe-core";
 import { type Browser, type BrowserContextOptions, chromium, type Page } from "playwright-core";
 import { PASSWORDS } from "./secured.ts";
 
-const NAMES = ["chromium", "chromium-browser", "google-chrome"];
+/** The headless shell takes the least CPU time. */
+const NAMES = ["chromium-headless-shell", "chromium", "chromium-browser", "google-chrome"];
+const AXE = new URL(import.meta.resolve("axe-core/axe.min.js"));
 const TIMEOUT_MS = 60_000;
 
 export const LAPTOP = { viewport: { width: 1440, height: 900 } } as const;
@@ -17,7 +19,7 @@ export const PHONE = {
 } as const;
 
 /** Throws if there is no Chromium: the browser tests are never skipped. */
-export async function launchBrowser(): Promise<Browser> {
+export async function launchBrowser(flags: readonly string[] = []): Promise<Browser> {
   const folders = (process.env["PATH"] ?? "").split(delimiter);
   const executablePath =
     process.env["CHROMIUM"] ??
@@ -25,7 +27,7 @@ export async function launchBrowser(): Promise<Browser> {
   if (executablePath === undefined)
     throw new Error("Install Chromium, or set CHROMIUM to its path");
   const args = ["--disable-gpu", "--disable-quic", "--disable-background-networking"];
-  return await chromium.launch({ executablePath, args });
+  return await chromium.launch({ executablePath, args: [...args, ...flags] });
 }
 
 export interface ConsoleTab {
@@ -78,12 +80,21 @@ export async function settled(page: Page): Promise<void> {
   await page.locator(".loading").first().waitFor({ state: "detached" });
 }
 
+/** `page.evaluate` would use `eval`, whose compiled code V8 cannot reuse in the next document. */
+async function injectAxe(page: Page): Promise<void> {
+  const session = await page.context().newCDPSession(page);
+  const expression = readFileSync(AXE, "utf8");
+  const { exceptionDetails } = await session.send("Runtime.evaluate", { expression });
+  await session.detach();
+  if (exceptionDetails) throw new Error(`axe-core: ${exceptionDetails.exception?.description}`);
+}
+
 /** The serious and critical violations that axe-core finds in the current view. */
 export async function violationsOf(page: Page): Promise<string[]> {
-  if (!(await page.evaluate(() => "axe" in globalThis))) await page.evaluate(axe.source);
-  const { violations } = (await page.evaluate(
-    "axe.run({ resultTypes: ['violations'], preload: false })",
-  )) as axe.AxeResults;
+  if (!(await page.evaluate(() => "axe" in globalThis))) await injectAxe(page);
+  const violations = (await page.evaluate(
+    "axe.run({ resultTypes: ['violations'], preload: false }).then((all) => all.violations)",
+  )) as axe.Result[];
   return violations
     .filter(({ impact }) => impact === "serious" || impact === "critical")
     .map(({ id, nodes }) => `${page.url()}: ${id}: ${nodes[0]?.html} ${nodes[0]?.failureSummary}`);

@@ -81,7 +81,9 @@ async function dismissTask(): Promise<void> {
 }
 
 test.before(async () => {
-  [demo, browser] = await Promise.all([startDemoCluster(), launchBrowser()]);
+  // No document lives long enough to repay the optimization of axe-core.
+  const flags = ["--js-flags=--max-opt=1"];
+  [demo, browser] = await Promise.all([startDemoCluster(), launchBrowser(flags)]);
   cluster = demo.connect();
   ({ page, problems } = await openTab(browser, demo.url));
 });

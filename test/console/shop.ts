@@ -167,9 +167,12 @@ async function produce(demo: DemoCluster, scale: number, signal: AbortSignal): P
     demo.connect("checkout-api").producer(),
     demo.connect("web-tracker").producer(),
   ];
-  for (let number = 10_600; !signal.aborted; await delay(TICK_MS)) {
+  // Light traffic has fewer requests instead of smaller ones, which saves CPU time.
+  const tickMs = TICK_MS / Math.min(1, scale);
+  for (let number = 10_600; !signal.aborted; await delay(tickMs)) {
     const seconds = Date.now() / 1000;
-    const wave = scale * (1 + 0.3 * Math.sin(seconds / 23) + 0.12 * Math.sin(seconds / 5));
+    const wave =
+      Math.max(1, scale) * (1 + 0.3 * Math.sin(seconds / 23) + 0.12 * Math.sin(seconds / 5));
     const some = (count: number, make: () => ProducerRecord) =>
       Array.from({ length: Math.ceil(count * wave) }, make);
     const event = (topic: string) => () => ({ ...order(systemRandom.below(number)), topic });
