@@ -70,7 +70,9 @@ async function compile(output: string, isChecked: boolean): Promise<void> {
       .map((pattern) => join(root, pattern)),
   }));
   const tsc = join(root, "node_modules", "typescript", "bin", "tsc");
-  const { status } = spawnSync(process.execPath, [tsc, "-p", config], { stdio: "inherit" });
+  // Each further checker would resolve the shared types again.
+  const args = [tsc, "-p", config, ...(isChecked ? ["--checkers", "1"] : [])];
+  const { status } = spawnSync(process.execPath, args, { stdio: "inherit" });
   await rm(config);
   if (status !== 0) throw new Error("The packages do not compile");
 }

@@ -34,7 +34,7 @@ export const DEPLOYMENT_TASKS: readonly Task[] = [
     purpose: "Uses the console behind nginx, with TLS and a subpath",
     module: "test/console/nginx.ts",
     needs: ["Chromium", "nginx"],
-    smoke: { impossible: "it starts a node and a browser, and has no smaller size" },
+    smoke: { runs: [""], seconds: 15 },
     scheduled: [""],
   },
   {

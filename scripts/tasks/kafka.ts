@@ -12,6 +12,13 @@ export const KAFKA_TASKS: readonly Task[] = [
     smoke: { runs: ["kafka-topics --version"], seconds: 2 },
   },
   {
+    name: "kafka-archive",
+    purpose: "Caches Kafka's loaded classes, so that later tasks start their JVMs faster",
+    module: "test/harness/java/class_archive.ts",
+    needs: ["Kafka"],
+    smoke: { coveredBy: ".ci/run" },
+  },
+  {
     name: "check-kafka-groups",
     purpose: "Alternates Odradek and Kafka under running consumer and streams groups",
     module: "test/data_directory/groups/main.ts",
@@ -48,8 +55,10 @@ export const KAFKA_TASKS: readonly Task[] = [
     name: "migrate-mirror",
     purpose: "Runs MirrorMaker 2 from Kafka to Odradek and compares records and offsets",
     module: "test/migration/mirror.ts",
+    usage: "[--small]",
+    details: "--small uses clusters of one node instead of three.",
     needs: ["Kafka"],
-    smoke: { runs: [""], seconds: 80 },
+    smoke: { runs: ["--small"], seconds: 50 },
     scheduled: [""],
   },
   {

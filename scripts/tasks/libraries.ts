@@ -8,7 +8,8 @@ export const LIBRARY_TASKS: readonly Task[] = [
     purpose: "Installs the last commit from a git URL, with the Node.js of each folder",
     module: "test/packaging/main.ts",
     usage: "[--npm NPM-CLI.JS] [--from SPEC] [FOLDER …]",
-    smoke: { impossible: "it clones, installs and compiles everything, and has no smaller size" },
+    details: "CI links the unpacked package with --from; only the scheduled job installs from git.",
+    smoke: { coveredBy: "test/packaging/pack_test.ts" },
     scheduled: [""],
   },
   {
@@ -42,10 +43,13 @@ export const LIBRARY_TASKS: readonly Task[] = [
     module: "test/kafkajs/main.ts",
     usage:
       "[--client kafkajs|odradek] [--on HOST:PORT,… [--tls …] [--sasl …]] [--of kafka] " +
-      "[--named REGEX] [--messages] [--workers N] [PATTERN …]",
-    details: "KAFKAJS_SRC names the sources. Run --client kafkajs first, for the baseline.",
+      "[--named REGEX] [--messages] [--workers N] [--sample] [PATTERN …]",
+    details:
+      "KAFKAJS_SRC names the sources. Run --client kafkajs first, for the baseline. " +
+      "The npm package has no specs, so the smoke run tests only the runner: --sample runs one " +
+      "spec of this project instead, on a broker of @odradek/testing.",
     needs: ["kafkajs sources"],
-    smoke: { impossible: "the npm package of kafkajs does not include its specs" },
+    smoke: { runs: ["--sample"], seconds: 20 },
   },
   {
     name: "library-peers",

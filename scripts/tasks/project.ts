@@ -23,7 +23,7 @@ export const PROJECT_TASKS: readonly Task[] = [
     name: "smoke",
     purpose: "Runs every task at a small size, to show that it still works",
     module: "scripts/tasks/smoke.ts",
-    usage: "[--jobs N] [--verbose] [TASK …]",
+    usage: "[--jobs N] [--no-build] [--verbose] [TASK …]",
     details: "Correctness is judged; targets for time and memory are only printed.",
     smoke: { coveredBy: ".ci/run" },
   },

@@ -19,7 +19,6 @@ const TIMEOUT = { factor: 4, marginSeconds: 360 };
 function runsOf({ name, module, smoke, needs = [] }: Task) {
   if (smoke === undefined) console.log(`skip ${name}: needs ${needs.join(", ")}`);
   else if ("coveredBy" in smoke) console.log(`skip ${name}: covered by ${smoke.coveredBy}`);
-  else if ("impossible" in smoke) console.log(`skip ${name}: ${smoke.impossible}`);
   else if (needs.includes("root") && process.getuid?.() !== 0) {
     console.log(`skip ${name}: needs root`);
   } else return smoke.runs.map((args) => ({ ...smoke, name, module, args }));
@@ -34,6 +33,7 @@ const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
     jobs: { type: "string", default: `${JOBS_PER_CORE * availableParallelism()}` },
+    "no-build": { type: "boolean", default: false },
     verbose: { type: "boolean", default: false },
   },
 });
@@ -55,7 +55,8 @@ async function work(queue: typeof runs): Promise<void> {
 }
 
 // Concurrent builds would overwrite each other's dist/ folders.
-if (runs.some(({ args }) => args.includes("--no-build"))) await build({ isChecked: true });
+const needsBuild = runs.some(({ args }) => args.includes("--no-build"));
+if (needsBuild && !values["no-build"]) await build({ isChecked: true });
 const removeBundle = await bundleNodes();
 // The runs have their own process groups, which receive no signal from the terminal.
 for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {

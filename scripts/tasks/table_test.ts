@@ -23,11 +23,11 @@ test("every task has a unique name and an existing module, and is listed", () =>
   }
 });
 
-test("every task without Docker or Kubernetes has a smoke run, or says why not", () => {
+test("every task without Docker or Kubernetes has a smoke run", () => {
   const missing = TASKS.filter(({ smoke, needs = [] }) => {
     if (smoke === undefined) return !needs.includes("Docker") && !needs.includes("Kubernetes");
     if ("coveredBy" in smoke) return !existsSync(join(root, smoke.coveredBy));
-    return ("runs" in smoke ? smoke.runs : smoke.impossible).length === 0;
+    return smoke.runs.length === 0;
   });
   assert.equal(
     missing.map(({ name }) => name),

@@ -31,9 +31,7 @@ export type Smoke =
       readonly isLoadTest?: boolean;
     }
   /** The suite or script that already runs the task's main code in CI. */
-  | { readonly coveredBy: string }
-  /** Why CI cannot run the task. */
-  | { readonly impossible: string };
+  | { readonly coveredBy: string };
 
 export interface Task {
   readonly name: string;

@@ -3,7 +3,7 @@
 import { copyFile, mkdir } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { kafkaClasses, QUICK_JAVA } from "../harness/java/kafka.ts";
+import { compileJava, kafkaClasses, quickJava } from "../harness/java/kafka.ts";
 import type { Client } from "./client.ts";
 import type { ClientGroups } from "./groups/scenarios.ts";
 import { runCommand } from "../harness/run_command.ts";
@@ -103,17 +103,16 @@ function go(
 export function javaClient(): Client & { readonly groups: ClientGroups } {
   let classpath = "";
   const run = (name: string) => (folder: string) =>
-    ["java", ...QUICK_JAVA, "-cp", `${folder}:${classpath}`, name];
+    ["java", ...quickJava(classpath), "-cp", `${classpath}:${folder}`, name];
   return {
     name: "kafka-clients (Java)",
     codecs: ALL,
     mayRepeat: false,
     async install(folder) {
       classpath = await kafkaClasses();
-      const flags = [...QUICK_JAVA.map((flag) => `-J${flag}`), "-cp", classpath, "-d", folder];
       const sources = ["Client", "Transactions", "Member", "Worker"]
         .map((name) => program(`Java${name}.java`));
-      await runCommand("javac", [...flags, ...sources]);
+      await compileJava(sources, classpath, folder);
       return /kafka-clients-([\d.]+)\.jar/.exec(
         await runCommand("bash", ["-c", `ls -d ${classpath.replaceAll(":", " ")}`]),
       )?.[1] ?? "unknown";

@@ -17,8 +17,7 @@ import {
   unwrap,
 } from "@odradek/client";
 import { FindCoordinator } from "@odradek/protocol/messages/find_coordinator";
-import { kafkaVersion, QUICK_JAVA } from "../harness/java/kafka.ts";
-import { runCommand } from "../harness/run_command.ts";
+import { compileJava, kafkaVersion, QUICK_JAVA } from "../harness/java/kafka.ts";
 import { pause } from "../harness/wait.ts";
 import { CountedWords } from "./counted_words.ts";
 import { mavenClasses } from "../harness/java/maven.ts";
@@ -194,6 +193,6 @@ async function compile(folder: string): Promise<string> {
   ]);
   const classes = join(folder, "classes");
   await mkdir(classes, { recursive: true });
-  await runCommand("javac", ["-cp", libraries, "-d", classes, SOURCE]);
+  await compileJava([SOURCE], libraries, classes);
   return `${classes}:${libraries}`;
 }

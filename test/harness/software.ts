@@ -3,7 +3,7 @@
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { unusable } from "./command_line.ts";
-import { javaLogging, kafkaClasses, QUICK_JAVA } from "./java/kafka.ts";
+import { javaLogging, kafkaClasses, quickJava } from "./java/kafka.ts";
 import { ODRADEK_COMMAND } from "./processes.ts";
 
 export interface Software {
@@ -27,16 +27,16 @@ export const KAFKA: Software = kafkaWith({});
 
 /** Kafka with another class path, for plugins, or other JVM options, for benchmarks. */
 export function kafkaWith(options: { classes?: string; jvm?: readonly string[] }): Software {
-  const java = async (jvm: readonly string[], main: string): Promise<string[]> => {
+  const java = async (main: string, jvm?: readonly string[]): Promise<string[]> => {
     const classes = options.classes ?? (await kafkaClasses());
-    return ["java", ...jvm, ...javaLogging("info"), "-cp", classes, main];
+    return ["java", ...(jvm ?? quickJava(classes)), ...javaLogging("info"), "-cp", classes, main];
   };
   return {
     name: "Kafka",
     kind: "kafka",
     readyLine: /Kafka Server started|\[KafkaServer id=\d+\] started/,
-    server: () => java(options.jvm ?? QUICK_JAVA, "kafka.Kafka"),
-    storage: () => java(QUICK_JAVA, "kafka.tools.StorageTool"),
+    server: () => java("kafka.Kafka", options.jvm),
+    storage: () => java("kafka.tools.StorageTool"),
   };
 }
 

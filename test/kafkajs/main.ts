@@ -2,11 +2,12 @@
 // that kafkajs passes it fails.
 
 import { existsSync } from "node:fs";
-import { readFile, writeFile } from "node:fs/promises";
+import { cp, readFile, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { reason } from "@odradek/base";
-import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { startBroker } from "@odradek/testing";
+import { removeFolder, root, temporaryFolder } from "../harness/folders.ts";
 import { softwareOf } from "../harness/software.ts";
 import { type Brokers, createUser, startSpecBrokers } from "./brokers.ts";
 import { CLIENTS } from "./bundles.ts";
@@ -32,6 +33,7 @@ const options = {
   of: { type: "string", default: "ours" },
   messages: { type: "boolean", default: false },
   named: { type: "string" },
+  sample: { type: "boolean", default: false },
   workers: { type: "string", default: "1" },
 } as const;
 
@@ -44,21 +46,22 @@ async function main(): Promise<number> {
   const { values, positionals } = parseArgs({ allowPositionals: true, options });
   const client = CLIENTS.find((name) => name === values.client);
   if (client === undefined) throw new Error(`--client is one of ${CLIENTS.join(", ")}`);
-  const sources = resolve(process.env["KAFKAJS_SRC"] ?? "");
-  if (!existsSync(join(sources, "src", "admin"))) {
-    throw new Error("KAFKAJS_SRC has to name a folder with the sources of kafkajs 2.2.4");
-  }
-  const specs = await findSpecs(sources, positionals);
-  if (specs.length === 0) throw new Error(`No spec's path contains ${positionals.join(" or ")}`);
   const folder = await temporaryFolder("kafkajs");
   try {
-    await using brokers = await brokersOf(values);
+    const sources = values.sample ? await writeSample(folder) : kafkajsSources();
+    const specs = await findSpecs(sources, positionals);
+    if (specs.length === 0) throw new Error(`No spec's path contains ${positionals.join(" or ")}`);
+    await using brokers = await (values.sample ? startSampleBroker() : brokersOf(values));
     const { places } = brokers;
     const { named, workers } = values;
     const run = { sources, specs, client, places, named, workers: Number(workers), folder };
     const outcomes = await runSpecs(run);
     console.log(table(outcomes));
-    if (values.messages) failures(outcomes).forEach(tell);
+    if (values.messages || values.sample) failures(outcomes).forEach(tell);
+    if (values.sample) {
+      const [only] = Object.values(outcomes).flatMap((file) => Object.values(file));
+      return only?.status === "passed" ? 0 : 1;
+    }
     // What kafkajs has passed on these brokers in earlier runs.
     const path = join(cache, `passed_on_${softwareOf(values.of).kind}.json`);
     const passed: Passed = existsSync(path) ? JSON.parse(await readFile(path, "utf8")) : {};
@@ -76,6 +79,27 @@ async function main(): Promise<number> {
   } finally {
     await removeFolder(folder);
   }
+}
+
+async function startSampleBroker(): Promise<Brokers> {
+  const broker = await startBroker();
+  const places = { plain: [broker.address], tls: [], sasl: [] };
+  return { places, [Symbol.asyncDispose]: () => broker.close() };
+}
+
+function kafkajsSources(): string {
+  const sources = resolve(process.env["KAFKAJS_SRC"] ?? "");
+  if (existsSync(join(sources, "src", "admin"))) return sources;
+  throw new Error("KAFKAJS_SRC has to name a folder with the sources of kafkajs 2.2.4");
+}
+
+/** Returns a copy of the npm package of kafkajs, which has no specs, with one spec of ours. */
+async function writeSample(folder: string): Promise<string> {
+  const sources = join(folder, "sources");
+  await cp(join(root, "node_modules", "kafkajs"), sources, { recursive: true });
+  const spec = join(sources, "src", "consumer", "sample.spec.js");
+  await cp(join(import.meta.dirname, "sample.spec.cjs"), spec);
+  return sources;
 }
 
 /**

@@ -2,6 +2,7 @@
 
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { parseArgs } from "node:util";
 import { reason } from "@odradek/base";
 import { type Cluster, connect, text, topic, unwrap } from "@odradek/client";
 import { formatCluster, startCluster } from "../harness/cluster.ts";
@@ -29,6 +30,25 @@ const KAFKA_3_CONFIGS = {
   "message.downconversion.enable": "false",
   "message.timestamp.difference.max.ms": RETENTION_MS,
 };
+
+const isSmall = parseArgs({ options: { small: { type: "boolean" } } }).values.small === true;
+/** With --small, each cluster has one node, and each internal topic one partition. */
+const SMALL_BROKER = [
+  ...["offsets.topic", "transaction.state.log", "rlmm.config.remote.log.metadata.topic"].flatMap(
+    (prefix) => [`${prefix}.num.partitions=1`, `${prefix}.replication.factor=1`],
+  ),
+  "transaction.state.log.min.isr=1",
+];
+const SMALL_MIRROR = [
+  "replication.factor=1",
+  ...["checkpoints", "heartbeats", "offset-syncs"].map(
+    (one) => `${one}.topic.replication.factor=1`,
+  ),
+  ...["config", "offset", "status"].map((one) => `${one}.storage.replication.factor=1`),
+  ...["offset", "status"].map((one) => `${one}.storage.partitions=1`),
+  // The default also scans every class of every jar.
+  "plugin.discovery=service_load",
+];
 
 /** Every third transaction is aborted. The group then consumes everything. */
 async function produceAndConsume(kafka: Cluster, round: number): Promise<void> {
@@ -87,22 +107,24 @@ async function untilMirrored(kafka: Cluster, odradek: Cluster): Promise<void> {
 async function writeConfiguration(path: string, from: string, to: string): Promise<void> {
   const properties = /^# mm2\.properties\n[^`]+/m.exec(await readFile(GUIDE, "utf8"))?.[0];
   if (properties === undefined) throw new Error("docs/start/migrate.md has no mm2.properties");
-  await writeFile(path, properties.replace("kafka-1:9092", from).replace("odradek-1:9092", to));
+  const documented = properties.replace("kafka-1:9092", from).replace("odradek-1:9092", to);
+  await writeFile(path, [documented, ...(isSmall ? SMALL_MIRROR : [])].join("\n"));
 }
 
 async function run(folder: string): Promise<void> {
   const classes = await kafkaClasses();
   const version = await kafkaVersion();
   const mirrorClasses = await kafkaClassesWith("connect-mirror");
+  const [nodes, config] = isSmall ? [1, SMALL_BROKER] : [3, SETTINGS];
   await using source = await formatCluster({
     folder,
     software: kafkaWith({ classes: await compilePlugins(classes, folder) }),
-    nodes: 3,
+    nodes,
     quorum: "static",
-    config: [...SETTINGS, ...TIERED_STORAGE],
+    config: [...TIERED_STORAGE, ...config],
   });
   await source.startAll();
-  await using target = await startCluster({ config: SETTINGS });
+  await using target = await startCluster({ nodes, config });
   await using kafka = connect(source.addresses, { onWarning: () => undefined });
   await using odradek = connect(target.addresses, { onWarning: () => undefined });
   const configs = { ...CONFIGS, ...(version.startsWith("3.") ? KAFKA_3_CONFIGS : {}) };

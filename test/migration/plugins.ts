@@ -1,7 +1,7 @@
 // The broker plugins in `programs/`, with which Kafka enables tiered storage and a topic policy.
 
 import { fileURLToPath } from "node:url";
-import { runCommand } from "../harness/run_command.ts";
+import { compileJava } from "../harness/java/kafka.ts";
 
 const SOURCE = fileURLToPath(new URL("programs/Plugins.java", import.meta.url));
 
@@ -16,6 +16,6 @@ export const TIERED_STORAGE: readonly string[] = [
 
 /** Returns Kafka's class path with the plugins. */
 export async function compilePlugins(classes: string, folder: string): Promise<string> {
-  await runCommand("javac", ["-proc:none", "-cp", classes, "-d", folder, SOURCE]);
+  await compileJava([SOURCE], classes, folder);
   return `${classes}:${folder}`;
 }

@@ -4,7 +4,7 @@
 
 import { spawn, spawnSync } from "node:child_process";
 import { mkdir, readdir, readFile, symlink, writeFile } from "node:fs/promises";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { requiring } from "@odradek/base/testing/requirements";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
@@ -121,6 +121,10 @@ test("npm pack of the root has the command, and the client for programs", async 
     const name = 'typeof require("odradek/client").connect';
     const required = ["--no-experimental-require-module", "--print", name];
     assert.is(run(process.execPath, required, folder), "function\n");
+    // The smoke run of the task. npm only links a folder, but would run its `prepare` script.
+    npm(["pkg", "delete", "scripts", "workspaces"], home);
+    const task = ["scripts/run.ts", "check-install", "--from", home, dirname(process.execPath)];
+    assert.match(run(process.execPath, task, root), /^ok +Node v/m);
   } finally {
     await removeFolder(folder);
   }

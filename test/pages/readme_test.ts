@@ -66,7 +66,7 @@ test("READMEs have examples that compile", async ({ folder, files }) => {
   const project = { extends: join(root, "tsconfig.json"), files, include: [] };
   await writeFile(config, JSON.stringify(project));
   const tsc = join(root, "node_modules", "typescript", "bin", "tsc");
-  const { code, output } = await run([tsc, "-p", config]);
+  const { code, output } = await run([tsc, "-p", config, "--checkers", "1"]);
   assert.is(code, 0, output);
 });
 

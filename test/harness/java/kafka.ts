@@ -1,9 +1,12 @@
 // Apache Kafka's jars: those in KAFKA_HOME, or else release KAFKA_VERSION from Maven Central.
 
-import { globSync } from "node:fs";
+import { hash } from "node:crypto";
+import { existsSync, globSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
+import { CACHE } from "../folders.ts";
 import { mavenClasses } from "./maven.ts";
 import { type NodeProcess, startCommand } from "../processes.ts";
+import { runCommand } from "../run_command.ts";
 
 /** The release with which the fixtures were recorded. */
 const DEFAULT_VERSION = "4.4.0";
@@ -13,6 +16,30 @@ export const IS_KAFKA_SELECTED = Boolean(process.env["KAFKA_HOME"] || process.en
 
 /** JVM options that minimize the CPU time of a short run. */
 export const QUICK_JAVA = ["-Xmx512M", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"] as const;
+
+/** `QUICK_JAVA`, and the class data archive for this class path if there is one. */
+export function quickJava(classes: string): string[] {
+  const archive = classArchiveOf(classes);
+  return [...QUICK_JAVA, ...(existsSync(archive) ? [`-XX:SharedArchiveFile=${archive}`] : [])];
+}
+
+/** An archive is valid for one JVM, and for class paths that begin with the same jars. */
+export function classArchiveOf(classes: string): string {
+  const [jars = ""] = classes.split(":");
+  const folders = (process.env["PATH"] ?? "").split(":");
+  const java = folders.map((folder) => join(folder, "java")).find(existsSync);
+  const times = [java, dirname(jars)].map((path) => path && statSync(path).mtimeMs);
+  return join(CACHE, `classes-${hash("sha1", `${jars} ${times}`)}.jsa`);
+}
+
+export async function compileJava(
+  sources: readonly string[],
+  classes: string,
+  folder: string,
+): Promise<void> {
+  const jvm = QUICK_JAVA.map((flag) => `-J${flag}`);
+  await runCommand("javac", [...jvm, "-proc:none", "-cp", classes, "-d", folder, ...sources]);
+}
 
 export async function kafkaClasses(): Promise<string> {
   const home = process.env["KAFKA_HOME"];
@@ -72,6 +99,6 @@ export function startJava(
   args: readonly string[],
   ready: { readonly port: number; readonly readyLine: RegExp | undefined },
 ): Promise<NodeProcess> {
-  const jvm = [...QUICK_JAVA, ...javaLogging("info")];
+  const jvm = [...quickJava(classes), ...javaLogging("info")];
   return startCommand(["java", ...jvm, "-cp", classes, ...args], ready);
 }

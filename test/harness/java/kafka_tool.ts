@@ -2,7 +2,7 @@
 
 import { globSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { javaLogging, kafkaClasses, QUICK_JAVA } from "./kafka.ts";
+import { javaLogging, kafkaClasses, quickJava } from "./kafka.ts";
 
 const TOOLS: Readonly<Record<string, string>> = {
   "kafka-acls": "AclCommand",
@@ -57,5 +57,6 @@ if (main === undefined) {
   console.error(`This Kafka has no tool "${name}". Known tools: ${Object.keys(TOOLS).join(", ")}`);
   process.exit(2);
 }
-const jvm = [...(process.env["KAFKA_TOOL_OPTS"]?.split(" ") ?? QUICK_JAVA), ...javaLogging("warn")];
+const options = process.env["KAFKA_TOOL_OPTS"]?.split(" ") ?? quickJava(classes);
+const jvm = [...options, ...javaLogging("warn")];
 process.execve?.("/usr/bin/env", ["env", "java", ...jvm, "-cp", classes, main, ...args]);

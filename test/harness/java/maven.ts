@@ -17,7 +17,8 @@ export async function mavenClasses(artifacts: readonly string[]): Promise<string
   try {
     await writeFile(join(work, "pom.xml"), pomOf(artifacts));
     const copy = ["dependency:copy-dependencies", "-DincludeScope=runtime"];
-    await runCommand("mvn", ["-B", "-q", ...copy, "-DoutputDirectory=jars"], { cwd: work });
+    const env = { MAVEN_OPTS: `-XX:TieredStopAtLevel=1 ${process.env["MAVEN_OPTS"] ?? ""}` };
+    await runCommand("mvn", ["-B", "-q", ...copy, "-DoutputDirectory=jars"], { cwd: work, env });
     await rename(join(work, "jars"), jars);
   } catch (error) {
     // A concurrent run may have finished first.
