@@ -1,4 +1,5 @@
 // Runs every habit against every API.
+// Runs in test:full.
 
 import { AsyncLocalStorage } from "node:async_hooks";
 import { unlessAborted } from "@odradek/base";

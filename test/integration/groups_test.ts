@@ -1,6 +1,6 @@
 // Groups on a real node: many who join at once, a node that is killed between append and answer,
 // and members that go on after it as if nothing had been.
-// Runs in test:full.
+// Runs in test:full, for about 40 s.
 
 import { seededRandom } from "@odradek/base";
 import {

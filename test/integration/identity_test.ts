@@ -1,5 +1,5 @@
 // Directories that were copied, restored, duplicated or written by Kafka, on the real file system.
-// Runs in test:full.
+// Runs in test:full, for about 40 s.
 
 import { appendFile, cp, readdir, readFile, stat, writeFile } from "node:fs/promises";
 import { Admin, connect, Producer, unwrap } from "@odradek/client";

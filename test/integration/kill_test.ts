@@ -1,5 +1,5 @@
 // A few rounds of the kill loop; scripts/run.ts kill-loop does as many as one likes.
-// Runs in test:full.
+// Runs in test:full, for about 40 s.
 
 import { suite } from "uvu";
 import * as assert from "uvu/assert";

@@ -1,4 +1,5 @@
 // Fetches in a session, of which partitions rest: what clients hear, and what it costs.
+// Runs in test:full.
 
 import { nodeId, revokeLease, sleep, type Uuid } from "@odradek/base";
 import { configOf } from "@odradek/metadata/configs/mod";

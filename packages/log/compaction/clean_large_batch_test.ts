@@ -1,4 +1,5 @@
 // A batch that unpacks to much is compacted as any other is.
+// Runs in test:full.
 
 import { Batch } from "@odradek/protocol/records/batch";
 import { buildBatch, type RecordDraft } from "@odradek/protocol/records/builder";

@@ -1,4 +1,5 @@
 // Eviction behind a reader of records that were not in the page cache.
+// Runs in test:full.
 
 import { sleep } from "@odradek/base";
 import { Batch } from "@odradek/protocol/records/batch";

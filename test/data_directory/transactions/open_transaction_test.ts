@@ -1,4 +1,5 @@
 // A transaction that a producer has left open in Kafka's data directory, ended by it on a node.
+// Runs in test:full.
 
 import { Admin, type Cluster, connect, OFFSET_TIMES, unwrap } from "@odradek/client";
 import { suite } from "uvu";
