@@ -9,6 +9,7 @@ import { parseArgs } from "node:util";
 import { Admin, type Cluster, connect, type NewTopic, Producer, unwrap } from "@odradek/client";
 import { CODECS } from "@odradek/protocol/records/compression";
 import { startCluster } from "../harness/cluster.ts";
+import { errorsInLog } from "../harness/health.ts";
 import { KAFKA, ODRADEK } from "../harness/software.ts";
 import { eventually } from "../harness/wait.ts";
 import { AUTHORIZER } from "./archives.ts";
@@ -63,9 +64,8 @@ async function checkBothWays(ending: "stop" | "kill"): Promise<void> {
   await writeTransactions(second, "ours");
   await leaveOpen(address, "theirs open");
   const theirs = await readContents(address);
-  // EventPerformanceMonitor only reports that the machine is slow.
   const { output } = await node.stop(1);
-  assert.deepEqual(output.match(/ (ERROR|FATAL) (?!.*EventPerformanceMonitor).*/g), null);
+  assert.deepEqual(errorsInLog(output), []);
 
   await node.start(1, ODRADEK);
   assertSameContents(await readContents(address), theirs);

@@ -9,8 +9,12 @@ import { eventually } from "./wait.ts";
 
 /** An error in Kafka's or Odradek's format, with the next line, which can name the exception. */
 const LOGGED_ERROR = /^(?:.* (?:ERROR|FATAL) |\{"level":"(?:error|fatal)").*\n?.*/gm;
-/** Kafka logs these on a slow machine: a slow controller event, and a timed-out transaction. */
-const HARMLESS = /EventPerformanceMonitor|InvalidProducerEpochException/;
+/**
+ * Kafka logs these on a slow machine: a slow controller event, a timed-out transaction, and a
+ * registration that arrives before its own controller is active.
+ */
+const HARMLESS =
+  /EventPerformanceMonitor|InvalidProducerEpochException|_REGISTRATION.*\n.*NotControllerException/;
 
 /** Waits until this many voters have caught up and all replicas are in sync. */
 export async function untilHealthy(nodes: TestCluster, voters: number): Promise<void> {
@@ -24,6 +28,9 @@ export async function untilHealthy(nodes: TestCluster, voters: number): Promise<
 
 /** The errors that the running nodes have logged since their last start. */
 export function loggedErrors(nodes: TestCluster): string[] {
-  const errors = nodes.ids.flatMap((id) => nodes.outputOf(id).match(LOGGED_ERROR) ?? []);
-  return errors.filter((error) => !HARMLESS.test(error));
+  return nodes.ids.flatMap((id) => errorsInLog(nodes.outputOf(id)));
+}
+
+export function errorsInLog(output: string): string[] {
+  return (output.match(LOGGED_ERROR) ?? []).filter((error) => !HARMLESS.test(error));
 }

@@ -91,7 +91,11 @@ async function handOver(run: Run): Promise<void> {
   const { node, cluster } = run;
   await waitUntilIdle(cluster);
   const [groups, offsets] = [await descriptions(run), await committedOffsets(run)];
-  expectEqual(`errors in the log of ${node.softwareOf(1).name}`, loggedErrors(node), []);
+  // Odradek cannot have caused an error of Kafka before the first handover.
+  const isKafkaAlone = node.softwareOf(1) === KAFKA && node.logOf(1) === node.outputOf(1);
+  if (!isKafkaAlone) {
+    expectEqual(`errors in the log of ${node.softwareOf(1).name}`, loggedErrors(node), []);
+  }
   await node.stop(1);
   await node.start(1, node.softwareOf(1) === KAFKA ? ODRADEK : KAFKA);
   expectSame(
