@@ -51,7 +51,7 @@ function assertNear(actual: number | null | undefined, expected: number): void {
 
 const untilTop = (check: (sample: TopSample) => void) => eventually(async () => check(await top()));
 
-test.before(async () => {
+async function setUp(): Promise<void> {
   for (const id of NODES) metricsPorts.set(id, await freePort());
   nodes = cleanup.use(
     await startCluster({
@@ -76,7 +76,15 @@ test.before(async () => {
     for await (const _ of kafka.read(topic("load"), { partition: 0, signal }));
   })();
   cleanup.defer(() => (stopping.abort(), reading));
-});
+}
+
+// uvu does not print the error of a hook.
+test.before(() =>
+  setUp().catch((error) => {
+    console.error(error, ...NODES.map((id) => nodes?.logOf(id)));
+    throw error;
+  }),
+);
 test.after(() => cleanup.disposeAsync());
 
 test("top attributes traffic to partitions, brokers and clients", async () => {
