@@ -7,7 +7,7 @@ export const PROJECT_TASKS: readonly Task[] = [
     name: "test",
     purpose: "Runs the static checks and the fast suites (`npm test`)",
     module: "scripts/tests/main.ts",
-    usage: "[--slow] [--no-load-tests] [PATTERN …]",
+    usage: "[--slow] [--no-nightly] [PATTERN …]",
     details: "--slow runs the slow suites instead. A pattern selects suites by path.",
     smoke: { coveredBy: ".ci/run" },
     scheduled: ["--slow"],

@@ -5,12 +5,14 @@ import type { Source } from "../checks/sources.ts";
 /** The duration is optional. It makes a long suite start early, to keep all cores busy. */
 const SLOW_MARKER = /^(?:\/\/.*\n)*?\/\/ Runs in test:full(?:, for about (\d+) s)?\.\n/;
 const LOAD_MARKER = /^(?:\/\/.*\n)*?\/\/ Runs alone, as a load test\.\n/;
-const FLAGS = { slow: "--slow", noLoad: "--no-load-tests" };
+const NIGHTLY_MARKER = /^(?:\/\/.*\n)*?\/\/ CI runs it nightly\.\n/;
+const FLAGS = { slow: "--slow", noNightly: "--no-nightly" };
 
 export interface Selection {
   /** Selects the slow suites instead of the others. */
   readonly isSlow: boolean;
-  readonly omitsLoadTests: boolean;
+  /** Omits the load tests, and the suites that CI runs only at night. */
+  readonly omitsNightly: boolean;
   /** If there are any, they select the suites whose path contains one of them, slow or not. */
   readonly patterns: readonly string[];
 }
@@ -18,7 +20,7 @@ export interface Selection {
 export function parseSelection(args: readonly string[]): Selection {
   return {
     isSlow: args.includes(FLAGS.slow),
-    omitsLoadTests: args.includes(FLAGS.noLoad),
+    omitsNightly: args.includes(FLAGS.noNightly),
     patterns: args.filter((arg) => !Object.values(FLAGS).includes(arg)),
   };
 }
@@ -30,7 +32,7 @@ export function isLoadTest({ text }: Source): boolean {
 
 /** Returns the longest suites first: by stated duration, then `test/` before `packages/`. */
 export function selectSuites(suites: readonly Source[], selection: Selection): string[] {
-  const { isSlow, omitsLoadTests, patterns } = selection;
+  const { isSlow, omitsNightly, patterns } = selection;
   const seconds = ({ text }: Source): number => Number(SLOW_MARKER.exec(text)?.[1] ?? 0);
   return suites
     .filter(({ path, text }) =>
@@ -38,7 +40,7 @@ export function selectSuites(suites: readonly Source[], selection: Selection): s
         ? patterns.some((pattern) => path.includes(pattern))
         : SLOW_MARKER.test(text) === isSlow,
     )
-    .filter((one) => !(omitsLoadTests && isLoadTest(one)))
+    .filter((one) => !(omitsNightly && (isLoadTest(one) || NIGHTLY_MARKER.test(one.text))))
     .sort((a, b) => seconds(b) - seconds(a) || b.path.localeCompare(a.path))
     .map(({ path }) => path);
 }
