@@ -69,6 +69,8 @@ class PortSockets {
 
   #acceptNew(connection: number): LocalSocket | undefined {
     if (this.#accept === undefined || connection <= this.#newest) return undefined;
+    // Older connections may not have written yet, and would later count as ended.
+    for (let older = this.#newest + 1; older < connection; older++) this.#accept(this.open(older));
     this.#newest = connection;
     const socket = this.open(connection);
     this.#accept(socket);

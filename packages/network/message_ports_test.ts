@@ -134,4 +134,25 @@ test("a paused connection keeps what comes until it is resumed", async () => {
   world.end();
 });
 
+test("a connection is accepted although a newer one has written first", async () => {
+  const { port1, port2 } = new MessageChannel();
+  const received: number[] = [];
+  await new Promise<void>((resolve) => {
+    const record = (bytes: Uint8Array): void => {
+      received.push(...bytes);
+      if (bytes.includes(3)) resolve();
+    };
+    const ignore = (): void => undefined;
+    const receiver = { received: record, drained: ignore, ended: ignore };
+    acceptOnPort(port2, (socket) => socket.receive(receiver));
+    const open = portConnector(port1);
+    const [older, newer] = [open(), open()];
+    newer.write([Uint8Array.of(1)]);
+    older.write([Uint8Array.of(2)]);
+    newer.write([Uint8Array.of(3)]);
+  });
+  port1.close();
+  assert.equal(received, [1, 2, 3]);
+});
+
 test.run();
