@@ -22,8 +22,6 @@ export interface Lease {
    * lease has ended, so they must be committed, or go to a follower, which verifies each batch.
    */
   isZeroCopy?: boolean;
-  /** Whether the bytes were loaded from disk for a reader that is catching up. */
-  isBacklog?: boolean;
   /**
    * Passes part of the bytes to a non-blocking socket without copying them. Returns the number of
    * bytes sent, which is 0 if the socket is full. Undefined: it is not possible now, so write

@@ -2,7 +2,6 @@
 // they are only sent, as a view of the mapped file. All of it is a lookup (`reading/cold.ts`).
 
 import type { ByteRange, Lease } from "@odradek/base";
-import { isBacklog } from "./reading/scans.ts";
 import type { BatchPlace } from "./segments/places.ts";
 import type { Segment } from "./segments/segment.ts";
 import type { AbortedTransaction } from "./segments/transaction_index.ts";
@@ -70,7 +69,6 @@ export function leaseOf(
   if (isOnlySent && length > COPIED_BYTES_MAX) {
     const lease = segment.view(position, length);
     lease.isZeroCopy = isZeroCopy;
-    lease.isBacklog = isBacklog(segment.file, position);
     return lease;
   }
   const bytes = isOnlySent ? allocate(length) : new Uint8Array(length);

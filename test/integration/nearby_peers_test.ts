@@ -3,13 +3,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import net from "node:net";
 import type { Socket } from "@odradek/base";
-import {
-  replaceBbr,
-  limitReceiveBuffer,
-  limitSendBuffer,
-  RECEIVE_BUFFER_BYTES,
-  SEND_BUFFER_BYTES,
-} from "@odradek/log/native/nearby_peers";
+import { limitReceiveBuffer, RECEIVE_BUFFER_BYTES } from "@odradek/log/native/nearby_peers";
 import { tcpTransport } from "@odradek/network/transport";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
@@ -24,12 +18,10 @@ function sysctl(path: string): string {
 test("a busy connection is tuned once, and delivers all its bytes", async () => {
   const sizes: (number | undefined)[] = [];
   const accepted = Promise.withResolvers<Socket>();
-  const replaced: boolean[] = [];
   const transport = tcpTransport(undefined, undefined, {
     // A loaded machine can make even a loopback round trip long.
     limitReceiveBuffer: (fd) =>
       sizes.push(limitReceiveBuffer(fd, Number.POSITIVE_INFINITY), limitReceiveBuffer(fd, -1)),
-    replaceBbr: (fd) => replaced.push(replaceBbr(fd), replaceBbr(fd)),
   });
   const listening = await transport.listen({ host: "127.0.0.1", port: 0 }, accepted.resolve);
   net.connect({ ...listening.address }).end(new Uint8Array(SENT_BYTES));
@@ -46,37 +38,10 @@ test("a busy connection is tuned once, and delivers all its bytes", async () => 
   const isAllowed = Number(sysctl("core/rmem_max")) >= RECEIVE_BUFFER_BYTES / 2;
   if (isAllowed) assert.is(sizes[0], RECEIVE_BUFFER_BYTES);
   assert.is(sizes[1], undefined);
-  assert.equal(replaced, [sysctl("ipv4/tcp_congestion_control").startsWith("bbr"), false]);
-});
-
-test("the send buffer is limited once, when a backlog is first sent", async () => {
-  const sizes: (number | undefined)[] = [];
-  const accepted = Promise.withResolvers<Socket>();
-  const transport = tcpTransport(undefined, undefined, {
-    limitReceiveBuffer,
-    replaceBbr,
-    limitSendBuffer: (fd) => sizes.push(limitSendBuffer(fd)),
-  });
-  const listening = await transport.listen({ host: "127.0.0.1", port: 0 }, accepted.resolve);
-  const client = net.connect({ ...listening.address });
-  const socket = await accepted.promise;
-  const counts = [false, true, true].map((isBacklog) => {
-    const bytes = new Uint8Array(100);
-    socket.write([new Uint8Array(4), bytes], [{ bytes, isBacklog, release() {} }]);
-    return sizes.length;
-  });
-  socket.destroy();
-  client.destroy();
-  await listening.close();
-  assert.equal(counts, [0, 1, 1]);
-  const isAllowed = Number(sysctl("core/wmem_max")) >= SEND_BUFFER_BYTES / 2;
-  if (isAllowed) assert.equal(sizes, [SEND_BUFFER_BYTES]);
 });
 
 test("a descriptor that is no TCP socket is left alone", () => {
   assert.is(limitReceiveBuffer(-1), undefined);
-  assert.is(replaceBbr(-1), false);
-  assert.is(limitSendBuffer(-1), undefined);
 });
 
 test.run();

@@ -117,6 +117,7 @@ async function main(args: string[]): Promise<number> {
     config: [
       ...(settings.isSecure ? REPLICATION_OVER_TLS : []),
       `odradek.reactors=${reactors}`,
+      "odradek.log.cache.eviction.enable=true",
       // The default is far above this load.
       "odradek.log.cache.eviction.bytes.per.second=500000",
     ],

@@ -126,7 +126,6 @@ export class WindowLease implements Lease {
   readonly position: number;
   holder?: { destroy(cause: Error): void };
   isZeroCopy = false;
-  isBacklog = false;
   #window: Window | undefined;
   readonly #file: OpenFile | undefined;
 

@@ -13,17 +13,13 @@ const setsockopt = libc.func(
 );
 
 const IS_LINUX = process.platform === "linux";
-const [AF_INET, SOCK_STREAM, SOL_SOCKET, SO_SNDBUF, SO_RCVBUF] = [2, 1, 1, 7, 8];
-const [IPPROTO_TCP, TCP_WINDOW_CLAMP, TCP_INFO, TCP_CONGESTION] = [6, 10, 11, 13];
-/** The congestion control that every kernel has, and that any process may choose. */
-const RENO = new TextEncoder().encode("reno");
+const [AF_INET, SOCK_STREAM, SOL_SOCKET, SO_RCVBUF] = [2, 1, 1, 8];
+const [IPPROTO_TCP, TCP_WINDOW_CLAMP, TCP_INFO] = [6, 10, 11];
 const INT_BYTES = 4;
 /** The index of `tcpi_min_rtt` among the 32-bit words of `struct tcp_info`. */
 const MIN_RTT = 37;
 
 export const RECEIVE_BUFFER_BYTES = 1024 * 1024;
-/** Twice what Kafka has by default. `net.core.wmem_max` allows it by default. */
-export const SEND_BUFFER_BYTES = 400_000;
 /** At this round-trip time, the buffer still allows more than 2 GB/s. */
 const ROUND_TRIP_MICROS_MAX = 250;
 
@@ -47,29 +43,6 @@ export function limitReceiveBuffer(
   // Before Linux 7.1, the window would otherwise keep the limit of the initial buffer.
   setInteger(fd, [IPPROTO_TCP, TCP_WINDOW_CLAMP], RECEIVE_BUFFER_BYTES);
   return resize(fd);
-}
-
-/**
- * Replaces BBR on a loopback connection, which has no link to congest. BBR paces at the measured
- * rate, with a timer interrupt and a wakeup of the peer for every few segments. Reno's pacing rate
- * is too high to delay them. Returns whether it was replaced.
- */
-export function replaceBbr(fd: number): boolean {
-  if (!IS_LINUX) return false;
-  const name = new TextDecoder().decode(readOption(fd, IPPROTO_TCP, TCP_CONGESTION));
-  if (!name.startsWith("bbr")) return false;
-  return setsockopt(fd, IPPROTO_TCP, TCP_CONGESTION, RENO, RENO.length) === 0;
-}
-
-/**
- * Fixes the send buffer of a loopback connection. With a large one, the client receives megabytes
- * in one system call, during which a kernel without preemption runs nothing else on that core.
- * Returns the granted size.
- */
-export function limitSendBuffer(fd: number): number | undefined {
-  if (!IS_LINUX) return undefined;
-  setInteger(fd, [SOL_SOCKET, SO_SNDBUF], SEND_BUFFER_BYTES / 2);
-  return readOption(fd, SOL_SOCKET, SO_SNDBUF)[0];
 }
 
 function probeSize(): boolean {

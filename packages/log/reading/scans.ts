@@ -11,7 +11,6 @@ const EVICTED_BYTES_MIN = 4 * MIB;
 const EVICTED_BYTES_MAX = 64 * MIB;
 /** The kernel's own read-ahead leaves gaps between the loads of a sequential reader. */
 const GAP_BYTES_MAX = 16 * MIB;
-const BACKLOG_BYTES_MIN = 4 * MIB;
 
 interface Scan {
   /** The bytes that were loaded and are not evicted yet. */
@@ -33,13 +32,6 @@ export function noteLoad(file: DataFile, position: number, length: number): void
   const isSequential = position >= scan.start && position <= scan.end + GAP_BYTES_MAX;
   if (!isSequential) scan.start = position;
   scan.end = isSequential ? Math.max(scan.end, end) : end;
-}
-
-/** Whether the byte at `position` was loaded from disk for the current scan, and many follow. */
-export function isBacklog(file: DataFile, position: number): boolean {
-  const scan = scans.get(file);
-  if (scan === undefined || file.size - position < BACKLOG_BYTES_MIN) return false;
-  return position >= scan.start && position < scan.end;
 }
 
 /** Returns the bytes to evict after a read at `position`, if they are worth the system calls. */

@@ -30,7 +30,6 @@ async function largeLog({ evictsScans = true, isCold = true } = {}) {
     assert.is(new Batch(slice.lease?.bytes ?? VALUE).baseOffset, offset);
     slice.lease?.release();
     await world.settle(sleep(world.clock, 10));
-    return slice.lease?.isBacklog;
   };
   const scan = async () => {
     for (let offset = 0; offset < BATCHES; offset++) await fetch(offset);
@@ -65,16 +64,6 @@ test("a reader at the end of the log does not evict what is loaded for a scan", 
   await fetch(BATCHES - 1);
   for (let offset = 0; offset < 6; offset++) await fetch(offset).then(() => fetch(BATCHES - 1));
   assert.equal([0, 5, 6].map(isCached), [true, true, true]);
-});
-
-test("only bytes that were loaded from disk count as a backlog", async () => {
-  const [cold, cached] = [await largeLog(), await largeLog({ isCold: false })];
-  assert.equal([await cold.fetch(0), await cached.fetch(0)], [true, false]);
-});
-
-test("a cold read near the end of the log is not a backlog", async () => {
-  const { fetch } = await largeLog();
-  assert.is(await fetch(BATCHES - 2), false);
 });
 
 test.run();

@@ -21,10 +21,6 @@ export type Duplicate = (fd: number) => number | undefined;
 export interface SocketTuning {
   /** Called when this thread has read the first 64 KB of a connection. */
   readonly limitReceiveBuffer: (fd: number) => unknown;
-  /** Called for loopback connections. */
-  readonly replaceBbr: (fd: number) => unknown;
-  /** Called before a loopback connection first sends records that were loaded from disk. */
-  readonly limitSendBuffer?: (fd: number) => unknown;
 }
 
 /** The native calls that sockets use, as far as they are available. */
@@ -37,7 +33,6 @@ export interface SocketCalls {
 /** Early enough that the TCP window is still small: shrinking a buffer below it drops segments. */
 const LIMITED_AFTER_BYTES = 64 * 1024;
 
-const LOOPBACK = /^(127\.|::1$)/;
 const NOTHING = new Uint8Array(0);
 
 /**
@@ -122,7 +117,6 @@ export class TcpSocket implements Socket {
   readonly #buffer: Uint8Array | undefined;
   readonly #calls: SocketCalls | undefined;
   #bytesUntilLimit = LIMITED_AFTER_BYTES;
-  #mayLimitSendBuffer = false;
 
   /** `buffer`: what is received is read into it. Undefined: the stream has memory of its own. */
   constructor(buffer: Uint8Array | undefined, calls?: SocketCalls) {
@@ -140,9 +134,6 @@ export class TcpSocket implements Socket {
     this.#socket = socket;
     this.local = { host: plainHost(socket.localAddress ?? ""), port: socket.localPort ?? 0 };
     this.remote = { host: plainHost(socket.remoteAddress ?? remote.host), port: remote.port };
-    const isLoopback = LOOPBACK.test(this.remote.host);
-    if (isLoopback) this.#calls?.tuning?.replaceBbr(this.#fd);
-    this.#mayLimitSendBuffer = isLoopback;
     socket.removeAllListeners("error");
     socket.on("error", (error) => {
       this.#cause ??= error;
@@ -246,10 +237,6 @@ export class TcpSocket implements Socket {
       const sent = isDirect ? this.tryWrite(part) : 0;
       if (sent < part.length) socket.write(sent === 0 ? part : part.subarray(sent));
     } else {
-      if (this.#mayLimitSendBuffer && leases.some((lease) => lease.isBacklog)) {
-        this.#mayLimitSendBuffer = false;
-        this.#calls?.tuning?.limitSendBuffer?.(this.#fd);
-      }
       socket.cork();
       for (const part of withLeases(parts, leases)) socket.write(part);
       socket.uncork();

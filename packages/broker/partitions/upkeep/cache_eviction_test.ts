@@ -30,7 +30,7 @@ async function setUp(setup: Setup = {}) {
   const world = simulatedWorld();
   const { clock } = world;
   const lines: string[] = [];
-  const config = configOf(setup.config ?? {});
+  const config = configOf(setup.config ?? { [ENABLE]: "true" });
   const info = (line: string) => void lines.push(line);
   const eviction = new CacheEviction({
     clock,
@@ -86,7 +86,8 @@ test("evicts across segments", async () => {
 
 const KEPT: Record<string, Setup> = {
   "below the default threshold": { memoryBytes: 300 * 60_000 },
-  "below a configured threshold": { config: { [THRESHOLD]: "60000" } },
+  "below a configured threshold": { config: { [ENABLE]: "true", [THRESHOLD]: "60000" } },
+  "by default": { config: {} },
   "if it is disabled": { config: { [ENABLE]: "false" } },
   "if the size of memory is unknown": { memoryBytes: undefined },
   "while a follower is out of sync": { sketch: { replicas: [1, 2], isr: [1] } },

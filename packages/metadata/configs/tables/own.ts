@@ -155,7 +155,7 @@ export const OWN = table({
     "The free space of a log directory's volume below which produced records are rejected, so " +
       "that metadata, offset commits and retention can still write. The default is 1 % of the " +
       "volume, between 64 MiB and 1 GiB, but at most an eighth of it. 0 disables the reserve."),
-  "odradek.log.cache.eviction.enable": boolean(true, { scope: "both" },
+  "odradek.log.cache.eviction.enable": boolean(false, { scope: "both" },
     "Whether the broker evicts records from the page cache once they are consumed, if they were " +
       "read from disk or produced at a high rate."),
   "odradek.log.cache.eviction.bytes.per.second": long(null, { min: 1, scope: "both" },
