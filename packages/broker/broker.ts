@@ -21,6 +21,7 @@ import {
   type ClusterImage,
   hasCordonedDirectories,
   type MetadataSnapshot,
+  type MetadataState,
   topicNamed,
 } from "@odradek/metadata";
 import type { Logger } from "@odradek/network";
@@ -75,6 +76,7 @@ export interface BrokerOptions extends Omit<LifecycleOptions, Own> {
   readonly registered: (brokerEpoch: number) => void;
   /** The log directories that accept no new replicas, according to metadata and configuration. */
   readonly cordoned: (image: ClusterImage) => readonly Uuid[];
+  /** Grows when spare reactors start. */
   readonly reactors: readonly ReactorHandle[];
   readonly places: readonly ListenerPlace[];
   readonly directories: readonly LogDirectory[];
@@ -175,6 +177,11 @@ export class Broker {
     return this.#feed.newest;
   }
 
+  get metadataState(): MetadataState {
+    this.#readOn();
+    return this.#feed.state;
+  }
+
   /** Applies committed batches of the metadata log. Pass each once, in order. */
   follow(bytes: Uint8Array, endOffset: number): void {
     this.#unread.push({ bytes, endOffset });
@@ -205,7 +212,7 @@ export class Broker {
   async #gatherCheckpoints(): Promise<readonly (readonly CheckpointLines[])[]> {
     const { reactors } = this.#options;
     this.#hasChangedFiles = true;
-    const mover = reactors.length > 1 ? reactors[0] : undefined;
+    const [mover] = reactors;
     await mover?.suspendMoves();
     try {
       return await Promise.all(reactors.map((reactor) => reactor.checkpoints()));

@@ -93,7 +93,7 @@ export class CheckpointFiles {
   writeChanges(): Promise<void> {
     return this.#next(async () => {
       const marks = await this.#options.marks();
-      if (this.#marks?.every((mark, i) => mark === marks[i])) return;
+      if (this.#marks?.join() === marks.join()) return;
       this.#marks = undefined;
       await this.#writeAll(undefined);
       // What has changed since they were made is written by the next round.

@@ -189,4 +189,20 @@ test("CheckpointFiles lowers and forgets the offsets of a replica that is not op
   assert.equal(await read(), checkpoints({}));
 });
 
+test("CheckpointFiles.writeChanges notices a reactor that has started since", async () => {
+  const { context: { files }, settle } = simulatedWorld();
+  const marks = [1];
+  let rounds = 0;
+  const gather = async () => {
+    rounds++;
+    return [];
+  };
+  const options = { directories: [], files, gather, marks: async () => [...marks] };
+  const written = new CheckpointFiles(options);
+  await settle(written.writeChanges());
+  marks.push(1);
+  await settle(written.writeChanges());
+  assert.is(rounds, 2);
+});
+
 test.run();

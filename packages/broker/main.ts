@@ -4,6 +4,7 @@
 import { omitRefusalStackTraces } from "@odradek/protocol/refusal";
 import { type MessagePort, parentPort } from "node:worker_threads";
 import { assert, type Bug, systemClock, systemRandom, type Uuid } from "@odradek/base";
+import { VERSION } from "@odradek/base/version";
 import { CompactionShare } from "@odradek/log/compaction/share";
 import { diskFiles } from "@odradek/log/disk/files";
 import { ForeignWindows } from "@odradek/log/disk/foreign_windows";
@@ -19,6 +20,7 @@ import type { WatchedDirectory } from "@odradek/log/watch/directory_operations";
 import { SYNCS_MAX } from "@odradek/log/watch/disk_watch";
 import type { TimeSync } from "@odradek/log/watch/watched_file";
 import type { MetadataSnapshot } from "@odradek/metadata";
+import { type ClonedState, stateOfClone } from "@odradek/metadata/cloned_state";
 import { type NodeConfigSources, readNodeConfig } from "@odradek/metadata/configs/mod";
 import {
   closableCalls,
@@ -29,6 +31,7 @@ import {
   lookupAddress,
   NodeBounds,
   type NodeBoundsMemory,
+  type PortCalls,
   portCalls,
   portConnector,
   startPulse,
@@ -48,13 +51,15 @@ import { portLink } from "./reactors/ring/port_link.ts";
 import { LoadBoard, type LoadTotals } from "./reactors/moves/load_board.ts";
 import { BrokerEpoch, MetadataProgress } from "./reactors/progress.ts";
 import { Reactor } from "./reactors/reactor.ts";
-import type { SharedByReactors } from "./reactors/reactor_options.ts";
+import type { MainThread, SharedByReactors } from "./reactors/reactor_options.ts";
 import { together } from "./reactors/together.ts";
 import type { RegistryLink } from "./schemas/registry_link.ts";
 
 /** What the main thread hands to a reactor's. */
 export interface ReactorThreadOptions {
   readonly index: number;
+  /** As `ReactorOptions.initialCount`. */
+  readonly initialCount: number;
   readonly sources: NodeConfigSources;
   readonly clusterId: string;
   readonly incarnationId: Uuid;
@@ -82,6 +87,8 @@ export interface ReactorThreadOptions {
   readonly controller: MessagePort;
   /** Committed metadata comes in by it. */
   readonly feed: MessagePort;
+  /** For a spare reactor: the metadata before the start of its feed. */
+  readonly metadata?: ClonedState | undefined;
   /** One int64: everything below this offset has been sent to the feed. */
   readonly fed: SharedArrayBuffer;
 }
@@ -114,14 +121,13 @@ function reactorTransport(warn: (message: string) => void): ReturnType<typeof na
   return nativeTransport({ limitUnsent, duplicate, tuning, tls: nativeTls(warn) });
 }
 
-function host(data: ReactorThreadOptions): void {
-  const { index, directories, clusterId } = data;
+function host({ metadata, ...data }: ReactorThreadOptions): void {
+  const { index, initialCount, directories, clusterId } = data;
   const { node } = readNodeConfig(data.sources, (texts) => main.ask("lookUp", texts));
   const links = linkAll(data.links);
   const others = links.filter((link) => link !== undefined);
   const clock = systemClock;
   const counters = new ThreadCounters(data.counters);
-  const connectController = portConnector(data.controller);
   const logger = createLogger(data.logging);
   tuneThread((message) => logger.warn(message));
   const loads = new LoadBoard(data.loads, clock);
@@ -130,6 +136,7 @@ function host(data: ReactorThreadOptions): void {
   const disks = reactorDiskWatch(data.watched, { index, count: links.length, node, timeSync });
   const reactor: Reactor = new Reactor({
     index,
+    initialCount,
     neighbours: links,
     memoryBytes: data.memoryBytes,
     broker: { node, clusterId, incarnationId: data.incarnationId, directories },
@@ -141,15 +148,11 @@ function host(data: ReactorThreadOptions): void {
       transport: reactorTransport((message) => logger.warn(message)),
       lookup: lookupAddress,
     },
-    main: {
-      connectController: () => Promise.resolve(connectController()),
-      forget: together((entries) => main.ask("forget", entries)),
-      tellReport: (asked) => main.ask("tellReport", asked),
-      fatal,
-    },
-    shared: { ...sharedWithAll(data), loads: () => loads.read() },
+    main: mainThread(data, () => main),
+    shared: { ...sharedWithAll(data), loads: () => loads.read(initialCount) },
     diagnostics: { logger, loggers: new LogLevels(data.logging.levels), counters },
   });
+  if (metadata !== undefined) reactor.startFrom(stateOfClone(metadata));
   data.feed.on("message", (message: FeedMessage) => feed(reactor, message));
   assert(parentPort !== null, "A reactor's host runs on a thread of its own");
   const rest = collectAtRest({ clock, trim: trimMemory, ...workOf(counters) });
@@ -173,6 +176,17 @@ function host(data: ReactorThreadOptions): void {
     bugs: () => reactor.bugs,
     serveRegistry: (port: MessagePort) => serveRegistry(reactor.registryLink, port),
   });
+}
+
+function mainThread({ controller }: ReactorThreadOptions, main: () => PortCalls): MainThread {
+  const connectController = portConnector(controller);
+  return {
+    connectController: () => Promise.resolve(connectController()),
+    forget: together((entries) => main().ask("forget", entries)),
+    startSpares: () => main().ask("startSpares"),
+    tellReport: (asked) => main().ask("tellReport", asked),
+    fatal,
+  };
 }
 
 /** Serves the thread of this node's schema registry, which gets a new port each time it starts. */
@@ -232,15 +246,16 @@ function syncTimer(
 
 /** The reactor's files, with its share of the node's descriptors and mappings. */
 function filesOf(
-  { links, descriptorsMax }: ReactorThreadOptions,
+  { links, descriptorsMax, progress: memory }: ReactorThreadOptions,
   others: readonly ReactorLink[],
   usage: DiskUsage,
 ) {
+  const progress = new MetadataProgress(memory);
   return diskFiles({
     clock: systemClock,
     bulkMax: SYNCS_MAX,
     descriptorsMax: () => descriptorsMax * (usage.isGathered() ? links.length : 1),
-    ...shareWindows(others, systemClock),
+    ...shareWindows(others, systemClock, () => progress.reactorsInUse === 1),
   });
 }
 
@@ -252,6 +267,7 @@ function sharedWithAll(
   const fed = new BigInt64Array(data.fed);
   const epoch = new BrokerEpoch(data.brokerEpoch);
   return {
+    reactorsInUse: () => progress.reactorsInUse,
     fedEndOffset: () => Number(Atomics.load(fed, 0)),
     applied: (endOffset: number) => progress.applied(index, endOffset),
     stepped: () => progress.stepped(index),
@@ -285,3 +301,4 @@ assert(parentPort !== null, "A reactor's host runs on a thread of its own");
 parentPort.once("message", (data: ReactorThreadOptions | null) => {
   if (data !== null) host(data);
 });
+parentPort.postMessage({ loadedVersion: VERSION });

@@ -26,6 +26,8 @@ export class MetadataFeed {
   #state: MetadataState = EMPTY_STATE;
   #applied: ClusterImage = EMPTY_STATE.image;
   #isApplying = false;
+  /** The end of the state given to `startFrom`. */
+  #skipsUntil = -1;
   /** By the offset that they wait for. */
   #waiting: { readonly endOffset: number; readonly resolve: () => void }[] = [];
   /** Batches that could not be applied. */
@@ -76,8 +78,24 @@ export class MetadataFeed {
     }
   }
 
+  /** Everything received so far, an open transaction included. */
+  get state(): MetadataState {
+    return this.#state;
+  }
+
+  /**
+   * Starts from the state of another thread that gets the same batches. Those that the state
+   * already contains are skipped.
+   */
+  startFrom(state: MetadataState): void {
+    this.#state = state;
+    this.#skipsUntil = state.image.endOffset;
+    void this.#apply();
+  }
+
   /** Committed batches, in order, each once. */
   follow(bytes: Uint8Array, endOffset: number): void {
+    if (endOffset <= this.#skipsUntil) return;
     try {
       for (const batch of metadataBatches(bytes)) this.#state = applyBatch(this.#state, batch);
     } catch (error) {
@@ -93,6 +111,7 @@ export class MetadataFeed {
   /** Takes the place of everything before; the batches behind it follow. */
   restore(snapshot: MetadataSnapshot): void {
     const { endOffset } = snapshot;
+    if (endOffset <= this.#skipsUntil) return;
     try {
       this.#state = snapshotState(snapshot);
     } catch (error) {

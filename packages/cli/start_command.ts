@@ -1,6 +1,6 @@
 // The flags of `start`. What a node is made of is loaded only when one is started.
 
-import { expectedReactors, Hosts } from "@odradek/node/hosts";
+import { Hosts } from "@odradek/node/hosts";
 import type { CliCommand } from "./command.ts";
 import { Failure } from "./failure.ts";
 import { gather } from "./flags/values.ts";
@@ -34,7 +34,6 @@ export const startCommand: CliCommand = {
       if (flags.cluster !== undefined) return await runCluster(properties, flags, terminal);
       refuseClusterFlags(flags);
       const hosts = Hosts.begin();
-      hosts.expectReactors(expectedReactors(terminal.environment["ODRADEK_REACTORS"]));
       const { start } = await import("./commands/start.ts");
       const exitCode = await start({
         hosts,

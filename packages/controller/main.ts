@@ -26,6 +26,7 @@ import {
   tcpTransport,
   ThreadCounters,
 } from "@odradek/network";
+import type { MetadataFollower } from "./controller.ts";
 import { QuorumGauges } from "./gauges/quorum_gauges.ts";
 import { type ControllerPlace, MetadataReplica } from "./metadata_replica.ts";
 
@@ -57,6 +58,7 @@ function host(data: QuorumThreadOptions): void {
   assert(parentPort !== null, "The quorum's host runs on a thread of its own");
   const { node } = readNodeConfig(data.sources, (texts) => main.ask("lookUp", texts));
   const fed = new BigInt64Array(data.fed);
+  const followers = [...data.followers];
   const counters = new ThreadCounters(data.counters);
   const files = filesOf(data, counters);
   useBallastOf(data.metadataLogDir);
@@ -77,17 +79,7 @@ function host(data: QuorumThreadOptions): void {
     counters,
     logger: createLogger(data.logging),
     loggers: new LogLevels(data.logging.levels),
-    followers: data.followers.map((port) => ({
-      follow: (bytes, endOffset) => {
-        // Messages of different ports overtake each other: answers are never ahead of this.
-        Atomics.store(fed, 0, BigInt(endOffset));
-        port.postMessage({ bytes, endOffset });
-      },
-      restore: (snapshot) => {
-        Atomics.store(fed, 0, BigInt(snapshot.endOffset));
-        port.postMessage({ snapshot });
-      },
-    })),
+    followers: [feedOf(followers, fed)],
     tellReport: (asked) => main.ask("tellReport", asked),
     fatal,
   }, data.places);
@@ -103,13 +95,30 @@ function host(data: QuorumThreadOptions): void {
       for (const port of data.local) acceptOnPort(port, (socket) => opened.accept(socket));
       await opened.start(data.places);
     },
+    /** Returns the offset at which their feed starts. */
+    addFollowers: (ports: readonly MessagePort[]) => {
+      followers.push(...ports);
+      return Number(Atomics.load(fed, 0));
+    },
     stop: async () => {
       rest.cancel();
       await (await opening).stop();
       pulse.cancel();
-      for (const port of [...data.local, ...data.followers]) port.close();
+      for (const port of [...data.local, ...followers]) port.close();
     },
   });
+}
+
+function feedOf(ports: readonly MessagePort[], fed: BigInt64Array): MetadataFollower {
+  const post = (message: object, endOffset: number): void => {
+    // Messages of different ports overtake each other, but no response is ahead of this offset.
+    Atomics.store(fed, 0, BigInt(endOffset));
+    for (const port of ports) port.postMessage(message);
+  };
+  return {
+    follow: (bytes, endOffset) => post({ bytes, endOffset }, endOffset),
+    restore: (snapshot) => post({ snapshot }, snapshot.endOffset),
+  };
 }
 
 function filesOf({ watched }: QuorumThreadOptions, counters: ThreadCounters): Files {

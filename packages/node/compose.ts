@@ -10,6 +10,7 @@ import type { LookUp } from "@odradek/metadata/configs/mod";
 import { RareLines } from "@odradek/network";
 import { makeBroker } from "./make_broker.ts";
 import type { MainCalls, NodeParts, NodeThreads } from "./parts.ts";
+import { SpareReactors } from "./spare_reactors.ts";
 import { volumeMonitors } from "./volumes/volume_monitor.ts";
 import { nodeWatchdog } from "./watchdog/node_watchdog.ts";
 import type { Watchdog } from "./watchdog/watchdog.ts";
@@ -34,16 +35,18 @@ export function composeNode<Threads extends NodeThreads>(
 ): ComposedNode<Threads> {
   const {
     node,
-    prepared: { opened, watched },
+    prepared: { opened, watched, places },
   } = options;
   const disks = new DiskWatch(watched);
   const files = disks.files(options.ports.files);
   const { directory } = opened.metadata;
   const volumes = volumeMonitors(options);
   let broker: Broker | undefined;
+  let spares: SpareReactors | undefined;
   const threads = options.begin({
     // `broker` is set by then: partitions are opened after it has registered.
     forget: async (entry) => await broker?.forget(entry),
+    startSpares: async () => (await spares?.start()) ?? false,
     diskFailed: () => broker?.diskFailed(),
     lookUp: lookUpFor(options),
   });
@@ -51,6 +54,11 @@ export function composeNode<Threads extends NodeThreads>(
     const standstill = (): string | undefined => watchdog.heartbeatObstacle;
     broker = makeBroker({ ...options, ports: { ...options.ports, files }, standstill, threads });
     threads.follow(broker);
+    const {
+      progress,
+      ports: { clock },
+    } = options;
+    spares = new SpareReactors({ threads, broker, progress, places: places.brokers, clock });
   }
   const watchdog = nodeWatchdog({ ...options, broker, disks });
   const start = async (): Promise<void> => {
@@ -61,6 +69,7 @@ export function composeNode<Threads extends NodeThreads>(
   };
   const stop = async (): Promise<void> => {
     for (const monitor of volumes) monitor.stop();
+    await spares?.stop();
     await broker?.stop();
     await threads.quorum.stop();
     // A broker writes the file itself.

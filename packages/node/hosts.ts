@@ -2,10 +2,12 @@
 // host and then waits. Loading takes as long as the rest of a start, so that it begins first, while
 // the main thread reads the configuration. A module that calls `Hosts.begin` should import little.
 
+import { once } from "node:events";
 import { availableParallelism, totalmem } from "node:os";
 import { type ResourceLimits, type Transferable, Worker } from "node:worker_threads";
 import { moduleBeside } from "@odradek/base/jobs";
 import { SHARING_PORTS } from "@odradek/base/transport";
+import { VERSION } from "@odradek/base/version";
 import type { NodeConfig } from "@odradek/metadata/configs/mod";
 
 /** The packages with a host, which is their module `main`. */
@@ -40,15 +42,31 @@ export class Hosts {
     return hosts;
   }
 
-  /**
-   * Starts the threads of so many reactors that have not started yet. Call it as soon as the number
-   * is known, or likely: they load their modules beside the first, and the node waits for all.
-   */
+  /** Starts the threads of the reactors after the first, which load their modules beside it. */
   expectReactors(count: number): void {
-    for (let index = 1; index < count; index++) {
-      const thread = `reactor-${index}`;
-      if (!this.#waiting.has(thread)) this.#load("broker", thread);
-    }
+    for (let index = 1; index < count; index++) this.#load("broker", `reactor-${index}`);
+  }
+
+  /**
+   * As `expectReactors`, on a running node. Resolves when they have loaded. If one cannot, it ends
+   * them all and rejects, and the process continues.
+   */
+  async loadSpareReactors(count: number): Promise<void> {
+    const loading = Array.from({ length: count - 1 }, (_, i) => this.#loadSpare(i + 1));
+    const results = await Promise.allSettled(loading);
+    if (results.some(({ status }) => status === "rejected")) await this.dismiss();
+    await Promise.all(loading);
+  }
+
+  async #loadSpare(index: number): Promise<void> {
+    const thread = `reactor-${index}`;
+    const loaded = once(this.#load("broker", thread), "message");
+    const [{ loadedVersion }] = await loaded.catch((error: unknown) => {
+      this.#waiting.delete(thread);
+      throw error;
+    });
+    if (loadedVersion === VERSION) return;
+    throw new Error(`Version ${loadedVersion} has replaced the node's files; restart the node`);
   }
 
   /** Gives a thread its work. Starts the thread if it was not started before. */
@@ -80,6 +98,7 @@ export class Hosts {
   }
 
   async end(): Promise<void> {
+    await this.dismiss();
     await Promise.all([...this.#working.values()].map((worker) => worker.terminate()));
   }
 
@@ -133,13 +152,9 @@ export function reactorCount(
   return reactors ?? (fitting < SEVERAL_REACTORS_MIN ? 1 : fitting);
 }
 
-/**
- * The number of reactors to expect before the node reads its configuration. `text` is what the
- * launcher has found: a number, 0 without a broker, or nothing if none is configured.
- */
-export function expectedReactors(text: string | undefined, machine?: Machine): number {
-  // A wrong number is refused later, and should not start a thousand threads before.
-  const reactors = /^\d\d?$/.test(text ?? "") ? Number(text) : undefined;
-  const roles = { broker: reactors !== 0, controller: true };
-  return reactorCount({ reactors, roles }, machine);
+/** The number of reactors that start with a node that has `count`. */
+export function initialReactorCount({ config }: Pick<NodeConfig, "config">, count: number): number {
+  const isBalanced = config.value("odradek.reactor.balancing.enable");
+  const isLazy = isBalanced && config.value("odradek.reactor.lazy.start.enable");
+  return isLazy ? Math.min(1, count) : count;
 }

@@ -1,8 +1,9 @@
 // How many reactors a node has, and how many are expected before its configuration is read.
 
+import { readNodeConfig } from "@odradek/metadata/configs/mod";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { expectedReactors, reactorCount } from "./hosts.ts";
+import { initialReactorCount, reactorCount } from "./hosts.ts";
 
 const test = suite("node/hosts");
 
@@ -26,17 +27,12 @@ test("reactorCount is as configured, or by cores, and one where ports are not sh
   assert.is(reactorCount({ reactors: 3, roles }), 0);
 });
 
-test("expectedReactors is what the launcher has read, if that can be a number of threads", () => {
-  const machine = { cores: 16, memory, platform: "linux" };
-  const table: [text: string | undefined, count: number][] = [
-    ["3", 3],
-    ["0", 0],
-    ["", 8],
-    [undefined, 8],
-    ["many", 8],
-    ["100000", 8],
-  ];
-  for (const [text, count] of table) assert.is(expectedReactors(text, machine), count, text);
+test("a node starts with one reactor unless lazy start or balancing is disabled", () => {
+  const initial = (count: number, ...overrides: string[]): number =>
+    initialReactorCount(readNodeConfig({ environment: {}, overrides }).node, count);
+  assert.equal([initial(0), initial(1), initial(8)], [0, 1, 1]);
+  assert.is(initial(8, "odradek.reactor.lazy.start.enable=false"), 8);
+  assert.is(initial(8, "odradek.reactor.balancing.enable=false"), 8);
 });
 
 test("reactorCount fits the default into the memory limit, and caps it", () => {

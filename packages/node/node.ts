@@ -32,7 +32,7 @@ import { AUDIT_LOGGER } from "@odradek/network/log_levels";
 import { lineQueueMemory } from "@odradek/network/output/line_queue";
 import { tuneCollector } from "./collector.ts";
 import { composeNode } from "./compose.ts";
-import { type Hosts, memoryBytes, reactorCount } from "./hosts.ts";
+import { type Hosts, initialReactorCount, memoryBytes, reactorCount } from "./hosts.ts";
 import type { HttpServices } from "./http/http_services.ts";
 import { configuredServices } from "./http/services.ts";
 import { reserveSharedPorts } from "./shared_ports.ts";
@@ -98,7 +98,7 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
     ...securityNearMisses(node),
   ];
   const reactors = reactorCount(node);
-  options.hosts.expectReactors(reactors);
+  options.hosts.expectReactors(initialReactorCount(node, reactors));
   const { logging, writers } = loggingOf(node, { isTerminal: options.isTerminal, reactors });
   const logger = createLogger({ ...logging, thread: "main" });
   for (const warning of [...warnings, ...doubts]) logger.warn(warning);
@@ -310,6 +310,7 @@ function threadsOptions(threading: Threading): ThreadsOptions {
   const { hosts, sources, reactors, bounds, gauges, progress, counters, logging } = starting;
   const { directory: { path, directoryId }, wasClean } = opened.metadata;
   const own = { sources, clusterId, watched };
+  const initialCount = progress.reactorsInUse;
   const descriptorsMax = logDescriptorsMax(reactors);
   return {
     hosts,
@@ -325,7 +326,7 @@ function threadsOptions(threading: Threading): ThreadsOptions {
       bounds: bounds.controller.memory,
       gauges: gauges.memory,
     },
-    reactor: { ...own, incarnationId, directories: opened.logs, descriptorsMax },
+    reactor: { ...own, incarnationId, directories: opened.logs, descriptorsMax, initialCount },
     shared: {
       memoryBytes: memoryBytes(),
       progress: progress.memory,

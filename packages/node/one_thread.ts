@@ -7,6 +7,7 @@ import { handleOf, type HostedReactor } from "@odradek/broker/reactors/handle";
 import type { MetadataFollower } from "@odradek/controller/controller";
 import { MetadataReplica } from "@odradek/controller/metadata_replica";
 import { DiskWatch } from "@odradek/log/watch/disk_watch";
+import { stateOfClone } from "@odradek/metadata/cloned_state";
 import { LogLevels } from "@odradek/network";
 import type { Crossing } from "./one_thread/local_port.ts";
 import { type LocalReactor, localReactors } from "./one_thread/local_reactors.ts";
@@ -17,8 +18,9 @@ export type { Crossing, OneThreadOptions };
 
 export class OneThread implements NodeThreads {
   /** Empty if the node is no broker. */
-  readonly hosted: readonly HostedReactor[];
-  readonly reactors: readonly ReactorHandle[];
+  readonly hosted: HostedReactor[] = [];
+  readonly reactors: ReactorHandle[] = [];
+  readonly spares: NodeThreads["spares"];
   readonly quorum = { start: () => this.#start(), stop: () => this.replica.stop() };
   readonly #options: OneThreadOptions;
   readonly #followers: MetadataFollower[] = [];
@@ -40,9 +42,38 @@ export class OneThread implements NodeThreads {
       connectController: () => this.connectController(),
       fedEndOffset: () => this.#fedEndOffset,
     });
-    this.hosted = local.map(({ reactor }) => reactor);
-    for (const reactor of this.hosted) this.follow(reactor);
-    this.reactors = local.map((one) => this.#crossed(one));
+    const spares = local.splice(options.progress.reactorsInUse);
+    for (const reactor of this.#create(local)) this.follow(reactor);
+    this.spares = this.#sparesOf(spares);
+  }
+
+  #create(makers: readonly (() => LocalReactor)[]): HostedReactor[] {
+    return makers.map((make) => {
+      const local = make();
+      this.hosted.push(local.reactor);
+      this.reactors.push(this.#crossed(local));
+      return local.reactor;
+    });
+  }
+
+  #sparesOf(makers: readonly (() => LocalReactor)[]): NodeThreads["spares"] {
+    const created = Promise.withResolvers<readonly HostedReactor[]>();
+    return {
+      load: async () => {
+        for (const i of makers.keys()) {
+          this.follow({
+            follow: (...batches) => void created.promise.then((all) => all[i]?.follow(...batches)),
+            restore: (snapshot) => void created.promise.then((all) => all[i]?.restore(snapshot)),
+          });
+        }
+        return this.#fedEndOffset;
+      },
+      create: (metadata) => {
+        const reactors = this.#create(makers);
+        for (const one of reactors) one.startFrom?.(stateOfClone(structuredClone(metadata)));
+        created.resolve(reactors);
+      },
+    };
   }
 
   /** This node's replica of the quorum, once it has started. */

@@ -8,6 +8,7 @@ import type {
   ReactorHandle,
 } from "@odradek/broker";
 import type { MetadataFollower } from "@odradek/controller/controller";
+import type { ClonedState } from "@odradek/metadata/cloned_state";
 import type { LookUp, NodeConfig } from "@odradek/metadata/configs/mod";
 import type { Logger } from "@odradek/network";
 import type { NodePorts } from "./ports.ts";
@@ -18,8 +19,15 @@ import type { ProgressSource } from "./watchdog/watchdog.ts";
 /** The parts of a node that run beside the broker. */
 export interface NodeThreads {
   readonly quorum: { start(): Promise<void>; stop(): Promise<void> };
-  /** Empty if the node is no broker. */
+  /** Empty if the node is no broker. Grows when spare reactors are created. */
   readonly reactors: readonly ReactorHandle[];
+  /** The reactors that do not start with the node: see `spare_reactors.ts`. */
+  readonly spares: {
+    /** Loads their code, and queues metadata for them from the returned offset on. */
+    load(): Promise<number>;
+    /** `metadata` reaches at least to that offset. */
+    create(metadata: ClonedState): void;
+  };
   /** Opens a connection to this node's replica of the quorum. */
   connectController(): Promise<Socket>;
   /** Hands committed metadata to the broker. Called before the quorum starts. */
@@ -30,6 +38,8 @@ export interface NodeThreads {
 export interface MainCalls {
   /** Called by reactors that create a replica: see `Broker.forget`. */
   forget(entry: CheckpointEntry): Promise<void>;
+  /** Called by reactor 0 when it needs the others: see `SpareReactors.start`. */
+  startSpares(): Promise<boolean>;
   /** Called when a disk has failed. */
   diskFailed(): void;
   /** Reads what references stand for that were set while the node runs. */

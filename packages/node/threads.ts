@@ -9,6 +9,7 @@ import type { PooledJobs } from "@odradek/broker/reactors/jobs";
 import { endsMemory } from "@odradek/broker/reactors/lending/ends_board";
 import { loadMemory } from "@odradek/broker/reactors/moves/load_board";
 import type { QuorumThreadOptions } from "@odradek/controller/main";
+import type { ClonedState } from "@odradek/metadata/cloned_state";
 import {
   type LoggingOptions,
   type PortCalls,
@@ -59,6 +60,10 @@ export interface ReactorThread extends ReactorHandle, ToldReactor {
 
 export interface Threads extends NodeThreads {
   readonly reactors: readonly ReactorThread[];
+  /** The number of reactors, spare ones included. */
+  readonly reactorCount: number;
+  /** Takes one port for each reactor. A spare reactor gets its port when it starts. */
+  serveRegistry(ports: readonly MessagePort[]): Promise<void>;
   /** Ends all threads. Stop them before. */
   end(): Promise<void>;
 }
@@ -69,47 +74,50 @@ export function threadNames(reactors: number): string[] {
 }
 
 export function startThreads(options: ThreadsOptions): Threads {
-  const { reactors: count } = options;
+  const { reactors: count, reactor: { initialCount } } = options;
   // Without a broker, nobody would receive metadata. The first port of each pair belongs to the
   // reactor or this thread, the second to the quorum.
   const length = count === 0 ? 0 : count + 1;
   const ways = Array.from({ length }, () => new MessageChannel());
   const feeds = Array.from({ length }, () => new MessageChannel());
-  const ends = Array.from({ length: count }, () => endsMemory());
-  const links = connectReactors(ends, options.rings);
   const fed = new SharedArrayBuffer(8);
-  const loads = loadMemory(count);
   const workers = new Workers(options);
   const local = ways.map(({ port2 }) => port2);
   const followers = feeds.map(({ port2 }) => port2);
+  // Metadata would pile up in the ports of reactors that have not started.
+  const spareFollowers = followers.splice(initialCount, count - initialCount);
   const quorum = workers.start("controller", "quorum", {
     data: { ...options.quorum, local, followers, fed },
     ports: [...local, ...followers],
   });
-  const reactors = Array.from({ length: count }, (_, index) => {
-    const own = links[index] ?? [];
-    const [controller, feed] = [ways[index]?.port1, feeds[index]?.port1] as MessagePort[];
-    const data = {
-      ...options.reactor,
-      ...options.shared,
-      index,
-      links: own,
-      ends: ends[index],
-      controller,
-      feed,
-      fed,
-      loads,
-    };
-    const linkPorts = own.flatMap((way) => (way === null ? [] : [way.port, way.ringPort]));
-    const ports = [...linkPorts, controller, feed] as MessagePort[];
-    const calls = workers.start("broker", `reactor-${index}`, { data, ports });
-    return reactorHandle(calls, () => workers.stopReactor(calls));
-  });
+  const startReactor = reactorStarter(options, { workers, ways, feeds, fed });
+  const reactors = Array.from({ length: initialCount }, (_, index) => startReactor(index));
+  let registryPorts: readonly MessagePort[] = [];
   const own = ways[count]?.port1;
   const connectController = own && portConnector(own);
   return {
     quorum: { start: () => quorum.ask("start"), stop: () => workers.stop(quorum) },
     reactors,
+    reactorCount: count,
+    spares: {
+      load: async () => {
+        await options.hosts.loadSpareReactors(count);
+        return await quorum.ask("addFollowers", spareFollowers, spareFollowers);
+      },
+      create: (metadata) => {
+        for (let index = initialCount; index < count; index++) {
+          const [reactor, port] = [startReactor(index, metadata), registryPorts[index]];
+          reactors.push(reactor);
+          // The port has closed if the registry's thread has exited. Its successor sends new ones.
+          if (port !== undefined) reactor.serveRegistry(port).catch(() => undefined);
+        }
+      },
+    },
+    serveRegistry: async (ports) => {
+      for (const port of registryPorts.slice(reactors.length)) port.close();
+      registryPorts = ports;
+      await Promise.all(ports.map((port, index) => reactors[index]?.serveRegistry(port)));
+    },
     connectController: async () => {
       assert(connectController !== undefined, "Only a broker asks the controller");
       return connectController();
@@ -126,9 +134,36 @@ export function startThreads(options: ThreadsOptions): Threads {
   };
 }
 
+interface QuorumChannels {
+  readonly workers: Workers;
+  readonly ways: readonly MessageChannel[];
+  readonly feeds: readonly MessageChannel[];
+  readonly fed: SharedArrayBuffer;
+}
+
+/** Creates the links between all reactors, and returns a function that starts one of them. */
+function reactorStarter(
+  options: ThreadsOptions,
+  { workers, ways, feeds, fed }: QuorumChannels,
+): (index: number, metadata?: ClonedState) => ReactorThread {
+  const ends = Array.from({ length: options.reactors }, () => endsMemory());
+  const allLinks = connectReactors(ends, options.rings);
+  const loads = loadMemory(options.reactors);
+  return (index, metadata) => {
+    const links = allLinks[index] ?? [];
+    const [controller, feed] = [ways[index]?.port1, feeds[index]?.port1] as MessagePort[];
+    const own = { index, links, ends: ends[index], controller, feed, metadata };
+    const data = { ...options.reactor, ...options.shared, ...own, fed, loads };
+    const linkPorts = links.flatMap((way) => (way === null ? [] : [way.port, way.ringPort]));
+    const ports = [...linkPorts, controller, feed] as MessagePort[];
+    const calls = workers.start("broker", `reactor-${index}`, { data, ports });
+    return reactorHandle(calls, () => workers.stopReactor(calls));
+  };
+}
+
 type WorkersOptions = Pick<
   ThreadsOptions,
-  "hosts" | "logging" | "counters" | "died" | "main" | "tellReport" | "jobs" | "reactors"
+  "hosts" | "logging" | "counters" | "died" | "main" | "tellReport" | "jobs"
 >;
 
 /** The worker threads. One that ends before any was stopped has died. */
@@ -136,7 +171,7 @@ class Workers {
   readonly #options: WorkersOptions;
   /** Whether the threads were told to stop, so that they may end. */
   #isEnding = false;
-  #stoppedReactors = 0;
+  #runningReactors = 0;
 
   constructor(options: WorkersOptions) {
     this.#options = options;
@@ -149,12 +184,14 @@ class Workers {
       data: { ...data, counters, logging: { ...logging, thread } },
       ports,
     });
+    if (host === "broker") this.#runningReactors++;
     worker.on("error", (error) => died(thread, error));
     worker.on("exit", (code) => {
       if (!this.#isEnding) died(thread, `it exited with status ${code}`);
     });
     return portCalls(worker, {
       tellReport,
+      startSpares: () => main.startSpares(),
       runJobs: this.#options.jobs.runBatch,
       forget: (entries: readonly CheckpointEntry[]) =>
         Promise.allSettled(entries.map((entry) => main.forget(entry))),
@@ -163,9 +200,8 @@ class Workers {
   }
 
   async stopReactor(calls: PortCalls): Promise<void> {
-    const { jobs, reactors } = this.#options;
     await this.stop(calls);
-    if (++this.#stoppedReactors === reactors) await jobs.close();
+    if (--this.#runningReactors === 0) await this.#options.jobs.close();
   }
 
   stop(calls: PortCalls): Promise<void> {
@@ -190,7 +226,7 @@ function reactorHandle(
     suspendMoves: () => calls.ask("suspendMoves"),
     resumeMoves: () => calls.ask("resumeMoves"),
     stopListening: () => calls.ask("stopListening"),
-    serveRegistry: (port) => calls.ask("serveRegistry", port, [port]),
+    serveRegistry: async (port) => await calls.ask("serveRegistry", port, [port]),
     stop,
   };
 }

@@ -5,7 +5,7 @@ import { MetadataProgress } from "@odradek/broker";
 import { QuorumGauges } from "@odradek/controller";
 import type { NodeConfig } from "@odradek/metadata/configs/mod";
 import { type NodeBounds, ThreadCounters } from "@odradek/network";
-import type { Hosts } from "./hosts.ts";
+import { type Hosts, initialReactorCount } from "./hosts.ts";
 import { NodeMetrics } from "./metrics/node_metrics.ts";
 import type { Prepared } from "./prepare.ts";
 import { nodeBounds } from "./resources.ts";
@@ -32,7 +32,7 @@ export function toldOf(
   { hosts, reactors }: ToldOptions,
 ): Told {
   const { roles, config } = node;
-  const progress = MetadataProgress.of(reactors);
+  const progress = MetadataProgress.of(reactors, initialReactorCount(node, reactors));
   const counters = new Map(threadNames(reactors).map((name) => [name, new ThreadCounters()]));
   // As in Kafka, the controller has bounds of its own, so that a flood at the broker spares it.
   const bounds = { broker: nodeBounds(config), controller: nodeBounds(config) };

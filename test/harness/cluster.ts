@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { removeFolder, temporaryFolder } from "./folders.ts";
 import { CLUSTER_ID, ClusterLayout, type ClusterOptions, type NodeSpec } from "./layout.ts";
 import { freePorts } from "./ports.ts";
-import { type NodeProcess, startCommand } from "./processes.ts";
+import { type NodeProcess, reactorStartConfig, startCommand } from "./processes.ts";
 import { runCommand } from "./run_command.ts";
 import { SCRAM_CREDENTIALS, SECURE_LISTENERS } from "./security.ts";
 import type { Software } from "./software.ts";
@@ -153,6 +153,7 @@ export class TestCluster extends ClusterLayout implements AsyncDisposable {
   /** Returns the lines by key. */
   async #writeConfig(id: number, software: Software): Promise<Map<string | undefined, string>> {
     const lines = [...this.configOf(id, software), ...(this.#addedConfig.get(id) ?? [])];
+    lines.unshift(...reactorStartConfig(lines));
     const byKey = new Map(lines.map((line) => [line.split("=", 1)[0], line]));
     await writeFile(this.fileOf(id), `${[...byKey.values()].join("\n")}\n`);
     return byKey;

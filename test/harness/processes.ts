@@ -16,6 +16,18 @@ export const ODRADEK_COMMAND: readonly string[] = [process.execPath, LAUNCHER];
 /** The number of reactors of nodes for which neither a test nor a flag chooses one. */
 export const TEST_REACTORS = process.env["ODRADEK_TEST_REACTORS"] ?? "1";
 
+/** The product's default, for measurements and for tests of it. */
+export const LAZY_REACTORS = "odradek.reactor.lazy.start.enable=true";
+
+/**
+ * Defaults to put before a node's `config`. A test that asks for several reactors wants requests to
+ * cross them, but rarely has the load that would start them.
+ */
+export function reactorStartConfig(config: readonly string[]): string[] {
+  const count = config.findLast((line) => line.startsWith("odradek.reactors="))?.split("=")[1];
+  return (count ?? TEST_REACTORS) === "1" ? [] : ["odradek.reactor.lazy.start.enable=false"];
+}
+
 /** Long enough for a JVM on a busy machine. */
 const READY_MS_MAX = 180_000;
 /** The duration is negative if a test has set the clock back. */
@@ -60,6 +72,7 @@ export async function startProcess(options: NodeProcessOptions): Promise<NodePro
     `log.dirs=${dataDir}`,
     "odradek.metrics.listener=",
     "odradek.console.listener=",
+    ...reactorStartConfig(overrides),
     ...overrides,
   ];
   const args = settings.flatMap((setting) => ["--override", setting]);

@@ -24,7 +24,7 @@ export type HostedReactor = Pick<
   | "partitions"
   | "bugs"
 > &
-  Partial<Pick<Reactor, "registryLink">>;
+  Partial<Pick<Reactor, "registryLink" | "startFrom">>;
 
 /** The watch that a host puts around the Files and Jobs ports of its reactor. */
 export function reactorDiskWatch(

@@ -53,7 +53,7 @@ export interface ListenersOptions {
   /** Those who may log in by SCRAM. */
   readonly scramUsers: ScramUsers;
   /** How many reactors listen. */
-  readonly reactors: number;
+  readonly reactors: () => number;
   readonly relocation: Relocation | undefined;
   readonly quotas: ClientQuotas;
 }
@@ -64,6 +64,8 @@ export class Listeners {
   readonly #limits: ConnectionLimitsReader;
   readonly #opened = Promise.withResolvers<void>();
   readonly #closing = new AbortController();
+  /** By listener. Kept across attempts to open it, since they refresh keys until `close`. */
+  readonly #logins: (OfferedLogins | undefined)[] = [];
   #all: Listener[] = [];
 
   constructor(options: ListenersOptions) {
@@ -77,12 +79,14 @@ export class Listeners {
       clock,
       limits: (listener) => limits.of(listener),
       waitingMax: node.config.value("socket.listen.backlog.size"),
-      threads: reactors,
+      get threads() {
+        return reactors();
+      },
       quotas,
     });
   }
 
-  /** Takes connections from now on. Fault "in use", or "configuration" for an unknown host. */
+  /** Throws Fault "in use" or "configuration". The next call opens the remaining listeners. */
   async open(places: readonly ListenerPlace[]): Promise<void> {
     await this.#limits.start();
     const { transport, node: { config } } = this.#options;
@@ -91,9 +95,10 @@ export class Listeners {
     const tlsByPlace = await Promise.all(places.map((place) => this.#readTls(place)));
     await this.#options.tls.loadAll();
     for (const [index, place] of places.entries()) {
+      if (index < this.#all.length) continue;
       const { address, shared } = place;
       const tls = tlsByPlace[index];
-      const login = await this.#login(place);
+      const login = (this.#logins[index] ??= await this.#login(place));
       const listener = this.#listener(place, { index, isOne, tls, login });
       await listener.listen(transport, address, { shared, backlog: listenBacklog(config) });
       this.#all.push(listener);

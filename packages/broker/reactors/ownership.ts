@@ -1,5 +1,6 @@
-// Which reactor owns a partition: its home reactor, unless it has moved (`moves/`). The home is a
-// hash, so all threads agree on who opens a new partition without asking each other.
+// Which reactor owns a partition: the one that opened it, unless it has moved (`moves/`). That is
+// its home among the reactors that started with the node. The home is a hash, so all threads agree
+// on who opens a new partition without asking each other.
 //
 // A request that involves two reactors wakes both, which costs several times what the request
 // itself does. So a small topic has one home, and its clients' connections move there
@@ -49,7 +50,7 @@ export class Ownership {
   /** Increases with each change of an owner. */
   version = 0;
 
-  /** `count`: the number of reactors. */
+  /** `count`: the number of reactors that open partitions. */
   constructor(count: number) {
     this.#count = count;
   }

@@ -23,25 +23,42 @@ export class MetadataProgress {
   readonly #applied: Offsets;
   readonly #dropped: Offsets;
   readonly #steps: Offsets;
+  readonly #inUse: Int32Array;
   readonly #signals: OffsetSignals;
 
   constructor(memory: SharedArrayBuffer, signals = BETWEEN_THREADS) {
     this.memory = memory;
     this.#signals = signals;
-    const third = memory.byteLength / 3;
+    const third = (memory.byteLength - Int32Array.BYTES_PER_ELEMENT) / 3;
     const reactors = third / BigInt64Array.BYTES_PER_ELEMENT;
     this.#applied = new BigInt64Array(memory, 0, reactors);
     this.#dropped = new BigInt64Array(memory, third, reactors);
     this.#steps = new BigInt64Array(memory, 2 * third, reactors);
+    this.#inUse = new Int32Array(memory, 3 * third, 1);
   }
 
   /** Creates the progress of this many reactors, none of which has applied any metadata. */
-  static of(reactors: number): MetadataProgress {
-    const bytes = 3 * reactors * BigInt64Array.BYTES_PER_ELEMENT;
+  static of(reactors: number, inUse = reactors): MetadataProgress {
+    const bytes = 3 * reactors * BigInt64Array.BYTES_PER_ELEMENT + Int32Array.BYTES_PER_ELEMENT;
     const progress = new MetadataProgress(new SharedArrayBuffer(bytes));
     progress.#applied.fill(NEVER);
     progress.#dropped.fill(NEVER);
+    progress.#inUse[0] = inUse;
     return progress;
+  }
+
+  /** Only the first so many reactors are called and waited for. The others are spare. */
+  get reactorsInUse(): number {
+    return Atomics.load(this.#inUse, 0);
+  }
+
+  useAll(): void {
+    Atomics.store(this.#inUse, 0, this.#applied.length);
+  }
+
+  /** Whether all reactors, spare ones included, have applied everything below an offset. */
+  haveAllApplied(endOffset: number): boolean {
+    return this.#applied.every((_, i) => Atomics.load(this.#applied, i) >= endOffset);
   }
 
   applied(reactor: number, endOffset: number): void {
@@ -81,7 +98,7 @@ export class MetadataProgress {
   /** The offset that all reactors have applied; -1 if one has not started. */
   get lowest(): number {
     let lowest = Number.POSITIVE_INFINITY;
-    for (let i = 0; i < this.#applied.length; i++) {
+    for (let i = 0; i < this.reactorsInUse; i++) {
       lowest = Math.min(lowest, Number(Atomics.load(this.#applied, i)));
     }
     return lowest;
@@ -93,7 +110,7 @@ export class MetadataProgress {
   }
 
   async #allReach(offsets: Offsets, endOffset: number): Promise<void> {
-    for (let i = 0; i < offsets.length; i++) {
+    for (let i = 0; i < this.reactorsInUse; i++) {
       for (;;) {
         const reached = Atomics.load(offsets, i);
         if (reached >= BigInt(endOffset)) break;

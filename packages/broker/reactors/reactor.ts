@@ -3,8 +3,7 @@
 
 import type { Uuid } from "@odradek/base";
 import type { CheckpointLines } from "@odradek/log";
-import type { MetadataSnapshot } from "@odradek/metadata";
-import type { ClusterImage } from "@odradek/metadata";
+import type { ClusterImage, MetadataSnapshot, MetadataState } from "@odradek/metadata";
 import { dynamicConfigWarnings } from "@odradek/metadata/configs/altering/dynamic_warnings";
 import {
   LiveConfig,
@@ -35,8 +34,8 @@ import { TransactionMembership } from "../transactions/verification/membership.t
 import type { MembershipQuestion } from "../transactions/verification/request.ts";
 import { DataPlane } from "./data_plane.ts";
 import type { ListenerPlace } from "./listeners.ts";
-import { Balancer, NO_BALANCER } from "./moves/balancer.ts";
-import { BALANCING } from "./moves/policy.ts";
+import { type Balancer, NO_BALANCER } from "./moves/balancer.ts";
+import { balancerOf } from "./moves/reactor_balancer.ts";
 import { Ownership } from "./ownership.ts";
 import type { ReactorOptions } from "./reactor_options.ts";
 import { Serving } from "./serving.ts";
@@ -71,7 +70,7 @@ export class Reactor {
     const { broker: { node }, ports: { clock }, diagnostics: { logger } } = options;
     const { nodeId } = node;
     const owns = this.#owns;
-    this.#ownership = new Ownership(options.neighbours.length);
+    this.#ownership = new Ownership(options.initialCount);
     const warn: Warn = (message, error) => logger.error({ err: error }, message);
     this.#config = new LiveConfig(node.config, nodeId);
     const config = () => this.#config.current;
@@ -161,19 +160,12 @@ export class Reactor {
   }
 
   #balance(): Balancer | undefined {
-    const { index, neighbours, broker, ports, shared, diagnostics, balancing } = this.#options;
-    if (index > 0 || neighbours.length === 1 || shared.loads === undefined) return undefined;
-    return new Balancer({
-      nodeId: broker.node.nodeId,
-      balancing: balancing ?? BALANCING,
-      loads: shared.loads,
-      isEnabled: () => this.#config.current.value("odradek.reactor.balancing.enable"),
+    return balancerOf(this.#options, {
+      config: () => this.#config.current,
+      tls: this.#tls,
       ownership: this.#ownership,
       image: () => this.#feed.image,
       moves: this.#serving.moves,
-      count: neighbours.length,
-      clock: ports.clock,
-      logger: diagnostics.logger,
     });
   }
 
@@ -286,12 +278,19 @@ export class Reactor {
     this.#feed.restore(snapshot);
   }
 
-  /** Takes connections from now on. Fault "in use". */
+  /** As `MetadataFeed.startFrom`. */
+  startFrom(state: MetadataState): void {
+    this.#feed.startFrom(state);
+  }
+
+  /** Accepts connections. Throws Fault "in use" or "configuration"; may then be called again. */
   async listen(places: readonly ListenerPlace[]): Promise<void> {
+    const { index, initialCount, shared, diagnostics } = this.#options;
+    // No response has waited for a spare reactor so far, so it may lack an acknowledged ACL change.
+    if (index >= initialCount) await this.#feed.until(shared.fedEndOffset?.() ?? 0);
     // All reactors have opened theirs by now.
     forgetOthers(this.#options.broker.directories, this.#feed.image, this.#owns);
     await this.#config.lookedUp();
-    const { index, diagnostics } = this.#options;
     const warnings = index === 0 ? storedReferenceWarnings(this.#config.current) : [];
     for (const warning of warnings) diagnostics.logger.warn(warning);
     await this.#serving.open(places);

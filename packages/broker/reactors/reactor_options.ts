@@ -32,6 +32,8 @@ export interface ReactorOptions {
   readonly index: number;
   /** By number; this one's own place is empty. */
   readonly neighbours: readonly (Neighbour | undefined)[];
+  /** The reactors that start with the node, and open its partitions: all, or only the first. */
+  readonly initialCount: number;
   readonly broker: BrokerIdentity;
   readonly ports: ReactorPorts;
   readonly main: MainThread;
@@ -73,6 +75,8 @@ export interface MainThread {
   readonly connectController: () => Promise<Socket>;
   /** Resolves when no checkpoint file speaks of a replica that is about to be made. */
   readonly forget: (entry: CheckpointEntry) => Promise<void>;
+  /** Starts the reactors that did not start with the node. False: the node is stopping. */
+  readonly startSpares: () => Promise<boolean>;
   /** Absent: the node tells no report. */
   readonly tellReport?: TellReport;
   /** The process must end. */
@@ -81,6 +85,8 @@ export interface MainThread {
 
 /** What all threads of a node see. */
 export interface SharedByReactors {
+  /** As `MetadataProgress.reactorsInUse`. */
+  readonly reactorsInUse: () => number;
   /** Below it, committed metadata is here or on its way. */
   readonly fedEndOffset?: () => number;
   /** Everything below an offset of the metadata is applied here. */

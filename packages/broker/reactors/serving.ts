@@ -135,7 +135,7 @@ export class Serving {
       random,
       logger,
       scramUsers: this.#scramUsers(),
-      reactors: neighbours.length,
+      reactors: shared.reactorsInUse,
       relocation,
       quotas,
     });
@@ -166,8 +166,8 @@ export class Serving {
 
   /** Takes connections from now on. Fault "in use". */
   async open(places: readonly ListenerPlace[]): Promise<void> {
-    await this.#listeners.open(places);
-    this.#self.open();
+    // If only some listeners open, their requests still need connections to this broker.
+    await this.#listeners.open(places).finally(() => this.#self.open());
   }
 
   /** Opens a connection of this broker to itself. Throws Fault "network" if it does not listen. */
@@ -322,7 +322,11 @@ export class Serving {
   /** Its own partitions and sessions, and by way of the neighbours all others. */
   #reachAll(): ReactorServices {
     const { reactor, metadata, data, ownership, coordinators } = this.#options;
-    const { index, neighbours } = reactor;
+    const {
+      index,
+      neighbours,
+      shared: { reactorsInUse: inUse },
+    } = reactor;
     const { clock } = reactor.ports;
     const own: Served = {
       metadata: {
@@ -349,7 +353,7 @@ export class Serving {
     for (const neighbour of neighbours) neighbour?.serve(own);
     const services = routedOver(
       neighbours.map((neighbour) => neighbour ?? own),
-      { own: index, ownerOf: ownership.ownerOf, crossed: () => this.crossings++ },
+      { own: index, ownerOf: ownership.ownerOf, inUse, crossed: () => this.crossings++ },
     );
     const all = services.partitions;
     const router: PartitionRouter = new PartitionRouter({

@@ -64,7 +64,6 @@ function main() {
     // By which a local cluster starts its nodes.
     ODRADEK_LAUNCHER: fileURLToPath(import.meta.url),
     ODRADEK_STARTED_MS: process.env["ODRADEK_STARTED_MS"] ?? String(startedMs),
-    ODRADEK_REACTORS: configuredReactors,
   });
 }
 
@@ -86,8 +85,7 @@ function isCluster(args) {
 }
 
 /**
- * The configured number of reactors, so that their threads need not wait until the node has read
- * its configuration: 0 without a broker, or if the file is unread; nothing if it is not set.
+ * The configured number of reactors: 0 without a broker, or if the file is unread; empty if unset.
  * @param {string[]} args what follows `start`
  */
 function reactors(args) {

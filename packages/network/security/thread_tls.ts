@@ -107,6 +107,16 @@ export class ThreadTls<Config extends object> {
     }
   }
 
+  /** Returns a listener that keeps older material because its current files were rejected. */
+  async outdatedListener(): Promise<string | undefined> {
+    for (const [listener, loading] of this.#materials) {
+      const live = await loading.catch(() => undefined);
+      await live?.poll();
+      if (live?.hasReloadFailed) return listener;
+    }
+    return undefined;
+  }
+
   close(): void {
     this.#isClosed = true;
     for (const timer of this.#timers.values()) timer.cancel();

@@ -38,7 +38,7 @@ interface BoundService {
 
 interface RunningBroker {
   readonly broker: { readonly image: ClusterImage };
-  readonly threads: Pick<Threads, "follow" | "reactors">;
+  readonly threads: Pick<Threads, "follow" | "reactorCount" | "serveRegistry">;
 }
 
 export class HttpServices {
@@ -92,7 +92,7 @@ export class HttpServices {
           logging: { ...logging, thread: name },
         },
         image: () => broker.image,
-        main: this.#mainServices(threads.reactors),
+        main: this.#mainServices(threads),
         logger,
       });
       this.#supervisors.set(name, supervisor);
@@ -110,14 +110,13 @@ export class HttpServices {
     await Promise.all([...this.#supervisors.values()].map((one) => one.stop()));
   }
 
-  #mainServices(reactors: Threads["reactors"]): MainServices {
+  #mainServices(threads: RunningBroker["threads"]): MainServices {
     const { config } = this.#options.node;
     return {
       lookUp: async (texts) => (await config.lookUp?.(texts)) ?? new Map(),
       connectRegistry: (port: MessagePort) => this.#supervisors.get(REGISTRY)?.accept(port),
-      reactorCount: () => reactors.length,
-      connectReactors: (ports) =>
-        Promise.all(ports.map((port, index) => reactors[index]?.serveRegistry(port))),
+      reactorCount: () => threads.reactorCount,
+      connectReactors: (ports) => threads.serveRegistry(ports),
     };
   }
 }

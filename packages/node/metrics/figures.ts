@@ -33,25 +33,25 @@ interface Known {
 }
 
 export class FigureReader {
-  readonly #reactors: readonly Known[];
+  readonly #reactors: readonly ToldReactor[];
+  readonly #known: Known[] = [];
   readonly #clock: Clock;
 
+  /** `reactors` may grow. */
   constructor(reactors: readonly ToldReactor[], clock: Clock) {
-    this.#reactors = reactors.map((reactor) => ({
-      reactor,
-      mark: -1,
-      rows: NO_ROWS,
-      last: undefined,
-    }));
+    this.#reactors = reactors;
     this.#clock = clock;
   }
 
   async read(timeoutMs = MS_MAX): Promise<Figures> {
+    for (const reactor of this.#reactors.slice(this.#known.length)) {
+      this.#known.push({ reactor, mark: -1, rows: NO_ROWS, last: undefined });
+    }
     const { promise: timeout, resolve } = Promise.withResolvers<undefined>();
     const timer = this.#clock.schedule(timeoutMs, () => resolve(undefined));
-    await Promise.all(this.#reactors.map((known) => this.#ask(known, timeout)));
+    await Promise.all(this.#known.map((known) => this.#ask(known, timeout)));
     timer.cancel();
-    return new Figures(this.#reactors.flatMap(({ rows, last }) =>
+    return new Figures(this.#known.flatMap(({ rows, last }) =>
       last === undefined ? [] : [{ rows, last }]
     ));
   }

@@ -28,17 +28,19 @@ export interface LocalReactor {
   readonly unlink: () => void;
 }
 
-export function localReactors(options: LocalReactorsOptions): readonly LocalReactor[] {
+/** Links all reactors, and returns a function for each that creates it. */
+export function localReactors(options: LocalReactorsOptions): (() => LocalReactor)[] {
   const { reactors, makeReactor = (own) => new Reactor(own) } = options;
   const ends = Array.from({ length: reactors }, () => endsMemory(SIMULATED_ROWS));
   const links = linkAll({ ...options, ends });
   const shared = sharedBy(options, ends);
-  return Array.from({ length: reactors }, (_, index) => {
+  const initialCount = options.progress.reactorsInUse;
+  return Array.from({ length: reactors }, (_, index) => () => {
     const neighbours = links[index] ?? [];
     const { node, prepared, ports } = options;
     const disks = reactorDiskWatch(prepared.watched, { index, count: reactors, node });
     const watched = { ...ports, files: disks.files(ports.files), jobs: disks.jobs(ports.jobs) };
-    const own = { index, neighbours, shared: shared(index) };
+    const own = { index, initialCount, neighbours, shared: shared(index) };
     return {
       reactor: makeReactor(reactorOptions({ ...options, ports: watched }, own)),
       disks,
@@ -57,6 +59,7 @@ function sharedBy(
   const { reactors, brokerEpoch, crossing, fedEndOffset } = options;
   const base = {
     fedEndOffset,
+    reactorsInUse: () => options.progress.reactorsInUse,
     brokerEpoch: () => brokerEpoch.value,
     sessionEndMs: () => brokerEpoch.sessionEndMs,
     bounds: NodeBounds.of(),
@@ -91,7 +94,7 @@ function sharedBy(
 
 function reactorOptions(
   options: LocalReactorsOptions,
-  own: Pick<ReactorOptions, "index" | "neighbours" | "shared">,
+  own: Pick<ReactorOptions, "index" | "initialCount" | "neighbours" | "shared">,
 ): ReactorOptions {
   const { node, prepared, ports, main, logger, fatal, affinity, balancing } = options;
   const { crossing, connectController } = options;
@@ -107,6 +110,7 @@ function reactorOptions(
     main: {
       connectController,
       forget: (entry) => new Promise<void>(toMain).then(() => main.forget(entry)),
+      startSpares: () => new Promise<void>(toMain).then(() => main.startSpares()),
       fatal,
     },
     diagnostics: { logger, loggers: LogLevels.of([`reactor-${own.index}`], "warn") },

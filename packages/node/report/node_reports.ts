@@ -30,7 +30,9 @@ export function reportsOf({ node, ports, told, hosts }: NodeReportsOptions): Nod
     open: async function* (section, partition, windowMs) {
       const { sectionOf } = await import("./sections.ts");
       const worker = (thread: string) => hosts.worker(thread);
-      yield* sectionOf(section, { node, ...ports, ...told, jobs, worker, partition, windowMs });
+      const started = [...told.counters].filter(([name]) => name === "main" || worker(name));
+      const threads = { ...told, counters: new Map(started), worker };
+      yield* sectionOf(section, { node, ...ports, ...threads, jobs, partition, windowMs });
     },
   });
   const tell: TellReport = async (request) => {

@@ -84,7 +84,9 @@ export async function startNode(process: Process, options: NodeOptions): Promise
   const { reactors = 1 } = node;
   const gathering = oneOf(random, [ALWAYS, undefined]);
   const prepared = await prepare(node, { ports, reactors, logger, first });
-  const shared = { progress: MetadataProgress.of(reactors), brokerEpoch: BrokerEpoch.none() };
+  const isLazy = reactors > 1 && !isWithoutPartitions && random.below(2) === 0;
+  const progress = MetadataProgress.of(reactors, isLazy ? 1 : reactors);
+  const shared = { progress, brokerEpoch: BrokerEpoch.none() };
   const parts = { node, prepared, logger, ...shared };
   const quorum = new SimulatedThread("quorum", process);
   const simulated = [quorum];

@@ -8,6 +8,8 @@ export interface RoutingOptions {
   /** The number of this reactor. */
   readonly own: number;
   readonly ownerOf: (topicId: Uuid, partition: number) => number;
+  /** The number of reactors that calls may go to. Default: all. */
+  readonly inUse?: () => number;
   /** Called for each call to another reactor. */
   readonly crossed?: () => void;
 }
@@ -15,9 +17,15 @@ export interface RoutingOptions {
 /** `all`: by the number of the reactor. */
 export function routedOver(
   all: readonly ReactorServices[],
-  { own, ownerOf, crossed }: RoutingOptions,
+  { own, ownerOf, crossed, inUse = () => all.length }: RoutingOptions,
 ): ReactorServices {
-  const circle = { count: all.length, own, ownerOf };
+  const circle = {
+    own,
+    ownerOf,
+    get count() {
+      return inUse();
+    },
+  };
   return servicesBy((call, args) =>
     call.route(
       circle,

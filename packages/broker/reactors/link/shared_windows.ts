@@ -8,8 +8,15 @@ import type { ReactorLink } from "./link.ts";
 
 type WindowOptions = Pick<DiskOptions, "windows" | "beforeUnmap" | "beforeTruncate">;
 
-/** Returns options for the `diskFiles` of a reactor with these links to all other reactors. */
-export function shareWindows(others: readonly ReactorLink[], clock: Clock): WindowOptions {
+/**
+ * Returns options for the `diskFiles` of a reactor with these links to all other reactors. While
+ * `isAlone`, they hold no leases and may not exist.
+ */
+export function shareWindows(
+  others: readonly ReactorLink[],
+  clock: Clock,
+  isAlone = (): boolean => false,
+): WindowOptions {
   const windows = new WindowPool(windowShare(others.length + 1));
   for (const link of others) {
     link.onEndLeases((truncation) =>
@@ -19,11 +26,12 @@ export function shareWindows(others: readonly ReactorLink[], clock: Clock): Wind
   return {
     windows,
     beforeUnmap: async (window) => {
+      if (isAlone()) return;
       await Promise.all(others.map((link) => link.letGo(window)));
     },
     beforeTruncate: async (truncation) => {
       // Responses never refer to index files.
-      if (!truncation.path.endsWith(".log")) return;
+      if (isAlone() || !truncation.path.endsWith(".log")) return;
       await Promise.all(others.map((link) => link.endLeases(truncation)));
     },
   };

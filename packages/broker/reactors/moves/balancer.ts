@@ -1,7 +1,7 @@
 // Runs on reactor 0: samples the load of all reactors, and moves partitions to where `policy.ts`
 // wants them. Partitions of internal topics never move, since their coordinators would reload.
 
-import { idKeyOf, type NodeId, type PartitionRef, type Timer } from "@odradek/base";
+import { idKeyOf, type NodeId, type PartitionRef, reason, type Timer } from "@odradek/base";
 import type { ClusterImage } from "@odradek/metadata";
 import type { Logger } from "@odradek/network";
 import { internalTopic } from "../../internal_topics/definitions.ts";
@@ -21,7 +21,9 @@ export interface BalancerOptions extends MoveOptions {
   readonly isEnabled: () => boolean;
   readonly ownership: Ownership;
   readonly image: () => ClusterImage;
-  readonly logger: Pick<Logger, "info" | "debug">;
+  readonly logger: Pick<Logger, "error" | "info" | "debug">;
+  /** As `MainThread.startSpares`. Undefined: all reactors have started with the node. */
+  readonly startSpares: (() => Promise<boolean>) | undefined;
 }
 
 export interface BalancerTotals {
@@ -30,12 +32,14 @@ export interface BalancerTotals {
   readonly postponedMoves: number;
   /** 1 while the partitions are gathered on reactor 0. */
   readonly gatheredLayouts: number;
+  readonly failedReactorStarts: number;
 }
 
 export const NO_BALANCER: BalancerTotals = {
   partitionMoves: 0,
   postponedMoves: 0,
   gatheredLayouts: 0,
+  failedReactorStarts: 0,
 };
 
 /** Each failed attempt may hold writes, so the intervals between them double up to this number. */
@@ -53,6 +57,9 @@ export class Balancer {
   #retry = { inIntervals: 0, backoff: 1 };
   /** Whether partitions were gathered since the layout last changed. */
   #hasGathered = false;
+  /** Whether the other reactors have yet to start. */
+  #isAlone: boolean;
+  #failedStarts = 0;
   #suspensions = 0;
   #moving: Promise<unknown> = Promise.resolve();
   #timer: Timer | undefined;
@@ -62,19 +69,21 @@ export class Balancer {
 
   constructor(options: BalancerOptions) {
     this.#options = options;
-    this.#policy = new BalancingPolicy(options.balancing);
+    this.#isAlone = options.startSpares !== undefined;
+    this.#policy = new BalancingPolicy(options.balancing, this.#isAlone);
   }
 
   /** Whether reactor 0 has, or is about to get, the partitions of all reactors. */
   get isGathered(): boolean {
-    return this.#hasGathered;
+    return this.#isAlone || this.#hasGathered;
   }
 
   get totals(): BalancerTotals {
     return {
       partitionMoves: this.#partitionMoves,
       postponedMoves: this.#postponedMoves,
-      gatheredLayouts: this.#hasGathered ? 1 : 0,
+      gatheredLayouts: this.isGathered ? 1 : 0,
+      failedReactorStarts: this.#failedStarts,
     };
   }
 
@@ -118,7 +127,22 @@ export class Balancer {
       this.#splits.clear();
       this.#changed("back to their home reactors: balancing is disabled");
     }
-    if (--this.#retry.inIntervals <= 0) await this.#place();
+    if (--this.#retry.inIntervals > 0) return;
+    if (this.#isAlone && !this.#policy.isGathered) await this.#startSpares();
+    if (!this.#isAlone) await this.#place();
+  }
+
+  async #startSpares(): Promise<void> {
+    const { startSpares, count, logger } = this.#options;
+    try {
+      if (!(await startSpares?.())) return;
+      this.#isAlone = false;
+      logger.info(`Started the remaining reactors: ${count} are in use`);
+    } catch (error) {
+      this.#failedStarts++;
+      this.#retry.inIntervals = RETRY_INTERVALS_MAX;
+      logger.error(`Cannot start more reactors, so one keeps all partitions: ${reason(error)}`);
+    }
   }
 
   async #follow(loads: readonly ReactorLoad[]): Promise<void> {
@@ -127,11 +151,11 @@ export class Balancer {
     if (this.#policy.isGathered !== wasGathered) {
       this.#splits.clear();
       const cause = wasGathered
-        ? "back to their home reactors: a reactor is saturated"
+        ? "to their home reactors: a reactor is saturated"
         : "to reactor 0: one reactor can handle the load";
       return this.#changed(cause);
     }
-    if (split !== undefined) return await this.#split(split);
+    if (split !== undefined && !this.#isAlone) return await this.#split(split);
     for (const [key, { topicId, partition, owner }] of this.#splits) {
       const home = homeOf(topicId, partition, this.#options.count);
       if (!this.#policy.isQuiet(home) || !this.#policy.isQuiet(owner)) continue;

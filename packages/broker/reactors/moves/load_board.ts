@@ -68,13 +68,17 @@ export class LoadBoard {
     );
   }
 
-  /** Returns the load of each reactor; undefined if one of them is stalled or has not started. */
-  read(): readonly ReactorLoad[] | undefined {
+  /**
+   * Returns the load of each reactor; undefined if one of them is stalled, or is among the first
+   * `initialCount` and has not started. A later one is idle until it starts.
+   */
+  read(initialCount = Number.POSITIVE_INFINITY): readonly ReactorLoad[] | undefined {
     const loads: ReactorLoad[] = [];
     for (let at = 0; at < this.#cells.length; at += ROW_CELLS) {
       const row = this.#cells.subarray(at, at + ROW_CELLS);
       const [busy = 0, cpu = 0, syncs = 0, requests = 0, crossings = 0, writtenMs = 0] = row;
-      if (writtenMs === 0 || this.#clock.monotonic() - writtenMs > STALE_MS) return undefined;
+      const isStale = this.#clock.monotonic() - writtenMs > STALE_MS;
+      if (writtenMs === 0 ? loads.length < initialCount : isStale) return undefined;
       loads.push({ busy, cpu, syncs, requests, crossings });
     }
     return loads;

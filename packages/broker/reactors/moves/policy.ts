@@ -68,11 +68,12 @@ export class BalancingPolicy {
   #light = 0;
   #backoffFactor = 1;
   #samplesGathered = 0;
-  #isGathered = false;
+  #isGathered: boolean;
   #mayMove = false;
 
-  constructor(options: BalancingOptions) {
+  constructor(options: BalancingOptions, isGathered = false) {
     this.#options = options;
+    this.#isGathered = isGathered;
   }
 
   get isGathered(): boolean {

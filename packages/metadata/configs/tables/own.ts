@@ -46,6 +46,10 @@ export const OWN = table({
       "connections. Defaults to the number of cores minus one, but at most 8 and one per " +
       "320 MiB of memory; to 1 if that is less than 3. " +
       "Always 1 on macOS. See docs/deploy/production.md for sizing."),
+  "odradek.reactor.lazy.start.enable": boolean(true, {},
+    "Whether a node starts with one reactor, and starts the others when that one is saturated. " +
+      "Group, share and transaction coordinators then all run on the first reactor. If false, or " +
+      "if the node starts with reactor balancing disabled, all reactors start at once."),
   "odradek.reactor.balancing.enable": boolean(true, { scope: "both" },
     "Whether partitions move between reactors to follow the load. If false, each partition is on " +
       "the reactor that its topic id and number determine."),

@@ -245,8 +245,12 @@ export class LiveMaterial<Config extends object> {
     logger.error(`Listener ${listener} ${effect} and will retry: ${message}`);
   }
 
+  get hasReloadFailed(): boolean {
+    return this.#failure !== undefined;
+  }
+
   #report(): void {
-    const hasReloadFailed = this.#failure !== undefined;
+    const { hasReloadFailed } = this;
     this.#options.report?.({ expiryMs: expiryMs(this.#material), hasReloadFailed });
   }
 

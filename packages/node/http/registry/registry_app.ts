@@ -19,8 +19,17 @@ export async function createRegistry(
   const channels = Array.from({ length }, () => new MessageChannel());
   const ports = channels.map(({ port2 }) => port2);
   await main.ask("connectReactors", ports, ports);
-  const verify = (claims: readonly RecordClaim[]) => registry.verify(claims);
-  const reactors = channels.map(({ port1 }) => closableCalls(port1, { verify }));
+  // Only these have a cache. Calls to a reactor that has not started would pile up in its port.
+  const verifying = new Set<PortCalls>();
+  const reactors = channels.map(({ port1 }) => {
+    const calls: PortCalls = closableCalls(port1, {
+      verify: (claims: readonly RecordClaim[]) => {
+        verifying.add(calls);
+        return registry.verify(claims);
+      },
+    });
+    return calls;
+  });
   const first = reactors[0] as PortCalls;
   const parser = new ParserThread({ ...context, entry: moduleBeside(import.meta.url, "parser") });
   const registry: SchemaRegistry = new SchemaRegistry({
@@ -32,7 +41,7 @@ export async function createRegistry(
     runJob: parser.run,
     sizeBytesMax: config.value("odradek.schema.registry.max.bytes"),
     ignoresUnsupported: config.value("odradek.schema.registry.ignore.unsupported"),
-    invalidate: () => void Promise.allSettled(reactors.map((one) => one.ask("invalidate"))),
+    invalidate: () => void Promise.allSettled([...verifying].map((one) => one.ask("invalidate"))),
   });
   return registry;
 }

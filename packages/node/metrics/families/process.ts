@@ -13,7 +13,7 @@ import type { Windows } from "../window.ts";
 export interface ProcessThread {
   readonly name: string;
   readonly counters: ThreadCounters;
-  /** Undefined: the main thread. */
+  /** Undefined for the main thread, and for a reactor that has not started. */
   readonly worker: Worker | undefined;
 }
 
@@ -56,6 +56,7 @@ export class Utilizations {
   readonly #last = new Map<string, EventLoopUtilization>();
 
   of({ name, worker }: ProcessThread): number {
+    if (worker === undefined && name !== "main") return 0;
     const { eventLoopUtilization } = worker?.performance ?? performance;
     const now = eventLoopUtilization();
     const last = this.#last.get(name);
@@ -156,8 +157,8 @@ function ofThreads(
   return { name, help, type: "gauge", samples };
 }
 
-async function heapOf({ worker }: ProcessThread): Promise<HeapInfo | undefined> {
-  if (worker === undefined) return getHeapStatistics();
+async function heapOf({ name, worker }: ProcessThread): Promise<HeapInfo | undefined> {
+  if (worker === undefined) return name === "main" ? getHeapStatistics() : undefined;
   const late = sleep(systemClock, HEAP_MS_MAX).then(() => undefined);
   // A thread that ends meanwhile has no heap.
   return await Promise.race([worker.getHeapStatistics().catch(() => undefined), late]);

@@ -125,6 +125,11 @@ function changeFamilies(figures: Figures): Family[] {
       "Moves between reactors that were postponed because the partition was busy or unhealthy.",
       figures.total("postponedMoves"),
     ),
+    counter(
+      "odradek_reactor_start_failures_total",
+      "Failed attempts to start more reactors when the first one was saturated.",
+      figures.total("failedReactorStarts"),
+    ),
     gauge(
       "odradek_reactors_gathered",
       "1 while a light load keeps the partitions of all reactors on the first one.",

@@ -1,0 +1,73 @@
+// Starts the spare reactors: all but the first, on a node that started with one. Reactor 0 asks for
+// them when it is saturated. They own nothing until it moves partitions to them, so the node keeps
+// serving if a step fails, and the next request resumes at that step.
+
+import { type Clock, sleep } from "@odradek/base";
+import type { Broker, MetadataProgress, ReactorHandle } from "@odradek/broker";
+import type { ListenerPlace } from "@odradek/broker/reactors/listeners";
+import { cloneState } from "@odradek/metadata/cloned_state";
+import type { NodeThreads } from "./parts.ts";
+
+export interface SpareReactorsOptions {
+  readonly threads: Pick<NodeThreads, "reactors" | "spares">;
+  readonly broker: Pick<Broker, "metadataEndOffset" | "metadataState">;
+  readonly progress: MetadataProgress;
+  readonly places: readonly ListenerPlace[];
+  readonly clock: Clock;
+}
+
+const POLL_MS = 5;
+
+export class SpareReactors {
+  readonly #options: SpareReactorsOptions;
+  readonly #stopping = new AbortController();
+  readonly #listening = new Set<ReactorHandle>();
+  #starting: Promise<boolean> | undefined;
+
+  constructor(options: SpareReactorsOptions) {
+    this.#options = options;
+  }
+
+  /** Resolves when all reactors accept connections and partitions; false if the node stops. */
+  start(): Promise<boolean> {
+    this.#starting ??= this.#start().catch((error: unknown) => {
+      this.#starting = undefined;
+      if (this.#stopping.signal.aborted) return false;
+      throw error;
+    });
+    return this.#starting;
+  }
+
+  /** Resolves when the list of reactors is final, and none of them is opening a listener. */
+  async stop(): Promise<void> {
+    this.#stopping.abort();
+    await this.#starting?.catch(() => undefined);
+  }
+
+  async #start(): Promise<boolean> {
+    const { threads, broker, progress, places } = this.#options;
+    this.#stopping.signal.throwIfAborted();
+    if (threads.reactors.length === 1) {
+      const feedStartOffset = await threads.spares.load();
+      await this.#until(() => broker.metadataEndOffset >= feedStartOffset);
+      threads.spares.create(cloneState(broker.metadataState));
+    }
+    // Heartbeats and administrative responses wait for the slowest reactor in use.
+    const { metadataEndOffset } = broker;
+    await this.#until(() => progress.haveAllApplied(metadataEndOffset));
+    progress.useAll();
+    const listening = threads.reactors.slice(1).map(async (reactor) => {
+      if (!this.#listening.has(reactor)) await reactor.listen(places);
+      this.#listening.add(reactor);
+    });
+    await Promise.allSettled(listening);
+    await Promise.all(listening);
+    return true;
+  }
+
+  async #until(isDone: () => boolean): Promise<void> {
+    const { signal } = this.#stopping;
+    signal.throwIfAborted();
+    while (!isDone()) await sleep(this.#options.clock, POLL_MS, signal);
+  }
+}
