@@ -17,7 +17,9 @@ export const MEASUREMENT_TASKS: readonly Task[] = [
     usage: "[OPTION …]",
     needs: ["Kafka"],
     smoke: {
-      runs: ["--rounds 1 --first 1 --only stream -- --warmup 0.5 --duration 1 --rate-factor 0.02"],
+      runs: [
+        "--secure --rounds 1 --first 1 --only stream --scale 0.02 -- --warmup 0.5 --duration 1",
+      ],
       seconds: 15,
     },
   },

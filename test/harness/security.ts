@@ -47,3 +47,9 @@ export const SECURE_CONFIG: readonly string[] = [
     ),
   ),
 ];
+
+/** Brokers authenticate to each other with their certificate. */
+export const REPLICATION_OVER_TLS: readonly string[] = [
+  "inter.broker.listener.name=SSL",
+  "super.users=User:ANONYMOUS;User:admin;User:CN=server,O=Odradek",
+];

@@ -124,6 +124,16 @@ test("an error of the cluster ends the run and deletes its topics", async ({ bro
   assert.match(remarks, "odradek acls --add");
 });
 
+test("transactions are consumed after their commit; a failed one ends the run", async (context) => {
+  const { broker } = context;
+  const { code, remarks } = await perf(broker, "--workload transactions");
+  assert.is(code, 0, remarks);
+  broker.refuse("EndTxn", "TRANSACTIONAL_ID_AUTHORIZATION_FAILED");
+  const failed = await perf(broker, "--workload transactions --duration 600");
+  assert.is(failed.code, 1);
+  assert.match(failed.remarks, /transaction/i);
+});
+
 test("invalid flags are rejected with the valid values", async ({ broker }) => {
   for (const [flags, message] of Object.entries({
     "--workload steam": 'Unknown workload "steam": expected stream, services',

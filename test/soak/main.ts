@@ -9,6 +9,7 @@ import { parseArgs } from "node:util";
 import { NODES, startCluster, type TestCluster } from "../harness/cluster.ts";
 import { unusable, wholeNumber } from "../harness/command_line.ts";
 import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { REPLICATION_OVER_TLS } from "../harness/security.ts";
 import { ensureTopics } from "../harness/topics.ts";
 import { checkFiles } from "../history/files.ts";
 import { HistoryRecorder } from "../history/recorder.ts";
@@ -25,11 +26,6 @@ import { type Check, checksOf } from "./verdict.ts";
 /** For the final reads. A part that takes longer hangs, and fails the soak. */
 const FINISH_MS_MAX = 600_000;
 const ERRORS_SHOWN = 8;
-const REPLICATION_OVER_TLS = [
-  "inter.broker.listener.name=SSL",
-  "super.users=User:ANONYMOUS;User:admin;User:CN=server,O=Odradek",
-];
-
 const FLAGS = {
   minutes: { type: "string", default: "60" },
   seconds: { type: "string" },

@@ -5,6 +5,8 @@
 import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { readlink } from "node:fs/promises";
 import { promisify } from "node:util";
+import { reason } from "@odradek/base";
+import type { NodeSpec } from "../layout.ts";
 import { CLIENTS, type Host, Links } from "./links.ts";
 
 const run = promisify(execFile);
@@ -13,6 +15,12 @@ const BRIDGE = "hosts";
 /** Set for the process that has a network of its own. */
 const MARK = "ODRADEK_CHAOS_NETWORK";
 const APART_MS_MAX = 5000;
+const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
+const UNSHARE_FLAGS = [
+  "--net",
+  "--mount",
+  ...(process.getuid?.() === 0 ? [] : ["--map-root-user"]),
+];
 
 interface OwnHost extends Host {
   /** Holds the namespace as long as its input is open: until we end, however that comes. */
@@ -24,9 +32,19 @@ export function isInOwnNetwork(): boolean {
   return process.env[MARK] !== undefined;
 }
 
+/** Throws unless this user can create a network namespace with a veth pair. */
+export async function checkNamespaces(): Promise<void> {
+  try {
+    await run("unshare", [...UNSHARE_FLAGS, "--", "ip", "link", "add", "type", "veth"]);
+  } catch (cause) {
+    const needs = "Linux, util-linux, iproute2, and CAP_SYS_ADMIN or unprivileged user namespaces";
+    throw new Error(`Cannot create a network namespace, which needs ${needs}. ${reason(cause)}`);
+  }
+}
+
 /** This program once more, where it may make hosts. Resolves with its exit status. */
-export async function againInOwnNetwork(): Promise<number> {
-  return await again(process.argv.slice(1), { isApart: true });
+export async function againInOwnNetwork({ forwardsSignals = false } = {}): Promise<number> {
+  return await again(process.argv.slice(1), { isApart: true, forwardsSignals });
 }
 
 /**
@@ -35,16 +53,17 @@ export async function againInOwnNetwork(): Promise<number> {
  */
 export async function again(
   args: readonly string[],
-  { isApart }: { readonly isApart: boolean },
+  { isApart, forwardsSignals }: { readonly isApart: boolean; readonly forwardsSignals?: boolean },
 ): Promise<number> {
-  const rights = process.getuid?.() === 0 ? [] : ["--map-root-user"];
-  const apart = isApart ? ["unshare", "--net", "--mount", ...rights, "--"] : [];
+  const apart = isApart ? ["unshare", ...UNSHARE_FLAGS, "--"] : [];
   const [command = "", ...rest] = [...apart, process.execPath, ...process.execArgv, ...args];
   const env = isApart ? { ...process.env, [MARK]: "1" } : process.env;
   const child = spawn(command, rest, { stdio: "inherit", env });
   // The child is in the same group and hears of Ctrl-C itself; it has cleaning up to do.
   const stay = (): void => undefined;
+  const forward = (signal: NodeJS.Signals): void => void child.kill(signal);
   process.on("SIGINT", stay);
+  if (forwardsSignals) for (const name of SIGNALS) process.on(name, forward);
   try {
     return await new Promise((resolve, reject) => {
       child.once("error", (cause) =>
@@ -53,6 +72,7 @@ export async function again(
     });
   } finally {
     process.off("SIGINT", stay);
+    for (const name of SIGNALS) process.off(name, forward);
   }
 }
 
@@ -78,6 +98,11 @@ export class OwnHosts extends Links implements AsyncDisposable {
     const hosts: OwnHost[] = [];
     for (let id = 1; id <= count; id++) hosts.push(await makeHost(id));
     return new OwnHosts(hosts);
+  }
+
+  /** One node on each host. */
+  get nodeSpecs(): NodeSpec[] {
+    return this.#hosts.map(({ address, prefix }) => ({ host: address, through: prefix }));
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -3,7 +3,7 @@
 import type { Address } from "@odradek/base";
 import { parseAddresses } from "@odradek/client";
 import { startCluster } from "../../harness/cluster.ts";
-import type { ClusterOptions } from "../../harness/layout.ts";
+import type { ClusterOptions, NodeSpec } from "../../harness/layout.ts";
 import { kafkaWith } from "../../harness/software.ts";
 import type { BesideOptions, Options } from "./options.ts";
 
@@ -45,13 +45,16 @@ const KAFKA_JVM =
   "-Xms1G -Xmx1G -XX:+UseG1GC -XX:MaxGCPauseMillis=20 " +
   "-XX:InitiatingHeapOccupancyPercent=35 -XX:+ExplicitGCInvokesConcurrent";
 
-export function kafkaSubject(nodes: number): Promise<Subject> {
+export function kafkaSubject(
+  nodes: number | readonly NodeSpec[],
+  options: Pick<ClusterOptions, "isSecure" | "config"> = {},
+): Promise<Subject> {
   const jvm = (process.env["KAFKA_HEAP_OPTS"] ?? KAFKA_JVM).split(" ");
-  const config = [`log.cleaner.dedupe.buffer.size=${128 << 20}`];
-  return startSubject({ nodes, software: kafkaWith({ jvm }), config });
+  const config = [`log.cleaner.dedupe.buffer.size=${128 << 20}`, ...(options.config ?? [])];
+  return startSubject({ ...options, nodes, software: kafkaWith({ jvm }), config });
 }
 
-async function startSubject(options: ClusterOptions): Promise<Subject> {
+export async function startSubject(options: ClusterOptions): Promise<Subject> {
   const config = [`log.segment.delete.delay.ms=${DELETE_MS}`, ...(options.config ?? [])];
   const nodes = await startCluster({ ...options, config });
   return {

@@ -9,7 +9,7 @@ import { gather, integer } from "../../flags/values.ts";
 import { EXIT_CODES } from "../../signals.ts";
 import type { Terminal } from "../../terminal.ts";
 import { brokerUsage } from "./broker_usage.ts";
-import { type Workload, WORKLOADS } from "./catalog.ts";
+import { BASIC_WORKLOADS, type Workload, WORKLOADS } from "./catalog.ts";
 import { ignoredPropertyWarnings } from "./ignored_properties.ts";
 import { listenForInterruption } from "./interruption.ts";
 import { RecordValues } from "./record_values.ts";
@@ -46,7 +46,11 @@ export const perfWorkload: CliCommand = {
     addConnectionFlags(program);
     const factor = between(1, 100, integer);
     program
-      .option("--workload <name,…>", `${NAMES}, or all (default: stream)`, workloadsNamed)
+      .option(
+        "--workload <name,…>",
+        `${NAMES}; all means stream to flood (default: stream)`,
+        workloadsNamed,
+      )
       .option("--warmup <seconds>", "load before each measurement", between(0, DAY_SECONDS), 12)
       .option("--duration <seconds>", "length of a measurement", between(0.1, DAY_SECONDS), 15)
       .option("--replication-factor <n>", "replicas (default: the cluster's)", factor)
@@ -75,7 +79,8 @@ function pids(text: string, before: readonly number[] = []): number[] {
 
 function workloadsNamed(text: string, before: readonly Workload[] = []): Workload[] {
   const named = text.split(",").flatMap((name) => {
-    const found = WORKLOADS.filter((workload) => name === "all" || workload.name === name);
+    if (name === "all") return BASIC_WORKLOADS;
+    const found = WORKLOADS.filter((workload) => workload.name === name);
     if (found.length > 0) return found;
     throw new InvalidArgumentError(`Unknown workload "${name}": expected ${NAMES}, or all.`);
   });

@@ -1,7 +1,7 @@
 // The measured interval of a run, after the warm-up.
 
 import { type EventLoopUtilization, performance } from "node:perf_hooks";
-import { type BrokerUsage, brokerUsage } from "./broker_usage.ts";
+import { type BrokerUsage, brokerUsage, jvmCompilerSeconds } from "./broker_usage.ts";
 import type { Workload } from "./catalog.ts";
 import { Histogram } from "./histogram.ts";
 import type { WorkloadResult } from "./result.ts";
@@ -16,6 +16,7 @@ export interface Counters {
 }
 
 interface Snapshot extends Counters, BrokerUsage {
+  readonly compilerSeconds: number;
   readonly atMs: number;
   readonly loop: EventLoopUtilization;
 }
@@ -65,6 +66,8 @@ export class Measurement {
     const broker = {
       userSeconds,
       kernelSeconds,
+      // A JVM may stop idle compiler threads, which lowers the total.
+      jvmCompilerSeconds: Math.max(0, change("compilerSeconds")),
       cpuSecondsPerGb: cpuPer((mb + backlogMb) / 1000),
       cpuMicrosPerBatch: cpuPer(change("batches") / 1e6),
       memoryMb: last.memoryBytes / 1e6,
@@ -77,6 +80,7 @@ export class Measurement {
       recordsPerSecond: change("records") / seconds,
       mbPerSecond: mb / seconds,
       consumedMbPerSecond: (change("consumedRecords") * recordBytes) / groups / 1e6 / seconds,
+      consumedRecordsPerSecond: change("consumedRecords") / groups / seconds,
       batchesPerSecond: change("batches") / seconds,
       ackMs: isPaced ? this.ack.percentiles : null,
       endToEndMs: isPaced ? this.endToEnd.percentiles : null,
@@ -91,6 +95,7 @@ export class Measurement {
 
   #snapshot(counters: Counters): Snapshot {
     const loop = performance.eventLoopUtilization();
-    return { ...counters, ...brokerUsage(this.#pids), atMs: performance.now(), loop };
+    const snapshot = { ...counters, ...brokerUsage(this.#pids), atMs: performance.now(), loop };
+    return { ...snapshot, compilerSeconds: jvmCompilerSeconds(this.#pids) };
   }
 }

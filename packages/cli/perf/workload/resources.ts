@@ -6,6 +6,8 @@ import {
   BrokerRefused,
   Cluster,
   type GroupConsumer,
+  type GroupConsumerOptions,
+  type NewTopic,
   parseAddresses,
   type Producer,
   type ProducerSettings,
@@ -55,10 +57,7 @@ export class Resources implements AsyncDisposable {
     return this.#clients.reduce((sum, { meter }) => sum + meter.sentBatches, 0);
   }
 
-  async createTopic(
-    name: string,
-    layout: { readonly partitions: number; readonly replicationFactor: number | undefined },
-  ): Promise<void> {
+  async createTopic(name: string, layout: Omit<NewTopic, "name">): Promise<void> {
     // A request that times out may still create the topic.
     this.#topics.add(name);
     const { admin } = this.#connected.cluster;
@@ -85,8 +84,8 @@ export class Resources implements AsyncDisposable {
     return producer;
   }
 
-  consumer(groupId: string): GroupConsumer {
-    const consumer = this.client().consumer(groupId);
+  consumer(groupId: string, options: Omit<GroupConsumerOptions, "groupId">): GroupConsumer {
+    const consumer = this.client().consumer(groupId, options);
     this.#groups.add(groupId);
     this.#consumers.push(consumer);
     return consumer;

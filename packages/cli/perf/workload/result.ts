@@ -12,6 +12,7 @@ export interface WorkloadResult {
   readonly mbPerSecond: number;
   /** The mean of the groups. Below `mbPerSecond`, the consumers fall behind. */
   readonly consumedMbPerSecond: number;
+  readonly consumedRecordsPerSecond: number;
   readonly batchesPerSecond: number;
   /** Both latencies count from the scheduled send time. Null without a rate limit. */
   readonly ackMs: Percentiles | null;
@@ -30,6 +31,8 @@ export interface WorkloadResult {
 export interface BrokerCost {
   readonly userSeconds: number;
   readonly kernelSeconds: number;
+  /** The part of both that a JVM's JIT compiler took. It is small once the JVM is warmed up. */
+  readonly jvmCompilerSeconds?: number;
   /** CPU time per GB produced, or read from the backlog. Null if there was none. */
   readonly cpuSecondsPerGb: number | null;
   readonly cpuMicrosPerBatch: number | null;
@@ -44,12 +47,20 @@ const MIN_RATE_SHARE = 0.95;
 
 /** What kept the run from applying the intended load; null if nothing did. */
 export function bottleneckOf(result: WorkloadResult): Bottleneck {
-  const { client, targetRecordsPerSecond: target, recordsPerSecond, seconds } = result;
-  if (client.utilization > MAX_UTILIZATION) return "client";
-  if (client.sendDelayP99Ms > MAX_SEND_DELAY_MS) return "client";
-  if (target === null) return null;
+  if (isClientSaturated(result)) return "client";
+  if (result.client.sendDelayP99Ms > MAX_SEND_DELAY_MS) return "client";
+  return keptRate(result) ? null : "cluster";
+}
+
+export function isClientSaturated({ client }: WorkloadResult): boolean {
+  return client.utilization > MAX_UTILIZATION;
+}
+
+/** Whether both producers and consumers reached the target rate, if there is one. */
+export function keptRate(result: WorkloadResult): boolean {
+  const rate = Math.min(result.recordsPerSecond, result.consumedRecordsPerSecond);
   // One record may fall on either side of the measurement's end.
-  return recordsPerSecond + 1 / seconds < MIN_RATE_SHARE * target ? "cluster" : null;
+  return rate + 1 / result.seconds >= MIN_RATE_SHARE * (result.targetRecordsPerSecond ?? 0);
 }
 
 export function warningsOf(result: WorkloadResult): string[] {
@@ -67,8 +78,10 @@ function rateWarning(result: WorkloadResult): string | undefined {
   const bottleneck = bottleneckOf(result);
   if (bottleneck === null) return undefined;
   if (bottleneck === "cluster") {
-    const rates = `${number(recordsPerSecond)} of ${number(target)} records/s`;
-    return `WARNING: ${workload}: the cluster acknowledged only ${rates}.`;
+    const rate = Math.min(recordsPerSecond, result.consumedRecordsPerSecond);
+    const verb = rate < recordsPerSecond ? "delivered" : "acknowledged";
+    const rates = `${number(rate)} of ${number(target)} records/s`;
+    return `WARNING: ${workload}: the cluster ${verb} only ${rates}.`;
   }
   const delay = `, p99 send delay ${number(client.sendDelayP99Ms)} ms`;
   const evidence = `${percent(client.utilization)} busy${target === null ? "" : delay}`;

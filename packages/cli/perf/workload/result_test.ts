@@ -13,6 +13,7 @@ const GOOD: WorkloadResult = {
   recordsPerSecond: 4990,
   mbPerSecond: 5,
   consumedMbPerSecond: 5,
+  consumedRecordsPerSecond: 4990,
   batchesPerSecond: 4000,
   ackMs: null,
   endToEndMs: null,
@@ -31,6 +32,11 @@ test("a missed rate is the cluster's only if the client was neither busy nor lat
   assert.match(warningsOf(slow).join(), "the cluster acknowledged only 3,000 of 5,000 records/s");
   assert.is(bottleneckOf({ ...slow, client: { utilization: 0.99, sendDelayP99Ms: 2 } }), "client");
   assert.is(bottleneckOf({ ...slow, client: { utilization: 0.4, sendDelayP99Ms: 90 } }), "client");
+});
+
+test("the rate is also missed if only the consumers fall behind", () => {
+  const behind = { ...GOOD, consumedRecordsPerSecond: 2000 };
+  assert.match(warningsOf(behind).join(), "the cluster delivered only 2,000 of 5,000 records/s");
 });
 
 test("without a rate limit, the text shows how much was consumed", () => {

@@ -1,7 +1,14 @@
 // One run of a workload: set up, warm up, measure, and check that every record was consumed.
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { bytes, type GroupConsumer, type ProducerSettings, topic } from "@odradek/client";
+import {
+  bytes,
+  type GroupConsumer,
+  type Producer,
+  type ProducerSettings,
+  topic,
+  TransactionError,
+} from "@odradek/client";
 import { Failure } from "../../failure.ts";
 import type { Workload } from "./catalog.ts";
 import { type Counters, Measurement } from "./measurement.ts";
@@ -10,6 +17,7 @@ import { evictTopic } from "./page_cache.ts";
 import { type RecordValues, scheduledMsOf } from "./record_values.ts";
 import type { Resources } from "./resources.ts";
 import type { WorkloadResult } from "./result.ts";
+import { TimedTransactions } from "./timed_transactions.ts";
 
 export interface WorkloadRunOptions {
   readonly warmupSeconds: number;
@@ -29,8 +37,10 @@ export interface WorkloadRunOptions {
 const STALL_TIMEOUT_MS = 60_000;
 const POLL_MS = 20;
 const MAX_IN_FLIGHT_BYTES = 32 * 1024 * 1024;
+const MAX_IN_FLIGHT_RECORDS = 120_000;
 /** Without a rate limit, a longer warm-up would only fill the disk. */
 const MAX_FLOOD_WARMUP_SECONDS = 4;
+const READ_COMMITTED = { isolationLevel: "read_committed" } as const;
 const BACKLOG_PRODUCER = { lingerMs: 20, batchBytesMax: 65_536, compression: "none" } as const;
 
 export class WorkloadRun {
@@ -62,7 +72,8 @@ export class WorkloadRun {
     try {
       return await this.#run();
     } catch (error) {
-      throw this.#signal.aborted ? this.#signal.reason : error;
+      const cause: unknown = this.#signal.aborted ? this.#signal.reason : error;
+      throw cause instanceof TransactionError ? new Failure(cause.message, { cause }) : cause;
     } finally {
       this.#stop.abort();
     }
@@ -101,10 +112,11 @@ export class WorkloadRun {
 
   /** One request each stays below the controller's limit of records per operation. */
   async #createTopics(names: readonly string[]): Promise<void> {
-    const [{ partitions }, { replicationFactor }] = [this.#workload, this.#options];
+    const { partitions, topicConfigs: configs = {} } = this.#workload;
+    const { replicationFactor } = this.#options;
     for (const name of names) {
       this.#signal.throwIfAborted();
-      await this.#resources.createTopic(name, { partitions, replicationFactor });
+      await this.#resources.createTopic(name, { partitions, replicationFactor, configs });
     }
   }
 
@@ -152,11 +164,12 @@ export class WorkloadRun {
 
   /** Resolves when every group is stable, so that no rebalance falls into the measurement. */
   async #startConsumers(topics: readonly string[]): Promise<void> {
-    const { groups, members, partitions } = this.#workload;
+    const { groups, members, partitions, transactionMs } = this.#workload;
+    const options = transactionMs === undefined ? {} : READ_COMMITTED;
     const all = topics.flatMap((name) =>
       Array.from({ length: groups }, (_, group) =>
         Array.from({ length: members }, () => {
-          const consumer = this.#resources.consumer(`${name}-${group}`);
+          const consumer = this.#resources.consumer(`${name}-${group}`, options);
           void this.#inBackground(this.#consume(consumer, name));
           return consumer;
         }),
@@ -178,20 +191,29 @@ export class WorkloadRun {
         if (measurement.includes(scheduledMs)) measurement.endToEnd.add(nowMs - scheduledMs);
       }
       this.#consumed += batch.size;
+      if (this.#workload.commitsEachBatch) await consumer.commit();
     }
   }
 
-  #produce(topics: readonly string[]): Promise<void> {
-    const { producers: length, rate, recordBytes, lingerMs, compression } = this.#workload;
+  #producer(index: number): Producer | TimedTransactions {
+    const { lingerMs, compression, transactionMs } = this.#workload;
     const settings = { ...this.#options.producer, lingerMs, compression };
+    if (transactionMs === undefined) return this.#resources.producer(settings);
+    const transactionalId = `${this.#resources.prefix}-${index}`;
+    const producer = this.#resources.producer({ ...settings, transactionalId });
+    return new TimedTransactions(producer, transactionMs, (error) => this.#stop.abort(error));
+  }
+
+  #produce(topics: readonly string[]): Promise<void> {
+    const { producers: length, rate, recordBytes } = this.#workload;
     const producers = Array.from({ length }, (_, i) => ({
-      producer: this.#resources.producer(settings),
+      producer: this.#producer(i),
       topic: topics[i % topics.length] as string,
     }));
     const measurement = this.#measurement;
     return pace({
       rate,
-      maxInFlight: MAX_IN_FLIGHT_BYTES / recordBytes,
+      maxInFlight: Math.min(MAX_IN_FLIGHT_RECORDS, MAX_IN_FLIGHT_BYTES / recordBytes),
       hasMore: () => !measurement.hasEnded,
       signal: this.#signal,
       send: async (index, scheduledMs, delayMs) => {

@@ -1,122 +1,87 @@
-// Runs `odradek perf workload` against Odradek and Kafka in turn, and prints the ratios. The order
-// alternates between rounds, so that a disturbance affects both.
+// Runs `odradek perf workload` against Odradek and Kafka in turn, and prints the comparison.
 
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
-import { availableParallelism } from "node:os";
-import { text } from "node:stream/consumers";
+import { availableParallelism, cpus } from "node:os";
 import { reason } from "@odradek/base";
-import { bottleneckOf, type WorkloadResult } from "@odradek/cli/perf/workload/result";
-import { IS_KAFKA_SELECTED } from "../../../harness/java/kafka.ts";
-import { ODRADEK_COMMAND } from "../../../harness/processes.ts";
-import { Collected, type Figures, type Results } from "../results.ts";
-import { kafkaSubject, ownSubject, type Subject } from "../subjects.ts";
+import {
+  againInOwnNetwork,
+  checkNamespaces,
+  isInOwnNetwork,
+} from "../../../harness/faults/hosts.ts";
+import { IS_KAFKA_SELECTED, kafkaClasses } from "../../../harness/java/kafka.ts";
+import type { Results } from "../results.ts";
 import { tableOf } from "../table.ts";
+import { markdownOf } from "./markdown.ts";
+import { rowsOf, type Run } from "./metrics.ts";
 import { readWorkloadOptions, USAGE, type WorkloadBenchOptions } from "./options.ts";
+import { measure, warmUp } from "./rounds.ts";
+import { startTargets } from "./targets.ts";
 
 const interrupted = new AbortController();
 
 async function main(args: readonly string[]): Promise<void> {
   if (args.includes("--help")) return console.log(USAGE);
   const options = readWorkloadOptions(args);
-  const { nodes, against, json } = options;
+  if (!options.isVeth || isInOwnNetwork()) return await compare(options);
+  await checkNamespaces();
+  // The namespace has no route to a Maven repository.
+  if (IS_KAFKA_SELECTED) await kafkaClasses();
+  process.exitCode = await againInOwnNetwork({ forwardsSignals: true });
+}
+
+async function compare(options: WorkloadBenchOptions): Promise<void> {
+  const { against, json, rounds } = options;
+  const { signal } = interrupted;
   const before = against === undefined ? undefined : JSON.parse(readFileSync(against, "utf8"));
-  // Kafka runs in the background, and would outlive a bench that a signal kills.
+  // The brokers would outlive a bench that a signal kills.
   for (const name of ["SIGINT", "SIGTERM", "SIGHUP"]) {
     process.on(name, () => interrupted.abort(new Error("Interrupted")));
   }
-  await using started = new AsyncDisposableStack();
-  const adopt = (subject: Subject): Subject => started.adopt(subject, () => subject.end());
-  const subjects: Subject[] = [];
-  for (const reactors of options.reactors) {
-    subjects.push(adopt(await ownSubject(reactors, { nodes, isTls: false })));
-  }
-  if (IS_KAFKA_SELECTED) subjects.push(adopt(await kafkaSubject(nodes)));
-  else console.error("Measuring Odradek alone: set KAFKA_VERSION or KAFKA_HOME to compare");
-  const results = await measureAll(subjects, options);
-  if (json !== undefined) writeFileSync(json, `${JSON.stringify(results, undefined, 1)}\n`);
-  console.log(tableOf(results, before));
-}
-
-async function measureAll(
-  subjects: readonly Subject[],
-  { rounds, workloads, firstSeconds, perfFlags }: WorkloadBenchOptions,
-): Promise<Results> {
-  for (const subject of subjects) {
-    console.error(`warming up ${subject.name} for ${firstSeconds} s`);
-    await perf(subject, [...perfFlags, "--warmup", `${firstSeconds}`, "--duration", "0.5"]);
-  }
-  const collected = new Collected();
-  for (const workload of workloads) {
-    for (let round = 0; round < rounds; round++) {
-      for (const subject of round % 2 === 0 ? subjects : subjects.toReversed()) {
-        console.error(`${workload}, round ${round + 1} of ${rounds}: ${subject.name}`);
-        try {
-          const result = await perf(subject, ["--workload", workload, ...perfFlags]);
-          collected.add(workload, { subject: subject.name, round }, metricsOf(result));
-        } catch (error) {
-          interrupted.signal.throwIfAborted();
-          // The other results of a long run remain useful.
-          console.error(`FAILED: ${reason(error)}`);
-          process.exitCode = 1;
-        }
-      }
-    }
-  }
-  return {
+  await using cleanup = new AsyncDisposableStack();
+  const targets = await startTargets(options, cleanup, signal);
+  const subjects = targets.map(({ name }) => name);
+  const runs: Run[] = [];
+  const results = (): Results => ({
     when: new Date().toISOString(),
     node: process.version,
     processors: availableParallelism(),
     rounds,
-    subjects: subjects.map(({ name }) => name),
-    rows: collected.rows,
-  };
-}
-
-async function perf(subject: Subject, flags: readonly string[]): Promise<WorkloadResult> {
-  const { name, addresses, pids, folder } = subject;
-  interrupted.signal.throwIfAborted();
-  const args = [
-    ...["--bootstrap-server", addresses.map(({ host, port }) => `${host}:${port}`).join(",")],
-    ...["--replication-factor", `${addresses.length}`, "--broker-pid", pids.join(",")],
-    ...(folder === undefined ? [] : ["--log-dir", folder]),
-  ];
-  const [node = "", ...launcher] = ODRADEK_COMMAND;
-  // Ctrl-C may have stopped the brokers too. Their data is deleted anyway, so no cleanup is needed.
-  const child = spawn(node, [...launcher, "perf", "workload", "--json", ...args, ...flags], {
-    stdio: ["ignore", "pipe", "inherit"],
-    signal: interrupted.signal,
-    killSignal: "SIGKILL",
+    subjects,
+    rows: rowsOf(runs, "valid"),
   });
-  const [output, [code]] = await Promise.all([text(child.stdout), once(child, "exit")]);
-  if (code !== 0) throw new Error(`odradek perf workload exited with ${code} against ${name}`);
-  return JSON.parse(output).workloads[0];
+  for (const target of targets) await warmUp(target, options, signal);
+  try {
+    for await (const run of measure(targets, options, signal)) {
+      runs.push(run);
+      if (run.result === null) process.exitCode = 1;
+    }
+  } finally {
+    // The completed runs are reported after an interruption too.
+    console.log(tableOf(results(), before));
+    printComparisons(runs, subjects, options);
+    if (json !== undefined) {
+      writeFileSync(json, `${JSON.stringify({ ...results(), runs }, undefined, 1)}\n`);
+    }
+  }
 }
 
-function metricsOf(result: WorkloadResult): Figures {
-  const { broker, ackMs, endToEndMs } = result;
-  const cpuSeconds = broker === null ? 0 : broker.userSeconds + broker.kernelSeconds;
-  const metrics = {
-    "CPU s/GB": broker?.cpuSecondsPerGb,
-    "CPU µs/batch": broker?.cpuMicrosPerBatch,
-    "kernel % of CPU": broker && cpuSeconds > 0 ? (100 * broker.kernelSeconds) / cpuSeconds : null,
-    "memory MB": broker?.memoryMb,
-    "produced MB/s": result.mbPerSecond,
-    "consumed MB/s": result.consumedMbPerSecond,
-    "backlog MB/s": result.backlogMbPerSecond,
-    "ack p50 ms": ackMs?.p50,
-    "ack p99 ms": ackMs?.p99,
-    "end-to-end p50 ms": endToEndMs?.p50,
-    "end-to-end p99 ms": endToEndMs?.p99,
-    "client busy %": 100 * result.client.utilization,
-    "client fell behind (1: yes)": Number(bottleneckOf(result) === "client"),
-  };
-  return Object.fromEntries(
-    Object.entries(metrics).flatMap(([name, value]) =>
-      typeof value === "number" ? [[name, value]] : [],
-    ),
-  );
+function printComparisons(
+  runs: readonly Run[],
+  subjects: readonly string[],
+  { nodes, isSecure, isVeth }: WorkloadBenchOptions,
+): void {
+  const baseline = subjects.at(-1) ?? "";
+  const setup = [
+    nodes === 1 ? "one node" : `${nodes} nodes`,
+    isSecure ? "SASL_SSL with ACLs" : "plaintext",
+    isVeth ? "veth" : "loopback",
+    `${availableParallelism()} cores (${cpus()[0]?.model})`,
+  ];
+  for (const subject of subjects.slice(0, -1)) {
+    console.log(`\nOdradek with ${subject} ÷ ${baseline}: ${setup.join(", ")}.`);
+    console.log("Each ratio is followed by both absolute values.\n");
+    console.log(markdownOf(runs, [subject, baseline]));
+  }
 }
 
 try {

@@ -18,4 +18,12 @@ test("a pattern that matches no workload is rejected", () => {
   assert.throws(() => readWorkloadOptions(["--only", "steam"]), /matches none of stream, /);
 });
 
+test("--scale has a default and exceptions, and --rate-factor multiplies both", () => {
+  const { scaleOf } = readWorkloadOptions("--scale tiny=0.2,0.5 -- --rate-factor 2".split(" "));
+  assert.equal(["stream", "tiny"].map(scaleOf), [1, 0.4]);
+  for (const scale of ["0", "tin=1", "tiny=", "fast"]) {
+    assert.throws(() => readWorkloadOptions(["--scale", scale]), /Invalid --scale/);
+  }
+});
+
 test.run();
