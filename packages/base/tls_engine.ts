@@ -40,7 +40,7 @@ export interface Decrypted {
   readonly end: "close_notify" | TlsError | undefined;
 }
 
-/** One end of a connection. It must not be used after `free` or `detach`. */
+/** One end of a connection, until `free` or `detach`. A call takes at most 512 KB. */
 export interface TlsEngine {
   readonly isHandshakeComplete: boolean;
   readonly isSessionReused: boolean;

@@ -84,6 +84,17 @@ test("a corrupt record or close_notify ends the input of only its own engine", (
   }
 });
 
+test("a call takes 512 KB, and an oversized one leaves no bytes for another engine", () => {
+  for (const material of VERSIONS.map(materialOf)) {
+    const [failing, { client, server }] = [enginePair(material), enginePair(material)];
+    assert.throws(() => failing.client.encrypt(pattern(2_000_000, 1)));
+    assert.throws(() => failing.server.decrypt(pattern(2_000_000, 1)), /fits into the TLS buffer/);
+    for (const sent of [1, 2, 3].map((step) => pattern(512 * 1024, step))) {
+      assert.ok(sent.equals(server.decrypt(client.encrypt(sent).slice()).plaintext));
+    }
+  }
+});
+
 /** Returns records that carry only key updates, each of which requests one from the peer. */
 function keyUpdates(pair: { client: TlsEngine }, count: number): Buffer {
   const update = koffi.load(null).func("int SSL_key_update(void *, int)");

@@ -65,19 +65,19 @@ export class OpenSslEngine implements TlsEngine {
     const wasEstablished = this.isHandshakeComplete;
     const target = buffers.plaintextFor(bytes.length);
     openSsl.ERR_clear_error();
-    if (openSsl.BIO_write(buffers.input, bytes, bytes.length) < bytes.length) {
-      return { plaintext: NOTHING, reply: NOTHING, end: takeError(openSsl) };
-    }
+    buffers.setInput(bytes);
     let end = wasEstablished ? undefined : this.#continueHandshake();
     let length = 0;
     let emptyReads = 0;
+    let hasInput = wasEstablished ? bytes.length > 0 : buffers.hasInput;
     // OpenSSL does not read ahead, and `target` holds any record: no plaintext stays behind.
-    while (end === undefined && buffers.hasInput) {
+    while (end === undefined && hasInput) {
       const rest = length === 0 ? target : target.subarray(length);
       const result = openSsl.SSL_read(ssl, rest, rest.length);
       if (result > 0) length += result;
       else end = this.#endOf(result);
       if (result <= 0 && ++emptyReads > EMPTY_READS_MAX) end ??= tlsError("too many key updates");
+      hasInput = buffers.hasInput;
     }
     if (end !== undefined) buffers.discardInput();
     const output = buffers.takeOutput();

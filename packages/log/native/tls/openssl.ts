@@ -8,7 +8,9 @@ const PROTOTYPES = {
   BIO_ctrl: "long (void *, int, long, void *)",
   BIO_free: "int (void *)",
   BIO_new: "void *(void *)",
-  BIO_read: "int (void *, void *, int)",
+  BIO_new_bio_pair: "int (void *, size_t, void *, size_t)",
+  BIO_nread: "int (void *, void *, int)",
+  BIO_nwrite0: "int (void *, void *)",
   BIO_s_mem: "void *()",
   BIO_up_ref: "int (void *)",
   BIO_write: "int (void *, const void *, int)",
@@ -62,7 +64,7 @@ type Result<Prototype> = Prototype extends `void *(${string}`
 
 export type OpenSsl = {
   readonly [Name in keyof typeof PROTOTYPES]: (
-    ...args: (bigint | number | string | Uint8Array | null)[]
+    ...args: (bigint | number | string | Uint8Array | BigUint64Array | null)[]
   ) => Result<(typeof PROTOTYPES)[Name]>;
 };
 
