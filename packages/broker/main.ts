@@ -10,6 +10,7 @@ import { diskFiles } from "@odradek/log/disk/files";
 import { ForeignWindows } from "@odradek/log/disk/foreign_windows";
 import { windowShare } from "@odradek/log/disk/windows";
 import { nativeDecoders } from "@odradek/log/native/codecs/decoders";
+import { NativeZstdEncoder } from "@odradek/log/native/codecs/zstd_encoder";
 import { duplicate } from "@odradek/log/native/duplicate";
 import { threadTimes } from "@odradek/log/native/process/thread_times";
 import { nativeTls } from "@odradek/log/native/tls/engines";
@@ -38,6 +39,7 @@ import {
   ThreadCounters,
 } from "@odradek/network";
 import { nativeTransport } from "@odradek/network/transport";
+import { useZstdEncoder } from "@odradek/protocol/records/compression";
 import { Decompressor, useDecompressor } from "@odradek/protocol/records/decoding/decompressor";
 import { useKernelWarnings } from "@odradek/protocol/wire/wasm";
 import type { LogDirectory } from "./partitions/log_directories.ts";
@@ -113,6 +115,7 @@ export type FeedMessage =
 /** `warn` reports each codec that falls back to slower code on this thread. */
 function tuneThread(warn: (message: string) => void): void {
   useDecompressor(new Decompressor(systemClock, nativeDecoders(warn)));
+  useZstdEncoder(new NativeZstdEncoder(systemClock, warn));
   useKernelWarnings(warn);
   omitRefusalStackTraces();
 }

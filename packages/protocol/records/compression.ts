@@ -149,6 +149,28 @@ export function compress(
   }
 }
 
+export interface ZstdEncoder {
+  /** Returns a frame that is valid until the next call, or undefined. Level 0 is the default. */
+  encode(bytes: Uint8Array, level: number): Uint8Array | undefined;
+}
+
+let zstdEncoder: ZstdEncoder | undefined;
+
+/** Sets the encoder of `compressTransiently` on this thread. */
+export function useZstdEncoder(encoder: ZstdEncoder | undefined): void {
+  zstdEncoder = encoder;
+}
+
+/** Like `compress`, but the next call may overwrite the result. */
+export function compressTransiently(
+  codec: number,
+  bytes: Uint8Array,
+  options: CompressOptions,
+): Uint8Array {
+  const encoder = codecName(codec) === "zstd" ? zstdEncoder : undefined;
+  return encoder?.encode(bytes, options.level ?? 0) ?? compress(codec, bytes, options);
+}
+
 export function zstdOptions(level: number | undefined): ZstdOptions {
   if (level === undefined) return {};
   return { params: { [zlib().constants.ZSTD_c_compressionLevel]: level } };

@@ -3,7 +3,7 @@
 
 import type { TopicCompression, TopicConfig } from "@odradek/metadata/configs/mod";
 import { Batch, BATCH_HEADER_BYTES, writeHeader } from "@odradek/protocol/records/batch";
-import { CODECS, compress } from "@odradek/protocol/records/compression";
+import { CODECS, compressTransiently } from "@odradek/protocol/records/compression";
 import { strictPieces } from "@odradek/protocol/records/decoding/strict";
 import { headsOf, readLargeBatch, type SomeRecords } from "@odradek/protocol/records/large_batch";
 import { recordBytes } from "@odradek/protocol/records/record";
@@ -108,7 +108,8 @@ export function recompress(
 ): Batch {
   const { codec, level } = codecFor(batch, compression);
   if (codec === batch.codec) return batch;
-  return withPayload(batch, codec, compress(codec, records ?? recordBytes(batch), level));
+  const payload = compressTransiently(codec, records ?? recordBytes(batch), level);
+  return withPayload(batch, codec, payload);
 }
 
 export function codecFor(
