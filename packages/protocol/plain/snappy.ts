@@ -9,9 +9,9 @@ import { type BlockRange, copy16, MATCH_STEP_BYTES, NOT_DECODED, Workspace } fro
 const LITERAL = 0;
 const NEAR_COPY = 1;
 const COPY = 2;
-const FAR_COPY = 3;
+export const FAR_COPY = 3;
 /** Literals up to this length have it in their tag. */
-const SHORT_LITERAL = 60;
+export const SHORT_LITERAL = 60;
 const COPY_MAX = 64;
 
 export function compressSnappy(bytes: Uint8Array): Uint8Array {
@@ -53,19 +53,33 @@ export function uncompressSnappy(bytes: Uint8Array, length: number): Uint8Array 
   throw new Malformed("Cannot read snappy: a block is corrupt");
 }
 
+/** Decodes literals and copies, which must end at `outputLimit`. Returns that, or NOT_DECODED. */
+export type DecodeElements = (space: Workspace, range: BlockRange) => number;
+
 /** Returns the end of the output, or NOT_DECODED. */
-export function decodeSnappyBlock(space: Workspace, range: BlockRange): number {
-  const { bytes, view } = space;
-  const { inputEnd, historyStart } = range;
-  let { inputStart: at, outputStart: end } = range;
+export function decodeSnappyBlock(
+  space: Workspace,
+  range: BlockRange,
+  decode: DecodeElements = decodeElements,
+): number {
+  const { bytes } = space;
+  const { inputEnd, outputStart, historyStart } = range;
+  let at = range.inputStart;
   let declared = 0;
   for (let shift = 0, byte = 0x80; byte >= 0x80; shift += 7) {
     if (at === inputEnd || shift > 28) return NOT_DECODED;
     byte = bytes[at++] as number;
     declared += (byte & 0x7f) * (1 << shift);
   }
-  if (declared > range.outputLimit - end) return NOT_DECODED;
-  const outputEnd = (end + declared) | 0;
+  if (declared > range.outputLimit - outputStart) return NOT_DECODED;
+  const outputLimit = (outputStart + declared) | 0;
+  return decode(space, { inputStart: at, inputEnd, outputStart, outputLimit, historyStart });
+}
+
+function decodeElements(space: Workspace, range: BlockRange): number {
+  const { bytes, view } = space;
+  const { inputEnd, outputLimit: outputEnd, historyStart } = range;
+  let { inputStart: at, outputStart: end } = range;
   while (at < inputEnd) {
     const tag = bytes[at++] as number;
     const form = FORMS[tag] as number;
@@ -103,7 +117,7 @@ const SHORT_BYTES = 32;
 const OTHER_LENGTH = 0xff;
 
 /** By tag: the output length, the input bytes after the tag << 8, the tag's distance bits << 16. */
-const FORMS = Int32Array.from({ length: 256 }, (_, tag) => {
+export const FORMS: Int32Array = Int32Array.from({ length: 256 }, (_, tag) => {
   const length = 1 + (tag >>> 2);
   switch (tag & 3) {
     case LITERAL:

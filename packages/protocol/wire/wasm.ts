@@ -33,7 +33,7 @@ const SECTION = { types: 1, functions: 3, memories: 5, exports: 7, code: 10 };
 const EXPORT = { function: 0, memory: 2 };
 const [I32, FUNCTION, VOID, SIMD] = [0x7f, 0x60, 0x40, 0xfd];
 const [LOOP, IF, ELSE, END, BRANCH_IF, RETURN] = [0x03, 0x04, 0x05, 0x0b, 0x0d, 0x0f];
-const [GET, SET, CONSTANT] = [0x20, 0x21, 0x41];
+const [SELECT, GET, SET, CONSTANT] = [0x1b, 0x20, 0x21, 0x41];
 
 let warn: ((message: string) => void) | undefined;
 
@@ -99,17 +99,20 @@ function load(...opcode: number[]): (address: Operand, offset?: number) => Code 
 
 export const equal = binary(0x46);
 export const less = binary(0x48);
+export const lessUnsigned = binary(0x49);
 export const greater = binary(0x4a);
 export const add = binary(0x6a);
 export const subtract = binary(0x6b);
 export const remainder = binary(0x6f);
 export const and = binary(0x71);
 export const or = binary(0x72);
+export const shiftLeft = binary(0x74);
 export const shiftRight = binary(0x76);
 export const xorVectors = binary(SIMD, 0x51);
 export const loadUint8 = load(0x2d);
 /** Little-endian. */
 export const loadUint16 = load(0x2f);
+export const loadInt32 = load(0x28);
 /** Loads 16 bytes. */
 export const loadVector = load(SIMD, 0x00);
 /** Takes the address and the value, as does `storeVector`. */
@@ -122,6 +125,11 @@ export function set(variable: Variable, value: Operand): Code {
 
 export function increase(variable: Variable, by: Operand): Code {
   return set(variable, add(variable, by));
+}
+
+/** Evaluates both values, and needs no branch. */
+export function select(condition: Operand, ifTrue: Operand, ifFalse: Operand): Code {
+  return [...codeOf(ifTrue), ...codeOf(ifFalse), ...codeOf(condition), SELECT];
 }
 
 export function when(condition: Operand, body: readonly Code[], other: readonly Code[] = []): Code {

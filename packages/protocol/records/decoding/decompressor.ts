@@ -11,10 +11,10 @@ import { CODECS, type CodecName, declaresMore } from "../compression.ts";
 import { AT_ONCE_BYTES_MAX } from "../record.ts";
 import type { Batch } from "../record_batch.ts";
 import { decodeLz4Frame, decodeSnappy } from "./frames.ts";
-import { createLz4Kernel, type DecodeLz4 } from "./lz4_kernel.ts";
+import type { Kernel } from "./kernel.ts";
+import { createLz4Kernel } from "./lz4_kernel.ts";
+import { createSnappyKernel } from "./snappy_kernel.ts";
 import { checkFraming, decompressStrictly } from "./strict.ts";
-
-const LZ4 = 3;
 
 /** Payloads up to this size leave so little memory resident that it is kept. */
 const KEPT_BYTES = 256 * 1024;
@@ -39,6 +39,11 @@ const PORTABLE: DecoderFactories = {
   snappy: () => ({ decode: decodeSnappy }),
 };
 
+const KERNELS: Partial<Record<CodecName, () => Kernel | undefined>> = {
+  lz4: createLz4Kernel,
+  snappy: createSnappyKernel,
+};
+
 export class Decompressor {
   readonly #clock: Clock;
   readonly #factories: DecoderFactories;
@@ -47,8 +52,8 @@ export class Decompressor {
   /** Only the pages that payloads have touched are resident. */
   #space: Workspace | undefined;
   #isReleaseScheduled = false;
-  /** Null: the runtime cannot run it. */
-  #lz4Kernel: DecodeLz4 | null | undefined;
+  /** By codec number; null: there is none, or the runtime cannot run it. */
+  readonly #kernels: (Kernel | null | undefined)[] = CODECS.map(() => undefined);
 
   constructor(clock: Clock, native: DecoderFactories = {}) {
     this.#clock = clock;
@@ -63,8 +68,7 @@ export class Decompressor {
     const decoder = this.#decoderOf(codec);
     try {
       if (decoder === null || isTooLarge(codec, payload)) return undefined;
-      const small = codec === LZ4 ? this.#decodeSmallLz4(payload) : undefined;
-      const content = small ?? this.#decode(decoder, payload);
+      const content = this.#kernelOf(codec)?.(payload) ?? this.#decode(decoder, payload);
       if (content !== undefined) checkFraming(codec, payload, content.length);
       return content;
     } catch (error) {
@@ -73,9 +77,10 @@ export class Decompressor {
     }
   }
 
-  #decodeSmallLz4(payload: Uint8Array): Uint8Array | undefined {
-    if (this.#lz4Kernel === undefined) this.#lz4Kernel = createLz4Kernel() ?? null;
-    return this.#lz4Kernel?.(payload);
+  #kernelOf(codec: number): Kernel | null {
+    const known = this.#kernels[codec];
+    if (known !== undefined) return known;
+    return (this.#kernels[codec] = KERNELS[CODECS[codec] as CodecName]?.() ?? null);
   }
 
   #decode(decoder: Decoder, payload: Uint8Array): Uint8Array | undefined {

@@ -3,7 +3,7 @@
 
 import { LAST_MATCH_MARGIN } from "../../plain/copies.ts";
 import { decodeLz4Block } from "../../plain/lz4.ts";
-import { decodeSnappyBlock } from "../../plain/snappy.ts";
+import { type DecodeElements, decodeSnappyBlock } from "../../plain/snappy.ts";
 import { type BlockRange, NOT_DECODED, type Workspace } from "../../plain/workspace.ts";
 import { xxh32 } from "../../plain/xxh32.ts";
 import { Malformed } from "../../wire/malformed.ts";
@@ -51,11 +51,11 @@ function copyBlock({ bytes }: Workspace, range: BlockRange): number {
 }
 
 /** Returns the output length of a raw block or of Xerial's framing, or NOT_DECODED. */
-export function decodeSnappy(space: Workspace): number {
+export function decodeSnappy(space: Workspace, decode?: DecodeElements): number {
   const { view, inputStart, inputEnd, outputBytesMax: outputLimit } = space;
   if (!hasXerialHeader(space)) {
     const range = blockRange(inputStart, inputEnd, { outputStart: 0, outputLimit });
-    return decodeSnappyBlock(space, range);
+    return decodeSnappyBlock(space, range, decode);
   }
   let length = 0;
   for (let at = inputStart + XERIAL_HEADER_BYTES; at < inputEnd && length !== NOT_DECODED; ) {
@@ -63,7 +63,7 @@ export function decodeSnappy(space: Workspace): number {
     at += 4;
     if (size < 0 || size > inputEnd - at) return NOT_DECODED;
     const range = blockRange(at, at + size, { outputStart: length, outputLimit });
-    length = decodeSnappyBlock(space, range);
+    length = decodeSnappyBlock(space, range, decode);
     at += size;
   }
   return length;

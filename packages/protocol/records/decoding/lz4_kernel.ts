@@ -2,37 +2,24 @@
 // Both accept the same blocks.
 
 import { LAST_LITERALS } from "../../plain/copies.ts";
-import { NOT_DECODED, Workspace } from "../../plain/workspace.ts";
+import { NOT_DECODED } from "../../plain/workspace.ts";
 import * as wasm from "../../wire/wasm.ts";
 import { type DecodeLz4Block, decodeLz4Frame } from "./frames.ts";
+import { type Kernel, kernelOver, PAGES } from "./kernel.ts";
 
-/** WebAssembly memory cannot be freed at will, so it is small, and kept. */
-const OUTPUT_BYTES_MAX = 1024 * 1024;
-const INPUT_BYTES_MAX = 512 * 1024;
-/** One more page holds the workspace's padding. */
-const PAGES = (OUTPUT_BYTES_MAX + INPUT_BYTES_MAX) / 65_536 + 1;
 const LENGTH_MAX = 15;
 const COPY_MIN = 4;
 const VECTOR_BYTES = 16;
 
-/** The result is valid until the next call. Undefined: the payload is invalid or too large. */
-export type DecodeLz4 = (payload: Uint8Array) => Uint8Array | undefined;
-
 /** Undefined if the runtime cannot run it. */
-export function createLz4Kernel(): DecodeLz4 | undefined {
+export function createLz4Kernel(): Kernel | undefined {
   const source = { pages: PAGES, parameters: 5, variables: 13, body: block() };
   const kernel = wasm.instantiate("Validating lz4 batches", source);
   if (kernel === undefined) return undefined;
   const { memory, run } = kernel;
-  const space = new Workspace(OUTPUT_BYTES_MAX, INPUT_BYTES_MAX, memory.buffer);
   const decodeBlock: DecodeLz4Block = (_, range, startMax) =>
     run(range.inputStart, range.inputEnd, range.outputStart, range.outputLimit, startMax);
-  return (payload) => {
-    if (payload.length > INPUT_BYTES_MAX) return undefined;
-    space.load(payload);
-    const length = decodeLz4Frame(space, decodeBlock);
-    return length === NOT_DECODED ? undefined : space.bytes.subarray(0, length);
-  };
+  return kernelOver(memory.buffer, (space) => decodeLz4Frame(space, decodeBlock));
 }
 
 const { add, and, doWhile, equal, greater, increase, less, or, returnIf, set, subtract, when } =
