@@ -80,13 +80,25 @@ function coveredName({ patternType, resourceName }: AclImage): string {
   return resourceName === ANY_NAME ? NOBODYS : resourceName;
 }
 
-function attemptOf({
-  principal: { type, name },
-  host,
-  operation,
-}: Omit<AccessQuestion, "resource">): AclAttempt {
-  const code = ACL_OPERATIONS[operation];
-  return { principal: `${type}:${name}`, host: hostText(host), operation: code };
+/** A client's principal and host as ACLs spell them, and the address that `host` was made from. */
+interface ClientNames {
+  readonly principal: string;
+  readonly host: string;
+  readonly address: string;
+}
+
+/** Building and hashing these strings costs more than the rest of a decision. */
+const clientNames = new WeakMap<AccessQuestion["principal"], ClientNames>();
+
+function attemptOf(request: Omit<AccessQuestion, "resource">): AclAttempt {
+  const { principal, host: address, operation } = request;
+  let names = clientNames.get(principal);
+  if (names === undefined || names.address !== address) {
+    const text = names?.principal ?? `${principal.type}:${principal.name}`;
+    names = { principal: text, host: hostText(address), address };
+    clientNames.set(principal, names);
+  }
+  return { principal: names.principal, host: names.host, operation: ACL_OPERATIONS[operation] };
 }
 
 function decideFor(

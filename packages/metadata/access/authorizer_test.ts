@@ -36,6 +36,15 @@ function questionOf(text: string): AccessQuestion {
   };
 }
 
+test("decisions for one principal object follow its host and the current ACLs", () => {
+  const request = questionOf("bob Read Topic t");
+  const rules = rulesOf(aclsOf("Allow User:bob Read Topic t ::1"));
+  const isAllowed = (host: string) => decide(rules, { ...request, host }).isAllowed;
+  assert.equal(["::1", "::2", "0::1"].map(isAllowed), [true, false, true]);
+  rules.acls.follow(aclsOf());
+  assert.not.ok(isAllowed("0::1"));
+});
+
 test("decide lets denials win, and takes principals, names, prefixes and hosts as they are", () => {
   const table: [acls: AclText[], allowed: string[], denied: string[]][] = [
     [[], [], ["bob Read Topic t"]],

@@ -45,8 +45,10 @@ export function accessHooks<Decision extends { readonly isAllowed: boolean }>(
   { lines = SILENT, counters }: AccessRecords,
 ): Hooks {
   const log = new AccessLog(lines, (decision: Decision) => authorizer.ruleText(decision));
-  const decide = (context: RequestContext, operation: Operation, resource: Resource): Decision =>
-    authorizer.decide({ ...requestOf(context), operation, resource });
+  const decide = (context: RequestContext, operation: Operation, resource: Resource): Decision => {
+    const { principal, clientAddress: host } = context.connection;
+    return authorizer.decide({ principal, host, operation, resource });
+  };
   return {
     authorize(context, operation, resource) {
       if (isThisBroker(context)) return true;
