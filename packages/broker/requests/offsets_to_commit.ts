@@ -8,7 +8,6 @@ import { type ErrorName, errors } from "@odradek/protocol/errors";
 import type { OffsetCommitRequest } from "@odradek/protocol/messages/offset_commit";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { CommittedReply, OffsetToCommit } from "../groups/commands.ts";
-import { perTopic } from "./per_partition.ts";
 import type { Services } from "./services.ts";
 import { withPartition, resolveTopic, type TopicError } from "./topics.ts";
 
@@ -46,12 +45,15 @@ export async function commitOffsets(
   context: RequestContext,
   { topics, isById, keep }: OffsetsToCommit,
 ): Promise<CommitTopicAnswer[]> {
-  const parts = topics.flatMap(({ name, topicId, partitions }) => {
+  const parts: Part[] = [];
+  for (const { name, topicId, partitions } of topics) {
     const access = { operation: "Read", name, id: isById ? topicId : undefined } as const;
-    return partitions.map((one) => prepared(resolveTopic(services, context, access), one));
-  });
+    for (const one of partitions) {
+      parts.push(prepared(resolveTopic(services, context, access), one));
+    }
+  }
   const left = parts.filter(({ offset }) => offset !== undefined);
-  const offsets = left.flatMap(({ offset }) => (offset === undefined ? [] : [offset]));
+  const offsets = left.map(({ offset }) => offset as OffsetToCommit);
   if (offsets.length > OFFSETS_MAX) {
     for (const part of left) part.error = "INVALID_COMMIT_OFFSET_SIZE";
   } else if (offsets.length > 0) {
@@ -68,11 +70,13 @@ export function commitAnswers(
   errorOf: () => ErrorName,
 ): CommitTopicAnswer[] {
   const topics = asked.filter(({ partitions }) => partitions.length > 0);
-  const answers = topics.flatMap(({ partitions }) =>
-    partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode: errors[errorOf()].code })),
-  );
-  const byTopic = perTopic(topics, ({ partitions }) => partitions.length, answers);
-  return byTopic.map(([{ name, topicId }, partitions]) => ({ name, topicId, partitions }));
+  return topics.map(({ name, topicId, partitions }) => ({
+    name,
+    topicId,
+    partitions: partitions.map(({ partitionIndex }) => {
+      return { partitionIndex, errorCode: errors[errorOf()].code };
+    }),
+  }));
 }
 
 async function outcomesOf(

@@ -9,6 +9,10 @@ import { Reader } from "@odradek/protocol/wire/reader";
 const ABORT = 0;
 const COMMIT = 1;
 
+/** Both begin with version 0. They are reused, since `buildBatch` copies them. */
+const MARKER_KEY = Buffer.alloc(4);
+const MARKER_VALUE = Buffer.alloc(6);
+
 /** The end of a transaction, as its marker says. */
 export interface TransactionEnd {
   readonly producerId: number;
@@ -26,12 +30,10 @@ export interface Marker extends TransactionEnd {
 /** A batch that ends a transaction, as its coordinator has every leader write it. */
 export function buildMarker(marker: Omit<Marker, "offset">): Batch {
   const { producerId, epoch, coordinatorEpoch, timestamp, isCommit } = marker;
-  const key = new Uint8Array(4);
-  new DataView(key.buffer).setInt16(2, isCommit ? COMMIT : ABORT);
-  const value = new Uint8Array(6);
-  new DataView(value.buffer).setInt32(2, coordinatorEpoch);
+  MARKER_KEY.writeInt16BE(isCommit ? COMMIT : ABORT, 2);
+  MARKER_VALUE.writeInt32BE(coordinatorEpoch, 2);
   const header = { producerId, producerEpoch: epoch, isTransactional: true, isControl: true };
-  return new Batch(buildBatch([{ key, value, timestamp }], header));
+  return new Batch(buildBatch([{ key: MARKER_KEY, value: MARKER_VALUE, timestamp }], header));
 }
 
 /** Undefined for data batches and for control batches that end no transaction. */

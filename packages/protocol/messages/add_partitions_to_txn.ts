@@ -33,6 +33,7 @@ export const AddPartitionsToTxn = api({
   name: "AddPartitionsToTxn",
   versions: [0, 5],
   flexibleSince: 3,
+  isFrequent: true,
   request: {
     transactions: array({
       transactionalId: string,

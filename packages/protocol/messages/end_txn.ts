@@ -18,6 +18,7 @@ export const EndTxn = api({
   name: "EndTxn",
   versions: [0, 5],
   flexibleSince: 3,
+  isFrequent: true,
   request: {
     transactionalId: string,
     producerId: int64,

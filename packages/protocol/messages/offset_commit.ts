@@ -28,6 +28,7 @@ export const OffsetCommit = api({
   name: "OffsetCommit",
   versions: [2, 10],
   flexibleSince: 8,
+  isFrequent: true,
   request: {
     groupId: string,
     /** Generation in a classic group, member epoch in a consumer group; -1: not a member. */

@@ -33,6 +33,7 @@ export const TxnOffsetCommit = api({
   name: "TxnOffsetCommit",
   versions: [0, 6],
   flexibleSince: 3,
+  isFrequent: true,
   request: {
     transactionalId: string,
     groupId: string,

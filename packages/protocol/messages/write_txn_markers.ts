@@ -31,6 +31,7 @@ export const WriteTxnMarkers = api({
   name: "WriteTxnMarkers",
   versions: [1, 2],
   flexibleSince: 1,
+  isFrequent: true,
   request: { markers: array(marker) },
   response: {
     markers: array({

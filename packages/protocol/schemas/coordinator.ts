@@ -11,9 +11,8 @@ import {
 } from "../schema/mod.ts";
 import { Malformed } from "../wire/malformed.ts";
 import { Reader } from "../wire/reader.ts";
-import { Writer } from "../wire/writer.ts";
 import type { KeyValue } from "./key_value.ts";
-import { decodeVersioned, type Encodes, encodeVersioned } from "./versioned.ts";
+import { decodeVersioned, type Encodes, encodePrefixed, encodeVersioned } from "./versioned.ts";
 
 /** Any kind of coordinator record. */
 export interface AnyCoordinatorRecordSchema {
@@ -61,7 +60,7 @@ export function coordinatorRecord<Name extends string, K extends Shape, V extend
     type,
     name,
     // Keys are compared as bytes by compaction, so they never got a second version.
-    key: schema({ name: `${name}Key`, versions: [0, 0], fields: key }),
+    key: schema({ name: `${name}Key`, versions: [0, 0], fields: key, isFrequent: value.isFrequent }),
     value: schema({ ...value, name: `${name}Value` }),
   };
 }
@@ -81,10 +80,7 @@ export function encodeCoordinatorKey<K>(
   record: { readonly type: number; readonly key: Encodes<K> },
   key: NoInfer<K>,
 ): Uint8Array {
-  const writer = new Writer(64);
-  writer.int16(record.type);
-  record.key.codec(0).write(writer, key);
-  return writer.finishWhole();
+  return encodePrefixed(record.type, record.key.codec(0), key);
 }
 
 /** Of a record with a value; a tombstone is `encodeCoordinatorKey` and null. */

@@ -4,7 +4,7 @@
 import type { AnySchema, Codec } from "../schema/mod.ts";
 import { Malformed } from "../wire/malformed.ts";
 import { Reader } from "../wire/reader.ts";
-import { Writer } from "../wire/writer.ts";
+import { Slab, Writer } from "../wire/writer.ts";
 
 /** Of a schema, what it takes to write its messages. */
 export interface Encodes<Write> extends AnySchema {
@@ -21,10 +21,24 @@ export function encodeVersioned<Write>(
   draft: NoInfer<Write>,
   version: number,
 ): Uint8Array {
-  const writer = new Writer();
-  writer.int16(version);
-  schema.codec(version).write(writer, draft);
-  return writer.finishWhole();
+  return encodePrefixed(version, schema.codec(version), draft);
+}
+
+/** A buffer for each record would cost more than encoding it. */
+const scratch = new Slab();
+
+/** Encodes an int16 and a struct. The result shares no memory. */
+export function encodePrefixed<Write>(
+  prefix: number,
+  codec: ReturnType<Encodes<Write>["codec"]>,
+  draft: Write,
+): Uint8Array {
+  const writer = new Writer(scratch);
+  writer.int16(prefix);
+  codec.write(writer, draft);
+  const bytes = writer.finishWhole().slice();
+  writer.discard();
+  return bytes;
 }
 
 export interface Versioned<Read> {

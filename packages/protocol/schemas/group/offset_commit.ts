@@ -14,6 +14,7 @@ export const OffsetCommit = coordinatorRecord({
   value: {
     versions: [0, 4],
     flexibleSince: 4,
+    isFrequent: true,
     fields: {
       offset: int64,
       /** Of the last record that was read; -1: not told. */

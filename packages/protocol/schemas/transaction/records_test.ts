@@ -4,7 +4,7 @@ import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { toJsonText } from "../../schema/json.ts";
 import { Malformed } from "../../wire/malformed.ts";
-import { encodeCoordinatorRecord } from "../coordinator.ts";
+import { encodeCoordinatorKey, encodeCoordinatorRecord } from "../coordinator.ts";
 import {
   decodeTransactionRecord,
   TransactionLog,
@@ -73,6 +73,15 @@ test("decodeTransactionRecord passes over other types and refuses other versions
   assert.throws(() => decodeTransactionRecord({ key: KEY, value: newer }), isMalformed);
   const short = OPEN.subarray(0, -1);
   assert.throws(() => decodeTransactionRecord({ key: KEY, value: short }), isMalformed);
+});
+
+test("encoded keys of any size share no memory with later ones", () => {
+  const ids = [1, 30_000, 100, 30_000, 2].map((length, i) => `${i}`.repeat(length));
+  const keys = ids.map((id) => encodeCoordinatorKey(TransactionLog, { transactionalId: id }));
+  for (const [i, key] of keys.entries()) {
+    assert.is(decodeTransactionRecord({ key, value: null })?.key.transactionalId, ids[i]);
+    assert.is(key.buffer.byteLength, key.length);
+  }
 });
 
 test.run();

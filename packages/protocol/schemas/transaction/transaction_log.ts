@@ -19,6 +19,7 @@ export const TransactionLog = coordinatorRecord({
   value: {
     versions: [0, 1],
     flexibleSince: 1,
+    isFrequent: true,
     fields: {
       producerId: int64,
       /** Of the last transaction that ended; -1: not told. */
