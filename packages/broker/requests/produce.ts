@@ -172,13 +172,15 @@ function prepare(
 
 /** Refuses a request with the transactions of several producers. */
 function checkProducer(parts: readonly Part[]): void {
-  const producers = new Set<string>();
+  let first: Batch | undefined;
   for (const { call } of parts) {
     if (call?.transaction === undefined) continue;
-    const { producerId, producerEpoch } = new Batch(call.batch);
-    producers.add(`${producerId} ${producerEpoch}`);
+    const batch = new Batch(call.batch);
+    first ??= batch;
+    if (batch.producerId !== first.producerId || batch.producerEpoch !== first.producerEpoch) {
+      throw new Refusal("INVALID_PRODUCER_ID_MAPPING");
+    }
   }
-  if (producers.size > 1) throw new Refusal("INVALID_PRODUCER_ID_MAPPING");
 }
 
 function checkAcks(acks: number): void {

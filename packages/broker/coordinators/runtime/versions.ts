@@ -61,6 +61,7 @@ export class Versions<State, Body, Effect = never> {
     if (last === undefined) return NOTHING;
     this.#waiting = this.#waiting.slice(done.length);
     this.#committed = last.state;
+    if (done.length === 1) return { replies: last.replies, effects: last.effects };
     return {
       replies: done.flatMap(({ replies }) => replies),
       effects: done.flatMap(({ effects }) => effects),

@@ -50,7 +50,8 @@ export class TransactionEntry {
     if (known !== undefined) return known;
     const { topic, partition: index } = partition;
     const { producerId, producerEpoch: epoch } = batch;
-    const question = { ...terms, topic, partition: index, producerId, epoch };
+    const { transactionalId, adds } = terms;
+    const question = { transactionalId, adds, topic, partition: index, producerId, epoch };
     const asking = this.#ask(guard, question).finally(() => this.#asking.delete(guard));
     this.#asking.set(guard, asking);
     return asking;

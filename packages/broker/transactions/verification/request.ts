@@ -49,8 +49,13 @@ export function membershipRequest(
         partitions: own.map(({ partition }) => partition),
       }),
     );
-    const producer = { producerId: BigInt(producerId), producerEpoch: epoch };
-    return { transactionalId, ...producer, verifyOnly: !adds, topics };
+    return {
+      transactionalId,
+      producerId: BigInt(producerId),
+      producerEpoch: epoch,
+      verifyOnly: !adds,
+      topics,
+    };
   });
   return { transactions };
 }
