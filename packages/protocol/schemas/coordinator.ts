@@ -56,11 +56,12 @@ export function coordinatorRecord<Name extends string, K extends Shape, V extend
   definition: CoordinatorRecordDefinition<Name, K, V>,
 ): CoordinatorRecordSchema<Name, K, V> {
   const { type, name, key, value } = definition;
+  const { isFrequent } = value;
   return {
     type,
     name,
     // Keys are compared as bytes by compaction, so they never got a second version.
-    key: schema({ name: `${name}Key`, versions: [0, 0], fields: key, isFrequent: value.isFrequent }),
+    key: schema({ name: `${name}Key`, versions: [0, 0], fields: key, isFrequent }),
     value: schema({ ...value, name: `${name}Value` }),
   };
 }

@@ -11,7 +11,7 @@ import { CODECS, type CodecName, declaresMore } from "../compression.ts";
 import { AT_ONCE_BYTES_MAX } from "../record.ts";
 import type { Batch } from "../record_batch.ts";
 import { decodeLz4Frame, decodeSnappy } from "./frames.ts";
-import type { Kernel } from "./kernel.ts";
+import type { DecodePayload } from "./kernel.ts";
 import { createLz4Kernel } from "./lz4_kernel.ts";
 import { createSnappyKernel } from "./snappy_kernel.ts";
 import { checkFraming, decompressStrictly } from "./strict.ts";
@@ -39,7 +39,7 @@ const PORTABLE: DecoderFactories = {
   snappy: () => ({ decode: decodeSnappy }),
 };
 
-const KERNELS: Partial<Record<CodecName, () => Kernel | undefined>> = {
+const KERNELS: Partial<Record<CodecName, () => DecodePayload | undefined>> = {
   lz4: createLz4Kernel,
   snappy: createSnappyKernel,
 };
@@ -53,7 +53,7 @@ export class Decompressor {
   #space: Workspace | undefined;
   #isReleaseScheduled = false;
   /** By codec number; null: there is none, or the runtime cannot run it. */
-  readonly #kernels: (Kernel | null | undefined)[] = CODECS.map(() => undefined);
+  readonly #kernels: (DecodePayload | null | undefined)[] = CODECS.map(() => undefined);
 
   constructor(clock: Clock, native: DecoderFactories = {}) {
     this.#clock = clock;
@@ -77,7 +77,7 @@ export class Decompressor {
     }
   }
 
-  #kernelOf(codec: number): Kernel | null {
+  #kernelOf(codec: number): DecodePayload | null {
     const known = this.#kernels[codec];
     if (known !== undefined) return known;
     return (this.#kernels[codec] = KERNELS[CODECS[codec] as CodecName]?.() ?? null);

@@ -10,10 +10,13 @@ export const PAGES: number = (OUTPUT_BYTES_MAX + INPUT_BYTES_MAX) / 65_536 + 1;
 export const TABLE_ADDRESS: number = OUTPUT_BYTES_MAX + INPUT_BYTES_MAX + 4096;
 
 /** The result is valid until the next call. Undefined: the payload is invalid or too large. */
-export type Kernel = (payload: Uint8Array) => Uint8Array | undefined;
+export type DecodePayload = (payload: Uint8Array) => Uint8Array | undefined;
 
 /** `decode` returns the output length, or NOT_DECODED. */
-export function kernelOver(memory: ArrayBuffer, decode: (space: Workspace) => number): Kernel {
+export function kernelOver(
+  memory: ArrayBuffer,
+  decode: (space: Workspace) => number,
+): DecodePayload {
   const space = new Workspace(OUTPUT_BYTES_MAX, INPUT_BYTES_MAX, memory);
   return (payload) => {
     if (payload.length > INPUT_BYTES_MAX) return undefined;

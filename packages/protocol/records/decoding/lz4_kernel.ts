@@ -5,14 +5,14 @@ import { LAST_LITERALS } from "../../plain/copies.ts";
 import { NOT_DECODED } from "../../plain/workspace.ts";
 import * as wasm from "../../wire/wasm.ts";
 import { type DecodeLz4Block, decodeLz4Frame } from "./frames.ts";
-import { type Kernel, kernelOver, PAGES } from "./kernel.ts";
+import { type DecodePayload, kernelOver, PAGES } from "./kernel.ts";
 
 const LENGTH_MAX = 15;
 const COPY_MIN = 4;
 const VECTOR_BYTES = 16;
 
 /** Undefined if the runtime cannot run it. */
-export function createLz4Kernel(): Kernel | undefined {
+export function createLz4Kernel(): DecodePayload | undefined {
   const source = { pages: PAGES, parameters: 5, variables: 13, body: block() };
   const kernel = wasm.instantiate("Validating lz4 batches", source);
   if (kernel === undefined) return undefined;

@@ -9,7 +9,7 @@ import { compress } from "../compression.ts";
 import { lz4Header } from "../framing.ts";
 import { Decompressor } from "./decompressor.ts";
 import { decodeLz4Frame } from "./frames.ts";
-import type { Kernel } from "./kernel.ts";
+import type { DecodePayload } from "./kernel.ts";
 import { createLz4Kernel } from "./lz4_kernel.ts";
 
 const test = suite("records/decoding/lz4_kernel");
@@ -48,7 +48,7 @@ function frameOf(blocks: readonly Buffer[]): Buffer {
 }
 
 test("accepts the same frames as the JavaScript decoder, with the same output", () => {
-  const decode = createLz4Kernel() as Kernel;
+  const decode = createLz4Kernel() as DecodePayload;
   const space = new Workspace(MIB, MIB);
   const random = seededRandom(1);
   let accepted = 0;
@@ -68,7 +68,7 @@ test("accepts the same frames as the JavaScript decoder, with the same output", 
 });
 
 test("payloads beyond its memory are left to the JavaScript decoder", () => {
-  const decode = createLz4Kernel() as Kernel;
+  const decode = createLz4Kernel() as DecodePayload;
   const decompressor = new Decompressor(new SimulatedClock());
   assert.is(decode(compress(LZ4, new Uint8Array(MIB)))?.length, MIB);
   for (const bytes of [new Uint8Array(MIB + 1), seededRandom(2).bytes(MIB / 2)]) {

@@ -5,12 +5,12 @@ import { type DecodeElements, FAR_COPY, FORMS, SHORT_LITERAL } from "../../plain
 import { NOT_DECODED } from "../../plain/workspace.ts";
 import * as wasm from "../../wire/wasm.ts";
 import { decodeSnappy } from "./frames.ts";
-import { type Kernel, kernelOver, PAGES, TABLE_ADDRESS } from "./kernel.ts";
+import { type DecodePayload, kernelOver, PAGES, TABLE_ADDRESS } from "./kernel.ts";
 
 const VECTOR_BYTES = 16;
 
 /** Undefined if the runtime cannot run it. */
-export function createSnappyKernel(): Kernel | undefined {
+export function createSnappyKernel(): DecodePayload | undefined {
   const source = { pages: PAGES, parameters: 5, variables: 12, body: elements() };
   const kernel = wasm.instantiate("Validating snappy batches", source);
   if (kernel === undefined) return undefined;

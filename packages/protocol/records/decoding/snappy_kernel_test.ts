@@ -9,7 +9,7 @@ import { compress } from "../compression.ts";
 import { xerialHeader } from "../framing.ts";
 import { Decompressor } from "./decompressor.ts";
 import { decodeSnappy } from "./frames.ts";
-import type { Kernel } from "./kernel.ts";
+import type { DecodePayload } from "./kernel.ts";
 import { createSnappyKernel } from "./snappy_kernel.ts";
 
 const test = suite("records/decoding/snappy_kernel");
@@ -55,7 +55,7 @@ function framed(blocks: readonly Buffer[]): Buffer {
 }
 
 test("accepts the same payloads as the JavaScript decoder, with the same output", () => {
-  const decode = createSnappyKernel() as Kernel;
+  const decode = createSnappyKernel() as DecodePayload;
   const space = new Workspace(MIB, MIB);
   const random = seededRandom(1);
   let accepted = 0;
@@ -75,7 +75,7 @@ test("accepts the same payloads as the JavaScript decoder, with the same output"
 });
 
 test("payloads beyond its memory are left to the JavaScript decoder", () => {
-  const decode = createSnappyKernel() as Kernel;
+  const decode = createSnappyKernel() as DecodePayload;
   const decompressor = new Decompressor(new SimulatedClock());
   assert.is(decode(compress(SNAPPY, new Uint8Array(MIB)))?.length, MIB);
   for (const bytes of [new Uint8Array(MIB + 1), seededRandom(2).bytes(MIB / 2)]) {
