@@ -24,6 +24,8 @@ const HOST = `
   process.constrainedMemory = () => 2 ** 30;
   syncBuiltinESMExports();`;
 const environment = { NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(HOST)}` };
+/** The memory limit must hold with all reactors running. */
+const overrides = ["odradek.reactor.lazy.start.enable=false"];
 
 /** The kernel's peak covers the whole start, and includes mapped files such as the executable. */
 function peakMb(pid: number): number {
@@ -55,7 +57,7 @@ linuxTest("with 64 cores and 1 GiB, 1,000 partitions serve and recover below 700
   const dataDir = ["a", "b"].map((name) => join(folder, name)).join();
   try {
     for (const run of [0, 1]) {
-      const node = await startProcess({ port, dataDir, environment });
+      const node = await startProcess({ port, dataDir, environment, overrides });
       try {
         await serve(node.address, run);
         if (run === 1) assert.match(node.output(), '"reactor-2"');
