@@ -23,6 +23,8 @@ export interface ReplicaGuardOptions extends StartAuditOptions, RestorationOptio
   readonly leave: (partition: Partition) => void;
   /** Resolves when the controller has accepted all assignments so far. */
   readonly assigned: () => Promise<void>;
+  /** The reactor starts after the node, so the findings in `directories` are out of date. */
+  readonly isSpare: boolean;
 }
 
 export interface GuardTotals {
@@ -72,7 +74,7 @@ export class ReplicaGuard implements FollowerWatch {
     const isFirst = this.#image === EMPTY_IMAGE;
     this.#closeTiered(image, isFirst);
     this.#image = image;
-    if (isFirst) {
+    if (isFirst && !this.#options.isSpare) {
       await this.#resolveDuplicates(image);
       await restoreStrays(image, { ...this.#options, owns: (id, i) => this.serves(id, i) });
       await this.#audit.beforeOpening(image);

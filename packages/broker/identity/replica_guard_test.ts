@@ -11,7 +11,7 @@ import { clusterImage, type PartitionSketch, testTopic, testUuid } from "../test
 import { ownedPartitions, writeTo } from "../testing/owned.ts";
 import { simulatedWorld, type World } from "../testing/world.ts";
 import type { FoundDirectory } from "./found_directory.ts";
-import { ReplicaGuard } from "./replica_guard.ts";
+import { ReplicaGuard, type ReplicaGuardOptions } from "./replica_guard.ts";
 
 const test = suite("ReplicaGuard");
 
@@ -19,8 +19,10 @@ const [TOPIC, HERE, THERE] = [testUuid(1), testUuid(900), testUuid(901)];
 const PAIR = { replicas: [1, 2], directories: [HERE, THERE] };
 const LAST_LEADER = { ...PAIR, leader: -1, isr: [], lastKnownElr: [1] };
 
-function started(world: World, found: Partial<FoundDirectory> = {}) {
-  const directories = [{ ...logDirectory("/data"), ...found }];
+type MoreOptions = Partial<ReplicaGuardOptions>;
+
+function started(world: World, found: Partial<FoundDirectory> = {}, more: MoreOptions = {}) {
+  const { directories = [{ ...logDirectory("/data"), ...found }] } = more;
   const [lines, assigned]: [string[], Uuid[]] = [[], []];
   const log = (...parts: unknown[]): void => void lines.push(String(parts.at(-1)));
   const owned = ownedPartitions({ world, directories, owns: (id, i) => guard.serves(id, i) });
@@ -37,6 +39,8 @@ function started(world: World, found: Partial<FoundDirectory> = {}) {
     leave: (partition) => partition.leave(),
     assign: (_, id) => void assigned.push(id),
     assigned: () => Promise.resolve(),
+    isSpare: false,
+    ...more,
   });
   const apply = (partition: PartitionSketch, configs: Record<string, string> = {}) => {
     const topics = [{ ...testTopic(partition), configs }];
@@ -248,6 +252,19 @@ test("a tiered replica that is assigned to a running broker is not created", asy
   await apply({ replicas: [2] });
   await apply(PAIR, { "remote.storage.enable": "true" });
   assert.equal([world.disk.find("/data/t-0"), assigned], [undefined, [LOST]]);
+});
+
+test("a spare reactor ignores duplicates that were resolved when the node started", async () => {
+  const copy = { topicId: TOPIC, endOffset: 1, lastEpoch: 0, epochs: [] };
+  const duplicates = new Map([["t-0", copy]]);
+  const directories = ["/data", "/b"].map((path) => ({ ...logDirectory(path), duplicates }));
+  let isOwner = false;
+  const spare = { directories, isSpare: true, owns: () => isOwner };
+  const { apply, guard } = started(await emptyWorld(), {}, spare);
+  // The other replicas were removed since, and the copies of an only replica are ambiguous.
+  await apply({ replicas: [1] });
+  isOwner = true;
+  assert.equal([guard.serves(TOPIC, 0), guard.totals().withheldReplicas], [true, 0]);
 });
 
 test.run();

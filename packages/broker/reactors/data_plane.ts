@@ -112,6 +112,7 @@ export class DataPlane {
       directories,
       config,
       owns,
+      isSpare: reactor.index >= reactor.initialCount,
       forget: reactor.main.forget,
       random: reactor.ports.random,
       files: reactor.ports.files,
