@@ -24,6 +24,7 @@ import {
   type MetadataState,
   topicNamed,
 } from "@odradek/metadata";
+import type { InheritedConfig } from "@odradek/metadata/configs/mod";
 import type { Logger } from "@odradek/network";
 import { Attention } from "./attention.ts";
 import { type CheckpointEntry, CheckpointFiles } from "./checkpoint_files.ts";
@@ -48,7 +49,8 @@ import type { ListenerPlace } from "./reactors/listeners.ts";
 
 /** A handle to a reactor on this thread or another. */
 export interface ReactorHandle {
-  listen(places: readonly ListenerPlace[]): Promise<void>;
+  /** `inherited`: for a spare reactor, from the first one. */
+  listen(places: readonly ListenerPlace[], inherited?: InheritedConfig): Promise<void>;
   /** The checkpoint lines of each log directory, in the broker's order of directories. */
   checkpoints(): Promise<readonly CheckpointLines[]>;
   /**

@@ -165,6 +165,7 @@ function host({ metadata, ...data }: ReactorThreadOptions): void {
   const handle = handleOf(reactor, directories, disks);
   const main = portCalls(parentPort, {
     ...handle,
+    listen: (args: Parameters<typeof handle.listen>) => handle.listen(...args),
     figures: (knownMark: number) => reactor.figures(knownMark),
     groupFigures: () => reactor.groupFigures(),
     ...reactor.probes,
@@ -186,7 +187,7 @@ function mainThread({ controller }: ReactorThreadOptions, main: () => PortCalls)
   return {
     connectController: () => Promise.resolve(connectController()),
     forget: together((entries) => main().ask("forget", entries)),
-    startSpares: () => main().ask("startSpares"),
+    startSpares: (config) => main().ask("startSpares", config),
     tellReport: (asked) => main().ask("tellReport", asked),
     fatal,
   };

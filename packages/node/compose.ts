@@ -46,7 +46,7 @@ export function composeNode<Threads extends NodeThreads>(
   const threads = options.begin({
     // `broker` is set by then: partitions are opened after it has registered.
     forget: async (entry) => await broker?.forget(entry),
-    startSpares: async () => (await spares?.start()) ?? false,
+    startSpares: async (config) => (await spares?.start(config)) ?? false,
     diskFailed: () => broker?.diskFailed(),
     lookUp: lookUpFor(options),
   });

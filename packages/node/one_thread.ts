@@ -129,7 +129,7 @@ export class OneThread implements NodeThreads {
     const call = <Result>(action: () => Promise<Result>): Promise<Result> =>
       new Promise<void>(cross).then(action);
     return {
-      listen: (places) => call(() => handle.listen(places)),
+      listen: (...args) => call(() => handle.listen(...args)),
       checkpoints: () => call(() => handle.checkpoints()),
       checkpointMark: () => call(() => handle.checkpointMark()),
       closedLogs: () => call(() => handle.closedLogs()),

@@ -9,7 +9,7 @@ import type {
 } from "@odradek/broker";
 import type { MetadataFollower } from "@odradek/controller/controller";
 import type { ClonedState } from "@odradek/metadata/cloned_state";
-import type { LookUp, NodeConfig } from "@odradek/metadata/configs/mod";
+import type { InheritedConfig, LookUp, NodeConfig } from "@odradek/metadata/configs/mod";
 import type { Logger } from "@odradek/network";
 import type { NodePorts } from "./ports.ts";
 import type { Prepared } from "./prepare.ts";
@@ -39,7 +39,7 @@ export interface MainCalls {
   /** Called by reactors that create a replica: see `Broker.forget`. */
   forget(entry: CheckpointEntry): Promise<void>;
   /** Called by reactor 0 when it needs the others: see `SpareReactors.start`. */
-  startSpares(): Promise<boolean>;
+  readonly startSpares: (config: InheritedConfig) => Promise<boolean>;
   /** Called when a disk has failed. */
   diskFailed(): void;
   /** Reads what references stand for that were set while the node runs. */

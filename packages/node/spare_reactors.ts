@@ -6,6 +6,7 @@ import { type Clock, sleep } from "@odradek/base";
 import type { Broker, MetadataProgress, ReactorHandle } from "@odradek/broker";
 import type { ListenerPlace } from "@odradek/broker/reactors/listeners";
 import { cloneState } from "@odradek/metadata/cloned_state";
+import type { InheritedConfig } from "@odradek/metadata/configs/mod";
 import type { NodeThreads } from "./parts.ts";
 
 export interface SpareReactorsOptions {
@@ -29,8 +30,8 @@ export class SpareReactors {
   }
 
   /** Resolves when all reactors accept connections and partitions; false if the node stops. */
-  start(): Promise<boolean> {
-    this.#starting ??= this.#start().catch((error: unknown) => {
+  start(config?: InheritedConfig): Promise<boolean> {
+    this.#starting ??= this.#start(config).catch((error: unknown) => {
       this.#starting = undefined;
       if (this.#stopping.signal.aborted) return false;
       throw error;
@@ -44,7 +45,7 @@ export class SpareReactors {
     await this.#starting?.catch(() => undefined);
   }
 
-  async #start(): Promise<boolean> {
+  async #start(config: InheritedConfig | undefined): Promise<boolean> {
     const { threads, broker, progress, places } = this.#options;
     this.#stopping.signal.throwIfAborted();
     if (threads.reactors.length === 1) {
@@ -57,7 +58,7 @@ export class SpareReactors {
     await this.#until(() => progress.haveAllApplied(metadataEndOffset));
     progress.useAll();
     const listening = threads.reactors.slice(1).map(async (reactor) => {
-      if (!this.#listening.has(reactor)) await reactor.listen(places);
+      if (!this.#listening.has(reactor)) await reactor.listen(places, config);
       this.#listening.add(reactor);
     });
     await Promise.allSettled(listening);

@@ -191,7 +191,7 @@ class Workers {
     });
     return portCalls(worker, {
       tellReport,
-      startSpares: () => main.startSpares(),
+      startSpares: main.startSpares,
       runJobs: this.#options.jobs.runBatch,
       forget: (entries: readonly CheckpointEntry[]) =>
         Promise.allSettled(entries.map((entry) => main.forget(entry))),
@@ -215,7 +215,7 @@ function reactorHandle(
   stop: () => Promise<void>,
 ): ReactorThread {
   return {
-    listen: (places) => calls.ask("listen", places),
+    listen: (...args) => calls.ask("listen", args),
     checkpoints: () => calls.ask("checkpoints"),
     closedLogs: () => calls.ask("closedLogs"),
     checkpointMark: () => calls.ask("checkpointMark"),

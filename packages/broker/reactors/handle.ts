@@ -44,7 +44,7 @@ export function handleOf(
   disks: Pick<DiskWatch, "abortHung">,
 ): ReactorHandle {
   return {
-    listen: (places) => reactor.listen(places),
+    listen: (places, inherited) => reactor.listen(places, inherited),
     checkpoints: () => Promise.all(directories.map((one) => reactor.checkpoints(one))),
     checkpointMark: async () => {
       disks.abortHung();

@@ -87,7 +87,7 @@ export class Listeners {
   }
 
   /** Throws Fault "in use" or "configuration". The next call opens the remaining listeners. */
-  async open(places: readonly ListenerPlace[]): Promise<void> {
+  async open(places: readonly ListenerPlace[], startup: ResolvedConfig): Promise<void> {
     await this.#limits.start();
     const { transport, node: { config } } = this.#options;
     const isOne = places.length === 1;
@@ -98,7 +98,7 @@ export class Listeners {
       if (index < this.#all.length) continue;
       const { address, shared } = place;
       const tls = tlsByPlace[index];
-      const login = (this.#logins[index] ??= await this.#login(place));
+      const login = (this.#logins[index] ??= await this.#login(place, startup));
       const listener = this.#listener(place, { index, isOne, tls, login });
       await listener.listen(transport, address, { shared, backlog: listenBacklog(config) });
       this.#all.push(listener);
@@ -137,9 +137,9 @@ export class Listeners {
     return read && (await tls.listener(place.name, read.mapping));
   }
 
-  async #login(place: ListenerPlace): Promise<OfferedLogins | undefined> {
+  async #login(place: ListenerPlace, config: ResolvedConfig): Promise<OfferedLogins | undefined> {
     const { node, ...options } = this.#options;
-    const logins = readUsableLogins({ ...node.loginSources, config: options.config() }, place);
+    const logins = readUsableLogins({ ...node.loginSources, config }, place);
     if (logins === undefined) return undefined;
     for (const error of logins.errors) {
       options.logger.error(error);

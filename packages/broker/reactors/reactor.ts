@@ -6,6 +6,7 @@ import type { CheckpointLines } from "@odradek/log";
 import type { ClusterImage, MetadataSnapshot, MetadataState } from "@odradek/metadata";
 import { dynamicConfigWarnings } from "@odradek/metadata/configs/altering/dynamic_warnings";
 import {
+  type InheritedConfig,
   LiveConfig,
   nodeTls,
   type ResolvedConfig,
@@ -161,7 +162,7 @@ export class Reactor {
 
   #balance(): Balancer | undefined {
     return balancerOf(this.#options, {
-      config: () => this.#config.current,
+      config: this.#config,
       tls: this.#tls,
       ownership: this.#ownership,
       image: () => this.#feed.image,
@@ -284,16 +285,16 @@ export class Reactor {
   }
 
   /** Accepts connections. Throws Fault "in use" or "configuration"; may then be called again. */
-  async listen(places: readonly ListenerPlace[]): Promise<void> {
+  async listen(places: readonly ListenerPlace[], inherited?: InheritedConfig): Promise<void> {
     const { index, initialCount, shared, diagnostics } = this.#options;
     // No response has waited for a spare reactor so far, so it may lack an acknowledged ACL change.
     if (index >= initialCount) await this.#feed.until(shared.fedEndOffset?.() ?? 0);
     // All reactors have opened theirs by now.
     forgetOthers(this.#options.broker.directories, this.#feed.image, this.#owns);
-    await this.#config.lookedUp();
+    const startup = await this.#config.startup(inherited);
     const warnings = index === 0 ? storedReferenceWarnings(this.#config.current) : [];
     for (const warning of warnings) diagnostics.logger.warn(warning);
-    await this.#serving.open(places);
+    await this.#serving.open(places, startup);
     this.#hanging.start();
     this.#balancer?.start();
   }

@@ -3,7 +3,7 @@
 
 import type { Bug, Clock, Files, Jobs, Random, Socket, Transport, Uuid } from "@odradek/base";
 import type { CompactionShare } from "@odradek/log";
-import type { Lookup, NodeConfig } from "@odradek/metadata/configs/mod";
+import type { InheritedConfig, Lookup, NodeConfig } from "@odradek/metadata/configs/mod";
 import type {
   AffinityTerms,
   Endpoint,
@@ -76,7 +76,7 @@ export interface MainThread {
   /** Resolves when no checkpoint file speaks of a replica that is about to be made. */
   readonly forget: (entry: CheckpointEntry) => Promise<void>;
   /** Starts the reactors that did not start with the node. False: the node is stopping. */
-  readonly startSpares: () => Promise<boolean>;
+  readonly startSpares: (config: InheritedConfig) => Promise<boolean>;
   /** Absent: the node tells no report. */
   readonly tellReport?: TellReport;
   /** The process must end. */

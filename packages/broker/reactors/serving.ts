@@ -165,9 +165,9 @@ export class Serving {
   }
 
   /** Takes connections from now on. Fault "in use". */
-  async open(places: readonly ListenerPlace[]): Promise<void> {
+  async open(places: readonly ListenerPlace[], startup: ResolvedConfig): Promise<void> {
     // If only some listeners open, their requests still need connections to this broker.
-    await this.#listeners.open(places).finally(() => this.#self.open());
+    await this.#listeners.open(places, startup).finally(() => this.#self.open());
   }
 
   /** Opens a connection of this broker to itself. Throws Fault "network" if it does not listen. */

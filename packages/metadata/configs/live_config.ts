@@ -11,6 +11,14 @@ import { type LookUp, referring, valuesOf } from "./sources/look_up.ts";
 const NONE: ReadonlyMap<string, string> = new Map();
 const FOR_ALL = configKey(CONFIG_RESOURCE.broker, "");
 
+/** What a thread that starts after the node cannot derive from the metadata. It can be cloned. */
+export interface InheritedConfig {
+  /** The dynamic values with which the node opened its listeners. */
+  readonly startup: DynamicValues;
+  /** The last value of each reference, which its provider may no longer have. */
+  readonly found: ReadonlyMap<string, string>;
+}
+
 export class LiveConfig {
   readonly #forThis: string;
   #current: ResolvedConfig;
@@ -18,6 +26,7 @@ export class LiveConfig {
   #stored = { cluster: NONE, broker: NONE };
   /** Undefined: all references are looked up. */
   #lookingUp: Promise<void> | undefined;
+  #startup: DynamicValues | undefined;
 
   constructor(atStart: ResolvedConfig, nodeId: NodeId) {
     this.#current = atStart;
@@ -41,6 +50,24 @@ export class LiveConfig {
       awaited = this.#lookingUp;
       await awaited;
     }
+  }
+
+  /** Resolves references, and returns the configuration for keys that need a restart to change. */
+  async startup(inherited?: InheritedConfig): Promise<ResolvedConfig> {
+    if (inherited !== undefined) {
+      const { dynamic } = this.#current;
+      const found = new Map([...inherited.found, ...(dynamic.found ?? NONE)]);
+      this.#current = this.#current.withDynamic({ ...dynamic, found });
+    }
+    await this.lookedUp();
+    this.#startup ??= inherited?.startup ?? this.#current.dynamic;
+    return this.#current.withDynamic(this.#startup);
+  }
+
+  /** The argument of `startup` on a thread that starts now. */
+  get inherited(): InheritedConfig {
+    const { dynamic } = this.#current;
+    return { startup: this.#startup ?? dynamic, found: dynamic.found ?? NONE };
   }
 
   /** Applies the values in an image. Returns whether any has changed. */

@@ -110,7 +110,7 @@ function reactorOptions(
     main: {
       connectController,
       forget: (entry) => new Promise<void>(toMain).then(() => main.forget(entry)),
-      startSpares: () => new Promise<void>(toMain).then(() => main.startSpares()),
+      startSpares: (config) => new Promise<void>(toMain).then(() => main.startSpares(config)),
       fatal,
     },
     diagnostics: { logger, loggers: LogLevels.of([`reactor-${own.index}`], "warn") },

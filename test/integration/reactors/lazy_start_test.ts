@@ -2,7 +2,7 @@
 // Runs in test:full.
 
 import { readFileSync } from "node:fs";
-import { copyFile, writeFile } from "node:fs/promises";
+import { copyFile, rm, writeFile } from "node:fs/promises";
 import { connect, unwrap } from "@odradek/client";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
@@ -28,8 +28,13 @@ async function lazyNode(cleanup: AsyncDisposableStack, more: readonly string[] =
     tls: { ca: readFileSync(pemFile("ca")) },
     sasl: { mechanism: "SCRAM-SHA-256", username: "admin", password: USERS.admin },
   } as const;
+  const alter = async (name: string, set: Record<string, string>): Promise<void> => {
+    const change = { type: "broker", name, set } as const;
+    unwrap((await admin.alterConfigs([change])).get(change));
+  };
   return {
     nodes,
+    alter,
     producer: () => cleanup.use(connect(nodes.addressOf(1, "SASL_SSL"), options)).producer(),
     samples: async (prefix: string): Promise<number[]> => {
       const text = await (await fetch(`http://${metrics}/metrics`)).text();
@@ -37,11 +42,7 @@ async function lazyNode(cleanup: AsyncDisposableStack, more: readonly string[] =
       return lines.map((line) => Number(line.split(" ").at(-1)));
     },
     /** Needs all reactors, as saturation does. */
-    disableBalancing: async (): Promise<void> => {
-      const set = { "odradek.reactor.balancing.enable": "false" };
-      const change = { type: "broker", name: "", set } as const;
-      unwrap((await admin.alterConfigs([change])).get(change));
-    },
+    disableBalancing: () => alter("", { "odradek.reactor.balancing.enable": "false" }),
   };
 }
 
@@ -92,6 +93,35 @@ test("a node whose keystore has become unusable keeps serving with one reactor",
   assert.is((await node.samples('nodejs_heap_size_used_bytes{thread="reactor-')).length, 1);
   assert.is((await node.producer().send({ topic: "t", partition: 8, value: "v" })).offset, 0);
   assert.is((await node.nodes.stop(1)).code, 0);
+});
+
+test("reactors that start later authenticate clients as the first one does", async () => {
+  await using cleanup = new AsyncDisposableStack();
+  const secrets = cleanup.adopt(await temporaryFolder("secrets"), removeFolder);
+  await writeFile(`${secrets}/location`, pemFile("server"));
+  const { nodes, alter, producer, samples, disableBalancing } = await lazyNode(cleanup, [
+    "odradek.dynamic.references.in.all.keys=true",
+    "config.providers=dir",
+    "config.providers.dir.class=org.apache.kafka.common.config.provider.DirectoryConfigProvider",
+    `config.providers.dir.param.allowed.paths=${secrets}`,
+  ]);
+  const send = () => producer().send({ topic: "t", partition: 1, value: "v" });
+  await alter("1", {
+    // This change applies at the next restart.
+    "listener.name.sasl_ssl.sasl.enabled.mechanisms": "PLAIN",
+    "listener.name.sasl_ssl.ssl.keystore.location": `\${dir:${secrets}:location}`,
+  });
+  await send();
+  // The node keeps the last value of a reference that it can no longer resolve.
+  await rm(`${secrets}/location`);
+  await disableBalancing();
+  await until(() => nodes.logOf(1).includes("Started the remaining reactors"));
+  assert.not.match(nodes.logOf(1), "rejects all connections");
+  await until(async () => {
+    await send();
+    const [, ...later] = await samples('successful_authentication_total{listener="SASL_SSL"');
+    return later.some((count) => count > 0);
+  });
 });
 
 test.run();

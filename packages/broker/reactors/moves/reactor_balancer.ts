@@ -1,14 +1,14 @@
 // Connects the balancer to the reactor on which it runs.
 
 import { Fault } from "@odradek/base";
-import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
+import type { LiveConfig, ResolvedConfig } from "@odradek/metadata/configs/mod";
 import type { ThreadTls } from "@odradek/network";
 import type { ReactorOptions } from "../reactor_options.ts";
 import { Balancer, type BalancerOptions } from "./balancer.ts";
 import { BALANCING } from "./policy.ts";
 
 export interface BalancedParts extends Pick<BalancerOptions, "ownership" | "image" | "moves"> {
-  readonly config: () => ResolvedConfig;
+  readonly config: Pick<LiveConfig, "current" | "inherited">;
   readonly tls: Pick<ThreadTls<ResolvedConfig>, "outdatedListener">;
 }
 
@@ -22,7 +22,7 @@ export function balancerOf(
   const startSpares = async (): Promise<boolean> => {
     // A new reactor would load what this one has rejected, since it has nothing to compare it with.
     const listener = await tls.outdatedListener();
-    if (listener === undefined) return await main.startSpares();
+    if (listener === undefined) return await main.startSpares(config.inherited);
     const remedy = "correct its keystore or truststore";
     throw new Fault("configuration", `The TLS reload of listener ${listener} failed; ${remedy}`);
   };
@@ -31,7 +31,7 @@ export function balancerOf(
     nodeId: reactor.broker.node.nodeId,
     balancing: reactor.balancing ?? BALANCING,
     loads: shared.loads,
-    isEnabled: () => config().value("odradek.reactor.balancing.enable"),
+    isEnabled: () => config.current.value("odradek.reactor.balancing.enable"),
     startSpares: reactor.initialCount < neighbours.length ? startSpares : undefined,
     count: neighbours.length,
     clock: reactor.ports.clock,
