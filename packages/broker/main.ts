@@ -155,7 +155,6 @@ function host({ metadata, ...data }: ReactorThreadOptions): void {
     shared: { ...sharedWithAll(data), loads: () => loads.read(initialCount) },
     diagnostics: { logger, loggers: new LogLevels(data.logging.levels), counters },
   });
-  if (metadata !== undefined) reactor.startFrom(stateOfClone(metadata));
   data.feed.on("message", (message: FeedMessage) => feed(reactor, message));
   assert(parentPort !== null, "A reactor's host runs on a thread of its own");
   const rest = collectAtRest({ clock, trim: trimMemory, ...workOf(counters) });
@@ -180,6 +179,8 @@ function host({ metadata, ...data }: ReactorThreadOptions): void {
     bugs: () => reactor.bugs,
     serveRegistry: (port: MessagePort) => serveRegistry(reactor.registryLink, port),
   });
+  // This needs `main`, which resolves the references in dynamic configs.
+  if (metadata !== undefined) reactor.startFrom(stateOfClone(metadata));
 }
 
 function mainThread({ controller }: ReactorThreadOptions, main: () => PortCalls): MainThread {
