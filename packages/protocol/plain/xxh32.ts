@@ -67,17 +67,21 @@ function addStripes(lanes: Lanes, { view, start, end }: Range): Lanes {
   let b = lanes[1] | 0;
   let c = lanes[2] | 0;
   let d = lanes[3] | 0;
-  for (let at = start; at + STRIPE_BYTES <= end; at += STRIPE_BYTES) {
-    a = round(a, view.getInt32(at, true));
-    b = round(b, view.getInt32(at + 4, true));
-    c = round(c, view.getInt32(at + 8, true));
-    d = round(d, view.getInt32(at + 12, true));
+  // With helper functions and module constants, this loop is five times slower in a bundled node.
+  const prime1 = PRIME_1 | 0;
+  const prime2 = PRIME_2 | 0;
+  const last = (end - STRIPE_BYTES) | 0;
+  for (let at = start | 0; at <= last; at = (at + 16) | 0) {
+    a = (a + Math.imul(view.getInt32(at, true), prime2)) | 0;
+    b = (b + Math.imul(view.getInt32((at + 4) | 0, true), prime2)) | 0;
+    c = (c + Math.imul(view.getInt32((at + 8) | 0, true), prime2)) | 0;
+    d = (d + Math.imul(view.getInt32((at + 12) | 0, true), prime2)) | 0;
+    a = Math.imul((a << 13) | (a >>> 19), prime1);
+    b = Math.imul((b << 13) | (b >>> 19), prime1);
+    c = Math.imul((c << 13) | (c >>> 19), prime1);
+    d = Math.imul((d << 13) | (d >>> 19), prime1);
   }
   return [a, b, c, d];
-}
-
-function round(accumulator: number, lane: number): number {
-  return Math.imul(rotate((accumulator + Math.imul(lane, PRIME_2)) | 0, 13), PRIME_1);
 }
 
 function rotate(value: number, bits: number): number {
