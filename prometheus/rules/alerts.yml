@@ -109,6 +109,13 @@ groups:
         annotations:
           summary: Listener {{ $labels.listener }} of {{ $labels.broker }} cannot load its new keystore or truststore
           description: It keeps the old one, or rejects connections if it has none. The node's log has the cause. Fix it before a restart, or the node may not start.
+      - alert: ReactorsCannotStart
+        expr: increase(odradek_reactor_start_failures_total[10m]) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: Broker {{ $labels.broker }} needs more reactors, but cannot start them
+          description: It keeps serving on one core. Its log has the cause.
       - alert: AuditFileFailing
         expr: odradek_audit_file_failing > 0 or increase(odradek_audit_events_dropped_total[10m]) > 0
         for: 1m

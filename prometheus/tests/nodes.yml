@@ -36,6 +36,8 @@ tests:
       - { series: 'nodejs_eventloop_lag_p99_seconds{cluster="c",broker="2",thread="main"}', values: "0.1x70" }
       - { series: 'odradek_certificate_expiry_timestamp_seconds{cluster="c",broker="1"}', values: "864000x70" }
       - { series: 'odradek_certificate_expiry_timestamp_seconds{cluster="c",broker="2"}', values: "7776000x70" }
+      - { series: 'odradek_reactor_start_failures_total{cluster="c",broker="1"}', values: "0+1x70" }
+      - { series: 'odradek_reactor_start_failures_total{cluster="c",broker="2"}', values: "3x70" }
       - { series: 'odradek_audit_file_failing{cluster="c",broker="1"}', values: "1x70" }
       - { series: 'odradek_tls_reload_failed{cluster="c",broker="1",listener="SSL"}', values: "1x70" }
       - { series: 'odradek_tls_reload_failed{cluster="c",broker="2",listener="SSL"}', values: "0x70" }
@@ -65,6 +67,7 @@ tests:
           - { labels: '{alertname="RaftLeaderFlapping",broker="1"}', value: 1 }
           - { labels: '{alertname="EventLoopLag",broker="1"}', value: 1 }
           - { labels: '{alertname="CertificateExpiration",broker="1"}', value: 1 }
+          - { labels: '{alertname="ReactorsCannotStart",broker="1"}', value: 1 }
           - { labels: '{alertname="AuditFileFailing",broker="1"}', value: 1 }
           - { labels: '{alertname="TlsReloadFailed",broker="1"}', value: 1 }
           - { labels: '{alertname="SaslMechanismDisabled",broker="1"}', value: 1 }
