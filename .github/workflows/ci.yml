@@ -44,5 +44,5 @@ jobs:
         with:
           node-version: 22
           cache: npm
-      - run: .ci/smoke --override odradek.reactors=3
+      - run: .ci/smoke --override odradek.reactors=3 --override odradek.reactor.lazy.start.enable=false
       - run: npm test -- packages/testing/start_broker

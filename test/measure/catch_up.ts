@@ -7,7 +7,7 @@ import { Admin, type ConfigChange, connect, Producer, unwrap } from "@odradek/cl
 import { startCluster } from "../harness/cluster.ts";
 import { NumberedLoad } from "../harness/load.ts";
 import { p99 } from "../harness/statistics.ts";
-import { TEST_REACTORS } from "../harness/processes.ts";
+import { LAZY_REACTORS, TEST_REACTORS } from "../harness/processes.ts";
 import { pause } from "../harness/wait.ts";
 import { forPrecision, passesTarget } from "../harness/verdicts.ts";
 import { ensureTopics } from "../harness/topics.ts";
@@ -36,7 +36,7 @@ async function main(): Promise<number> {
       reactors: { type: "string", default: TEST_REACTORS },
     },
   });
-  const overrides = [`odradek.reactors=${values.reactors}`];
+  const overrides = [`odradek.reactors=${values.reactors}`, LAZY_REACTORS];
   await using nodes = await startCluster({ config: overrides });
   await using cluster = connect(nodes.addresses);
   const admin = new Admin(cluster);

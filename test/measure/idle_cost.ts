@@ -11,7 +11,12 @@ import { freePort } from "../harness/ports.ts";
 import { median } from "../harness/statistics.ts";
 import { RawConnection } from "./bench/raw_connection.ts";
 import { metadataFrame } from "./bench/requests.ts";
-import { type NodeProcess, startProcess, TEST_REACTORS } from "../harness/processes.ts";
+import {
+  LAZY_REACTORS,
+  type NodeProcess,
+  startProcess,
+  TEST_REACTORS,
+} from "../harness/processes.ts";
 import { forPrecision, passesTarget } from "../harness/verdicts.ts";
 import { ensureTopics } from "../harness/topics.ts";
 
@@ -76,7 +81,7 @@ interface House {
 async function withNode(reactors: number, use: (house: House) => Promise<void>): Promise<void> {
   const dataDir = await temporaryFolder("idle-cost");
   const port = await freePort();
-  const overrides = [`odradek.reactors=${reactors}`, "max.connections=100000"];
+  const overrides = [`odradek.reactors=${reactors}`, LAZY_REACTORS, "max.connections=100000"];
   const start = () => startProcess({ port, dataDir, overrides, readyMsMax: 600_000 });
   const house: House = {
     node: await start(),

@@ -15,7 +15,7 @@ import {
 import { LoadProcess } from "../harness/load_process.ts";
 import { median, p99, quantile } from "../harness/statistics.ts";
 import { forPrecision, Verdicts } from "../harness/verdicts.ts";
-import { TEST_REACTORS } from "../harness/processes.ts";
+import { LAZY_REACTORS, TEST_REACTORS } from "../harness/processes.ts";
 import { pause } from "../harness/wait.ts";
 import { ensureTopics } from "../harness/topics.ts";
 
@@ -50,7 +50,7 @@ interface Options {
 async function main(options: Options): Promise<number> {
   const { topics, partitions, replicas, quietMs, recordsPerSecond, reactors } = options;
   const verdicts = new Verdicts();
-  const config = [`odradek.reactors=${reactors}`, SNAPSHOTS];
+  const config = [`odradek.reactors=${reactors}`, LAZY_REACTORS, SNAPSHOTS];
   await using nodes = await startCluster({ nodes: DEDICATED_ROLES, config });
   await using cluster = connect(nodes.addresses);
   const admin = new Admin(cluster);

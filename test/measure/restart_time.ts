@@ -11,7 +11,7 @@ import { buildBatch } from "@odradek/protocol/records/builder";
 import { encodeSnapshot } from "@odradek/log/producers/snapshot";
 import { removeFolder, temporaryFolder } from "../harness/folders.ts";
 import { freePort } from "../harness/ports.ts";
-import { startProcess, TEST_REACTORS } from "../harness/processes.ts";
+import { LAZY_REACTORS, startProcess, TEST_REACTORS } from "../harness/processes.ts";
 import { ensureTopics } from "../harness/topics.ts";
 
 export interface RestartOptions {
@@ -38,6 +38,7 @@ export async function measureRestart(options: RestartOptions): Promise<RestartRe
   const port = await freePort();
   const overrides = [
     `odradek.reactors=${options.reactors}`,
+    LAZY_REACTORS,
     "initial.broker.registration.timeout.ms=600000",
     "controller.quorum.request.timeout.ms=60000",
   ];

@@ -9,6 +9,7 @@ import { parseArgs } from "node:util";
 import { NODES, startCluster, type TestCluster } from "../harness/cluster.ts";
 import { unusable, wholeNumber } from "../harness/command_line.ts";
 import { removeFolder, temporaryFolder } from "../harness/folders.ts";
+import { LAZY_REACTORS } from "../harness/processes.ts";
 import { REPLICATION_OVER_TLS } from "../harness/security.ts";
 import { ensureTopics } from "../harness/topics.ts";
 import { checkFiles } from "../history/files.ts";
@@ -117,8 +118,9 @@ async function main(args: string[]): Promise<number> {
       // The default is far above this load.
       "odradek.log.cache.eviction.bytes.per.second=500000",
     ],
-    // Under this load the others gather their partitions on one reactor, and hardly use the rings.
-    configOf: (id) => (id === 1 ? ["odradek.reactor.balancing.enable=false"] : []),
+    // Node 1 always uses the rings, node 2 gathers its partitions, and node 3 has the defaults.
+    configOf: (id) =>
+      [["odradek.reactor.balancing.enable=false"], [], [LAZY_REACTORS]][id - 1] ?? [],
   });
   for (const signal of ["SIGINT", "SIGTERM"] as const) {
     process.once(signal, () => {

@@ -4,6 +4,7 @@ import type { Address } from "@odradek/base";
 import { parseAddresses } from "@odradek/client";
 import { startCluster } from "../../harness/cluster.ts";
 import type { ClusterOptions, NodeSpec } from "../../harness/layout.ts";
+import { LAZY_REACTORS } from "../../harness/processes.ts";
 import { kafkaWith } from "../../harness/software.ts";
 import type { BesideOptions, Options } from "./options.ts";
 
@@ -34,7 +35,7 @@ export async function ownSubject(
 ): Promise<Subject> {
   const { nodes, isTls, overrides = [] } = options;
   const name = reactors === 1 ? "1 reactor" : `${reactors} reactors`;
-  const config = [`odradek.reactors=${reactors}`, ...overrides];
+  const config = [`odradek.reactors=${reactors}`, LAZY_REACTORS, ...overrides];
   // The TLS rows measure encryption alone.
   if (isTls) config.push("authorizer.class.name=", "listener.name.ssl.ssl.client.auth=none");
   return { ...(await startSubject({ nodes, isSecure: isTls, config })), name, reactors };

@@ -3,6 +3,7 @@
 import type { Address } from "@odradek/base";
 import { OwnHosts } from "../../../harness/faults/hosts.ts";
 import { IS_KAFKA_SELECTED, kafkaVersion } from "../../../harness/java/kafka.ts";
+import { LAZY_REACTORS } from "../../../harness/processes.ts";
 import {
   pemFile,
   REPLICATION_OVER_TLS,
@@ -53,7 +54,8 @@ export async function startTargets(
     targets.push({ ...subject, name, clientFlags });
   };
   for (const reactors of options.reactors) {
-    const own = { nodes, isSecure, config: [...config, `odradek.reactors=${reactors}`] };
+    const threads = [`odradek.reactors=${reactors}`, LAZY_REACTORS];
+    const own = { nodes, isSecure, config: [...config, ...threads] };
     await add(reactors === 1 ? "1 reactor" : `${reactors} reactors`, () => startSubject(own));
   }
   if (IS_KAFKA_SELECTED) {
