@@ -38,6 +38,7 @@ import {
   startPulse,
   ThreadCounters,
 } from "@odradek/network";
+import { saveCodeCache } from "@odradek/network/code_cache";
 import { nativeTransport } from "@odradek/network/transport";
 import { useZstdEncoder } from "@odradek/protocol/records/compression";
 import { Decompressor, useDecompressor } from "@odradek/protocol/records/decoding/decompressor";
@@ -176,6 +177,7 @@ function host({ metadata, ...data }: ReactorThreadOptions): void {
       data.feed.close();
       data.controller.close();
     },
+    saveCodeCache,
     bugs: () => reactor.bugs,
     serveRegistry: (port: MessagePort) => serveRegistry(reactor.registryLink, port),
   });

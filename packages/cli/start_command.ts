@@ -1,9 +1,9 @@
 // The flags of `start`. What a node is made of is loaded only when one is started.
 
-import { Hosts } from "@odradek/node/hosts";
 import type { CliCommand } from "./command.ts";
 import { Failure } from "./failure.ts";
 import { gather } from "./flags/values.ts";
+import { runNode } from "./run_node.ts";
 import type { Terminal } from "./terminal.ts";
 
 interface StartFlags {
@@ -33,14 +33,7 @@ export const startCommand: CliCommand = {
       terminal.outliveReader();
       if (flags.cluster !== undefined) return await runCluster(properties, flags, terminal);
       refuseClusterFlags(flags);
-      const hosts = Hosts.begin();
-      const { start } = await import("./commands/start.ts");
-      const exitCode = await start({
-        hosts,
-        properties,
-        overrides: flags.override ?? [],
-        failed: (line) => terminal.remark(line, "bad"),
-      });
+      const exitCode = await runNode(properties, flags.override ?? [], terminal);
       if (exitCode !== 0) throw new Failure("The node did not shut down cleanly", { exitCode });
     });
   },

@@ -26,6 +26,7 @@ import {
   tcpTransport,
   ThreadCounters,
 } from "@odradek/network";
+import { saveCodeCache } from "@odradek/network/code_cache";
 import type { MetadataFollower } from "./controller.ts";
 import { QuorumGauges } from "./gauges/quorum_gauges.ts";
 import { type ControllerPlace, MetadataReplica } from "./metadata_replica.ts";
@@ -100,6 +101,7 @@ function host(data: QuorumThreadOptions): void {
       followers.push(...ports);
       return Number(Atomics.load(fed, 0));
     },
+    saveCodeCache,
     stop: async () => {
       rest.cancel();
       await (await opening).stop();

@@ -18,11 +18,11 @@ export type HostPackage = "broker" | "controller";
  * several ms while many objects survive, as when a coordinator loads. A small one takes far less.
  */
 export function threadLimits(host: HostPackage): ResourceLimits {
-  return host === "broker" ? { maxYoungGenerationSizeMb: YOUNG_MB } : {};
+  return { maxYoungGenerationSizeMb: YOUNG_MB[host] };
 }
 
 /** A third of it is filled before it is collected: with less, more requests would meet a pause. */
-const YOUNG_MB = 16;
+const YOUNG_MB = { broker: 16, controller: 6 };
 
 /** The work of a thread. */
 export interface Start {

@@ -249,6 +249,9 @@ async function startParts(
     services.start({ broker, threads });
     metrics.includeHttp(services);
   }
+  // Cached code is valid only under the V8 flags with which it was stored.
+  await threads.saveCodeCaches();
+  trimMemory();
   const tuned = tuneCollector();
   metrics.become("running");
   const hasHelpers = (): boolean => jobs.hasThreads;

@@ -18,6 +18,7 @@ import {
   type TellReport,
   type ThreadCounters,
 } from "@odradek/network";
+import { saveCodeCache } from "@odradek/network/code_cache";
 import type { MainCalls, NodeThreads } from "./parts.ts";
 import type { HostPackage, Hosts, Start } from "./hosts.ts";
 import { connectReactors, type ReactorRings } from "./reactor_ways.ts";
@@ -56,6 +57,7 @@ export interface ThreadsOptions {
 export interface ReactorThread extends ReactorHandle, ToldReactor {
   /** Transfers a port whose other end belongs to the schema registry's thread. */
   serveRegistry(port: MessagePort): Promise<void>;
+  saveCodeCache(): Promise<void>;
 }
 
 export interface Threads extends NodeThreads {
@@ -64,6 +66,8 @@ export interface Threads extends NodeThreads {
   readonly reactorCount: number;
   /** Takes one port for each reactor. A spare reactor gets its port when it starts. */
   serveRegistry(ports: readonly MessagePort[]): Promise<void>;
+  /** Stores the compiled code of each kind of thread for the next start. */
+  saveCodeCaches(): Promise<void>;
   /** Ends all threads. Stop them before. */
   end(): Promise<void>;
 }
@@ -122,16 +126,25 @@ export function startThreads(options: ThreadsOptions): Threads {
       assert(connectController !== undefined, "Only a broker asks the controller");
       return connectController();
     },
-    follow: (broker) =>
-      void feeds[count]?.port1.on("message", (message: FeedMessage) => {
-        if ("snapshot" in message) broker.restore(message.snapshot);
-        else broker.follow(message.bytes, message.endOffset);
-      }),
+    follow: (broker) => followFeed(broker, feeds[count]?.port1),
+    saveCodeCaches: () => saveCodeCaches(quorum, reactors[0]),
     end: async () => {
       for (const { port1 } of [...ways, ...feeds]) port1.close();
       await options.hosts.end();
     },
   };
+}
+
+function followFeed(broker: Parameters<Threads["follow"]>[0], feed?: MessagePort): void {
+  feed?.on("message", (message: FeedMessage) => {
+    if ("snapshot" in message) broker.restore(message.snapshot);
+    else broker.follow(message.bytes, message.endOffset);
+  });
+}
+
+async function saveCodeCaches(quorum: PortCalls, reactor?: ReactorThread): Promise<void> {
+  saveCodeCache();
+  await Promise.all([quorum.ask("saveCodeCache"), reactor?.saveCodeCache()]);
 }
 
 interface QuorumChannels {
@@ -226,6 +239,7 @@ function reactorHandle(
     suspendMoves: () => calls.ask("suspendMoves"),
     resumeMoves: () => calls.ask("resumeMoves"),
     stopListening: () => calls.ask("stopListening"),
+    saveCodeCache: () => calls.ask("saveCodeCache"),
     serveRegistry: async (port) => await calls.ask("serveRegistry", port, [port]),
     stop,
   };

@@ -4,7 +4,7 @@
 
 import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { dirname, join, relative } from "node:path";
-import { build, type Plugin } from "esbuild";
+import { build, type BuildOptions, type Plugin } from "esbuild";
 import { root } from "../checks/sources.ts";
 
 const packages = join(root, "packages");
@@ -17,9 +17,7 @@ const FOLDER = join("dist", "bundle");
  */
 export const ENTRIES: readonly string[] = [
   "cli/main",
-  "broker/main",
   "broker/reactors/job_worker",
-  "controller/main",
   "log/compaction/compact_job",
   "log/opening/making",
   "log/opening/survey",
@@ -34,6 +32,25 @@ export const ENTRIES: readonly string[] = [
 ];
 
 /**
+ * The threads that every node has. Each gets one script with only the code that it can reach. Its
+ * dynamic imports of our modules are evaluated on demand but read no file, so they also work after
+ * an upgrade has replaced the package, or without a free file descriptor.
+ */
+const THREADS: readonly string[] = ["cli/node_main", "broker/main", "controller/main"];
+
+/** The format that `cli/launcher/thread_script.mjs` runs. */
+const THREAD_SCRIPT: BuildOptions = {
+  format: "cjs",
+  banner: { js: '(function (require, scriptUrl) { "use strict"; const module = {};' },
+  footer: { js: "})" },
+  define: { "import.meta.url": "scriptUrl" },
+  supported: { "dynamic-import": false },
+  // Each thread keeps its source in memory. Names stay, for stack traces.
+  minifyWhitespace: true,
+  lineLimit: 100,
+};
+
+/**
  * Writes the files to where the launcher in `home` looks for them. They are joined from what the
  * packages were compiled to, or from their sources.
  */
@@ -43,15 +60,13 @@ export async function bundle(
 ): Promise<void> {
   const folder = join(home, FOLDER);
   await rm(folder, { recursive: true, force: true });
-  await build({
-    entryPoints: ENTRIES.map((entry) => ({
-      in: join(packages, from === "compiled" ? compiled(entry) : `${entry}.ts`),
-      out: entry.replaceAll("/", "."),
-    })),
+  const entryPoint = (entry: string) => ({
+    in: join(packages, from === "compiled" ? compiled(entry) : `${entry}.ts`),
+    out: flatName(entry),
+  });
+  const common: BuildOptions = {
     outdir: folder,
     bundle: true,
-    splitting: true,
-    format: "esm",
     platform: "node",
     target: "node26",
     conditions: from === "compiled" ? [] : ["odradek"],
@@ -59,14 +74,32 @@ export async function bundle(
     external: [...(await libraries()), "#launcher/*"],
     logLevel: "warning",
     plugins: [ownAddresses],
-  });
+  };
+  await build({ ...common, entryPoints: ENTRIES.map(entryPoint), splitting: true, format: "esm" });
+  const entryPoints = THREADS.map(entryPoint);
+  const { outputFiles } = await build({ ...common, ...THREAD_SCRIPT, entryPoints, write: false });
+  for (const { path, text } of outputFiles) await writeFile(path, escapeNonAscii(text));
   await bundlePage(join(folder, "console", "web"));
-  for (const entry of ENTRIES) {
+  for (const entry of [...ENTRIES, ...THREADS]) {
     const stub = join(folder, `${entry}.js`);
     await mkdir(dirname(stub), { recursive: true });
-    const up = relative(dirname(stub), folder);
-    await writeFile(stub, `export * from "${up}/${entry.replaceAll("/", ".")}.js";\n`);
+    const target = `${relative(dirname(stub), folder)}/${flatName(entry)}.js`;
+    const text = THREADS.includes(entry)
+      ? 'import { runThreadScript } from "#launcher/thread_script.mjs";\n' +
+        `runThreadScript(new URL("${target}", import.meta.url));\n`
+      : `export * from "${target}";\n`;
+    await writeFile(stub, text);
   }
+}
+
+/** esbuild does not escape regular expressions. One such character doubles a source's memory. */
+function escapeNonAscii(source: string): string {
+  const hex = (unit: string): string => unit.charCodeAt(0).toString(16).padStart(4, "0");
+  return source.replace(/[\u0080-\uffff]/g, (unit) => `\\u${hex(unit)}`);
+}
+
+function flatName(entry: string): string {
+  return entry.replaceAll("/", ".");
 }
 
 /** The console's page, where `console/server/assets.ts` looks for it. */

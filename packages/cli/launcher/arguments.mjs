@@ -2,7 +2,7 @@
 // runs, so only the kernel's copy shows whether the caller passed that character.
 
 import { isUtf8 } from "node:buffer";
-import { readFileSync } from "node:fs";
+import { readFileSync } from "./fs.mjs";
 
 const REPLACEMENT = "\uFFFD";
 

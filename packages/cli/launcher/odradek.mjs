@@ -21,20 +21,19 @@ exec node "$0" "$@"
 // node of a cluster runs with the permissions that it needs and no others: that guards against our
 // own mistakes; it is no sandbox.
 
-import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { availableParallelism, homedir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { checkArguments } from "./arguments.mjs";
+import { existsSync, mkdirSync, readFileSync } from "./fs.mjs";
 import { logDirs } from "./log_dirs.mjs";
 import { become, findRuntime, V8_FLAGS } from "./runtime.mjs";
 import { readSettings } from "./settings.mjs";
 
 const startedMs = Math.round(performance.timeOrigin);
 const here = dirname(fileURLToPath(import.meta.url));
-const source = join(here, "..", "main.ts");
 /** In this project's repository; a package has what was made of the sources. */
-const isSource = existsSync(source);
+const isSource = existsSync(join(here, "..", "main.ts"));
 const IMPORTS = new URL("imports.mjs", import.meta.url).href;
 /** As in node/hosts.ts. */
 const DEFAULT_REACTORS_MAX = 8;
@@ -43,18 +42,22 @@ function main() {
   const args = process.argv.slice(2);
   checkArguments(args);
   const cache = process.env["NODE_COMPILE_CACHE"] ?? compileCache();
-  const flags = [...V8_FLAGS, ...(isSource ? ["--conditions=odradek"] : []), `--import=${IMPORTS}`];
+  const flags = [...V8_FLAGS, ...(isSource ? ["--conditions=odradek"] : [])];
   const ofStart = argumentsOfStart(args);
+  const isNode = ofStart !== undefined && isFileAndOverrides(ofStart);
+  if (isSource || !isNode) flags.push(`--import=${IMPORTS}`);
   if (ofStart !== undefined && !isCluster(ofStart)) {
     // The node would first start its threads, and this launcher would create default directories.
     const { problem, values } = readSettings(ofStart, process.env);
     if (problem !== undefined) throw new Error(problem);
+    // The main thread allocates little, so a larger young generation would only hold garbage.
+    flags.push("--max-semi-space-size=2");
     flags.push(...permissions([...logDirs(ofStart, process.env), cache]));
     flags.push(...auditPermissions(values.get("odradek.audit.log.dir")));
   }
   const configuredReactors = ofStart === undefined ? "" : reactors(ofStart);
-  const script = isSource ? source : join(here, "..", "dist", "bundle", "cli", "main.js");
-  become(findRuntime(here), [...flags, script, ...args], {
+  const command = isNode ? [entry("node_main"), "start", ...ofStart] : [entry("main"), ...args];
+  become(findRuntime(here), [...flags, ...command], {
     NODE_COMPILE_CACHE: cache,
     UV_THREADPOOL_SIZE: String(threadPoolSize(configuredReactors)),
     // Else each thread keeps free memory of its own, that no other may use.
@@ -65,6 +68,26 @@ function main() {
     ODRADEK_LAUNCHER: fileURLToPath(import.meta.url),
     ODRADEK_STARTED_MS: process.env["ODRADEK_STARTED_MS"] ?? String(startedMs),
   });
+}
+
+/** @param {string} name a module of this package */
+function entry(name) {
+  return join(here, "..", isSource ? `${name}.ts` : `dist/bundle/cli/${name}.js`);
+}
+
+/**
+ * Whether there are only overrides and at most one properties file.
+ * @param {string[]} args what follows `start`
+ */
+function isFileAndOverrides(args) {
+  let files = 0;
+  for (let i = 0; i < args.length; i++) {
+    if (args[i]?.startsWith("--override=")) continue;
+    if (args[i] === "--override") i++;
+    else files++;
+    if (args[i]?.startsWith("-") ?? true) return false;
+  }
+  return files <= 1;
 }
 
 /**

@@ -1,9 +1,9 @@
 // Reads a file that a reference in a configuration names: a small regular one, which lies where the
 // provider may look.
 
-import { closeSync, constants, fstatSync, openSync, readSync, realpathSync } from "node:fs";
 import { isAbsolute, resolve, sep } from "node:path";
 import { REFERENCED_BYTES_MAX } from "@odradek/base/texts/references.mjs";
+import { closeSync, constants, fstatSync, openSync, readSync, realpathSync } from "./fs.mjs";
 
 /** @type {import("@odradek/base/texts/references.mjs").ReadReferenced} */
 export function readReferencedFile(path, allowed) {

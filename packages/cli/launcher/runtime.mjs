@@ -1,10 +1,15 @@
 // Finds the Node that the project runs on: the one that runs this, if it is new enough, else the
 // one that npm installed beside us. Plain JavaScript of Node 20, since that may be what runs it.
 
-import { spawn, spawnSync } from "node:child_process";
-import { existsSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
+import { existsSync } from "./fs.mjs";
+
+/**
+ * Loaded on demand, since only an older Node needs it.
+ * @returns {typeof import("node:child_process")}
+ */
+const childProcess = () => createRequire(import.meta.url)("node:child_process");
 
 export const NODE_MAJOR_MIN = 26;
 
@@ -45,6 +50,7 @@ export function findRuntime(from, version = process.versions.node) {
   const name = RUNTIMES.get(`${process.platform}-${process.arch}`);
   const found = name === undefined ? undefined : packagedNode(name, from);
   if (found !== undefined) {
+    const { spawnSync } = childProcess();
     if (spawnSync(found, ["--version"], { stdio: "ignore" }).status === 0) return found;
     // The packages for Linux need glibc, which Alpine lacks.
     throw new Error(
@@ -84,6 +90,7 @@ export function become(node, args, environment) {
   }
   // SIGKILL cannot be forwarded, so the child watches for the end of this process.
   const launcher = { ODRADEK_LAUNCHER_PID: String(process.pid) };
+  const { spawn } = childProcess();
   const child = spawn(node, args, { stdio: "inherit", env: { ...env, ...launcher } });
   for (
     const signal of /** @type {NodeJS.Signals[]} */ ([

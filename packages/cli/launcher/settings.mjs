@@ -1,7 +1,6 @@
 // A node's configuration before there is a node: properties file, then environment, then overrides,
 // the later ones counting. Nothing is judged: the node does that.
 
-import { existsSync, readFileSync, statSync } from "node:fs";
 import { decodeText } from "@odradek/base/texts/decode.mjs";
 import {
   isConfiguration,
@@ -16,6 +15,7 @@ import {
   SENT_BYTES_MAX,
   SENT_KEYS,
 } from "@odradek/base/texts/size_limits.mjs";
+import { existsSync, readFileSync, statSync } from "./fs.mjs";
 import { readReferencedFile } from "./referenced_file.mjs";
 
 /**

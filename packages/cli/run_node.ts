@@ -1,0 +1,19 @@
+// Starts a node's threads before its modules are loaded, so that all threads load in parallel.
+
+import { setFlagsFromString } from "node:v8";
+import { Hosts } from "@odradek/node/hosts";
+import type { Terminal } from "./terminal.ts";
+
+/** Resolves with the exit status when the node has stopped. */
+export async function runNode(
+  properties: string | undefined,
+  overrides: readonly string[],
+  terminal: Terminal,
+): Promise<number> {
+  // The launcher's limit is for this thread. It would override the workers' `resourceLimits`.
+  setFlagsFromString("--max-semi-space-size=0");
+  const hosts = Hosts.begin();
+  const { start } = await import("./commands/start.ts");
+  const failed = (line: string): void => terminal.remark(line, "bad");
+  return await start({ hosts, properties, overrides, failed });
+}
