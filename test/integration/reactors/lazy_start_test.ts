@@ -36,9 +36,10 @@ async function lazyNode(cleanup: AsyncDisposableStack, more: readonly string[] =
     nodes,
     alter,
     producer: () => cleanup.use(connect(nodes.addressOf(1, "SASL_SSL"), options)).producer(),
-    samples: async (prefix: string): Promise<number[]> => {
+    samples: async (...names: string[]): Promise<number[]> => {
       const text = await (await fetch(`http://${metrics}/metrics`)).text();
-      const lines = text.split("\n").filter((line) => line.includes(prefix) && line[0] !== "#");
+      const all = text.split("\n").filter((line) => !line.startsWith("#"));
+      const lines = names.flatMap((name) => all.filter((line) => line.includes(name)));
       return lines.map((line) => Number(line.split(" ").at(-1)));
     },
     /** Needs all reactors, as saturation does. */
@@ -91,6 +92,8 @@ test("a node whose keystore has become unusable keeps serving with one reactor",
   await until(async () => (await node.samples("reactor_start_failures_total")).some(Boolean));
   assert.match(node.nodes.logOf(1), /Cannot start more reactors.*correct its keystore/);
   assert.is((await node.samples('nodejs_heap_size_used_bytes{thread="reactor-')).length, 1);
+  const [idle, busy = 0] = await node.samples("handleravgidle", 'utilization{thread="reactor-0"');
+  assert.is(idle, 1 - busy);
   assert.is((await node.producer().send({ topic: "t", partition: 8, value: "v" })).offset, 0);
   assert.is((await node.nodes.stop(1)).code, 0);
 });

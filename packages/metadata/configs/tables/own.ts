@@ -49,7 +49,7 @@ export const OWN = table({
   "odradek.reactor.lazy.start.enable": boolean(true, {},
     "Whether a node starts with one reactor, and starts the others when that one is saturated. " +
       "Group, share and transaction coordinators then all run on the first reactor. If false, or " +
-      "if the node starts with reactor balancing disabled, all reactors start at once."),
+      "if the static configuration disables reactor balancing, all reactors start at once."),
   "odradek.reactor.balancing.enable": boolean(true, { scope: "both" },
     "Whether partitions move between reactors to follow the load. If false, each partition is on " +
       "the reactor that its topic id and number determine."),

@@ -96,7 +96,8 @@ export async function threadFamilies(
       }),
     );
   return [
-    ...idleFamilies(busy),
+    // Reactors that have not started would hide the saturation of the first one.
+    ...idleFamilies(busy.filter((_, i) => threads[i]?.worker !== undefined)),
     ofThreads("nodejs_eventloop_utilization", "Fraction of time that a thread is busy.", busy),
     lag("p50", 0.5),
     lag("p99", 0.99),

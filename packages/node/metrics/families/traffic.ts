@@ -127,7 +127,7 @@ function changeFamilies(figures: Figures): Family[] {
     ),
     counter(
       "odradek_reactor_start_failures_total",
-      "Failed attempts to start more reactors when the first one was saturated.",
+      "Failed attempts to start the reactors after the first.",
       figures.total("failedReactorStarts"),
     ),
     gauge(
