@@ -21,6 +21,7 @@ export function simulatedMoves(
     balancing: {
       intervalMs: between(random, 100, 1000),
       saturatedSamples: 1,
+      startSamples: 1,
       lightSamples: 1,
       quietSamples: 2,
       partitionsPerMove: oneOf(random, [1, 3, 64]),

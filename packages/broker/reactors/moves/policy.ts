@@ -14,6 +14,11 @@ export interface BalancingOptions {
   readonly intervalMs: number;
   /** A reactor is saturated after this many busy samples in a row. */
   readonly saturatedSamples: number;
+  /**
+   * The same, before the other reactors have started. They keep their memory for good, so a burst
+   * of new connections on cold code should not start them.
+   */
+  readonly startSamples: number;
   /** Light samples in a row before partitions are gathered. Doubles when that was premature. */
   readonly lightSamples: number;
   /** Quiet samples in a row of both reactors before a split is undone. */
@@ -25,6 +30,7 @@ export interface BalancingOptions {
 export const BALANCING: BalancingOptions = {
   intervalMs: 500,
   saturatedSamples: 3,
+  startSamples: 10,
   lightSamples: 8,
   quietSamples: 60,
   partitionsPerMove: 64,
@@ -69,11 +75,14 @@ export class BalancingPolicy {
   #backoffFactor = 1;
   #samplesGathered = 0;
   #isGathered: boolean;
+  #saturatedSamples: number;
   #mayMove = false;
 
-  constructor(options: BalancingOptions, isGathered = false) {
+  /** `isAlone`: only reactor 0 has started. */
+  constructor(options: BalancingOptions, isAlone = false) {
     this.#options = options;
-    this.#isGathered = isGathered;
+    this.#isGathered = isAlone;
+    this.#saturatedSamples = isAlone ? options.startSamples : options.saturatedSamples;
   }
 
   get isGathered(): boolean {
@@ -98,7 +107,7 @@ export class BalancingPolicy {
     const expected = gatheredLoad(loads);
     const isLight = expected < LIGHT && loads.every(({ busy }) => busy < SATURATED);
     this.#light = isLight ? this.#light + 1 : 0;
-    const hot = this.#saturated.findIndex((count) => count >= this.#options.saturatedSamples);
+    const hot = this.#saturated.findIndex((count) => count >= this.#saturatedSamples);
     if (this.#isGathered) {
       this.#samplesGathered++;
       if (hot >= 0) this.#spread();
@@ -117,6 +126,7 @@ export class BalancingPolicy {
     const isPremature = this.#samplesGathered < PREMATURE_FACTOR * this.#options.lightSamples;
     this.#backoffFactor = isPremature ? Math.min(2 * this.#backoffFactor, BACKOFF_FACTOR_MAX) : 1;
     this.#isGathered = false;
+    this.#saturatedSamples = this.#options.saturatedSamples;
     this.#saturated.fill(-SETTLING_SAMPLES);
   }
 

@@ -38,6 +38,17 @@ test("a light load is gathered, and stays so until reactor 0 stays saturated", (
   assert.equal([policy.isGathered, policy.mayMove], [false, true]);
 });
 
+test("only a lasting saturation starts the other reactors; a short one then suffices", () => {
+  const policy = new BalancingPolicy(BALANCING, true);
+  observe(policy, loads([1, 0]), BALANCING.startSamples - 1);
+  assert.ok(policy.isGathered);
+  observe(policy, loads([1, 0]), 1);
+  assert.not(policy.isGathered);
+  samplesUntilGathered(policy);
+  observe(policy, loads([1, 0]), BALANCING.saturatedSamples);
+  assert.not(policy.isGathered);
+});
+
 test("an idle node moves nothing", () => {
   const policy = new BalancingPolicy(BALANCING);
   observe(policy, loads([0.002, 0.002]), 100);
