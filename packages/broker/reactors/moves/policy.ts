@@ -15,7 +15,7 @@ export interface BalancingOptions {
   /** A reactor is saturated after this many busy samples in a row. */
   readonly saturatedSamples: number;
   /**
-   * The same, before the other reactors have started. They keep their memory for good, so a burst
+   * The same, before the other reactors have started. Their memory is never freed, so a burst
    * of new connections on cold code should not start them.
    */
   readonly startSamples: number;
