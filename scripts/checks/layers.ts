@@ -10,11 +10,12 @@ const PACKAGES: Readonly<Record<string, readonly string[]>> = {
   protocol: ["base"],
   network: ["base", "protocol"],
   log: ["base", "protocol"],
+  tiered: ["base", "protocol", "log"],
   raft: ["base"],
   metadata: ["base", "protocol"],
   schemas: ["base"],
   controller: ["base", "protocol", "network", "log", "raft", "metadata"],
-  broker: ["base", "protocol", "network", "log", "metadata", "schemas"],
+  broker: ["base", "protocol", "network", "log", "metadata", "schemas", "tiered"],
   client: ["base", "protocol", "network"],
   kafkajs: ["base", "protocol", "network", "client"],
   serdes: ["base", "schemas", "client"],
@@ -35,6 +36,7 @@ const PACKAGES: Readonly<Record<string, readonly string[]>> = {
     "http",
     "registry",
     "console",
+    "tiered",
   ],
   cli: [
     "base",
@@ -48,6 +50,7 @@ const PACKAGES: Readonly<Record<string, readonly string[]>> = {
     "node",
     "schemas",
     "serdes",
+    "tiered",
   ],
   testing: [
     "base",
@@ -73,6 +76,7 @@ const DEEP_CLIENT_IMPORT = /^@odradek\/client\/(?!internal$|testing\/)/;
 const LIBRARIES: Readonly<Record<string, readonly RegExp[]>> = {
   "msgpackr": [/^packages\/broker\/reactors\/ring\/packed\.ts$/],
   "jose": [/^packages\/network\/security\/sasl\/tokens\/signed\.ts$/],
+  "@aws-sdk/client-s3": [/^packages\/tiered\/objects\//],
   "koffi": [/^packages\/log\/native\//],
   "piscina": [/^packages\/broker\/reactors\/jobs\.ts$/],
   "prom-client": [/\/metrics\.ts$/],

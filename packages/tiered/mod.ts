@@ -1,0 +1,3 @@
+// Tiered storage: object store drivers, manifests and the read cache.
+
+export {};
