@@ -13,6 +13,7 @@ import type {
   TellReport,
   ThreadCounters,
 } from "@odradek/network";
+import type { TieredStorage } from "@odradek/tiered/contract";
 import type { CheckpointEntry } from "../checkpoint_files.ts";
 import type { Drops, LogDirectory } from "../partitions/log_directories.ts";
 import type { EndsBoard } from "../partitions/serving/lent.ts";
@@ -68,6 +69,8 @@ export interface ReactorPorts {
   readonly transport: Transport;
   /** Absent: names of hosts in bounds of connections match no address. */
   readonly lookup?: Lookup;
+  /** Absent: tiered storage is off on this node. */
+  readonly tiered?: TieredStorage | undefined;
 }
 
 /** What a reactor asks of the rest of its node. */

@@ -1,6 +1,6 @@
 // The options of a node on one thread.
 
-import type { Jobs, Socket } from "@odradek/base";
+import type { Socket } from "@odradek/base";
 import type { BrokerEpoch, MetadataProgress } from "@odradek/broker";
 import type { HostedReactor } from "@odradek/broker/reactors/handle";
 import type { ReactorOptions } from "@odradek/broker/reactors/reactor_options";
@@ -16,7 +16,7 @@ import type { LinkByRings, LocalRingsOptions } from "./local_rings.ts";
 export interface OneThreadOptions {
   readonly node: NodeConfig;
   readonly prepared: Prepared;
-  readonly ports: NodePorts & { readonly jobs: Jobs };
+  readonly ports: NodePorts & Pick<ReactorOptions["ports"], "jobs" | "tiered">;
   /**
    * The number of reactors of a broker. Default: 1. Several need simulated files, whose leases have
    * no place in memory, and a transport on which several may listen on one address.
