@@ -39,6 +39,7 @@ export type FailureKind =
   | "source unreadable"
   /** The local segment has a batch with a wrong CRC, offset or epoch. */
   | "source corrupt"
+  /** This node runs on a copied log directory, and must not write to the store. */
   | "read only";
 
 export interface Failure {
@@ -158,6 +159,8 @@ export interface RemoteSegmentSummary {
   readonly startOffset: number;
   readonly endOffset: number;
   readonly sizeBytes: number;
+  /** The largest timestamp of the first batch. */
+  readonly firstTimestamp: number;
   readonly maxTimestamp: number;
 }
 
@@ -165,8 +168,22 @@ export interface RemoteSegmentSummary {
 export interface StorageLimits {
   readonly copyBytesPerSecond: number;
   readonly fetchBytesPerSecond: number;
-  /** If set, nothing is written or deleted, and such calls fail with this message. */
-  readonly readOnlyReason?: string | undefined;
+}
+
+export interface VerifyRequest {
+  readonly partition: RemotePartition;
+  /** 0, or `nextOffset` of the previous result. */
+  readonly fromOffset: number;
+  /** Whether all records are downloaded and checked. Otherwise only indexes and sizes are. */
+  readonly isDeep: boolean;
+}
+
+export interface VerifyResult {
+  readonly segments: number;
+  readonly bytes: number;
+  readonly problems: readonly string[];
+  /** -1 at the end of the remote log. */
+  readonly nextOffset: number;
 }
 
 export interface TieredStorage {
@@ -206,12 +223,14 @@ export interface TieredStorage {
   ): Promise<Outcome<TimestampedOffset | undefined>>;
   /** The first record with the largest timestamp. */
   findLargestTimestamp(search: RemoteSearch): Promise<Outcome<TimestampedOffset | undefined>>;
-  /** The manifest's entry for an offset. It downloads no records. */
+  /** The manifest's entry for an offset. It downloads no records, and caches the manifest. */
   segmentAt(
     query: RemoteQuery & { readonly offset: number },
   ): Promise<Outcome<RemoteSegmentSummary>>;
   /** The state at the end of the segment that contains `offset`. */
   rebuildState(query: RemoteQuery & { readonly offset: number }): Promise<Outcome<RebuildState>>;
+  /** Checks stored objects for a few seconds, bypassing the cache. */
+  verify(request: VerifyRequest): Promise<Outcome<VerifyResult>>;
 
   /** Frees the writer and the cache of a replica that was deleted, or is no longer tiered. */
   forget(request: { readonly partition: RemotePartition }): Promise<Outcome<void>>;
