@@ -25,6 +25,8 @@ export type FailureKind =
   | "throttled"
   /** The manifest does not have the offset, or an object that it names does not exist. */
   | "missing"
+  /** A read is below the remote log, whose start has risen. */
+  | "deleted"
   /** An object fails its checksum, or has an unknown format. */
   | "corrupt"
   /** A record is larger than `recordBytesMax`, or cannot be decoded. */
@@ -168,6 +170,8 @@ export interface RemoteSegmentSummary {
 export interface StorageLimits {
   readonly copyBytesPerSecond: number;
   readonly fetchBytesPerSecond: number;
+  /** If set, nothing is written or deleted, and such calls fail with this message. */
+  readonly readOnlyReason?: string | undefined;
 }
 
 export interface VerifyRequest {
@@ -223,7 +227,10 @@ export interface TieredStorage {
   ): Promise<Outcome<TimestampedOffset | undefined>>;
   /** The first record with the largest timestamp. */
   findLargestTimestamp(search: RemoteSearch): Promise<Outcome<TimestampedOffset | undefined>>;
-  /** The manifest's entry for an offset. It downloads no records, and caches the manifest. */
+  /**
+   * The manifest's entry for an offset. With `waitMs` 0 it sends no request to the store: the result
+   * may then span several segments, and without a cached manifest the call fails with "timeout".
+   */
   segmentAt(
     query: RemoteQuery & { readonly offset: number },
   ): Promise<Outcome<RemoteSegmentSummary>>;
