@@ -123,7 +123,11 @@ function searchStep({ segment, isBatch }: Search, start: number): SearchStep | u
 /** Looked through before the thread's other work gets its turn. */
 const STEP_BYTES = 1024 * 1024;
 
-async function recordIn(batch: Batch, search: Search): Promise<TimestampedOffset | undefined> {
+/** The first record of a batch that matches. Rejects as `findByTimestamp`. */
+export async function recordIn(
+  batch: Batch,
+  search: Pick<Search, "recordBytesMax" | "isRecord">,
+): Promise<TimestampedOffset | undefined> {
   const { recordBytesMax } = search;
   if (batch.timestampType === "NoTimestampType") return undefined;
   const records = smallRecordBytes(batch);
@@ -141,7 +145,7 @@ async function recordIn(batch: Batch, search: Search): Promise<TimestampedOffset
 function recordAmong(
   heads: Iterable<RecordHead>,
   { baseOffset, baseTimestamp, maxTimestamp, timestampType, leaderEpoch }: Batch,
-  { isRecord }: Search,
+  { isRecord }: Pick<Search, "isRecord">,
 ): TimestampedOffset | undefined {
   const isAppendTime = timestampType === "LogAppendTime";
   for (const { offsetDelta, timestampDelta } of heads) {

@@ -44,7 +44,7 @@ export type FailureKind =
   /** This node runs on a copied log directory, and must not write to the store. */
   | "read only";
 
-export interface Failure {
+export interface StorageFailure {
   readonly ok: false;
   readonly kind: FailureKind;
   readonly message: string;
@@ -53,7 +53,7 @@ export interface Failure {
 }
 
 /** No call rejects. The storage thread logs and counts failures of the store and of sources. */
-export type Outcome<Value> = { readonly ok: true; readonly value: Value } | Failure;
+export type StorageOutcome<Value> = { readonly ok: true; readonly value: Value } | StorageFailure;
 
 /** A summary of a manifest. Without a manifest, all numbers are 0 and `maxTimestamp` is -1. */
 export interface RemoteLogState {
@@ -69,13 +69,13 @@ export interface RemoteLogState {
 }
 
 /** Identifies a writer. Any reactor may use it, so it survives a move between reactors. */
-export interface Leadership {
+export interface RemoteLeadership {
   readonly partition: RemotePartition;
   readonly leaderEpoch: number;
   readonly brokerEpoch: number;
 }
 
-export interface UploadRequest extends Leadership {
+export interface UploadRequest extends RemoteLeadership {
   /** A closed, synced `.log` file. It is opened once, so it may be renamed during the upload. */
   readonly path: string;
   /** The size of the whole file. */
@@ -97,7 +97,7 @@ export interface UploadRequest extends Leadership {
   readonly producerSnapshot: Uint8Array;
 }
 
-export interface RetentionRequest extends Leadership {
+export interface RetentionRequest extends RemoteLeadership {
   /** Segments whose largest timestamp is below this have expired. -Infinity: no limit. */
   readonly timestampMin: number;
   /** `retention.bytes` minus the bytes not yet uploaded, so possibly negative; or Infinity. */
@@ -174,7 +174,7 @@ export interface StorageLimits {
   readonly readOnlyReason?: string | undefined;
 }
 
-export interface VerifyRequest {
+export interface RemoteVerifyRequest {
   readonly partition: RemotePartition;
   /** 0, or `nextOffset` of the previous result. */
   readonly fromOffset: number;
@@ -186,6 +186,8 @@ export interface VerifyResult {
   readonly segments: number;
   readonly bytes: number;
   readonly problems: readonly string[];
+  /** The end of the newest manifest; 0 without one, and -1 if it is corrupt. */
+  readonly endOffset: number;
   /** -1 at the end of the remote log. */
   readonly nextOffset: number;
 }
@@ -198,51 +200,57 @@ export interface TieredStorage {
    * Fences earlier writers and returns the confirmed state. If this leadership already has a
    * writer, it sends no request to the store. Call it again after any failed write.
    */
-  lead(leadership: Leadership): Promise<Outcome<RemoteLogState>>;
+  lead(leadership: RemoteLeadership): Promise<StorageOutcome<RemoteLogState>>;
   /** Cancels the writer's upload and deletions. A later leadership is not affected. */
-  resign(leadership: Leadership): Promise<Outcome<void>>;
+  resign(leadership: RemoteLeadership): Promise<StorageOutcome<void>>;
   /**
    * Verifies and stores a segment, without adding it to the manifest. It waits for the copy quota
    * and for a free slot. It replaces the partition's previous upload, if that is unpublished.
    */
-  upload(request: UploadRequest): Promise<Outcome<{ readonly uploadId: string }>>;
+  upload(request: UploadRequest): Promise<StorageOutcome<{ readonly uploadId: string }>>;
   /** Adds an upload to the manifest. First check that the local segment has not changed. */
-  publish(request: Leadership & { readonly uploadId: string }): Promise<Outcome<RemoteLogState>>;
+  publish(
+    request: RemoteLeadership & { readonly uploadId: string },
+  ): Promise<StorageOutcome<RemoteLogState>>;
   /** The log start offset that retention calls for. Sends no request if nothing has expired. */
-  retentionStart(request: RetentionRequest): Promise<Outcome<number>>;
+  retentionStart(request: RetentionRequest): Promise<StorageOutcome<number>>;
   /**
    * Raises the log start offset, even beyond the end, without waiting for an upload in progress.
    * Objects are deleted after a delay.
    */
   advanceStart(
-    request: Leadership & { readonly startOffset: number },
-  ): Promise<Outcome<RemoteLogState>>;
+    request: RemoteLeadership & { readonly startOffset: number },
+  ): Promise<StorageOutcome<RemoteLogState>>;
 
   /** The newest manifest. Unlike the result of `lead`, it does not permit any deletion. */
-  describe(query: RemoteQuery): Promise<Outcome<RemoteLogState>>;
-  read(request: RemoteReadRequest): Promise<Outcome<RemoteSlice>>;
+  describe(query: RemoteQuery): Promise<StorageOutcome<RemoteLogState>>;
+  read(request: RemoteReadRequest): Promise<StorageOutcome<RemoteSlice>>;
   /** The first record at or after a timestamp. */
   findByTimestamp(
     search: RemoteSearch & { readonly timestamp: number },
-  ): Promise<Outcome<TimestampedOffset | undefined>>;
-  /** The first record with the largest timestamp. */
-  findLargestTimestamp(search: RemoteSearch): Promise<Outcome<TimestampedOffset | undefined>>;
+  ): Promise<StorageOutcome<TimestampedOffset | undefined>>;
+  /** The first record with the largest timestamp, unless that is below `timestampMin`. */
+  findLargestTimestamp(
+    search: RemoteSearch & { readonly timestampMin?: number | undefined },
+  ): Promise<StorageOutcome<TimestampedOffset | undefined>>;
   /**
-   * The manifest's entry for an offset. With `waitMs` 0 it sends no request to the store: the result
-   * may then span several segments, and without a cached manifest the call fails with "timeout".
+   * The manifest's entry for an offset. It sends no request to the store, so the result may span
+   * several segments, and without a cached manifest the call fails with "timeout".
    */
   segmentAt(
     query: RemoteQuery & { readonly offset: number },
-  ): Promise<Outcome<RemoteSegmentSummary>>;
+  ): Promise<StorageOutcome<RemoteSegmentSummary>>;
   /** The state at the end of the segment that contains `offset`. */
-  rebuildState(query: RemoteQuery & { readonly offset: number }): Promise<Outcome<RebuildState>>;
+  rebuildState(
+    query: RemoteQuery & { readonly offset: number },
+  ): Promise<StorageOutcome<RebuildState>>;
   /** Checks stored objects for a few seconds, bypassing the cache. */
-  verify(request: VerifyRequest): Promise<Outcome<VerifyResult>>;
+  verify(request: RemoteVerifyRequest): Promise<StorageOutcome<VerifyResult>>;
 
   /** Frees the writer and the cache of a replica that was deleted, or is no longer tiered. */
-  forget(request: { readonly partition: RemotePartition }): Promise<Outcome<void>>;
+  forget(request: { readonly partition: RemotePartition }): Promise<StorageOutcome<void>>;
   /** Deletes all objects and unfinished uploads of a topic, and returns their number. */
-  sweepPrefix(topic: RemoteTopic): Promise<Outcome<number>>;
+  sweepPrefix(topic: RemoteTopic): Promise<StorageOutcome<number>>;
 }
 
 /** A tiered partition as its leader reports it for metrics, even while the store is down. */

@@ -1,3 +1,6 @@
-// Tiered storage: object store drivers, manifests and the read cache.
+// The types of tiered storage. Code is imported module by module, so that each thread loads only
+// its own part.
 
-export {};
+export type * from "./contract.ts";
+export type { StorageMetrics } from "./counters.ts";
+export type { Objects } from "./objects/objects.ts";

@@ -118,6 +118,7 @@ const DRIVERS: readonly RegExp[] = [
   /^packages\/base\/(clock|random)\.ts$/,
   /^packages\/log\/native\//,
   /^packages\/log\/disk\//,
+  /^packages\/tiered\/objects\/folder\.ts$/,
   /^packages\/network\/(transport|message_ports|log_output)\.ts$/,
   /^packages\/network\/sockets\/(tcp_socket|tls_socket|sliced_stream)\.ts$/,
   /^packages\/network\/report\/kept_log(_sink)?\.ts$/,

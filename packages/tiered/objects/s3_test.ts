@@ -1,0 +1,173 @@
+// Tests the S3 driver and its credential chain against a mock on a loopback port.
+// Runs in test:full.
+// Runs in its own process.
+
+import { once } from "node:events";
+import { writeFile } from "node:fs/promises";
+import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
+import type { AddressInfo } from "node:net";
+import { join } from "node:path";
+import { text } from "node:stream/consumers";
+import { inTemporaryDirectory } from "@odradek/log/testing/temporary";
+import { suite } from "uvu";
+import * as assert from "uvu/assert";
+import { rejection } from "../testing/objects_contract.ts";
+import { getBytes } from "./objects.ts";
+import { S3Objects, type S3Options, sdkEnvironment } from "./s3.ts";
+
+const test = suite("S3Objects");
+
+const BYTES = Buffer.from("abcdef");
+const HOUR_MS = 3_600_000;
+const CHAIN = { credentials: undefined };
+
+type Handler = (request: IncomingMessage, response: ServerResponse, body: string) => unknown;
+
+/** Every address and file that the SDK could use belongs to the mock. */
+async function mock(handle: Handler, options: Partial<S3Options> = {}) {
+  const server = createServer(async (request, response) => {
+    handle(request, response, await text(request));
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  for (const name of Object.keys(process.env))
+    if (name.startsWith("AWS_")) delete process.env[name];
+  Object.assign(process.env, {
+    AWS_EC2_METADATA_DISABLED: "true",
+    AWS_EC2_METADATA_SERVICE_ENDPOINT: endpoint,
+    AWS_ENDPOINT_URL: endpoint,
+    AWS_CONFIG_FILE: "/dev/null",
+    AWS_SHARED_CREDENTIALS_FILE: "/dev/null",
+  });
+  const credentials = { accessKeyId: "key", secretAccessKey: "hunter2" };
+  const location = { endpoint, bucket: "bucket", region: "us-east-1", isPathStyle: true };
+  const objects = new S3Objects({
+    ...location,
+    credentials,
+    allowsInstanceMetadata: false,
+    ...options,
+  });
+  const close = (): void => {
+    objects.close();
+    server.close().closeAllConnections();
+  };
+  return Object.assign(objects, { endpoint, [Symbol.dispose]: close });
+}
+
+function fail(response: ServerResponse, status: number, code: string): void {
+  response.writeHead(status).end(`<Error><Code>${code}</Code><Message>No.</Message></Error>`);
+}
+
+function keyIdOf({ headers }: IncomingMessage): string | undefined {
+  return /Credential=(\w+)/.exec(headers.authorization ?? "")?.[1];
+}
+
+test("a PUT is retried with identical bytes, and without optional checksums", async () => {
+  const bodies: string[] = [];
+  using s3 = await mock(({ rawHeaders }, response, body) => {
+    if (/x-amz-checksum|aws-chunked/.test(rawHeaders.join())) fail(response, 400, "NotImplemented");
+    else if (bodies.push(body) === 1) fail(response, 503, "SlowDown");
+    else response.end();
+  });
+  await s3.put("a", BYTES);
+  assert.equal(bodies, ["abcdef", "abcdef"]);
+});
+
+test("a download resumes after a stalled and a short body", async () => {
+  const starts: number[] = [];
+  const handle: Handler = ({ headers }, response) => {
+    const start = Number(/\d+/.exec(headers.range ?? "")?.[0]);
+    response.writeHead(206, { "content-range": `bytes ${start}-5/6` });
+    response.write(BYTES.subarray(start, start + 2));
+    if (starts.push(start) > 1) response.end();
+  };
+  using s3 = await mock(handle, { stallMs: 1000 });
+  assert.ok(BYTES.equals(await getBytes(s3, "a", { length: 6 })));
+  assert.equal(starts, [0, 2, 4]);
+});
+
+test("a completion that fails inside a 200 response is a failure", async () => {
+  using s3 = await mock(({ url }, response) => {
+    if (url?.includes("uploadId")) fail(response, 200, "InternalError");
+    else response.end("<Result><UploadId>1</UploadId></Result>");
+  });
+  assert.match((await rejection((await s3.beginUpload("a")).complete())).message, "InternalError");
+});
+
+test("a web server is neither an empty bucket nor a missing object", async () => {
+  for (const status of [200, 404]) {
+    using s3 = await mock((_, response) => response.writeHead(status).end("<html>Hello</html>"));
+    for (const call of [() => s3.list("a/"), () => getBytes(s3, "a", { length: 3 })]) {
+      assert.match((await rejection(call())).message, `endpoint.url="${s3.endpoint}"`);
+    }
+  }
+});
+
+test("errors name the setting, and no secret", async () => {
+  for (const [status, code, expected] of [
+    [403, "RequestTimeTooSkewed", "synchronize the clocks"],
+    [301, "PermanentRedirect", "rsm.config.storage.s3.region"],
+    [403, "AccessDenied", "s3:ListBucket"],
+  ] as const) {
+    using s3 = await mock((_, response) => fail(response, status, code));
+    const { message } = await rejection(s3.put("a", BYTES));
+    assert.ok(message.includes(expected) && !message.includes("hunter2"), message);
+  }
+});
+
+test("instance metadata is opt-in, and the error without credentials says so", async () => {
+  const disabled = { AWS_EC2_METADATA_DISABLED: "true" };
+  assert.equal(sdkEnvironment({ allowsInstanceMetadata: false }), disabled);
+  assert.equal(sdkEnvironment({ allowsInstanceMetadata: true }), {});
+  let requests = 0;
+  using s3 = await mock((_, response) => response.end(String(requests++)), CHAIN);
+  const { message } = await rejection(s3.list("a/"));
+  assert.match(message, "odradek.tiered.instance.metadata.enable=true");
+  assert.is(requests, 0);
+});
+
+test("container credentials are renewed when the store rejects them as expired", async () => {
+  let issued = 0;
+  using s3 = await mock((request, response) => {
+    if (keyIdOf(request) === "key1") return fail(response, 400, "ExpiredToken");
+    if (request.url !== "/credentials") return response.end();
+    const Expiration = new Date(Date.now() + HOUR_MS);
+    const keys = { AccessKeyId: `key${++issued}`, SecretAccessKey: "s", Token: "t" };
+    return response.end(JSON.stringify({ ...keys, Expiration }));
+  }, CHAIN);
+  process.env["AWS_CONTAINER_CREDENTIALS_FULL_URI"] = `${s3.endpoint}/credentials`;
+  await s3.put("a", BYTES);
+  assert.is(issued, 2);
+});
+
+test("Cube 11622: web identity credentials are renewed with the rotated token", async () => {
+  const used: unknown[] = [];
+  using s3 = await mock((request, response, body) => {
+    const token = new URLSearchParams(body).get("WebIdentityToken");
+    response.sendDate = false;
+    if (token === null) used.push(keyIdOf(request));
+    response.end(token === null ? "" : assumedRole(token));
+  }, CHAIN);
+  await inTemporaryDirectory(async (folder) => {
+    const [file, { now }] = [join(folder, "token"), Date];
+    process.env["AWS_WEB_IDENTITY_TOKEN_FILE"] = file;
+    process.env["AWS_ROLE_ARN"] = "arn:aws:iam::000000000000:role/test";
+    await writeFile(file, "first");
+    await s3.put("a", BYTES);
+    await writeFile(file, "second");
+    await s3.put("a", BYTES);
+    Date.now = () => now() + HOUR_MS;
+    await s3.put("a", BYTES).finally(() => (Date.now = now));
+  });
+  assert.equal(used, ["first", "first", "second"]);
+});
+
+function assumedRole(keyId: string): string {
+  return `<AssumeRoleWithWebIdentityResponse><AssumeRoleWithWebIdentityResult><Credentials>
+    <AccessKeyId>${keyId}</AccessKeyId><SecretAccessKey>s</SecretAccessKey>
+    <SessionToken>t</SessionToken>
+    <Expiration>${new Date(Date.now() + HOUR_MS).toISOString()}</Expiration>
+  </Credentials></AssumeRoleWithWebIdentityResult></AssumeRoleWithWebIdentityResponse>`;
+}
+
+test.run();

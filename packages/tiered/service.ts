@@ -1,0 +1,280 @@
+// The storage service of a node. It owns all writers, transfers and caches, dispatches the calls of
+// the reactors, and logs and counts their failures. Nothing in it needs to survive a restart.
+
+import { type Clock, reason } from "@odradek/base";
+import { atMost } from "@odradek/log/native/at_most";
+import type { CallName, Notice, RequestOf, StorageConnection, CallValue } from "./calls.ts";
+import type {
+  FailureKind,
+  RemoteLeadership,
+  StorageOutcome,
+  RebuildState,
+  RemotePartition,
+  RemoteSearch,
+} from "./contract.ts";
+import { StorageCounters, type StorageMetrics } from "./counters.ts";
+import { failureOf, hasKind, StorageError } from "./failure.ts";
+import { clusterPrefix, MANIFEST_FOLDER, partitionPrefix, topicPrefix } from "./format/keys.ts";
+import { stateOf } from "./format/manifest.ts";
+import { epochsWithin } from "./format/manifest_tree.ts";
+import { readNewestManifest, readSnapshot, type StoredLog } from "./format/stored_log.ts";
+import { intercepted } from "./objects/intercepted.ts";
+import type { Objects } from "./objects/objects.ts";
+import { Quota } from "./quota.ts";
+import { Catalog, type RemoteLog } from "./reading/catalog.ts";
+import { ChunkCache } from "./reading/chunk_cache.ts";
+import { CatalogCache } from "./reading/catalog_cache.ts";
+import { RecordReader } from "./reading/record_reader.ts";
+import { findByTimestamp, findLargestTimestamp, type Search } from "./reading/timestamp_search.ts";
+import { DEFAULT_TUNING, type Tuning } from "./tuning.ts";
+import { verifySlice } from "./verify.ts";
+import type { PartitionWriter } from "./writing/partition_writer.ts";
+import { sweepPrefix } from "./writing/sweeps.ts";
+import { Uploader, type UploaderOptions } from "./writing/uploader.ts";
+import { Writers, type WritersOptions } from "./writing/writers.ts";
+
+export interface StorageServiceOptions {
+  readonly objects: Objects;
+  readonly keyPrefix?: string;
+  readonly clusterId: string;
+  readonly clock: Clock;
+  readonly openSource: UploaderOptions["openSource"];
+  readonly termCounter: WritersOptions["termCounter"];
+  readonly tuning?: Partial<Tuning> | undefined;
+  /** Called for every failure, so it should limit the rate of log lines. */
+  readonly warn: (kind: FailureKind, message: string) => void;
+}
+
+type Handlers = {
+  readonly [Name in CallName]: (request: RequestOf<Name>) => Promise<CallValue<Name>>;
+};
+
+type OfPartition = { readonly partition: RemotePartition };
+
+/** The requests in flight for each operation, so that downloads cannot delay uploads. */
+const REQUESTS_MAX = { put: 16, get: 64, list: 16, delete: 16 };
+const METADATA_SHARE = 1 / 4;
+/** These occur in normal operation, and the caller handles them. */
+const EXPECTED: readonly FailureKind[] = [
+  "timeout",
+  "throttled",
+  "deleted",
+  "not leading",
+  "fenced",
+  "conflict",
+  "read only",
+];
+const ERROR_COUNTERS: Partial<Record<CallName, `${"copy" | "fetch" | "rebuild"}Errors`>> = {
+  lead: "copyErrors",
+  upload: "copyErrors",
+  publish: "copyErrors",
+  read: "fetchErrors",
+  rebuildState: "rebuildErrors",
+};
+
+export class StorageService implements StorageConnection {
+  readonly #options: StorageServiceOptions;
+  readonly #tuning: Tuning;
+  readonly #cluster: string;
+  readonly #objects: Objects;
+  readonly #counters = new StorageCounters();
+  readonly #copyQuota: Quota;
+  readonly #fetchQuota: Quota;
+  readonly #writers: Writers;
+  readonly #metadata: CatalogCache;
+  readonly #chunks: ChunkCache;
+  readonly #catalog: Catalog;
+  readonly #reader: RecordReader;
+  #readOnlyReason: string | undefined;
+  #isClosed = false;
+
+  constructor(options: StorageServiceOptions) {
+    const { clock, openSource, termCounter, keyPrefix = "", clusterId } = options;
+    this.#options = options;
+    this.#tuning = { ...DEFAULT_TUNING, ...options.tuning };
+    this.#cluster = clusterPrefix(keyPrefix, clusterId);
+    this.#objects = this.#metered(options.objects);
+    this.#copyQuota = new Quota(clock);
+    this.#fetchQuota = new Quota(clock);
+    const report = (error: unknown): void => void this.#report(error);
+    const shared = { objects: this.#objects, tuning: this.#tuning, clock, report };
+    const uploader = new Uploader({ ...shared, openSource, quota: this.#copyQuota });
+    this.#writers = new Writers({ ...shared, uploader, termCounter, counters: this.#counters });
+    const metadataBytes = METADATA_SHARE * this.#tuning.cacheBytes;
+    const recordBytes = this.#tuning.cacheBytes - metadataBytes;
+    this.#metadata = new CatalogCache(metadataBytes);
+    this.#chunks = new ChunkCache({ ...shared, capacityBytes: recordBytes });
+    const confirmed = (prefix: string) => this.#writers.confirmed(prefix);
+    this.#catalog = new Catalog({ ...shared, cache: this.#metadata, confirmed });
+    const caches = { catalog: this.#catalog, chunks: this.#chunks, recordBytes, metadataBytes };
+    this.#reader = new RecordReader({ ...shared, ...caches, quota: this.#fetchQuota });
+  }
+
+  async call<Name extends CallName>(
+    name: Name,
+    request: RequestOf<Name>,
+  ): Promise<StorageOutcome<CallValue<Name>>> {
+    const { partition } = request as Partial<OfPartition>;
+    const errors = ERROR_COUNTERS[name];
+    // A later lookup would revive the counters of a topic that is deleted meanwhile.
+    const counters = errors && partition && this.#counters.of(partition);
+    try {
+      return { ok: true, value: await this.#handlers[name](request) };
+    } catch (error) {
+      if (this.#report(error, partition) && errors && counters) counters[errors]++;
+      return failureOf(error);
+    }
+  }
+
+  notify(notice: Notice): void {
+    if ("limits" in notice) {
+      this.#copyQuota.bytesPerSecond = notice.limits.copyBytesPerSecond;
+      this.#fetchQuota.bytesPerSecond = notice.limits.fetchBytesPerSecond;
+      this.#readOnlyReason = notice.limits.readOnlyReason;
+      if (this.#readOnlyReason !== undefined) this.#writers.endUnder(this.#cluster);
+    } else this.#reader.release(notice.releasedLeaseId);
+  }
+
+  /** Lists an empty folder, so that wrong settings are logged before any topic is tiered. */
+  async probe(): Promise<void> {
+    await this.#objects.list(this.#cluster + MANIFEST_FOLDER).catch((error) => this.#report(error));
+  }
+
+  metrics(): StorageMetrics {
+    const cacheBytes = this.#chunks.sizeBytes + this.#metadata.sizeBytes;
+    const isReadOnly = this.#readOnlyReason !== undefined;
+    return { ...this.#counters.snapshot(), cacheBytes, isReadOnly };
+  }
+
+  /** Sends no further request. Those in flight may still take effect, as after a crash. */
+  close(): void {
+    this.#isClosed = true;
+    this.#dropUnder(this.#cluster);
+  }
+
+  readonly #handlers: Handlers = {
+    lead: async (request) => {
+      this.#checkWritable();
+      return stateOf(await this.#writers.lead(this.#prefix(request), request));
+    },
+    resign: async (request) => this.#writers.resign(this.#prefix(request), request),
+    upload: async (request) => {
+      this.#counters.of(request.partition).copyRequests++;
+      return { uploadId: await this.#writer(request).upload(request) };
+    },
+    publish: async (request) => stateOf(await this.#writer(request).publish(request.uploadId)),
+    retentionStart: (request) => this.#writer(request).retentionStart(request),
+    advanceStart: async (request) =>
+      stateOf(await this.#writer(request).advanceStart(request.startOffset)),
+    describe: async (query) => stateOf((await readNewestManifest(this.#stored(query))).manifest),
+    read: async (request) => {
+      const counters = this.#counters.of(request.partition);
+      counters.fetchRequests++;
+      const slice = await this.#reader.read(this.#prefix(request), request);
+      counters.fetchBytes += slice.bytes?.length ?? 0;
+      return slice;
+    },
+    findByTimestamp: (search) =>
+      this.#query(search, (log) => findByTimestamp(log, this.#search(search), search.timestamp)),
+    findLargestTimestamp: (search) =>
+      this.#query(search, (log) =>
+        findLargestTimestamp(log, this.#search(search), search.timestampMin),
+      ),
+    segmentAt: async (query) => this.#catalog.cachedEntry(this.#prefix(query), query.offset),
+    rebuildState: (query) => {
+      this.#counters.of(query.partition).rebuildRequests++;
+      return this.#query(query, (log) => rebuildState(log, query.offset));
+    },
+    verify: (request) => {
+      const { chunkBytes } = this.#tuning;
+      const { clock } = this.#options;
+      return verifySlice(this.#stored(request), { ...request, clock, chunkBytes });
+    },
+    forget: async (request) => {
+      this.#dropUnder(this.#prefix(request));
+      this.#counters.forget(request.partition);
+    },
+    sweepPrefix: (topic) => {
+      this.#checkWritable();
+      const prefix = topicPrefix(this.#cluster, topic);
+      this.#dropUnder(prefix);
+      return sweepPrefix(this.#objects, prefix);
+    },
+  };
+
+  #prefix({ partition }: OfPartition): string {
+    return partitionPrefix(this.#cluster, partition);
+  }
+
+  #stored(request: OfPartition): StoredLog {
+    return { objects: this.#objects, prefix: this.#prefix(request) };
+  }
+
+  #writer(leadership: RemoteLeadership): PartitionWriter {
+    this.#checkWritable();
+    return this.#writers.get(this.#prefix(leadership), leadership);
+  }
+
+  #query<Result>(request: OfPartition, run: (log: RemoteLog) => Promise<Result>): Promise<Result> {
+    return this.#catalog.query(this.#prefix(request), run);
+  }
+
+  #search(search: RemoteSearch): Search {
+    const deadlineMs = this.#options.clock.monotonic() + search.waitMs;
+    return { ...search, chunks: this.#chunks, deadlineMs };
+  }
+
+  #checkWritable(): void {
+    if (this.#readOnlyReason === undefined) return;
+    throw new StorageError("read only", this.#readOnlyReason);
+  }
+
+  #dropUnder(prefix: string): void {
+    this.#writers.endUnder(prefix);
+    this.#metadata.dropUnder(prefix);
+    this.#chunks.dropUnder(prefix);
+  }
+
+  #metered(objects: Objects): Objects {
+    const { put, get, list, delete: deletes } = REQUESTS_MAX;
+    const gates = {
+      put: atMost(put),
+      get: atMost(get),
+      list: atMost(list),
+      delete: atMost(deletes),
+    };
+    return intercepted(objects, (operation, send) =>
+      gates[operation](async () => {
+        if (this.#isClosed) throw new StorageError("unavailable", "Tiered storage has stopped");
+        this.#counters.requests[operation]++;
+        try {
+          return await send();
+        } catch (error) {
+          if (!hasKind(error, "missing")) this.#counters.errors[operation]++;
+          throw error;
+        }
+      }),
+    );
+  }
+
+  /** Logs an unexpected error, and returns whether it is one. */
+  #report(error: unknown, partition?: RemotePartition): boolean {
+    const { kind } = failureOf(error);
+    if (this.#isClosed || EXPECTED.includes(kind)) return false;
+    if (kind === "corrupt") this.#counters.corruptObjects++;
+    const subject = partition ? ` for ${partition.topic}-${partition.partition}` : "";
+    this.#options.warn(kind, `Tiered storage failed${subject}: ${reason(error)}`);
+    return true;
+  }
+}
+
+async function rebuildState(log: RemoteLog, offset: number): Promise<RebuildState> {
+  const segment = await log.segmentAt(offset);
+  const { startOffset, epochs } = log.manifest;
+  return {
+    logStartOffset: startOffset,
+    endOffset: segment.endOffset,
+    epochs: epochsWithin(epochs, startOffset, segment.endOffset),
+    producerSnapshot: await readSnapshot(log.stored, segment),
+  };
+}

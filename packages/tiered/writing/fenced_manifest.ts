@@ -1,0 +1,88 @@
+// Writes the manifests of one term, without conditional writes. A writer publishes and then lists;
+// its successor writes a fence and then lists. So either the successor finds the manifest, or the
+// writer finds the fence, and does not treat its manifest as confirmed.
+
+import { StorageError } from "../failure.ts";
+import { FENCE_SEQUENCE, leaderEpochOf, manifestKey, type Term } from "../format/keys.ts";
+import { decodeManifest, encodeManifest, type LogManifest } from "../format/manifest.ts";
+import {
+  type ListedManifest,
+  listManifests,
+  readNewestManifest,
+  type StoredLog,
+} from "../format/stored_log.ts";
+
+export class FencedManifest {
+  readonly term: Term;
+  readonly #log: StoredLog;
+  #sequence = FENCE_SEQUENCE;
+  #confirmed: LogManifest | undefined;
+  #superseded: string[] = [];
+
+  constructor(log: StoredLog, term: Term) {
+    this.#log = log;
+    this.term = term;
+  }
+
+  /** Every later writer starts from this manifest, or from one that was derived from it. */
+  get confirmed(): LogManifest | undefined {
+    return this.#confirmed;
+  }
+
+  /** Whether a manifest was sent. From then on, any failure must end the term. */
+  get hasPublished(): boolean {
+    return this.#sequence > FENCE_SEQUENCE;
+  }
+
+  /** Takes over the newest manifest. Returns whether the partition had a writer before. */
+  async open(): Promise<boolean> {
+    await this.#writeFence();
+    const { manifest, listed } = await readNewestManifest(this.#log);
+    this.#checkHighest(listed);
+    // Otherwise a predecessor's late manifest could become the newest, and name swept segments.
+    await this.publish(manifest);
+    return listed.some(({ term }) => term !== this.term);
+  }
+
+  /** Calls must not overlap. */
+  async publish(manifest: LogManifest): Promise<void> {
+    const key = this.#key(++this.#sequence);
+    const bytes = encodeManifest(manifest);
+    // A manifest that cannot be read back would make the whole remote log unreadable.
+    decodeManifest(key, bytes);
+    await this.#log.objects.put(key, bytes);
+    await this.#confirm(key);
+    this.#confirmed = manifest;
+  }
+
+  /** The keys below the confirmed manifest. The next confirmation finds those that remain. */
+  takeSuperseded(): string[] {
+    return this.#superseded.splice(0);
+  }
+
+  #writeFence(): Promise<void> {
+    return this.#log.objects.put(this.#key(FENCE_SEQUENCE), new Uint8Array(0));
+  }
+
+  async #confirm(key: string): Promise<void> {
+    const listed = await listManifests(this.#log);
+    this.#checkHighest(listed);
+    const keys = listed.map((one) => one.key);
+    if (!keys.includes(key)) {
+      const cause = "it was deleted, or the store's listings are not strongly consistent";
+      throw new StorageError("unavailable", `The new manifest "${key}" is not listed: ${cause}`);
+    }
+    this.#superseded = keys.filter((other) => other < key);
+  }
+
+  #checkHighest(listed: readonly ListedManifest[]): void {
+    const higher = listed.findLast(({ term }) => term > this.term);
+    if (higher === undefined) return;
+    const message = `Another writer has taken over the remote log with "${higher.key}"`;
+    throw new StorageError("fenced", message, leaderEpochOf(higher.term));
+  }
+
+  #key(sequence: number): string {
+    return manifestKey(this.#log.prefix, { term: this.term, sequence });
+  }
+}

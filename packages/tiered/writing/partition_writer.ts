@@ -1,0 +1,260 @@
+// The writer of one partition in one term: it uploads segments, changes the manifest and schedules
+// sweeps. It has no timer and sends no request while nothing changes.
+
+import { type Clock, sleep } from "@odradek/base";
+import type { EpochEntry } from "@odradek/log";
+import { atMost, type Gate } from "@odradek/log/native/at_most";
+import type { RetentionRequest } from "../contract.ts";
+import type { TopicCounters } from "../counters.ts";
+import { hasKind, StorageError } from "../failure.ts";
+import { dataKey, dataName, type Term } from "../format/keys.ts";
+import { endOffsetOf, type LogManifest, type SegmentEntry, totalsOf } from "../format/manifest.ts";
+import * as tree from "../format/manifest_tree.ts";
+import { readPage, type StoredLog } from "../format/stored_log.ts";
+import { cancellable } from "../objects/intercepted.ts";
+import type { Tuning } from "../tuning.ts";
+import { FencedManifest } from "./fenced_manifest.ts";
+import { deleteObjects, type SweepBasis, sweepPartition } from "./sweeps.ts";
+import type { LocalSegment, Uploader } from "./uploader.ts";
+
+export interface PartitionWriterOptions extends StoredLog {
+  readonly term: Term;
+  readonly clock: Clock;
+  readonly tuning: Tuning;
+  readonly uploader: Uploader;
+  /** Limits the sweeps of all partitions. */
+  readonly sweeps: Gate;
+  readonly counters: TopicCounters;
+  /** Receives the errors of background work. */
+  readonly report: (error: unknown) => void;
+}
+
+interface Upload {
+  readonly name: string;
+  readonly epochs: readonly EpochEntry[];
+  readonly cancel: AbortController;
+  /** Set when its objects are stored. */
+  segment?: SegmentEntry;
+}
+
+const NO_SWEEP = -1;
+const SWEEP_BACKOFF_MS = 1000;
+
+export class PartitionWriter {
+  /** The segments that have left the manifest and are not deleted yet. */
+  readonly #deleteLag = { bytes: 0, segments: 0 };
+  readonly #options: PartitionWriterOptions;
+  readonly #ended = new AbortController();
+  /** Sends no request after the term has ended. */
+  readonly #log: StoredLog;
+  readonly #manifests: FencedManifest;
+  /** Serializes the changes of the manifest. */
+  readonly #turn = atMost(1);
+  readonly #loadPage: tree.LoadPage = (page) => readPage(this.#log, page);
+  #opening: Promise<void> | undefined;
+  #nextSerial = 0;
+  /** No manifest that was ever sent names this upload. */
+  #upload: Upload | undefined;
+  #sweepOffsetMax = NO_SWEEP;
+  #isSweeping = false;
+
+  constructor(options: PartitionWriterOptions) {
+    const { objects, prefix, term } = options;
+    this.#options = options;
+    this.#log = { objects: cancellable(objects, this.#ended.signal), prefix };
+    this.#manifests = new FencedManifest(this.#log, term);
+  }
+
+  /** Undefined before the first confirmation, and after the term has ended. */
+  get confirmed(): LogManifest | undefined {
+    return this.#ended.signal.aborted ? undefined : this.#manifests.confirmed;
+  }
+
+  /** Whether the term has ended, but its leader may begin another. */
+  get needsNewTerm(): boolean {
+    return hasKind(this.#ended.signal.reason, "not leading");
+  }
+
+  async open(): Promise<LogManifest> {
+    if (this.confirmed === undefined) {
+      this.#opening ??= this.#open().finally(() => (this.#opening = undefined));
+      await this.#opening;
+    }
+    return this.#current();
+  }
+
+  /** Returns the name to publish. */
+  async upload(segment: LocalSegment): Promise<string> {
+    tree.checkContinues(this.#current(), segment);
+    this.#discardUpload(new StorageError("conflict", "A later upload has replaced this one"));
+    const { objects, prefix, uploader } = this.#options;
+    const name = this.#newName(segment.startOffset);
+    const upload: Upload = { name, epochs: segment.epochs, cancel: new AbortController() };
+    this.#upload = upload;
+    const { signal } = upload.cancel;
+    try {
+      const target = { objects: cancellable(objects, signal), prefix, name, signal };
+      const stored = await uploader.upload(segment, target);
+      signal.throwIfAborted();
+      upload.segment = stored;
+      return name;
+    } catch (error) {
+      if (this.#upload === upload) this.#upload = undefined;
+      // A failed request may still take effect, so its objects are deleted after the delay.
+      if (hasKind(error, "unavailable") && this.confirmed) this.#scheduleSweep(segment.startOffset);
+      else this.#deleteUpload(name);
+      throw error;
+    }
+  }
+
+  publish(name: string): Promise<LogManifest> {
+    return this.#turn(async () => {
+      const [current, upload] = [this.#current(), this.#upload];
+      if (upload?.name !== name || upload.segment === undefined) {
+        throw new StorageError("conflict", `Upload "${name}" was discarded or already published`);
+      }
+      const extended = tree.withSegment(current, upload.segment, upload.epochs);
+      this.#upload = undefined;
+      await this.#write(async () => this.#manifests.publish(await this.#spill(extended)));
+      this.#options.counters.copyBytes += upload.segment.sizeBytes;
+      this.#startSweeps();
+      return this.#current();
+    });
+  }
+
+  retentionStart(request: RetentionRequest): Promise<number> {
+    return tree.retentionStart(this.#current(), request, this.#loadPage);
+  }
+
+  advanceStart(startOffset: number): Promise<LogManifest> {
+    return this.#turn(async () => {
+      const current = this.#current();
+      if (startOffset <= current.startOffset) return current;
+      const next = await tree.withStartOffset(current, startOffset, this.#loadPage);
+      await this.#write(() => this.#manifests.publish(next));
+      const [before, after] = [totalsOf(current.entries), totalsOf(next.entries)];
+      const expired = before.segmentCount - after.segmentCount;
+      this.#addDeleteLag(before.sizeBytes - after.sizeBytes, expired);
+      if (expired > 0) this.#scheduleSweep(startOffset);
+      return this.#current();
+    });
+  }
+
+  end(cause = notLeading(this.#log.prefix)): void {
+    this.#addDeleteLag(-this.#deleteLag.bytes, -this.#deleteLag.segments);
+    this.#ended.abort(cause);
+    this.#discardUpload(cause);
+  }
+
+  #current(): LogManifest {
+    const { confirmed } = this;
+    if (confirmed === undefined) throw this.#ended.signal.reason ?? notLeading(this.#log.prefix);
+    return confirmed;
+  }
+
+  async #open(): Promise<void> {
+    const hasPredecessor = await this.#write(() => this.#manifests.open());
+    if (hasPredecessor) this.#sweepOffsetMax = Number.POSITIVE_INFINITY;
+    // An empty manifest may be that of a wiped bucket, which an operator is about to restore.
+    if (endOffsetOf(this.#current()) > 0) this.#startSweeps();
+  }
+
+  /** After a failure it is unknown which manifest is the newest. Only a new term can decide it. */
+  async #write<Result>(write: () => Promise<Result>): Promise<Result> {
+    try {
+      const result = await write();
+      this.#deleteInBackground(this.#manifests.takeSuperseded());
+      return result;
+    } catch (error) {
+      if (hasKind(error, "fenced")) this.end(error);
+      else if (this.#manifests.hasPublished) this.end();
+      throw error;
+    }
+  }
+
+  #spill(manifest: LogManifest): Promise<LogManifest> {
+    return tree.spillPages(manifest, this.#options.tuning.pageEntries, async (offset, bytes) => {
+      const name = this.#newName(offset);
+      await this.#log.objects.put(dataKey(this.#log.prefix, name, "page"), bytes);
+      return name;
+    });
+  }
+
+  #newName(startOffset: number): string {
+    return dataName({ startOffset, term: this.#options.term, serial: this.#nextSerial++ });
+  }
+
+  #discardUpload(cause: StorageError): void {
+    this.#upload?.cancel.abort(cause);
+    if (this.#upload?.segment !== undefined) this.#deleteUpload(this.#upload.name);
+    this.#upload = undefined;
+  }
+
+  /** This is safe even for a fenced writer, whose successor may have finished its sweep. */
+  #deleteUpload(name: string): void {
+    const suffixes = ["pending", "log", "index"] as const;
+    this.#deleteInBackground(suffixes.map((suffix) => dataKey(this.#log.prefix, name, suffix)));
+  }
+
+  #deleteInBackground(keys: readonly string[]): void {
+    deleteObjects(this.#options.objects, keys).catch(this.#options.report);
+  }
+
+  #addDeleteLag(bytes: number, segments: number): void {
+    if (this.#ended.signal.aborted) return;
+    this.#deleteLag.bytes += bytes;
+    this.#deleteLag.segments += segments;
+    this.#options.counters.deleteLagBytes += bytes;
+    this.#options.counters.deleteLagSegments += segments;
+  }
+
+  #scheduleSweep(offsetMax: number): void {
+    this.#sweepOffsetMax = Math.max(this.#sweepOffsetMax, offsetMax);
+    this.#startSweeps();
+  }
+
+  #startSweeps(): void {
+    if (!this.#isSweeping) this.#sweepUntilClean().catch(this.#options.report);
+  }
+
+  /** Rejects only when the term ends. */
+  async #sweepUntilClean(): Promise<void> {
+    const { clock, tuning, sweeps, counters, report } = this.#options;
+    const { signal } = this.#ended;
+    this.#isSweeping = true;
+    while (this.#sweepOffsetMax !== NO_SWEEP) {
+      // The basis precedes the delay, so every object outlives its last manifest by that time.
+      const basis = await this.#turn(async () => this.#takeSweepBasis());
+      const lag = { ...this.#deleteLag };
+      await sleep(clock, tuning.deleteDelayMs, signal);
+      try {
+        const deleted = await sweeps(() => sweepPartition(this.#log, basis));
+        counters.deleteRequests += deleted;
+        this.#addDeleteLag(-lag.bytes, -lag.segments);
+      } catch (error) {
+        signal.throwIfAborted();
+        counters.deleteErrors++;
+        report(error);
+        this.#scheduleSweep(basis.offsetMax);
+        await sleep(clock, SWEEP_BACKOFF_MS, signal);
+      }
+    }
+    this.#isSweeping = false;
+  }
+
+  #takeSweepBasis(): SweepBasis {
+    const offsetMax = this.#sweepOffsetMax;
+    this.#sweepOffsetMax = NO_SWEEP;
+    return {
+      manifest: this.#current(),
+      term: this.#options.term,
+      nextSerial: this.#nextSerial,
+      uploadName: this.#upload?.name,
+      offsetMax,
+    };
+  }
+}
+
+export function notLeading(prefix: string): StorageError {
+  return new StorageError("not leading", `This leader has no confirmed manifest in "${prefix}"`);
+}
