@@ -14,4 +14,5 @@ export * from "./image.ts";
 export * from "./persistent_map.ts";
 export * from "./quotas/client_quotas.ts";
 export * from "./snapshots.ts";
+export * from "./tiering/topic_tiering.ts";
 export * from "./topic_names.ts";

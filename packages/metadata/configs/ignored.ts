@@ -41,12 +41,15 @@ export const IGNORED: readonly string[] = [
   "ssl.engine.factory.class",
   "ssl.*manager.algorithm",
   "sasl.kerberos.*",
-  // Tiered storage.
-  "remote.log.*",
   // The fine points of the coordinator of share groups.
   "share.coordinator.threads",
   "share.coordinator.cached.buffer.max.bytes",
 ];
+
+/** Keys that are ignored, whatever their values, unless tiered storage is enabled. */
+export function isTieringKey(name: string): boolean {
+  return matchesAny(["remote.log.*", "rsm.config.*", "rlmm.config.*"], name);
+}
 
 export function isIgnored(name: string): boolean {
   return matchesAny(IGNORED, name);
@@ -81,14 +84,6 @@ const isSet = (text: string): boolean => text.trim() !== "";
 
 /** Keys of parts that will not be built, and that a node must not ignore. */
 export const REFUSED: readonly RefusedKey[] = [
-  {
-    name: "remote.log.storage.system.enable",
-    refuses: (text) => text.trim().toLowerCase() === "true",
-    reason: "there is no tiered storage",
-    remedy:
-      "keep brokers that have replicas of tiered topics on Kafka; if no topic has " +
-      "remote.storage.enable=true, remove the key (Strimzi: spec.kafka.tieredStorage)",
-  },
   {
     name: "create.topic.policy.class.name",
     refuses: isSet,

@@ -10,6 +10,7 @@ import { bindAddress } from "./node/endpoints.ts";
 import { ignoredDynamicWarnings } from "./node/ignored_dynamic.ts";
 import { listenerPrefixWarnings } from "./node/listener_prefixes.ts";
 import { type ListenerConfig, readListeners, type SecurityProtocol } from "./node/listeners.ts";
+import { readObjectStore } from "./node/object_store.ts";
 import {
   type FsyncPolicy,
   type Logging,
@@ -111,6 +112,7 @@ function read(sources: NodeConfigSources, lookUp: LookUp | undefined): NodeReadi
   const { config, warnings, notes } = resolveConfig(settings, lookUp);
   const doubts = checkConsistency(config);
   const roles = readRoles(config);
+  readObjectStore(config);
   const id = readNodeId(config);
   const { listeners, advertised, controllerNames, controllerProtocol, interBroker, ...told } =
     readListeners(config, roles, sources.insideContainer);

@@ -6,7 +6,7 @@ import { Fault } from "@odradek/base";
 import { excessText, SENT_BYTES_MAX, SENT_KEYS } from "@odradek/base/texts/size_limits.mjs";
 import { BROKER_CONFIGS, brokerDefinition, TOPIC_CONFIGS, withoutListener } from "./catalogue.ts";
 import type { ConfigDefinition } from "./definition.ts";
-import { isIgnored, REFUSED, SUCCESSORS } from "./ignored.ts";
+import { isIgnored, isTieringKey, REFUSED, SUCCESSORS } from "./ignored.ts";
 import { nearest } from "./nearest.ts";
 import { allowed, HIDDEN, parseConfig, textOf } from "./parse.ts";
 import { mayBeSecretName } from "./redaction/stray_lines.ts";
@@ -42,6 +42,8 @@ export function resolveConfig(
   const warnings: string[] = [];
   const notes: string[] = [];
   const idle: Setting[] = [];
+  const config = new ResolvedConfig(settings, undefined, lookUp);
+  const isTiering = config.value("remote.log.storage.system.enable");
   let unknownKeys = 0;
   for (const [name, setting] of settings) {
     if (isOfProvider(name)) continue;
@@ -50,7 +52,7 @@ export function resolveConfig(
     const successor = SUCCESSORS.get(name);
     if (successor !== undefined) {
       warnings.push(`${name} (${setting.origin}) has no effect: it was replaced by ${successor}`);
-    } else if (isIgnored(name)) {
+    } else if (isIgnored(name) || (!isTiering && isTieringKey(name))) {
       notes.push(`${name} (${setting.origin}) is accepted and has no effect`);
     } else if (/^listener\.name\.[^.]*[A-Z]/.test(name)) {
       const remedy = "write the name of the listener in lower case";
@@ -69,7 +71,7 @@ export function resolveConfig(
     warnings.push(`${unknownKeys} unknown keys have no effect; ${listed}`);
   }
   if (idle.length > 0) warnings.push(withoutEffect(idle));
-  return { config: new ResolvedConfig(settings, undefined, lookUp), warnings, notes };
+  return { config, warnings, notes };
 }
 
 /** Whether some value of the key keeps a node from starting. */

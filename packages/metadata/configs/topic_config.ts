@@ -148,8 +148,7 @@ export function validateTopicConfig(
   const definition = topicDefinition(name);
   if (definition === undefined) return refusal(`Unknown topic config name: ${name}`);
   const parsed = parseConfig(definition, value);
-  if (!parsed.ok) return refusal(parsed.problem);
-  return TIERED.find((rule) => rule.name === name && parsed.text !== rule.only)?.refusal;
+  return parsed.ok ? undefined : refusal(parsed.problem);
 }
 
 /** Judges all settings of a topic, each and together; in Kafka's order: nulls, names, values. */
@@ -174,28 +173,6 @@ export function validateTopicConfigs(
     `conflict topic config setting min.compaction.lag.ms (${min}) > max.compaction.lag.ms (${max})`,
   );
 }
-
-/** There is no tiered storage, so what would put records there keeps its default. */
-const TIERED: readonly { name: TopicConfigName; only: string; refusal: ConfigRefusal }[] = [
-  {
-    name: "remote.storage.enable",
-    only: "false",
-    refusal: refusal(
-      "Tiered Storage functionality is disabled in the broker. " +
-        "Topic cannot be configured with remote log storage.",
-    ),
-  },
-  {
-    name: "local.retention.ms",
-    only: "-2",
-    refusal: refusal("local.retention.ms must be -2: there is no tiered storage"),
-  },
-  {
-    name: "local.retention.bytes",
-    only: "-2",
-    refusal: refusal("local.retention.bytes must be -2: there is no tiered storage"),
-  },
-];
 
 function refusal(message: string): ConfigRefusal {
   return { error: "INVALID_CONFIG", message };

@@ -49,8 +49,8 @@ export const TOPICS = table({
       "from a replica in its own rack. If unset, it fetches from the leader."),
   "num.replica.fetchers": int(1, { min: 1, importance: "high", scope: "both", noEffect: true },
     "Number of replica fetchers per source broker."),
-  "follower.fetch.last.tiered.offset.enable": boolean(false, { scope: "both", noEffect: true },
-    "Whether a new follower starts at the last tiered offset."),
+  "follower.fetch.last.tiered.offset.enable": boolean(true, { scope: "both" },
+    "Whether an empty follower copies only the records that are not uploaded. False in Kafka."),
 
   // Throttles, set while the cluster runs.
   "leader.replication.throttled.rate": long(NO_LIMIT, { min: 0, scope: "both", internal: true },
