@@ -2,7 +2,7 @@
 // it has caught up, and hands over what it leads before it stops.
 
 import { type Clock, Fault, type NodeId, reason, sleep, type Uuid } from "@odradek/base";
-import { registeredFeatures } from "@odradek/metadata";
+import { type RegisteredFeature, registeredFeatures } from "@odradek/metadata";
 import { type ErrorName, errorName, errors } from "@odradek/protocol/errors";
 import { BrokerHeartbeat } from "@odradek/protocol/messages/broker_heartbeat";
 import { BrokerRegistration } from "@odradek/protocol/messages/broker_registration";
@@ -25,6 +25,8 @@ export interface LifecycleOptions {
   readonly incarnationId: Uuid;
   readonly rack: string | null;
   readonly listeners: readonly AdvertisedListener[];
+  /** Identifies the object store; absent without tiered storage. */
+  readonly storeFeature?: RegisteredFeature | undefined;
   readonly directoryIds: readonly Uuid[];
   /** The failed log directories. Resolves when no thread of this node uses them any more. */
   readonly offlineDirectoryIds: () => Promise<readonly Uuid[]>;
@@ -236,7 +238,7 @@ export class Lifecycle {
         clusterId: options.clusterId,
         incarnationId: options.incarnationId,
         listeners: options.listeners,
-        features: registeredFeatures(),
+        features: registeredFeatures().concat(options.storeFeature ?? []),
         rack: options.rack,
         logDirs: options.directoryIds,
         previousBrokerEpoch: BigInt(options.previousBrokerEpoch),

@@ -166,7 +166,8 @@ export class Controller implements Committed {
     const nextOffset = quorum.endOffset;
     this.#config.follow(this.#next.image);
     const config = this.#config.current;
-    const given: Circumstances = { now, random, config, clusterId, nextOffset };
+    const isVoter = (id: NodeId): boolean => quorum.state.voters.get(id) !== undefined;
+    const given: Circumstances = { now, random, config, clusterId, isVoter, nextOffset };
     const { records, reply, violations = [] } = decision(this.#next.image, given);
     for (const violation of violations) this.#options.onViolation?.(violation);
     if (records.length === 0) await quorum.whenCurrent(nextOffset);

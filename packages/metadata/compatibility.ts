@@ -12,6 +12,9 @@ import type { ClusterImage } from "./image.ts";
  */
 export const EXTENSIONS_FEATURE = "odradek.extensions";
 
+/** The level of the extensions from which a node implements tiered storage. */
+export const TIERING_LEVEL = 2;
+
 export interface RegisteredFeature {
   readonly name: string;
   readonly minSupportedVersion: number;
@@ -20,7 +23,7 @@ export interface RegisteredFeature {
 
 /** The features with which this node registers as a broker or controller. */
 export function registeredFeatures(): RegisteredFeature[] {
-  return [...SUPPORTED_FEATURES, [EXTENSIONS_FEATURE, { min: 0, max: 1 }] as const].map(
+  return [...SUPPORTED_FEATURES, [EXTENSIONS_FEATURE, { min: 0, max: TIERING_LEVEL }] as const].map(
     ([name, { min, max }]) => ({ name, minSupportedVersion: min, maxSupportedVersion: max }),
   );
 }

@@ -12,6 +12,8 @@ import {
 import type { ClusterImage } from "@odradek/metadata";
 import { hasAuthorizer } from "@odradek/metadata/access/settings";
 import { cordonedPaths, LiveConfig, type NodeConfig } from "@odradek/metadata/configs/mod";
+import { readObjectStore } from "@odradek/metadata/configs/node/object_store";
+import { storeFeature } from "@odradek/metadata/tiering/registered_store";
 import type { NodeParts, NodeThreads } from "./parts.ts";
 
 /** The security protocols; the index is their number in registrations. */
@@ -22,11 +24,13 @@ export function makeBroker(parts: NodeParts & { readonly threads: NodeThreads })
   const { clusterId, incarnationId, places, opened } = prepared;
   const { clock, files, random } = ports;
   const { config, nodeId } = node;
+  const store = readObjectStore(config);
   return new Broker({
     nodeId,
     clusterId,
     incarnationId,
     rack: node.rack,
+    storeFeature: store && storeFeature(store),
     listeners: places.advertised.map(({ name, host, port, protocol }) => ({
       name,
       host,

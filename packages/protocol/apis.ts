@@ -143,6 +143,7 @@ const OWN_NAMES: ReadonlyMap<number, string> = new Map([
   [30_102, "FetchSchemas"],
   [30_103, "AppendSchemas"],
   [30_104, "CheckSchemasEpoch"],
+  [30_105, "CompleteSweeps"],
 ]);
 
 export function isOwnKey(key: number): boolean {

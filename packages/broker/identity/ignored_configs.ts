@@ -5,15 +5,16 @@ import {
   CONFIG_RESOURCE,
   configKey,
   ignoredTopicConfigs,
-  isTieredConfig,
+  isTieredByKafka,
 } from "@odradek/metadata";
+import { isHiddenKey } from "@odradek/metadata/guards/kept_keys";
 
-/** One line per config key. Tiered topics are left out: this broker has none of their replicas. */
+/** One line per config key. This broker has no replicas of topics that Kafka has tiered. */
 export function ignoredConfigWarnings({ topics, configs }: ClusterImage): string[] {
   const ignored = [...topics.values()].flatMap(({ name: topic }) => {
     const own = configs.get(configKey(CONFIG_RESOURCE.topic, topic));
-    if (own === undefined || isTieredConfig(own)) return [];
-    return ignoredTopicConfigs(own).map((config) => ({ topic, ...config }));
+    if (own === undefined || isTieredByKafka(own)) return [];
+    return ignoredTopicConfigs(own).filter(({ name }) => !isHiddenKey(name)).map((config) => ({ topic, ...config }));
   });
   return Array.from(
     Map.groupBy(ignored, ({ name }) => name),

@@ -16,7 +16,7 @@ import { duplicatesOf, isAmbiguous } from "./duplicates.ts";
 import { IncompleteReplicas } from "./incomplete_replicas.ts";
 import { StartAudit, type StartAuditOptions } from "./start_audit.ts";
 import { type RestorationOptions, restoreStrays } from "./stray_restoration.ts";
-import { isTiered } from "./tiered_topics.ts";
+import { hasKafkaTier } from "./tiered_topics.ts";
 
 export interface ReplicaGuardOptions extends StartAuditOptions, RestorationOptions {
   /** Ends the use of an open replica, and leaves its files. */
@@ -131,7 +131,7 @@ export class ReplicaGuard implements FollowerWatch {
   #closeTiered(image: ClusterImage, isFirst: boolean): void {
     const { nodeId } = this.#options;
     if (isFirst || image.configs !== this.#image.configs) {
-      const tiered = [...image.topics.values()].filter((topic) => isTiered(image, topic));
+      const tiered = [...image.topics.values()].filter((topic) => hasKafkaTier(image, topic));
       this.#tiered = tiered.map(({ id }) => id);
     }
     for (const [key, replica] of this.#closed) {
@@ -154,8 +154,8 @@ export class ReplicaGuard implements FollowerWatch {
       if (open !== undefined) leave(open);
       if (isReported) assign(replica, LOST_DIRECTORY);
       logger.error(
-        `Replica ${name}-${partition} is offline: its topic has remote.storage.enable=true, and ` +
-          "there is no tiered storage; reassign it to a Kafka broker before this broker restarts",
+        `Replica ${name}-${partition} is offline: Kafka has set remote.storage.enable=true ` +
+          "for its topic; reassign it to a Kafka broker before this broker restarts",
       );
     }
   }

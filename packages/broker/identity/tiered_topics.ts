@@ -5,22 +5,21 @@
 import { Fault, type NodeId } from "@odradek/base";
 import {
   type ClusterImage,
-  CONFIG_RESOURCE,
-  configKey,
-  isTieredConfig,
+  isTieredByKafka,
+  storedTopicConfigs,
   type TopicImage,
 } from "@odradek/metadata";
 
 const NAMES_MAX = 5;
 
-export function isTiered({ configs }: ClusterImage, { name }: TopicImage): boolean {
-  return isTieredConfig(configs.get(configKey(CONFIG_RESOURCE.topic, name)));
+export function hasKafkaTier(image: ClusterImage, { name }: TopicImage): boolean {
+  return isTieredByKafka(storedTopicConfigs(image, name));
 }
 
-/** The names, such as `orders-0`, of a broker's replicas of tiered topics. */
+/** The names, such as `orders-0`, of a broker's replicas of Kafka's tiered topics. */
 export function tieredReplicas(image: ClusterImage, nodeId: NodeId): string[] {
   return [...image.topics.values()]
-    .filter((topic) => isTiered(image, topic))
+    .filter((topic) => hasKafkaTier(image, topic))
     .flatMap(({ name, partitions }) =>
       partitions
         .filter(({ replicas }) => replicas.includes(nodeId))
@@ -35,8 +34,8 @@ export function rejectTieredReplicas(names: readonly string[], nodeId: NodeId): 
   throw new Fault(
     "configuration",
     `Cannot start broker ${nodeId}: it has replicas of topics with remote.storage.enable=true ` +
-      `(${names.slice(0, NAMES_MAX).join(", ")}${more}), and serving them without tiered storage ` +
-      "would lose their remote segments; run Kafka on this node until they are reassigned to " +
+      `(${names.slice(0, NAMES_MAX).join(", ")}${more}), whose remote segments are in the format ` +
+      "of a Kafka plugin; run Kafka on this node until they are reassigned to " +
       "other Kafka brokers or no longer tiered",
   );
 }

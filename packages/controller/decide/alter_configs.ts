@@ -30,7 +30,7 @@ import {
   validateTopicConfigs,
 } from "@odradek/metadata/configs/mod";
 import { GuardViolation } from "@odradek/metadata/guards/check";
-import { isKeptIfOmitted } from "@odradek/metadata/guards/kept_keys";
+import { isHiddenKey, isKeptIfOmitted } from "@odradek/metadata/guards/kept_keys";
 import { errors } from "@odradek/protocol/errors";
 import type {
   IncrementalAlterConfigsResponse,
@@ -41,7 +41,6 @@ import { BATCH_RECORDS_MAX, type Circumstances, type MetadataDecision } from "./
 import {
   checkExtensions,
   checkReadableByKafka,
-  checkTieredStorageKept,
   type Configs,
   withoutLegacy,
 } from "./compatible_configs.ts";
@@ -50,6 +49,8 @@ import { keepsEligible } from "./election_rules.ts";
 import { checkClusterState } from "./guards/cluster_state.ts";
 import { checkInheritedConfigs, checkTopicConfigs } from "./guards/topic_configs.ts";
 import { IN_SYNC_MIN } from "./in_sync_default.ts";
+import { checkTieringDefaults } from "./tiering/settings.ts";
+import { decideTiering, withSweeps } from "./tiering/transitions.ts";
 
 export type AlterConfigsReply = IncrementalAlterConfigsResponse["responses"][number];
 
@@ -82,7 +83,7 @@ type ConfigRecordDraft = Extract<MetadataRecordDraft, { readonly type: "ConfigRe
 export function decideAlterConfigs(
   next: ClusterImage,
   command: AlterConfigsCommand,
-  { config }: Circumstances,
+  circumstances: Circumstances,
 ): MetadataDecision<readonly AlterConfigsReply[]> {
   const records: MetadataRecordDraft[] = [];
   const violations: GuardViolation[] = [];
@@ -94,7 +95,7 @@ export function decideAlterConfigs(
       if (isRepeated(resource)) {
         throw new Refusal("INVALID_REQUEST", "Each resource must appear at most once.");
       }
-      const altered = alterOne(next, resource, { command, config });
+      const altered = alterOne(next, resource, { command, circumstances });
       const made = keepsEligible(next) ? [...altered, ...inSyncMinChanged(altered)] : altered;
       if (!command.validateOnly) records.push(...made);
       return outcome(resource, errors.NONE.code, null);
@@ -104,10 +105,11 @@ export function decideAlterConfigs(
       return outcome(resource, error.code, error.message);
     }
   });
-  if (records.length > BATCH_RECORDS_MAX) {
+  const batch = withSweeps(next, records);
+  if (batch.length > BATCH_RECORDS_MAX) {
     throw new Refusal("POLICY_VIOLATION", "Unable to perform excessively large batch operation.");
   }
-  return { records, reply, violations };
+  return { records: batch, reply, violations };
 }
 
 export function refusedResource(resource: Resource, { code, message }: Refusal): AlterConfigsReply {
@@ -120,16 +122,21 @@ function outcome({ resourceType, resourceName }: Resource, errorCode: number, te
 
 interface Altering {
   readonly command: AlterConfigsCommand;
-  readonly config: ResolvedConfig;
+  readonly circumstances: Circumstances;
 }
 
 function alterOne(
   image: ClusterImage,
   resource: AlteredResource,
-  { command, config }: Altering,
+  { command, circumstances }: Altering,
 ): ConfigRecordDraft[] {
+  const { config } = circumstances;
   const { resourceType, resourceName } = resource;
   const rules = rulesOf(resourceType, config);
+  const hidden = resource.configs.find(({ name }) => isHiddenKey(name));
+  if (hidden !== undefined) {
+    throw new Refusal("INVALID_CONFIG", `Cannot alter ${hidden.name}: the controller maintains it`);
+  }
   const present = image.configs.get(configKey(resourceType, resourceName)) ?? new Map();
   const alterations = command.isReplacement
     ? []
@@ -138,7 +145,8 @@ function alterOne(
     ? replaced(resource, present)
     : altered(alterations, { ...rules, present });
   rules.checkName(resourceName, image);
-  const check = (some: Configs): void => rules.check(some, resourceName);
+  const check = (some: Configs): void =>
+    rules.check(new Map([...some].filter(([key]) => !isHiddenKey(key))), resourceName);
   check(withoutLegacy(settings, present, check));
   const records = recordsBetween(resource, present, settings);
   checkReadableByKafka(records);
@@ -152,9 +160,10 @@ function alterOne(
       .map(({ name }) => name);
     checkClusterState({ ...change, editedLists }, config);
     checkInheritedConfigs(image, change, config);
+    checkTieringDefaults(image, change, config);
   }
   if (resourceType === CONFIG_RESOURCE.topic) {
-    checkTieredStorageKept(present, settings);
+    records.push(...decideTiering(image, change, circumstances));
     checkTopicConfigs(change, config);
   }
   if (resourceType === CONFIG_RESOURCE.group) checkExtensions(image, records);

@@ -3,7 +3,6 @@
 import {
   brokersWithoutExtensions,
   type ClusterImage,
-  isTieredConfig,
   unicodeSpaceProblem,
 } from "@odradek/metadata";
 import { Refusal } from "@odradek/protocol/refusal";
@@ -32,17 +31,6 @@ export function withoutLegacy(
   const isLegacy = ([name, value]: [string, string]): boolean =>
     stored.get(name) === value && !isValid(new Map([[name, value]]));
   return new Map([...altered].filter((entry) => !isLegacy(entry)));
-}
-
-/** As in Kafka, disabling tiered storage needs consent to the loss of the remote segments. */
-export function checkTieredStorageKept(stored: Configs, altered: Configs): void {
-  if (!isTieredConfig(stored) || isTieredConfig(altered)) return;
-  if (altered.get("remote.log.delete.on.disable")?.trim().toLowerCase() === "true") return;
-  throw new Refusal(
-    "INVALID_CONFIG",
-    "Disabling remote.storage.enable loses the topic's remote segments: " +
-      "set remote.log.delete.on.disable=true in the same request to confirm it",
-  );
 }
 
 /** Rejects new values that would keep a Kafka broker from starting. */

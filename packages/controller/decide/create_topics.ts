@@ -27,6 +27,7 @@ import { checkNewTopic, withRequiredConfigs } from "./guards/topic_configs.ts";
 import { assignedReplicas } from "./manual_assignment.ts";
 import { newPartitionRecord, placeableBrokers } from "./new_partitions.ts";
 import { newTopicConfigs } from "./new_topic_configs.ts";
+import { decideTiering } from "./tiering/transitions.ts";
 
 type Requested = CreateTopicsRequest["topics"][number];
 type Created = CreateTopicsResponse["topics"][number];
@@ -127,6 +128,8 @@ function makeTopic(
   const refused = validateTopicConfigs(requested, config);
   if (refused !== undefined) throw new Refusal(refused.error, refused.message);
   checkReadableByKafka(topic.configs);
+  const change = { name: topic.name, before: new Map(), after: requested as Configs };
+  const tiering = decideTiering(image, change, circumstances);
   const replicas = topic.assignments.length > 0
     ? assignedReplicas(image, topic)
     : placedReplicas(image, topic, circumstances);
@@ -143,6 +146,7 @@ function makeTopic(
       name,
       value,
     })),
+    ...tiering,
     ...replicas.map((ids, partitionId) =>
       newPartitionRecord(image, { topicId, partitionId, replicas: ids })
     ),

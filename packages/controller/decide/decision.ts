@@ -2,7 +2,7 @@
 // same image, command and circumstances give the same records. The controller appends them and
 // answers when they are committed.
 
-import type { Random } from "@odradek/base";
+import type { NodeId, Random } from "@odradek/base";
 import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
 import type { GuardViolation } from "@odradek/metadata/guards/check";
@@ -28,6 +28,8 @@ export interface Circumstances {
   /** Of the controller's own node. */
   readonly config: ResolvedConfig;
   readonly clusterId: string;
+  /** The image also lists controllers that were removed from the quorum. */
+  readonly isVoter: (id: NodeId) => boolean;
   /** Of the first record of this decision. */
   readonly nextOffset: number;
 }

@@ -12,6 +12,7 @@ import { Refusal } from "@odradek/protocol/refusal";
 import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
 import { ChangeBudget } from "./change_budget.ts";
 import type { Circumstances, MetadataDecision } from "./decision.ts";
+import { withSweeps } from "./tiering/transitions.ts";
 
 type Deleted = DeleteTopicsResponse["responses"][number];
 
@@ -66,7 +67,7 @@ export function decideDeleteTopics(
       reply.push({ ...one, name, errorCode: error.code, errorMessage: error.message });
     }
   }
-  return { records, reply, violations };
+  return { records: withSweeps(next, records), reply, violations };
 }
 
 /** How often each name is given, and each id without a name. */

@@ -10,6 +10,7 @@ import type { SessionKey } from "../sessions/broker_sessions.ts";
 import type { Circumstances, MetadataDecision } from "./decision.ts";
 import { type ElectionGround, keepsEligible } from "./election_rules.ts";
 import { recordsWithoutBroker, recordsWithoutContent } from "./leaders.ts";
+import { checkBrokerStore } from "./tiering/nodes.ts";
 
 /** What is known of the sessions of brokers. */
 export interface KnownSessions {
@@ -41,6 +42,7 @@ export function decideRegisterBroker(
   if (known?.incarnationId === request.incarnationId) {
     return { records: moreOf(next, known, request), reply: known.epoch };
   }
+  checkBrokerStore(next, request, config);
   if (known !== undefined) checkOldLife(known, request, sessions);
   const fencing = endOfOldLife({ image: next, config }, request, known);
   const brokerEpoch = nextOffset + fencing.length;

@@ -23,6 +23,7 @@ import type { LargeRequests } from "@odradek/network/bounds/large_requests";
 import { CreateTopics } from "@odradek/protocol/messages/create_topics";
 import { Envelope } from "@odradek/protocol/messages/envelope";
 import { BrokerLoad } from "@odradek/protocol/messages/odradek/broker_load";
+import { CompleteSweeps } from "@odradek/protocol/messages/odradek/complete_sweeps";
 import { auditedOnController } from "../audit/endpoints.ts";
 import type { ClusterBalancer } from "../balancer/balancer.ts";
 import type { Fencing } from "../sessions/fencing.ts";
@@ -42,6 +43,7 @@ import { beginQuorumEpochEndpoint } from "./begin_quorum_epoch.ts";
 import { brokerHeartbeatEndpoint } from "./broker_heartbeat.ts";
 import { brokerLoadEndpoint } from "./broker_load.ts";
 import { brokerRegistrationEndpoint } from "./broker_registration.ts";
+import { completeSweepsEndpoint } from "./complete_sweeps.ts";
 import { controllerRegistrationEndpoint } from "./controller_registration.ts";
 import { createPartitionsEndpoint } from "./create_partitions.ts";
 import { createTopicsEndpoint } from "./create_topics.ts";
@@ -138,7 +140,7 @@ export function localDispatch(services: ControllerServices, active: ActiveContro
   ];
   // These may be large or slow, so they do not share the connection of the heartbeats.
   const isOfClient = ({ api }: Endpoint): boolean =>
-    api === Envelope || api === CreateTopics || api === BrokerLoad;
+    api === Envelope || api === CreateTopics || api === BrokerLoad || api === CompleteSweeps;
   const endpoints = auditedOnController(services, served, THIS_BROKER).map((one) =>
     relayed(one, active, isOfClient(one)),
   );
@@ -199,6 +201,7 @@ function ofBrokers(services: ControllerServices, hooks: Hooks): Endpoint[] {
     brokerRegistrationEndpoint(controller, sessions, { hooks, logger }),
     brokerHeartbeatEndpoint(controller, sessions, hooks),
     brokerLoadEndpoint(services.balancer, hooks),
+    completeSweepsEndpoint(controller, hooks),
     alterPartitionEndpoint(controller, hooks),
     assignReplicasToDirsEndpoint(controller, hooks),
     allocateProducerIdsEndpoint(controller, hooks),

@@ -23,6 +23,7 @@ export function circumstances(draft: CircumstancesDraft = {}): Circumstances {
     random: seededRandom(draft.seed ?? 1),
     config: configOf(draft.configs ?? {}),
     clusterId: CLUSTER_ID,
+    isVoter: () => true,
     nextOffset: draft.nextOffset ?? 1000,
   };
 }

@@ -2,6 +2,7 @@
 // value's source, and the values that it overrides. Request handlers select the keys and make the
 // answer.
 
+import { isHiddenKey } from "../guards/kept_keys.ts";
 import {
   BROKER_CONFIGS,
   brokerDefinition,
@@ -71,12 +72,14 @@ export function describeBroker(config: ResolvedConfig): DescribedConfig[] {
   const listed = Object.values(BROKER_CONFIGS).filter(({ internal }) => !internal)
     .map(({ name }) => name);
   const names = new Set<string>([...listed, ...set.flatMap((values) => [...values.keys()])]);
-  return [...names].sort().map((name) => describeBrokerKey(name, config));
+  const visible = [...names].filter((name) => !isHiddenKey(name));
+  return visible.sort().map((name) => describeBrokerKey(name, config));
 }
 
 /** The keys that are set for all brokers, which clients ask for with an empty broker id. */
 export function describeCluster(config: ResolvedConfig): DescribedConfig[] {
-  return [...config.dynamic.cluster].sort(byName).map(([name, text]) => {
+  const visible = [...config.dynamic.cluster].filter(([name]) => !isHiddenKey(name));
+  return visible.sort(byName).map(([name, text]) => {
     const definition = brokerDefinition(name);
     const value = definition && !definition.sensitive ? text : null;
     const source = CONFIG_SOURCES.cluster;

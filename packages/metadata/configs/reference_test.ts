@@ -32,7 +32,7 @@ test("referencePage has as many cells in every row of a table as in its head", (
 
 test("referencePage names what is refused and what is ignored", () => {
   const texts = [
-    "`remote.log.storage.system.enable` | there is",
+    "`create.topic.policy.class.name` | Java classes",
     "`sasl.login.class` | Java",
     "zookeeper",
   ];

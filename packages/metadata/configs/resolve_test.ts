@@ -61,12 +61,6 @@ const REFUSED: readonly (readonly [Record<string, string>, string])[] = [
       "remove broker.id",
   ],
   [
-    { "remote.log.storage.system.enable": "true" },
-    'Cannot use remote.log.storage.system.enable="true" (given): there is no tiered storage; ' +
-      "keep brokers that have replicas of tiered topics on Kafka; if no topic has " +
-      "remote.storage.enable=true, remove the key (Strimzi: spec.kafka.tieredStorage)",
-  ],
-  [
     { "listener.name.inside.oauthbearer.sasl.oauthbearer.jwt.validator.class": "a.B" },
     'Cannot use listener.name.inside.oauthbearer.sasl.oauthbearer.jwt.validator.class="a.B" ' +
       "(given): Java classes cannot be loaded, so its token validation would not run; " +

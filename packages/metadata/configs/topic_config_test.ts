@@ -90,13 +90,6 @@ const REFUSED: readonly (readonly [string, string | null, string])[] = [
     "burn",
     "Invalid value burn for configuration cleanup.policy: String must be one of: compact, delete",
   ],
-  [
-    "remote.storage.enable",
-    "true",
-    "Tiered Storage functionality is disabled in the broker. " +
-      "Topic cannot be configured with remote log storage.",
-  ],
-  ["local.retention.ms", "5", "local.retention.ms must be -2: there is no tiered storage"],
 ];
 
 for (const [name, value, message] of REFUSED) {

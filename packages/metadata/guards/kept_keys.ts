@@ -1,8 +1,9 @@
 // AlterConfigs deletes every key that it omits. A tool written for Kafka does not know Odradek's
-// state and policies, so these cluster-wide configs stay.
+// state and policies, so these configs stay.
 
 import type { BrokerConfigName } from "../configs/catalogue.ts";
 import { CONFIG_RESOURCE } from "../image.ts";
+import { TIERING_ID_KEY } from "../tiering/topic_tiering.ts";
 
 const KEPT_KEYS: ReadonlySet<string> = new Set<BrokerConfigName>([
   "odradek.balancing.state",
@@ -10,9 +11,18 @@ const KEPT_KEYS: ReadonlySet<string> = new Set<BrokerConfigName>([
   "odradek.topic.policies",
 ]);
 
+/** Begins the keys of the sweep ledger: see tiering/sweep_ledger.ts. */
+export const SWEEP_KEY_PREFIX = "odradek.tiered.sweep.";
+
+/** Whether only the controller writes the key. Clients can neither describe nor alter it. */
+export function isHiddenKey(key: string): boolean {
+  return key === TIERING_ID_KEY || key.startsWith(SWEEP_KEY_PREFIX);
+}
+
 export function isKeptIfOmitted(
   { resourceType, resourceName }: { readonly resourceType: number; readonly resourceName: string },
   key: string,
 ): boolean {
-  return resourceType === CONFIG_RESOURCE.broker && resourceName === "" && KEPT_KEYS.has(key);
+  const isClusterWide = resourceType === CONFIG_RESOURCE.broker && resourceName === "";
+  return isHiddenKey(key) || (isClusterWide && KEPT_KEYS.has(key));
 }

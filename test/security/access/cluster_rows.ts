@@ -29,6 +29,7 @@ import { FetchSnapshot } from "@odradek/protocol/messages/fetch_snapshot";
 import { ListConfigResources } from "@odradek/protocol/messages/list_config_resources";
 import { ListPartitionReassignments } from "@odradek/protocol/messages/list_partition_reassignments";
 import { BrokerLoad } from "@odradek/protocol/messages/odradek/broker_load";
+import { CompleteSweeps } from "@odradek/protocol/messages/odradek/complete_sweeps";
 import { NodeReport } from "@odradek/protocol/messages/odradek/node_report";
 import {
   AppendSchemas,
@@ -156,6 +157,10 @@ export const CLUSTER: readonly AccessRow[] = [
   }),
   controller(BrokerLoad, 0, {
     body: () => ({ brokerId: 4711, brokerEpoch: 0n, directories: [] }),
+    needs: [needs("ClusterAction Cluster")],
+  }),
+  controller(CompleteSweeps, 0, {
+    body: () => ({ brokerId: 4711, brokerEpoch: 0n, keys: [] }),
     needs: [needs("ClusterAction Cluster")],
   }),
   broker(FetchSchemas, 0, {

@@ -47,6 +47,7 @@ const NOT_AUDITED = {
     BrokerRegistration BrokerHeartbeat AllocateProducerIds ControllerRegistration UpdateRaftVoter
     AssignReplicasToDirs InitializeShareGroupState ReadShareGroupState WriteShareGroupState
     DeleteShareGroupState ReadShareGroupStateSummary BrokerLoad FetchSchemas AppendSchemas
+    CompleteSweeps
     CheckSchemasEpoch`),
 };
 

@@ -76,13 +76,7 @@ export function checkInheritedConfigs(
   change: ConfigsChange,
   config: ResolvedConfig,
 ): void {
-  const resolve = (configs: Configs): ResolvedConfig =>
-    config.withDynamic(
-      change.name === ""
-        ? { ...config.dynamic, cluster: configs, broker: new Map() }
-        : { ...config.dynamic, broker: configs },
-    );
-  const [old, current] = [resolve(change.before), resolve(change.after)];
+  const { before: old, after: current } = resolveDefaults(change, config);
   for (const key of new Set([...INHERITABLE_KEYS, ...policyKeys(config)])) {
     const [before, after] = [inheritedOfTopic(key, old), inheritedOfTopic(key, current)];
     if (before === after) continue;
@@ -92,6 +86,20 @@ export function checkInheritedConfigs(
       checkTopicChanges(topic, [{ kind: "config", key, before, after }], config);
     }
   }
+}
+
+/** The configuration that topics inherit from, before and after a change of broker configs. */
+export function resolveDefaults(
+  change: ConfigsChange,
+  config: ResolvedConfig,
+): Record<"before" | "after", ResolvedConfig> {
+  const resolve = (configs: Configs): ResolvedConfig =>
+    config.withDynamic(
+      change.name === ""
+        ? { ...config.dynamic, cluster: configs, broker: new Map() }
+        : { ...config.dynamic, broker: configs },
+    );
+  return { before: resolve(change.before), after: resolve(change.after) };
 }
 
 function inherited(topic: string, key: string, config: ResolvedConfig): string | null {

@@ -1,7 +1,7 @@
 // Reads and checks the settings of the object store for tiered storage. The keys are those of
 // Aiven's plugin for Kafka.
 
-import type { BrokerConfigName } from "../catalogue.ts";
+import { Fault } from "@odradek/base";
 import type { ResolvedConfig } from "../resolved_config.ts";
 import { refuseKeys } from "./refuse.ts";
 
@@ -74,13 +74,16 @@ function readKeyPrefix(config: ResolvedConfig): string {
 
 function readS3Access(config: ResolvedConfig) {
   const endpoint = config.value(ENDPOINT) || undefined;
+  if (endpoint?.includes("@")) {
+    // The message must not show the value.
+    throw new Fault("configuration", `${ENDPOINT} has credentials: use ${KEY_ID} and ${SECRET}`);
+  }
   if (endpoint !== undefined && !(/^https?:\/\//.test(endpoint) && URL.canParse(endpoint))) {
     refuseKeys(config, [ENDPOINT], "expected a URL such as https://minio.example.com:9000");
   }
   const [accessKeyId, secretAccessKey] = [config.value(KEY_ID), config.value(SECRET)];
   if (!accessKeyId !== !secretAccessKey) {
-    const keys: BrokerConfigName[] = [KEY_ID, SECRET];
-    refuseKeys(config, keys, "set both, or neither to use the credentials of the environment");
+    refuseKeys(config, [KEY_ID, SECRET], "set both, or neither to use those of the environment");
   }
   const isPathStyle = config.value("rsm.config.storage.s3.path.style.access.enabled");
   return {
