@@ -50,6 +50,7 @@ import type { ReactorOptions } from "./reactor_options.ts";
 import { QuotaFollower } from "./quota_follower.ts";
 import { relocationBy } from "./relocation.ts";
 import { SelfConnections } from "./self_connections.ts";
+import { PrefixSweeper } from "../sweeping/prefix_sweeper.ts";
 
 export interface ServingOptions {
   readonly reactor: ReactorOptions;
@@ -86,6 +87,8 @@ export class Serving {
   readonly #schemas: SchemaValidation;
   /** Only on the first reactor. */
   readonly #load: LoadReporter | undefined;
+  /** Only on the first reactor of a broker with an object store. */
+  readonly #sweeper: PrefixSweeper | undefined;
 
   constructor(options: ServingOptions) {
     this.#options = options;
@@ -141,6 +144,7 @@ export class Serving {
     });
     this.#self = new SelfConnections({ node, dispatch: this.#dispatch, clock, logger });
     this.#load = this.#makeLoadReporter(services);
+    this.#sweeper = this.#makeSweeper();
   }
 
   /** Mistakes of ours that requests have met. */
@@ -159,6 +163,7 @@ export class Serving {
   follow(image: ClusterImage): void {
     this.#quotaFollower.follow(image);
     this.#load?.configured();
+    this.#sweeper?.follow(image);
     if (shareVersion(image) > 0) return;
     this.#options.data.shares.dropAll();
     this.shareSessions.closeAll();
@@ -182,13 +187,30 @@ export class Serving {
   /** Takes no more connections, and answers what was asked. */
   async close(): Promise<void> {
     this.#load?.stop();
+    this.#sweeper?.stop();
     await Promise.all([this.#listeners.close(), this.#self.close()]);
   }
 
   destroy(): void {
     this.#load?.stop();
+    this.#sweeper?.stop();
     this.#self.destroy();
     this.#listeners.destroy();
+  }
+
+  #makeSweeper(): PrefixSweeper | undefined {
+    const { reactor, config, controller } = this.#options;
+    const { index, broker, ports, shared, diagnostics } = reactor;
+    if (index > 0 || ports.tiered === undefined) return undefined;
+    return new PrefixSweeper({
+      nodeId: broker.node.nodeId,
+      brokerEpoch: shared.brokerEpoch,
+      config,
+      storage: ports.tiered,
+      controller,
+      clock: ports.clock,
+      logger: diagnostics.logger,
+    });
   }
 
   #makeLoadReporter({ partitions }: ReactorServices): LoadReporter | undefined {
