@@ -88,16 +88,16 @@ test("static voters block only at kraft.version 1", () => {
 });
 
 const PLUGINS = {
-  "remote.log.storage.system.enable": "true",
   "listener.name.plaintext.principal.builder.class": "example.Principals",
   "authorizer.class.name": "example.Authorizer",
+  "remote.log.storage.system.enable": "true",
 };
 
 test("every rejected plugin is listed, of a running node and of a file", () => {
   expectLines(linesOf(withNode2({ configs: PLUGINS }), "blockers"), [
-    /^rejected-config \[2\] .*remote\.log\.storage\.system\.enable="true" \(static config\)/,
     /^rejected-config \[2\] .*plaintext\.principal\.builder\.class/,
     /^rejected-config \[2\] .*authorizer\.class\.name/,
+    /^rejected-config \[2\] .*remote\.log\.storage\.system\.enable="true" \(static config\)/,
   ]);
   expectLines(linesOf({ files: [fileWith(3, PLUGINS)] }, "blockers"), [
     /^rejected-config \[3\] .*node-3\.properties line 7/,

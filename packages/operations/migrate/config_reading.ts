@@ -86,6 +86,7 @@ function isFromStrimzi(settings: ReadonlyMap<string, string>): boolean {
 
 /** Whether the rest of a configuration is still valid without this key. */
 function isOptional(name: string): boolean {
+  if (name === "remote.log.storage.system.enable") return true;
   return isRefusedWhenSet(withoutListener(name)) || /\.(class|class\.name|reporters)$/.test(name);
 }
 
