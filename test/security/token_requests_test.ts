@@ -46,7 +46,7 @@ function cluster({ secret = "secret", granted = [] as readonly string[] } = {}) 
       decide: (next: ClusterImage, given: Circumstances) => MetadataDecision<Reply>,
     ) => {
       const given = { now: state.now, random, config, clusterId: "", nextOffset: 0 };
-      const { records, reply } = decide(state.image, given);
+      const { records, reply } = decide(state.image, { ...given, isVoter: () => true });
       state.image = imageOf(records, state.image);
       return Promise.resolve(reply);
     },

@@ -14,7 +14,9 @@ export function ignoredConfigWarnings({ topics, configs }: ClusterImage): string
   const ignored = [...topics.values()].flatMap(({ name: topic }) => {
     const own = configs.get(configKey(CONFIG_RESOURCE.topic, topic));
     if (own === undefined || isTieredByKafka(own)) return [];
-    return ignoredTopicConfigs(own).filter(({ name }) => !isHiddenKey(name)).map((config) => ({ topic, ...config }));
+    return ignoredTopicConfigs(own)
+      .filter(({ name }) => !isHiddenKey(name))
+      .map((config) => ({ topic, ...config }));
   });
   return Array.from(
     Map.groupBy(ignored, ({ name }) => name),

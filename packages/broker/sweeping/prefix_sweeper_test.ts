@@ -5,7 +5,11 @@ import { SimulatedClock } from "@odradek/base/testing/simulated_clock";
 import { CONFIG_RESOURCE, TIERING_ID_KEY } from "@odradek/metadata";
 import { configOf } from "@odradek/metadata/configs/mod";
 import { brokerRecord, imageOf, topicRecords, uuidOf } from "@odradek/metadata/testing/image_of";
-import { completedSweepRecords, sweepLedger, sweepRecords } from "@odradek/metadata/tiering/sweep_ledger";
+import {
+  completedSweepRecords,
+  sweepLedger,
+  sweepRecords,
+} from "@odradek/metadata/tiering/sweep_ledger";
 import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
 import type { Outcome, RemoteTopic } from "@odradek/tiered/contract";
 import { suite } from "uvu";

@@ -28,7 +28,10 @@ interface Listed {
 }
 
 /** Where we differ on purpose. */
-const OTHER_DEFAULTS = new Map([["sasl.enabled.mechanisms", ""]]);
+const OTHER_DEFAULTS = new Map([
+  ["sasl.enabled.mechanisms", ""],
+  ["follower.fetch.last.tiered.offset.enable", "true"],
+]);
 
 /** Known, though Kafka has them outside of its lists. */
 const UNLISTED = new Set([
@@ -87,7 +90,7 @@ for (const [file, keys] of TABLES) {
   test(`the tables hold no key that ${file} lacks but our own`, () => {
     const known = new Set(readList(file).map(({ name }) => name));
     const others = Object.keys(keys).filter((name) =>
-      !known.has(name) && !UNLISTED.has(name) && !/^(odradek|cluster|confluent)\./.test(name)
+      !known.has(name) && !UNLISTED.has(name) && !/^(odradek|cluster|confluent|rsm)\./.test(name)
     );
     assert.equal(others, []);
   });

@@ -81,7 +81,11 @@ test("describeBroker gives every line that Kafka's tool printed", () => {
   const missing = expected.filter((line) => !lines.includes(line))
     .map((line) => line.trim().split("=")[0]);
   // Another default here, and one where Kafka knows none.
-  assert.equal(missing, ["allow.everyone.if.no.acl.found", "sasl.enabled.mechanisms"]);
+  assert.equal(missing, [
+    "allow.everyone.if.no.acl.found",
+    "follower.fetch.last.tiered.offset.enable",
+    "sasl.enabled.mechanisms",
+  ]);
 });
 
 test("describeTopic shows how values read, sources, and the chain behind each", () => {

@@ -47,7 +47,9 @@ export function completedSweepRecords(
   image: ClusterImage,
   keys: readonly string[],
 ): MetadataRecordDraft[] {
-  return Array.from(new Set(keys).intersection(sweepLedger(image)), (key) => entryRecord(key, null));
+  return Array.from(new Set(keys).intersection(sweepLedger(image)), (key) =>
+    entryRecord(key, null),
+  );
 }
 
 function entryRecord(name: string, value: string | null): MetadataRecordDraft {

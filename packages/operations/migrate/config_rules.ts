@@ -120,7 +120,12 @@ function directoryFindings(
 }
 
 /** Keys whose default never applies to a node that passes the other checks. */
-const UNUSED_DEFAULTS = new Set(["sasl.enabled.mechanisms", "listeners", "log.dir"]);
+const UNUSED_DEFAULTS = new Set([
+  "sasl.enabled.mechanisms",
+  "listeners",
+  "log.dir",
+  "follower.fetch.last.tiered.offset.enable",
+]);
 
 function changedDefaults(
   { defaultConfigs, dynamicConfigs }: NodeDetails,

@@ -251,7 +251,12 @@ export const DIFFERENCES: readonly Difference[] = [
     ours: "Odradek's own settings are shown; no SASL mechanism is on by default.",
     reason: "GSSAPI, Kafka's default mechanism, is not supported.",
     files: "configs-describe-broker-all",
-    without: ["  allow.everyone.if.no.acl.found=", "  sasl.enabled.mechanisms=", "  odradek."],
+    without: [
+      "  allow.everyone.if.no.acl.found=",
+      "  follower.fetch.last.tiered.offset.enable=",
+      "  sasl.enabled.mechanisms=",
+      "  odradek.",
+    ],
   },
   {
     ours: "An election for all partitions reports if none was needed.",

@@ -12,7 +12,12 @@ import {
   TIERING_LEVEL,
   topicTiering,
 } from "@odradek/metadata";
-import { configOf, describeBroker, describeCluster, describeTopic } from "@odradek/metadata/configs/mod";
+import {
+  configOf,
+  describeBroker,
+  describeCluster,
+  describeTopic,
+} from "@odradek/metadata/configs/mod";
 import { readObjectStore } from "@odradek/metadata/configs/node/object_store";
 import { brokerRecord, imageOf, topicRecords, uuidOf } from "@odradek/metadata/testing/image_of";
 import { storeFeature } from "@odradek/metadata/tiering/registered_store";
@@ -60,7 +65,11 @@ function alter(
   { name = "t", isReplacement = false, defaults = {} } = {},
 ) {
   const resourceType = name === "" ? CONFIG_RESOURCE.broker : CONFIG_RESOURCE.topic;
-  const configs = Object.entries(settings).map(([key, value]) => ({ name: key, value, configOperation: 0 }));
+  const configs = Object.entries(settings).map(([key, value]) => ({
+    name: key,
+    value,
+    configOperation: 0,
+  }));
   const resources = [{ resourceType, resourceName: name, configs }];
   const command = { resources, isReplacement, validateOnly: false, refusalOf: () => undefined };
   const given = circumstances({ configs: defaults, seed: ++seed });
@@ -78,7 +87,8 @@ function create(image: ClusterImage, names: readonly string[], settings: Setting
   return { image: imageOf(records, image), errors: reply.map((one) => errorName(one.errorCode)) };
 }
 
-const idOf = (image: ClusterImage, topic = "t") => topicTiering(image, topic, configOf({}))?.tieringId;
+const idOf = (image: ClusterImage, topic = "t") =>
+  topicTiering(image, topic, configOf({}))?.tieringId;
 const retired = (image: ClusterImage) => [...sweepLedger(image).values()].flat();
 const UNTIERED = clusterOf(BUCKET, BUCKET);
 const TIERED = alter(UNTIERED, ON).image;
@@ -169,11 +179,14 @@ test("tiering needs the same store on all brokers, and this release on all voter
 });
 
 test("while a topic is tiered, only a broker with the same store registers", () => {
-  const broker = (store?: Settings) => ({ brokerId: 2, features: [...registeredFeatures(), ...storeFeatures(store)] });
+  const broker = (store?: Settings) => ({
+    brokerId: 2,
+    features: [...registeredFeatures(), ...storeFeatures(store)],
+  });
   const config = configOf({ "odradek.guards.exempt": "*" });
   const moved = broker({ [BUCKET_KEY]: "b" });
   const rejected = [
-    [TIERED, { brokerId: 2, features: [] }, "older release"],
+    [TIERED, { brokerId: 2, features: storeFeatures(undefined) }, "older release"],
     [TIERED, broker(), "no object store"],
     [TIERED, moved, "differs"],
     [alter(clusterOf(FOLDER), ON).image, broker(FOLDER), "only one broker"],
@@ -194,7 +207,10 @@ test("one request deletes thousands of tiered topics, and the ledger has them al
   const rightsOn = () => ({ mayDescribe: true, mayDelete: true });
   const { records } = decideDeleteTopics(image, { request, rightsOn }, circumstances());
   const after = imageOf(records, image);
-  assert.equal(retired(after).map(({ tieringId }) => tieringId), names.map((name) => idOf(image, name)));
+  assert.equal(
+    retired(after).map(({ tieringId }) => tieringId),
+    names.map((name) => idOf(image, name)),
+  );
   const keys = [...sweepLedger(after).keys(), "min.insync.replicas"];
   const completed = completedSweepRecords(after, keys);
   assert.equal([completed.length, retired(imageOf(completed, after))], [21, []]);
