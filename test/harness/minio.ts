@@ -1,0 +1,109 @@
+// Starts MinIO on a loopback port, with one empty bucket in a temporary folder.
+
+import { existsSync } from "node:fs";
+import { readdir } from "node:fs/promises";
+import { delimiter, join } from "node:path";
+import type { S3Options } from "@odradek/tiered/objects/s3";
+import { removeFolder, temporaryFolder } from "./folders.ts";
+import { freePort, LOOPBACK } from "./ports.ts";
+import { type NodeProcess, startCommand } from "./processes.ts";
+import { eventually } from "./wait.ts";
+
+export interface Minio extends AsyncDisposable {
+  readonly port: number;
+  readonly options: S3Options;
+  /** The `key=value` lines that enable tiered storage on this bucket. */
+  readonly config: readonly string[];
+  keys(): Promise<string[]>;
+  /** The unfinished multipart uploads, as files: MinIO's own listing forgets them at a restart. */
+  uploads(): Promise<string[]>;
+  /** Kills the server, and keeps its data and port. */
+  stop(): Promise<void>;
+  start(): Promise<void>;
+}
+
+const BUCKET = "odradek";
+const REGION = "us-east-1";
+const CREDENTIALS = { accessKeyId: "odradek", secretAccessKey: "odradek-secret" };
+const ENVIRONMENT = {
+  MINIO_ROOT_USER: CREDENTIALS.accessKeyId,
+  MINIO_ROOT_PASSWORD: CREDENTIALS.secretAccessKey,
+  MINIO_SITE_REGION: REGION,
+  MINIO_UPDATE: "off",
+  MINIO_BROWSER: "off",
+  MINIO_CALLHOME_ENABLE: "off",
+};
+
+/** The program that `MINIO` names, or `minio` on `PATH`. */
+export function minioBinary(): string | undefined {
+  const { MINIO, PATH = "" } = process.env;
+  const paths = MINIO ? [MINIO] : PATH.split(delimiter).map((folder) => join(folder, "minio"));
+  return paths.find((path) => existsSync(path));
+}
+
+/** As `Minio.config`, for any endpoint. */
+export function s3Config(endpoint: string): string[] {
+  return [
+    "remote.log.storage.system.enable=true",
+    `rsm.config.storage.s3.bucket.name=${BUCKET}`,
+    `rsm.config.storage.s3.region=${REGION}`,
+    `rsm.config.storage.s3.endpoint.url=${endpoint}`,
+    `rsm.config.storage.aws.access.key.id=${CREDENTIALS.accessKeyId}`,
+    `rsm.config.storage.aws.secret.access.key=${CREDENTIALS.secretAccessKey}`,
+  ];
+}
+
+export async function startMinio(): Promise<Minio> {
+  const binary = minioBinary();
+  if (binary === undefined) throw new Error("MinIO is missing: put minio on PATH, or set MINIO");
+  // Nodes inherit this.
+  process.env["AWS_EC2_METADATA_DISABLED"] = "true";
+  const [port, folder] = [await freePort(), await temporaryFolder("minio")];
+  const access = {
+    endpoint: `http://${LOOPBACK}:${port}`,
+    region: REGION,
+    credentials: CREDENTIALS,
+  };
+  let server = await startServer(binary, folder, port);
+  const sdk = await import("@aws-sdk/client-s3");
+  const client = new sdk.S3Client({ ...structuredClone(access), forcePathStyle: true });
+  await eventually(() => client.send(new sdk.CreateBucketCommand({ Bucket: BUCKET })));
+  return {
+    port,
+    options: { ...access, bucket: BUCKET, isPathStyle: true, allowsInstanceMetadata: false },
+    config: s3Config(access.endpoint),
+    keys: async () => {
+      const pages = await Array.fromAsync(
+        sdk.paginateListObjectsV2({ client }, { Bucket: BUCKET }),
+      );
+      return pages.flatMap(({ Contents = [] }) => Contents.map(({ Key = "" }) => Key));
+    },
+    uploads: async () => {
+      const paths = await readdir(join(folder, "data/.minio.sys/multipart"), { recursive: true });
+      return paths.filter((path) => path.endsWith("xl.meta"));
+    },
+    stop: () => server.kill(),
+    start: async () => void (server = await startServer(binary, folder, port)),
+    [Symbol.asyncDispose]: async () => {
+      client.destroy();
+      await server.kill();
+      await removeFolder(folder);
+    },
+  };
+}
+
+async function startServer(binary: string, folder: string, port: number): Promise<NodeProcess> {
+  const address = `${LOOPBACK}:${port}`;
+  const flags = ["--address", address, "--certs-dir", join(folder, "certs")];
+  const command = [binary, "server", join(folder, "data"), ...flags];
+  const server = await startCommand(command, {
+    port,
+    environment: ENVIRONMENT,
+    readyLine: /API: /,
+  });
+  await eventually(async () => {
+    const { ok } = await fetch(`http://${address}/minio/health/cluster`);
+    if (!ok) throw new Error(`MinIO is not ready: ${server.output()}`);
+  });
+  return server;
+}
