@@ -20,7 +20,8 @@ export async function checkpointLines(
     // During a truncation the high watermark can be above the new end offset.
     highWatermarks += line(Math.min(highWatermark, log.endOffset));
     if (log.compactedTo !== undefined) compactedTo += line(log.compactedTo);
-    if (log.startOffset > (log.segments[0]?.baseOffset ?? 0)) logStarts += line(log.startOffset);
+    const { localStartOffset } = log;
+    if (localStartOffset > (log.segments[0]?.baseOffset ?? 0)) logStarts += line(localStartOffset);
     if (slices.isOverAfterStep) await slices.pause();
   }
   return { recoveryPoints, logStarts, highWatermarks, compactedTo };

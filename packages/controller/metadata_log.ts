@@ -49,8 +49,8 @@ export async function openMetadataLog(
   // Of records that are about to be removed, the epochs may be forgotten already.
   const knownFrom = log.epochs.entries[0]?.startOffset ?? log.endOffset;
   if (knownFrom <= goesOnFrom) log.advanceStart(knownFrom);
-  if (log.startOffset > goesOnFrom) {
-    const what = `its log begins at offset ${log.startOffset}`;
+  if (log.logStartOffset > goesOnFrom) {
+    const what = `its log begins at offset ${log.logStartOffset}`;
     const gap = goesOnFrom === 0
       ? "and there is no snapshot of the earlier records"
       : `and the newest readable snapshot ends at ${goesOnFrom}`;
@@ -68,7 +68,7 @@ export async function openMetadataLog(
  */
 function isReplacedBy({ endOffset, epoch }: SnapshotId, log: PartitionLog): boolean {
   if (log.endOffset < endOffset) return true;
-  const epochInLog = endOffset > log.startOffset ? log.epochs.epochAt(endOffset - 1) : -1;
+  const epochInLog = endOffset > log.logStartOffset ? log.epochs.epochAt(endOffset - 1) : -1;
   return epochInLog !== -1 && epochInLog !== epoch;
 }
 

@@ -48,7 +48,7 @@ test("openMetadataLog knows the epoch of a log that a snapshot has emptied", asy
   log.removeFirst(log.segments.slice(0, -1));
   await disk.settle(log.flush());
   const again = await reopened(disk, { endOffset: 5, epoch: 6 });
-  assert.equal([again.startOffset, again.endOffset], [5, 5]);
+  assert.equal([again.logStartOffset, again.endOffset], [5, 5]);
   assert.equal(again.epochs.entries, [{ epoch: 6, startOffset: 5 }]);
 });
 
@@ -56,7 +56,7 @@ test("openMetadataLog begins anew behind a snapshot that the log does not reach"
   const disk = new SnapshotDisk();
   await logOf(disk, [[1, 3]]);
   const again = await reopened(disk, { endOffset: 9, epoch: 4 });
-  assert.equal([again.startOffset, again.endOffset], [9, 9]);
+  assert.equal([again.logStartOffset, again.endOffset], [9, 9]);
   assert.equal(again.epochs.entries, [{ epoch: 4, startOffset: 9 }]);
 });
 
@@ -65,7 +65,7 @@ test("openMetadataLog drops a log that diverges from the installed snapshot", as
     const disk = new SnapshotDisk();
     await logOf(disk, [[1, 3], [6, 2]]);
     const again = await reopened(disk, { endOffset, epoch: 7 });
-    assert.equal([again.startOffset, again.endOffset], [endOffset, endOffset]);
+    assert.equal([again.logStartOffset, again.endOffset], [endOffset, endOffset]);
     assert.equal(again.epochs.entries, [{ epoch: 7, startOffset: endOffset }]);
   }
 });
@@ -79,7 +79,7 @@ test("openMetadataLog leaves a log as it is that holds the end of the snapshot",
     const disk = new SnapshotDisk();
     await logOf(disk, [[1, 3], [6, 2]]);
     const again = await reopened(disk, snapshot);
-    assert.equal([again.startOffset, again.endOffset], [0, 5], name);
+    assert.equal([again.logStartOffset, again.endOffset], [0, 5], name);
     const expected = [{ epoch: 1, startOffset: 0 }, { epoch: 6, startOffset: 3 }];
     assert.equal(again.epochs.entries, expected, name);
   }

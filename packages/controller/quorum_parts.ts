@@ -200,7 +200,7 @@ function tie(
     image,
     replicas,
     snapshot: prefixOf(loaded),
-    appliedEndOffset: loaded?.endOffset ?? log.startOffset,
+    appliedEndOffset: loaded?.endOffset ?? log.logStartOffset,
     listener: listening({ controller, snapshots, fencing }, mark),
   });
   controller.attach(quorum);

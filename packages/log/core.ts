@@ -54,7 +54,7 @@ export interface LogState {
   readonly epochs: LeaderEpochs;
   /** Whether `epochs` differ from their file. */
   readonly hasNewEpochs: boolean;
-  readonly startOffset: number;
+  readonly localStartOffset: number;
   readonly endOffset: number;
   readonly recoveryPoint: number;
   /** The offset at which the last round of compaction ended; undefined: there was none. */
@@ -62,7 +62,7 @@ export interface LogState {
   readonly tombstones?: TombstoneExpiry | undefined;
   /** Whether the log was closed cleanly and is unchanged since. */
   readonly isAsClosed: boolean;
-  /** As `LogCore.startOffsetMin`. Default: `startOffset`. */
+  /** As `LogCore.startOffsetMin`. Default: `localStartOffset`. */
   readonly startOffsetMin?: number;
   /** Whether the directory may have files that only a survey at the next start would remove. */
   readonly hasLeftovers?: boolean;
@@ -104,7 +104,7 @@ export class LogCore {
    * checkpoint yet. Recovery has not checked the segments below it, so they may be torn.
    */
   startOffsetMin: number;
-  #startOffset: number;
+  #localStartOffset: number;
   #endOffset: number;
 
   constructor(state: LogState, files: Files, clock: Clock) {
@@ -113,8 +113,8 @@ export class LogCore {
     this.list = new SegmentList(state.segments);
     this.#producers = state.producers;
     this.epochs = state.epochs;
-    this.#startOffset = state.startOffset;
-    this.startOffsetMin = state.startOffsetMin ?? state.startOffset;
+    this.#localStartOffset = state.localStartOffset;
+    this.startOffsetMin = state.startOffsetMin ?? state.localStartOffset;
     // The previous thread deletes such files, so this one never learns that they are gone.
     if (state.hasLeftovers === true) this.doomedFiles = 1;
     this.#endOffset = state.endOffset;
@@ -129,9 +129,9 @@ export class LogCore {
     this.check();
   }
 
-  /** The first offset that may be read. */
-  get startOffset(): number {
-    return this.#startOffset;
+  /** The first offset that may be read from the segments. */
+  get localStartOffset(): number {
+    return this.#localStartOffset;
   }
 
   /** The offset of the next record. */
@@ -182,9 +182,9 @@ export class LogCore {
   }
 
   /** Moves the ends of the log, between which records can be read. */
-  publish({ startOffset = this.#startOffset, endOffset = this.#endOffset }): void {
-    this.#startOffset = startOffset;
-    if (startOffset < this.startOffsetMin) this.startOffsetMin = startOffset;
+  publish({ localStartOffset = this.#localStartOffset, endOffset = this.#endOffset }): void {
+    this.#localStartOffset = localStartOffset;
+    if (localStartOffset < this.startOffsetMin) this.startOffsetMin = localStartOffset;
     this.#endOffset = endOffset;
     this.isAsClosed = false;
     this.check();
@@ -192,8 +192,8 @@ export class LogCore {
 
   /** Raises the start offset, so that records below it cannot be read any more. */
   advanceStart(offset: number): void {
-    if (offset <= this.#startOffset) return;
-    this.publish({ startOffset: offset });
+    if (offset <= this.#localStartOffset) return;
+    this.publish({ localStartOffset: offset });
     if (this.epochs.truncateFromStart(offset)) this.writeEpochs();
   }
 
@@ -220,9 +220,9 @@ export class LogCore {
   }
 
   private check(): void {
-    assert(this.#startOffset <= this.#endOffset, "A log starts before it ends", {
+    assert(this.#localStartOffset <= this.#endOffset, "A log starts before it ends", {
       directory: this.directory,
-      startOffset: this.#startOffset,
+      startOffset: this.#localStartOffset,
       endOffset: this.#endOffset,
     });
   }

@@ -68,7 +68,7 @@ async function change(
 
 async function offsets({ world }: World, log: PartitionLog): Promise<number[]> {
   const found: number[] = [];
-  for (let offset = log.startOffset; offset < log.endOffset;) {
+  for (let offset = log.logStartOffset; offset < log.endOffset;) {
     const texts = textsIn(await world.read(log, offset));
     for (const [each] of texts) found.push(each);
     offset = (texts.at(-1)?.[0] ?? offset) + 1;
@@ -124,7 +124,7 @@ for (const stop of ["clean", "killed"] as const) {
     const [, base = 0, next = 0] = made.bases;
     await change(made, nameOf(base, "log"), (bytes) => new Uint8Array(bytes.length));
     const log = await made.reopen();
-    assert.equal([log.startOffset, log.endOffset], [0, COUNT]);
+    assert.equal([log.logStartOffset, log.endOffset], [0, COUNT]);
     const failed = await made.world.read(log, base).catch(({ kind }) => kind);
     assert.is(failed, "corrupt");
     assert.is(textsIn(await made.world.read(log, next))[0]?.[0], next);

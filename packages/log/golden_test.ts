@@ -48,7 +48,7 @@ async function open(directory: string, opening: Partial<OpenRequest>): Promise<P
 }
 
 function check(log: PartitionLog, expected: Expected, name: string): void {
-  assert.is(log.startOffset, expected.logStartOffset, `${name}: start`);
+  assert.is(log.logStartOffset, expected.logStartOffset, `${name}: start`);
   assert.is(log.endOffset, expected.highWatermark, `${name}: end`);
   const stable = Math.min(log.endOffset, log.producers.firstUndecidedOffset(log.endOffset));
   assert.is(stable, expected.lastStableOffset, `${name}: last stable offset`);

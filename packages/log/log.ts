@@ -99,9 +99,19 @@ export class PartitionLog {
     return this.#core.durability.failure;
   }
 
-  /** The first offset that may be read. */
+  /** The first offset that clients may read, from the segments or from tiered storage. */
+  get logStartOffset(): number {
+    return this.#core.localStartOffset;
+  }
+
+  /** The first offset that `read` accepts. Only in a tiered log can it exceed the log start. */
+  get localStartOffset(): number {
+    return this.#core.localStartOffset;
+  }
+
+  /** @deprecated Use `logStartOffset` or `localStartOffset`. */
   get startOffset(): number {
-    return this.#core.startOffset;
+    return this.localStartOffset;
   }
 
   /** The offset of the next record. */
@@ -216,7 +226,7 @@ export class PartitionLog {
     if (!(slice instanceof ColdBytes)) return slice;
     return warmFor(this, slice).then(() => {
       const { offset } = request;
-      if (offset >= this.startOffset && offset <= this.endOffset) return this.read(request);
+      if (offset >= this.localStartOffset && offset <= this.endOffset) return this.read(request);
       throw new Refusal("OFFSET_OUT_OF_RANGE");
     });
   }

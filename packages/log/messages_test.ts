@@ -73,7 +73,7 @@ for (const options of FORMATS) {
       const bytes = messages(options);
       const { world, open, notes } = await found(bytes, { wasClean });
       const log = await open();
-      assert.equal([log.startOffset, log.endOffset], [0, COUNT]);
+      assert.equal([log.logStartOffset, log.endOffset], [0, COUNT]);
       assert.ok(notes.every((line) => !line.includes("cut off")), notes.join());
       for (const offset of offsets) {
         const slice = await world.read(log, offset);

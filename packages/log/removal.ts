@@ -45,7 +45,7 @@ function termsOf(
   const { clock } = core;
   return {
     limits: core.config.retention,
-    startOffset: core.startOffset,
+    startOffset: core.localStartOffset,
     endOffset: core.endOffset,
     highWatermark,
     now: clock.now(),

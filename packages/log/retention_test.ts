@@ -121,7 +121,7 @@ test("removeFirst renames the files of segments, and removes them after a while"
   assert.ok(expired.length > 1);
   const bases = expired.map(({ baseOffset }) => baseOffset);
   log.removeFirst(expired);
-  assert.is(log.startOffset, log.segments[0]?.baseOffset);
+  assert.is(log.logStartOffset, log.segments[0]?.baseOffset);
   assert.ok(log.sizeBytes >= 4000 && log.sizeBytes < 6000, `${log.sizeBytes}`);
   await world.clock.runUntil(world.clock.monotonic() + 1000);
   assert.equal(await namesOf(".log.deleted"), bases);
@@ -132,7 +132,7 @@ test("removeFirst renames the files of segments, and removes them after a while"
   assert.equal(await namesOf(".deleted"), []);
   await world.settle(log.close());
   const again = await world.open({ wasClean: true });
-  assert.is(again.startOffset, log.startOffset);
+  assert.is(again.logStartOffset, log.logStartOffset);
 });
 
 test("removeFirst leaves the segment that is written to", async () => {
@@ -171,11 +171,11 @@ test("a sync that is under way ends before the files of removed segments are clo
 test("removed segments stay removed after a crash, their files go at the next start", async () => {
   const { world, log, namesOf } = await open();
   log.removeFirst(log.segments.slice(0, 3));
-  const { startOffset } = log;
+  const { logStartOffset: startOffset } = log;
   await world.clock.runUntil(world.clock.monotonic() + 1000);
   world.crash();
   const again = await world.open();
-  assert.is(again.startOffset, startOffset);
+  assert.is(again.logStartOffset, startOffset);
   assert.equal(await namesOf(".deleted"), []);
 });
 

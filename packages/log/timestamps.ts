@@ -30,11 +30,11 @@ export async function findByTimestamp(
 ): Promise<TimestampedOffset | undefined> {
   for (const segment of log.segments) {
     if (segment.isGone || segment.largestTimestamp.timestamp < timestamp) continue;
-    if (log.endOf(segment) <= log.startOffset) continue;
+    if (log.endOf(segment) <= log.localStartOffset) continue;
     const start = await whenWarm(segment, () => {
       if (segment.isGone) return undefined;
       const from = segment.timeIndex.entryBefore(timestamp)?.offset ?? segment.baseOffset;
-      return segment.positionBefore(Math.max(from, log.startOffset));
+      return segment.positionBefore(Math.max(from, log.localStartOffset));
     });
     if (start === undefined) continue;
     const { recordBytesMax } = log.config;
@@ -42,8 +42,9 @@ export async function findByTimestamp(
       segment,
       start,
       recordBytesMax,
-      isBatch: (place) => place.maxTimestamp >= timestamp && place.lastOffset >= log.startOffset,
-      isRecord: (record) => record.timestamp >= timestamp && record.offset >= log.startOffset,
+      isBatch: (place) =>
+        place.maxTimestamp >= timestamp && place.lastOffset >= log.localStartOffset,
+      isRecord: (record) => record.timestamp >= timestamp && record.offset >= log.localStartOffset,
     });
     if (found !== undefined) return found;
   }

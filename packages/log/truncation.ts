@@ -36,7 +36,7 @@ async function removeFrom(core: LogCore, offset: number): Promise<void> {
   const [holder] = core.segments.slice(list.indexOf(offset - 1));
   const endOffset = Math.min(offset, await holder?.startOf(offset) ?? offset);
   core.isBeingCut = true;
-  core.publish({ startOffset: Math.min(core.startOffset, endOffset), endOffset });
+  core.publish({ localStartOffset: Math.min(core.localStartOffset, endOffset), endOffset });
   await durability.exclusively(async () => {
     const removed = list.removeFrom(endOffset);
     await discard(core, removed);
@@ -58,7 +58,7 @@ async function removeFrom(core: LogCore, offset: number): Promise<void> {
 
 async function restartAt(core: LogCore, offset: number): Promise<void> {
   const { list, durability } = core;
-  core.publish({ startOffset: offset, endOffset: offset });
+  core.publish({ localStartOffset: offset, endOffset: offset });
   await durability.exclusively(async () => {
     const removed = core.segments;
     for (const segment of removed) segment.part();

@@ -43,7 +43,7 @@ async function filled(seed = 1) {
 
 async function offsetsOf(world: SimulatedLog, log: PartitionLog): Promise<number[]> {
   const offsets: number[] = [];
-  for (let offset = log.startOffset; offset < log.endOffset;) {
+  for (let offset = log.logStartOffset; offset < log.endOffset;) {
     for (const [each] of textsIn(await world.read(log, offset))) offsets.push(each);
     offset = (offsets.at(-1) ?? offset) + 1;
   }
@@ -122,13 +122,13 @@ test("truncateFully starts anew, behind what was there or before it", async () =
   for (const offset of [0, 20, 1000]) {
     const { world, log } = await filled();
     await world.settle(log.truncateFully(offset));
-    assert.equal([log.startOffset, log.endOffset], [offset, offset]);
+    assert.equal([log.logStartOffset, log.endOffset], [offset, offset]);
     assert.equal([log.epochs.entries.length, log.producers.all().length], [0, 0]);
     await world.append(log, [textBatch(["first"], { baseOffset: offset })]);
     assert.equal(textsIn(await world.read(log, offset)), [[offset, "first"]]);
     await world.settle(log.close());
     const again = await world.open({ wasClean: true });
-    assert.equal([again.startOffset, again.endOffset], [offset, offset + 1]);
+    assert.equal([again.logStartOffset, again.endOffset], [offset, offset + 1]);
   }
 });
 

@@ -54,7 +54,7 @@ async function timeAt(partition: Partition, from: number): Promise<{ time?: numb
   let offset = from;
   for (let reads = 0; reads < READS_MAX && !partition.isGone; reads++) {
     const upTo = partition.highWatermark;
-    offset = Math.max(offset, log.startOffset);
+    offset = Math.max(offset, log.localStartOffset);
     if (offset >= upTo) return { time: null };
     const { lease } = await log.read({ offset, upTo, bytesMax: READ_BYTES, minOneBatch: true });
     if (lease === undefined) return { time: null };

@@ -193,7 +193,7 @@ function listOf(partitions: readonly Partition[], topics: readonly Uuid[]): Part
 function fill(cells: Float64Array, from: number, partition: Partition): void {
   const { log, highWatermark, lastStableOffset } = partition;
   let at = from;
-  cells[at++] = log.startOffset;
+  cells[at++] = log.logStartOffset;
   cells[at++] = log.endOffset;
   cells[at++] = highWatermark;
   cells[at++] = lastStableOffset;

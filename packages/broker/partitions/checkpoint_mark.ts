@@ -13,7 +13,7 @@ export class CheckpointMark {
     this.add(log.recoveryPoint);
     this.add(highWatermark);
     this.add(log.compactedTo ?? -1);
-    this.add(log.startOffset);
+    this.add(log.logStartOffset);
   }
 
   /** Adds a safe integer. */

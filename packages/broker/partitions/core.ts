@@ -97,8 +97,8 @@ export class PartitionCore implements Mobility {
     this.traffic = options.traffic;
     this.#surroundings = options.surroundings;
     this.config = options.config;
-    const { startOffset, endOffset } = options.log;
-    this.#highWatermark = Math.max(startOffset, Math.min(options.highWatermark, endOffset));
+    const { localStartOffset, endOffset } = options.log;
+    this.#highWatermark = Math.max(localStartOffset, Math.min(options.highWatermark, endOffset));
     options.log.committed(this.#highWatermark);
   }
 
@@ -321,10 +321,10 @@ export class PartitionCore implements Mobility {
     const { log } = this;
     const reached = Math.min(highWatermark, log.endOffset);
     const start = Math.min(logStartOffset, Math.max(reached, this.#highWatermark));
-    if (reached <= this.#highWatermark && start <= log.startOffset) return;
+    if (reached <= this.#highWatermark && start <= log.logStartOffset) return;
     this.#highWatermark = Math.max(this.#highWatermark, reached);
     log.committed(this.#highWatermark);
-    if (start > log.startOffset) log.advanceStart(start);
+    if (start > log.logStartOffset) log.advanceStart(start);
     this.wake();
   }
 
@@ -335,8 +335,8 @@ export class PartitionCore implements Mobility {
 
   /** Adjusts high watermark and leadership to the new end of a truncated log. */
   afterCut(): void {
-    const { startOffset, endOffset } = this.log;
-    this.#highWatermark = Math.max(startOffset, Math.min(this.#highWatermark, endOffset));
+    const { localStartOffset, endOffset } = this.log;
+    this.#highWatermark = Math.max(localStartOffset, Math.min(this.#highWatermark, endOffset));
     // If this replica became the leader meanwhile, its epoch starts at the new end.
     if (this.isLeader) this.lead(this.image as PartitionImage);
   }

@@ -65,7 +65,7 @@ export function fetchFrom(
   else partition.checkLeader(wish.leaderEpoch);
   if (terms.rack) partition.checkNear();
   if (terms.replicaId < 0 && !partition.isLeader) partition.readAsFollower();
-  if (wish.fetchOffset < log.startOffset) throw new Refusal("OFFSET_OUT_OF_RANGE");
+  if (wish.fetchOffset < log.logStartOffset) throw new Refusal("OFFSET_OUT_OF_RANGE");
   const diverging = divergence(partition, wish);
   if (diverging !== undefined) return { ...withoutRecords(partition), diverging };
   if (wish.fetchOffset > log.endOffset) throw new Refusal("OFFSET_OUT_OF_RANGE");
@@ -104,7 +104,7 @@ function withoutRecords(partition: Partition): { -readonly [Key in keyof Fetched
   return {
     highWatermark: partition.highWatermark,
     lastStableOffset: partition.lastStableOffset,
-    logStartOffset: partition.log.startOffset,
+    logStartOffset: partition.log.logStartOffset,
     lease: undefined,
     sizeBytes: 0,
     aborted: undefined,
@@ -150,15 +150,15 @@ function boundOf(partition: Partition, { replicaId, isReadCommitted }: FetchTerm
 function isOldNews({ highWatermark, log }: Partition, wish: FetchWish): boolean {
   const { highWatermark: known, logStartOffset, fetchOffset } = wish;
   if (known !== undefined && known < Math.min(highWatermark, fetchOffset)) return true;
-  return logStartOffset !== undefined && logStartOffset < log.startOffset &&
-    log.startOffset <= (known ?? fetchOffset);
+  return logStartOffset !== undefined && logStartOffset < log.logStartOffset &&
+    log.logStartOffset <= (known ?? fetchOffset);
 }
 
 /** Whether the client must be answered now even without records. */
 function isToHear(partition: Partition, wish: FetchWish, terms: FetchTerms): boolean {
   const isServed = partition.isLeader ||
     (terms.mayReadFollower && partition.leaderId >= 0 && (!terms.rack || partition.isInSync));
-  return partition.isGone || !isServed || wish.fetchOffset < partition.log.startOffset ||
+  return partition.isGone || !isServed || wish.fetchOffset < partition.log.logStartOffset ||
     isOldNews(partition, wish);
 }
 

@@ -57,7 +57,7 @@ export async function offsetFor(
   if (replicaId === DEBUGGING_REPLICA) partition.checkEpoch(question.leaderEpoch);
   else partition.checkLeader(question.leaderEpoch);
   const { log, leaderEpoch } = partition;
-  const { startOffset } = log;
+  const { logStartOffset: startOffset } = log;
   const start: OffsetAtTime = {
     timestamp: -1,
     offset: startOffset,

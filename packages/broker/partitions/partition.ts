@@ -157,7 +157,7 @@ export class Partition {
     const { highWatermark, log } = this.#core;
     const undecided = log.firstUndecidedOffset(highWatermark);
     // The beginning of a transaction may be deleted while it is open.
-    return Math.min(highWatermark, Math.max(log.startOffset, undecided));
+    return Math.min(highWatermark, Math.max(log.logStartOffset, undecided));
   }
 
   /** The lowest log start of all living replicas: none of them has records below it. */

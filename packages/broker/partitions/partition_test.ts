@@ -490,7 +490,7 @@ for (const [offset, expected] of DELETED) {
     let start: number | undefined;
     const refused = refusalOf(() => (start = partition.deleteRecordsBefore(offset)));
     assert.is(refused ?? start, expected);
-    assert.is(partition.log.startOffset, typeof expected === "number" ? expected : 0);
+    assert.is(partition.log.logStartOffset, typeof expected === "number" ? expected : 0);
   });
 }
 
@@ -500,7 +500,7 @@ test("Partition.deleteRecordsBefore never goes back, and wakes only when it goes
   partition.deleteRecordsBefore(2);
   const woken = isWoken(partition);
   assert.is(partition.deleteRecordsBefore(1), 1);
-  assert.is(partition.log.startOffset, 2);
+  assert.is(partition.log.logStartOffset, 2);
   assert.not(woken());
   assert.is(partition.deleteRecordsBefore(3), 3);
   assert.ok(woken());
@@ -545,14 +545,14 @@ test("Partition keeps start <= high watermark <= end, and every record that it t
           partition.follow(led({ leaderEpoch, isr }));
         }
         const { log } = partition;
-        assert.ok(log.startOffset <= partition.highWatermark);
+        assert.ok(log.logStartOffset <= partition.highWatermark);
         assert.ok(partition.highWatermark <= log.endOffset);
         assert.ok(highWatermark <= partition.highWatermark, "it never goes back");
         assert.is(log.endOffset, model.length);
         if (isr.length === 1) assert.is(partition.highWatermark, log.endOffset);
         ({ highWatermark } = partition);
       }
-      assert.equal(await values(), model.slice(partition.log.startOffset));
+      assert.equal(await values(), model.slice(partition.log.logStartOffset));
     }),
     { numRuns: 40 },
   );
@@ -582,7 +582,7 @@ test("Partition.truncateTo cuts a follower's log, and its high watermark with it
   await world.settle(partition.truncateTo(2));
   assert.equal([partition.log.endOffset, partition.highWatermark], [2, 2]);
   await world.settle(partition.truncateFully(9));
-  assert.equal([partition.log.startOffset, partition.highWatermark], [9, 9]);
+  assert.equal([partition.log.logStartOffset, partition.highWatermark], [9, 9]);
 });
 
 test("Partition.truncateTo is a bug where this broker leads", async () => {

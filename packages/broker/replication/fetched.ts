@@ -109,7 +109,7 @@ function checkedBatches(
 /** Starts an empty log with the leader's first batch, even if the leader's log starts within it. */
 async function startWithin(log: PartitionLog, [first]: readonly Batch[]): Promise<void> {
   if (first === undefined || first.baseOffset >= log.endOffset) return;
-  if (log.startOffset < log.endOffset) {
+  if (log.localStartOffset < log.endOffset) {
     const place = `${first.baseOffset} for "${log.directory}"`;
     throw new Fault(
       "corrupt",

@@ -60,7 +60,7 @@ async function followerOf(batches: readonly [number, number][]): Promise<Replica
 
 function ask({ partition }: Replica, follower: Replica, bytesMax: number): Answer {
   const { log } = follower.partition;
-  const { endOffset: fetchOffset, startOffset } = log;
+  const { endOffset: fetchOffset, logStartOffset: startOffset } = log;
   const lastFetchedEpoch = fetchOffset > startOffset ? log.epochs.epochAt(fetchOffset - 1) : -1;
   const wish = { fetchOffset, leaderEpoch: EPOCH, lastFetchedEpoch, bytesMax };
   const terms = { replicaId: 2, isReadCommitted: false, bytesLeft: 1 << 20, minOneBatch: true };
@@ -117,7 +117,7 @@ test("takeFetched makes the log start where the leader's does", async () => {
   await fetchAll(leader, follower);
   leader.partition.deleteRecordsBefore(4);
   await fetchOnce(leader, follower);
-  assert.is(follower.partition.log.startOffset, 4);
+  assert.is(follower.partition.log.logStartOffset, 4);
 });
 
 /** A follower of `__share_group_state-0`, and responses with one record each. */
@@ -140,7 +140,7 @@ async function shareStateFollower() {
 test("a follower of the share state keeps the snapshots that replace pruned ones", async () => {
   const { world, partition, take } = await shareStateFollower();
   for (const logStartOffset of [0, 0, 0, 2]) await take(logStartOffset);
-  assert.is(partition.log.startOffset, 2);
+  assert.is(partition.log.logStartOffset, 2);
   world.disk.losePower();
   const [files, clock] = [world.disk.mount(), world.clock];
   const context = { files, clock, jobs: inlineJobs(files, clock) };
@@ -154,7 +154,7 @@ test("a follower of the share state keeps fetching while it syncs", async () => 
   const offsets = { fetchOffset: 3, highWatermark: 3, logStartOffset: 2 };
   const records = new Uint8Array(0);
   assert.is(takeFetched(partition, { ...offsets, leaderEpoch: EPOCH, records }), undefined);
-  assert.equal([partition.log.startOffset, reportedStartOffset(partition.log)], [0, 2]);
+  assert.equal([partition.log.logStartOffset, reportedStartOffset(partition.log)], [0, 2]);
 });
 
 test("a follower of the share state prunes only when it has caught up", async () => {
@@ -162,7 +162,7 @@ test("a follower of the share state prunes only when it has caught up", async ()
   const seen: number[][] = [];
   for (const logStartOffset of [0, 1, 1]) {
     await take(logStartOffset);
-    seen.push([partition.log.startOffset, partition.highWatermark]);
+    seen.push([partition.log.logStartOffset, partition.highWatermark]);
   }
   assert.equal(seen, [[0, 1], [0, 2], [1, 3]]);
 });
@@ -175,7 +175,7 @@ test("takeFetched begins an empty log within a batch, if the leader's begins the
   const follower = await followerOf([]);
   await follower.world.settle(follower.partition.truncateFully(4, EPOCH));
   await fetchAll(leader, follower);
-  assert.is(follower.partition.log.startOffset, 4);
+  assert.is(follower.partition.log.logStartOffset, 4);
   assert.equal(await valuesIn(follower.world, follower.partition.log), ["2 1", "2 2"]);
 });
 
@@ -194,7 +194,7 @@ test("takeFetched takes messages of older formats, also from within one", async 
   await follower.world.settle(follower.partition.truncateFully(2, EPOCH));
   await fetchAll(leader, follower, 150);
   const { log } = follower.partition;
-  assert.equal([log.startOffset, log.endOffset], [2, 9]);
+  assert.equal([log.logStartOffset, log.endOffset], [2, 9]);
   const own = await valuesIn(follower.world, log);
   assert.equal(own, ["c0", "d0", "a4", "b4", "c4", "d4", "new"]);
 });

@@ -133,7 +133,7 @@ export class LeaderLink {
       partition: partition.partition,
       currentLeaderEpoch: leaderEpoch,
       fetchOffset: BigInt(offset),
-      logStartOffset: BigInt(Math.min(offset, partition.log.startOffset)),
+      logStartOffset: BigInt(Math.min(offset, partition.log.logStartOffset)),
       partitionMaxBytes: config().value("replica.fetch.max.bytes"),
     };
     const body = {
@@ -181,7 +181,7 @@ function wishOf({ partition, leaderEpoch }: FollowedPartition, partitionMaxBytes
     currentLeaderEpoch: leaderEpoch,
     fetchOffset: int64Of(fetchOffset),
     // An empty log cannot differ from the leader's.
-    lastFetchedEpoch: fetchOffset > log.startOffset ? log.epochs.epochAt(fetchOffset - 1) : -1,
+    lastFetchedEpoch: fetchOffset > log.logStartOffset ? log.epochs.epochAt(fetchOffset - 1) : -1,
     logStartOffset: int64Of(reportedStartOffset(log)),
     partitionMaxBytes,
     // Without consumers here, the high watermark can wait for the next records. Answers for it

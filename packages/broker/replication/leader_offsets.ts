@@ -23,7 +23,7 @@ export function adoptLeaderOffsets(
   }
   const { log } = partition;
   const { highWatermark, logStartOffset } = offsets;
-  partition.followLeader(leaderEpoch, { highWatermark, logStartOffset: log.startOffset });
+  partition.followLeader(leaderEpoch, { highWatermark, logStartOffset: log.logStartOffset });
   // The snapshots were committed before the leader pruned, so they are below its high watermark.
   const isDue = logStartOffset > reportedStartOffset(log) && log.endOffset >= highWatermark;
   if (!isDue || !partition.isFollowerIn(leaderEpoch)) return;
@@ -38,5 +38,5 @@ export function adoptLeaderOffsets(
 
 /** The start offset in fetch requests. With an outdated one, the leader would never wait. */
 export function reportedStartOffset(log: PartitionLog): number {
-  return Math.max(log.startOffset, pendingStarts.get(log) ?? 0);
+  return Math.max(log.logStartOffset, pendingStarts.get(log) ?? 0);
 }

@@ -156,7 +156,7 @@ class Client {
     if (known === undefined) return "nobody asked";
     const error = errorName(answer.errorCode);
     if (error === "OFFSET_OUT_OF_RANGE") {
-      known.offset = this.#bench.owned.find(TOPIC, answer.partitionIndex).log.startOffset;
+      known.offset = this.#bench.owned.find(TOPIC, answer.partitionIndex).log.logStartOffset;
     }
     if (error !== "NONE") return error;
     for (const { nextOffset } of readBatches(answer.records ?? new Uint8Array(0))) {
@@ -260,7 +260,7 @@ for (const [name, replicaId] of [["consumer", CONSUMER], ["follower", FOLLOWER]]
         for (const [index, { offset, highWatermark, logStartOffset }] of rested.client.known) {
           const { log, ...partition } = rested.bench.owned.find(TOPIC, index);
           assert.is(offset, log.endOffset, JSON.stringify(partition));
-          assert.is(logStartOffset, log.startOffset);
+          assert.is(logStartOffset, log.logStartOffset);
           assert.is(highWatermark, log.endOffset);
         }
       }),

@@ -68,7 +68,7 @@ async function truncate(
 ): Promise<string> {
   // The leader's tombstones and markers match only its own older segments.
   const isCompacted = log.config.compaction !== undefined || log.compactedTo !== undefined;
-  const isWhole = isCompacted || segment.baseOffset <= Math.max(leaderStart, log.startOffset);
+  const isWhole = isCompacted || segment.baseOffset <= Math.max(leaderStart, log.localStartOffset);
   const offset = isWhole ? leaderStart : segment.baseOffset;
   const leaderEnd = await leader.endOffset();
   if (leaderEnd < highWatermark) {

@@ -272,7 +272,7 @@ export class SessionEntry implements Sleeper {
   }
 
   moved({ partition: { highWatermark, log }, mayGoOn }: Rest): void {
-    const isPending = !mayGoOn || !this.#isReported(highWatermark, log.startOffset);
+    const isPending = !mayGoOn || !this.#isReported(highWatermark, log.logStartOffset);
     this.state = isPending ? "pending" : "resting";
     if (isPending) this.#session.list(this);
   }

@@ -44,7 +44,7 @@ async function bench() {
       const { asked } = entry;
       const partition = partitions[asked.partition] as Partition;
       const { highWatermark, log } = partition;
-      const read = emptyRead({ highWatermark, logStartOffset: log.startOffset });
+      const read = emptyRead({ highWatermark, logStartOffset: log.logStartOffset });
       if (isTold) session.report(entry, read);
       session.rest(entry, asked, (sleeper) => Rest.of(partition, asked, { terms: TERMS, sleeper }));
     }

@@ -144,7 +144,7 @@ export async function namesIn({ context, settle }: World, path = "/data"): Promi
 export async function valuesIn(
   world: World,
   log: PartitionLog,
-  offset = log.startOffset,
+  offset = log.localStartOffset,
 ): Promise<string[]> {
   const values: string[] = [];
   let next = offset;

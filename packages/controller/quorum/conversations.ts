@@ -110,7 +110,7 @@ export class Conversations {
     const { log } = this.#options;
     const { from } = response.result;
     const upTo = Math.min(response.result.upTo, log.endOffset);
-    if (from < log.startOffset || from >= upTo) return undefined;
+    if (from < log.logStartOffset || from >= upTo) return undefined;
     const request = { offset: from, upTo, bytesMax, minOneBatch: true, isOnlySent: true };
     const { lease } = await log.read(request);
     return lease;

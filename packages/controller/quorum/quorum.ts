@@ -201,7 +201,7 @@ export class Quorum {
 
   /** Called when this node has written a snapshot. */
   snapshotTaken(snapshot: LogPrefix): void {
-    const logStartOffset = offset(this.#log.startOffset);
+    const logStartOffset = offset(this.#log.logStartOffset);
     this.#step({ type: "snapshotTaken", snapshot, logStartOffset });
   }
 
@@ -334,7 +334,7 @@ export class Quorum {
 
   #stepWritten(endOffset: number): void {
     // An empty log still knows its last epoch, at its start offset.
-    const last = Math.max(endOffset - 1, this.#log.startOffset);
+    const last = Math.max(endOffset - 1, this.#log.logStartOffset);
     const epoch = this.#log.epochs.epochAt(last) as Epoch;
     if (endOffset > 0) this.#step({ type: "written", endOffset: offset(endOffset), epoch });
   }

@@ -60,7 +60,7 @@ export async function readBootstrap(source: BootstrapSource): Promise<BootstrapS
 
 /** Bootstrap records start with a feature level. Kafka wraps them in a transaction. */
 async function mayLackBootstrap(log: PartitionLog): Promise<boolean> {
-  if (log.startOffset > 0) return true;
+  if (log.logStartOffset > 0) return true;
   for (let offset = 0; offset < log.endOffset; offset++) {
     const type = await inspectBatch(log, offset, metadataBatchType);
     if (type === undefined) continue;

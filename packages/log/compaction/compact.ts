@@ -33,7 +33,7 @@ export async function findRange(
   core.tombstones ??= { checkedMs: now, horizonMs: 0 };
   return compactionRange(core.segments, {
     config,
-    startOffset: core.startOffset,
+    startOffset: core.localStartOffset,
     endOffset: core.endOffset,
     compactedTo: core.compactedTo,
     tombstones: core.tombstones,

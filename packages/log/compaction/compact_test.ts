@@ -36,7 +36,7 @@ class World extends SimulatedLog {
 
   async batches(log: PartitionLog): Promise<Batch[]> {
     const found: Batch[] = [];
-    for (let offset = log.startOffset; offset < log.endOffset;) {
+    for (let offset = log.logStartOffset; offset < log.endOffset;) {
       const some = [...readBatches(await this.read(log, offset, { bytesMax: 1 << 22 }))];
       found.push(...some);
       const next = some.at(-1)?.nextOffset;
@@ -276,7 +276,7 @@ test("retention removes no segment during a round, which therefore completes", a
   await world.clock.runUntil(world.clock.monotonic() + 1);
   log.removeFirst(log.segments.slice(0, 1));
   assert.ok(await world.settle(compacted));
-  assert.is(log.startOffset, 0);
+  assert.is(log.logStartOffset, 0);
   assert.is(log.failure, undefined);
   assert.is((await world.batches(log)).length, 2);
 });

@@ -47,7 +47,7 @@ async function open(directory: string): Promise<PartitionLog> {
 
 async function batchesOf(log: PartitionLog): Promise<Batch[]> {
   const batches: Batch[] = [];
-  for (let offset = log.startOffset; offset < log.endOffset;) {
+  for (let offset = log.logStartOffset; offset < log.endOffset;) {
     const read = { offset, upTo: log.endOffset, bytesMax: 1 << 20, minOneBatch: true };
     const { lease } = await log.read(read);
     for (const batch of readBatches(lease?.bytes.slice() ?? new Uint8Array(0))) {

@@ -97,7 +97,7 @@ test("appends, truncations, retention and compaction during the passes", async (
     await bench.settle(bench.switchOver(copy));
     for (let i = 0; i < 10; i++) await bench.settle(bench.write(log, random));
     await bench.settle(log.flush());
-    const { startOffset, endOffset } = log;
+    const { logStartOffset: startOffset, endOffset } = log;
     const records = await bench.read(log, startOffset);
     bench.crash({ losesPower: true });
     const request = { directory: TARGET, config: CONFIG, recoveryPoint: endOffset };

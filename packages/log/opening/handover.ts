@@ -38,7 +38,7 @@ export function handOver(core: LogCore): LogHandover {
     producers: core.hasProducers ? core.producers.handOver() : undefined,
     epochs: core.epochs.entries,
     hasNewEpochs: durability.areEpochsUnwritten,
-    startOffset: core.startOffset,
+    localStartOffset: core.localStartOffset,
     startOffsetMin: core.startOffsetMin,
     endOffset: core.endOffset,
     recoveryPoint: durability.recoveryPoint,

@@ -120,7 +120,7 @@ test("the next start looks for removed files that the previous thread had left",
   const [world, before] = await filled(1, 60);
   before.removeFirst(before.segments.slice(0, 1));
   const log = await moved(world, before);
-  assert.is(log.startOffset, before.startOffset);
+  assert.is(log.logStartOffset, before.logStartOffset);
   assert.is(await world.settle(log.close()), undefined);
 });
 

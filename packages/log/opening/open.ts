@@ -132,7 +132,7 @@ export async function openLog(
       producers,
       epochs: new LeaderEpochs(found?.epochs ?? []),
       hasNewEpochs: found?.recovered !== undefined,
-      startOffset: Math.max(logStartOffset, segments[0]?.baseOffset ?? 0),
+      localStartOffset: Math.max(logStartOffset, segments[0]?.baseOffset ?? 0),
       endOffset,
       recoveryPoint: request.wasClean || isAsClosed
         ? endOffset

@@ -59,7 +59,7 @@ const STEPS = ["append", "append", "append", "begin", "abort", "truncate", "read
 const step = fc.tuple(fc.constantFrom(...STEPS), fc.nat(), fc.nat());
 
 async function compareRead(bench: SimulatedLog, log: PartitionLog, [a, b]: readonly number[]) {
-  const offset = Math.max(log.startOffset, log.endOffset - ((a as number) % 8));
+  const offset = Math.max(log.logStartOffset, log.endOffset - ((a as number) % 8));
   const upTo = Math.max(offset, log.endOffset - ((b as number) % 3));
   const bytesMax = [0, 150, 1000, 1000][(a as number) % 4] as number;
   const request = { offset, upTo, bytesMax, minOneBatch: (b as number) % 2 === 0 };

@@ -69,18 +69,18 @@ export class ClosedSegment {
     const { baseOffset, endOffset, sizeBytes } = this;
     // A segment that compaction has just swapped in does not have its final name yet.
     await core.durability.settled();
-    if (!this.isCurrent || endOffset <= core.startOffset) return undefined;
+    if (!this.isCurrent || endOffset <= core.localStartOffset) return undefined;
     const { directory, epochs } = core;
     const request = { directory, baseOffset, endOffset, sizeBytes, epochs: epochs.entries };
     const damage = await context.jobs.run(verifySegment, { ...request, ...limits }, context.signal);
     context.signal.throwIfAborted();
     if (!this.isCurrent) return undefined;
-    if (damage?.kind === "indexes" && baseOffset < core.startOffset) {
+    if (damage?.kind === "indexes" && baseOffset < core.localStartOffset) {
       // Recovery does not restore the time and transaction entries of deleted records.
       return damage.suffixes.includes("index") ? damage : undefined;
     }
     if (damage?.kind !== "records") return damage;
-    const ranges = damage.ranges.filter((range) => range.endOffset > core.startOffset);
+    const ranges = damage.ranges.filter((range) => range.endOffset > core.localStartOffset);
     return ranges.length === 0 ? undefined : { kind: "records", ranges };
   }
 

@@ -80,7 +80,7 @@ async function live(random: Random, files: Directory): Promise<void> {
 
 /** As a consumer that passes over what it cannot read. */
 async function readAll(world: SimulatedLog, log: PartitionLog): Promise<void> {
-  let offset = log.startOffset;
+  let offset = log.logStartOffset;
   for (let reads = 0; offset < log.endOffset && reads < READS_MAX; reads++) {
     const bytes = await tried(() => world.read(log, offset, { bytesMax: 700 }));
     offset = Math.max(offset + 1, endOf(bytes ?? new Uint8Array(0)));

@@ -15,7 +15,7 @@ export async function checkLog(
   ...[model, random]: [LogModel, Random]
 ): Promise<void> {
   if (log.failure !== undefined) throw log.failure;
-  equal("start", log.startOffset, model.startOffset);
+  equal("start", log.logStartOffset, model.startOffset);
   equal("end", log.endOffset, model.endOffset);
   await checkRead(world, log, model, random);
   await checkLookup(world, log, model, random);

@@ -65,7 +65,7 @@ class Run {
 
   async step(step: number): Promise<void> {
     const [name, operate] = this.#choose();
-    const { startOffset, endOffset } = this.#log;
+    const { logStartOffset: startOffset, endOffset } = this.#log;
     this.#options.print?.(`${step} [${startOffset}, ${endOffset}) ${name}`);
     try {
       await operate();
@@ -175,7 +175,7 @@ class Run {
 
   async #truncate(): Promise<void> {
     this.#letGo();
-    const { startOffset, endOffset } = this.#log;
+    const { logStartOffset: startOffset, endOffset } = this.#log;
     const offset = startOffset + this.#random.below(endOffset - startOffset + 2);
     await this.#world.settle(this.#log.truncateTo(offset));
     this.#model.truncateTo(offset);
@@ -189,7 +189,7 @@ class Run {
   }
 
   #deleteRecords(): Promise<void> {
-    const { startOffset, endOffset } = this.#log;
+    const { logStartOffset: startOffset, endOffset } = this.#log;
     const offset = startOffset + this.#random.below(endOffset - startOffset + 1);
     this.#log.advanceStart(offset);
     this.#model.deleteBefore(offset);
@@ -241,7 +241,7 @@ class Run {
   }
 
   async #hold(): Promise<void> {
-    const { startOffset, endOffset } = this.#log;
+    const { logStartOffset: startOffset, endOffset } = this.#log;
     if (startOffset === endOffset) return;
     const offset = startOffset + this.#random.below(endOffset - startOffset);
     const read = { offset, upTo: endOffset, bytesMax: 500, minOneBatch: true };
@@ -283,7 +283,7 @@ class Run {
     this.#world.crash({ losesPower });
     await this.#start(false);
     await restarted?.();
-    const { startOffset, endOffset } = this.#log;
+    const { logStartOffset: startOffset, endOffset } = this.#log;
     const least = this.#model.endBelow(losesPower ? recoveryPoint : this.#model.endOffset);
     if (endOffset < least) throw new Error(`It ends at ${endOffset}, ${least} was on disk`);
     // What is left may lie below the start: then nothing is.

@@ -117,8 +117,8 @@ export const TRANSACTION_BUGS: readonly PlantedBug[] = [
     // Readers of committed records stop where the oldest open transaction began.
     name: "open_transactions_read",
     file: PARTITION,
-    text: "    return Math.min(highWatermark, Math.max(log.startOffset, undecided));\n",
-    instead: "    return Math.max(highWatermark, Math.min(log.startOffset, undecided));\n",
+    text: "    return Math.min(highWatermark, Math.max(log.logStartOffset, undecided));\n",
+    instead: "    return Math.max(highWatermark, Math.min(log.logStartOffset, undecided));\n",
     caughtBy: WHOLE,
   },
   {

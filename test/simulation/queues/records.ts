@@ -72,7 +72,7 @@ export function logStartOffset(model: Model, topic: string, partition: number): 
   const leader = model.nodes.machines[model.leaderOf(topic, partition) - 1];
   const replicas = [...(leader?.running?.partitions() ?? [])];
   const replica = replicas.find((one) => one.topic === topic && one.partition === partition);
-  return replica?.log.startOffset ?? 0;
+  return replica?.log.logStartOffset ?? 0;
 }
 
 function textOf(bytes: Uint8Array | null): string | undefined {

@@ -35,7 +35,7 @@ export async function load<T extends FoldTypes>(
   const { log, bytesMax, clock, signal } = options;
   const slices = new Slices(clock, signal);
   const reading = new Reading(options, slices);
-  let offset = log.startOffset;
+  let offset = log.localStartOffset;
   while (offset < log.endOffset) {
     signal.throwIfAborted();
     const upTo = log.endOffset;
@@ -100,7 +100,7 @@ class Reading<T extends FoldTypes> {
   }
 
   async #takeSome(batch: Batch, records: Uint8Array): Promise<void> {
-    const { fold, log: { startOffset } } = this.#options;
+    const { fold, log: { localStartOffset: startOffset } } = this.#options;
     const { baseOffset } = batch;
     const producerId = batch.isTransactional ? batch.producerId : -1;
     for (const cursor = new RecordCursor(records); !cursor.isAtEnd; ) {

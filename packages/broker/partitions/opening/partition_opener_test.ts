@@ -36,7 +36,7 @@ test("Partitions.apply opens what lies there, from the checkpoints", async () =>
   const owned = ownedPartitions({ world, directories: [directory] });
   await owned.apply({ topics: [testTopic({ replicas: [1, 2] })] });
   const { log, highWatermark } = owned.find(FIRST);
-  assert.equal([log.startOffset, highWatermark, log.endOffset, log.recoveryPoint], [1, 2, 3, 3]);
+  assert.equal([log.logStartOffset, highWatermark, log.endOffset, log.recoveryPoint], [1, 2, 3, 3]);
   assert.equal(await valuesIn(world, log), ["b", "c"]);
 });
 
@@ -84,7 +84,7 @@ test("Partitions.apply puts aside what lies there of another topic of that name"
   const owned = ownedPartitions({ world, directories: [directory] });
   await owned.apply({ topics: [{ name: "t", id: SECOND }] });
   const { log, highWatermark } = owned.find(SECOND);
-  assert.equal([log.startOffset, highWatermark, log.endOffset], [0, 0, 0]);
+  assert.equal([log.logStartOffset, highWatermark, log.endOffset], [0, 0, 0]);
   assert.equal(await namesIn(world), ["t-0", "t-0.<hex>-stray"]);
 });
 

@@ -27,7 +27,7 @@ export async function closeForReopening(previous: Partition, files: Files): Prom
     wasClean: false,
     checkpoints: {
       recoveryPoints: entry(log.recoveryPoint),
-      logStarts: entry(log.startOffset),
+      logStarts: entry(log.localStartOffset),
       highWatermarks: entry(previous.highWatermark),
       compactedTo: entry(log.compactedTo),
     },

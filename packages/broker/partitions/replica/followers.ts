@@ -60,7 +60,7 @@ export function isWaitedFor(core: PartitionCore, id: NodeId): boolean {
 
 /** As `Partition.lowWatermark`. */
 export function lowWatermark({ cluster, leadership, log }: PartitionCore): number {
-  const { startOffset } = log;
+  const { logStartOffset: startOffset } = log;
   if (cluster === undefined || leadership === undefined) return startOffset;
   const ofFollowers = leadership.followersStart((id) =>
     cluster.isEligible(leadership.image, id, -1),

@@ -268,7 +268,7 @@ function isCommitted(partition: Partition, { nextOffset }: Appended): boolean {
 function withLogStart(refused: Refused, { log }: Partition): Refused {
   return WITHOUT_LOG_START.has(refused.refused)
     ? refused
-    : { ...refused, logStartOffset: log.startOffset };
+    : { ...refused, logStartOffset: log.logStartOffset };
 }
 
 /** Avoids a promise if no result is one: most appends are done at once. */

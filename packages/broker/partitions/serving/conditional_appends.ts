@@ -67,7 +67,7 @@ async function read(partition: Partition, call: CommittedReadCall): Promise<Comm
   // A new leader's high watermark can be lower than what its predecessor has acknowledged.
   if (!partition.isHighWatermarkKnown) throw new Refusal("OFFSET_NOT_AVAILABLE");
   const { offset, lastEpoch: lastFetchedEpoch, bytesMax } = call;
-  const fetchOffset = offset < 0 ? partition.log.startOffset : offset;
+  const fetchOffset = offset < 0 ? partition.log.logStartOffset : offset;
   const { lease, highWatermark, diverging } = await fetchFrom(
     partition,
     { fetchOffset, lastFetchedEpoch, leaderEpoch: -1, bytesMax },

@@ -42,7 +42,7 @@ export class Lending {
     const { row, mark } = published;
     const {
       leaderEpoch,
-      log: { startOffset: logStartOffset },
+      log: { logStartOffset },
     } = partition;
     const stretch = mayGoOn(call, answer) ? stretchFor(partition, call, answer) : undefined;
     return { row, mark, leaderEpoch, logStartOffset, stretch };
@@ -69,7 +69,7 @@ function stretchFor(
 ): LentStretch | undefined {
   const { log, highWatermark, lastStableOffset } = partition;
   // A partition may have lost what was read while other partitions of the same fetch were.
-  if (offset < log.startOffset || offset >= highWatermark) return undefined;
+  if (offset < log.localStartOffset || offset >= highWatermark) return undefined;
   const limits = { upTo: highWatermark, bytesMax: STRETCH_BYTES, batchesMax: STRETCH_BATCHES };
   const stretch = log.stretch({ offset, ...limits });
   if (stretch === undefined) return undefined;
@@ -106,7 +106,7 @@ class PublishedEnds implements Watcher {
     this.#board = board;
     this.#leaderId = partition.leaderId;
     this.#leaderEpoch = partition.leaderEpoch;
-    this.#logStartOffset = partition.log.startOffset;
+    this.#logStartOffset = partition.log.logStartOffset;
     this.#highWatermark = partition.highWatermark;
     this.mark = board.change(row, partition);
     partition.waiters.add(this);
@@ -117,7 +117,7 @@ class PublishedEnds implements Watcher {
       leaderId,
       leaderEpoch,
       highWatermark,
-      log: { startOffset },
+      log: { logStartOffset: startOffset },
     } = this.#partition;
     if (this.#partition.isGone) {
       this.#partition.waiters.remove(this);

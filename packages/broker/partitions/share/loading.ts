@@ -96,7 +96,7 @@ async function resetOffset(
   { offsetReset, knownEnd }: Reset,
   { clock }: ShareContext,
 ): Promise<number | undefined> {
-  if (offsetReset.strategy === "earliest") return partition.log.startOffset;
+  if (offsetReset.strategy === "earliest") return partition.log.logStartOffset;
   const isReady = (): boolean => partition.isHighWatermarkKnown || !partition.isLeader;
   await waitFor({ waitables: [partition], isReady, timeoutMs: HIGH_WATERMARK_WAIT_MS, clock });
   if (!partition.isLeader || !partition.isHighWatermarkKnown) return undefined;

@@ -89,8 +89,8 @@ export class ShareReader {
     const { config } = demand;
     for (let reads = 0; reads < READS_MAX; reads++) {
       const offset = this.#nextOffset(config);
-      if (offset < log.startOffset) {
-        this.#driver.followLogStart(log.startOffset);
+      if (offset < log.logStartOffset) {
+        this.#driver.followLogStart(log.logStartOffset);
         return nothingAcquired("deleted");
       }
       if (offset === WINDOW_FULL) return nothingAcquired("blocked");
@@ -127,7 +127,7 @@ export class ShareReader {
   isReady(demand: Demand): boolean {
     const { config } = demand;
     const offset = this.#nextOffset(config);
-    if (offset < this.#partition.log.startOffset) return true;
+    if (offset < this.#partition.log.logStartOffset) return true;
     return offset < this.#readableEnd(config) && (!config.isFair || this.#fairShare(demand) > 0);
   }
 
@@ -226,7 +226,7 @@ export class ShareReader {
     const { log } = this.#partition;
     const { records } = this.#driver;
     // Locked records below the log start offset are not delivered again, so they hold nothing back.
-    this.#driver.followLogStart(log.startOffset);
+    this.#driver.followLogStart(log.logStartOffset);
     const firstOffset = records.keysEndOffset;
     const upTo = this.#readableEnd(config);
     // Reading ahead by a window saves decompressing a batch again whenever the window moves.

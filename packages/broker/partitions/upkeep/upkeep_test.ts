@@ -45,9 +45,9 @@ async function write(owned: ServiceBench, count: number, producerId = -1): Promi
 test("Upkeep removes what is too much", async () => {
   const { owned, pass, log } = await kept({ "retention.bytes": "1000" });
   await write(owned, 20);
-  assert.is(log.startOffset, 0);
+  assert.is(log.logStartOffset, 0);
   await pass(MINUTE_MS);
-  assert.is.not(log.startOffset, 0);
+  assert.is.not(log.logStartOffset, 0);
   assert.is(log.sizeBytes < 2000, true);
   assert.is(log.endOffset, 20);
 });
@@ -56,11 +56,11 @@ test("Upkeep removes what is too old, the segment that is written to included", 
   const { owned, pass, log } = await kept({ "retention.ms": String(10 * MINUTE_MS) });
   await write(owned, 20);
   await pass(9 * MINUTE_MS);
-  assert.is(log.startOffset, 0);
+  assert.is(log.logStartOffset, 0);
   await pass(7 * MINUTE_MS);
-  assert.equal([log.startOffset, log.endOffset, log.sizeBytes], [20, 20, 0]);
+  assert.equal([log.logStartOffset, log.endOffset, log.sizeBytes], [20, 20, 0]);
   await write(owned, 1);
-  assert.equal([log.startOffset, log.endOffset], [20, 21]);
+  assert.equal([log.logStartOffset, log.endOffset], [20, 21]);
 });
 
 test("Upkeep removes whole segments below the records that were deleted", async () => {
@@ -73,7 +73,7 @@ test("Upkeep removes whole segments below the records that were deleted", async 
   const before = log.segments.length;
   owned.find(TOPIC).deleteRecordsBefore(10);
   await pass(MINUTE_MS);
-  assert.is(log.startOffset, 10);
+  assert.is(log.logStartOffset, 10);
   assert.is(log.segments.length < before, true);
   assert.is((log.segments[0]?.baseOffset ?? 99) <= 10, true, "the start lies in it");
 });
@@ -82,10 +82,10 @@ test("Upkeep follows a configuration that was changed", async () => {
   const { owned, pass, log, image } = await kept({});
   await write(owned, 20);
   await pass(6 * MINUTE_MS);
-  assert.is(log.startOffset, 0);
+  assert.is(log.logStartOffset, 0);
   await owned.apply(image({ "retention.bytes": "0", "file.delete.delay.ms": "1000" }));
   await pass(6 * MINUTE_MS);
-  assert.is(log.startOffset, 20);
+  assert.is(log.logStartOffset, 20);
   const entries = await owned.world.settle(owned.world.context.files.list(log.directory));
   assert.equal((entries ?? []).filter(({ name }) => name.endsWith(".deleted")), []);
 });
@@ -104,7 +104,7 @@ test("Upkeep keeps what is not committed", async () => {
   await write(owned, 16);
   await pass(MINUTE_MS);
   assert.is(owned.find(TOPIC).highWatermark, 4);
-  assert.is(log.startOffset <= 4, true);
+  assert.is(log.logStartOffset <= 4, true);
   assert.is(log.endOffset, 20);
 });
 
@@ -128,7 +128,7 @@ test("Upkeep tells of a partition that it cannot keep, and goes on with the othe
   assert.match(owned.warnings[0] ?? "", /Cannot maintain the log of t-0: .*no space left/);
   owned.world.disk.isFull = false;
   await pass(6 * MINUTE_MS);
-  assert.is(log.startOffset, 20);
+  assert.is(log.logStartOffset, 20);
 });
 
 test("Upkeep compacts in time what is overwritten, though nothing comes after it", async () => {
@@ -189,7 +189,7 @@ test("retention keeps a record that is being written to an expired segment", asy
   disk.isWriteSlow = () => true;
   const append = () => partition.append(batchOf(["x".repeat(300)], { timestamp: clock.now() }), 1);
   await settle(Promise.all([append(), append(), partition.retain()]));
-  assert.equal([log.startOffset, log.endOffset, log.segments.length], [0, 3, 2]);
+  assert.equal([log.logStartOffset, log.endOffset, log.segments.length], [0, 3, 2]);
 });
 
 test("Upkeep ends when it is stopped", async () => {
@@ -197,7 +197,7 @@ test("Upkeep ends when it is stopped", async () => {
   await write(owned, 20);
   await owned.world.settle(upkeep.stop());
   await pass(60 * MINUTE_MS);
-  assert.is(log.startOffset, 0);
+  assert.is(log.logStartOffset, 0);
 });
 
 test.run();

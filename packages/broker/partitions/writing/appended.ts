@@ -15,24 +15,24 @@ export interface Appended {
 export type Appending = Appended | Promise<Appended>;
 
 /** Answers for a batch that has its offset. */
-export function appendedAs(batch: Batch, { startOffset }: PartitionLog): Appended {
+export function appendedAs(batch: Batch, { logStartOffset }: PartitionLog): Appended {
   return {
     baseOffset: batch.baseOffset,
     nextOffset: batch.nextOffset,
     logAppendTimeMs: batch.timestampType === "LogAppendTime" ? batch.maxTimestamp : -1,
-    logStartOffset: startOffset,
+    logStartOffset,
   };
 }
 
 /** Answers as the first time, but for the time: Kafka tells it here whatever the topic says. */
 export function appendedBefore(
   { firstOffset, lastOffset, timestamp }: KeptBatch,
-  { startOffset }: PartitionLog,
+  { logStartOffset }: PartitionLog,
 ): Appended {
   return {
     baseOffset: firstOffset,
     nextOffset: lastOffset + 1,
     logAppendTimeMs: timestamp,
-    logStartOffset: startOffset,
+    logStartOffset,
   };
 }

@@ -122,7 +122,7 @@ test("a follower on a full volume adopts the offsets of its leader", async () =>
   batch.setBaseOffset(1);
   const second = { ...first, fetchOffset: 1, highWatermark: 1, logStartOffset: 1 };
   assert.throws(() => takeFetched(partition, { ...second, records: batch.bytes }));
-  assert.equal([partition.highWatermark, partition.log.startOffset], [1, 1]);
+  assert.equal([partition.highWatermark, partition.log.logStartOffset], [1, 1]);
 });
 
 test("a coordinator writes until the reserve is exhausted", async () => {

@@ -12,7 +12,7 @@ export function deleteRecordsBefore(core: PartitionCore, offset: number): number
   const { highWatermark, log } = core;
   const wanted = offset === DELETE_TO_HIGH_WATERMARK ? highWatermark : offset;
   if (wanted < 0 || wanted > highWatermark) throw new Refusal("OFFSET_OUT_OF_RANGE");
-  if (wanted > log.startOffset) {
+  if (wanted > log.logStartOffset) {
     log.advanceStart(wanted);
     core.wakeAll();
   }
@@ -27,7 +27,7 @@ export function retain(core: PartitionCore, isFull: boolean): Promise<void> | un
 
 async function freeSpace(core: PartitionCore): Promise<void> {
   const { log } = core;
-  const isAllDeleted = (): boolean => log.startOffset === log.endOffset && log.sizeBytes > 0;
+  const isAllDeleted = (): boolean => log.localStartOffset === log.endOffset && log.sizeBytes > 0;
   // Retention keeps the active segment even if DeleteRecords has deleted all of its records.
   if (isAllDeleted()) {
     await core.activity.writes.take(async () => {

@@ -194,7 +194,7 @@ async function change(two: Two, random: Random, open: Set<number>): Promise<void
     }
     case 2: {
       const {
-        log: { startOffset },
+        log: { logStartOffset: startOffset },
         highWatermark,
       } = partition;
       if (random.below(5) > 0) return;
@@ -221,7 +221,7 @@ test("what is answered here is what the owner answers", async () => {
     for (let step = 0; step < 150; step++) {
       if (random.below(3) === 0) await change(two, random, open);
       const {
-        log: { startOffset },
+        log: { logStartOffset: startOffset },
         highWatermark,
       } = two.partition;
       const offset = startOffset + random.below(highWatermark - startOffset + 1);

@@ -6,7 +6,7 @@ import type { ShareTypes } from "./types.ts";
 
 export const shareDriver: Driver<ShareTypes> = {
   async carryOut({ offset }, { signal }, partition) {
-    if (offset <= partition.log.startOffset) return { type: "schedulePruning" };
+    if (offset <= partition.log.logStartOffset) return { type: "schedulePruning" };
     // Otherwise a power loss could take the new snapshots after the old ones are deleted.
     await partition.log.flush();
     signal.throwIfAborted();

@@ -100,7 +100,7 @@ class Bench {
   /** The keys and values from the log start on. */
   async stored(): Promise<{ key: Uint8Array; value: Uint8Array | null }[]> {
     const { log } = this.partition;
-    const { startOffset: offset, endOffset: upTo } = log;
+    const { logStartOffset: offset, endOffset: upTo } = log;
     const read = log.read({ offset, upTo, bytesMax: 1 << 20, minOneBatch: true });
     const { lease } = await this.world.settle(read);
     const bytes = new Uint8Array(lease?.bytes ?? []);
@@ -213,7 +213,7 @@ test("an idle share partition does not prevent pruning, and an idle log stays sm
   assert.is(await bench.types(), "snapshot snapshot");
   await bench.pass(20 * ROUND_MS);
   const { log } = bench.partition;
-  assert.equal([log.startOffset, log.endOffset], [5, 7]);
+  assert.equal([log.logStartOffset, log.endOffset], [5, 7]);
   await bench.load();
   const state = {
     stateEpoch: 2,
@@ -263,10 +263,10 @@ test("the log is not pruned up to a snapshot before that is committed", async ()
   await replicate();
   assert.is(await bench.call("initialize", { stateEpoch: 3 }), "COORDINATOR_NOT_AVAILABLE");
   await bench.pass(ROUND_MS);
-  assert.is(partition.log.startOffset, 0);
+  assert.is(partition.log.logStartOffset, 0);
   await replicate();
   await bench.pass(1000);
-  assert.is(partition.log.startOffset, 1);
+  assert.is(partition.log.logStartOffset, 1);
 });
 
 test("the snapshots are synced before the records they replace are deleted", async () => {
@@ -276,8 +276,8 @@ test("the snapshots are synced before the records they replace are deleted", asy
   const { log } = bench.partition;
   assert.is(log.recoveryPoint, 0);
   await bench.pass(ROUND_MS + 1000);
-  assert.is(log.startOffset > 0, true);
-  assert.is(log.recoveryPoint > log.startOffset, true);
+  assert.is(log.logStartOffset > 0, true);
+  assert.is(log.recoveryPoint > log.logStartOffset, true);
 });
 
 test("deleting a topic deletes its state, also if no coordinator saw it happen", async () => {

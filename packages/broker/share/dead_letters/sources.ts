@@ -49,7 +49,7 @@ export async function readSources(
 
 /** A copy of the first batch that ends at or after the offset. */
 async function batchAt(log: PartitionLog, offset: number): Promise<Batch | undefined> {
-  if (offset < log.startOffset || offset >= log.endOffset) return undefined;
+  if (offset < log.localStartOffset || offset >= log.endOffset) return undefined;
   const { lease } = await log.read({ offset, upTo: log.endOffset, bytesMax: 1, minOneBatch: true });
   if (lease === undefined) return undefined;
   try {

@@ -136,7 +136,7 @@ async function provenEndOffset(log: PartitionLog): Promise<number> {
     const last = await batchAt(log, endOffset - 1);
     if (last === undefined) return 0;
     // The first entry is moved to the log start, where its epoch need not have begun.
-    const isClipped = startOffset > 0 && startOffset <= log.startOffset;
+    const isClipped = startOffset > 0 && startOffset <= log.logStartOffset;
     if (!last.isControl) return isClipped ? 0 : startOffset + 1;
     endOffset = startOffset;
   }

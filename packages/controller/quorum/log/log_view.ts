@@ -6,7 +6,7 @@ import { LogView } from "@odradek/raft";
 
 export function viewOf(log: PartitionLog): LogView {
   return new LogView({
-    startOffset: offset(log.startOffset),
+    startOffset: offset(log.logStartOffset),
     endOffset: offset(log.endOffset),
     epochs: log.epochs.entries.map(({ epoch, startOffset }) => ({
       epoch: epoch as Epoch,

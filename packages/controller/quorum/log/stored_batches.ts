@@ -14,7 +14,7 @@ export async function visitBatches(
   visit: (batch: Batch) => void,
 ): Promise<void> {
   const upTo = log.endOffset;
-  for (let offset = Math.max(from, log.startOffset); offset < upTo; ) {
+  for (let offset = Math.max(from, log.logStartOffset); offset < upTo; ) {
     const { lease } = await log.read({ offset, upTo, bytesMax: READ_BYTES, minOneBatch: true });
     if (lease === undefined) return;
     try {
@@ -38,7 +38,7 @@ export async function inspectBatch<T>(
   offset: number,
   inspect: (batch: Batch) => T,
 ): Promise<T | undefined> {
-  if (offset < log.startOffset || offset >= log.endOffset) return undefined;
+  if (offset < log.logStartOffset || offset >= log.endOffset) return undefined;
   const { lease } = await log.read({ offset, upTo: log.endOffset, bytesMax: 1, minOneBatch: true });
   try {
     const [batch] = lease === undefined ? [] : readBatches(lease.bytes);

@@ -31,7 +31,7 @@ export async function checkCompacted(
     const name = `${replica.node} ${topic}`;
     const goal = goals.get(name) ?? closedEndOf(replica);
     goals.set(name, goal);
-    if (log.startOffset >= closedEndOf(replica)) return undefined;
+    if (log.logStartOffset >= closedEndOf(replica)) return undefined;
     if ((log.compactedTo ?? 0) < goal) return `is not compacted up to offset ${goal}`;
     const keys = recordsBelow(replica, goal).map(({ key }) => key);
     return new Set(keys).size < keys.length ? `has a key twice below offset ${goal}` : undefined;
@@ -76,5 +76,5 @@ function closedEndOf({ partition }: Replica): number {
 
 function recordsBelow({ disk, partition: { log } }: Replica, end: number): StoredRecord[] {
   const all = [...storedRecords(disk, log.directory).values()];
-  return all.filter(({ offset }) => offset >= log.startOffset && offset < end);
+  return all.filter(({ offset }) => offset >= log.logStartOffset && offset < end);
 }

@@ -119,8 +119,8 @@ export class RemovalLedger {
       const { offset = Number.POSITIVE_INFINITY, key, value } = entry;
       if (entry.topicId !== topicId || offset >= highWatermark) continue;
       const found = stored.get(offset);
-      if (offset >= log.startOffset && found?.key === key && found.value === value) continue;
-      const where = `${log.directory} on ${node}, which starts at ${log.startOffset}`;
+      if (offset >= log.logStartOffset && found?.key === key && found.value === value) continue;
+      const where = `${log.directory} on ${node}, which starts at ${log.logStartOffset}`;
       this.#world.fail(NAME, `No policy allowed the removal of ${key} at ${offset} from ${where}`);
     }
   }
