@@ -18,6 +18,7 @@ import {
   linesOf,
   offsetsKey,
   parsePartitionDirectory,
+  partitionKeyOf as keyOf,
   writeCheckpoints,
 } from "@odradek/log/directories/mod";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
@@ -214,10 +215,6 @@ export class CheckpointFiles {
 function replicaKeysOf({ replicas }: LogDirectory): Set<string> {
   const found = [...replicas].flatMap((name) => parsePartitionDirectory(name) ?? []);
   return new Set(found.map(({ topic, partition }) => offsetsKey(topic, partition)));
-}
-
-function keyOf(line: string): string {
-  return line.slice(0, line.lastIndexOf(" "));
 }
 
 const NAMES = ["recoveryPoints", "logStarts", "highWatermarks", "compactedTo"] as const;

@@ -1,7 +1,7 @@
 // What a reactor's partitions have to write down at intervals: see `checkpoint_files.ts`.
 
 import type { Clock } from "@odradek/base";
-import { type CheckpointLines, offsetLine } from "@odradek/log";
+import { type CheckpointLines, offsetLine, tieredStartKey } from "@odradek/log";
 import type { Partition } from "./partitions/partition.ts";
 import { Slices } from "./slices.ts";
 
@@ -20,8 +20,11 @@ export async function checkpointLines(
     // During a truncation the high watermark can be above the new end offset.
     highWatermarks += line(Math.min(highWatermark, log.endOffset));
     if (log.compactedTo !== undefined) compactedTo += line(log.compactedTo);
-    const { localStartOffset } = log;
+    const { localStartOffset, tier } = log;
     if (localStartOffset > (log.segments[0]?.baseOffset ?? 0)) logStarts += line(localStartOffset);
+    if (tier?.isAttached) {
+      logStarts += `${tieredStartKey(topic, partition, tier.id)} ${tier.startOffset}\n`;
+    }
     if (slices.isOverAfterStep) await slices.pause();
   }
   return { recoveryPoints, logStarts, highWatermarks, compactedTo };

@@ -13,6 +13,7 @@ import type { RollConfig } from "./segments/roll.ts";
 import type { Segment } from "./segments/segment.ts";
 import { SegmentList } from "./segments/segment_list.ts";
 import { LogTasks } from "./tasks/log_tasks.ts";
+import type { TierConfig, TierState } from "./tier/state.ts";
 
 /** The part of a topic's configuration that its logs use, in bytes and ms. */
 export interface LogConfig extends RollConfig {
@@ -33,6 +34,8 @@ export interface LogConfig extends RollConfig {
   readonly deleteDelayMs: number;
   /** Whether bytes that were loaded for one sequential reader are evicted behind it. */
   readonly evictsScans?: boolean;
+  /** Present if the topic is tiered. `retention` is then undefined. */
+  readonly tiering?: TierConfig | undefined;
 }
 
 /**
@@ -55,6 +58,8 @@ export interface LogState {
   /** Whether `epochs` differ from their file. */
   readonly hasNewEpochs: boolean;
   readonly localStartOffset: number;
+  /** It is ignored unless `config` has the same tiering id. */
+  readonly tier?: TierState | undefined;
   readonly endOffset: number;
   readonly recoveryPoint: number;
   /** The offset at which the last round of compaction ended; undefined: there was none. */
@@ -83,6 +88,8 @@ export class LogCore {
   truncations = 0;
   #producers: ProducerStates | undefined;
   config: LogConfig;
+  /** Undefined: the log is not tiered. */
+  tier: TierState | undefined;
   /** The offset at which the last round of compaction ended; undefined: there was none. */
   compactedTo: number | undefined;
   /** Where the next round begins to map keys after one has skipped a group; otherwise 0. */
@@ -126,7 +133,42 @@ export class LogCore {
     this.clock = clock;
     this.durability = new Durability(this, state.recoveryPoint);
     if (state.hasNewEpochs) this.durability.hasNewEpochs();
+    this.tier = state.tier;
+    this.configure(state.config);
     this.check();
+  }
+
+  /** With another tiering id, or none, the log starts at its local start offset (KIP-950). */
+  configure(config: LogConfig): void {
+    this.config = config;
+    if (this.tier?.id === config.tiering?.tieringId) return;
+    if (this.tier !== undefined) this.cutEpochs(this.#localStartOffset);
+    this.resetTier();
+  }
+
+  /** Forgets all that is known of uploads. */
+  resetTier(): void {
+    const { tiering } = this.config;
+    this.tier = tiering && {
+      id: tiering.tieringId,
+      startOffset: this.#localStartOffset,
+      isAttached: false,
+      uploadedEndOffset: 0,
+    };
+  }
+
+  /** The first offset that may be read from either tier. */
+  get logStartOffset(): number {
+    return this.tier === undefined ? this.#localStartOffset : this.tier.startOffset;
+  }
+
+  /**
+   * Producer snapshots at or below this offset are ignored. A tiered log needs the one at its first
+   * segment, which stands for the records in the store.
+   */
+  get snapshotFloor(): number {
+    const isFirstNeeded = this.tier !== undefined && this.startOffsetMin <= this.list.startOffset;
+    return isFirstNeeded ? this.list.startOffset - 1 : this.startOffsetMin;
   }
 
   /** The first offset that may be read from the segments. */
@@ -190,11 +232,25 @@ export class LogCore {
     this.check();
   }
 
-  /** Raises the start offset, so that records below it cannot be read any more. */
+  /** Raises the log start offset, so that records below it cannot be read any more. */
   advanceStart(offset: number): void {
-    if (offset <= this.#localStartOffset) return;
-    this.publish({ localStartOffset: offset });
-    if (this.epochs.truncateFromStart(offset)) this.writeEpochs();
+    if (offset <= this.logStartOffset) return;
+    const { tier } = this;
+    if (tier !== undefined) {
+      tier.startOffset = offset;
+      // A follower cannot tell whether the manifest has its leader's start offset yet.
+      tier.isAttached &&= offset <= Math.max(this.#localStartOffset, tier.uploadedEndOffset);
+    }
+    this.advanceLocalStart(offset);
+    this.cutEpochs(offset);
+  }
+
+  advanceLocalStart(offset: number): void {
+    this.publish({ localStartOffset: Math.max(offset, this.#localStartOffset) });
+  }
+
+  private cutEpochs(startOffset: number): void {
+    if (this.epochs.truncateFromStart(startOffset)) this.writeEpochs();
   }
 
   /** Called when the segments have been replaced by a synced copy in another directory. */

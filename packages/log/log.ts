@@ -13,7 +13,7 @@ import { type EvictionRequest, evictOffsets } from "./eviction.ts";
 import { LogCopy } from "./moving/log_copy.ts";
 import { type ProducerStates, replay } from "./producers/producers.ts";
 import { BatchList, type ListRequest } from "./reading/batch_list.ts";
-import { ColdBytes, warmFor, withoutBlocking } from "./reading/cold.ts";
+import { ColdBytes, unlessCold, warmFor, withoutBlocking } from "./reading/cold.ts";
 import { abortedBetween, bytesBetween, readSlice, readTail } from "./reading/lookups.ts";
 import type { LogSlice, ReadRequest } from "./reads.ts";
 import { deleteRemovedFiles, expired, removeExpired, removeFirst } from "./removal.ts";
@@ -56,7 +56,7 @@ export class PartitionLog {
    */
   configure(config: LogConfig): Promise<unknown> | undefined {
     const before = this.config;
-    this.#core.config = config;
+    this.#core.configure(config);
     if (this.tasks.isIdle || isSameCleanup(before, config)) return undefined;
     return this.tasks.cancel("the topic was reconfigured", "compaction");
   }
@@ -101,7 +101,7 @@ export class PartitionLog {
 
   /** The first offset that clients may read, from the segments or from tiered storage. */
   get logStartOffset(): number {
-    return this.#core.localStartOffset;
+    return this.#core.logStartOffset;
   }
 
   /** The first offset that `read` accepts. Only in a tiered log can it exceed the log start. */
@@ -112,6 +112,16 @@ export class PartitionLog {
   /** @deprecated Use `logStartOffset` or `localStartOffset`. */
   get startOffset(): number {
     return this.localStartOffset;
+  }
+
+  /** Undefined: the log is not tiered. */
+  get tier(): Readonly<LogCore["tier"]> {
+    return this.#core.tier;
+  }
+
+  /** Binds operations of this package that are loaded on demand, such as `TieredLog`. */
+  extend<T>(Extension: new (core: LogCore) => T): T {
+    return new Extension(this.#core);
   }
 
   /** The offset of the next record. */
@@ -159,15 +169,11 @@ export class PartitionLog {
     const core = this.#core;
     core.durability.check();
     const [first] = batches;
-    assert(
-      first?.isFrom(core.endOffset) === true,
-      "Appends start at the log end offset",
-      {
-        directory: this.directory,
-        baseOffset: first?.baseOffset,
-        endOffset: core.endOffset,
-      },
-    );
+    assert(first?.isFrom(core.endOffset) === true, "Appends start at the log end offset", {
+      directory: this.directory,
+      baseOffset: first?.baseOffset,
+      endOffset: core.endOffset,
+    });
     const { active } = core.list;
     active.append(batches, core.config.indexIntervalBytes);
     for (const batch of batches) {
@@ -391,9 +397,4 @@ export class PartitionLog {
   abandon(): Promise<void> {
     return abandonLog(this.#core);
   }
-}
-
-function unlessCold<T>(lookup: () => T): T | undefined {
-  const result = withoutBlocking(lookup);
-  return result instanceof ColdBytes ? undefined : result;
 }

@@ -93,7 +93,8 @@ export function removeFirst(core: LogCore, segments: readonly Segment[]): readon
   if (core.tasks.isRewriting) return [];
   const removed = core.list.removeFirst(segments);
   if (removed.length === 0) return removed;
-  core.advanceStart(core.list.startOffset);
+  if (core.tier === undefined) core.advanceStart(core.list.startOffset);
+  else core.advanceLocalStart(core.list.startOffset);
   let doomed: readonly string[] = [];
   core.durability.beforeSync(async () => {
     doomed = await doom(core, removed);

@@ -25,18 +25,26 @@ export function truncateFully(core: LogCore, offset: number): Promise<void> {
   return asTruncation(core, () => restartAt(core, offset));
 }
 
-function asTruncation({ tasks }: LogCore, change: () => Promise<void>): Promise<void> {
+export function asTruncation({ tasks }: LogCore, change: () => Promise<void>): Promise<void> {
   return tasks.run("truncation", () => tasks.interrupt("the log is being truncated", change));
 }
 
 async function removeFrom(core: LogCore, offset: number): Promise<void> {
   const { list, durability } = core;
-  // Nothing would be left.
-  if (offset <= list.startOffset) return await restartAt(core, offset);
+  // A tiered log has the producers at its first segment, but not below. It then restarts at the log
+  // start offset, so that it is rebuilt from the store.
+  const keepsTier = offset === list.startOffset && core.logStartOffset < offset;
+  if (offset <= list.startOffset && !keepsTier) {
+    return await restartAt(core, Math.min(offset, core.logStartOffset));
+  }
   const [holder] = core.segments.slice(list.indexOf(offset - 1));
   const endOffset = Math.min(offset, await holder?.startOf(offset) ?? offset);
   core.isBeingCut = true;
   core.publish({ localStartOffset: Math.min(core.localStartOffset, endOffset), endOffset });
+  if (core.tier !== undefined) {
+    core.tier.startOffset = Math.min(core.tier.startOffset, endOffset);
+    core.tier.uploadedEndOffset = Math.min(core.tier.uploadedEndOffset, endOffset);
+  }
   await durability.exclusively(async () => {
     const removed = list.removeFrom(endOffset);
     await discard(core, removed);
@@ -49,16 +57,18 @@ async function removeFrom(core: LogCore, offset: number): Promise<void> {
     core.producers = await loadProducers(core.files, {
       directory: core.directory,
       segments: core.segments.map(({ baseOffset }) => baseOffset),
-      logStartOffset: core.startOffsetMin,
+      logStartOffset: core.snapshotFloor,
       offset: endOffset,
     });
     await core.lowerCheckpoints?.(endOffset);
   });
 }
 
-async function restartAt(core: LogCore, offset: number): Promise<void> {
+/** Empties the log. It must run within `asTruncation`. */
+export async function restartAt(core: LogCore, offset: number): Promise<void> {
   const { list, durability } = core;
   core.publish({ localStartOffset: offset, endOffset: offset });
+  core.resetTier();
   await durability.exclusively(async () => {
     const removed = core.segments;
     for (const segment of removed) segment.part();

@@ -13,7 +13,8 @@ export class CheckpointMark {
     this.add(log.recoveryPoint);
     this.add(highWatermark);
     this.add(log.compactedTo ?? -1);
-    this.add(log.logStartOffset);
+    this.add(log.localStartOffset);
+    if (log.tier?.isAttached) this.add(log.logStartOffset);
   }
 
   /** Adds a safe integer. */

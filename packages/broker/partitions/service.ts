@@ -6,6 +6,7 @@ import type { Lease, NodeId, PartitionRef, Uuid } from "@odradek/base";
 import type { AbortedTransaction, EpochEnd, ProducerState } from "@odradek/log";
 import type { TransactionMarker } from "../coordinators/fold.ts";
 import type { CallOutcome, Refused } from "./refused.ts";
+import type { TieringStatus } from "./replica/tiering.ts";
 import type { FetchTerms, FetchWish } from "./fetch.ts";
 import type { OffsetAtTime, OffsetQuestion } from "./offsets.ts";
 import type { Rest, RestWish } from "./replica/rest.ts";
@@ -159,6 +160,8 @@ export interface LocatedAnswer {
   readonly lag: number;
   /** Present while the replica moves to another log directory. */
   readonly future?: FutureReplica | undefined;
+  /** Present if the topic is tiered. */
+  readonly tiering?: TieringStatus | undefined;
 }
 
 /** The copy of a replica in the log directory that it moves to. */

@@ -3,7 +3,13 @@
 
 import type { Random } from "@odradek/base";
 import type { LogConfig } from "@odradek/log";
-import { type ClusterImage, CONFIG_RESOURCE, configKey } from "@odradek/metadata";
+import {
+  type ClusterImage,
+  CONFIG_RESOURCE,
+  configKey,
+  tieringOf,
+  type TopicTiering,
+} from "@odradek/metadata";
 import { type ResolvedConfig, type TopicConfig, topicConfig } from "@odradek/metadata/configs/mod";
 import { SHARE_STATE_TOPIC } from "../internal_topics/definitions.ts";
 
@@ -22,6 +28,7 @@ export class TopicConfigs {
   #node: ResolvedConfig;
   #topics = new WeakMap<Overrides, TopicConfig>();
   #logs = new WeakMap<TopicConfig, LogConfig>();
+  readonly #tierings = new WeakMap<TopicConfig, TopicTiering | undefined>();
 
   constructor(context: LogConfigContext) {
     this.#context = context;
@@ -42,17 +49,27 @@ export class TopicConfigs {
     const isPruned = topic === SHARE_STATE_TOPIC.name && overrides !== NO_OVERRIDES;
     if (isPruned && !overrides.has("retention.bytes")) made = { ...made, retentionBytes: -1 };
     this.#topics.set(overrides, made);
+    this.#tierings.set(made, tieringOf(overrides, node));
     return made;
   }
 
   logOf(topic: TopicConfig): LogConfig {
     const known = this.#logs.get(topic);
     if (known !== undefined) return known;
-    const made = logConfig(topic, this.#context);
+    const made = withTiering(logConfig(topic, this.#context), this.#tierings.get(topic));
     // With a jitter each partition has an object of its own.
     if (topic.segmentJitterMs === 0) this.#logs.set(topic, made);
     return made;
   }
+}
+
+/** The leader applies a tiered topic's retention through the manifest, so the log must not. */
+function withTiering(config: LogConfig, tiering: TopicTiering | undefined): LogConfig {
+  if (tiering === undefined) return config;
+  const { retention } = config;
+  // A broker's default cleanup.policy may have changed, but uploaded segments must never change.
+  const unchanging = { retention: undefined, compaction: undefined };
+  return { ...config, ...unchanging, tiering: { ...tiering, retention } };
 }
 
 /** Draws a new jitter each time, so that partitions do not all roll at the same time. */

@@ -17,6 +17,19 @@ export function offsetsKey(topic: string, partition: number): string {
   return `${topic} ${partition}`;
 }
 
+/**
+ * The key of a tiered log's start offset in `LOG_START_FILE`, where the plain key has the local
+ * one. No topic name contains "@", so Kafka and older releases ignore the entry.
+ */
+export function tieredStartKey(topic: string, partition: number, tieringId: string): string {
+  return offsetsKey(`${topic}@${tieringId}`, partition);
+}
+
+/** The `offsetsKey` of the partition that an entry's line belongs to. */
+export function partitionKeyOf(line: string): string {
+  return line.slice(0, line.lastIndexOf(" ")).replace(/@\S+/, "");
+}
+
 /** An entry's line, with its newline. For many partitions a string is much cheaper than a map. */
 export function offsetLine(topic: string, partition: number, offset: number): string {
   return `${topic} ${partition} ${offset}\n`;

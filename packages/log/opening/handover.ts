@@ -39,6 +39,7 @@ export function handOver(core: LogCore): LogHandover {
     epochs: core.epochs.entries,
     hasNewEpochs: durability.areEpochsUnwritten,
     localStartOffset: core.localStartOffset,
+    tier: core.tier && { ...core.tier },
     startOffsetMin: core.startOffsetMin,
     endOffset: core.endOffset,
     recoveryPoint: durability.recoveryPoint,

@@ -8,6 +8,7 @@ import { type LogConfig, PartitionLog } from "../log.ts";
 import { emptySegment, makeDirectory } from "./making.ts";
 import { ProducerStates } from "../producers/producers.ts";
 import { openSegment, reopenSegment } from "../segments/segment_files.ts";
+import type { TierState } from "../tier/state.ts";
 import {
   EMPTY_SURVEY,
   type Survey,
@@ -24,6 +25,8 @@ export interface OpenRequest {
   /** From the checkpoint files of the log directory; 0 if they do not name the partition. */
   readonly recoveryPoint: number;
   readonly logStartOffset: number;
+  /** The checkpointed log start offset under the tiering id of `config`. */
+  readonly tieredStartOffset?: number | undefined;
   readonly compactedTo?: number | undefined;
   readonly highWatermark?: number | undefined;
   /** Called before the next append whenever the log has become shorter. */
@@ -61,6 +64,7 @@ export async function surveyDirectory(
     indexIntervalBytes: config.indexIntervalBytes,
     mayHaveGaps: config.compaction !== undefined || request.compactedTo !== undefined,
     topicId: request.topicId,
+    isTiered: config.tiering !== undefined,
   };
   const isJob = !wasClean || request.isOneOfMany === true;
   const job = wasClean ? surveyWholeLog : surveyLog;
@@ -124,6 +128,7 @@ export async function openLog(
   const known = found?.producers ?? [];
   const producers = known.length === 0 ? undefined : new ProducerStates(known);
   producers?.expire(clock.now(), config.producerIdleMsMax);
+  const localStartOffset = Math.max(logStartOffset, segments[0]?.baseOffset ?? 0);
   return new PartitionLog(
     {
       directory,
@@ -132,7 +137,8 @@ export async function openLog(
       producers,
       epochs: new LeaderEpochs(found?.epochs ?? []),
       hasNewEpochs: found?.recovered !== undefined,
-      localStartOffset: Math.max(logStartOffset, segments[0]?.baseOffset ?? 0),
+      localStartOffset,
+      tier: recoveredTier(request, found, localStartOffset),
       endOffset,
       recoveryPoint: request.wasClean || isAsClosed
         ? endOffset
@@ -144,4 +150,23 @@ export async function openLog(
     files,
     clock,
   );
+}
+
+/**
+ * Without a checkpoint, the leader epochs show how far back the log reached. The manifest corrects
+ * the offset later. Until then, one that is too high would reset consumers.
+ */
+function recoveredTier(
+  { config: { tiering }, logStartOffset, tieredStartOffset }: OpenRequest,
+  survey: Survey | undefined,
+  localStartOffset: number,
+): TierState | undefined {
+  if (tiering === undefined) return undefined;
+  const estimate = Math.max(logStartOffset, survey?.epochs[0]?.startOffset ?? localStartOffset);
+  return {
+    id: tiering.tieringId,
+    startOffset: Math.min(tieredStartOffset ?? estimate, localStartOffset),
+    isAttached: tieredStartOffset !== undefined,
+    uploadedEndOffset: 0,
+  };
 }

@@ -27,6 +27,8 @@ export interface SurveyRequest extends Omit<RecoveryRequest, "entries"> {
   readonly wasClean: boolean;
   /** If the directory is another topic's, nothing in it is looked at. */
   readonly topicId?: Uuid | undefined;
+  /** Whether the producer snapshot at the first segment counts: see `LogCore.snapshotFloor`. */
+  readonly isTiered?: boolean;
 }
 
 export interface Survey {
@@ -129,7 +131,7 @@ async function recover(
 }
 
 async function complete(
-  { directory, logStartOffset }: SurveyRequest,
+  { directory, logStartOffset, isTiered }: SurveyRequest,
   files: Files,
   { entries, segments: { states, endOffset: lastEnd }, recovered }: Whole,
 ): Promise<Survey> {
@@ -157,7 +159,7 @@ async function complete(
     directory,
     segments: segments.map(({ baseOffset }) => baseOffset),
     snapshots: segments.length === 0 ? [] : snapshotOffsetsAmong(entries),
-    logStartOffset: Math.max(logStartOffset, segments[0]?.baseOffset ?? 0),
+    logStartOffset: Math.max(logStartOffset, (segments[0]?.baseOffset ?? 0) - (isTiered ? 1 : 0)),
     offset: endOffset,
   })).all();
   return {

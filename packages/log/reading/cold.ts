@@ -48,6 +48,12 @@ export function withoutBlocking<T>(lookup: () => T): T | ColdBytes {
   }
 }
 
+/** Returns undefined if the lookup would have to wait for the disk. */
+export function unlessCold<T>(lookup: () => T): T | undefined {
+  const result = withoutBlocking(lookup);
+  return result instanceof ColdBytes ? undefined : result;
+}
+
 /** Abandons the current non-blocking lookup if the bytes are not in memory. */
 export function requireWarm(file: DataFile, position: number, length: number): void {
   if (mayBlock) return;

@@ -2,7 +2,12 @@
 // the broker runs. The log is recovered as after a crash of the process.
 
 import { Fault, type Files } from "@odradek/base";
-import { offsetsKey, partitionDirectoryName, type PartitionLog } from "@odradek/log";
+import {
+  offsetsKey,
+  partitionDirectoryName,
+  type PartitionLog,
+  tieredStartKey,
+} from "@odradek/log";
 import type { LogDirectory } from "../log_directories.ts";
 import type { Partition } from "../partition.ts";
 
@@ -22,12 +27,17 @@ export async function closeForReopening(previous: Partition, files: Files): Prom
   }
   const entry = (offset: number | undefined): Map<string, number> =>
     new Map(offset === undefined ? [] : [[offsetsKey(topic, partition), offset]]);
+  const { tier, localStartOffset } = log;
+  // With an entry, recovery would ignore the producer snapshot at the first segment.
+  const needsSnapshot = tier !== undefined && localStartOffset === log.segments[0]?.baseOffset;
+  const logStarts = entry(needsSnapshot ? undefined : localStartOffset);
+  if (tier?.isAttached) logStarts.set(tieredStartKey(topic, partition, tier.id), tier.startOffset);
   return {
     ...directory,
     wasClean: false,
     checkpoints: {
       recoveryPoints: entry(log.recoveryPoint),
-      logStarts: entry(log.localStartOffset),
+      logStarts,
       highWatermarks: entry(previous.highWatermark),
       compactedTo: entry(log.compactedTo),
     },

@@ -14,6 +14,7 @@ import {
   retireDirectory,
   type Survey,
   surveyDirectory,
+  tieredStartKey,
   writeTopicId,
 } from "@odradek/log";
 import type { ClusterImage } from "@odradek/metadata";
@@ -57,10 +58,12 @@ export async function openReplicaLog(
   const key = offsetsKey(topic.name, partition);
   const lowerCheckpoints = checkpointLowering(forget, place.id, key);
   const request = { directory, config, wasClean, topicId: topic.id, isOneOfMany, lowerCheckpoints };
+  const tierKey = config.tiering && tieredStartKey(topic.name, partition, config.tiering.tieringId);
   const kept = {
     ...request,
     recoveryPoint: checkpoints.recoveryPoints.get(key) ?? 0,
     logStartOffset: checkpoints.logStarts.get(key) ?? 0,
+    tieredStartOffset: tierKey === undefined ? undefined : checkpoints.logStarts.get(tierKey),
     compactedTo: checkpoints.compactedTo.get(key),
     highWatermark: checkpoints.highWatermarks.get(key),
   };

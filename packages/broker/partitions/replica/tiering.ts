@@ -1,0 +1,66 @@
+// What the rest of the broker sees of a tiered replica. `tiering/` implements it, and is loaded
+// only on a broker with tiered storage.
+
+import type { PartitionRef } from "@odradek/base";
+import type { PartitionLog } from "@odradek/log";
+import type { RemotePartition } from "@odradek/tiered/contract";
+
+interface Replica extends PartitionRef {
+  readonly topic: string;
+  readonly log: PartitionLog;
+  readonly leaderEpoch: number;
+}
+
+/** Identifies a replica's objects in the store; undefined if its topic is not tiered. */
+export function remotePartitionOf(replica: Replica): RemotePartition | undefined {
+  const { topic, topicId, partition, log } = replica;
+  return log.tier && { topic, topicId, partition, tieringId: log.tier.id };
+}
+
+/**
+ * The first offset that is not uploaded; undefined until that is confirmed in the current leader
+ * epoch. If it is at or below the log start offset, the store has no records.
+ */
+export function uploadedEndOf({ log: { tier }, leaderEpoch }: Replica): number | undefined {
+  return tier?.confirmedEpoch === leaderEpoch ? tier.uploadedEndOffset : undefined;
+}
+
+/** It is computed from memory and the local log, so it is current while the store is down. */
+export interface TieringStatus {
+  readonly logStartOffset: number;
+  readonly localStartOffset: number;
+  /** The last uploaded offset; -1 if there is none, or it is not confirmed. */
+  readonly uploadedOffset: number;
+  /** Whether this replica leads and has read the manifest. If not, the remote sizes are 0. */
+  readonly isConfirmed: boolean;
+  readonly remoteBytes: number;
+  readonly remoteSegments: number;
+  /** Local bytes that are not known to be uploaded, including the active segment. */
+  readonly localOnlyBytes: number;
+  /** The part of `localOnlyBytes` in closed segments; 0 while uploads are disabled. */
+  readonly lagBytes: number;
+  readonly lagSegments: number;
+  /** How long the oldest of those segments has been due for upload; 0 if none is. */
+  readonly lagMs: number;
+  /** Why uploads and deletions have stopped until an operator intervenes. */
+  readonly haltReason: string | null;
+  /** The last failure, until an attempt succeeds. */
+  readonly storeError: string | null;
+}
+
+export interface ReplicaTiering {
+  /** Whether the metadata names this broker as the leader, even if it does not serve yet. */
+  readonly isElected: boolean;
+  /** False while a move to another reactor would lose state, or wait for the store. */
+  readonly isMovable: boolean;
+  status(): TieringStatus;
+  /** Applies local retention, without waiting for the store. Rejects with Fault of the disk. */
+  retain(): Promise<void>;
+  /**
+   * Raises a leader's log start offset as soon as the store has confirmed it, and wakes the
+   * partition's waiters then. Attempts continue until the returned function is called.
+   */
+  requestStart(offset: number): () => void;
+  /** Restarts a follower's log after an uploaded segment. Rejects with Refusal or Fault. */
+  rebuild(leaderEpoch: number): Promise<void>;
+}
