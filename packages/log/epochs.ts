@@ -62,6 +62,16 @@ export class LeaderEpochs {
     return true;
   }
 
+  /** Adds the entries that begin before all known ones. Returns whether there were any. */
+  prepend(entries: readonly EpochEntry[]): boolean {
+    const { epoch = Infinity, startOffset = Infinity } = this.#entries[0] ?? {};
+    const earlier = entries.filter((one) => one.startOffset < startOffset && one.epoch <= epoch);
+    const last = earlier.at(-1);
+    if (last === undefined) return false;
+    this.#entries = [...earlier, ...this.#entries.filter((one) => one.epoch > last.epoch)];
+    return true;
+  }
+
   /** Like `assign`, for a batch's leader epoch. Messages in older formats have none. */
   assignOf(batch: Batch): boolean {
     const { leaderEpoch } = batch;

@@ -20,6 +20,8 @@ export interface RetentionTerms {
   readonly now: number;
   /** When a segment was written last, ms: what counts for one without timestamps. */
   readonly modifiedMs: (segment: Segment) => number;
+  /** Whether `modifiedMs` also counts for a segment whose timestamp is in the future. */
+  readonly ignoresFutureTimestamps?: boolean;
 }
 
 /** What one pass of retention has deleted. */
@@ -89,9 +91,10 @@ function tooMuch(segments: readonly Segment[], bytesMax: number): Rule {
 }
 
 /** By the newest record. */
-function tooOld({ now, modifiedMs }: RetentionTerms, msMax: number): Rule {
+function tooOld({ now, modifiedMs, ignoresFutureTimestamps }: RetentionTerms, msMax: number): Rule {
   return (segment) => {
     const { timestamp } = segment.largestTimestamp;
-    return now - (timestamp >= 0 ? timestamp : modifiedMs(segment)) > msMax;
+    const isUsable = timestamp >= 0 && !(ignoresFutureTimestamps && timestamp > now);
+    return now - (isUsable ? timestamp : modifiedMs(segment)) > msMax;
   };
 }

@@ -13,6 +13,7 @@ import {
   readCheckpoints,
   readClosedLogs,
   readCopyMark,
+  trackCopyTime,
   readIdentity,
   readTopicId,
   replicaNames,
@@ -113,9 +114,11 @@ function unusable(path: string, cause: Fault): Fault {
 export async function openDirectories(
   files: Files,
   formatted: readonly FormattedDirectory[],
-  { logDirs, metadataLogDir, incoming }: DirectoriesOfNode & {
+  { logDirs, metadataLogDir, incoming, copyTimeMs }: DirectoriesOfNode & {
     /** The result of `recoverMoves`. */
     readonly incoming?: ReadonlyMap<string, ReadonlySet<string>>;
+    /** The current time, on a broker with tiered storage: see `LogDirectory.copyFoundMs`. */
+    readonly copyTimeMs?: number | undefined;
   },
 ): Promise<OpenedDirectories> {
   const logs: FoundDirectory[] = [];
@@ -133,7 +136,9 @@ export async function openDirectories(
     const replicas = replicaNames(entries);
     const strays = entries.map(({ name }) => name).filter((name) => name.endsWith("-stray"));
     const copy = isCopy ? { brokerEpoch } : undefined;
-    const lastRun = { wasClean, copy, hasAllWrites: wasClean || brokerEpoch >= 0 };
+    const copyFoundMs =
+      copyTimeMs === undefined ? undefined : await trackCopyTime(files, path, copy && copyTimeMs);
+    const lastRun = { wasClean, copy, copyFoundMs, hasAllWrites: wasClean || brokerEpoch >= 0 };
     const found = { checkpoints, closedLogs, strays, incoming: incoming?.get(path) };
     logs.push({ path, id, ...lastRun, ...found, ...directoryState(replicas) });
   }

@@ -6,6 +6,7 @@ import { heldPartition, lostMetadataFault } from "@odradek/controller/quorum/his
 import { mayBeFromKafka, readIdentity, recoverMoves } from "@odradek/log/directories/mod";
 import { type WatchedDirectory, watchedDirectory } from "@odradek/log/watch/directory_operations";
 import { ConnectionLimitsReader, type NodeConfig, nodeTls } from "@odradek/metadata/configs/mod";
+import { readObjectStore } from "@odradek/metadata/configs/node/object_store";
 import type { Logger } from "@odradek/network";
 import {
   lockDirectories,
@@ -96,14 +97,14 @@ export async function prepare(
     isPartial: usable.logDirs.length < node.logDirs.length,
     warn: (line) => logger.warn(line),
   });
-  const opened = await openDirectories(files, directories, { ...usable, incoming });
+  const copyTimeMs = readObjectStore(node.config) && clock.now();
+  const opened = await openDirectories(files, directories, { ...usable, incoming, copyTimeMs });
   const missing = node.logDirs.filter((path) => !usable.logDirs.includes(path))
     .map((path) => unusableDirectory(path, randomUuid(random)));
-  const logs = [...opened.logs, ...missing];
   const previousBrokerEpoch = missing.length > 0 ? -1 : opened.previousBrokerEpoch;
   const paths = new Set([...opened.logs, opened.metadata.directory].map(({ path }) => path));
   const watched = [...paths].map((path) => watchedDirectory(path, reactors));
-  const all = { ...opened, logs, previousBrokerEpoch };
+  const all = { ...opened, logs: [...opened.logs, ...missing], previousBrokerEpoch };
   return { clusterId, incarnationId, places, opened: all, watched };
 }
 

@@ -236,6 +236,7 @@ function reactorHandle(
     groupFigures: () => calls.ask("groupFigures"),
     recordTimes: (positions) => calls.ask("recordTimes", positions),
     clientTotals: () => calls.ask("clientTotals"),
+    tieredPartitions: () => calls.ask("tieredPartitions"),
     suspendMoves: () => calls.ask("suspendMoves"),
     resumeMoves: () => calls.ask("resumeMoves"),
     stopListening: () => calls.ask("stopListening"),

@@ -4,6 +4,7 @@ import { type Clock, Fault, type PartitionRef } from "@odradek/base";
 import type { ClientTotals } from "@odradek/network/counters/client_usage";
 import { findRecordTime } from "@odradek/protocol/records/decoding/record_time";
 import { Malformed } from "@odradek/protocol/wire/malformed";
+import type { TieredPartitionStatus } from "@odradek/tiered/contract";
 import type { Partition } from "../partitions/partition.ts";
 import type { Partitions } from "../partitions/partitions.ts";
 import { PartitionAccess } from "../partitions/serving/partition_access.ts";
@@ -20,6 +21,8 @@ export interface ReactorProbes {
   recordTimes(positions: readonly LogPosition[]): Promise<(number | null | undefined)[]>;
   /** A client can have one entry for each listener. */
   clientTotals(): Promise<ClientTotals[]>;
+  /** The tiered partitions that this reactor leads. */
+  tieredPartitions(): Promise<TieredPartitionStatus[]>;
 }
 
 /** The size of a read. The first batch is returned whole. */
@@ -35,6 +38,7 @@ export function reactorProbes(
   const access = new PartitionAccess(partitions);
   return {
     clientTotals: () => serving.clientTotals(),
+    tieredPartitions: async () => [...partitions.all()].flatMap(tieredStatus),
     async recordTimes(positions) {
       const times: (number | null | undefined)[] = [];
       for (const { topicId, partition, offset } of positions) {
@@ -47,6 +51,12 @@ export function reactorProbes(
       return times;
     },
   };
+}
+
+function tieredStatus({ topic, partition, tiering }: Partition): TieredPartitionStatus[] {
+  if (tiering?.isElected !== true) return [];
+  const status = tiering.status();
+  return [{ ...status, topic, partition, isHalted: status.haltReason !== null }];
 }
 
 async function timeAt(partition: Partition, from: number): Promise<{ time?: number | null }> {

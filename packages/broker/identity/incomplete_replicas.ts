@@ -58,6 +58,7 @@ const CHECK_MS = 250;
 export class IncompleteReplicas {
   readonly #options: IncompleteReplicasOptions;
   readonly #all = new Map<string, Incomplete>();
+  readonly #added = new Set<string>();
   #image = EMPTY_IMAGE;
   #marking: Promise<void> = Promise.resolve();
   #timer: Timer | undefined;
@@ -75,6 +76,11 @@ export class IncompleteReplicas {
     return this.#all.size > 0 && this.#all.has(idKeyOf(replica));
   }
 
+  /** Unlike `has`, it stays true once the replica may be elected. */
+  wasAdded(replica: PartitionRef): boolean {
+    return this.#added.has(idKeyOf(replica));
+  }
+
   isWithheld(replica: PartitionRef): boolean {
     return this.#all.size > 0 && this.#all.get(idKeyOf(replica))?.verdict === "withheld";
   }
@@ -84,6 +90,7 @@ export class IncompleteReplicas {
     const { topic, topicId, partition, missingDirectory } = named;
     const replica = { topic, topicId, partition, missingDirectory };
     if (this.#all.has(idKeyOf(replica))) return;
+    this.#added.add(idKeyOf(replica));
     const state = { verdict: undefined, markPath, leaderHighWatermark: Number.POSITIVE_INFINITY };
     this.#all.set(idKeyOf(replica), { ...replica, cause, ...state });
   }

@@ -60,6 +60,11 @@ export class ReplicaGuard implements FollowerWatch {
     return this.#incomplete.has(replica) || this.#isClosed(replica);
   }
 
+  /** Whether the start has found that a replica may lack records, even if it is the only one. */
+  foundIncomplete(replica: PartitionRef): boolean {
+    return this.#incomplete.wasAdded(replica);
+  }
+
   /** Tells the controller the log directory of a replica, unless it has to stay LOST. */
   placed(replica: PartitionRef, directoryId: Uuid): void {
     if (this.#incomplete.isWithheld(replica) || this.#isClosed(replica)) return;

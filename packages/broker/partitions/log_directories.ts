@@ -22,6 +22,8 @@ export interface LogDirectory {
    * or, with -1, it was copied at some other time.
    */
   readonly copy?: { readonly brokerEpoch: number } | undefined;
+  /** When a start with tiered storage last found the directory to be a copy, in wall clock ms. */
+  readonly copyFoundMs?: number | undefined;
   /** The checkpoints of replicas that are not open yet. */
   readonly checkpoints: Checkpoints;
   /** The state saved at the last shutdown for logs that are not open yet. */

@@ -18,13 +18,7 @@ import {
 } from "./core.ts";
 import { isFull } from "./writing/free_space.ts";
 import type { LogDirectory } from "./log_directories.ts";
-import {
-  checkEpoch,
-  checkLeader,
-  checkNear,
-  checkReplica,
-  checkStillInSync,
-} from "./replica/checks.ts";
+import * as checks from "./replica/checks.ts";
 import {
   type ChangeOutcome,
   type FollowerReport,
@@ -40,6 +34,7 @@ import {
 import type { InSyncChange } from "./replica/leadership.ts";
 import type { KeptUp } from "./replica/progress.ts";
 import type { ReaderPlace } from "./replica/replica_cluster.ts";
+import type { ReplicaTiering } from "./replica/tiering.ts";
 import type { Waitable, Waiters } from "./waiters.ts";
 import { appendFromClient, appendOwn, checkOwnAppend } from "./writing/append.ts";
 import type { Appended } from "./writing/appended.ts";
@@ -62,6 +57,8 @@ export class Partition {
   /** Bytes from producers and to consumers, since this reactor has owned the partition. */
   bytesIn = 0;
   bytesOut = 0;
+  /** Present while the topic is tiered. */
+  tiering: ReplicaTiering | undefined;
 
   constructor(options: PartitionOptions) {
     this.directory = options.directory;
@@ -207,17 +204,17 @@ export class Partition {
    * any with NOT_LEADER_OR_FOLLOWER once the replica is gone.
    */
   checkEpoch(leaderEpoch: number): void {
-    checkEpoch(this.#core, leaderEpoch);
+    checks.checkEpoch(this.#core, leaderEpoch);
   }
 
   /** Refuses like `checkEpoch`, and with NOT_LEADER_OR_FOLLOWER if this replica does not lead. */
   checkLeader(leaderEpoch = -1): void {
-    checkLeader(this.#core, leaderEpoch);
+    checks.checkLeader(this.#core, leaderEpoch);
   }
 
   /** Refuses like `checkEpoch`, and with NOT_LEADER_OR_FOLLOWER if there is no leader. */
   checkReplica(leaderEpoch: number): void {
-    checkReplica(this.#core, leaderEpoch);
+    checks.checkReplica(this.#core, leaderEpoch);
   }
 
   /**
@@ -225,7 +222,7 @@ export class Partition {
    * out of sync. That sends the consumer to the leader.
    */
   checkNear(): void {
-    checkNear(this.#core);
+    checks.checkNear(this.#core);
   }
 
   /**
@@ -233,7 +230,7 @@ export class Partition {
    * left. Called after a batch was committed: they may have dropped out while it waited.
    */
   checkStillInSync(): void {
-    checkStillInSync(this.#core);
+    checks.checkStillInSync(this.#core);
   }
 
   /** Notes that a consumer reads from this follower (KIP-392). */
@@ -377,10 +374,12 @@ export class Partition {
     await truncate(this.#core, { offset, leaderEpoch, cut });
   }
 
-  /**
-   * Deletes the records below an offset, or below the high watermark for -1, and returns the
-   * offset. Refuses like `checkLeader`, and with OFFSET_OUT_OF_RANGE above the high watermark.
-   */
+  /** Like `truncateFully`, with a `cut` that replaces the whole log. */
+  async replaceLog(cut: () => Promise<void>, leaderEpoch?: number): Promise<void> {
+    await truncate(this.#core, { offset: 0, leaderEpoch, cut });
+  }
+
+  /** As the function of this name in `writing/removal.ts`. */
   deleteRecordsBefore(offset: number): number {
     return deleteRecordsBefore(this.#core, offset);
   }
@@ -390,7 +389,7 @@ export class Partition {
    * none. Fault if the disk fails.
    */
   retain(): Promise<void> | undefined {
-    return retain(this.#core, isFull(this.directory));
+    return this.tiering?.retain() ?? retain(this.#core, isFull(this.directory));
   }
 
   /** Rolls the last segment if compaction, which leaves it out, has waited for it for too long. */

@@ -188,7 +188,7 @@ export class Partitions {
     const { topicId, partition, directory } = owned;
     if (!this.#isHealthy(owned) || this.offline.has(owned)) return false;
     if (owned.log.tasks.isRewriting || this.moves.has(owned)) return false;
-    if (owned.mobility.isCommitBlocked) return false;
+    if (owned.mobility.isCommitBlocked || owned.tiering?.isMovable === false) return false;
     const cluster = this.#reconciler.image;
     const image = cluster.topics.get(topicId)?.partitions[partition];
     if (image === undefined) return false;

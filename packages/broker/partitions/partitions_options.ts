@@ -2,6 +2,7 @@
 
 import type { NodeId, PartitionRef, Random, Uuid } from "@odradek/base";
 import type { OpenContext } from "@odradek/log";
+import type { PartitionImage } from "@odradek/metadata";
 import type { FsyncPolicy, ResolvedConfig } from "@odradek/metadata/configs/mod";
 import type { UsageTable } from "@odradek/network";
 import type { AuditTrail } from "@odradek/network/audit/event";
@@ -41,6 +42,15 @@ export interface PartitionsOptions {
   readonly placed?: (replica: PartitionRef & { readonly topic: string }, directoryId: Uuid) => void;
   /** Answers what leaders and followers ask of the other brokers. Absent: there are none. */
   readonly cluster?: ReplicaCluster;
+  /** Returns undefined on a broker without tiered storage. */
+  readonly tiering?: () => PartitionTiering | undefined;
+}
+
+export interface PartitionTiering {
+  /** Returns the metadata to follow. It has no leader while this one must check the store. */
+  admit(partition: Partition, image: PartitionImage): PartitionImage;
+  /** Called in the turn in which the partition's log was configured. */
+  reconfigured(partition: Partition): void;
 }
 
 /** Called with each partition that is opened, has new metadata, or is not used any more. */

@@ -160,7 +160,7 @@ export class Reconciler {
       // `OfflineReplicas` retries a replica that could not be opened.
       if (known === undefined) return [];
       const { leaderEpoch } = known;
-      known.follow(image);
+      known.follow(this.#options.tiering?.()?.admit(known, image) ?? image);
       if (known.isLeader && image.leaderEpoch !== leaderEpoch) this.leadershipsBegun++;
       this.#options.follower?.follow(known);
       this.offline.follow(known, image);
@@ -224,6 +224,7 @@ export class Reconciler {
       partition.config = this.#configs.of(this.#image, partition.topic);
       const cancellation = partition.log.configure(this.#configs.logOf(partition.config));
       if (cancellation !== undefined) cancellations.push(cancellation);
+      this.#options.tiering?.()?.reconfigured(partition);
     });
     return cancellations;
   }

@@ -6,6 +6,8 @@ import { offsetsKey } from "@odradek/log";
 import { type ClusterImage, EMPTY_IMAGE, shareVersion } from "@odradek/metadata";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
 import { NodeBounds, type NodeRoute } from "@odradek/network";
+import type { TieredStorage } from "@odradek/tiered/contract";
+import type { BrokerLinks } from "../broker_links.ts";
 import type { ControllerLink } from "../controller_link.ts";
 import type { PartitionTotals } from "../figures/reactor_figures.ts";
 import { shareGroupConfig } from "../groups/share/config.ts";
@@ -26,6 +28,7 @@ import { Scrubber } from "../scrubbing/scrubber.ts";
 import type { DeadLetterQueue } from "../share/dead_letters.ts";
 import { QuietLog } from "../share/quiet_log.ts";
 import type { ShareStateClient } from "../share/state.ts";
+import type { Tiering } from "../tiering/tiering.ts";
 import type { ReleasedPartition } from "./moves/service.ts";
 import type { ReactorOptions } from "./reactor_options.ts";
 
@@ -39,6 +42,7 @@ export interface DataPlaneOptions {
   readonly owns: (topicId: Uuid, partition: number) => boolean;
   /** Whether this reactor has the partitions of all others. */
   readonly isGathered: () => boolean;
+  readonly links: BrokerLinks;
   readonly controller: ControllerLink;
   /** How transactions are confirmed that records join. */
   readonly transactions: TransactionEntryOptions;
@@ -49,6 +53,13 @@ export interface DataPlaneOptions {
 }
 
 type Warn = (message: string, error: unknown) => void;
+
+let tieringModule: { readonly Tiering: typeof Tiering } | undefined;
+
+/** A simulation calls this in advance, because an import does not run in simulated time. */
+export async function loadTiering(): Promise<NonNullable<typeof tieringModule>> {
+  return (tieringModule ??= await import("../tiering/tiering.ts"));
+}
 
 export class DataPlane {
   readonly partitions: Partitions;
@@ -63,6 +74,7 @@ export class DataPlane {
   readonly #scrubber: Scrubber;
   #image: ClusterImage = EMPTY_IMAGE;
   readonly #guard: ReplicaGuard;
+  #tiering: Tiering | undefined;
 
   constructor(options: DataPlaneOptions) {
     this.#options = options;
@@ -130,7 +142,26 @@ export class DataPlane {
 
   #follow(partition: Partition): void {
     this.#options.follower.follow(partition);
+    this.#tiering?.follow(partition);
     this.#replication.follow(partition);
+  }
+
+  async #makeTiering(storage: TieredStorage): Promise<Tiering> {
+    const { reactor, config, links } = this.#options;
+    const loaded = await loadTiering();
+    return new loaded.Tiering({
+      nodeId: reactor.broker.node.nodeId,
+      brokerEpoch: reactor.shared.brokerEpoch,
+      directories: reactor.broker.directories,
+      config,
+      storage,
+      links,
+      clock: reactor.ports.clock,
+      logger: reactor.diagnostics.logger,
+      isIncomplete: (replica) => this.#guard.foundIncomplete(replica),
+      failed: (partition, fault) => this.partitions.failed(partition, fault, "maintenance"),
+      damaged: (partition) => this.#scrubber.suspect(partition),
+    });
   }
 
   #replicate(warn: Warn): Replication {
@@ -232,6 +263,7 @@ export class DataPlane {
         drops: shared.drops,
         usage: (shared.bounds ?? NodeBounds.of()).usage,
         follower: { follow: (partition) => this.#follow(partition) },
+        tiering: () => this.#tiering,
         cluster: this.#replication.cluster,
         placed: (partition, directoryId) => this.#guard.placed(partition, directoryId),
       },
@@ -241,6 +273,9 @@ export class DataPlane {
 
   /** After the settings of the same image have become the newest. */
   async apply(image: ClusterImage): Promise<void> {
+    const { tiered } = this.#options.reactor.ports;
+    if (tiered !== undefined) this.#tiering ??= await this.#makeTiering(tiered);
+    this.#tiering?.configure();
     const hasNewConfigs = image.configs !== this.#image.configs;
     this.#image = image;
     this.#upkeep.configured();
@@ -258,7 +293,9 @@ export class DataPlane {
   release(partition: Partition): ReleasedPartition | undefined {
     // Releasing the partition drops its share partitions.
     const shares = this.shares.handOver(partition);
+    this.#tiering?.release(partition);
     const handover = this.partitions.release(partition);
+    if (handover === undefined) this.#tiering?.follow(partition);
     const verifiedUntilMs = this.#scrubber.verifiedUntilMs(partition);
     return handover && { handover, verifiedUntilMs, shares };
   }
@@ -294,6 +331,7 @@ export class DataPlane {
 
   /** Closes the logs in order. */
   async stop(): Promise<void> {
+    this.#tiering?.stop();
     this.partitions.offline.stop();
     await this.#guard.stop();
     await Promise.all([this.#scrubber.stop(), this.#upkeep.stop(), this.#eviction.stop()]);

@@ -103,6 +103,7 @@ export class Reactor {
       config,
       owns,
       isGathered: () => this.isGathered,
+      links: this.#links,
       controller,
       transactions,
       shareState,

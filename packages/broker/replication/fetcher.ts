@@ -6,7 +6,7 @@
 
 import { type Address, Fault, type NodeId, type PartitionRef, reason, sleep } from "@odradek/base";
 import { cannotReach } from "@odradek/network";
-import type { ErrorName } from "@odradek/protocol/errors";
+import { type ErrorName, errorName } from "@odradek/protocol/errors";
 import { Refusal } from "@odradek/protocol/refusal";
 import { Malformed } from "@odradek/protocol/wire/malformed";
 import type { Partition } from "../partitions/partition.ts";
@@ -82,10 +82,10 @@ export class ReplicaFetcher {
     else this.#fetchAfter(syncing, this.#partitions.get(partition) as Followed);
   }
 
-  #fetchAfter(syncing: Promise<void>, followed: Followed): void {
+  #fetchAfter(work: Promise<void>, followed: Followed): void {
     followed.dueMs = Number.POSITIVE_INFINITY;
     this.#partitions.postpone(followed);
-    void syncing
+    void work
       .then(
         () => void (followed.dueMs = 0),
         (error: unknown) => this.#failed(followed, error),
@@ -220,6 +220,11 @@ export class ReplicaFetcher {
     answer: PartitionAnswer,
   ): Promise<void> | undefined {
     const { partition } = followed;
+    if (partition.tiering && errorName(answer.errorCode) === "OFFSET_MOVED_TO_TIERED_STORAGE") {
+      // The other partitions must not wait for the store.
+      this.#fetchAfter(partition.tiering.rebuild(followed.leaderEpoch), followed);
+      return undefined;
+    }
     const taken = (): void => {
       followed.isNear = isNear(partition, answer);
       followed.failures = 0;

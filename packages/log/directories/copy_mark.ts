@@ -7,9 +7,10 @@
 // The change time is not used: Kubernetes changes it for all files when it applies `fsGroup`.
 
 import type { Files } from "@odradek/base";
-import { HIGH_WATERMARK_FILE, readText } from "./checkpoints.ts";
+import { HIGH_WATERMARK_FILE, readText, replaceFile } from "./checkpoints.ts";
 
 const FILE = ".odradek_copy_mark";
+const FOUND_FILE = ".odradek_copy_found";
 
 /** The origin of a directory that was copied. */
 export interface DirectoryCopy {
@@ -26,6 +27,22 @@ export async function readCopyMark(files: Files, path: string): Promise<Director
   const [, marked, epoch] = /^(\S+) (-?\d+)\n$/.exec((await readText(files, file)) ?? "") ?? [];
   if (marked === undefined || isSameFile(marked, await files.fileId(file))) return undefined;
   return { stoppedEpoch: Number(epoch) };
+}
+
+/**
+ * Returns when the directory was last found to be a copy, in wall clock ms; undefined if never.
+ * `foundMs` records a new finding first, which outlasts `renewCopyMark`.
+ */
+export async function trackCopyTime(
+  files: Files,
+  path: string,
+  foundMs: number | undefined,
+): Promise<number | undefined> {
+  const file = `${path}/${FOUND_FILE}`;
+  if (foundMs !== undefined) await replaceFile(files, file, `${Math.ceil(foundMs)}\n`);
+  const text = await readText(files, file);
+  if (text === undefined) return undefined;
+  return /^\d{1,15}\n$/.test(text) ? Number(text) : Math.ceil(files.modifiedMs(file) ?? 1);
 }
 
 /** The birth time is 0 where the kernel, the C library or a sandbox does not report it. */

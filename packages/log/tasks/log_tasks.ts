@@ -12,12 +12,16 @@ interface TaskRules {
   readonly isInterruptible?: true;
   /** Whether it replaces segments. Such tasks run one at a time, and retention skips the log. */
   readonly isRewrite?: true;
+  /** Such tasks run one at a time, and not beside a rewrite. */
+  readonly isSerial?: true;
 }
 
 export type TaskKind =
   | "compaction"
   | "reindexing"
   | "verification"
+  | "upload"
+  | "local retention"
   | "repair"
   | "move"
   | "retention"
@@ -28,6 +32,9 @@ const RULES: Readonly<Record<TaskKind, TaskRules>> = {
   compaction: { isInterruptible: true, isRewrite: true },
   reindexing: { isInterruptible: true, isRewrite: true },
   verification: { isInterruptible: true },
+  // These two may replay the first segments, so neither may remove them under the other.
+  upload: { isInterruptible: true, isSerial: true },
+  "local retention": { isInterruptible: true, isSerial: true },
   // These two interrupt the others themselves.
   repair: {},
   move: {},
@@ -81,7 +88,7 @@ export class LogTasks {
     if (rules.isInterruptible && this.#interruptions > 0) {
       throw new TaskCancelled("the log is being changed");
     }
-    const previous = rules.isRewrite && this.#tasks.findLast(({ isRewrite }) => isRewrite);
+    const previous = takesTurns(rules) && this.#tasks.findLast(takesTurns);
     const controller = new AbortController();
     const { promise: ended, resolve } = Promise.withResolvers<void>();
     const task: Task = { ...rules, kind, controller, ended };
@@ -127,6 +134,10 @@ export class LogTasks {
     this.#isClosed = true;
     await cancelAll(this.#tasks, CLOSED);
   }
+}
+
+function takesTurns({ isRewrite, isSerial }: TaskRules): boolean {
+  return isRewrite ?? isSerial ?? false;
 }
 
 function cancelAll(tasks: readonly Task[], cause: string): Promise<unknown> | undefined {

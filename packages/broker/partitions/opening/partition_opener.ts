@@ -195,7 +195,7 @@ export class PartitionOpener {
     { cluster, topic, image }: AssignedReplica,
     opened: Pick<Partition, "directory" | "config" | "log">,
   ): void {
-    const { follower, placed } = this.#options;
+    const { follower, placed, tiering } = this.#options;
     const { table, offline } = this.#parts;
     const { directory } = opened;
     const { partition } = image;
@@ -213,7 +213,7 @@ export class PartitionOpener {
       traffic: owned.traffic,
       surroundings: this.#surroundings,
     });
-    added.follow(image);
+    added.follow(tiering?.()?.admit(added, image) ?? image);
     forgetFound(directory, added);
     table.add(added, owned);
     follower?.follow(added);

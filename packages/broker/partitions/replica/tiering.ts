@@ -54,7 +54,7 @@ export interface ReplicaTiering {
   /** False while a move to another reactor would lose state, or wait for the store. */
   readonly isMovable: boolean;
   status(): TieringStatus;
-  /** Applies local retention, without waiting for the store. Rejects with Fault of the disk. */
+  /** Applies local retention, and starts a leader's work on the store without waiting for it. */
   retain(): Promise<void>;
   /**
    * Raises a leader's log start offset as soon as the store has confirmed it, and wakes the

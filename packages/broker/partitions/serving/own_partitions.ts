@@ -176,11 +176,12 @@ export class OwnPartitions implements PartitionService {
   located(calls: readonly PartitionRef[]): Outcomes<LocatedAnswer> {
     return calls.map((call) =>
       attempt(() => {
-        const { directory, log, highWatermark } = this.#access.find(call);
+        const { directory, log, highWatermark, tiering } = this.#access.find(call);
         const lag = Math.max(0, highWatermark - log.endOffset);
         const future = this.#partitions.moves.futureOf(call);
         const located = { directoryId: directory.id, sizeBytes: log.sizeBytes, lag };
-        return future === undefined ? located : { ...located, future };
+        const tiered = tiering && { tiering: tiering.status() };
+        return { ...located, ...tiered, ...(future && { future }) };
       }),
     );
   }

@@ -1,8 +1,9 @@
 // Answers DeleteRecords requests, which delete the records below an offset. The answer waits until
-// all living followers have deleted them too.
+// all living followers have deleted them too, and for a tiered topic until the manifest has.
 
 import type { Clock } from "@odradek/base";
 import type { Partition } from "../partition.ts";
+import { uploadedEndOf } from "../replica/tiering.ts";
 import type { DeleteAnswer, DeleteCall, DeleteTerms, Outcomes } from "../service.ts";
 import { waitFor } from "../waiters.ts";
 import type { PartitionAccess } from "./partition_access.ts";
@@ -31,17 +32,22 @@ export class RecordDeletions {
     { offset }: DeleteCall,
     { timeoutMs }: DeleteTerms,
   ): Promise<DeleteAnswer> {
-    const { leaderEpoch } = partition;
+    const { leaderEpoch, tiering } = partition;
     const startOffset = partition.deleteRecordsBefore(offset);
-    const isLed = (): boolean => partition.isLeaderIn(leaderEpoch);
+    const withdraw = tiering?.requestStart(startOffset);
+    // The client must also retry if tiering is turned on or off meanwhile.
+    const isLed = (): boolean => partition.isLeaderIn(leaderEpoch) && partition.tiering === tiering;
+    // Until then, the manifest may still lower the log start offset.
+    const isConfirmed = (): boolean => !tiering || uploadedEndOf(partition) !== undefined;
     this.waiting++;
     const end = await waitFor({
       waitables: [partition],
-      isReady: () => !isLed() || partition.lowWatermark >= startOffset,
+      isReady: () => !isLed() || (isConfirmed() && partition.lowWatermark >= startOffset),
       timeoutMs,
       clock: this.#clock,
     });
     this.waiting--;
+    withdraw?.();
     if (!isLed()) throw this.#access.notLed(partition.topicId);
     return { lowWatermark: partition.lowWatermark, isLate: end !== "ready" };
   }

@@ -6,13 +6,17 @@ import { Refusal } from "@odradek/protocol/refusal";
 import { checkLeader } from "../replica/checks.ts";
 import type { PartitionCore } from "../core.ts";
 
-/** As `Partition.deleteRecordsBefore`. */
+/**
+ * Deletes the records below an offset, or below the high watermark for -1, and returns the offset.
+ * Rejects like `checkLeader`, and with OFFSET_OUT_OF_RANGE above the high watermark. A tiered log
+ * is left unchanged: pass the result to `ReplicaTiering.requestStart`.
+ */
 export function deleteRecordsBefore(core: PartitionCore, offset: number): number {
   checkLeader(core);
   const { highWatermark, log } = core;
   const wanted = offset === DELETE_TO_HIGH_WATERMARK ? highWatermark : offset;
   if (wanted < 0 || wanted > highWatermark) throw new Refusal("OFFSET_OUT_OF_RANGE");
-  if (wanted > log.logStartOffset) {
+  if (log.tier === undefined && wanted > log.logStartOffset) {
     log.advanceStart(wanted);
     core.wakeAll();
   }
@@ -55,13 +59,16 @@ function removeInTurn(core: PartitionCore): Promise<void> {
   return core.activity.writes.take(async () => {
     if (core.isGone) return;
     await core.log
-      .removeExpired(core.highWatermark, (deletion) => auditDeletion(core, deletion))
+      .removeExpired(core.highWatermark, (deletion) => auditDeletion(core.audit, core, deletion))
       .finally(() => core.wakeAll());
   });
 }
 
-function auditDeletion(core: PartitionCore, deletion: RetentionDeletion): void {
-  const { audit, topic: name, partition } = core;
+export function auditDeletion(
+  audit: PartitionCore["audit"],
+  { topic: name, partition }: Pick<PartitionCore, "topic" | "partition">,
+  deletion: RetentionDeletion,
+): void {
   const resources = [{ type: "Topic", name, partition, values: { ...deletion } }];
   audit?.record({ kind: "retention", api: "DeleteSegments", outcome: "success", resources });
 }

@@ -34,6 +34,8 @@ export const TIERED = table({
     "Whether credentials may come from the EC2 instance metadata service."),
   "odradek.tiered.delete.delay.ms": long(60_000, { min: 0, scope: "both" },
     "Time, in ms, for which unused objects are kept, so that requests in flight can finish."),
+  "odradek.tiered.copies.confirmed.until.ms": long(0, { min: 0, scope: "both" },
+    "Log directories found to be copies after this time, in Unix ms, keep the store read-only."),
   "log.local.retention.ms": long(-2, { min: -2, scope: "both" },
     "Local retention time, in ms, of tiered topics; -2: log.retention.ms."),
   "log.local.retention.bytes": long(-2, { min: -2, scope: "both" },
