@@ -21,6 +21,7 @@ import { prepare } from "@odradek/node/prepare";
 import { type UntilOffline, watchDisks } from "@odradek/node/volumes/failed_disks";
 import { THREAD_STALL_MS } from "@odradek/node/watchdog/watchdog";
 import { VoterSet } from "@odradek/raft";
+import type { TieredStorage } from "@odradek/tiered/contract";
 import { oneOf } from "../workload/chances.ts";
 import type { Program } from "../world/machine.ts";
 import type { Process } from "../world/process.ts";
@@ -39,6 +40,8 @@ export interface NodeOptions {
   /** Told of the metadata as well. */
   readonly follower?: MetadataFollower;
   readonly onRelease?: OnRelease;
+  /** Starts the storage service of a process. Absent: the node has no tiered storage. */
+  readonly tiered?: ((process: Process, logger: Logger) => TieredStorage) | undefined;
   /** Called before the start. On a slow disk a broker can lead before its start has resolved. */
   readonly starting?: (partitions: SimulatedNode["partitions"]) => void;
   /** Only what belongs to the control plane: its broker has no partitions. */
@@ -99,7 +102,7 @@ export async function startNode(process: Process, options: NodeOptions): Promise
     begin: (main) =>
       new OneThread({
         ...parts,
-        ports: { ...portsOf(quorum, ports), jobs: inlineJobs(files, clock) },
+        ports: portsOf(quorum, ports, options.tiered?.(process, logger)),
         reactors,
         // Hot calls must work over both.
         rings: reactors > 1 && random.below(2) === 0 ? ringsOf(process) : undefined,
@@ -154,8 +157,8 @@ function hostOf({ clock, isDeviceHung }: Process): WatchdogHost {
   };
 }
 
-function portsOf({ clock, transport }: SimulatedThread, ports: NodePorts): NodePorts {
-  return { ...ports, clock, transport };
+function portsOf({ clock, transport }: SimulatedThread, ports: NodePorts, tiered?: TieredStorage) {
+  return { ...ports, clock, transport, jobs: inlineJobs(ports.files, ports.clock), tiered };
 }
 
 /** Rings join two reactors, so they must not use the clock of the quorum's thread. */

@@ -4,7 +4,7 @@ import type { Partition } from "@odradek/broker/partitions/partition";
 import { Cluster } from "@odradek/client";
 import type { MetadataFollower } from "@odradek/controller/controller";
 import * as assert from "uvu/assert";
-import type { SimulatedNode } from "../node/composition.ts";
+import type { NodeOptions, SimulatedNode } from "../node/composition.ts";
 import { NodeSet } from "../node/node_set.ts";
 import type { Properties } from "../node/properties.ts";
 import type { Machine } from "../world/machine.ts";
@@ -22,6 +22,7 @@ export interface ClusterShape {
   readonly settingsOf?: (id: number) => Properties;
   /** Receives the committed metadata of every controller, again after each restart. */
   readonly follower?: MetadataFollower;
+  readonly tieredOf?: (broker: number) => NodeOptions["tiered"];
 }
 
 export class ScriptedCluster {
@@ -32,11 +33,8 @@ export class ScriptedCluster {
   readonly details: string[] = [];
   readonly #nodes: NodeSet;
 
-  constructor(
-    seed: number,
-    settings: Properties,
-    { brokers = BROKERS, controllers = [CONTROLLER], settingsOf, follower }: ClusterShape = {},
-  ) {
+  constructor(seed: number, settings: Properties, shape: ClusterShape = {}) {
+    const { brokers = BROKERS, controllers = [CONTROLLER], settingsOf, follower, tieredOf } = shape;
     const world = new World(seed, (line) => this.lines.push(line));
     this.world = world;
     const detail = (line: unknown): void => void this.details.push(String(line));
@@ -45,7 +43,8 @@ export class ScriptedCluster {
       brokers,
       controllers,
       propertiesOf: (id) => ({ ...timeouts, ...settings, ...settingsOf?.(id) }),
-      hooksOf: (id) => (controllers.includes(id) && follower !== undefined ? { follower } : {}),
+      hooksOf: (id) =>
+        controllers.includes(id) ? { ...(follower && { follower }) } : { tiered: tieredOf?.(id) },
       logger: { info: detail, debug: detail },
     });
   }
