@@ -2,11 +2,12 @@
 // it throws, exceeds its heap or stops responding, it is restarted and the broker is unaffected.
 
 import { type MessagePort, Worker } from "node:worker_threads";
-import { type Clock, Fault, reason, sleep, systemClock, unlessAborted } from "@odradek/base";
+import { type Clock, reason, systemClock, unlessAborted } from "@odradek/base";
 import type { AppMetric } from "@odradek/http";
 import { type ClusterImage, EMPTY_IMAGE } from "@odradek/metadata";
 import { type Logger, type PortCalls, portCalls } from "@odradek/network";
 import { threadHeapMb } from "../resources.ts";
+import { briefly, failureSignal, pingUntilSilent, restartUntilStopped } from "../supervision.ts";
 import { accessDelta } from "./access/access_image.ts";
 import type { ServicePort } from "./service_port.ts";
 import type { ConfiguredService } from "./services.ts";
@@ -25,13 +26,6 @@ export interface ServiceSupervisorOptions {
 }
 
 const MEMORY_SHARE = 1 / 3;
-const BACKOFF_MS_MIN = 500;
-const BACKOFF_MS_MAX = 30_000;
-const PING_INTERVAL_MS = 10_000;
-/** Counted in pings, not in time, so that a suspended machine does not look like a hung thread. */
-const MISSED_PINGS_MAX = 6;
-/** A thread gets this long to close its application, and to report its metrics. */
-const RESPONSE_MS_MAX = 1000;
 
 export class ServiceSupervisor {
   /** The number of times that the thread has failed. */
@@ -71,7 +65,7 @@ export class ServiceSupervisor {
 
   /** Undefined: there is no thread, or it is too busy to respond. */
   async metrics(): Promise<readonly AppMetric[] | undefined> {
-    return await this.#askBriefly<readonly AppMetric[]>("appMetrics");
+    return await briefly(this.#calls?.ask<readonly AppMetric[]>("appMetrics"));
   }
 
   async stop(): Promise<void> {
@@ -81,20 +75,16 @@ export class ServiceSupervisor {
 
   async #supervise(): Promise<void> {
     const { service, port, logger } = this.#options;
-    const { signal } = this.#stopping;
-    let backoffMs = BACKOFF_MS_MIN;
-    while (!signal.aborted) {
-      const beganMs = this.#clock.monotonic();
-      const err = await this.#runThread().catch((error: unknown) => error);
-      if (signal.aborted) break;
-      this.failures++;
-      if (this.#clock.monotonic() - beganMs > 2 * BACKOFF_MS_MAX) backoffMs = BACKOFF_MS_MIN;
-      logger.error({ err }, `The ${service.name} has failed and will restart: ${reason(err)}`);
-      // Clients are refused during the backoff, so they fail over to another node.
-      port.close();
-      await sleep(this.#clock, backoffMs, signal).catch(() => undefined);
-      backoffMs = Math.min(2 * backoffMs, BACKOFF_MS_MAX);
-    }
+    await restartUntilStopped(() => this.#runThread(), {
+      clock: this.#clock,
+      signal: this.#stopping.signal,
+      failed: (err) => {
+        this.failures++;
+        logger.error({ err }, `The ${service.name} has failed and will restart: ${reason(err)}`);
+        // Clients are refused during the backoff, so they fail over to another node.
+        port.close();
+      },
+    });
     port.close();
   }
 
@@ -107,13 +97,7 @@ export class ServiceSupervisor {
     const resourceLimits = { maxOldGenerationSizeMb: threadHeapMb(service.heapMb, MEMORY_SHARE) };
     const worker = new Worker(entry, { name: service.name, workerData: data, resourceLimits });
     const calls = portCalls(worker, { ...main });
-    const failed = new AbortController();
-    const fail = (error: Error): void => {
-      calls.fail(error);
-      failed.abort(error);
-    };
-    worker.on("error", fail);
-    worker.on("exit", (code) => fail(new Error(`its thread exited with status ${code}`)));
+    const failed = failureSignal(worker, calls);
     this.#calls = calls;
     this.#sent = EMPTY_IMAGE;
     try {
@@ -123,37 +107,16 @@ export class ServiceSupervisor {
       await port.handOver((handed) =>
         calls.ask("serve", handed, [handed.server, ...handed.accepted]),
       );
-      await this.#watch(calls, AbortSignal.any([signal, failed.signal]));
+      await pingUntilSilent(calls, this.#clock, AbortSignal.any([signal, failed]));
     } finally {
-      if (signal.aborted) await this.#askBriefly("close");
+      if (signal.aborted) await briefly(calls.ask("close"));
       this.#calls = undefined;
       await worker.terminate();
     }
   }
 
-  async #watch(calls: PortCalls, signal: AbortSignal): Promise<never> {
-    let missed = 0;
-    while (missed < MISSED_PINGS_MAX) {
-      missed++;
-      calls.ask("ping").then(
-        () => (missed = 0),
-        () => undefined,
-      );
-      await sleep(this.#clock, PING_INTERVAL_MS, signal);
-    }
-    const seconds = (MISSED_PINGS_MAX * PING_INTERVAL_MS) / 1000;
-    throw new Fault("process", `its thread has not responded for ${seconds} s`);
-  }
-
   /** A failed call needs no handling: `#supervise` restarts the thread. */
   #notify(name: string, argument: unknown, transfer?: readonly object[]): void {
     this.#calls?.ask(name, argument, transfer).catch(() => undefined);
-  }
-
-  async #askBriefly<Result>(name: string): Promise<Result | undefined> {
-    const response = this.#calls?.ask<Result>(name);
-    if (response === undefined) return undefined;
-    const timeout = AbortSignal.timeout(RESPONSE_MS_MAX);
-    return await unlessAborted(response, timeout).catch(() => undefined);
   }
 }
