@@ -49,6 +49,7 @@ import { jobClient } from "./reactors/jobs/client.ts";
 import { EndsReader, EndsWriter } from "./reactors/lending/ends_board.ts";
 import { ReactorLink } from "./reactors/link/link.ts";
 import { shareWindows } from "./reactors/link/shared_windows.ts";
+import type { StorageLink } from "./reactors/link/storage_link.ts";
 import { RingPolling } from "./reactors/ring/polling.ts";
 import { portLink } from "./reactors/ring/port_link.ts";
 import { LoadBoard, type LoadTotals } from "./reactors/moves/load_board.ts";
@@ -64,6 +65,8 @@ export interface ReactorThreadOptions {
   /** As `ReactorOptions.initialCount`. */
   readonly initialCount: number;
   readonly sources: NodeConfigSources;
+  /** Whether the node has a storage thread. */
+  readonly isTiered: boolean;
   readonly clusterId: string;
   readonly incarnationId: Uuid;
   readonly directories: readonly LogDirectory[];
@@ -125,14 +128,13 @@ function reactorTransport(warn: (message: string) => void): ReturnType<typeof na
   return nativeTransport({ limitUnsent, duplicate, tuning, tls: nativeTls(warn) });
 }
 
-function host({ metadata, ...data }: ReactorThreadOptions): void {
+function host({ metadata, ...data }: ReactorThreadOptions, storage?: StorageLink): void {
   const { index, initialCount, directories, clusterId } = data;
   const { node } = readNodeConfig(data.sources, (texts) => main.ask("lookUp", texts));
   const links = linkAll(data.links);
   const others = links.filter((link) => link !== undefined);
-  const clock = systemClock;
+  const [clock, logger] = [systemClock, createLogger(data.logging)];
   const counters = new ThreadCounters(data.counters);
-  const logger = createLogger(data.logging);
   tuneThread((message) => logger.warn(message));
   const loads = new LoadBoard(data.loads, clock);
   const usage = { syncMs: 0, isGathered: (): boolean => reactor.isGathered };
@@ -151,6 +153,7 @@ function host({ metadata, ...data }: ReactorThreadOptions): void {
       jobs: disks.jobs(jobClient(data.watched, (batch) => main.ask("runJobs", batch))),
       transport: reactorTransport((message) => logger.warn(message)),
       lookup: lookupAddress,
+      tiered: storage?.client,
     },
     main: mainThread(data, () => main),
     shared: { ...sharedWithAll(data), loads: () => loads.read(initialCount) },
@@ -173,16 +176,21 @@ function host({ metadata, ...data }: ReactorThreadOptions): void {
       rest.cancel();
       await handle.stop();
       pulse.cancel();
-      for (const link of others) link.close();
-      data.feed.close();
-      data.controller.close();
+      for (const link of [...others, data.feed, data.controller]) link.close();
     },
     saveCodeCache,
     bugs: () => reactor.bugs,
     serveRegistry: (port: MessagePort) => serveRegistry(reactor.registryLink, port),
+    connectStorage: (port: MessagePort) => storage?.connect(port),
   });
   // This needs `main`, which resolves the references in dynamic configs.
   if (metadata !== undefined) reactor.startFrom(stateOfClone(metadata));
+}
+
+/** During the import, `parentPort` has no listener, so it queues the main thread's calls. */
+async function hostWithStorage(data: ReactorThreadOptions): Promise<void> {
+  const { storageLink } = await import("./reactors/link/storage_link.ts");
+  host(data, storageLink(systemClock));
 }
 
 function mainThread({ controller }: ReactorThreadOptions, main: () => PortCalls): MainThread {
@@ -306,6 +314,7 @@ function feed(reactor: Reactor, message: FeedMessage): void {
 assert(parentPort !== null, "A reactor's host runs on a thread of its own");
 // The thread is there before anybody knows what it is to do; null: nothing, and it ends.
 parentPort.once("message", (data: ReactorThreadOptions | null) => {
-  if (data !== null) host(data);
+  if (data?.isTiered) void hostWithStorage(data);
+  else if (data !== null) host(data);
 });
 parentPort.postMessage({ loadedVersion: VERSION });

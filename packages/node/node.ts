@@ -16,6 +16,7 @@ import {
   type NodeConfigSources,
   readNodeConfig,
 } from "@odradek/metadata/configs/mod";
+import { readObjectStore } from "@odradek/metadata/configs/node/object_store";
 import { securityNearMisses } from "@odradek/metadata/configs/security/near_misses";
 import {
   collectAtRest,
@@ -50,7 +51,8 @@ import { type ReactorRings, reactorRings } from "./reactor_ways.ts";
 import { keepLastWords, keepStop, keepUncaught } from "./report/last_words.ts";
 import { type NodeReports, reportsOf } from "./report/node_reports.ts";
 import { logDescriptorsMax } from "./resources.ts";
-import { startThreads, threadNames, type ThreadsOptions } from "./threads.ts";
+import { startThreads, threadNames, type Threads, type ThreadsOptions } from "./threads.ts";
+import type { NodeStorage } from "./tiered/node_storage.ts";
 import { type Told, toldOf } from "./told.ts";
 import { exitDespiteBlockedThreads, systemHost } from "./watchdog/system_host.ts";
 import { THREAD_STALL_MS } from "./watchdog/watchdog.ts";
@@ -78,6 +80,8 @@ export interface RunningNode {
   readonly httpAddresses: ReadonlyMap<string, string>;
   stop(): Promise<void>;
 }
+
+const STORAGE_THREAD = "tiered-storage";
 
 /** Makes all paths absolute, since Node grants permissions by absolute paths. */
 function withAbsolutePaths(node: NodeConfig): NodeConfig {
@@ -209,6 +213,19 @@ async function bindServices(
   return await HttpServices.bind(services, { ...options, node });
 }
 
+/** Undefined: tiered storage is off, and the node does not load its modules. */
+async function loadStorage(
+  { config }: NodeConfig,
+  { clusterId }: Prepared,
+  { logging, logger }: Configured,
+): Promise<((threads: Threads) => NodeStorage) | undefined> {
+  const store = readObjectStore(config);
+  if (store === undefined) return undefined;
+  const { startNodeStorage } = await import("./tiered/node_storage.ts");
+  const settings = { store, clusterId, logging: { ...logging, thread: STORAGE_THREAD } };
+  return (threads) => startNodeStorage({ ...settings, config, threads, logger });
+}
+
 interface Starting extends Configured {
   readonly services: HttpServices | undefined;
   readonly ports: NodePorts;
@@ -225,7 +242,9 @@ async function startParts(
   const brokerEpoch = BrokerEpoch.none();
   const rings = reactorRings(starting.reactors);
   const jobs = pooledJobs({ threadsMax: node.config.value("num.recovery.threads.per.data.dir") });
-  const threading = { prepared, starting, brokerEpoch, rings, jobs };
+  const startStorage = await loadStorage(node, prepared, starting);
+  const isTiered = startStorage !== undefined;
+  const threading = { prepared, starting, brokerEpoch, rings, jobs, isTiered };
   const { broker, threads, watchdog, start, stop } = composeNode({
     ...starting,
     node,
@@ -236,6 +255,8 @@ async function startParts(
     host: systemHost(prepared.places, rings),
     begin: (main) => startThreads(threadsOptions({ ...threading, main })),
   });
+  const storage = startStorage?.(threads);
+  if (storage !== undefined) metrics.include(storage);
   metrics.watch(watchdog);
   exitDespiteBlockedThreads(watchdog);
   // More threads may have started than there is work for: the first reactor always does.
@@ -244,10 +265,13 @@ async function startParts(
     watchDisks(broker, { node, prepared, halted: starting.halted });
     metrics.tellOf(toldParts({ node, broker, threads, prepared, files, logger }));
   }
-  await start();
+  await start().catch(async (error: unknown) => {
+    await storage?.stop();
+    throw error;
+  });
   if (broker !== undefined && services !== undefined) {
     services.start({ broker, threads });
-    metrics.includeHttp(services);
+    metrics.include(services);
   }
   // Cached code is valid only under the V8 flags with which it was stored.
   await threads.saveCodeCaches();
@@ -262,6 +286,7 @@ async function startParts(
       tuned[Symbol.dispose]();
       await services?.close();
       await stop();
+      await storage?.stop();
       // A thread cannot be joined while one of its system calls is blocked.
       if (!watchdog.mayBeBlocked) await threads.end();
     },
@@ -281,8 +306,9 @@ function loggingOf(
   const { nodeId, logging, metadataLogDir } = node;
   const format: LogFormat = logging.format ?? (isTerminal ? "text" : "json");
   const kept = KeptLog.stateIn(metadataLogDir);
+  const storage = readObjectStore(node.config) === undefined ? [] : [STORAGE_THREAD];
   const levels = LogLevels.of(
-    [...threadNames(reactors), ...configuredServices(node).map(({ name }) => name)],
+    [...threadNames(reactors), ...storage, ...configuredServices(node).map(({ name }) => name)],
     logging.rootLevel ?? (isTerminal ? "warn" : "info"),
   );
   if (isTerminal && logging.rootLevel === undefined) levels.set(AUDIT_LOGGER, "info");
@@ -304,17 +330,19 @@ interface Threading {
   readonly brokerEpoch: BrokerEpoch;
   readonly rings: ReactorRings;
   readonly jobs: PooledJobs;
+  readonly isTiered: boolean;
   readonly main: MainCalls;
 }
 
 function threadsOptions(threading: Threading): ThreadsOptions {
-  const { prepared, starting, brokerEpoch, rings, jobs, main } = threading;
+  const { prepared, starting, brokerEpoch, rings, jobs, isTiered, main } = threading;
   const { clusterId, incarnationId, places, opened, watched } = prepared;
   const { hosts, sources, reactors, bounds, gauges, progress, counters, logging } = starting;
   const { directory: { path, directoryId }, wasClean } = opened.metadata;
   const own = { sources, clusterId, watched };
   const initialCount = progress.reactorsInUse;
   const descriptorsMax = logDescriptorsMax(reactors);
+  const directories = opened.logs;
   return {
     hosts,
     reactors,
@@ -329,7 +357,7 @@ function threadsOptions(threading: Threading): ThreadsOptions {
       bounds: bounds.controller.memory,
       gauges: gauges.memory,
     },
-    reactor: { ...own, incarnationId, directories: opened.logs, descriptorsMax, initialCount },
+    reactor: { ...own, incarnationId, directories, descriptorsMax, initialCount, isTiered },
     shared: {
       memoryBytes: memoryBytes(),
       progress: progress.memory,

@@ -57,6 +57,8 @@ export interface ThreadsOptions {
 export interface ReactorThread extends ReactorHandle, ToldReactor {
   /** Transfers a port whose other end belongs to the schema registry's thread. */
   serveRegistry(port: MessagePort): Promise<void>;
+  /** Transfers a port whose other end belongs to the storage thread. */
+  connectStorage(port: MessagePort): Promise<void>;
   saveCodeCache(): Promise<void>;
 }
 
@@ -66,6 +68,8 @@ export interface Threads extends NodeThreads {
   readonly reactorCount: number;
   /** Takes one port for each reactor. A spare reactor gets its port when it starts. */
   serveRegistry(ports: readonly MessagePort[]): Promise<void>;
+  /** As `serveRegistry`, for the storage thread. */
+  connectStorage(ports: readonly MessagePort[]): Promise<void>;
   /** Stores the compiled code of each kind of thread for the next start. */
   saveCodeCaches(): Promise<void>;
   /** Ends all threads. Stop them before. */
@@ -96,7 +100,8 @@ export function startThreads(options: ThreadsOptions): Threads {
   });
   const startReactor = reactorStarter(options, { workers, ways, feeds, fed });
   const reactors = Array.from({ length: initialCount }, (_, index) => startReactor(index));
-  let registryPorts: readonly MessagePort[] = [];
+  const registry = portDistributor(reactors, "serveRegistry");
+  const storage = portDistributor(reactors, "connectStorage");
   const own = ways[count]?.port1;
   const connectController = own && portConnector(own);
   return {
@@ -110,18 +115,13 @@ export function startThreads(options: ThreadsOptions): Threads {
       },
       create: (metadata) => {
         for (let index = initialCount; index < count; index++) {
-          const [reactor, port] = [startReactor(index, metadata), registryPorts[index]];
-          reactors.push(reactor);
-          // The port has closed if the registry's thread has exited. Its successor sends new ones.
-          if (port !== undefined) reactor.serveRegistry(port).catch(() => undefined);
+          reactors.push(startReactor(index, metadata));
+          for (const ports of [registry, storage]) ports.sendToSpare(index);
         }
       },
     },
-    serveRegistry: async (ports) => {
-      for (const port of registryPorts.slice(reactors.length)) port.close();
-      registryPorts = ports;
-      await Promise.all(ports.map((port, index) => reactors[index]?.serveRegistry(port)));
-    },
+    serveRegistry: registry.distribute,
+    connectStorage: storage.distribute,
     connectController: async () => {
       assert(connectController !== undefined, "Only a broker asks the controller");
       return connectController();
@@ -131,6 +131,26 @@ export function startThreads(options: ThreadsOptions): Threads {
     end: async () => {
       for (const { port1 } of [...ways, ...feeds]) port1.close();
       await options.hosts.end();
+    },
+  };
+}
+
+/** Gives each reactor its port to a restartable thread, and keeps those of the spare reactors. */
+function portDistributor(
+  reactors: readonly ReactorThread[],
+  call: "serveRegistry" | "connectStorage",
+) {
+  let current: readonly MessagePort[] = [];
+  return {
+    distribute: async (ports: readonly MessagePort[]): Promise<void> => {
+      for (const port of current.slice(reactors.length)) port.close();
+      current = ports;
+      await Promise.all(ports.map((port, index) => reactors[index]?.[call](port)));
+    },
+    sendToSpare: (index: number): void => {
+      const port = current[index];
+      // The port has closed if its thread has exited. The successor sends new ones.
+      if (port !== undefined) reactors[index]?.[call](port).catch(() => undefined);
     },
   };
 }
@@ -242,6 +262,7 @@ function reactorHandle(
     stopListening: () => calls.ask("stopListening"),
     saveCodeCache: () => calls.ask("saveCodeCache"),
     serveRegistry: async (port) => await calls.ask("serveRegistry", port, [port]),
+    connectStorage: async (port) => await calls.ask("connectStorage", port, [port]),
     stop,
   };
 }

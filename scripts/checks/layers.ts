@@ -127,7 +127,7 @@ const DRIVERS: readonly RegExp[] = [
   /^packages\/kafkajs\/(connection\/transport|types\/kafka)\.ts$/,
   /^packages\/network\/security\/tls\/(handshake|material|tls_stream)\.ts$/,
   /^packages\/network\/security\/tls\/validation\/trial_handshake\.ts$/,
-  /^packages\/broker\/reactors\/(jobs|calls)\.ts$/,
+  /^packages\/broker\/reactors\/(jobs|calls|link\/storage_link)\.ts$/,
   /^packages\/(broker|controller)\/main\.ts$/,
   /^packages\/protocol\/records\/compression\.ts$/,
   /^packages\/(node|cli|testing)\//,

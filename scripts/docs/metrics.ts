@@ -3,6 +3,8 @@
 import { connect } from "@odradek/client";
 import { certificateFamilies } from "@odradek/node/metrics/families/certificates";
 import { MetricsText } from "@odradek/node/metrics/metrics";
+import { tieredFamilies } from "@odradek/node/tiered/families";
+import { StorageCounters } from "@odradek/tiered/counters";
 import { eventually, until } from "../../test/harness/wait.ts";
 import { exerciseMetrics } from "../../test/integration/metrics_load.ts";
 import { table } from "./table.ts";
@@ -11,6 +13,7 @@ import { table } from "./table.ts";
 const SECTIONS = Object.entries({
   "Consumer groups and consumer lag": /_group_|consumergroup/,
   "Share groups": /share/,
+  "Tiered storage": /_tiered_|brokertopicmetrics_(build)?remote/,
   Throughput: /brokertopicmetrics/,
   Transactions: /transaction/,
   "KRaft quorum and controller": /raft|kafka_controller|failover/,
@@ -34,10 +37,12 @@ export async function metricTables(port: number): Promise<string[]> {
   await exerciseMetrics(cluster, port).finally(() => cluster.close());
   await eventually(() => get(port + 2, "subjects"));
   const tls = certificateFamilies(new Map([["", [{ expiryMs: 0, hasReloadFailed: false }]]]));
-  const tlsText = Buffer.concat(await new MetricsText().of(tls));
+  const storage = { ...new StorageCounters().snapshot(), cacheBytes: 0, isReadOnly: false };
+  const tiered = tieredFamilies({ partitions: [], storage, failures: 0 });
+  const optional = Buffer.concat(await new MetricsText().of([...tls, ...tiered]));
   const scrape = (path: string, expected: readonly RegExp[]) =>
     until(async () => {
-      const text = `${await get(port + 1, path)}${tlsText}`;
+      const text = `${await get(port + 1, path)}${optional}`;
       return expected.every((name) => name.test(text)) && text;
     });
   const families = (await scrape("metrics", LATE)).split("# HELP ").slice(1);
@@ -45,8 +50,8 @@ export async function metricTables(port: number): Promise<string[]> {
   const rows = families.map((text) => {
     const [, name = "", help = "", type = ""] = /^(\w+) (.*)\n# TYPE \w+ (\w+)/.exec(text) ?? [];
     const labels = new Set(text.match(/(?<=[{,])(?!le=)\w+(?==")/g));
-    // The load has no share group, so these have only their totals.
-    if (/brokertopicmetrics_\w+share/.test(name)) labels.add("topic");
+    // The load has no share group or tiered topic, so these have only their totals.
+    if (/brokertopicmetrics_\w*(share|remote)|upload_lag/.test(name)) labels.add("topic");
     const mark = small.includes(`TYPE ${name} `) ? "" : " *";
     return [`\`${name}\`${mark}`, type, [...labels].join(", "), help];
   });

@@ -29,6 +29,7 @@ export const ENTRIES: readonly string[] = [
   "node/report/inspection/metadata_log",
   "node/report/inspection/process_report",
   "node/report/inspection/replicas",
+  "node/tiered/main",
 ];
 
 /**

@@ -11,6 +11,7 @@ import * as assert from "uvu/assert";
 import { build, packageNames } from "../../scripts/packaging/build.ts";
 import { EXAMPLES } from "../../scripts/packaging/examples.ts";
 import { removeFolder, root, temporaryFolder } from "../harness/folders.ts";
+import { s3Config } from "../harness/minio.ts";
 import { freePort } from "../harness/ports.ts";
 import { checkCopiedExample, checkExampleInClone, installExamples } from "./examples.ts";
 import { CLIENT_PACKAGES, installProject } from "./packed.ts";
@@ -227,14 +228,17 @@ test("packages that were installed elsewhere start a node and stop it in order",
       `listeners=PLAINTEXT://127.0.0.1:${port}`,
       `log.dirs=${join(folder, "data")}`,
       "odradek.console.listener=127.0.0.1:0",
+      // The warning about this closed port shows that the storage thread has loaded the AWS SDK.
+      ...s3Config(`http://127.0.0.1:${await freePort()}`),
     ].flatMap((setting) => ["--override", setting]);
-    const env = { ...process.env, XDG_CACHE_HOME: join(folder, "cache") };
+    const own = { XDG_CACHE_HOME: join(folder, "cache"), AWS_EC2_METADATA_DISABLED: "true" };
+    const env = { ...process.env, ...own };
     const child = spawn(process.execPath, [bin, "start", ...overrides], { cwd: folder, env });
     let output = "";
     let checked: Promise<unknown> | undefined;
     child.stdout.on("data", (chunk: Buffer) => {
       output += chunk.toString();
-      if (!output.includes(" ready in ")) return;
+      if (!output.includes(" ready in ") || !output.includes("s3.endpoint.url")) return;
       // A second signal would end it at once.
       checked ??= checkConsole(consoleUrlOf(output), 1)
         .catch((error: unknown) => error)

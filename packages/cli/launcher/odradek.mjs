@@ -52,7 +52,9 @@ function main() {
     if (problem !== undefined) throw new Error(problem);
     // The main thread allocates little, so a larger young generation would only hold garbage.
     flags.push("--max-semi-space-size=2");
-    flags.push(...permissions([...logDirs(ofStart, process.env), cache]));
+    const storeRoot = values.get("rsm.config.storage.root");
+    const store = storeRoot ? [resolve(storeRoot)] : [];
+    flags.push(...permissions([...logDirs(ofStart, process.env), ...store, cache]));
     flags.push(...auditPermissions(values.get("odradek.audit.log.dir")));
   }
   const configuredReactors = ofStart === undefined ? "" : reactors(ofStart);

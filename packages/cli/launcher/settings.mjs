@@ -60,6 +60,7 @@ const OF_LAUNCHER = [
   "log.dir",
   "metadata.log.dir",
   "odradek.audit.log.dir",
+  "rsm.config.storage.root",
   "odradek.reactors",
   "odradek.metrics.listener",
 ];

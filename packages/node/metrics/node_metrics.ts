@@ -117,7 +117,7 @@ export class NodeMetrics {
   readonly #config: LiveConfig;
   #parts: ToldParts | undefined;
   #watchdog: Pick<Watchdog, "stalls" | "livenessFailures"> | undefined;
-  #http: { families(): Promise<Family[]> } | undefined;
+  readonly #optional: { families(): Promise<Family[]> }[] = [];
   #state: BrokerState = "starting";
 
   /** Starts the main thread's signs of life, which `close` ends. */
@@ -141,9 +141,9 @@ export class NodeMetrics {
     this.#watchdog = watchdog;
   }
 
-  /** Adds the metrics of the node's HTTP services. */
-  includeHttp(http: { families(): Promise<Family[]> }): void {
-    this.#http = http;
+  /** Adds the metrics of an optional part: the HTTP services or tiered storage. */
+  include(part: { families(): Promise<Family[]> }): void {
+    this.#optional.push(part);
   }
 
   /** Records the state of `odradek.metrics.tls.file`. */
@@ -248,7 +248,7 @@ export class NodeMetrics {
       ...auditFamilies(this.audit),
       ...this.#watchdog === undefined ? [] : stallFamilies(this.#watchdog.stalls),
       ...await this.#brokerFamilies(),
-      ...await this.#http?.families() ?? [],
+      ...(await Promise.all(this.#optional.map((part) => part.families()))).flat(),
       ...processFamilies(this.#descriptorsMax),
       ...await threadFamilies(threads, read),
     ];

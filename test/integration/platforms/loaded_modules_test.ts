@@ -14,7 +14,8 @@ const test = suite("loaded modules");
 const SOURCE_LAUNCHER = join(root, "packages/cli/launcher/odradek.mjs");
 const LIBRARIES = ["@node-rs/crc32", "koffi", "msgpackr", "pino"];
 const UNUSED = [
-  /\/packages\/(console|registry|serdes|kafkajs|testing)\//,
+  /\/packages\/(console|registry|serdes|kafkajs|testing|tiered)\//,
+  /\/packages\/(node\/tiered\/|broker\/reactors\/link\/storage_link)/,
   /\/packages\/schemas\/(?!wire\.ts)/,
   /\/packages\/operations\/(?!groups\/(lag|record_times)\.ts|input_limits\.ts)/,
   /\/packages\/client\/(admin|consumer|groups|producer|queue)\//,

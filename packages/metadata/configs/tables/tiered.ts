@@ -28,7 +28,7 @@ export const TIERED = table({
     "Prefix of all object keys, such as `kafka/`. It must be the same on all brokers."),
   "rsm.config.fetch.chunk.cache.size": long(134_217_728, { min: 16_777_216, internal: true },
     "Bytes of memory per broker for cached remote data."),
-  "rsm.config.fetch.chunk.cache.prefetch.max.size": int(33_554_432, { min: 0, internal: true },
+  "rsm.config.fetch.chunk.cache.prefetch.max.size": int(67_108_864, { min: 0, internal: true },
     "Maximum bytes that are downloaded ahead of one consumer."),
   "odradek.tiered.instance.metadata.enable": boolean(false, {},
     "Whether credentials may come from the EC2 instance metadata service."),

@@ -1,0 +1,53 @@
+// Tiered storage as the main thread sees it: its thread and its metrics. A node loads this module
+// only if the feature is enabled.
+
+import { moduleBeside, systemClock } from "@odradek/base";
+import type { NodeConfig } from "@odradek/metadata/configs/mod";
+import type { Logger } from "@odradek/network";
+import type { TieredPartitionStatus } from "@odradek/tiered";
+import type { Family } from "../metrics/family.ts";
+import { briefly } from "../supervision.ts";
+import type { Threads } from "../threads.ts";
+import { tieredFamilies } from "./families.ts";
+import type { StorageSettings } from "./messages.ts";
+import { StorageSupervisor } from "./supervisor.ts";
+
+export interface NodeStorageOptions extends Omit<StorageSettings, "tuning"> {
+  readonly config: NodeConfig["config"];
+  readonly threads: Pick<Threads, "reactors" | "reactorCount" | "connectStorage">;
+  readonly logger: Logger;
+}
+
+export interface NodeStorage {
+  families(): Promise<Family[]>;
+  stop(): Promise<void>;
+}
+
+export function startNodeStorage(options: NodeStorageOptions): NodeStorage {
+  const { config, threads, logger, ...settings } = options;
+  const tuning = {
+    cacheBytes: config.value("rsm.config.fetch.chunk.cache.size"),
+    readAheadBytes: config.value("rsm.config.fetch.chunk.cache.prefetch.max.size"),
+    deleteDelayMs: config.value("odradek.tiered.delete.delay.ms"),
+  };
+  const supervisor = new StorageSupervisor({
+    entry: moduleBeside(import.meta.url, "main"),
+    settings: { ...settings, tuning },
+    reactorCount: threads.reactorCount,
+    connect: threads.connectStorage,
+    clock: systemClock,
+    logger,
+  });
+  // A busy reactor keeps its last report: a lag that dropped to zero would reset an alert.
+  const reports: (readonly TieredPartitionStatus[])[] = [];
+  return {
+    families: async () => {
+      const updates = threads.reactors.map(async (reactor, i) => {
+        reports[i] = (await briefly(reactor.tieredPartitions())) ?? reports[i] ?? [];
+      });
+      const [storage] = await Promise.all([supervisor.metrics(), ...updates]);
+      return tieredFamilies({ partitions: reports.flat(), storage, failures: supervisor.failures });
+    },
+    stop: () => supervisor.stop(),
+  };
+}
