@@ -22,6 +22,8 @@ export interface Lease {
    * lease has ended, so they must be committed, or go to a follower, which verifies each batch.
    */
   isZeroCopy?: boolean;
+  /** Whether the bytes are in no file or cache, and so count as the memory of a response. */
+  isBuffered?: boolean;
   /**
    * Passes part of the bytes to a non-blocking socket without copying them. Returns the number of
    * bytes sent, which is 0 if the socket is full. Undefined: it is not possible now, so write

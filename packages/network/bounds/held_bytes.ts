@@ -19,7 +19,8 @@ export class UnreadAnswers {
 
   /** A write that was not taken whole. */
   wrote(bytes: number, leases: readonly Lease[] = []): void {
-    this.#bytes += leases.reduce((left, lease) => left - lease.bytes.length, bytes);
+    this.#bytes += bytes;
+    for (const lease of leases) if (lease.isBuffered !== true) this.#bytes -= lease.bytes.length;
   }
 
   /** As far as the socket has not sent it. */

@@ -67,4 +67,10 @@ test("Stall begins anew whenever something was taken", () => {
   assert.is(stall.sinceMs(40, 0), 40);
 });
 
+test("a lease on buffered bytes counts as response memory", () => {
+  const unread = new UnreadAnswers();
+  unread.wrote(1000, [{ bytes: new Uint8Array(900), isBuffered: true, release: () => undefined }]);
+  assert.is(unread.bytes({ pendingBytes: 1000 }), 1000);
+});
+
 test.run();
