@@ -1,12 +1,13 @@
 // Lists the batches of a read by their headers, for readers that choose which batches to send only
 // after they have seen their offsets: share groups. This is a lookup (`cold.ts`).
 
-import { assert, type Lease } from "@odradek/base";
+import { assert, type ByteRange, type Lease } from "@odradek/base";
 import type { BatchHeaders } from "@odradek/protocol/records/batch";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { LogCore } from "../core.ts";
 import { leaseOf, type ReadRequest } from "../reads.ts";
-import type { Segment } from "../segments/segment.ts";
+import type { BatchVisitor } from "../segments/places.ts";
+import type { AbortedTransaction } from "../segments/transaction_index.ts";
 import { abortedBetween } from "./lookups.ts";
 
 export interface ListRequest extends ReadRequest {
@@ -29,6 +30,17 @@ interface TransactionalBatch extends BatchSpan {
   readonly producerId: number;
 }
 
+/** A local segment or a `BatchBuffer`, as one request reads it. */
+export interface BatchSource {
+  readonly endOffset: number;
+  /** Begins at or before the requested offset. Returns whether it has reached the end. */
+  visit(visitor: BatchVisitor): boolean;
+  lease(range: ByteRange): Lease;
+  copy(position: number, length: number): Uint8Array;
+  /** At least the aborted transactions between the requested offset and this one. */
+  abortedBelow(endOffset: number): readonly AbortedTransaction[];
+}
+
 /** Consecutive whole batches of one segment. It is valid until the caller awaits. */
 export class BatchList {
   /**
@@ -40,7 +52,7 @@ export class BatchList {
   lastOffset = -1;
   /** The batches of aborted transactions, if `listsAborted` was set. */
   aborted: readonly BatchSpan[] = [];
-  readonly #segment: Segment;
+  readonly #source: BatchSource;
   readonly #request: ListRequest;
   readonly #baseOffsets: number[] = [];
   readonly #lastOffsets: number[] = [];
@@ -48,10 +60,15 @@ export class BatchList {
   readonly #positions: number[] = [];
   readonly #transactional: TransactionalBatch[] = [];
 
-  private constructor(segment: Segment, request: ListRequest) {
-    this.#segment = segment;
+  constructor(source: BatchSource, request: ListRequest) {
+    const { upTo } = request;
+    this.#source = source;
     this.#request = request;
-    this.firstOffset = request.upTo;
+    this.firstOffset = upTo;
+    const hasReachedEnd = source.visit((headers, at, position) => this.#add(headers, at, position));
+    // Compaction has left a gap at the end of the segment.
+    if (hasReachedEnd && this.lastOffset < 0) this.firstOffset = Math.min(source.endOffset, upTo);
+    if (this.#transactional.length > 0) this.aborted = this.#findAborted();
   }
 
   static read(core: LogCore, request: ListRequest): BatchList {
@@ -60,15 +77,14 @@ export class BatchList {
     const segment = core.segments[index];
     assert(segment !== undefined, "A read lies within the log", { offset });
     if (segment.isGone || core.isBeingCut) throw new Refusal("NOT_LEADER_OR_FOLLOWER");
-    const list = new BatchList(segment, request);
-    const hasReachedEnd = segment.visitBatches(offset, (headers, at, position) =>
-      list.#add(headers, at, position),
-    );
-    const next = core.segments[index + 1]?.baseOffset ?? upTo;
-    // Compaction has left a gap at the end of the segment.
-    if (hasReachedEnd && list.lastOffset < 0) list.firstOffset = Math.min(next, upTo);
-    if (list.#transactional.length > 0) list.aborted = list.#findAborted(core);
-    return list;
+    const source: BatchSource = {
+      endOffset: core.segments[index + 1]?.baseOffset ?? upTo,
+      visit: (visitor) => segment.visitBatches(offset, visitor),
+      lease: (range) => leaseOf(segment, range, request),
+      copy: (position, length) => segment.copy(position, length),
+      abortedBelow: (endOffset) => abortedBetween(core, offset, () => endOffset),
+    };
+    return new BatchList(source, request);
   }
 
   /** The last offset of the batch that contains `offset`; `offset` itself if none does. */
@@ -85,7 +101,7 @@ export class BatchList {
   lease(firstOffset: number, lastOffset: number): Lease {
     const position = this.#positions[Math.max(0, this.#floorIndex(firstOffset))] as number;
     const end = this.#positions[Math.max(0, this.#floorIndex(lastOffset)) + 1] as number;
-    return leaseOf(this.#segment, { position, length: end - position }, this.#request);
+    return this.#source.lease({ position, length: end - position });
   }
 
   /** The batches whose bytes `lease` returns. */
@@ -106,7 +122,7 @@ export class BatchList {
 
   /** A copy of a batch, which may be read, unlike leased bytes. This is a lookup too. */
   copy({ position, sizeBytes }: ListedBatch): Uint8Array {
-    return this.#segment.copy(position, sizeBytes);
+    return this.#source.copy(position, sizeBytes);
   }
 
   /** The index of the last batch that begins at or before an offset; -1 if there is none. */
@@ -145,8 +161,8 @@ export class BatchList {
     return lastOffset < through;
   }
 
-  #findAborted(core: LogCore): BatchSpan[] {
-    const aborted = abortedBetween(core, this.#request.offset, () => this.lastOffset + 1);
+  #findAborted(): BatchSpan[] {
+    const aborted = this.#source.abortedBelow(this.lastOffset + 1);
     const byProducer = Map.groupBy(aborted, ({ producerId }) => producerId);
     return this.#transactional.filter(({ firstOffset, producerId }) =>
       byProducer
