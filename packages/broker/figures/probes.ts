@@ -5,6 +5,7 @@ import type { ClientTotals } from "@odradek/network/counters/client_usage";
 import { findRecordTime } from "@odradek/protocol/records/decoding/record_time";
 import { Malformed } from "@odradek/protocol/wire/malformed";
 import type { TieredPartitionStatus } from "@odradek/tiered/contract";
+import { isRemote } from "../partitions/fetch.ts";
 import type { Partition } from "../partitions/partition.ts";
 import type { Partitions } from "../partitions/partitions.ts";
 import { PartitionAccess } from "../partitions/serving/partition_access.ts";
@@ -16,7 +17,8 @@ export interface LogPosition extends PartitionRef {
 export interface ReactorProbes {
   /**
    * For each position, the timestamp of the first committed record at or after it. Null if there is
-   * none; undefined if this reactor cannot read the partition.
+   * none; undefined if this reactor cannot read the partition. No request goes to tiered storage:
+   * the time of a remote record is estimated, or else that of the first local one.
    */
   recordTimes(positions: readonly LogPosition[]): Promise<(number | null | undefined)[]>;
   /** A client can have one entry for each listener. */
@@ -36,6 +38,17 @@ export function reactorProbes(
   clock: Clock,
 ): ReactorProbes {
   const access = new PartitionAccess(partitions);
+  const recordTime = async (partition: Partition, from: number) => {
+    const offset = Math.max(from, partition.log.logStartOffset);
+    const isLocal = !isRemote(partition.log, offset);
+    if (!isLocal) {
+      const estimate = await partitions.reader.remote.estimateTimestamp(partition, offset);
+      if (estimate !== undefined) return estimate;
+    }
+    const result = await access.answer(partition, (one) => timeAt(one, offset));
+    const time = "time" in result ? result.time : undefined;
+    return isLocal ? time : (time ?? undefined);
+  };
   return {
     clientTotals: () => serving.clientTotals(),
     tieredPartitions: async () => [...partitions.all()].flatMap(tieredStatus),
@@ -43,8 +56,7 @@ export function reactorProbes(
       const times: (number | null | undefined)[] = [];
       for (const { topicId, partition, offset } of positions) {
         const found = partitions.get(topicId, partition);
-        const result = found && (await access.answer(found, (one) => timeAt(one, offset)));
-        times.push(result !== undefined && "time" in result ? result.time : undefined);
+        times.push(found && (await recordTime(found, offset)));
         // Requests run between two reads.
         if (found !== undefined) await new Promise<void>((resolve) => clock.soon(resolve));
       }

@@ -2,10 +2,12 @@
 // are for it. `serving/fetches.ts` and `serving/data_waits.ts` call this.
 
 import { type Lease, type NodeId, nodeId } from "@odradek/base";
-import type { AbortedTransaction, EpochEnd, LogSlice } from "@odradek/log";
+import type { AbortedTransaction, EpochEnd, LogSlice, PartitionLog } from "@odradek/log";
 import { Refusal } from "@odradek/protocol/refusal";
+import type { RemotePartition } from "@odradek/tiered/contract";
 import type { Throttle } from "../replication/throttle.ts";
 import type { Partition } from "./partition.ts";
+import { remotePartitionOf } from "./replica/tiering.ts";
 
 export interface FetchWish {
   readonly fetchOffset: number;
@@ -36,6 +38,13 @@ export interface FetchTerms {
   readonly throttle?: Throttle | undefined;
 }
 
+/** Records from the fetch offset on that are only in tiered storage. */
+export interface RemoteRange {
+  readonly partition: RemotePartition;
+  /** Exclusive. */
+  readonly upTo: number;
+}
+
 export interface Fetched {
   readonly highWatermark: number;
   readonly lastStableOffset: number;
@@ -49,6 +58,18 @@ export interface Fetched {
   readonly diverging: EpochEnd | undefined;
   /** The replica that the consumer should ask instead. There are no records then. */
   readonly nearer?: NodeId | undefined;
+  /** Present if the caller must read the records from tiered storage. */
+  readonly remote?: RemoteRange | undefined;
+}
+
+/** Whether an offset is only in tiered storage. */
+export function isRemote(log: PartitionLog, offset: number): boolean {
+  return offset < log.localStartOffset && offset >= log.logStartOffset;
+}
+
+/** Whether a read has failed because local retention deleted its segment while it waited. */
+export function hasLeftLocalLog(log: PartitionLog, offset: number, error: unknown): boolean {
+  return error instanceof Refusal && error.error === "OFFSET_OUT_OF_RANGE" && isRemote(log, offset);
 }
 
 /**
@@ -80,9 +101,14 @@ export function fetchFrom(
   if (bytesMax < 0) {
     throw new Refusal("UNKNOWN_SERVER_ERROR", `Invalid fetch size limit of ${bytesMax} bytes`);
   }
+  const upTo = boundOf(partition, terms);
+  if (wish.fetchOffset < log.localStartOffset) {
+    if (wish.fetchOffset < upTo) fetched.remote = remoteRangeOf(partition, upTo);
+    return fetched;
+  }
   const slice = log.read({
     offset: wish.fetchOffset,
-    upTo: boundOf(partition, terms),
+    upTo,
     bytesMax,
     minOneBatch: terms.minOneBatch,
     isOnlySent: true,
@@ -96,7 +122,18 @@ export function fetchFrom(
     if (terms.isReadCommitted) fetched.aborted = aborted ?? [];
     return fetched;
   };
-  return slice instanceof Promise ? slice.then(withRecords) : withRecords(slice);
+  if (!(slice instanceof Promise)) return withRecords(slice);
+  return slice.then(withRecords, (error: unknown) => {
+    if (!hasLeftLocalLog(log, wish.fetchOffset, error)) throw error;
+    fetched.remote = remoteRangeOf(partition, upTo);
+    return fetched;
+  });
+}
+
+/** It ends at the local start offset, because a local log that diverges from the store prevails. */
+function remoteRangeOf(replica: Partition, upTo: number): RemoteRange | undefined {
+  const partition = remotePartitionOf(replica);
+  return partition && { partition, upTo: Math.min(upTo, replica.log.localStartOffset) };
 }
 
 /** The offsets are those from before the read, which may have to wait for the disk. */
@@ -176,6 +213,7 @@ export function bytesFor(partition: Partition, wish: FetchWish, terms: FetchTerm
   const { log } = partition;
   const bound = boundOf(partition, terms);
   if (wish.fetchOffset >= bound || isHeldBack(partition, terms)) return 0;
+  if (wish.fetchOffset < log.localStartOffset) return Number.POSITIVE_INFINITY;
   const segment = log.segmentOf(wish.fetchOffset);
   if (segment === undefined || segment !== log.segments.at(-1)) return Number.POSITIVE_INFINITY;
   const bytes = log.bytesBetween(wish.fetchOffset, bound);

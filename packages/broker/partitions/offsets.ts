@@ -1,8 +1,14 @@
 // Finds offsets by timestamp and by leader epoch, for ListOffsets and OffsetForLeaderEpoch.
 
-import { type EpochEnd, findByTimestamp, findLargestTimestamp } from "@odradek/log";
+import {
+  type EpochEnd,
+  findByTimestamp,
+  findLargestTimestamp,
+  type TimestampedOffset,
+} from "@odradek/log";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { Partition } from "./partition.ts";
+import { uploadedEndOf } from "./replica/tiering.ts";
 
 /** Negative timestamps with a meaning of their own. `SINCE` has their first ListOffsets version. */
 const SPECIAL = {
@@ -34,6 +40,15 @@ export interface OffsetQuestion {
   readonly isReadCommitted: boolean;
   /** The version of the ListOffsets request. */
   readonly version: number;
+  /** As in `TimestampQuery`. */
+  readonly timeoutMs?: number | undefined;
+}
+
+export interface TimestampQuery {
+  /** Finds the first record at or after this time, or the first with the largest timestamp. */
+  readonly timestamp: number | "largest";
+  /** Limits a search in tiered storage. Absent or 0: `remote.list.offsets.request.timeout.ms`. */
+  readonly timeoutMs?: number | undefined;
 }
 
 export interface OffsetAtTime {
@@ -50,46 +65,60 @@ const NONE: OffsetAtTime = { timestamp: -1, offset: -1, leaderEpoch: -1 };
 export async function offsetFor(
   partition: Partition,
   question: OffsetQuestion,
+  search = searchLocally,
 ): Promise<OffsetAtTime> {
-  const { timestamp, version, replicaId } = question;
+  const { timestamp, version, replicaId, timeoutMs } = question;
   const since = timestamp < 0 ? SINCE.get(timestamp) : 0;
   if (since === undefined || since > version) throw new Refusal("UNSUPPORTED_VERSION");
   if (replicaId === DEBUGGING_REPLICA) partition.checkEpoch(question.leaderEpoch);
   else partition.checkLeader(question.leaderEpoch);
   const { log, leaderEpoch } = partition;
-  const { logStartOffset: startOffset } = log;
-  const start: OffsetAtTime = {
-    timestamp: -1,
-    offset: startOffset,
-    leaderEpoch: log.epochs.epochAt(startOffset),
-  };
+  if (timestamp === SPECIAL.earliest) return withEpoch(partition, log.logStartOffset);
+  if (timestamp === SPECIAL.earliestLocal) return withEpoch(partition, log.localStartOffset);
   const bound = boundOf(partition, question);
-  switch (timestamp) {
-    case SPECIAL.latest:
-      checkIsKnown(partition, question);
-      return { timestamp: -1, offset: bound, leaderEpoch };
-    case SPECIAL.earliest:
-    case SPECIAL.earliestLocal:
-      return start;
-    case SPECIAL.earliestPendingUpload:
-    case SPECIAL.latestTiered:
-      return NONE;
+  if (timestamp === SPECIAL.latestTiered || timestamp === SPECIAL.earliestPendingUpload) {
+    const offset = uploadBoundary(partition, timestamp);
+    return offset !== undefined && offset < bound ? withEpoch(partition, offset) : NONE;
   }
-  const found = timestamp === SPECIAL.maxTimestamp
-    ? await findLargestTimestamp(log)
-    : await findByTimestamp(log, timestamp);
-  if (found !== undefined && found.offset < bound) return found;
-  checkIsKnown(partition, question);
-  return NONE;
+  // Until a new leader knows the high watermark, it could return less than its predecessor has.
+  const isKnown = replicaId !== CONSUMER || !partition.isLeader || partition.isHighWatermarkKnown;
+  if (timestamp !== SPECIAL.latest) {
+    const wanted = timestamp === SPECIAL.maxTimestamp ? "largest" : timestamp;
+    const found = await search(partition, { timestamp: wanted, timeoutMs });
+    if (found !== undefined && found.offset < bound) return found;
+  }
+  if (!isKnown) throw new Refusal("OFFSET_NOT_AVAILABLE");
+  return timestamp === SPECIAL.latest ? { timestamp: -1, offset: bound, leaderEpoch } : NONE;
 }
 
-/**
- * Refuses with OFFSET_NOT_AVAILABLE while a new leader does not know the high watermark yet. The
- * answer could be lower than one that the leader before has given.
- */
-function checkIsKnown(partition: Partition, { replicaId }: OffsetQuestion): void {
-  if (replicaId !== CONSUMER || !partition.isLeader || partition.isHighWatermarkKnown) return;
-  throw new Refusal("OFFSET_NOT_AVAILABLE");
+/** Searches the local log, and keeps the partition on this reactor meanwhile. */
+export async function searchLocally(
+  { log, mobility }: Partition,
+  { timestamp }: TimestampQuery,
+): Promise<TimestampedOffset | undefined> {
+  mobility.beginRequest();
+  try {
+    if (timestamp === "largest") return await findLargestTimestamp(log);
+    return await findByTimestamp(log, timestamp);
+  } finally {
+    mobility.endRequest();
+  }
+}
+
+function withEpoch({ log }: Partition, offset: number): OffsetAtTime {
+  return { timestamp: -1, offset, leaderEpoch: log.epochs.epochAt(offset) };
+}
+
+/** The last uploaded offset (KIP-1005) or the one after it (KIP-1023), if it is known. */
+function uploadBoundary(partition: Partition, timestamp: number): number | undefined {
+  const { tier, logStartOffset, localStartOffset } = partition.log;
+  if (tier === undefined) return undefined;
+  const end = uploadedEndOf(partition);
+  if (timestamp === SPECIAL.latestTiered) {
+    return end !== undefined && end > logStartOffset ? end - 1 : undefined;
+  }
+  if (end !== undefined) return Math.max(end, logStartOffset);
+  return logStartOffset === localStartOffset ? logStartOffset : undefined;
 }
 
 function boundOf(partition: Partition, { replicaId, isReadCommitted }: OffsetQuestion): number {

@@ -7,6 +7,7 @@ import { partitionDirectoryName } from "@odradek/log";
 import { type BrokerImage, type ClusterImage, hasDirectories } from "@odradek/metadata";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { Traffic } from "../figures/traffic.ts";
+import { LogReader } from "../reading/log_reader.ts";
 import { CheckpointMark } from "./checkpoint_mark.ts";
 import { LogShutdown } from "./closing/log_shutdown.ts";
 import { isFull } from "./writing/free_space.ts";
@@ -22,6 +23,7 @@ import type { DirectoryCall } from "./service.ts";
 import { type FailedWork, Failures } from "./upkeep/failures.ts";
 
 export class Partitions {
+  readonly reader = new LogReader();
   /** The moves between log directories. */
   readonly moves: DirectoryMoves;
   readonly #table = new PartitionTable();

@@ -10,8 +10,10 @@ export interface Refused {
   readonly detail?: string | undefined;
   /** The records of a produced batch that are invalid. */
   readonly records?: readonly RefusedRecord[];
-  /** The partition's log start, for errors with which Produce answers tell it. */
+  /** For errors of Produce, and for OFFSET_MOVED_TO_TIERED_STORAGE. */
   readonly logStartOffset?: number;
+  /** For OFFSET_MOVED_TO_TIERED_STORAGE. */
+  readonly highWatermark?: number;
 }
 
 export interface RefusedRecord {

@@ -7,7 +7,7 @@ import type { AbortedTransaction, EpochEnd, ProducerState } from "@odradek/log";
 import type { TransactionMarker } from "../coordinators/fold.ts";
 import type { CallOutcome, Refused } from "./refused.ts";
 import type { TieringStatus } from "./replica/tiering.ts";
-import type { FetchTerms, FetchWish } from "./fetch.ts";
+import type { FetchTerms, FetchWish, RemoteRange } from "./fetch.ts";
 import type { OffsetAtTime, OffsetQuestion } from "./offsets.ts";
 import type { Rest, RestWish } from "./replica/rest.ts";
 import type { LentPartition } from "./serving/lent.ts";
@@ -83,6 +83,8 @@ export interface FetchAnswer {
   readonly diverging: EpochEnd | undefined;
   /** The replica that the client should ask instead. */
   readonly nearer?: NodeId | undefined;
+  /** As `Fetched.remote`. */
+  readonly remote?: RemoteRange | undefined;
 }
 
 export interface WaitTerms extends FetchTerms {
@@ -210,6 +212,8 @@ export interface PartitionService {
   lend?(call: FetchCall, terms: FetchTerms, answer: FetchAnswer): LentPartition | undefined;
   /** Counts what was answered by such means. */
   count?(read: ReadElsewhere): void;
+  /** As `count`, for the partitions of any reactor. */
+  countReads(reads: readonly ReadElsewhere[]): MaybePromise<Outcomes<object>>;
   offsets(calls: readonly OffsetCall[]): Promise<Outcomes<OffsetAtTime>>;
   epochEnds(calls: readonly EpochCall[]): MaybePromise<Outcomes<EpochEnd>>;
   deleteRecords(calls: readonly DeleteCall[], terms: DeleteTerms): Promise<Outcomes<DeleteAnswer>>;

@@ -1,7 +1,7 @@
 // The data plane of a reactor: the partitions that it owns, the replication of those that other
 // brokers lead, and the upkeep of their logs.
 
-import type { Uuid } from "@odradek/base";
+import type { PartitionRef, Uuid } from "@odradek/base";
 import { offsetsKey } from "@odradek/log";
 import { type ClusterImage, EMPTY_IMAGE, shareVersion } from "@odradek/metadata";
 import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
@@ -22,6 +22,8 @@ import { ShareCounts } from "../partitions/share/context.ts";
 import { SharePartitions } from "../partitions/share/share_partitions.ts";
 import { CacheEviction } from "../partitions/upkeep/cache_eviction.ts";
 import { Upkeep } from "../partitions/upkeep/upkeep.ts";
+import type { ReadableLog } from "../reading/log_reader.ts";
+import type { RemoteReader } from "../reading/remote/remote_reader.ts";
 import { DirectoryAssignments } from "../replication/directory_assignments.ts";
 import { Replication } from "../replication/replication.ts";
 import { Scrubber } from "../scrubbing/scrubber.ts";
@@ -54,11 +56,14 @@ export interface DataPlaneOptions {
 
 type Warn = (message: string, error: unknown) => void;
 
-let tieringModule: { readonly Tiering: typeof Tiering } | undefined;
+let tieringModule: { Tiering: typeof Tiering; RemoteReader: typeof RemoteReader } | undefined;
 
 /** A simulation calls this in advance, because an import does not run in simulated time. */
 export async function loadTiering(): Promise<NonNullable<typeof tieringModule>> {
-  return (tieringModule ??= await import("../tiering/tiering.ts"));
+  return (tieringModule ??= {
+    ...(await import("../tiering/tiering.ts")),
+    ...(await import("../reading/remote/remote_reader.ts")),
+  });
 }
 
 export class DataPlane {
@@ -149,6 +154,8 @@ export class DataPlane {
   async #makeTiering(storage: TieredStorage): Promise<Tiering> {
     const { reactor, config, links } = this.#options;
     const loaded = await loadTiering();
+    const { clock } = reactor.ports;
+    this.partitions.reader.attach(new loaded.RemoteReader({ storage, clock, config }));
     return new loaded.Tiering({
       nodeId: reactor.broker.node.nodeId,
       brokerEpoch: reactor.shared.brokerEpoch,
@@ -156,7 +163,7 @@ export class DataPlane {
       config,
       storage,
       links,
-      clock: reactor.ports.clock,
+      clock,
       logger: reactor.diagnostics.logger,
       isIncomplete: (replica) => this.#guard.foundIncomplete(replica),
       failed: (partition, fault) => this.partitions.failed(partition, fault, "maintenance"),
@@ -289,6 +296,12 @@ export class DataPlane {
     return !isWatched && this.shares.isMovable(partition) && this.partitions.isMovable(partition);
   }
 
+  /** Both tiers of a partition, if this reactor owns it. */
+  readableLog({ topicId, partition }: PartitionRef): ReadableLog | undefined {
+    const found = this.partitions.get(topicId, partition);
+    return found && this.partitions.reader.logOf(found);
+  }
+
   /** As `Partitions.release`. */
   release(partition: Partition): ReleasedPartition | undefined {
     // Releasing the partition drops its share partitions.
@@ -337,6 +350,7 @@ export class DataPlane {
     await Promise.all([this.#scrubber.stop(), this.#upkeep.stop(), this.#eviction.stop()]);
     this.#assignments.stop();
     await this.#replication.stop();
+    this.partitions.reader.close();
     await this.partitions.close();
   }
 }

@@ -139,7 +139,7 @@ export class Reactor {
       links: this.#links,
       creation: this.#creation,
       coordinators: () => this.#serving.coordinators,
-      logOf: ({ topicId, partition }) => this.#data.partitions.get(topicId, partition)?.log,
+      logOf: (ref) => this.#data.readableLog(ref),
       clock: ports.clock,
       logger: diagnostics.logger,
     });

@@ -262,12 +262,9 @@ export class Serving {
     doConnectionsMove: boolean,
   ): Dispatch {
     const { reactor, config, metadata, controller, creation, share } = this.#options;
-    const {
-      broker,
-      ports: { files, clock, random },
-      main: { fatal, tellReport },
-      shared,
-    } = reactor;
+    const { broker, shared } = reactor;
+    const { files, clock, random } = reactor.ports;
+    const { fatal, tellReport } = reactor.main;
     const { clusterId, directories } = broker;
     const { nodeId, interBrokerListener } = broker.node;
     const { logger, loggers, counters } = reactor.diagnostics;
@@ -285,6 +282,7 @@ export class Serving {
       },
       image,
       partitions,
+      reader: this.#options.data.partitions.reader,
       sessions: this.#sessions,
       shares,
       shareSessions: this.shareSessions,

@@ -48,6 +48,7 @@ const NOT_TOLD = 0x7fff_ffff_ffff_ffffn;
 /** The timestamps by which ListOffsets finds the end and the start of a log. */
 export const LATEST = -1;
 export const EARLIEST = -2;
+export const EARLIEST_LOCAL = -4;
 
 /** A connection to the leader. */
 export class LeaderLink {

@@ -90,7 +90,8 @@ function refusedPartition(
   return {
     partitionIndex: part.asked.partition,
     errorCode: codeOf(refused),
-    highWatermark: -1n,
+    highWatermark: BigInt(refused.highWatermark ?? -1),
+    logStartOffset: BigInt(refused.logStartOffset ?? -1),
     currentLeader: namesLeader ? currentLeader(part, services.image()) : undefined,
     abortedTransactions: isUnknown ? [] : null,
     records: NO_RECORDS,

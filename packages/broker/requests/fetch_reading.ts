@@ -1,5 +1,6 @@
 // Reads the partitions of a fetch, and waits and reads again until there is enough to respond.
 
+import { assert } from "@odradek/base";
 import { type TopicImage, topicNamed } from "@odradek/metadata";
 import { CLUSTER } from "@odradek/network";
 import {
@@ -32,7 +33,7 @@ const FIRST_READ = -1;
 export class FetchReading {
   readonly #fetch: IncomingFetch;
   readonly #session: Session | undefined;
-  readonly #bytesMin: number;
+  #bytesMin: number;
   readonly #deadlineMs: number;
   /** The revision of the ACLs by which the partitions were last authorized. */
   #revision = 0;
@@ -40,6 +41,8 @@ export class FetchReading {
   #wakeups = 0;
   /** The topic that was resolved last, for its other partitions. Each read starts without one. */
   #topic: TopicImage | undefined;
+  /** Whether a read has found a fetch offset that is only in tiered storage. */
+  #hasRemote = false;
 
   /** `session`: undefined for a full fetch. */
   constructor(fetch: IncomingFetch, session: Session | undefined) {
@@ -54,7 +57,7 @@ export class FetchReading {
   read(): MaybePromise<Parts> {
     const parts = this.#readOnce(this.#resolveAll());
     const isEnough = !(parts instanceof Promise) && this.#isEnough(parts, FIRST_READ);
-    return isEnough ? parts : this.#readUntilDone(parts);
+    return isEnough && !this.#hasRemote ? parts : this.#readUntilDone(parts);
   }
 
   /** Lets a partition without news rest in its session. Returns whether it does. */
@@ -73,16 +76,42 @@ export class FetchReading {
     let bytesBefore = FIRST_READ;
     for (;;) {
       const parts = reading instanceof Promise ? await reading : reading;
+      if (this.#hasRemote) return await this.#readRemote(parts);
       if (this.#isEnough(parts, bytesBefore)) return parts;
       const timeoutMs = this.#deadlineMs - services.clock.monotonic();
       if (timeoutMs <= 0 || context.signal.aborted) return parts;
       bytesBefore = bytesOf(parts);
-      await this.#wait(parts, timeoutMs);
-      // A fetch may wait for as long as its client likes, so an ACL may have been revoked.
-      const isResolved =
-        this.#session === undefined && this.#revision === services.hooks.revision();
-      reading = this.#readOnce(isResolved ? parts : this.#resolveAll());
+      await this.#wait(parts, timeoutMs, context.signal);
+      reading = this.#readAgain(parts);
     }
+  }
+
+  /** Adds the records of tiered storage. It responds as soon as either tier has any. */
+  async #readRemote(first: Parts): Promise<Parts> {
+    const { services, context, limits } = this.#fetch;
+    if (limits.replicaId >= 0) return movedToTieredStorage(first);
+    assert(services.reader !== undefined, "A broker with tiered partitions has a reader");
+    const remote = services.reader.remote.fetch(limits, services.partitions);
+    this.#bytesMin = 1;
+    let parts = first;
+    try {
+      await remote.start(parts);
+      if (remote.isPending && !this.#isEnough(parts, FIRST_READ)) {
+        await remote.wait(context.signal, (ms, signal) => this.#wait(first, ms, signal));
+        parts = await this.#readAgain(parts);
+      }
+      remote.complete(parts);
+      return parts;
+    } finally {
+      remote.end();
+    }
+  }
+
+  #readAgain(parts: Parts): MaybePromise<Parts> {
+    // A fetch may wait for as long as its client likes, so an ACL may have been revoked.
+    const isResolved =
+      this.#session === undefined && this.#revision === this.#fetch.services.hooks.revision();
+    return this.#readOnce(isResolved ? parts : this.#resolveAll());
   }
 
   #readOnce(parts: Parts): MaybePromise<Parts> {
@@ -102,6 +131,7 @@ export class FetchReading {
       const outcome = unlessRevoked(outcomes[next++] ?? NOT_READ);
       const isDeleted = isReadRefused(outcome) && outcome.refused === "UNKNOWN_TOPIC_OR_PARTITION";
       part.outcome = isDeleted && this.#fetch.usesIds ? this.#missing(part.asked) : outcome;
+      if (!isReadRefused(outcome) && outcome.remote !== undefined) this.#hasRemote = true;
     }
     return parts;
   }
@@ -118,8 +148,8 @@ export class FetchReading {
     return !mayGetMore || bytes >= this.#bytesMin || bytes === bytesBefore;
   }
 
-  #wait(parts: Parts, timeoutMs: number): Promise<void> {
-    const { services, context, limits } = this.#fetch;
+  #wait(parts: Parts, timeoutMs: number, signal: AbortSignal): Promise<void> {
+    const { services, limits } = this.#fetch;
     // A resting partition may have woken while the read waited for the disk or another reactor.
     const resting = this.#session?.nextWaking(this.#wakeups);
     const calls: FetchCall[] = [];
@@ -127,6 +157,7 @@ export class FetchReading {
     for (const part of parts) {
       const { call, outcome } = part;
       if (call === undefined || isReadRefused(outcome) || this.rest(part)) continue;
+      if (outcome.remote !== undefined) continue;
       outcome.lease?.release();
       calls.push(call);
       bytesFound.push(outcome.sizeBytes);
@@ -141,7 +172,7 @@ export class FetchReading {
       bytesMin: this.#bytesMin,
       bytesFound,
       timeoutMs,
-      signal: context.signal,
+      signal,
       resting: this.#session?.hasRest === true || resting?.isAwake() ? resting : undefined,
     });
   }
@@ -192,6 +223,16 @@ export class FetchReading {
     const isAnother = topicNamed(this.#fetch.services.image(), topic) !== undefined;
     return { refused: isAnother ? "INCONSISTENT_TOPIC_ID" : "UNKNOWN_TOPIC_OR_PARTITION" };
   }
+}
+
+/** A follower does not copy uploaded records: it restarts its log after them (KIP-405). */
+function movedToTieredStorage(parts: Parts): Parts {
+  for (const part of parts) {
+    if (isReadRefused(part.outcome) || part.outcome.remote === undefined) continue;
+    const { highWatermark, logStartOffset } = part.outcome;
+    part.outcome = { refused: "OFFSET_MOVED_TO_TIERED_STORAGE", highWatermark, logStartOffset };
+  }
+  return parts;
 }
 
 /** Whether the client must learn of the outcome at once, although it has no records. */

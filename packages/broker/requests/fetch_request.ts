@@ -15,7 +15,15 @@ import type { Services } from "./services.ts";
 
 export type FetchServices = Pick<
   Services,
-  "image" | "partitions" | "sessions" | "hooks" | "quotas" | "clock" | "config" | "ownerOf"
+  | "image"
+  | "partitions"
+  | "reader"
+  | "sessions"
+  | "hooks"
+  | "quotas"
+  | "clock"
+  | "config"
+  | "ownerOf"
 >;
 
 /** The first version in which consumers may read from followers (KIP-392). */

@@ -58,6 +58,7 @@ async function handleListOffsets(
         replicaId: request.replicaId,
         isReadCommitted,
         version: context.version,
+        timeoutMs: request.timeoutMs,
       };
     },
     perform: (calls) => partitions.offsets(calls),

@@ -21,6 +21,7 @@ import type { LogDirectory } from "../partitions/log_directories.ts";
 import type { PartitionService } from "../partitions/service.ts";
 import type { ShareService } from "../partitions/share/service.ts";
 import type { ProducerIds } from "../producer_ids.ts";
+import type { LogReader } from "../reading/log_reader.ts";
 import type { SchemaValidation } from "../schemas/schema_validation.ts";
 import type { SessionCache } from "../sessions/session_cache.ts";
 import type { LocalShareCoordinators } from "../share/client/local.ts";
@@ -44,6 +45,8 @@ export interface Services {
   /** The newest that this reactor has folded. */
   readonly image: () => ClusterImage;
   readonly partitions: PartitionService;
+  /** Absent: no partition is tiered. */
+  readonly reader?: LogReader;
   readonly controller: ControllerLink;
   /** Connections to other brokers. */
   readonly links: BrokerLinks;
@@ -84,12 +87,12 @@ export interface Services {
  */
 export function forDataPath<S extends Partial<Services>>(services: S): S {
   const { image, partitions, sessions, hooks, quotas, clock, ownerOf } = services;
-  const { shares, shareSessions, schemas } = services;
+  const { shares, shareSessions, schemas, reader } = services;
   const prototype = {
     get config() {
       return services.config;
     },
   };
-  const fields = { image, partitions, sessions, hooks, quotas, clock, ownerOf };
+  const fields = { image, partitions, sessions, hooks, quotas, clock, ownerOf, reader };
   return Object.assign(Object.create(prototype), fields, { shares, shareSessions, schemas });
 }

@@ -4,8 +4,10 @@
 
 import { type Clock, Fault, sleep } from "@odradek/base";
 import { type Batch, readBatches } from "@odradek/protocol/records/batch";
+import { Refusal } from "@odradek/protocol/refusal";
 import {
   EARLIEST,
+  EARLIEST_LOCAL,
   type FollowedPartition,
   LATEST,
   type LeaderLink,
@@ -34,6 +36,12 @@ export class LeaderCopy {
     return this.#options.link.endOf(this.#options.followed, EARLIEST);
   }
 
+  /** The first offset that `batches` accepts. Earlier records are only in tiered storage. */
+  localStartOffset(): Promise<number> {
+    const { link, followed } = this.#options;
+    return link.endOf(followed, followed.partition.log.tier ? EARLIEST_LOCAL : EARLIEST);
+  }
+
   endOffset(): Promise<number> {
     return this.#options.link.endOf(this.#options.followed, LATEST);
   }
@@ -58,7 +66,13 @@ export class LeaderCopy {
 
   /** Makes the leader record that this replica's log ends at an offset. */
   async reportEnd(offset: number): Promise<void> {
-    await this.#options.link.readAt(this.#options.followed, offset);
+    try {
+      await this.#options.link.readAt(this.#options.followed, offset);
+    } catch (error) {
+      // The leader has recorded the offset in this case too.
+      const isRemote = error instanceof Refusal && error.error === "OFFSET_MOVED_TO_TIERED_STORAGE";
+      if (!isRemote) throw error;
+    }
   }
 
   async #fetch(offset: number): Promise<Batch[]> {

@@ -25,21 +25,33 @@ export async function repairFromLeader(
   leader: LeaderCopy,
 ): Promise<string> {
   const { segment, ranges } = request;
-  const leaderStart = await leader.startOffset();
-  const patches = ranges && (await fetchPatches(ranges, leader, leaderStart));
-  if (patches !== undefined && (await segment.patch(patches))) {
-    const count = patches.reduce((sum, { batches }) => sum + batches.length, 0);
-    return `replaced ${count} ${count === 1 ? "batch" : "batches"} with the leader's`;
-  }
+  const localStart = await leader.localStartOffset();
+  const copyOf: CopyOf = ({ offset, endOffset }) =>
+    leader.batches(Math.max(offset, localStart), endOffset);
+  const replaced = ranges && (await patchFrom(segment, ranges, copyOf));
+  if (replaced !== undefined) return `${replaced} with the leader's`;
   if (!segment.isCurrent) return "the segment has since been removed";
-  return await truncate(request, leader, leaderStart);
+  return await truncate(request, leader, localStart);
 }
 
-/** Returns undefined if the leader's batches cannot fill the ranges. */
+/** Yields the intact batches of a range. Each is valid until the next one is requested. */
+type CopyOf = (range: DamagedRange) => AsyncIterable<Batch>;
+
+/** Returns what was done, or undefined if the copy cannot fill the ranges. */
+export async function patchFrom(
+  segment: ClosedSegment,
+  ranges: readonly DamagedRange[],
+  copyOf: CopyOf,
+): Promise<string | undefined> {
+  const patches = await fetchPatches(ranges, copyOf);
+  if (patches === undefined || !(await segment.patch(patches))) return undefined;
+  const count = patches.reduce((sum, { batches }) => sum + batches.length, 0);
+  return `replaced ${count} ${count === 1 ? "batch" : "batches"}`;
+}
+
 async function fetchPatches(
   ranges: readonly DamagedRange[],
-  leader: LeaderCopy,
-  leaderStart: number,
+  copyOf: CopyOf,
 ): Promise<SegmentPatch[] | undefined> {
   const bytesOf = ({ position, endPosition }: DamagedRange): number => endPosition - position;
   if (ranges.reduce((sum, range) => sum + bytesOf(range), 0) > PATCH_BYTES_MAX) return undefined;
@@ -47,10 +59,7 @@ async function fetchPatches(
   for (const range of ranges) {
     const batches: Batch[] = [];
     let remainingBytes = bytesOf(range);
-    for await (const batch of leader.batches(
-      Math.max(range.offset, leaderStart),
-      range.endOffset,
-    )) {
+    for await (const batch of copyOf(range)) {
       remainingBytes -= batch.bytes.length;
       if (remainingBytes < 0) return undefined;
       batches.push(batchOf(new Uint8Array(batch.bytes)));
@@ -60,12 +69,16 @@ async function fetchPatches(
   return patches;
 }
 
-/** Removes the segment and all later ones, which replication then copies again. */
+/**
+ * Removes the segment and all later ones, which replication then copies again. Records below the
+ * leader's local start offset stay in tiered storage, whose upload has verified them.
+ */
 async function truncate(
   { log, highWatermark, segment }: RepairRequest,
   leader: LeaderCopy,
-  leaderStart: number,
+  leaderLocalStart: number,
 ): Promise<string> {
+  const leaderStart = log.tier === undefined ? leaderLocalStart : await leader.startOffset();
   // The leader's tombstones and markers match only its own older segments.
   const isCompacted = log.config.compaction !== undefined || log.compactedTo !== undefined;
   const isWhole = isCompacted || segment.baseOffset <= Math.max(leaderStart, log.localStartOffset);
@@ -76,7 +89,8 @@ async function truncate(
     throw new Fault("corrupt", `The leader's copy ${ends}`);
   }
   let verifiedBytes = 0;
-  for await (const batch of leader.batches(offset, Math.min(leaderEnd, log.endOffset))) {
+  const from = Math.max(offset, leaderLocalStart);
+  for await (const batch of leader.batches(from, Math.min(leaderEnd, log.endOffset))) {
     verifiedBytes += batch.bytes.length;
   }
   // Otherwise the leader could add this replica to the ISR on the evidence of the fetches above.

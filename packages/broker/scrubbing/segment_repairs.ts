@@ -1,6 +1,7 @@
 // Acts on the damage that a verification has found. Indexes are rebuilt from the replica's own
-// batches while it keeps serving. For batches the replica leaves the ISR, and `repair.ts` uses the
-// leader's copy. The only in-sync replica is never changed.
+// batches while it keeps serving, and uploaded batches are restored from tiered storage. For other
+// batches the replica leaves the ISR, and `repair.ts` uses the leader's copy, so the only in-sync
+// replica keeps them.
 
 import { Fault, type Jobs, type NodeId } from "@odradek/base";
 import type { ClosedSegment, DamagedRange, SegmentDamage } from "@odradek/log";
@@ -56,6 +57,11 @@ export async function repairSegment(
     const isRebuilt = await segment.rebuildIndexes(damage.suffixes, { jobs, signal, volume });
     return isRebuilt ? "rebuilt its indexes" : "the segment has since been removed";
   }
+  const ranges = damage.kind === "records" ? damage.ranges : undefined;
+  if (ranges !== undefined && partition.log.tier !== undefined) {
+    const repaired = await partitions.reader.remote.repair({ partition, segment, ranges }, signal);
+    if (repaired !== undefined) return repaired;
+  }
   if (!partition.isInSyncElsewhere) {
     const remedy =
       "start the other replicas if there are any, stop this broker and restore the " +
@@ -68,7 +74,6 @@ export async function repairSegment(
     throw new Fault("in use", `The replica cannot leave the ISR, which needs ${needs}`);
   }
   try {
-    const ranges = damage.kind === "records" ? damage.ranges : undefined;
     const task = (cancelled: AbortSignal): Promise<string> =>
       repairOffline({ partition, segment, ranges }, options, cancelled);
     return await partition.log.tasks.run("repair", task, signal);

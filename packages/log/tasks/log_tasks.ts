@@ -19,6 +19,7 @@ interface TaskRules {
 export type TaskKind =
   | "compaction"
   | "reindexing"
+  | "patch"
   | "verification"
   | "upload"
   | "local retention"
@@ -31,6 +32,7 @@ export type TaskKind =
 const RULES: Readonly<Record<TaskKind, TaskRules>> = {
   compaction: { isInterruptible: true, isRewrite: true },
   reindexing: { isInterruptible: true, isRewrite: true },
+  patch: { isInterruptible: true },
   verification: { isInterruptible: true },
   // These two may replay the first segments, so neither may remove them under the other.
   upload: { isInterruptible: true, isSerial: true },

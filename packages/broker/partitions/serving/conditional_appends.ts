@@ -68,13 +68,16 @@ async function read(partition: Partition, call: CommittedReadCall): Promise<Comm
   if (!partition.isHighWatermarkKnown) throw new Refusal("OFFSET_NOT_AVAILABLE");
   const { offset, lastEpoch: lastFetchedEpoch, bytesMax } = call;
   const fetchOffset = offset < 0 ? partition.log.logStartOffset : offset;
-  const { lease, highWatermark, diverging } = await fetchFrom(
+  const { lease, highWatermark, diverging, remote } = await fetchFrom(
     partition,
     { fetchOffset, lastFetchedEpoch, leaderEpoch: -1, bytesMax },
     { replicaId: CONSUMER, isReadCommitted: false, bytesLeft: bytesMax, minOneBatch: true },
   );
   try {
     if (diverging !== undefined) throw new Refusal("OFFSET_OUT_OF_RANGE");
+    if (remote !== undefined) {
+      throw new Refusal("INVALID_CONFIG", `Topic ${partition.topic} must not use tiered storage`);
+    }
     if (lease?.isRevoked === true) throw new Refusal("NOT_LEADER_OR_FOLLOWER");
     const batches = new Uint8Array(lease?.bytes.length ?? 0);
     if (lease !== undefined) copyBytes(lease.bytes, batches, 0);

@@ -7,8 +7,9 @@ import type { EpochEnd } from "@odradek/log";
 import type { Throttle } from "../../replication/throttle.ts";
 import type { FetchTerms } from "../fetch.ts";
 import { endOfEpoch, type OffsetAtTime, offsetFor } from "../offsets.ts";
+import type { Partition } from "../partition.ts";
 import type { Partitions } from "../partitions.ts";
-import { attempt } from "../refused.ts";
+import { attempt, type CallOutcome, refusedBy } from "../refused.ts";
 import { Rest, type RestWish } from "../replica/rest.ts";
 import type {
   AppendAnswer,
@@ -141,10 +142,24 @@ export class OwnPartitions implements PartitionService {
     found.bytesOut += bytes;
   }
 
+  countReads(reads: readonly ReadElsewhere[]): Outcomes<object> {
+    for (const read of reads) this.count(read);
+    return reads.map(() => ({}));
+  }
+
   async offsets(calls: readonly OffsetCall[]): Promise<Outcomes<OffsetAtTime>> {
-    return await Promise.all(
-      calls.map((call) => this.#access.answer(call, (partition) => offsetFor(partition, call))),
-    );
+    return await Promise.all(calls.map((call) => this.#offset(call)));
+  }
+
+  /** `PartitionAccess.answer` would keep the partition here while a search waits for the store. */
+  async #offset(call: OffsetCall): Promise<CallOutcome<OffsetAtTime>> {
+    let partition: Partition | undefined;
+    try {
+      partition = this.#access.find(call);
+      return await offsetFor(partition, call, this.#partitions.reader.search);
+    } catch (error) {
+      return partition === undefined ? refusedBy(error) : this.#access.refused(partition, error);
+    }
   }
 
   epochEnds(calls: readonly EpochCall[]): Outcomes<EpochEnd> {

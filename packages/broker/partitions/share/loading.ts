@@ -1,6 +1,5 @@
 // Loads a share partition from the share coordinator, and decides its start offset if it has none.
 
-import { findByTimestamp } from "@odradek/log";
 import type { ShareOffsetReset } from "../../groups/share/config.ts";
 import type { SharePartitionRef } from "../../share/state.ts";
 import type { StoredProgress } from "../../share/state_batches.ts";
@@ -24,6 +23,11 @@ export interface LoadedShareState {
   readonly confirmed: StoredProgress;
 }
 
+interface LoadContext extends ShareContext {
+  /** The first offset at or after a timestamp, in either tier. */
+  readonly findOffset: (timestamp: number) => Promise<number | undefined>;
+}
+
 export const NOT_LEADER: Refused = { refused: "NOT_LEADER_OR_FOLLOWER" };
 
 /** The longest wait for a new leader to learn its high watermark. */
@@ -33,7 +37,7 @@ const HIGH_WATERMARK_WAIT_MS = 30_000;
 export async function loadState(
   partition: Partition,
   ref: SharePartitionRef,
-  context: ShareContext,
+  context: LoadContext,
 ): Promise<CallOutcome<LoadedShareState>> {
   const { stateClient, configOf } = context;
   const { leaderEpoch } = partition;
@@ -94,7 +98,7 @@ interface Reset {
 async function resetOffset(
   partition: Partition,
   { offsetReset, knownEnd }: Reset,
-  { clock }: ShareContext,
+  { clock, findOffset }: LoadContext,
 ): Promise<number | undefined> {
   if (offsetReset.strategy === "earliest") return partition.log.logStartOffset;
   const isReady = (): boolean => partition.isHighWatermarkKnown || !partition.isLeader;
@@ -103,7 +107,7 @@ async function resetOffset(
   const end = knownEnd ?? partition.highWatermark;
   if (offsetReset.strategy !== "by_duration") return end;
   const timestamp = Math.max(0, clock.now() - offsetReset.durationMs);
-  return Math.min(end, (await findByTimestamp(partition.log, timestamp))?.offset ?? end);
+  return Math.min(end, (await findOffset(timestamp)) ?? end);
 }
 
 /** Converts an error of the share coordinator into one that share consumers expect. */

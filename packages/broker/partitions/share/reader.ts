@@ -2,10 +2,11 @@
 // the log, and locks the offsets only once their bytes are leased.
 
 import { type Clock, Fault, type Lease } from "@odradek/base";
-import type { BatchList } from "@odradek/log";
+import type { BatchList, PartitionLog } from "@odradek/log";
 import { Refusal } from "@odradek/protocol/refusal";
 import type { ShareGroupConfig } from "../../groups/share/config.ts";
-import { bytesFor } from "../fetch.ts";
+import type { LogReader } from "../../reading/log_reader.ts";
+import { bytesFor, isRemote } from "../fetch.ts";
 import type { Partition } from "../partition.ts";
 import { readKeys } from "./record_keys.ts";
 import { type AcquireOptions, type Acquisition, nothingAcquired } from "./service.ts";
@@ -40,7 +41,13 @@ export interface Demand {
 interface ReaderOptions {
   readonly clock: Clock;
   readonly trimmer: BatchTrimmer;
+  readonly logReader: LogReader;
+  /** Called when a download from tiered storage has ended. */
+  readonly downloaded: () => void;
 }
+
+/** The local log, or a window of remote batches. */
+type RecordSource = Pick<PartitionLog, "endOffset" | "read" | "withBatches">;
 
 interface Choice {
   readonly grants: readonly Grant[];
@@ -57,17 +64,16 @@ const ABORTED_STRIDE = 500;
 export class ShareReader {
   readonly #partition: Partition;
   readonly #driver: StateDriver;
-  readonly #clock: Clock;
-  readonly #trimmer: BatchTrimmer;
+  readonly #options: ReaderOptions;
   readonly #scope: number;
   #readingKeys: Promise<void> | undefined;
+  #isDownloading = false;
 
-  constructor(partition: Partition, driver: StateDriver, { clock, trimmer }: ReaderOptions) {
+  constructor(partition: Partition, driver: StateDriver, options: ReaderOptions) {
     this.#partition = partition;
     this.#driver = driver;
-    this.#clock = clock;
-    this.#trimmer = trimmer;
-    this.#scope = trimmer.newScope();
+    this.#options = options;
+    this.#scope = options.trimmer.newScope();
   }
 
   /**
@@ -109,7 +115,11 @@ export class ShareReader {
         isOnlySent: true,
         listsAborted: config.isReadCommitted,
       };
-      const choice = log.withBatches(request, (batches) => this.#choose(offset, limits, batches));
+      const source = this.#sourceOf(offset);
+      if (source === undefined) return nothingAcquired("blocked");
+      const choice = source.withBatches(request, (batches) =>
+        this.#choose(offset, limits, batches),
+      );
       if (choice instanceof Promise) return choice;
       const { grants, skipped, lease } = choice;
       if (skipped.length > 0) this.#driver.skip(skipped);
@@ -120,7 +130,25 @@ export class ShareReader {
       // The first batch does not fit in the response.
       if (skipped.length === 0) return nothingAcquired("read");
     }
-    return new Promise((resolve) => this.#clock.soon(resolve));
+    return new Promise((resolve) => this.#options.clock.soon(resolve));
+  }
+
+  /**
+   * Returns undefined while the offset is being downloaded. A fetch then continues with its other
+   * partitions, and waits for this one as it does for new records.
+   */
+  #sourceOf(offset: number): RecordSource | undefined {
+    const partition = this.#partition;
+    if (!isRemote(partition.log, offset)) return partition.log;
+    const { windows } = this.#options.logReader.remote;
+    const window = windows.find(partition, offset);
+    if (window !== undefined || this.#isDownloading) return window;
+    this.#isDownloading = true;
+    void windows.load(partition, offset).then(() => {
+      this.#isDownloading = false;
+      this.#options.downloaded();
+    });
+    return undefined;
   }
 
   /** Whether `acquire` would get records or make other progress. It reads no file. */
@@ -128,6 +156,7 @@ export class ShareReader {
     const { config } = demand;
     const offset = this.#nextOffset(config);
     if (offset < this.#partition.log.logStartOffset) return true;
+    if (this.#isDownloading) return false;
     return offset < this.#readableEnd(config) && (!config.isFair || this.#fairShare(demand) > 0);
   }
 
@@ -207,7 +236,8 @@ export class ShareReader {
         return true;
       });
     }
-    const lease = grants.length > 0 ? this.#trimmer.lease(this.#scope, batches, grants) : undefined;
+    const { trimmer } = this.#options;
+    const lease = grants.length > 0 ? trimmer.lease(this.#scope, batches, grants) : undefined;
     return { grants, skipped, lease };
   }
 
@@ -217,26 +247,28 @@ export class ShareReader {
   }
 
   /** Fetches that come meanwhile wait for the same read. */
-  #readKeys(config: ShareGroupConfig): Promise<void> {
-    this.#readingKeys ??= this.#addKeys(config).finally(() => (this.#readingKeys = undefined));
-    return this.#readingKeys;
+  #readKeys(config: ShareGroupConfig): Acquisition | Promise<void> {
+    if (this.#readingKeys !== undefined) return this.#readingKeys;
+    // Locked records below the log start offset are not delivered again, so they hold nothing back.
+    this.#driver.followLogStart(this.#partition.log.logStartOffset);
+    const source = this.#sourceOf(this.#driver.records.keysEndOffset);
+    if (source === undefined) return nothingAcquired("blocked");
+    const adding = this.#addKeys(source, config);
+    return (this.#readingKeys = adding.finally(() => (this.#readingKeys = undefined)));
   }
 
-  async #addKeys(config: ShareGroupConfig): Promise<void> {
-    const { log } = this.#partition;
+  async #addKeys(source: RecordSource, config: ShareGroupConfig): Promise<void> {
     const { records } = this.#driver;
-    // Locked records below the log start offset are not delivered again, so they hold nothing back.
-    this.#driver.followLogStart(log.logStartOffset);
     const firstOffset = records.keysEndOffset;
-    const upTo = this.#readableEnd(config);
+    const upTo = Math.min(this.#readableEnd(config), source.endOffset);
     // Reading ahead by a window saves decompressing a batch again whenever the window moves.
     const lastOffset = orderedWindowEnd(records.ranges, config) + config.maxRecordLocks - 1;
     try {
       if (firstOffset < upTo)
-        records.addKeys(await readKeys(log, { firstOffset, lastOffset, upTo }));
+        records.addKeys(await readKeys(source, { firstOffset, lastOffset, upTo }));
     } catch (error) {
       if (!(error instanceof Refusal && error.error === "OFFSET_OUT_OF_RANGE")) throw error;
     }
-    await new Promise<void>((resolve) => this.#clock.soon(resolve));
+    await new Promise<void>((resolve) => this.#options.clock.soon(resolve));
   }
 }

@@ -21,7 +21,10 @@ export interface KeysRequest {
 const STEP_BYTES = 256 * 1024;
 
 /** Returns the keys of at least one offset. Rejects like `PartitionLog.read`. */
-export async function readKeys(log: PartitionLog, request: KeysRequest): Promise<RecordKeys> {
+export async function readKeys(
+  log: Pick<PartitionLog, "read">,
+  request: KeysRequest,
+): Promise<RecordKeys> {
   const { firstOffset, upTo } = request;
   const read = { offset: firstOffset, upTo, bytesMax: STEP_BYTES, minOneBatch: true };
   const { lease } = await log.read(read);

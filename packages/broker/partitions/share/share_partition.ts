@@ -1,7 +1,9 @@
 // One partition as one share group consumes it, at the partition's leader. The first fetch loads
 // it. It is dropped when the leader changes, or when it has no members and nothing in flight.
 
-import { Fault } from "@odradek/base";
+import { Fault, sleep } from "@odradek/base";
+import { Refusal } from "@odradek/protocol/refusal";
+import type { LogReader } from "../../reading/log_reader.ts";
 import type { SharePartitionRef } from "../../share/state.ts";
 import type { StoredProgress } from "../../share/state_batches.ts";
 import type { Partition } from "../partition.ts";
@@ -30,6 +32,7 @@ export interface SharePartitionOptions {
   readonly groupId: string;
   readonly context: ShareContext;
   readonly trimmer: BatchTrimmer;
+  readonly logReader: LogReader;
   /** Called once, when it is dropped. */
   readonly closed: () => void;
   readonly diskFailed: (fault: Fault) => void;
@@ -46,6 +49,7 @@ export interface ShareHandover {
 
 /** A fetch waits at least this long for a load that it has started, whatever its MaxWaitMs. */
 export const LOAD_WAIT_MS = 500;
+const SEARCH_BACKOFF_MS = 500;
 
 export class SharePartition implements Watcher, Waitable {
   readonly partition: Partition;
@@ -62,6 +66,8 @@ export class SharePartition implements Watcher, Waitable {
   /** When the load in progress began, in monotonic ms. */
   #loadingSinceMs: number | undefined;
   #loadError: Refused | undefined;
+  /** Whether the load searches for its start offset. Another reactor could repeat that. */
+  #isSearching = false;
   /** Whether a woken fetch is about to acquire. */
   #isClaimed = false;
   #isClosed = false;
@@ -87,7 +93,7 @@ export class SharePartition implements Watcher, Waitable {
   }
 
   get isMovable(): boolean {
-    return !this.isLoading && this.#driver?.isMovable !== false;
+    return (!this.isLoading || this.#isSearching) && this.#driver?.isMovable !== false;
   }
 
   /** Called by the partition when its high watermark, log start offset or leader changes. */
@@ -198,7 +204,9 @@ export class SharePartition implements Watcher, Waitable {
     const { context, diskFailed } = this.#options;
     this.#loadingSinceMs = startMs;
     this.#loadError = undefined;
-    const loaded = await loadState(this.partition, this.#ref, context).catch((error: unknown) => {
+    const findOffset = (timestamp: number) => this.#findOffset(timestamp);
+    const loading = loadState(this.partition, this.#ref, { ...context, findOffset });
+    const loaded = await loading.catch((error: unknown) => {
       if (error instanceof Fault) diskFailed(error);
       return refusedBy(error);
     });
@@ -214,8 +222,28 @@ export class SharePartition implements Watcher, Waitable {
     this.#changed();
   }
 
+  /** Retries while tiered storage is unavailable, because any other offset could skip records. */
+  async #findOffset(timestamp: number): Promise<number | undefined> {
+    const { logReader, context } = this.#options;
+    this.#isSearching = true;
+    try {
+      while (!this.#isClosed && this.#members.size > 0) {
+        try {
+          const found = await logReader.search(this.partition, { timestamp });
+          if (!this.#isClosed) return found?.offset;
+        } catch (error) {
+          if (!(error instanceof Refusal && error.error === "REQUEST_TIMED_OUT")) throw error;
+          await sleep(context.clock, SEARCH_BACKOFF_MS);
+        }
+      }
+      throw new Refusal("NOT_LEADER_OR_FOLLOWER");
+    } finally {
+      this.#isSearching = false;
+    }
+  }
+
   #start(loaded: LoadedShareState): void {
-    const { context, partition, trimmer } = this.#options;
+    const { context, partition, trimmer, logReader } = this.#options;
     this.#driver = new StateDriver(loaded, {
       ref: this.#ref,
       context,
@@ -223,7 +251,12 @@ export class SharePartition implements Watcher, Waitable {
       changed: () => this.#changed(),
       fenced: () => this.close(),
     });
-    this.#reader = new ShareReader(partition, this.#driver, { clock: context.clock, trimmer });
+    this.#reader = new ShareReader(partition, this.#driver, {
+      clock: context.clock,
+      trimmer,
+      logReader,
+      downloaded: () => this.waiters.wake(),
+    });
   }
 
   /** An unused partition is dropped at once, because its group's offsets can be reset now. */

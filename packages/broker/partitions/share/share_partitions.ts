@@ -231,6 +231,7 @@ export class SharePartitions implements ShareService {
       groupId,
       context: this.#context,
       trimmer: this.#trimmer,
+      logReader: this.#partitions.reader,
       diskFailed: (fault) => this.#partitions.failed(partition, fault),
       closed: () => {
         groups.delete(groupId);

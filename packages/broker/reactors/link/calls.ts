@@ -68,6 +68,7 @@ const CALLS: CallTable = {
     append: { route: eachPartition(), carries: "batches" },
     fetch: { route: eachPartition(trimmed), carries: "leases" },
     waitForData: { route: firstOfAny, carries: "signal" },
+    countReads: { route: eachPartition() },
     offsets: { route: eachPartition() },
     epochEnds: { route: eachPartition() },
     deleteRecords: { route: eachPartition() },

@@ -97,6 +97,8 @@ export class PartitionRouter implements PartitionService {
   readonly rest: NonNullable<PartitionService["rest"]> = (call, options) =>
     this.#own.rest?.(call, options);
 
+  readonly countReads: PartitionService["countReads"] = (reads) => this.#all.countReads(reads);
+
   readonly offsets: PartitionService["offsets"] = async (calls) =>
     await this.#read(calls, () => this.#all.offsets(calls));
 

@@ -56,9 +56,8 @@ const LENT_BYTES = 3 * 4 + 8 + 1 + 4;
 export function writeFetched(output: FrameOutput, id: number, parts: FetchedParts): boolean {
   let bytesMax = 1 + 8 + 4;
   for (const part of parts) {
-    if (!isRefused(part)) bytesMax += partBytes(part);
-    else if (isFlat(part)) bytesMax += refusedBytes(part);
-    else return false;
+    if (isRefused(part) ? !isFlat(part) : part.remote !== undefined) return false;
+    bytesMax += isRefused(part) ? refusedBytes(part) : partBytes(part);
   }
   const to = output.begin(bytesMax);
   to.byte(FRAME.fetched);

@@ -1,9 +1,9 @@
 // Writes dead letters: one batch at a time per share partition, with retries until it is committed.
 
 import { type Clock, Fault, onAbort, type PartitionRef, reason, sleep } from "@odradek/base";
-import type { PartitionLog } from "@odradek/log";
 import { Refusal } from "@odradek/protocol/refusal";
 import { type DeadLetterConfig, shareGroupConfig } from "../../groups/share/config.ts";
+import type { ReadableLog } from "../../reading/log_reader.ts";
 import type { ShareStateCounts } from "../counts.ts";
 import type { DeadLetterQueue, DeadLetterRange } from "../dead_letters.ts";
 import { shareKeyOf } from "../key.ts";
@@ -21,7 +21,7 @@ import { readSources, type SourceLimits, type SourceRecord } from "./sources.ts"
 
 export interface DeadLetterProducerOptions extends DestinationServices {
   /** The log of a partition that this reactor owns. */
-  readonly logOf: (partition: PartitionRef) => PartitionLog | undefined;
+  readonly logOf: (partition: PartitionRef) => ReadableLog | undefined;
   readonly counts: ShareStateCounts;
   readonly clock: Clock;
   readonly log: QuietLog;

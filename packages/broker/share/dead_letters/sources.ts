@@ -1,12 +1,12 @@
 // Reads the keys and values that dead letters copy from the source partition.
 
 import { Fault } from "@odradek/base";
-import type { PartitionLog } from "@odradek/log";
 import { type Batch, readBatches } from "@odradek/protocol/records/batch";
 import { readLargeBatch } from "@odradek/protocol/records/large_batch";
 import type { LargeRecord } from "@odradek/protocol/records/large_record";
 import { RecordCursor, smallRecordBytes } from "@odradek/protocol/records/record";
 import { Malformed } from "@odradek/protocol/wire/malformed";
+import type { ReadableLog } from "../../reading/log_reader.ts";
 import type { DeadLetterDestination } from "./destination.ts";
 
 export type SourceLimits = Pick<DeadLetterDestination, "bytesMax" | "decompressedBytesMax">;
@@ -23,10 +23,10 @@ export type SourceRecord = SourceContent | "no longer in the log" | "too large" 
 
 /**
  * Returns the records at the first of `offsets`, which ascend: at least one, and no more once their
- * size reaches `bytesMax`. Throws Fault if the disk fails.
+ * size reaches `bytesMax`. Throws Fault if the disk fails, and Refusal if tiered storage does.
  */
 export async function readSources(
-  log: PartitionLog,
+  log: ReadableLog,
   offsets: readonly number[],
   limits: SourceLimits,
 ): Promise<readonly SourceRecord[]> {
@@ -48,8 +48,8 @@ export async function readSources(
 }
 
 /** A copy of the first batch that ends at or after the offset. */
-async function batchAt(log: PartitionLog, offset: number): Promise<Batch | undefined> {
-  if (offset < log.localStartOffset || offset >= log.endOffset) return undefined;
+async function batchAt(log: ReadableLog, offset: number): Promise<Batch | undefined> {
+  if (offset < log.logStartOffset || offset >= log.endOffset) return undefined;
   const { lease } = await log.read({ offset, upTo: log.endOffset, bytesMax: 1, minOneBatch: true });
   if (lease === undefined) return undefined;
   try {

@@ -1,0 +1,40 @@
+// The call by which every reader gets records from the storage thread, and its errors.
+
+import type { Clock } from "@odradek/base";
+import type { ResolvedConfig } from "@odradek/metadata/configs/mod";
+import { Refusal } from "@odradek/protocol/refusal";
+import type {
+  StorageFailure,
+  StorageOutcome,
+  RemoteReadRequest,
+  RemoteSlice,
+  TieredStorage,
+} from "@odradek/tiered/contract";
+
+export interface RemoteReadContext {
+  readonly storage: TieredStorage;
+  readonly clock: Clock;
+  readonly config: () => ResolvedConfig;
+}
+
+/** A slice without batches has reached `upTo`, unless the first batch did not fit. */
+export async function readSlice(
+  storage: TieredStorage,
+  request: RemoteReadRequest,
+): Promise<StorageOutcome<RemoteSlice>> {
+  for (let { offset } = request; ; ) {
+    const outcome = await storage.read({ ...request, offset });
+    if (!outcome.ok) return outcome;
+    const { lease, nextOffset } = outcome.value;
+    if (lease !== undefined || nextOffset <= offset || nextOffset >= request.upTo) return outcome;
+    // A gap has reached the end of the cached manifest.
+    offset = nextOffset;
+  }
+}
+
+/** Never a Fault, which would take the local replica offline. Clients retry REQUEST_TIMED_OUT. */
+export function refusalOf({ kind, message }: StorageFailure): Refusal {
+  if (kind === "invalid record") return new Refusal("INVALID_RECORD", message);
+  const isDamaged = kind === "missing" || kind === "corrupt";
+  return new Refusal(isDamaged ? "UNKNOWN_SERVER_ERROR" : "REQUEST_TIMED_OUT", message);
+}
