@@ -116,7 +116,7 @@ async function verify(
   }
 }
 
-/** Of what is committed, as the leader says. */
+/** The leader's committed local records. All replicas share those in tiered storage. */
 async function boundsOf(
   admin: Admin,
   which: { readonly topic: string; readonly partition: number },
@@ -125,7 +125,11 @@ async function boundsOf(
     const query = { ...which, timestamp };
     return unwrap((await admin.listOffsets([query])).get(query)).offset;
   };
-  return [await offsetAt(OFFSET_TIMES.earliest), await offsetAt(OFFSET_TIMES.latest)];
+  const from = await offsetAt(OFFSET_TIMES["earliest-local"]).catch((error: unknown) => {
+    if (!(error instanceof BrokerRefused && error.error === "UNSUPPORTED_VERSION")) throw error;
+    return offsetAt(OFFSET_TIMES.earliest);
+  });
+  return [from, await offsetAt(OFFSET_TIMES.latest)];
 }
 
 function show(one: Verified, terminal: Terminal): void {

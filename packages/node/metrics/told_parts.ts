@@ -12,7 +12,7 @@ import {
 } from "@odradek/base";
 import type { Broker } from "@odradek/broker";
 import type { Cluster } from "@odradek/client";
-import { topicNamed } from "@odradek/metadata";
+import { topicNamed, topicTiering } from "@odradek/metadata";
 import { type NodeConfig, routeToBrokers } from "@odradek/metadata/configs/mod";
 import { type Logger, tcpTransport } from "@odradek/network";
 import {
@@ -127,8 +127,12 @@ async function recordTimes(telling: Telling, positions: readonly Position[]): Pr
   try {
     await using cluster = remote.length === 0 ? undefined : await otherBrokers(telling);
     if (cluster === undefined) return times;
-    const { fetchRecordTimes } = await import("@odradek/operations/groups/fetch_times");
-    return new Map([...times, ...await fetchRecordTimes(cluster, remote, FETCHED_BYTES_MAX)]);
+    const { fetchLocalRecordTimes } = await import("@odradek/operations/groups/fetch_times");
+    const fetched = await fetchLocalRecordTimes(cluster, remote, {
+      bytesMax: FETCHED_BYTES_MAX,
+      isTiered: (topic) => topicTiering(broker.image, topic, telling.node.config) !== undefined,
+    });
+    return new Map([...times, ...fetched]);
   } catch (error) {
     logger.debug(`Cannot read record timestamps from other brokers: ${reason(error)}`);
     return times;

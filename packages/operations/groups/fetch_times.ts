@@ -14,6 +14,7 @@ import { Fetch } from "@odradek/protocol/messages/fetch";
 import { findRecordTime } from "@odradek/protocol/records/decoding/record_time";
 import { Malformed } from "@odradek/protocol/wire/malformed";
 import { missingPermissions } from "../assessment/permissions.ts";
+import { readLogOffsets } from "./log_offsets.ts";
 import { type Position, positionKey, type RecordTimes } from "./record_times.ts";
 
 interface Search extends Position {
@@ -63,6 +64,33 @@ export async function fetchRecordTimes(
   return times;
 }
 
+/**
+ * As `fetchRecordTimes`, but it makes no broker read from tiered storage: a remote record counts as
+ * the first local one, and is left out if there is none.
+ */
+export async function fetchLocalRecordTimes(
+  cluster: Cluster,
+  wanted: readonly Position[],
+  { bytesMax, isTiered }: { readonly bytesMax: number; isTiered(topic: string): boolean },
+): Promise<RecordTimes> {
+  const tiered = new Map(wanted.filter(({ topic }) => isTiered(topic)).map((p) => [keyOf(p), p]));
+  if (tiered.size === 0) return await fetchRecordTimes(cluster, wanted, bytesMax);
+  const starts = await readLogOffsets(cluster.admin, [...tiered.values()], "earliest-local");
+  const substitutes = wanted.flatMap((position) => {
+    const start = isTiered(position.topic) ? starts.get(keyOf(position)) : 0;
+    if (start === undefined) return [];
+    return [{ ...position, offset: Math.max(position.offset, start), position }];
+  });
+  const found = await fetchRecordTimes(cluster, substitutes, bytesMax);
+  const times = new Map<string, number | null>();
+  for (const { position, ...substitute } of substitutes) {
+    const time = found.get(positionKey(substitute));
+    if (time === undefined || (time === null && substitute.offset > position.offset)) continue;
+    times.set(positionKey(position), time);
+  }
+  return times;
+}
+
 class LeaderSearch {
   readonly #cluster: Cluster;
   readonly #leader: number;
@@ -83,12 +111,14 @@ class LeaderSearch {
       const responseBytes = Math.min(bytesLeft, RESPONSE_BYTES_MAX);
       const { now, later } = nextRequest(pending, Math.ceil(responseBytes / partitionBytesMax));
       const responseOf = await this.#fetch(now, partitionBytesMax);
+      // Without any records, a search that stays at its offset is waiting for tiered storage.
+      const isStalled = now.every((search) => !responseOf(search)?.records?.length);
       const unfinished: Search[] = [];
       for (const search of now) {
         const response = responseOf(search);
         bytesLeft -= response?.records?.length ?? 0;
         const next = response && (await this.#advance(search, response));
-        if (next !== undefined) unfinished.push(next);
+        if (next !== undefined && !(isStalled && next === search)) unfinished.push(next);
       }
       // A search that has not moved has met a batch that is larger than the limit.
       if (unfinished.some((one) => now.includes(one))) {

@@ -15,7 +15,7 @@ import { ifResponding } from "../snapshot/read.ts";
 export async function readLogOffsets(
   admin: Admin,
   partitions: readonly TopicPartition[],
-  at: "earliest" | "latest",
+  at: "earliest" | "earliest-local" | "latest",
 ): Promise<Map<string, number>> {
   const timestamp = OFFSET_TIMES[at];
   const queries = partitions.map(({ topic, partition }) => ({ topic, partition, timestamp }));
