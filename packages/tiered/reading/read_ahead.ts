@@ -55,9 +55,14 @@ export class ReadAhead {
     this.#options = options;
   }
 
-  /** The size of a download. It shrinks until each reader has space for several. */
+  /**
+   * The size of a download. Each reader gets space for three, or for one if those would be so small
+   * that a request costs more CPU time than its bytes.
+   */
   get chunkBytes(): number {
-    return Math.min(this.#options.tuning.chunkBytes, this.#shareOf(this.#options.recordBytes) / 3);
+    const { tuning, recordBytes } = this.#options;
+    const share = this.#shareOf(recordBytes);
+    return Math.min(tuning.chunkBytes, share, Math.max(share / 3, tuning.chunkBytes / 4));
   }
 
   streamAt(prefix: string, offset: number): Stream {
@@ -82,7 +87,10 @@ export class ReadAhead {
     const { tuning, quota, recordBytes, report } = this.#options;
     stream.nextOffset = progress.nextOffset;
     stream.readBytes += progress.sizeBytes;
-    if (stream.readBytes < stream.dueBytes) return;
+    // A reader that continues in the local log leaves its share to the others.
+    const isFinished = progress.nextOffset >= progress.upTo;
+    if (isFinished) this.#remove(stream);
+    if (isFinished || stream.readBytes < stream.dueBytes) return;
     const aheadBytes = Math.min(
       tuning.readAheadBytes,
       quota.bytesPerSecond,

@@ -204,6 +204,18 @@ for (const segments of [2, 100]) {
   });
 }
 
+test("a consumer that rotates over many logs downloads each byte once", async (store) => {
+  const tuning = { blockBytes: 1000, partBytes: 1e6, pageEntries: 32 };
+  const leader = await store.broker(0, tuning).fill(30, 60);
+  store.bucket.faults.latencyMs = 50;
+  for (const step of range(0, 6)) {
+    const reads = range(0, 30).map((i) => leader.read(60 * i + 10 * step, { upTo: 60 * i + 60 }));
+    for (const { lease } of await Promise.all(reads.map(valueIn))) lease?.release();
+  }
+  assert.is(leader.metrics().total.fetchBytes, 1800 * BATCH_BYTES);
+  assert.is(store.bucket.requests.get, 30 * 7, "one index and six blocks each");
+});
+
 test("the fetch quota rejects reads, but not lookups, until its debt is paid", async (store) => {
   const leader = await store.broker().fill(1, 30);
   leader.client.configure({ ...UNLIMITED, fetchBytesPerSecond: 500 });
