@@ -72,7 +72,7 @@ async function heldUpload({ client }: ReturnType<typeof supervised>, path: strin
 
 test("a thread that throws or hangs restarts in a new term, and leaks no descriptor", () =>
   inTemporaryDirectory(async (folder) => {
-    await using storage = supervised(join(folder, "store"));
+    await using storage = supervised(folder);
     const [{ client, clock, state }, path] = [storage, join(folder, "segment")];
     const first = await heldUpload(storage, path, 0);
     await rename(path, `${path}.moved`);
@@ -91,7 +91,7 @@ test("a thread that throws or hangs restarts in a new term, and leaks no descrip
     }
     assert.match(state.errors.join(), /a planted failure,.*has not responded for 60 s$/);
     assert.is((await valueIn(client.lead(LEADER))).endOffset, 50);
-    const manifests = await readdir(join(folder, "store", PREFIX, "manifest"));
+    const manifests = await readdir(join(folder, PREFIX, "manifest"));
     assert.match(manifests.sort().at(-1) ?? "", /-0+2-0+1$/);
     for (const { lease } of [before, await valueIn(client.read(READ))]) {
       assert.ok(

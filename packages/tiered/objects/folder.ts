@@ -69,7 +69,10 @@ export class FolderObjects implements Objects {
   get(key: string, position: number, target: Uint8Array): Promise<void> {
     return this.#run("read", key, async (path) => {
       await using file = await unlessAbsent(fs.open(path, "r"));
-      if (file === undefined) throw missingObject(key);
+      if (file === undefined) {
+        await this.#checkRoot();
+        throw missingObject(key);
+      }
       const length = await readInto(file, target, position);
       if (length < target.length) throw truncatedObject(key, position + target.length);
     });
@@ -78,6 +81,7 @@ export class FolderObjects implements Objects {
   list(prefix: string, token = ""): Promise<ListingPage> {
     return this.#run("list", prefix, () =>
       this.#names(async () => {
+        await this.#checkRoot();
         const objects: ListedObject[] = [];
         for await (const key of this.#keysAfter(prefix, token)) {
           if (objects.length === this.#pageKeys) return { objects, next: objects.at(-1)?.key };
@@ -109,9 +113,15 @@ export class FolderObjects implements Objects {
       return await (verb === "read" ? this.#reads : this.#others)(() => action(path));
     } catch (error) {
       if (error instanceof StorageError) throw error;
+      this.#isPrepared = false;
       const { message } = diskFault(verb, path, error);
       throw new StorageError("unavailable", `${message}; check rsm.config.storage.root`);
     }
+  }
+
+  /** The launcher creates the root. If it has disappeared, the store is down, not empty. */
+  async #checkRoot(): Promise<void> {
+    await fs.stat(this.#root);
   }
 
   async *#keysAfter(prefix: string, after: string): AsyncGenerator<string> {
@@ -133,6 +143,7 @@ export class FolderObjects implements Objects {
   }
 
   async #prepare(): Promise<void> {
+    await this.#checkRoot();
     await makeSyncedFolder(this.#incomplete);
     for (const name of await fs.readdir(this.#incomplete)) {
       const path = join(this.#incomplete, name);

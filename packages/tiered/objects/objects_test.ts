@@ -1,6 +1,6 @@
 // Tests the folder and the simulated bucket. `test/tiered/minio_test.ts` does the same for S3.
 
-import { readdir, utimes, writeFile } from "node:fs/promises";
+import { mkdir, readdir, rm, utimes } from "node:fs/promises";
 import { join } from "node:path";
 import { inTemporaryDirectory } from "@odradek/log/testing/temporary";
 import { suite } from "uvu";
@@ -36,11 +36,17 @@ test("FolderObjects removes empty folders, and the temporary files of a crash", 
     assert.equal(await readdir(root, { recursive: true }), [".incomplete"]);
   }));
 
-test("FolderObjects names its setting if the root is unusable", () =>
-  inTemporaryDirectory(async (folder) => {
-    await writeFile(join(folder, "file"), "");
-    const { message } = await rejection(new FolderObjects(join(folder, "file")).list("a/"));
-    assert.match(message, "not a directory; check rsm.config.storage.root");
+test("FolderObjects is unavailable without its root, and names the setting", () =>
+  inTemporaryDirectory(async (root) => {
+    const [objects, bytes] = [new FolderObjects(root), Uint8Array.of(1)];
+    const put = () => objects.put("a/b", bytes);
+    await put();
+    await rm(root, { recursive: true });
+    for (const call of [put, put, () => objects.list("a/"), () => objects.get("a/b", 0, bytes)]) {
+      assert.match((await rejection(call())).message, "directory; check rsm.config.storage.root");
+    }
+    await mkdir(root);
+    await put();
   }));
 
 test.run();
