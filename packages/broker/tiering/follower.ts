@@ -64,8 +64,10 @@ export class TierFollower {
     const { log } = partition;
     const { logStartOffset } = log;
     const endOffset = Math.min(offset + 1, log.endOffset);
+    // This log may know no epoch below its local start, but has nothing to delete there either.
     const isSameLog = (): boolean =>
-      endOffset <= log.endOffset && log.epochs.epochAt(endOffset - 1) === epoch;
+      offset < log.localStartOffset ||
+      (endOffset <= log.endOffset && log.epochs.epochAt(endOffset - 1) === epoch);
     if (endOffset <= (uploadedEndOf(partition) ?? 0) || !isSameLog()) return;
     const query = { partition: remote, waitMs: QUERY_WAIT_MS };
     const state = resultOf(await storage.describe(query), this.#stopping.signal);
