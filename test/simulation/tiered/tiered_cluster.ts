@@ -182,13 +182,14 @@ export class TieredCluster extends ScriptedCluster {
     }
   }
 
-  /** Returns the values from an offset to the high watermark. */
+  /** Returns the committed values from an offset to the high watermark. */
   async consume(from = 0): Promise<string[]> {
     const { highWatermark } = this.leader;
     const cluster = this.connect("consumer");
+    const consumer = new Consumer(cluster, { isolationLevel: "read_committed" });
     const values: string[] = [];
     const read = async (): Promise<void> => {
-      for await (const record of new Consumer(cluster).consume({ ...PARTITION, offset: from })) {
+      for await (const record of consumer.consume({ ...PARTITION, offset: from })) {
         values.push(new TextDecoder().decode(record.value ?? undefined));
         if (record.offset + 1 >= highWatermark) return;
       }

@@ -1,0 +1,222 @@
+// A tiered partition on one broker, under faults of the store, the disk and the operator.
+// Runs in test:full, for about 6 s.
+
+import { isFull } from "@odradek/broker/partitions/writing/free_space";
+import { unwrap } from "@odradek/client";
+import { FENCE_SEQUENCE, manifestKey, termOf } from "@odradek/tiered/format/keys";
+import { suite } from "uvu";
+import * as assert from "uvu/assert";
+import { backUp, restore, rollBack } from "../cluster/outages/backups.ts";
+import { BATCH_BYTES, PARTITION, TieredCluster, type TieredOptions } from "./tiered_cluster.ts";
+
+const test = suite("tiered faults");
+
+/** The offsets below 10 are only in the store, and two more are local. */
+async function filled(options?: TieredOptions): Promise<TieredCluster> {
+  const cluster = await TieredCluster.start(options);
+  await cluster.produce(12);
+  await cluster.tiered();
+  return cluster;
+}
+
+async function restart(cluster: TieredCluster, whileStopped?: () => void): Promise<void> {
+  await cluster.stop(1);
+  whileStopped?.();
+  await cluster.start(1);
+  await cluster.leads(1);
+}
+
+async function halted(cluster: TieredCluster, reason: RegExp): Promise<void> {
+  await cluster.until("tiering halts", () => cluster.status.haltReason !== null);
+  assert.match(cluster.status.haltReason ?? "", reason);
+  assert.match(cluster.logged(/is halted/).join(), reason);
+}
+
+/** Holds all requests to the bucket until the returned function is called. */
+function hang({ bucket }: TieredCluster): () => void {
+  const { promise, resolve } = Promise.withResolvers<void>();
+  bucket.intercept = () => promise;
+  return resolve;
+}
+
+test("a hung store delays neither producers nor a restart, and shows as lag", async () => {
+  const cluster = await filled();
+  const { clock } = cluster.world;
+  const release = hang(cluster);
+  await cluster.produce(10);
+  await cluster.pass(5000);
+  const { lagSegments, lagBytes, lagMs } = cluster.status;
+  assert.equal([lagSegments, lagBytes, lagMs > 4500], [2, 10 * BATCH_BYTES, true]);
+  const startMs = clock.monotonic();
+  await restart(cluster);
+  await cluster.produce(1);
+  assert.ok(clock.monotonic() - startMs < 5000);
+  assert.equal([cluster.status.logStartOffset, cluster.status.lagSegments], [0, 2]);
+  release();
+  await cluster.tiered();
+  await cluster.expectRecords(0, 23);
+});
+
+test("KAFKA-17062, KAFKA-17428: half-done uploads and deletions do not dangle", async () => {
+  const cluster = await filled({ settings: { "odradek.fsync": "always" } });
+  cluster.bucket.faults = { errorRate: 0.2, lostResponseRate: 0.2, latencyMs: 20 };
+  for (let i = 0; i < 4; i++) {
+    await cluster.produce(5);
+    await cluster.pass(250);
+    cluster.storages.get(1)?.restart();
+  }
+  cluster.bucket.faults = {};
+  assert.is(await cluster.deleteRecords(10, 30_000), "NONE");
+  cluster.crash(1);
+  await restart(cluster);
+  await cluster.tiered();
+  await cluster.until("only live segments are left", () => cluster.storedSegments === 4);
+  await cluster.expectRecords(10, 32);
+});
+
+test("the only replica continues after the uploaded records if its disk is wiped", async () => {
+  const cluster = await filled();
+  await cluster.wipe(1);
+  await cluster.leads(1);
+  await cluster.produce(7);
+  await cluster.tiered();
+  await cluster.expectRecords(0, 17);
+});
+
+test("a wrong bucket halts tiering, and keeps the log start", async () => {
+  const cluster = await filled();
+  const { objects } = cluster.bucket;
+  const right = new Map(objects);
+  await restart(cluster, () => objects.clear());
+  await cluster.produce(5);
+  await halted(cluster, /offsets 0 to 9 are neither on this broker nor in the store/);
+  assert.equal([cluster.status.logStartOffset, cluster.status.localStartOffset], [0, 10]);
+  await restart(cluster, () => {
+    objects.clear();
+    for (const [key, bytes] of right) objects.set(key, bytes);
+  });
+  await cluster.tiered();
+  await cluster.expectRecords(0, 17);
+});
+
+test("a higher term halts tiering until the leader epoch exceeds it", async () => {
+  const cluster = await filled();
+  const { objects } = cluster.bucket;
+  const [prefix = ""] = [...objects.keys()].flatMap((key) => /.*\/(?=manifest)/.exec(key) ?? []);
+  const fence = manifestKey(prefix, { term: termOf(1, 0, 0), sequence: FENCE_SEQUENCE });
+  objects.set(fence, new Uint8Array(0));
+  await cluster.produce(5);
+  await halted(cluster, /Another writer has taken over/);
+  assert.is(cluster.status.localStartOffset, 10);
+  await restart(cluster);
+  await cluster.tiered();
+  await cluster.expectRecords(0, 17);
+});
+
+/** A leader whose partition and checkpoints were rolled back unnoticed, from offset 22 to 12. */
+async function diverged(): Promise<TieredCluster> {
+  const cluster = await filled();
+  const { disk } = cluster.machine(1);
+  const isRolledBack = ({ path }: { path: string }): boolean =>
+    /^\/(tiered-0|[^/]*checkpoint)/.test(path);
+  await cluster.stop(1);
+  const old = backUp(disk, "/data").filter(isRolledBack);
+  await restart(cluster);
+  await cluster.produce(10);
+  await cluster.tiered();
+  await restart(cluster, () => {
+    const kept = backUp(disk, "/data").filter((entry) => !isRolledBack(entry));
+    rollBack(disk, "/data", [...kept, ...old]);
+  });
+  await halted(cluster, /the store reaches offset 20/);
+  await cluster.produce(15);
+  await cluster.pass(1000);
+  assert.equal([cluster.status.uploadedOffset, cluster.status.localStartOffset], [-1, 10]);
+  return cluster;
+}
+
+test("a diverged leader halts until the records in the store are deleted", async () => {
+  const cluster = await diverged();
+  assert.is(await cluster.deleteRecords(15, 500), "REQUEST_TIMED_OUT");
+  assert.is(await cluster.deleteRecords(20), "NONE");
+  await cluster.tiered();
+  assert.is(cluster.status.haltReason, null);
+  await cluster.expectRecords(20, 27);
+});
+
+test("a diverged leader halts until its own log is removed", async () => {
+  const cluster = await diverged();
+  await restart(cluster, () => cluster.machine(1).disk.tree.remove("/data/tiered-0"));
+  await cluster.expectRecords(0, 20);
+  assert.is(cluster.status.haltReason, null);
+});
+
+test("a copied directory keeps the store read-only until the operator confirms", async () => {
+  const cluster = await filled();
+  const { disk } = cluster.machine(1);
+  const copy = (): void => restore(disk, "/data", backUp(disk, "/data"));
+  await cluster.stop(1);
+  const keys = [...cluster.bucket.objects.keys()];
+  await restart(cluster, copy);
+  await cluster.produce(5);
+  await restart(cluster);
+  await halted(cluster, /copied log directory/);
+  await cluster.expectRecords(0, 17);
+  assert.equal([...cluster.bucket.objects.keys()], keys);
+  const [, key = "", value = ""] = /(\S+)=(\d+)/.exec(cluster.status.haltReason ?? "") ?? [];
+  const change = { type: "broker", name: "", set: { [key]: value } } as const;
+  (await cluster.run(cluster.admin.alterConfigs([change]))).forEach(unwrap);
+  await cluster.tiered();
+  await restart(cluster, copy);
+  await halted(cluster, /copied log directory/);
+});
+
+test("a full volume drops the uploaded segments, and no others", async () => {
+  const cluster = await TieredCluster.start({
+    configs: { "local.retention.bytes": "-2" },
+    settings: { "odradek.disk.reserve.bytes": 1_000_000 },
+  });
+  await cluster.produce(12);
+  await cluster.until("all is uploaded", () => cluster.status.uploadedOffset === 9);
+  cluster.bucket.faults = { isDown: true };
+  await cluster.produce(10);
+  const { faults } = cluster.machine(1).disk;
+  faults.limit("/data", faults.usedBytes("/data") + 100_000);
+  await cluster.until("the volume is full", () => isFull(cluster.leader.directory));
+  await cluster.pass(3000);
+  assert.is(cluster.status.localStartOffset, 10);
+  cluster.bucket.faults = {};
+  await cluster.expectRecords(0, 22);
+});
+
+test("KAFKA-16711: tiering continues after a move between log directories", async () => {
+  const cluster = await filled({ settings: { "log.dirs": "/a,/b", "metadata.log.dir": "/meta" } });
+  const release = hang(cluster);
+  await cluster.produce(5);
+  await cluster.pass(500);
+  const path = cluster.leader.directory.path === "/a" ? "/b" : "/a";
+  await cluster.run(cluster.admin.alterReplicaLogDirs([{ ...PARTITION, node: 1, path }]));
+  await cluster.until("it has moved", () => cluster.leader.directory.path === path, 5000);
+  release();
+  await cluster.produce(5);
+  await cluster.tiered();
+  await restart(cluster);
+  await cluster.expectRecords(0, 22);
+});
+
+test("tiering continues after moves between reactors", async () => {
+  const cluster = await filled({ settings: { "odradek.reactors": 3 } });
+  const owners = new Set([cluster.leader]);
+  cluster.bucket.faults = { latencyMs: 50 };
+  let count = 12;
+  for (; owners.size < 4; count++) {
+    assert.ok(count < 500, "the partition moves");
+    await cluster.produce(1);
+    await cluster.pass(200);
+    owners.add(cluster.leader);
+  }
+  await cluster.tiered();
+  await cluster.expectRecords(0, count);
+});
+
+test.run();
