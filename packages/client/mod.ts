@@ -55,7 +55,12 @@ export type {
   StreamsAssignment,
   StreamsTasks,
 } from "./admin/groups/streams_groups.ts";
-export type { DescribedLogDir, DescribedReplica, ReplicaMove } from "./admin/log_dirs.ts";
+export type {
+  DescribedLogDir,
+  DescribedReplica,
+  DescribedTiering,
+  ReplicaMove,
+} from "./admin/log_dirs.ts";
 export { type Outcome, unwrap } from "./admin/outcome.ts";
 export type {
   DescribedProducer,

@@ -144,6 +144,7 @@ const OWN_NAMES: ReadonlyMap<number, string> = new Map([
   [30_103, "AppendSchemas"],
   [30_104, "CheckSchemasEpoch"],
   [30_105, "CompleteSweeps"],
+  [30_106, "VerifyRemoteLog"],
 ]);
 
 export function isOwnKey(key: number): boolean {

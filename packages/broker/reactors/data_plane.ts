@@ -30,6 +30,7 @@ import { Scrubber } from "../scrubbing/scrubber.ts";
 import type { DeadLetterQueue } from "../share/dead_letters.ts";
 import { QuietLog } from "../share/quiet_log.ts";
 import type { ShareStateClient } from "../share/state.ts";
+import type { PrefixSweeper } from "../sweeping/prefix_sweeper.ts";
 import type { Tiering } from "../tiering/tiering.ts";
 import type { ReleasedPartition } from "./moves/service.ts";
 import type { ReactorOptions } from "./reactor_options.ts";
@@ -56,13 +57,20 @@ export interface DataPlaneOptions {
 
 type Warn = (message: string, error: unknown) => void;
 
-let tieringModule: { Tiering: typeof Tiering; RemoteReader: typeof RemoteReader } | undefined;
+let tieringModule:
+  | {
+      Tiering: typeof Tiering;
+      RemoteReader: typeof RemoteReader;
+      PrefixSweeper: typeof PrefixSweeper;
+    }
+  | undefined;
 
 /** A simulation calls this in advance, because an import does not run in simulated time. */
 export async function loadTiering(): Promise<NonNullable<typeof tieringModule>> {
   return (tieringModule ??= {
     ...(await import("../tiering/tiering.ts")),
     ...(await import("../reading/remote/remote_reader.ts")),
+    ...(await import("../sweeping/prefix_sweeper.ts")),
   });
 }
 

@@ -36,7 +36,8 @@ import { SessionCache } from "../sessions/session_cache.ts";
 import { ShareSessions } from "../sessions/share_sessions.ts";
 import type { ShareStateServices } from "../share/services.ts";
 import type { TopicCreation } from "../topic_creation.ts";
-import type { DataPlane } from "./data_plane.ts";
+import type { PrefixSweeper } from "../sweeping/prefix_sweeper.ts";
+import { type DataPlane, loadTiering } from "./data_plane.ts";
 import type { ReactorServices } from "./link/calls.ts";
 import type { Served } from "./link/exchange.ts";
 import { routedOver } from "./link/routed.ts";
@@ -50,7 +51,6 @@ import type { ReactorOptions } from "./reactor_options.ts";
 import { QuotaFollower } from "./quota_follower.ts";
 import { relocationBy } from "./relocation.ts";
 import { SelfConnections } from "./self_connections.ts";
-import { PrefixSweeper } from "../sweeping/prefix_sweeper.ts";
 
 export interface ServingOptions {
   readonly reactor: ReactorOptions;
@@ -88,7 +88,8 @@ export class Serving {
   /** Only on the first reactor. */
   readonly #load: LoadReporter | undefined;
   /** Only on the first reactor of a broker with an object store. */
-  readonly #sweeper: PrefixSweeper | undefined;
+  #sweeper: PrefixSweeper | undefined;
+  #followed: ClusterImage | undefined;
 
   constructor(options: ServingOptions) {
     this.#options = options;
@@ -144,7 +145,6 @@ export class Serving {
     });
     this.#self = new SelfConnections({ node, dispatch: this.#dispatch, clock, logger });
     this.#load = this.#makeLoadReporter(services);
-    this.#sweeper = this.#makeSweeper();
   }
 
   /** Mistakes of ours that requests have met. */
@@ -163,6 +163,7 @@ export class Serving {
   follow(image: ClusterImage): void {
     this.#quotaFollower.follow(image);
     this.#load?.configured();
+    this.#followed = image;
     this.#sweeper?.follow(image);
     if (shareVersion(image) > 0) return;
     this.#options.data.shares.dropAll();
@@ -171,6 +172,7 @@ export class Serving {
 
   /** Takes connections from now on. Fault "in use". */
   async open(places: readonly ListenerPlace[], startup: ResolvedConfig): Promise<void> {
+    if (this.#options.reactor.ports.tiered !== undefined) await this.#startSweeper();
     // If only some listeners open, their requests still need connections to this broker.
     await this.#listeners.open(places, startup).finally(() => this.#self.open());
   }
@@ -198,11 +200,13 @@ export class Serving {
     this.#listeners.destroy();
   }
 
-  #makeSweeper(): PrefixSweeper | undefined {
+  /** The first image must be applied, since that makes the store of a copied node read-only. */
+  async #startSweeper(): Promise<void> {
     const { reactor, config, controller } = this.#options;
     const { index, broker, ports, shared, diagnostics } = reactor;
-    if (index > 0 || ports.tiered === undefined) return undefined;
-    return new PrefixSweeper({
+    if (index > 0 || ports.tiered === undefined) return;
+    const loaded = await loadTiering();
+    this.#sweeper ??= new loaded.PrefixSweeper({
       nodeId: broker.node.nodeId,
       brokerEpoch: shared.brokerEpoch,
       config,
@@ -211,6 +215,7 @@ export class Serving {
       clock: ports.clock,
       logger: diagnostics.logger,
     });
+    if (this.#followed !== undefined) this.#sweeper.follow(this.#followed);
   }
 
   #makeLoadReporter({ partitions }: ReactorServices): LoadReporter | undefined {
@@ -263,7 +268,7 @@ export class Serving {
   ): Dispatch {
     const { reactor, config, metadata, controller, creation, share } = this.#options;
     const { broker, shared } = reactor;
-    const { files, clock, random } = reactor.ports;
+    const { files, clock, random, tiered } = reactor.ports;
     const { fatal, tellReport } = reactor.main;
     const { clusterId, directories } = broker;
     const { nodeId, interBrokerListener } = broker.node;
@@ -308,6 +313,7 @@ export class Serving {
       random,
       bounds: this.#bounds,
       tellReport,
+      tiered,
     });
     const all = auditedOnBroker(own, { image, logger, interBrokerListener });
     const endpoints = reactor.interpose === undefined ? all : all.map(reactor.interpose);

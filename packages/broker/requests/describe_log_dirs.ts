@@ -15,6 +15,7 @@ import { isOffline } from "../partitions/log_directories.ts";
 import { isRefused } from "../partitions/refused.ts";
 import type { LocatedAnswer } from "../partitions/service.ts";
 import type { Services } from "./services.ts";
+import { type TieringDraft, tieringDraft } from "./tiering_status.ts";
 
 export type LogDirsSource = Pick<Services, "image" | "partitions" | "nodeId" | "logDirs">;
 type DirectoryAnswer = DescribeLogDirsResponse["results"][number];
@@ -25,14 +26,17 @@ interface Replica extends PartitionRef {
 }
 
 export function describeLogDirsEndpoint(
-  services: LogDirsSource & Pick<Services, "hooks">,
+  services: LogDirsSource & Pick<Services, "hooks" | "config">,
 ): Endpoint {
   return endpoint(DescribeLogDirs, {
     async handle(request, context) {
       if (!services.hooks.authorize(context, "Describe", CLUSTER)) {
         throw new Refusal("CLUSTER_AUTHORIZATION_FAILED");
       }
-      return { errorCode: errors.NONE.code, results: await describeLogDirs(services, request) };
+      const results = await describeLogDirs(services, request, (replica) =>
+        request.includeTiering ? tieringDraft(replica, services) : null,
+      );
+      return { errorCode: errors.NONE.code, results };
     },
     refuse: (_, { code: errorCode }) => ({ errorCode, results: [] }),
   });
@@ -40,7 +44,8 @@ export function describeLogDirsEndpoint(
 
 export async function describeLogDirs(
   services: LogDirsSource,
-  request: DescribeLogDirsRequest,
+  request: Pick<DescribeLogDirsRequest, "topics">,
+  tieringOf: (replica: Replica & LocatedAnswer) => TieringDraft = () => null,
 ): Promise<DirectoryAnswer[]> {
   const { partitions, logDirs, image, nodeId } = services;
   const cordoned = image().brokers.get(nodeId)?.cordonedDirectories ?? [];
@@ -66,7 +71,10 @@ export async function describeLogDirs(
       if (isOffline(directory)) {
         return { errorCode: errors.KAFKA_STORAGE_ERROR.code, logDir: path, topics: [] };
       }
-      const topics = byTopic(found.filter(({ directoryId }) => directoryId === id));
+      const topics = byTopic(
+        found.filter(({ directoryId }) => directoryId === id),
+        tieringOf,
+      );
       const bytes = bytesOf(await logDirs.space(path));
       const isCordoned = cordoned.includes(id);
       return { errorCode: errors.NONE.code, logDir: path, topics, ...bytes, isCordoned };
@@ -77,7 +85,7 @@ export async function describeLogDirs(
 /** The requested replicas that this broker has, each once. */
 function replicasOf(
   { image, nodeId }: LogDirsSource,
-  { topics }: DescribeLogDirsRequest,
+  { topics }: Pick<DescribeLogDirsRequest, "topics">,
 ): Replica[] {
   const now = image();
   const wanted =
@@ -114,14 +122,18 @@ function partitionsOf(image: ClusterImage, name: string) {
   }));
 }
 
-function byTopic(replicas: readonly (Replica & LocatedAnswer & { isFuture: boolean })[]): Topics {
+function byTopic(
+  replicas: readonly (Replica & LocatedAnswer & { isFuture: boolean })[],
+  tieringOf: (replica: Replica & LocatedAnswer) => TieringDraft,
+): Topics {
   return [...Map.groupBy(replicas, ({ topic }) => topic)].map(([name, some]) => ({
     name,
-    partitions: some.map(({ partition, sizeBytes, lag, isFuture }) => ({
-      partitionIndex: partition,
-      partitionSize: BigInt(sizeBytes),
-      offsetLag: BigInt(lag),
-      isFutureKey: isFuture,
+    partitions: some.map((one) => ({
+      partitionIndex: one.partition,
+      partitionSize: BigInt(one.sizeBytes),
+      offsetLag: BigInt(one.lag),
+      isFutureKey: one.isFuture,
+      tiering: one.isFuture ? null : tieringOf(one),
     })),
   }));
 }

@@ -8,6 +8,7 @@ import { AlterReplicaLogDirs } from "@odradek/protocol/messages/alter_replica_lo
 import { DescribeLogDirs } from "@odradek/protocol/messages/describe_log_dirs";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
+import { configOf } from "@odradek/metadata/configs/mod";
 import { takeOffline } from "../partitions/log_directories.ts";
 import { logDirectory } from "../testing/directories.ts";
 import { fakePartitions } from "../testing/fake_partitions.ts";
@@ -39,6 +40,7 @@ function services() {
           lag: 0,
         },
     }),
+    config: configOf({}),
     logDirs: {
       all: [logDirectory("/one", { id: ONE }), logDirectory("/two", { id: TWO })],
       space: () => Promise.resolve({ totalBytes: 1000, usableBytes: 400 }),

@@ -65,6 +65,7 @@ import { topologyDescriptionUpdateEndpoint } from "./streams_group_topology_desc
 import { syncGroupEndpoint } from "./sync_group.ts";
 import type { Services } from "./services.ts";
 import { txnOffsetCommitEndpoint } from "./txn_offset_commit.ts";
+import { verifyRemoteLogEndpoint } from "./verify_remote_log.ts";
 import { writeTxnMarkersEndpoint } from "./write_txn_markers.ts";
 
 export function brokerEndpoints(
@@ -94,6 +95,7 @@ export function brokerEndpoints(
     createPartitionsEndpoint(services),
     describeLogDirsEndpoint(services),
     alterReplicaLogDirsEndpoint(services),
+    verifyRemoteLogEndpoint(services),
     describeAclsEndpoint(services),
     describeClientQuotasEndpoint(services),
     describeUserScramCredentialsEndpoint(services),

@@ -13,6 +13,7 @@ import type {
   ThreadBounds,
   ThreadCounters,
 } from "@odradek/network";
+import type { TieredStorage } from "@odradek/tiered/contract";
 import type { BrokerLinks } from "../broker_links.ts";
 import type { Coordinators } from "../coordinators/coordinators.ts";
 import type { GroupTypes } from "../groups/fold.ts";
@@ -73,6 +74,8 @@ export interface Services {
   readonly logger: Pick<Logger, "warn" | "audit">;
   readonly counters?: Pick<ThreadCounters, "violatedPolicy"> | undefined;
   readonly logDirs: LogDirs;
+  /** Absent without tiered storage. */
+  readonly tiered?: Pick<TieredStorage, "verify"> | undefined;
   readonly clock: Clock;
   readonly random: Random;
   /** What clients may use of this node, and where it is said that one was refused more. */

@@ -11,7 +11,7 @@ import {
   sweepRecords,
 } from "@odradek/metadata/tiering/sweep_ledger";
 import type { MetadataRecordDraft } from "@odradek/protocol/schemas/metadata/mod";
-import type { Outcome, RemoteTopic } from "@odradek/tiered/contract";
+import type { StorageOutcome, RemoteTopic } from "@odradek/tiered/contract";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { PrefixSweeper } from "./prefix_sweeper.ts";
@@ -51,7 +51,7 @@ class SweepFixture {
     return [this.objects.size, sweepLedger(this.#image).size];
   }
 
-  #sweep({ tieringId }: RemoteTopic): Outcome<number> {
+  #sweep({ tieringId }: RemoteTopic): StorageOutcome<number> {
     if (this.down === "store") return { ok: false, kind: "unavailable", message: "no route" };
     const value = this.objects.get(tieringId) ?? 0;
     this.objects.delete(tieringId);

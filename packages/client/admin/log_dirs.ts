@@ -16,6 +16,36 @@ export interface DescribedReplica {
   readonly lag: number;
   /** Whether it is being moved here from another directory. */
   readonly isFuture: boolean;
+  /** Absent unless Odradek tiers the topic. `sizeBytes` counts only local segments. */
+  readonly tiering?: DescribedTiering;
+}
+
+/** The state of a replica in tiered storage. Only the leader knows the remote size and the lag. */
+export interface DescribedTiering {
+  /** The topic id and the tiering id are part of each object's key. */
+  readonly topicId: string;
+  readonly tieringId: string;
+  readonly isLeader: boolean;
+  /** False until a new leader has reached the store. The remote size is unknown until then. */
+  readonly isConfirmed: boolean;
+  readonly logStartOffset: number;
+  readonly localStartOffset: number;
+  /** The last uploaded offset; -1 if there is none. */
+  readonly uploadedOffset: number;
+  readonly remoteBytes: number;
+  readonly remoteSegments: number;
+  /** The bytes that are not uploaded, including the active segment. */
+  readonly localOnlyBytes: number;
+  /** The bytes that a new replica must copy from this one. */
+  readonly copyBytes: number;
+  /** The closed segments that wait for their upload, and for how long one has been due. */
+  readonly lagBytes: number;
+  readonly lagSegments: number;
+  readonly lagMs: number;
+  /** Why uploads and deletions have stopped until an operator intervenes. */
+  readonly haltReason: string | null;
+  /** The last failure, until a retry succeeds. */
+  readonly storeError: string | null;
 }
 
 export interface DescribedLogDir {
@@ -32,7 +62,7 @@ export interface DescribedLogDir {
 /** The log directories of one broker. */
 export function describeLogDirs(cluster: Connections, node: number): Promise<DescribedLogDir[]> {
   return cluster.persist(async () =>
-    logDirsOf(await cluster.ask({ node }, DescribeLogDirs, { topics: null }))
+    logDirsOf(await cluster.ask({ node }, DescribeLogDirs, { topics: null, includeTiering: true }))
   );
 }
 
@@ -49,11 +79,29 @@ export function logDirsOf(answer: Response<typeof DescribeLogDirs>): DescribedLo
         sizeBytes: safeInteger(one.partitionSize),
         lag: safeInteger(one.offsetLag),
         isFuture: one.isFutureKey,
+        ...(one.tiering && { tiering: tieringOf(one.tiering) }),
       }))
     ),
     totalBytes: bytesIfTold(totalBytes),
     usableBytes: bytesIfTold(usableBytes),
   }));
+}
+
+type LogDirResult = Response<typeof DescribeLogDirs>["results"][number];
+type TieringField = LogDirResult["topics"][number]["partitions"][number]["tiering"];
+
+function tieringOf(field: NonNullable<TieringField>): DescribedTiering {
+  return {
+    ...field,
+    logStartOffset: safeInteger(field.logStartOffset),
+    localStartOffset: safeInteger(field.localStartOffset),
+    uploadedOffset: safeInteger(field.uploadedOffset),
+    remoteBytes: safeInteger(field.remoteBytes),
+    localOnlyBytes: safeInteger(field.localOnlyBytes),
+    copyBytes: safeInteger(field.copyBytes),
+    lagBytes: safeInteger(field.lagBytes),
+    lagMs: safeInteger(field.lagMs),
+  };
 }
 
 function bytesIfTold(bytes: bigint): number | undefined {

@@ -12,6 +12,7 @@ import {
   type ResponseDraft,
   string,
 } from "../schema/mod.ts";
+import { TIERING_TAG, tieringStatus } from "./odradek/tiering_status.ts";
 
 const logDir = {
   errorCode: int16,
@@ -26,6 +27,8 @@ const logDir = {
       offsetLag: int64,
       /** On its way here from another directory of the broker. */
       isFutureKey: boolean,
+      /** An extension of this project. Null unless it is requested and the replica is tiered. */
+      tiering: tieringStatus.since(2).nullable().default(null).tag(TIERING_TAG).ignorable(),
     }),
   }),
   /** Of the volume (KIP-827); -1: not known. */
@@ -44,6 +47,8 @@ export const DescribeLogDirs = api({
   request: {
     /** null: all. */
     topics: array({ topic: string, partitions: array(int32) }).nullable(),
+    /** An extension of this project. */
+    includeTiering: boolean.since(2).default(false).tag(TIERING_TAG).ignorable(),
   },
   response: {
     throttleTimeMs: int32.default(0),

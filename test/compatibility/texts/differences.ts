@@ -249,7 +249,7 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     ours: "Odradek's own settings are shown; no SASL mechanism is on by default.",
-    reason: "GSSAPI, Kafka's default mechanism, is not supported.",
+    reason: "GSSAPI, Kafka's default mechanism, is not supported. KIP-1023 is on by default.",
     files: "configs-describe-broker-all",
     without: [
       "  allow.everyone.if.no.acl.found=",

@@ -30,6 +30,7 @@ import { ListConfigResources } from "@odradek/protocol/messages/list_config_reso
 import { ListPartitionReassignments } from "@odradek/protocol/messages/list_partition_reassignments";
 import { BrokerLoad } from "@odradek/protocol/messages/odradek/broker_load";
 import { CompleteSweeps } from "@odradek/protocol/messages/odradek/complete_sweeps";
+import { VerifyRemoteLog } from "@odradek/protocol/messages/odradek/verify_remote_log";
 import { NodeReport } from "@odradek/protocol/messages/odradek/node_report";
 import {
   AppendSchemas,
@@ -162,6 +163,10 @@ export const CLUSTER: readonly AccessRow[] = [
   controller(CompleteSweeps, 0, {
     body: () => ({ brokerId: 4711, brokerEpoch: 0n, keys: [] }),
     needs: [needs("ClusterAction Cluster")],
+  }),
+  broker(VerifyRemoteLog, 0, {
+    body: () => ({ topic: "absent", partition: 0, fromOffset: 0n, isDeep: false }),
+    needs: [needs("Alter Cluster")],
   }),
   broker(FetchSchemas, 0, {
     body: () => ({ topicId: ZERO_UUID, offset: -1n, lastEpoch: -1 }),

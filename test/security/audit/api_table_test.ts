@@ -37,7 +37,7 @@ const NOT_AUDITED = {
     ListPartitionReassignments DescribeClientQuotas DescribeUserScramCredentials DescribeQuorum
     DescribeCluster DescribeProducers DescribeTransactions ListTransactions ConsumerGroupDescribe
     ListConfigResources DescribeTopicPartitions ShareGroupDescribe StreamsGroupDescribe
-    DescribeShareGroupOffsets NodeReport`),
+    DescribeShareGroupOffsets NodeReport VerifyRemoteLog`),
   applications: words(`Produce JoinGroup Heartbeat SyncGroup InitProducerId AddPartitionsToTxn
     AddOffsetsToTxn EndTxn TxnOffsetCommit ConsumerGroupHeartbeat ShareGroupHeartbeat ShareFetch
     ShareAcknowledge StreamsGroupHeartbeat StreamsGroupTopologyDescriptionUpdate`),
@@ -47,8 +47,7 @@ const NOT_AUDITED = {
     BrokerRegistration BrokerHeartbeat AllocateProducerIds ControllerRegistration UpdateRaftVoter
     AssignReplicasToDirs InitializeShareGroupState ReadShareGroupState WriteShareGroupState
     DeleteShareGroupState ReadShareGroupStateSummary BrokerLoad FetchSchemas AppendSchemas
-    CompleteSweeps
-    CheckSchemasEpoch`),
+    CompleteSweeps CheckSchemasEpoch`),
 };
 
 const SECRET = "planted-secret-0123456789abcdefg";

@@ -1,5 +1,6 @@
 // Log warnings about dynamic configs that are stored but not in effect.
 
+import { isHiddenKey } from "../../guards/kept_keys.ts";
 import { POLICIES_KEY } from "../../guards/policies.ts";
 import { BROKER_CONFIGS, brokerDefinition } from "../catalogue.ts";
 import { LISTENER_KEYS, listenerNames, listenerPrefixProblem } from "../node/listener_prefixes.ts";
@@ -29,7 +30,7 @@ export function dynamicConfigWarnings(
     const [old, current] = [before?.dynamic[source], after.dynamic[source]];
     for (const name of new Set([...current.keys(), ...(old?.keys() ?? [])])) {
       const text = current.get(name);
-      if (text === old?.get(name)) continue;
+      if (text === old?.get(name) || isHiddenKey(name)) continue;
       const problem = problemOf(name, listeners) ?? policiesProblem(name, text);
       if (problem !== undefined) {
         if (text === undefined) continue;

@@ -25,7 +25,7 @@ export const TIERED = table({
   "rsm.config.encryption.enabled": boolean(false, { internal: true },
     "Client-side encryption, which is not supported: true is rejected."),
   "rsm.config.key.prefix": string("", { internal: true },
-    "Prefix of all object keys, such as `kafka/`. It must be the same on all brokers."),
+    "Prefix of all object keys, usually ending in a slash. It must be the same on all brokers."),
   "rsm.config.fetch.chunk.cache.size": long(134_217_728, { min: 16_777_216, internal: true },
     "Bytes of memory per broker for cached remote data."),
   "rsm.config.fetch.chunk.cache.prefetch.max.size": int(67_108_864, { min: 0, internal: true },

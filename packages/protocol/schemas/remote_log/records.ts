@@ -1,5 +1,5 @@
 // The value of a record of `__remote_log_metadata` (KIP-405): uvarint key of the record's kind,
-// uvarint version, then the message. There is no tiered storage yet: only tools use this.
+// uvarint version, then the message. Only Kafka writes these records.
 
 import type { Draft, Decoded, Schema } from "../../schema/mod.ts";
 import { Malformed } from "../../wire/malformed.ts";
