@@ -98,9 +98,9 @@ function* placeLeaders(layout: ReplicaLayout, goals: readonly GoalName[]): Steps
 }
 
 function moveOf({ source, hosts }: PlanSlot): PartitionMove {
-  const { topic, partition, replicas: from, sizeBytes } = source;
+  const { topic, partition, replicas: from, sizeBytes, copyBytes = sizeBytes } = source;
   const to = hosts.map(({ id }) => id);
-  const bytes = sizeBytes * to.filter((id) => !from.includes(id)).length;
+  const bytes = copyBytes * to.filter((id) => !from.includes(id)).length;
   return { topic, partition, from, to, bytes };
 }
 

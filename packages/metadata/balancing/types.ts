@@ -43,6 +43,8 @@ export interface BalancePartition extends TopicPartition {
   readonly isReassigning: boolean;
   /** The size of one replica. */
   readonly sizeBytes: number;
+  /** For a tiered partition, the bytes that a new replica copies. It later grows to `sizeBytes`. */
+  readonly copyBytes?: number | undefined;
   /** The rate at which producers write to it. */
   readonly bytesPerSecond: number;
 }

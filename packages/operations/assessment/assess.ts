@@ -13,6 +13,7 @@ import { permissionObstacles, type RequiredPermission } from "./permissions.ts";
 import { assessProtection } from "./protected_topics.ts";
 import { hasGuards, readPrincipals, unlessRejected } from "./reads.ts";
 import type { TopicTransition } from "./tightening.ts";
+import { assessUntiering } from "./remote_records.ts";
 
 export interface AssessOptions {
   /** Adds what matters only to a user who has yet to decide, such as a deleted topic's size. */
@@ -43,6 +44,7 @@ export async function assessChange(
       transitions.filter(({ topic }) => !isStateTopic(topic)),
       findings,
     );
+    await assessUntiering(cluster, transitions, findings);
     if (isPreview) {
       await assessDeletions(cluster, deleteTopic, findings);
       await assessProtection(cluster, deleteTopic, findings);

@@ -16,11 +16,12 @@ import { counted } from "../texts.ts";
 import type { ChangeFindings } from "./change.ts";
 import { ifAvailable } from "./reads.ts";
 import { type ConfigTransition, type TopicTransition, tighteningOf } from "./tightening.ts";
+import { TIERING_KEY } from "./remote_records.ts";
 
 const RETENTION_KEYS = ["retention.ms", "retention.bytes", "cleanup.policy"];
 const TOPICS_PER_REQUEST = 500;
 
-/** Covers retention, resets and internal topics. A topic appears once per broker config. */
+/** Covers retention, tiering, resets and internal topics, once per distinct broker config. */
 export async function readTransitions(
   cluster: Cluster,
   changes: readonly ConfigChange[],
@@ -83,6 +84,7 @@ function keysOf({ set = {}, unset = [] }: ConfigChange): string[] {
 function isRelevant(change: ConfigChange): boolean {
   const { type, name, unset = [] } = change;
   if (type === "topic" && (unset.length > 0 || isStateTopic(name))) return true;
+  if (type === "topic" && keysOf(change).includes(TIERING_KEY)) return true;
   const prefix = type === "broker" ? "log." : "";
   return RETENTION_KEYS.some((key) => keysOf(change).includes(prefix + key));
 }

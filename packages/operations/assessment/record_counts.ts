@@ -2,7 +2,7 @@
 // offsets, so they include transaction markers and records that compaction has removed.
 
 import { keyOf, type TopicPartition } from "@odradek/base";
-import { BrokerRefused, type Cluster, OFFSET_TIMES } from "@odradek/client";
+import { BrokerRefused, type Cluster, type DescribedReplica, OFFSET_TIMES } from "@odradek/client";
 import { askLeaderForOffsets } from "@odradek/client/consumer/offsets";
 import { ifAvailable } from "./reads.ts";
 
@@ -85,8 +85,14 @@ async function countAt(
   });
 }
 
-async function sizesAt(cluster: Cluster, leader: number): Promise<Map<string, number>> {
+async function sizesAt(cluster: Cluster, leader: number): Promise<Map<string, number | undefined>> {
   const directories = (await ifAvailable(cluster, cluster.admin.describeLogDirs(leader))) ?? [];
   const current = directories.flatMap(({ replicas }) => replicas).filter((one) => !one.isFuture);
-  return new Map(current.map((one) => [keyOf(one), one.sizeBytes]));
+  return new Map(current.map((one) => [keyOf(one), logBytes(one)]));
+}
+
+/** The size that `retention.bytes` limits: both tiers, with their overlap counted once. */
+function logBytes({ sizeBytes, tiering }: DescribedReplica): number | undefined {
+  if (tiering === undefined) return sizeBytes;
+  return tiering.isConfirmed ? tiering.remoteBytes + tiering.localOnlyBytes : undefined;
 }

@@ -57,11 +57,13 @@ export class CopyProgress {
 
   async #missingBytes(copying: readonly Copying[], live: ReadonlySet<number>): Promise<number> {
     const sizes = new Map<string, number>();
+    const tiered = new Map<string, number>();
     const brokers = new Set(copying.flatMap((one) => [...one.sources, ...one.destinations]));
     const measure = async (id: number): Promise<void> => {
       for (const { replicas } of await readLogDirs(this.#context.cluster, id, copying)) {
         for (const one of replicas.filter(({ isFuture }) => !isFuture)) {
-          sizes.set(`${id} ${partitionName(one)}`, one.sizeBytes);
+          sizes.set(`${id} ${partitionName(one)}`, one.tiering?.copyBytes ?? one.sizeBytes);
+          if (one.tiering?.isLeader) tiered.set(partitionName(one), one.tiering.copyBytes);
         }
       }
     };
@@ -69,7 +71,7 @@ export class CopyProgress {
     let missing = 0;
     for (const one of copying) {
       const sizeOn = (id: number): number => sizes.get(`${id} ${partitionName(one)}`) ?? 0;
-      const size = Math.max(0, ...one.sources.map(sizeOn));
+      const size = tiered.get(partitionName(one)) ?? Math.max(0, ...one.sources.map(sizeOn));
       for (const id of one.destinations) missing += Math.max(0, size - sizeOn(id));
     }
     return missing;

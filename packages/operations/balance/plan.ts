@@ -147,6 +147,7 @@ export function balanceInputOf(
       isr: one.leader === null ? [] : one.isr.filter((id) => !down.has(id)),
       isReassigning: isReassigning(one),
       sizeBytes: one.sizeBytes,
+      copyBytes: one.copyBytes,
       bytesPerSecond: rates?.get(partitionName(one)) ?? 0,
     })),
   };

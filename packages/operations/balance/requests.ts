@@ -49,7 +49,7 @@ export async function readLogDirs(
     topic,
     partitions: some.map(({ partition }) => partition),
   }));
-  return logDirsOf(await cluster.ask({ node }, DescribeLogDirs, { topics }));
+  return logDirsOf(await cluster.ask({ node }, DescribeLogDirs, { topics, includeTiering: true }));
 }
 
 /** A partition whose preferred leader is not available keeps its leader. */

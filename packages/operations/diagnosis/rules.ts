@@ -15,6 +15,7 @@ import { clocks, disks, limits } from "./machines.ts";
 import { offline, underMinIsr, underReplicated } from "./partitions.ts";
 import { quorum, unreachable } from "./reach.ts";
 import { differentSettings, guardExemptions } from "./settings.ts";
+import { stuckUploads } from "./tiered_storage.ts";
 import { unchecked, unreadGroups } from "./unchecked.ts";
 import { lostVoters } from "./voters.ts";
 
@@ -27,6 +28,7 @@ export const RULES: Readonly<Record<string, Rule>> = {
   containers,
   pods,
   resources,
+  stuckUploads,
   disks,
   damagedLogs,
   truncatedReplicas,

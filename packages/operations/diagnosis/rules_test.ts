@@ -5,6 +5,7 @@ import * as assert from "uvu/assert";
 import type { NodeVisit } from "../doctor/findings.ts";
 import type { DeadEnd } from "../doctor/visit.ts";
 import { unresponsiveBroker } from "../snapshot/unknown.ts";
+import { tieredLogDirs } from "../testing/snapshots.ts";
 import type { ContainerFacts } from "./facts/containers.ts";
 import type { ReportFacts } from "./facts/facts.ts";
 import { findingsOf, RULES } from "./rules.ts";
@@ -55,6 +56,7 @@ const inPod = ({ node, visit }: NodeVisit, deadEnd: DeadEnd): NodeVisit => {
 
 /** The rule, what is wrong, and what it says. */
 const CASES: readonly (readonly [rule: string, Partial<ReportFacts>, expected: RegExp])[] = [
+  ["stuckUploads", { logDirs: new Map([["1", tieredLogDirs({ storeError: "503" })]]) }, /: 503/],
   ["unchecked", { unknown: [unresponsiveBroker(2)] }, /not checked: Broker 2 does not respond/],
   [
     "unreadGroups",

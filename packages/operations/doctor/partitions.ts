@@ -9,6 +9,7 @@ import { counted, nodeNames, placeName } from "../texts.ts";
 import { exemptionFindings } from "./exemptions.ts";
 import { type Finding, notChecked, well } from "./findings.ts";
 import { isQuorumLost, reachedOf, type Way, wayFindings } from "./way.ts";
+import { tieredStorageFindings } from "./tiered_storage.ts";
 
 const HOP = "partitions";
 
@@ -47,7 +48,9 @@ export async function doctorFindings(
     };
     const last = partitionProblem(HOP, facts) ?? (await checkVisibility(cluster, way, topics));
     const exemptions = await exemptionFindings(cluster, way);
-    return [...earlier.map((one) => withPartitionProblem(one, facts, topic)), last, ...exemptions];
+    const tiering = await tieredStorageFindings(cluster, way);
+    const hops = earlier.map((one) => withPartitionProblem(one, facts, topic));
+    return [...hops, last, ...tiering, ...exemptions];
   } catch (error) {
     unlessFailed(error);
     const fault = `cannot list the topics: ${reason(error)}`;

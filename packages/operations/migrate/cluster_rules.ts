@@ -9,7 +9,7 @@ import {
 import { missingNodeApis } from "@odradek/protocol/node_apis";
 import { canStop } from "../health/can_stop.ts";
 import { counted, nodeNames } from "../texts.ts";
-import type { MigrationFacts } from "./facts.ts";
+import { type MigrationFacts, ownTieredTopics } from "./facts.ts";
 import type { MigrationFinding } from "./finding.ts";
 import type { InspectedNode } from "./nodes.ts";
 
@@ -117,8 +117,9 @@ function releaseFindings(node: InspectedNode): MigrationFinding[] {
   return [{ code: "kafka-release", nodes: [id], message, remedy }];
 }
 
-function topicFindings({ topicConfigs }: MigrationFacts): MigrationFinding[] {
-  const topics = [...topicConfigs];
+function topicFindings(facts: MigrationFacts): MigrationFinding[] {
+  const own = ownTieredTopics(facts);
+  const topics = [...facts.topicConfigs].filter(([name]) => !own.has(name));
   const tiered = topics.filter(([, configs]) => isTieredConfig(configs)).map(([name]) => name);
   const ignored = topics
     .filter(([, configs]) => !isTieredConfig(configs))
@@ -135,7 +136,7 @@ function topicFindings({ topicConfigs }: MigrationFacts): MigrationFinding[] {
     },
   );
   if (tiered.length === 0) return findings;
-  const message = `Odradek cannot read the remote segments of ${counted("tiered topic", tiered)}`;
+  const message = `Odradek cannot read Kafka's segments of ${counted("tiered topic", tiered)}`;
   const remedy = "Copy them with MirrorMaker 2, or disable tiering and give up the remote data";
   return [{ code: "tiered-topic", nodes: [], message, remedy }, ...findings];
 }

@@ -7,6 +7,7 @@ import { METADATA_VERSION } from "@odradek/metadata/features";
 import { readSnapshot } from "../snapshot/read.ts";
 import type { ClusterSnapshot } from "../snapshot/snapshot.ts";
 import { type ClusterConnections, type InspectedNode, inspectNodes } from "./nodes.ts";
+import { tieredPartitions } from "../tiered/problems.ts";
 
 /** A node's server.properties, or the reason why its references cannot be resolved. */
 export type NodeFile =
@@ -83,4 +84,10 @@ async function readConfigs(
     }
   }
   return configs;
+}
+
+/** The topics that Odradek has tiered. Their configs look the same as if Kafka had. */
+export function ownTieredTopics({ snapshot }: MigrationFacts): Set<string> {
+  const partitions = tieredPartitions(snapshot.brokers.map(({ id, logDirs }) => [id, logDirs]));
+  return new Set(partitions.map(({ topic }) => topic));
 }

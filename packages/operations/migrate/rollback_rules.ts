@@ -3,16 +3,28 @@
 import { unicodeSpaceProblem } from "@odradek/metadata";
 import { POLICIES_KEY } from "@odradek/metadata/guards/policies";
 import { counted, nodeNames } from "../texts.ts";
-import type { MigrationFacts, ResourceConfigs } from "./facts.ts";
+import { type MigrationFacts, ownTieredTopics, type ResourceConfigs } from "./facts.ts";
 import { type MigrationFinding, mergedFindings } from "./finding.ts";
 
 /** Topic configs that are new in Kafka 4.4. Older releases ignore them. */
 const NEW_TOPIC_KEYS = /^(?:errors\.deadletterqueue\.|remote\.copy\.lag\.|max\.decompressed\.)/;
 
 export function rollbackFindings(facts: MigrationFacts): MigrationFinding[] {
-  return [unreadableFindings, balancingFindings, policyFindings, ignoredFindings].flatMap((rule) =>
-    rule(facts),
-  );
+  return [
+    tieringFindings,
+    unreadableFindings,
+    balancingFindings,
+    policyFindings,
+    ignoredFindings,
+  ].flatMap((rule) => rule(facts));
+}
+
+function tieringFindings(facts: MigrationFacts): MigrationFinding[] {
+  const topics = [...ownTieredTopics(facts)];
+  if (topics.length === 0) return [];
+  const message = `Kafka cannot read the remote segments of ${counted("tiered topic", topics)}`;
+  const remedy = "Copy them to untiered topics, or disable tiering and give up the remote data";
+  return [{ code: "tiered-topic", nodes: [], message, remedy }];
 }
 
 /** Releases up to 0.2.0 stored such values. */

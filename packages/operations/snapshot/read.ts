@@ -97,7 +97,7 @@ async function readBroker(
 ): Promise<Omit<BrokerSnapshot, "isInMaintenance">> {
   if (isFenced) return { ...node, state: "fenced", isCordoned: false, logDirs: [] };
   const describe = (topics: [] | null) =>
-    cluster.ask({ node: node.id }, DescribeLogDirs, { topics });
+    cluster.ask({ node: node.id }, DescribeLogDirs, { topics, includeTiering: true });
   // Only the cheap request has a short timeout: listing many replicas may take longer.
   const probe = await ifResponding(cluster, describe([]));
   const response = probe && withSizes ? await describe(null).catch(unlessRetriable) : probe;
@@ -172,9 +172,11 @@ function partitionsOf(
   { brokers, minIsr, reassignments }: PartitionSources,
 ): PartitionSnapshot[] {
   const sizes = new Map<string, number>();
+  const tiered = new Map<string, { readonly copyBytes: number }>();
   for (const replica of brokers.flatMap(({ logDirs }) => logDirs.flatMap((dir) => dir.replicas))) {
     const key = keyOf(replica);
     sizes.set(key, Math.max(sizes.get(key) ?? 0, replica.sizeBytes));
+    if (replica.tiering?.isLeader) tiered.set(key, { copyBytes: replica.tiering.copyBytes });
   }
   const moving = new Map(reassignments.map((one) => [keyOf(one), one]));
   return topics.flatMap(({ name: topic, isInternal, partitions }) => {
@@ -195,6 +197,7 @@ function partitionsOf(
         removing,
         minInSyncReplicas: Math.min(configured, Math.max(1, replicas.length - adding.length)),
         sizeBytes: sizes.get(key) ?? 0,
+        ...tiered.get(key),
       };
     });
   });

@@ -55,6 +55,8 @@ export interface PartitionSnapshot extends TopicPartition {
   readonly minInSyncReplicas: number;
   /** The size of the largest replica on a live broker; 0 in a snapshot without sizes. */
   readonly sizeBytes: number;
+  /** For a tiered partition, the bytes that a new replica copies. It later grows to `sizeBytes`. */
+  readonly copyBytes?: number | undefined;
 }
 
 export interface QuorumSnapshot {

@@ -1,9 +1,11 @@
 // Builds cluster snapshots for tests of pure plans and checks.
 
 import type { Uuid } from "@odradek/base";
+import type { DescribedLogDir, DescribedTiering } from "@odradek/client";
 import type {
   BrokerSnapshot,
   ClusterSnapshot,
+  LogDirSnapshot,
   PartitionSnapshot,
   QuorumSnapshot,
 } from "../snapshot/snapshot.ts";
@@ -59,4 +61,33 @@ export function quorumWith(ids: readonly number[], lagging: number[] = []): Quor
 export function snapshotWith(fields: Partial<ClusterSnapshot> = {}): ClusterSnapshot {
   const brokers = [1, 2, 3].map((id) => brokerWith(id));
   return { clusterId: "test", brokers, partitions: [], quorum: quorumWith([1, 2, 3]), ...fields };
+}
+
+/** One directory with a replica of the tiered partition orders-0, by default a healthy leader. */
+export function tieredLogDirs(
+  fields: Partial<DescribedTiering> = {},
+): (LogDirSnapshot & DescribedLogDir)[] {
+  const tiering = {
+    topicId: "topic",
+    tieringId: "tiering",
+    isLeader: true,
+    isConfirmed: true,
+    logStartOffset: 0,
+    localStartOffset: 50,
+    uploadedOffset: 89,
+    remoteBytes: 900,
+    remoteSegments: 9,
+    localOnlyBytes: 100,
+    copyBytes: 100,
+    lagBytes: 0,
+    lagSegments: 0,
+    lagMs: 0,
+    haltReason: null,
+    storeError: null,
+    ...fields,
+  };
+  const replica = { topic: "orders", partition: 0, sizeBytes: 500, lag: 0, isFuture: false };
+  const state = { isOnline: true, isCordoned: false, refusal: undefined };
+  const space = { totalBytes: 1e12, usableBytes: 9e11 };
+  return [{ path: "/data", ...state, ...space, replicas: [{ ...replica, tiering }] }];
 }
