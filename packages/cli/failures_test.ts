@@ -25,6 +25,8 @@ const ASKING: readonly (readonly string[])[] = [
   ["health", "--can-stop", "1"],
   ["maintenance", "status"],
   ["migrate", "status"],
+  ["tiered", "status"],
+  ["tiered", "verify"],
   ["topics", "--list"],
   ["topics", "--describe", "--topic", "t"],
   ["topics", "--create", "--topic", "t"],

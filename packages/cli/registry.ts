@@ -177,6 +177,11 @@ export const COMMANDS: readonly CommandEntry[] = [
     load: async () => (await import("./commands/decommission.ts")).decommission,
   },
   {
+    name: "tiered",
+    summary: "show the uploads of tiered topics, and verify their objects",
+    load: async () => (await import("./commands/tiered.ts")).tiered,
+  },
+  {
     name: "maintenance",
     summary: "keep partition leadership off a broker",
     load: async () => (await import("./commands/maintenance.ts")).maintenance,

@@ -31,6 +31,8 @@ export const COMMAND_ROWS: Readonly<Record<string, Row>> = {
   "maintenance on 4 EXECUTE": FAILS,
   "maintenance off 4": UNDOES,
   "maintenance status": FLAGS,
+  "tiered status": ["fails", "fails", "fails", "-"],
+  "tiered verify": ["fails", "fails", "fails", "-"],
   "decommission 3 EXECUTE": FAILS,
   "decommission 3 --cancel": UNDOES,
   "balance --goals leaders EXECUTE": ["flags", "fails", "fails", "fails"],

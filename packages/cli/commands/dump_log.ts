@@ -116,7 +116,7 @@ function decoderOf(flags: DumpFlags): RecordDecoder | undefined {
   if (flags.clusterMetadataDecoder === true) return decodeMetadata;
   if (flags.remoteLogMetadataDecoder === true) {
     throw new Failure(
-      "--remote-log-metadata-decoder is not supported: Odradek has no tiered storage",
+      "--remote-log-metadata-decoder is not supported: Odradek does not use that topic",
     );
   }
   const key = flags.keyDecoder ?? flags.keyDecoderClass;
