@@ -19,11 +19,19 @@ import type { Unknown } from "@odradek/operations/snapshot/unknown";
 import { type HistoryPoint, readHistory } from "@odradek/operations/traffic/history";
 import { type ClusterTraffic, TrafficMeter } from "@odradek/operations/traffic/measure";
 import { SCHEMAS_TOPIC } from "@odradek/protocol/messages/odradek/schema_log";
+import { type TieredPartitionReport, tieredPartitions } from "@odradek/operations/tiered/problems";
 import { CachedReading } from "./cached_reading.ts";
 
 export interface GroupWithTrend extends GroupRow {
   /** The lag in records at the last readings, the oldest first. */
   readonly trend: readonly (readonly [timeMs: number, lag: number])[];
+}
+
+/** Both maps are by `keyOf`. */
+export interface PartitionSizes {
+  /** The local size of each partition's largest replica. */
+  readonly local: ReadonlyMap<string, number>;
+  readonly tiered: ReadonlyMap<string, TieredPartitionReport>;
 }
 
 /** How long cluster state is cached. Each refresh takes a reactor's time from producers. */
@@ -47,8 +55,7 @@ export class ClusterReadings implements Disposable {
   readonly nodes: CachedReading<DescribedCluster>;
   readonly topics: CachedReading<readonly TopicView[]>;
   readonly quorum: CachedReading<DescribedQuorum>;
-  /** The size of each partition's largest replica, by `keyOf`. */
-  readonly sizes: CachedReading<ReadonlyMap<string, number>>;
+  readonly sizes: CachedReading<PartitionSizes>;
   readonly snapshot: CachedReading<ClusterSnapshot>;
   readonly groups: CachedReading<ReachableGroups>;
   readonly lags: CachedReading<ReadonlyMap<string, GroupWithTrend>>;
@@ -172,10 +179,11 @@ export class ClusterReadings implements Disposable {
     return traffic;
   }
 
-  async #readSizes(): Promise<Map<string, number>> {
+  async #readSizes(): Promise<PartitionSizes> {
     const cluster = this.#cluster;
+    const nodes = await cluster.nodes();
     const directories = await Promise.all(
-      (await cluster.nodes()).map(({ id }) =>
+      nodes.map(({ id }) =>
         ifResponding(cluster, cluster.admin.describeLogDirs(id), UNREACHABLE_MS),
       ),
     );
@@ -184,7 +192,8 @@ export class ClusterReadings implements Disposable {
       const key = keyOf(replica);
       sizes.set(key, Math.max(sizes.get(key) ?? 0, replica.sizeBytes));
     }
-    return sizes;
+    const tiered = tieredPartitions(nodes.map(({ id }, i) => [id, directories[i] ?? []]));
+    return { local: sizes, tiered: new Map(tiered.map((one) => [keyOf(one), one])) };
   }
 
   async #readLags(): Promise<ReadonlyMap<string, GroupWithTrend>> {

@@ -74,13 +74,14 @@ function movesOf({ brokers, partitions }: ClusterSnapshot) {
         if (replica.isFuture)
           futures.set(key, { broker: id, path, copiedBytes: replica.sizeBytes });
         else if (moving.get(key)?.adding.includes(id)) {
-          copied.set(key, (copied.get(key) ?? 0) + replica.sizeBytes);
+          const bytes = replica.tiering?.copyBytes ?? replica.sizeBytes;
+          copied.set(key, (copied.get(key) ?? 0) + bytes);
         }
       }
     }
   }
   return partitions.flatMap((partition) => {
-    const { replicas, adding, removing, sizeBytes } = partition;
+    const { replicas, adding, removing, sizeBytes, copyBytes = sizeBytes } = partition;
     const [key, name] = [keyOf(partition), partitionName(partition)];
     const future = futures.get(key);
     if (future !== undefined) {
@@ -90,7 +91,7 @@ function movesOf({ brokers, partitions }: ClusterSnapshot) {
     if (!moving.has(key)) return [];
     const without = (ids: readonly number[]) =>
       replicas.filter((id) => !ids.includes(id)).join(", ");
-    const progress = { copiedBytes: copied.get(key) ?? 0, totalBytes: sizeBytes * adding.length };
+    const progress = { copiedBytes: copied.get(key) ?? 0, totalBytes: copyBytes * adding.length };
     return [{ name, from: without(adding), to: without(removing), ...progress }];
   });
 }

@@ -4,6 +4,7 @@
 import { HttpError } from "@odradek/http";
 import { unresponsiveIds } from "@odradek/operations/snapshot/unknown";
 import { sumOfRates } from "@odradek/operations/traffic/rates";
+import { TIERING_SUBJECT, tieringFindings } from "@odradek/operations/diagnosis/tiered_storage";
 import { integer, object, text } from "../input.ts";
 import { INSPECT_CLUSTER, route } from "../route.ts";
 
@@ -59,11 +60,15 @@ const findings = route({
   async run(_, { readings }) {
     // The checks leave out what they may not read, which would look like a healthy cluster.
     await Promise.all([readings.history.get(), readings.unknown()]);
-    const [availability, diagnosis] = await Promise.all([
+    const [availability, diagnosis, sizes] = await Promise.all([
       readings.availability(),
       readings.diagnosis.within(0),
+      readings.sizes.within(100),
     ]);
-    const all = [...availability, ...(diagnosis ?? [])]
+    // The sizes are more recent than the diagnosis.
+    const tiering = tieringFindings([...(sizes?.tiered.values() ?? [])]);
+    const others = diagnosis?.filter(({ subject }) => !sizes || subject !== TIERING_SUBJECT) ?? [];
+    const all = [...availability, ...tiering, ...others]
       .map(({ files: _files, ...finding }) => finding)
       .sort((a, b) => Number(b.severity === "error") - Number(a.severity === "error"));
     return {

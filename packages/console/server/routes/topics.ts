@@ -7,6 +7,7 @@ import { isStateTopic } from "@odradek/metadata/guards/state_topics";
 import { readBounds } from "@odradek/operations/records/browse";
 import { unresponsiveIds } from "@odradek/operations/snapshot/unknown";
 import { sumOfRates, type TrafficRates } from "@odradek/operations/traffic/rates";
+import { type TieredPartitionReport, tieringProblems } from "@odradek/operations/tiered/problems";
 import { flag, integer, list, name, object, optional, text } from "../input.ts";
 import { PAGING, pageOf } from "../paging.ts";
 import { type RouteContext, route } from "../route.ts";
@@ -63,7 +64,8 @@ async function partitionRows({ readings }: RouteContext) {
       const { partition, leader = null, replicas, inSyncReplicas } = view;
       const key = keyOf({ topic, partition });
       const { recordsInRate, bytesInRate, bytesOutRate } = rates.get(key) ?? unlisted;
-      const sizeBytes = sizes?.get(key) ?? null;
+      const sizeBytes = sizes?.local.get(key) ?? null;
+      const tiering = sizes?.tiered.get(key) ?? null;
       const load = { sizeBytes, recordsInRate, bytesInRate, bytesOutRate };
       return {
         partition,
@@ -72,14 +74,31 @@ async function partitionRows({ readings }: RouteContext) {
         inSyncReplicas,
         health: healthOf(view, isInDoubt),
         ...load,
+        tiering,
+        ...remoteTotals([tiering]),
       };
     });
+}
+
+/** A total is null unless it is known for every partition. */
+function remoteTotals(reports: readonly (TieredPartitionReport | null)[]) {
+  if (!reports.every((one): one is TieredPartitionReport => one?.isLeader === true)) {
+    return { remoteBytes: null, uploadLagBytes: null, uploadLagSeconds: null };
+  }
+  const sum = (key: "remoteBytes" | "lagBytes") => reports.reduce((all, one) => all + one[key], 0);
+  return {
+    remoteBytes: reports.every(({ isConfirmed }) => isConfirmed) ? sum("remoteBytes") : null,
+    uploadLagBytes: sum("lagBytes"),
+    uploadLagSeconds: reports.reduce((max, { lagMs }) => Math.max(max, lagMs), 0) / 1000,
+  };
 }
 
 type JoinedPartitions = ReturnType<Awaited<ReturnType<typeof partitionRows>>>;
 
 function summaryOf({ name: topic, isInternal }: TopicView, partitions: JoinedPartitions) {
   const sizes = partitions.flatMap(({ sizeBytes }) => sizeBytes ?? []);
+  const reports = partitions.map(({ tiering }) => tiering);
+  const tiered = reports.filter((one) => one !== null);
   const count = (health: PartitionHealth) =>
     partitions.filter((one) => one.health === health).length;
   return {
@@ -92,6 +111,9 @@ function summaryOf({ name: topic, isInternal }: TopicView, partitions: JoinedPar
     underReplicated: count("under-replicated"),
     sizeBytes: sizes.length === 0 ? null : sizes.reduce((sum, bytes) => sum + bytes, 0),
     ...sumOfRates(partitions),
+    isTiered: tiered.length > 0,
+    ...remoteTotals(reports),
+    tieringProblems: tieringProblems(tiered),
   };
 }
 

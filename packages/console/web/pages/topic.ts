@@ -1,14 +1,23 @@
 // One topic: its records, partitions, groups and configuration.
 
 import type { ComponentChild, VNode } from "preact";
-import { action, card, muted, page, stats, status, tabs } from "../components/basics.ts";
+import {
+  action,
+  card,
+  muted,
+  page,
+  type StatTile,
+  stats,
+  status,
+  tabs,
+} from "../components/basics.ts";
 import { Configs } from "../components/configs.ts";
 import { heatStrip, replicaChips } from "../components/graphics.ts";
-import { emptyState, loaded } from "../components/states.ts";
+import { emptyState, loaded, notice } from "../components/states.ts";
 import { numberColumn, pagedList, type TableColumn, usePaging } from "../components/table.ts";
 import { type OutputOf, useQuery } from "../lib/api.ts";
 import { a, div, h } from "../lib/dom.ts";
-import { byteRate, bytes, count, plural, rate, sentence } from "../lib/format.ts";
+import { byteRate, bytes, count, duration, plural, rate, sentence } from "../lib/format.ts";
 import { topicUrl, withParams } from "../lib/router.ts";
 import { changeReplicationFactor } from "./broker_actions.ts";
 import { GroupList } from "./groups.ts";
@@ -26,6 +35,11 @@ const TONES = {
   "offline": "bad",
   "unknown": "warning",
 } as const;
+
+const REMOTE_COLUMNS: readonly TableColumn<Row>[] = [
+  numberColumn("Remote size", "remoteBytes", { format: bytes, isWide: true }),
+  numberColumn("Upload lag", "uploadLagBytes", { format: bytes, isWide: true }),
+];
 
 export function TopicPage({ topic, tab }: { readonly topic: string; readonly tab: string }): VNode {
   const query = useQuery("topics.describe", { topic });
@@ -48,6 +62,9 @@ export function TopicPage({ topic, tab }: { readonly topic: string; readonly tab
     loaded(query, (described) => [
       described.isReadOnly &&
         muted("This topic holds the cluster's own state, so it is read-only."),
+      described.tieringProblems.map(({ fault, remedy }) =>
+        notice("error", `${sentence(fault)}. ${sentence(remedy)}.`),
+      ),
       totals(described),
       tabs("Topic", links),
       content(described, tab),
@@ -62,14 +79,29 @@ function totals(topic: Described): VNode {
       value: count(topic.partitions),
       note: `${plural(topic.replicationFactor, "replica")} each`,
     },
-    { label: "Size", value: bytes(topic.sizeBytes), note: "Without replication" },
+    ...(topic.isTiered ? [] : [{ label: "Size", ...localSize(topic) }]),
     {
       label: "Produced",
       value: byteRate(topic.bytesInRate),
       note: `${rate(topic.recordsInRate).replace("/s", " records/s")}`,
     },
     { label: "Consumed", value: byteRate(topic.bytesOutRate), note: "By all groups" },
+    ...(topic.isTiered ? tierTiles(topic) : []),
   ]);
+}
+
+function localSize({ sizeBytes }: Described): Omit<StatTile, "label"> {
+  return { value: bytes(sizeBytes), note: "Without replication" };
+}
+
+function tierTiles(topic: Described): StatTile[] {
+  const { remoteBytes, uploadLagBytes, uploadLagSeconds } = topic;
+  const due = uploadLagSeconds ? `Due for ${duration(uploadLagSeconds)}` : "In closed segments";
+  return [
+    { label: "Local size", ...localSize(topic) },
+    { label: "Remote size", value: bytes(remoteBytes), note: "In the object store" },
+    { label: "Upload lag", value: bytes(uploadLagBytes), note: due },
+  ];
 }
 
 function content(described: Described, tab: string): ComponentChild {
@@ -80,7 +112,7 @@ function content(described: Described, tab: string): ComponentChild {
   return h(Records, { topic, partitions });
 }
 
-function partitionColumns(topic: string): TableColumn<Row>[] {
+function partitionColumns({ topic, isTiered }: Described): TableColumn<Row>[] {
   const records = ({ partition }: Row): VNode =>
     a(
       { class: "name", href: withParams({ partition }, topicUrl(topic)) },
@@ -98,7 +130,8 @@ function partitionColumns(topic: string): TableColumn<Row>[] {
     { title: "Start offset", class: "number wide", cell: (row) => count(row.startOffset) },
     { title: "End offset", class: "number wide", cell: (row) => count(row.endOffset) },
     numberColumn("Records in", "recordsInRate", { format: rate }),
-    numberColumn("Size", "sizeBytes", { format: bytes, isWide: true }),
+    numberColumn(isTiered ? "Local size" : "Size", "sizeBytes", { format: bytes, isWide: true }),
+    ...(isTiered ? REMOTE_COLUMNS : []),
   ];
 }
 
@@ -123,7 +156,7 @@ function Partitions(described: Described): ComponentChild {
     pagedList(query, {
       label: "partitions",
       paging,
-      columns: partitionColumns(topic),
+      columns: partitionColumns(described),
       tools,
       empty,
     }),

@@ -20,6 +20,8 @@ export function topicBadges(row: Omit<Row, "heat">): VNode[] {
       : badge(`${count(underReplicated)} under-replicated`, "warning");
   return [
     ...(isInternal ? [badge("Internal")] : []),
+    ...(row.isTiered ? [badge("Tiered")] : []),
+    ...(row.tieringProblems.length > 0 ? [badge("Uploads stuck", "bad")] : []),
     ...(offline + underReplicated > 0 ? [health] : []),
     ...(unknownPartitions > 0 ? [badge(`${count(unknownPartitions)} unknown`, "warning")] : []),
   ];
@@ -37,13 +39,18 @@ const COLUMNS: readonly TableColumn<Row>[] = [
   numberColumn("Replicas", "replicationFactor", { isWide: true }),
   numberColumn("Records in", "recordsInRate", { format: rate }),
   numberColumn("Bytes in", "bytesInRate", { format: byteRate, isWide: true }),
-  numberColumn("Size", "sizeBytes", { format: bytes }),
+];
+const SIZE = [numberColumn<Row>("Size", "sizeBytes", { format: bytes })];
+const TIERED_SIZES: readonly TableColumn<Row>[] = [
+  numberColumn("Local size", "sizeBytes", { format: bytes }),
+  numberColumn("Remote size", "remoteBytes", { format: bytes, isWide: true }),
 ];
 
 export function TopicsPage(): VNode {
   const paging = usePaging("topic");
   const withInternal = useUrl().searchParams.has("internal");
   const query = useQuery("topics.list", { ...paging, withInternal });
+  const hasTiered = query.data?.rows.some(({ isTiered }) => isTiered);
   return page(
     {
       title: "Topics",
@@ -54,7 +61,7 @@ export function TopicsPage(): VNode {
     pagedList(query, {
       label: "topics",
       paging,
-      columns: COLUMNS,
+      columns: [...COLUMNS, ...(hasTiered ? TIERED_SIZES : SIZE)],
       keyOf: ({ topic }) => topic,
       tools: paramToggle("internal", "Internal topics"),
       empty: firstRecordGuide(),
