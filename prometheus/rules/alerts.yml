@@ -250,3 +250,34 @@ groups:
         annotations:
           summary: Client {{ $labels.client_id }} of user {{ $labels.user }} is throttled by {{ $value | humanize }} ms per request on {{ $labels.broker }}
           description: Show its quota with `odradek configs --describe`, and raise it if the usage is legitimate.
+
+  - name: odradek-tiered-storage
+    rules:
+      # Tune: well below the time in which producers fill the free disk space.
+      - alert: TieredUploadsLagging
+        expr: odradek_tiered_upload_lag_seconds{topic!=""} > 900
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: Uploads of {{ $labels.topic }} on {{ $labels.broker }} are {{ $value | humanizeDuration }} behind
+          description: Segments stay on disk until they are uploaded. Run `odradek tiered status`, and check the store and the copy quota.
+      - alert: TieredUploadsHalted
+        expr: odradek_tiered_halted_partitions > 0 or odradek_tiered_read_only > 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: Broker {{ $labels.broker }} has stopped uploads and deletions to protect the remote data
+          description: They do not resume without an operator. Run `odradek tiered status` for the reason.
+      - alert: ObjectStoreFailing
+        expr: rate(odradek_tiered_store_errors_total[5m]) / rate(odradek_tiered_store_requests_total[5m]) > 0.1
+        for: 6m
+        labels: { severity: warning }
+        annotations:
+          summary: On {{ $labels.broker }}, {{ $value | humanizePercentage }} of the {{ $labels.operation }} requests to the object store fail
+          description: Uploads, deletions or consumers of old records wait. The broker's log names the error and the setting to check.
+      - alert: CorruptRemoteObject
+        expr: increase(odradek_tiered_corrupt_objects_total[15m]) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: Broker {{ $labels.broker }} has read a corrupt object from the store
+          description: Find it with `odradek tiered verify --records`, and restore it from a version or replica of the bucket.

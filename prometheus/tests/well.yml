@@ -22,6 +22,11 @@ tests:
       - { series: 'kafka_server_replicamanager_partitionswithlatetransactionscount{cluster="c",broker="1"}', values: "0x200" }
       - { series: 'odradek_share_dead_letters_pending{cluster="c",broker="1"}', values: "2x200" }
       - { series: 'kafka_server_sharegroupmetrics_deadletterqueuefailedproducerequests_total{cluster="c",broker="1"}', values: "0x50 1x150" }
+      - { series: 'odradek_tiered_upload_lag_seconds{cluster="c",broker="1",topic="t"}', values: "30x200" }
+      - { series: 'odradek_tiered_halted_partitions{cluster="c",broker="1"}', values: "0x200" }
+      - { series: 'odradek_tiered_corrupt_objects_total{cluster="c",broker="1"}', values: "0x200" }
+      - { series: 'odradek_tiered_store_requests_total{cluster="c",broker="1",operation="put"}', values: "0+100x200" }
+      - { series: 'odradek_tiered_store_errors_total{cluster="c",broker="1",operation="put"}', values: "0+1x200" }
       - { series: 'odradek_share_state_failures_total{cluster="c",broker="1"}', values: "0x200" }
       - { series: 'odradek_raft_elections_total{cluster="c",broker="1"}', values: "1x50 2x150" }
       - { series: 'nodejs_eventloop_lag_p99_seconds{cluster="c",broker="1",thread="main"}', values: "0.01x50 0.4x6 0.01x144" }

@@ -5,6 +5,7 @@
 export const COMING: readonly string[] = [];
 
 const NO_QUOTA = "only clients with a quota have these series";
+const NO_TIERING = "only clusters with tiered topics have these series";
 
 /** Panels that may have no data although their metrics exist, and metrics without series. */
 export const MAY_BE_EMPTY: Readonly<Record<string, string>> = {
@@ -14,6 +15,18 @@ export const MAY_BE_EMPTY: Readonly<Record<string, string>> = {
   "kafka_server_fetch_throttle_time": NO_QUOTA,
   "kafka_server_request_throttle_time": NO_QUOTA,
   "kafka_server_controllermutation_throttle_time": NO_QUOTA,
+  "kafka_server_brokertopicmetrics_remotelogsizebytes": NO_TIERING,
+  "kafka_server_brokertopicmetrics_remotelogmetadatacount": NO_TIERING,
+  "kafka_server_brokertopicmetrics_remotecopybytes_total": NO_TIERING,
+  "kafka_server_brokertopicmetrics_remotecopylagbytes": NO_TIERING,
+  "kafka_server_brokertopicmetrics_remotefetchbytes_total": NO_TIERING,
+  "odradek_tiered_upload_lag_seconds": NO_TIERING,
+  "odradek_tiered_halted_partitions": NO_TIERING,
+  "odradek_tiered_read_only": NO_TIERING,
+  "odradek_tiered_cache_bytes": NO_TIERING,
+  "odradek_tiered_store_requests_total": NO_TIERING,
+  "odradek_tiered_store_errors_total": NO_TIERING,
+  "odradek_tiered_corrupt_objects_total": NO_TIERING,
   "Odradek / Latency: JoinGroup": "no consumer has joined a group in the last minute",
   "Odradek / Latency: OffsetCommit": "no consumer has committed in the last minute",
   "Odradek / Latency: FetchFollower Breakdown": "a single node has no followers",

@@ -9,6 +9,7 @@ import { failover } from "./failover.ts";
 import { kafka } from "./kafka.ts";
 import { kraft } from "./kraft.ts";
 import { latency } from "./latency.ts";
+import { tiered } from "./tiered.ts";
 
 export const FOLDER = "grafana/dashboards";
 
@@ -18,6 +19,7 @@ export const DASHBOARDS: Readonly<Record<string, Dashboard>> = {
   "exporter.json": exporter,
   "latency.json": latency,
   "failover.json": failover,
+  "tiered.json": tiered,
 };
 
 if (import.meta.main) {
