@@ -72,6 +72,24 @@ config: {}
 schemaRegistry:
   enabled: false
 
+# A bucket enables tiered storage on the brokers (docs/operate/tiered_storage.md). Credentials come
+# from serviceAccount or secretConfig. Add about 256Mi to the brokers' memory.
+tieredStorage:
+  bucket: ""
+  # us-east-1 if empty.
+  region: ""
+  # The URL of a store other than Amazon S3.
+  endpoint: ""
+  keyPrefix: ""
+
+# The service account of the pods that run brokers, for example to assume a role for the bucket.
+serviceAccount:
+  create: false
+  # If empty: the name of all resources with `create`, and otherwise the namespace's default account.
+  name: ""
+  annotations: {}
+  #  eks.amazonaws.com/role-arn: arn:aws:iam::123456789012:role/kafka
+
 # Keys whose values come from Secrets, since `config` is stored in a ConfigMap. A node reads a changed
 # Secret at its next restart.
 secretConfig: {}

@@ -49,3 +49,10 @@ node its `pod`, `id`, `host` and whether it `isController`.
 {{- end }}
 {{- toJson $pools }}
 {{- end }}
+
+{{/* The brokers' service account; empty for the namespace's default. */}}
+{{- define "odradek.serviceAccount" -}}
+{{- if (.Values.serviceAccount).name }}{{ .Values.serviceAccount.name }}
+{{- else if (.Values.serviceAccount).create }}{{ include "odradek.name" . }}
+{{- end }}
+{{- end }}

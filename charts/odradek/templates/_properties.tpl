@@ -53,6 +53,14 @@ min.insync.replicas={{ sub (min 3 $brokers) 1 | max 1 }}
 {{- if $hasBrokers }}
 broker.rack={{ .pool.rack | default "${env:ZONE}" }}
 replica.selector.class=org.apache.kafka.common.replica.RackAwareReplicaSelector
+{{- if ($values.tieredStorage).bucket }}
+remote.log.storage.system.enable=true
+{{- range $name, $key := dict "bucket" "storage.s3.bucket.name" "region" "storage.s3.region" "endpoint" "storage.s3.endpoint.url" "keyPrefix" "key.prefix" }}
+{{- with get $values.tieredStorage $name }}
+rsm.config.{{ $key }}={{ include "odradek.text" . }}
+{{- end }}
+{{- end }}
+{{- end }}
 {{- if ($values.schemaRegistry).enabled }}
 odradek.schema.registry.listener=:8081
 odradek.schema.registry.security.listener=CLIENTS

@@ -29,6 +29,9 @@ spec:
         odradek/configuration: {{ include "odradek.properties" $first | sha256sum }}
         {{- with $pool.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:
+      {{- with and $pool.hasBrokers (include "odradek.serviceAccount" $) }}
+      serviceAccountName: {{ . }}
+      {{- end }}
       automountServiceAccountToken: false
       enableServiceLinks: false
       terminationGracePeriodSeconds: {{ add $.Values.stopDelaySeconds $.Values.terminationGracePeriodSeconds }}

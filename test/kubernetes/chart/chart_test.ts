@@ -11,6 +11,7 @@ import {
   readNodeConfig,
   withReferenced,
 } from "@odradek/metadata/configs/mod";
+import { readObjectStore } from "@odradek/metadata/configs/node/object_store";
 import { ALLOWED_URLS } from "@odradek/metadata/configs/sources/java_properties";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
@@ -299,8 +300,8 @@ helmTest("secrets and variables reach all nodes, and no reference can read the s
 });
 
 /** The YAML example in a chapter of the manual. */
-async function valuesIn(chapter: string): Promise<object> {
-  const blocks = await blocksOf("docs/deploy/kubernetes.md", chapter);
+async function valuesIn(chapter: string, page = "docs/deploy/kubernetes.md"): Promise<object> {
+  const blocks = await blocksOf(page, chapter);
   return parse(blocks.find(({ language }) => language === "yaml")?.text ?? "");
 }
 
@@ -329,6 +330,7 @@ const REFUSED: readonly (readonly [object, RegExp])[] = [
   [{ storage: { size: "big" } }, /storage\/size/],
   [{ pools: { a: { roles: ["leader"] } } }, /pools\/a\/roles/],
   [{ users: { secret: "passwords" } }, /users\.secret needs tls\.secret/],
+  [{ serviceAccount: { annotations: { a: "b" } } }, /needs serviceAccount\.create/],
   [{ maxUnavailable: "half" }, /maxUnavailable.*want integer/],
   [{ outside: { type: "LoadBalancer" } }, /needs outside\.host with \{id\} in it/],
   [{ config: { "node.id": 7 } }, /config has node\.id, which the chart sets itself/],
@@ -369,6 +371,23 @@ helmTest("the console is off by default, and leaves the pod only with a sign-in"
   const { address, isSecure, security } = listenerOf({ console, ...SECURE }) ?? {};
   assert.equal([address?.host, isSecure, security?.name], ["", true, "CLIENTS"]);
   assert.match(textOf(render({ console, ...SECURE }), "NetworkPolicy/kafka"), "9480");
+});
+
+helmTest("the guide's values give brokers a bucket, its keys and a service account", async () => {
+  const values = await valuesIn("Compose and Helm", "docs/operate/tiered_storage.md");
+  const rendered = render({ ...values, ...POOLS });
+  const secrets = podOf(rendered, "kafka-broker").containers[0]?.env.slice(3) ?? [];
+  const environment = Object.fromEntries(secrets.map(({ name }) => [name, "s3cret"]));
+  const storeOf = (pod: string) => readObjectStore(configOf(rendered, pod, environment).config);
+  const store = storeOf("kafka-broker-0");
+  assert.ok(store?.kind === "s3");
+  assert.equal([store.bucket, store.region], ["kafka-archive", "eu-west-1"]);
+  assert.equal(store.credentials, { accessKeyId: "s3cret", secretAccessKey: "s3cret" });
+  assert.is(storeOf("kafka-controller-0"), undefined);
+  assert.match(textOf(rendered, "ServiceAccount/kafka"), "eks.amazonaws.com/role-arn");
+  assert.match(textOf(rendered, "StatefulSet/kafka-broker"), "serviceAccountName: kafka");
+  assert.not.match(textOf(rendered, "StatefulSet/kafka-controller"), "serviceAccountName");
+  assert.not.match(render({}).text, /serviceAccountName|remote\.log/);
 });
 
 test.run();
