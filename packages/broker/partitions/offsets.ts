@@ -115,7 +115,9 @@ function uploadBoundary(partition: Partition, timestamp: number): number | undef
   if (tier === undefined) return undefined;
   const end = uploadedEndOf(partition);
   if (timestamp === SPECIAL.latestTiered) {
-    return end !== undefined && end > logStartOffset ? end - 1 : undefined;
+    if (end === undefined) return undefined;
+    // As in Kafka, the offset outlasts the expiry of its record.
+    return end > logStartOffset ? end - 1 : tier.lastTieredOffset;
   }
   if (end !== undefined) return Math.max(end, logStartOffset);
   return logStartOffset === localStartOffset ? logStartOffset : undefined;

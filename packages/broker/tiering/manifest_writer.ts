@@ -163,6 +163,7 @@ export class ManifestWriter {
     }
     const isFirst = log.tier?.confirmedEpoch !== leadership.leaderEpoch;
     tier.confirm(leadership.leaderEpoch, state.endOffset);
+    if (state.segmentCount > 0) tier.noteTiered(state.endOffset - 1);
     if (isFirst) tier.restoreStart(state);
     log.advanceStart(Math.min(state.startOffset, partition.highWatermark));
     if (isFirst || log.logStartOffset !== logStartOffset) wakeAll(partition);

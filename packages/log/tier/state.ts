@@ -31,6 +31,8 @@ export interface TierState {
   isAttached: boolean;
   /** Records below it are uploaded or deleted. */
   uploadedEndOffset: number;
+  /** The last offset that a leader has seen in the store. It may have expired. */
+  lastTieredOffset?: number | undefined;
   /** The leader epoch in which `uploadedEndOffset` was confirmed. Only then may it be relied on. */
   confirmedEpoch?: number | undefined;
   /** Wall clock time since which an upload has been due without interruption. */

@@ -66,6 +66,11 @@ export class TieredLog {
     tier.isAttached ||= endOffset >= this.#core.localStartOffset;
   }
 
+  /** Sets `TierState.lastTieredOffset`. */
+  noteTiered(lastOffset: number): void {
+    this.#tier.lastTieredOffset = lastOffset;
+  }
+
   /** Withdraws `confirm`: no local record counts as uploaded. */
   revoke(): void {
     this.#tier.uploadedEndOffset = 0;

@@ -38,12 +38,16 @@ for (const reactors of [1, 3]) {
     assert.equal(await offsetsAt(readers, [0, 125, 205, 901]), [0, 3, 6, -1]);
     await readers.cluster.deleteRecords(7);
     assert.equal(await offsetsAt(readers, [-2, 0, 205]), [7, 7, 11]);
+    await readers.cluster.deleteRecords(11);
+    assert.equal(await offsetsAt(readers, [-4, -5, -6]), [11, 9, 11]);
   });
 }
 
 test("before the first upload, the first pending offset is the log start", async () => {
   const readers = await Readers.start({ records: 2 });
   assert.equal(await offsetsAt(readers, [-4, -5, -6]), [0, -1, 0]);
+  await readers.cluster.deleteRecords(1);
+  assert.equal(await offsetsAt(readers, [-4, -5, -6]), [1, -1, 1]);
 });
 
 test("the largest timestamp can be in a remote segment (KAFKA-17552)", async () => {
