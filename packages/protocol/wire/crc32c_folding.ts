@@ -32,11 +32,15 @@ function shortenWith({ memory: { buffer }, run: fold }: wasm.Instance): Shorten 
   const ints = new Int32Array(buffer);
   return (bytes) => {
     const foldedBytes = bytes.length - (bytes.length % WORD_BYTES) - HISTORY_BYTES;
+    // V8 copies unaligned shared memory byte by byte, whereas Buffer uses memmove.
+    const isShared = !(bytes.buffer instanceof ArrayBuffer);
+    const shared = isShared && Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
     // CRC-32C inverts its first four bytes. The history's first word is added to only those.
     memory.fill(0, 0, HISTORY_BYTES).fill(0xff, 0, 4);
     for (let at = 0; at < foldedBytes; at += CHUNK_BYTES) {
       const length = Math.min(CHUNK_BYTES, foldedBytes - at);
-      memory.set(bytes.subarray(at, at + length), HISTORY_BYTES);
+      if (shared) shared.copy(memory, HISTORY_BYTES, at, at + length);
+      else memory.set(bytes.subarray(at, at + length), HISTORY_BYTES);
       fold(HISTORY_BYTES, HISTORY_BYTES + length);
       memory.copyWithin(0, length, length + HISTORY_BYTES);
     }

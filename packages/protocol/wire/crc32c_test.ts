@@ -40,6 +40,8 @@ test("constant inputs and shared memory have the reference's checksum", () => {
   for (const byte of [0, 0xff]) {
     const bytes = new Uint8Array(new SharedArrayBuffer(100_003)).fill(byte);
     assert.is(crc32c(bytes), reference(bytes));
+    bytes.set(NOISE.subarray(0, bytes.length));
+    assert.is(crc32c(bytes.subarray(3)), reference(bytes.subarray(3)));
   }
 });
 
