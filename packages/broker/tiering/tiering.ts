@@ -66,7 +66,7 @@ export class Tiering implements PartitionTiering {
 
   /** Called with each partition that is opened, has new metadata, or is no longer used. */
   follow(partition: Partition): void {
-    this.#replicaOf(partition)?.followRole();
+    if (!this.#isStopped) this.#replicaOf(partition)?.followRole();
   }
 
   reconfigured(partition: Partition): void {
@@ -85,13 +85,14 @@ export class Tiering implements PartitionTiering {
   stop(): void {
     this.#isStopped = true;
     this.#timer?.cancel();
-    for (const partition of this.#replicas.keys()) this.release(partition);
+    // The entries stay, so that `admit` still holds back a leader that has not checked the store.
+    for (const replica of this.#replicas.values()) replica.stop();
   }
 
   /** Creates, replaces or ends the partition's entry, as its tiering id requires. */
   #replicaOf(partition: Partition): TieredReplica | undefined {
     const known = this.#replicas.get(partition);
-    const remote = partition.isGone || this.#isStopped ? undefined : remotePartitionOf(partition);
+    const remote = partition.isGone ? undefined : remotePartitionOf(partition);
     if (known?.remote.tieringId === remote?.tieringId) return known;
     if (known !== undefined) {
       this.release(partition);
@@ -109,6 +110,7 @@ export class Tiering implements PartitionTiering {
   }
 
   #schedule(): void {
+    if (this.#isStopped) return;
     const { clock, config } = this.#context;
     const ms = Math.max(INTERVAL_MS_MIN, config().value("remote.log.manager.task.interval.ms"));
     this.#timer = clock.schedule(ms, () => void this.#tick());
