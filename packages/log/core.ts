@@ -235,12 +235,7 @@ export class LogCore {
   /** Raises the log start offset, so that records below it cannot be read any more. */
   advanceStart(offset: number): void {
     if (offset <= this.logStartOffset) return;
-    const { tier } = this;
-    if (tier !== undefined) {
-      tier.startOffset = offset;
-      // A follower cannot tell whether the manifest has its leader's start offset yet.
-      tier.isAttached &&= offset <= Math.max(this.#localStartOffset, tier.uploadedEndOffset);
-    }
+    if (this.tier !== undefined) this.tier.startOffset = offset;
     this.advanceLocalStart(offset);
     this.cutEpochs(offset);
   }

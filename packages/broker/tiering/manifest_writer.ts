@@ -155,8 +155,9 @@ export class ManifestWriter {
     this.state = state;
     // Appends do not end a conflict, even when they make the log longer than the store's.
     if (before?.startOffset !== state.startOffset || before.endOffset !== state.endOffset) {
-      this.conflict = divergence(log, state) ?? missingRange(log, state);
+      this.conflict = divergence(log, state);
     }
+    this.conflict ??= missingRange(log, state);
     if (this.conflict !== undefined || state.endOffset < log.localStartOffset) {
       tier.revoke();
       return state;

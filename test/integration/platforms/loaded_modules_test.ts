@@ -16,6 +16,7 @@ const LIBRARIES = ["@node-rs/crc32", "koffi", "msgpackr", "pino"];
 const UNUSED = [
   /\/packages\/(console|registry|serdes|kafkajs|testing|tiered)\//,
   /\/packages\/(node\/tiered\/|broker\/reactors\/link\/storage_link)/,
+  /\/packages\/(broker\/tiering|log\/tier)\//,
   /\/packages\/broker\/sweeping\//,
   /\/packages\/schemas\/(?!wire\.ts)/,
   /\/packages\/operations\/(?!groups\/(lag|record_times)\.ts|input_limits\.ts)/,

@@ -174,6 +174,20 @@ test("a wrong log start offset on the replicas deletes nothing, and is corrected
   await cluster.expectRecords(0, 12);
 });
 
+test("a previous leader's start beyond the uploads halts tiering and deletes nothing", async () => {
+  const cluster = await TieredCluster.start({ brokers: 3 });
+  await cluster.produce(12);
+  await cluster.tiered();
+  cluster.leader.log.advanceStart(11);
+  await cluster.produce(1);
+  await cluster.elect(2);
+  await cluster.pass(3000);
+  assert.match(cluster.status.haltReason ?? "", /offsets 10 to 10 are neither/);
+  assert.is(cluster.storedSegments, 2);
+  assert.is(await cluster.deleteRecords(11), "NONE");
+  assert.is(cluster.status.haltReason, null);
+});
+
 test("a follower deletes nothing while it cannot find the upload in the store", async () => {
   const cluster = await TieredCluster.start({ brokers: 3 });
   cluster.bucket.intercept = ({ client }) => {
