@@ -29,7 +29,7 @@ async function host(main: MessagePort, options: StorageThreadOptions): Promise<v
     portCalls(port, { call: (args: Parameters<typeof service.call>) => service.call(...args) });
     port.on("message", ({ notice }: { notice?: Notice }) => notice && service.notify(notice));
   }
-  portCalls(main, { ping: () => undefined, metrics: () => service.metrics() });
+  portCalls(main, { ping: () => undefined, storageMetrics: () => service.metrics() });
   await service.probe();
 }
 

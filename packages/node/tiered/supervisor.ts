@@ -51,7 +51,7 @@ export class StorageSupervisor {
 
   /** Undefined: there is no thread, or it is too busy to respond. */
   metrics(): Promise<StorageMetrics | undefined> {
-    return briefly(this.#calls?.ask<StorageMetrics>("metrics"));
+    return briefly(this.#calls?.ask<StorageMetrics>("storageMetrics"));
   }
 
   /** Does not wait for the store. The next leaders sweep unfinished uploads. */
