@@ -1,5 +1,6 @@
 // odradek tiered verify: checks that the objects of tiered partitions exist and are intact.
 
+import type { TopicPartition } from "@odradek/base";
 import { placeName, sizeText } from "@odradek/operations/texts";
 import { type RemoteLogVerification, verifyRemoteLog } from "@odradek/operations/tiered/verify";
 import { Failure } from "../../failure.ts";
@@ -13,6 +14,9 @@ export interface TieredVerifyFlags extends TieredFlags {
   readonly records?: boolean;
 }
 
+/** During an outage, each partition would wait for a timeout. */
+const ERRORS_IN_A_ROW_MAX = 3;
+
 export async function verifyTiered(flags: TieredVerifyFlags, terminal: Terminal): Promise<void> {
   const { json = false, records: isDeep = false } = flags;
   const { cluster } = await connection({ ...flags }, { terminal });
@@ -23,8 +27,11 @@ export async function verifyTiered(flags: TieredVerifyFlags, terminal: Terminal)
   using line = new ProgressLine(terminal, { unit: "bytes", total });
   const options = { isDeep, progress: (bytes: number) => line.add(bytes) };
   const partitions: RemoteLogVerification[] = [];
+  let errorsInARow = 0;
   for (const report of reports) {
-    const result = await verifyRemoteLog(cluster, report, options);
+    const isSkipped = errorsInARow >= ERRORS_IN_A_ROW_MAX;
+    const result = isSkipped ? skipped(report) : await verifyRemoteLog(cluster, report, options);
+    errorsInARow = result.error === null ? 0 : errorsInARow + 1;
     partitions.push(result);
     if (!json) printResult(result, terminal);
   }
@@ -35,6 +42,11 @@ export async function verifyTiered(flags: TieredVerifyFlags, terminal: Terminal)
     throw new Failure(`Verification failed for ${failed.length} of ${reports.length} partitions`);
   }
   if (unknown.length > 0) throw new Failure("");
+}
+
+function skipped({ topic, partition }: TopicPartition): RemoteLogVerification {
+  const error = `skipped after ${ERRORS_IN_A_ROW_MAX} incomplete partitions in a row`;
+  return { topic, partition, segments: 0, bytes: 0, problems: [], error };
 }
 
 function printResult(result: RemoteLogVerification, terminal: Terminal): void {
