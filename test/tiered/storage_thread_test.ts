@@ -63,17 +63,17 @@ test("a reactor that starts later uploads to a folder, from which clients read",
   unwrap((await cluster.admin.alterConfigs([change])).get(change));
   await until(async () => (await sample("odradek_reactor_partition_moves_total")) > 0);
   // Each reactor is the home of one of these.
-  for (const partition of [0, 8]) {
-    await produce(partition, 3);
-    const fetched = () => sample(`${TOPICS}_remotefetchbytes_total`);
-    await until("the closed segments are read from the store", async () => {
-      const before = await fetched();
-      const records = new Consumer(cluster).consume({ topic: "t", partition, offset: 0 });
-      for (const offset of [0, 1, 2]) assert.is((await records.next()).value?.offset, offset);
-      await records.return();
-      return (await fetched()) - before > 2 * VALUE.length;
-    });
+  const partitions = [0, 8];
+  for (const partition of partitions) await produce(partition, 3);
+  await until(async () => (await sample(`${TOPICS}_remotelogmetadatacount`)) >= 4);
+  for (const partition of partitions) {
+    const size = `kafka_log_log_size{topic="t",partition="${partition}"}`;
+    await until(async () => Math.round((await sample(size)) / VALUE.length) === 1);
+    const records = new Consumer(cluster).consume({ topic: "t", partition, offset: 0 });
+    for (const offset of [0, 1, 2]) assert.is((await records.next()).value?.offset, offset);
+    await records.return();
   }
+  await until(async () => (await sample(`${TOPICS}_remotefetchbytes_total`)) > 4 * VALUE.length);
   assert.is((await nodes.stop(1)).code, 0);
   assert.not.match(nodes.logOf(1), /"level":"error"|Tiered storage failed/);
 });
