@@ -8,7 +8,8 @@ export const COMPATIBILITY_TASKS: readonly Task[] = [
     purpose: "Compares a node's responses with those recorded from Kafka",
     module: "test/compatibility/compare_kafka.ts",
     usage: "[--record] [--reactors N] [SET | SET/SCENARIO …]",
-    details: "--record first rewrites the recorded responses, and needs Kafka.",
+    details:
+      "--record first rewrites the recorded responses, and needs Kafka. `tiered` needs MinIO.",
     smoke: { runs: ["core/cluster"], seconds: 5 },
     scheduled: ["--record", "--reactors 3"],
   },

@@ -10,6 +10,7 @@ interface DifferentCase {
 }
 
 const PARTITION = ".responses[0].partitions[0]";
+const REMOTE_BATCH = '{"baseOffset":2,"lastOffset":2,"times":"$now+50 $now+50","records":"2:c"}';
 const METADATA_VERSIONS = 14;
 const MADE_AT_ONCE = "a topic that is made is told once it is there: kafkajs gives up others";
 
@@ -153,5 +154,22 @@ export const DIFFERENT: readonly DifferentCase[] = [
     scenario: "core/quotas",
     case: "an entity twice, in a request",
     because: "Kafka answers that it ignores the entity, and carries out its first change",
+  },
+  {
+    scenario: "tiered/storage",
+    case: "Fetch with a limit inside a batch",
+    because: "Kafka appends a part of the next remote batch, which clients discard",
+    differences: [
+      `${PARTITION}.records: [${REMOTE_BATCH}], Kafka [${REMOTE_BATCH},{"incomplete":31}]`,
+    ],
+  },
+  {
+    scenario: "tiered/storage",
+    case: "ListOffsets when the largest timestamp is remote",
+    because: "Kafka searches only its local segments (KAFKA-17552)",
+    differences: [
+      '.topics[0].partitions[0].timestamp: "$now+99", Kafka "$now+80"',
+      '.topics[0].partitions[0].offset: "7", Kafka "8"',
+    ],
   },
 ];

@@ -6,8 +6,10 @@ import { basename, dirname, join } from "node:path";
 import { systemClock } from "@odradek/base";
 import { startCluster } from "../../harness/cluster.ts";
 import { FIXTURES } from "../../harness/folders.ts";
+import { startMinio } from "../../harness/minio.ts";
 import { KAFKA, type Software } from "../../harness/software.ts";
 import { pause } from "../../harness/wait.ts";
+import { kafkaTestTiering, PROMPT_TIERING } from "../../tiered/brokers.ts";
 import { DIFFERENT } from "../differences.ts";
 import { differences } from "./normalize.ts";
 import { runScenario, type Step, type Target } from "./run.ts";
@@ -25,15 +27,24 @@ function fileOf(set: ScenarioSet, scenario: string): string {
 }
 
 export async function startTarget(set: ScenarioSet, software: Software): Promise<Target> {
-  const node = await startCluster({ ...set, software, nodes: 1, quorum: "dynamic" });
-  const stop = () => node[Symbol.asyncDispose]();
+  await using cleanup = new AsyncDisposableStack();
+  const tiering = set.isTiered ? await tieringOf(software, cleanup) : {};
+  const node = await startCluster({ ...set, software, ...tiering, nodes: 1, quorum: "dynamic" });
+  cleanup.use(node);
+  const started = cleanup.move();
   return {
     set,
     port: node.portOf(1),
     clock: systemClock,
     advance: pause,
-    [Symbol.asyncDispose]: stop,
+    [Symbol.asyncDispose]: () => started.disposeAsync(),
   };
+}
+
+async function tieringOf(software: Software, cleanup: AsyncDisposableStack) {
+  if (software.kind === "kafka") return await kafkaTestTiering();
+  const minio = cleanup.use(await startMinio());
+  return { configOf: () => [...minio.config, ...PROMPT_TIERING] };
 }
 
 export async function recordSet(set: ScenarioSet, scenarios = scenariosOf(set)): Promise<void> {

@@ -14,6 +14,8 @@ export interface ScenarioSet {
   /** Whether tests need a process, for its listeners and default configuration. */
   readonly needsProcess?: boolean;
   readonly isSecure?: boolean;
+  /** Kafka tiers to a folder. Odradek needs MinIO, because its folder store allows no follower. */
+  readonly isTiered?: boolean;
 }
 
 export const SCENARIO_FOLDER: string = join(import.meta.dirname, "../scenarios");
@@ -48,6 +50,13 @@ export const SETS: readonly ScenarioSet[] = [
     setup: "setFeature metadata.version 33 1 33",
     needsProcess: true,
     isSecure: true,
+  },
+  {
+    name: "tiered",
+    // With the default wait, a busy machine returns empty responses.
+    config: [...GENERAL, "remote.fetch.max.wait.ms=10000"],
+    needsProcess: true,
+    isTiered: true,
   },
   {
     name: "share",

@@ -48,8 +48,11 @@ export async function kafkaClasses(): Promise<string> {
     versionOf(classes);
     return classes;
   }
-  const version = process.env["KAFKA_VERSION"] || DEFAULT_VERSION;
-  return await mavenClasses([
+  return await releaseClasses(process.env["KAFKA_VERSION"] || DEFAULT_VERSION);
+}
+
+export function releaseClasses(version: string): Promise<string> {
+  return mavenClasses([
     `org.apache.kafka:kafka_2.13:${version}`,
     `org.apache.kafka:kafka-tools:${version}`,
     version.startsWith("3.")

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { CACHE, removeFolder } from "../folders.ts";
 import { runCommand } from "../run_command.ts";
 
-/** Returns a class path with these `group:artifact:version` and their dependencies. */
+/** Returns a class path with these `group:artifact:version[:classifier]` and dependencies. */
 export async function mavenClasses(artifacts: readonly string[]): Promise<string> {
   const jars = join(CACHE, `jars-${hash("sha1", artifacts.join())}`);
   if (existsSync(jars)) return `${jars}/*`;
@@ -31,9 +31,10 @@ export async function mavenClasses(artifacts: readonly string[]): Promise<string
 
 function pomOf(artifacts: readonly string[]): string {
   const dependencies = artifacts.map((one) => {
-    const [group, artifact, version] = one.split(":");
+    const [group, artifact, version, classifier = ""] = one.split(":");
     const id = `<groupId>${group}</groupId><artifactId>${artifact}</artifactId>`;
-    return `<dependency>${id}<version>${version}</version></dependency>`;
+    const variant = `<version>${version}</version><classifier>${classifier}</classifier>`;
+    return `<dependency>${id}${variant}</dependency>`;
   });
   return `<project xmlns="http://maven.apache.org/POM/4.0.0">
     <modelVersion>4.0.0</modelVersion>
