@@ -125,6 +125,16 @@ export const FAULT_TASKS: readonly Task[] = [
     scheduled: ["--dynamic"],
   },
   {
+    name: "tiered-faults",
+    purpose: "Tiers transactions to MinIO under kills and an outage, and reads them back",
+    module: "test/tiered/faults/main.ts",
+    usage: "[--mb N] [--local-mb N] [--kills N] [--outage-s N] [--reactors N]",
+    details: "By default it writes 10 GB through 200 MB per node, and needs up to 25 GB of disk.",
+    needs: ["MinIO", "Kafka", "kcat"],
+    smoke: { runs: ["--mb 24 --local-mb 1 --kills 1 --outage-s 1"], seconds: 25 },
+    scheduled: ["--mb 2048 --reactors 3"],
+  },
+  {
     name: "report",
     purpose: "Injects faults and checks that `odradek report` diagnoses them",
     module: "test/report/main.ts",

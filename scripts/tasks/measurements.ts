@@ -216,4 +216,23 @@ export const MEASUREMENT_TASKS: readonly Task[] = [
     needs: ["Chromium"],
     smoke: { runs: ["--only size"], seconds: 10 },
   },
+  {
+    name: "bench-tiered",
+    purpose: "Measures tiered storage: remote reads beside Kafka, latency, rebuilds and memory",
+    module: "test/tiered/bench/main.ts",
+    usage:
+      "[--only PART,…] [--mb N] [--rebuild-mb N] [--cache-mb N] [--readers N] [--segments N] " +
+      "[--rounds N] [--phase-ms N] [--warm-up-s N] [--set KEY=VALUE …]",
+    details:
+      "The parts kafka, delay, producers and rebuild need an idle machine; memory, segments and " +
+      "idle do not. --mb is the backlog that is read. rebuild needs twice --rebuild-mb of disk.",
+    needs: ["MinIO", "Kafka", "Linux"],
+    smoke: {
+      runs: [
+        "--only delay,producers,rebuild,memory,segments,idle --mb 32 --rebuild-mb 8 " +
+          "--cache-mb 16 --readers 20 --segments 500 --rounds 1 --phase-ms 200",
+      ],
+      seconds: 20,
+    },
+  },
 ];

@@ -8,6 +8,7 @@ export type Requirement =
   | "Go"
   | "Chromium"
   | "nginx"
+  | "MinIO"
   | "strace"
   | "GNU time"
   | "Prometheus"

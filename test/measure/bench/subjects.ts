@@ -42,7 +42,7 @@ export async function ownSubject(
 }
 
 /** The heap size and collector settings with which Kafka's start script runs a broker. */
-const KAFKA_JVM =
+export const KAFKA_JVM =
   "-Xms1G -Xmx1G -XX:+UseG1GC -XX:MaxGCPauseMillis=20 " +
   "-XX:InitiatingHeapOccupancyPercent=35 -XX:+ExplicitGCInvokesConcurrent";
 
